@@ -2,7 +2,7 @@ package model
 
 // namesToken identifies the set of names of a graph by its address. Two graphs that share the pointer have the same
 // types, references, imports, exported names and installers. Values and places may differ.
-type names struct{ _ byte }
+type namesToken struct{ _ byte }
 
 // Alike reports whether two graphs have the same types, references, imports, installers and exported names. It knows
 // this only if one graph was updated from the other; otherwise it returns false.
@@ -18,15 +18,15 @@ func (a *Application) Alike(other *Application) bool {
 }
 
 // sameInstallers reports whether the changed types have the same installers as before.
-func (g *Graph) sameInstallers(old *Graph, changed, changedF []int32) bool {
+func (g *Graph) sameInstallers(old *Graph, changed, changedFacets []int32) bool {
 	for _, r := range changed {
 		if old.sorted[r].Installer.Name != g.sorted[r].Installer.Name {
 			return false
 		}
 	}
 
-	for _, r := range changedF {
-		if old.sortedF[r].Installer.Name != g.sortedF[r].Installer.Name {
+	for _, r := range changedFacets {
+		if old.sortedFacets[r].Installer.Name != g.sortedFacets[r].Installer.Name {
 			return false
 		}
 	}

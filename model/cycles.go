@@ -35,18 +35,18 @@ func (g *Graph) extendsItself(r int32) bool {
 // findCycles returns the shortest containment cycles, as lists of ranks. It computes the value of Graph.cycles, which
 // depends only on the relations.
 func (g *Graph) findCycles() (ways [][]int32) {
-	for _, i := range g.inCycles() {
-		ways = append(ways, g.wayBack(i))
+	for _, i := range g.componentsInCycles() {
+		ways = append(ways, g.shortestContainmentCycle(i))
 	}
 	return ways
 }
 
-// manyTouched is the number of touched components above which it is cheaper to check all components.
-const manyTouched = 100
+// maxTouchedForUpdate is the number of touched components above which it is cheaper to check all components.
+const maxTouchedForUpdate = 100
 
 // findNewCycles is like findCycles, for a graph that was updated from a graph without cycles. A new cycle must pass
 // through a component whose children changed.
-func (g *Graph) newCycles() [][]int32 {
+func (g *Graph) findNewCycles() [][]int32 {
 	count := 0
 	for _, is := range g.touched {
 		if is {
@@ -54,13 +54,13 @@ func (g *Graph) newCycles() [][]int32 {
 		}
 	}
 
-	if count > manyTouched {
+	if count > maxTouchedForUpdate {
 		return g.findCycles()
 	}
 
-	seen := newSet(len(g.sorted))
+	seen := newRankSet(len(g.sorted))
 	for r, is := range g.touched {
-		if is && len(g.children[r]) > 0 && g.holdsItself(int32(r), seen) {
+		if is && len(g.children[r]) > 0 && g.containsItself(int32(r), seen) {
 			return g.findCycles()
 		}
 	}
@@ -68,8 +68,8 @@ func (g *Graph) newCycles() [][]int32 {
 	return nil
 }
 
-// holdsItself reports whether a component can contain itself through its children.
-func (g *Graph) holdsItself(r int32, seen *set) bool {
+// containsItself reports whether a component can contain itself through its children.
+func (g *Graph) containsItself(r int32, seen *rankSet) bool {
 	seen.clear()
 
 	for todo := slices.Clone(g.children[r]); len(todo) > 0; {
@@ -87,9 +87,9 @@ func (g *Graph) holdsItself(r int32, seen *set) bool {
 	return false
 }
 
-// inCycles returns the components that can contain themselves. Components with the same row of children share one node,
-// so the search is linear in the stored size.
-func (g *Graph) inCycles() []int32 {
+// componentsInCycles returns the components that can contain themselves. Components with the same row of children share
+// one node, so the search is linear in the stored size.
+func (g *Graph) componentsInCycles() []int32 {
 	n := len(g.children)
 	next := make([][]int32, n, 2*n)
 	rowNode := make(map[*int32]int32)
@@ -125,14 +125,16 @@ func (g *Graph) inCycles() []int32 {
 	return out
 }
 
-// wayBack finds a shortest cycle through a component, in alphabetical order.
-func (g *Graph) wayBack(start int32) []int32 { return shortestWay(g.children, start) }
+// shortestContainmentCycle finds a shortest cycle through a component, in alphabetical order.
+func (g *Graph) shortestContainmentCycle(start int32) []int32 {
+	return shortestCycle(g.children, start)
+}
 
-// shortestWay returns a shortest path from a node back to itself (breadth first).
-func shortestWay(next [][]int32, start int32) []int32 {
+// shortestCycle returns a shortest path from a node back to itself (breadth first).
+func shortestCycle(next [][]int32, start int32) []int32 {
 	from := make([]int32, len(next))
 	for i := range from {
-		from[i] = none
+		from[i] = noRank
 	}
 
 	queue := []int32{start}
@@ -141,10 +143,10 @@ func shortestWay(next [][]int32, start int32) []int32 {
 		queue = queue[1:]
 		for _, to := range next[i] {
 			if to == start {
-				return trail(from, start, i)
+				return reconstructCycle(from, start, i)
 			}
 
-			if from[to] == none {
+			if from[to] == noRank {
 				from[to] = i
 				queue = append(queue, to)
 			}
@@ -156,7 +158,7 @@ func shortestWay(next [][]int32, start int32) []int32 {
 
 // reconstructCycle returns the cycle that leads from start to last and back to start. from holds the predecessor of
 // each node.
-func trail(from []int32, start, last int32) []int32 {
+func reconstructCycle(from []int32, start, last int32) []int32 {
 	path := []int32{start}
 	for i := last; i != start; i = from[i] {
 		path = append(path, i)
@@ -190,13 +192,13 @@ type tarjan struct {
 	order, low []int32
 	onStack    []bool
 	stack      []int32
-	calls      []call
+	calls      []visitFrame
 	count      int32
 	groups     [][]int32
 }
 
-// call is a node being visited, with the edge to follow next.
-type call struct{ node, edge int32 }
+// visitFrame is a node being visited, with the edge to follow next.
+type visitFrame struct{ node, edge int32 }
 
 // enter starts the visit of a node.
 func (t *tarjan) enter(i int32) {
@@ -205,7 +207,7 @@ func (t *tarjan) enter(i int32) {
 	t.low[i] = t.count
 	t.stack = append(t.stack, i)
 	t.onStack[i] = true
-	t.calls = append(t.calls, call{node: i})
+	t.calls = append(t.calls, visitFrame{node: i})
 }
 
 // step follows one edge of the node on top, or leaves the node.

@@ -24,12 +24,12 @@ type Deadlock struct {
 func (g *Graph) Deadlocks(counts []int32) []Deadlock {
 	s := g.startAll(counts)
 	for _, a := range g.Unresolved() {
-		if r := g.of(a.Component); s.state[r] == waits {
-			s.state[r] = hopeless
+		if r := g.rankOfComponent(a.Component); s.state[r] == stateWaiting {
+			s.state[r] = stateHopeless
 		}
 	}
 
-	if !slices.Contains(s.state, waits) {
+	if !slices.Contains(s.state, stateWaiting) {
 		return nil
 	}
 
@@ -41,7 +41,7 @@ func (g *Graph) Deadlocks(counts []int32) []Deadlock {
 		}
 
 		slices.Sort(group)
-		if d := s.describe(group, next); len(d.Waits) > 0 {
+		if d := s.describeDeadlock(group, next); len(d.Waits) > 0 {
 			out = append(out, d)
 		}
 	}
@@ -53,52 +53,52 @@ func (g *Graph) Deadlocks(counts []int32) []Deadlock {
 // The states of a component during the search.
 const (
 	// stateAbsent means that the component has no instance.
-	absent uint8 = iota
+	stateAbsent uint8 = iota
 	// stateWaiting means that a start condition of the component is not met.
-	waits
+	stateWaiting
 	// stateHopeless means that no component exports what the component needs, which another finding reports.
-	hopeless
-	started
+	stateHopeless
+	stateStarted
 )
 
 // startSearch finds the components that can start. Its slices are indexed by component rank or by type number (see
 // typeNumber).
-type starts struct {
+type startSearch struct {
 	*Graph
 	state []uint8
 	// unmetConditions holds, by rank, the number of conditions that are not met yet.
-	missing []int32
+	unmetConditions []int32
 	// hasStartedParent is true, by rank, if a component that can contain the component can start.
-	held []bool
+	hasStartedParent []bool
 	// needs holds, by rank, the types whose variables the component needs.
 	needs rows
 	// waiting holds, by type, the components that need the variables of the type.
 	waiting rows
 	// published is indexed by type.
-	published []bool
-	followed  map[*int32]bool
-	ready     []int32
+	published    []bool
+	followedRows map[*int32]bool
+	ready        []int32
 }
 
 // startAll starts every component that can start until no more can, and returns the final state of the search. counts
 // is as for Deadlocks.
-func (g *Graph) startAll(counts []int32) *starts {
+func (g *Graph) startAll(counts []int32) *startSearch {
 	n := len(g.sorted)
-	types := len(g.sorted) + len(g.sortedF)
-	s := &starts{
-		Graph:     g,
-		state:     make([]uint8, n),
-		missing:   make([]int32, n),
-		held:      make([]bool, n),
-		needs:     make(rows, n),
-		published: make([]bool, types),
-		followed:  make(map[*int32]bool),
+	types := len(g.sorted) + len(g.sortedFacets)
+	s := &startSearch{
+		Graph:            g,
+		state:            make([]uint8, n),
+		unmetConditions:  make([]int32, n),
+		hasStartedParent: make([]bool, n),
+		needs:            make(rows, n),
+		published:        make([]bool, types),
+		followedRows:     make(map[*int32]bool),
 	}
 
 	var space arena
 	for r := range g.sorted {
 		if counts == nil || counts[r] > 0 {
-			s.state[r] = waits
+			s.state[r] = stateWaiting
 			s.countConditions(int32(r), &space)
 		}
 	}
@@ -108,10 +108,10 @@ func (g *Graph) startAll(counts []int32) *starts {
 	for len(s.ready) > 0 {
 		r := s.ready[len(s.ready)-1]
 		s.ready = s.ready[:len(s.ready)-1]
-		if s.state[r] == waits {
-			s.state[r] = started
+		if s.state[r] == stateWaiting {
+			s.state[r] = stateStarted
 			s.publish(r)
-			s.hold(r)
+			s.releaseChildren(r)
 		}
 	}
 
@@ -119,15 +119,15 @@ func (g *Graph) startAll(counts []int32) *starts {
 }
 
 // countConditions counts the conditions for the start of a component.
-func (s *starts) countConditions(r int32, space *arena) {
+func (s *startSearch) countConditions(r int32, space *arena) {
 	for _, i := range s.imports[r] {
 		if i.Optional || i.External {
 			continue
 		}
 
-		t := s.typeOf(i.Prefix)
-		if t == none {
-			s.state[r] = hopeless
+		t := s.typeNumber(i.Prefix)
+		if t == noRank {
+			s.state[r] = stateHopeless
 			continue
 		}
 
@@ -136,38 +136,38 @@ func (s *starts) countConditions(r int32, space *arena) {
 		}
 	}
 
-	s.needs[r] = space.cut()
-	s.missing[r] = int32(len(s.needs[r]))
+	s.needs[r] = space.finishRow()
+	s.unmetConditions[r] = int32(len(s.needs[r]))
 	if len(s.ancestors[r]) > 0 {
-		s.missing[r]++
+		s.unmetConditions[r]++
 	}
-	if s.missing[r] == 0 {
+	if s.unmetConditions[r] == 0 {
 		s.ready = append(s.ready, r)
 	}
 }
 
-// release marks one condition of a component as met.
-func (s *starts) release(r int32) {
-	s.missing[r]--
-	if s.missing[r] == 0 {
+// meetCondition marks one condition of a component as met.
+func (s *startSearch) meetCondition(r int32) {
+	s.unmetConditions[r]--
+	if s.unmetConditions[r] == 0 {
 		s.ready = append(s.ready, r)
 	}
 }
 
 // publish marks the imports that a started component satisfies.
-func (s *starts) publish(r int32) {
+func (s *startSearch) publish(r int32) {
 	for _, super := range s.supers[r] {
-		s.answer(r, super)
+		s.publishType(r, super)
 	}
 
 	for _, f := range s.facetsOf[r] {
-		s.answer(r, int32(len(s.sorted))+f)
+		s.publishType(r, int32(len(s.sorted))+f)
 	}
 }
 
 // publishType marks type t as published if the started component r exports its variables, and meets one condition of
 // each component that waits for t.
-func (s *starts) answer(r, t int32) {
+func (s *startSearch) publishType(r, t int32) {
 	if s.published[t] || len(s.waiting[t]) == 0 || !s.publishes(r, t) {
 		return
 	}
@@ -175,15 +175,15 @@ func (s *starts) answer(r, t int32) {
 	s.published[t] = true
 
 	for _, w := range s.waiting[t] {
-		s.release(w)
+		s.meetCondition(w)
 	}
 }
 
 // publishes reports whether component r exports variables whose prefix is type t, which r is or inherits from. Every
 // exporting type exports under its own name, and so do the components that inherit from it, except in a cycle of
 // inheritance.
-func (s *starts) publishes(r, t int32) bool {
-	all := Import{Prefix: s.name(t), Name: "*"}
+func (s *startSearch) publishes(r, t int32) bool {
+	all := Import{Prefix: s.typeName(t), Name: "*"}
 	switch n := int32(len(s.sorted)); {
 	case t >= n:
 		return Answered(s.facetExports[t-n], all)
@@ -196,27 +196,27 @@ func (s *starts) publishes(r, t int32) bool {
 
 // releaseChildren records that the components which r can contain have a parent that can start. Rows that components
 // share are followed once.
-func (s *starts) hold(r int32) {
+func (s *startSearch) releaseChildren(r int32) {
 	row := s.children[r]
-	if len(row) == 0 || s.followed[&row[0]] {
+	if len(row) == 0 || s.followedRows[&row[0]] {
 		return
 	}
 
-	s.followed[&row[0]] = true
+	s.followedRows[&row[0]] = true
 
 	for _, k := range row {
-		if !s.held[k] {
-			s.held[k] = true
-			s.release(k)
+		if !s.hasStartedParent[k] {
+			s.hasStartedParent[k] = true
+			s.meetCondition(k)
 		}
 	}
 }
 
 // waitGraph returns, for each component that cannot start, the components that it waits for.
-func (s *starts) waitGraph() [][]int32 {
+func (s *startSearch) waitGraph() [][]int32 {
 	next := make([][]int32, len(s.sorted))
 	for r := range s.sorted {
-		if s.state[r] != waits {
+		if s.state[r] != stateWaiting {
 			continue
 		}
 
@@ -225,16 +225,16 @@ func (s *starts) waitGraph() [][]int32 {
 				continue
 			}
 
-			for _, p := range s.bearers(t) {
-				if s.state[p] == waits && p != int32(r) && s.publishes(p, t) {
+			for _, p := range s.componentsOfType(t) {
+				if s.state[p] == stateWaiting && p != int32(r) && s.publishes(p, t) {
 					next[r] = append(next[r], p)
 				}
 			}
 		}
 
-		if !s.held[r] {
+		if !s.hasStartedParent[r] {
 			for _, a := range s.ancestors[r] {
-				if s.state[a] == waits {
+				if s.state[a] == stateWaiting {
 					next[r] = append(next[r], a)
 				}
 			}
@@ -246,16 +246,19 @@ func (s *starts) waitGraph() [][]int32 {
 
 // describeDeadlock returns the Deadlock for a group of components that wait for each other. next is the result of
 // waitGraph.
-func (s *starts) describe(group []int32, next [][]int32) Deadlock {
-	d := Deadlock{Members: s.componentsOf(rows{group}, 0), Chain: s.componentsOf(rows{shortestWay(next, group[0])}, 0)}
+func (s *startSearch) describeDeadlock(group []int32, next [][]int32) Deadlock {
+	d := Deadlock{
+		Members: s.componentsOf(rows{group}, 0),
+		Chain:   s.componentsOf(rows{shortestCycle(next, group[0])}, 0),
+	}
 	for _, r := range group {
 		for _, i := range s.imports[r] {
-			t := s.typeOf(i.Prefix)
+			t := s.typeNumber(i.Prefix)
 			if i.Optional || i.External || s.published[t] {
 				continue
 			}
 
-			if slices.ContainsFunc(s.bearers(t), func(p int32) bool {
+			if slices.ContainsFunc(s.componentsOfType(t), func(p int32) bool {
 				_, member := slices.BinarySearch(group, p)
 				return member && p != r && s.publishes(p, t)
 			}) {

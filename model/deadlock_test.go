@@ -223,9 +223,10 @@ func TestDeadlocksAreExact(t *testing.T) {
 
 		var got []string
 		for _, d := range g.Deadlocks(counts) {
-			got = append(got, names(d.Members))
+			got = append(got, namesToken(d.Members))
 			if d.Chain[0] != d.Chain[len(d.Chain)-1] || d.Chain[0] != d.Members[0] || len(d.Waits) == 0 {
-				t.Fatalf("seed %d: chain %s of %s, %d waits", seed, names(d.Chain), names(d.Members), len(d.Waits))
+				t.Fatalf("seed %d: chain %s of %s, %d waits",
+					seed, namesToken(d.Chain), namesToken(d.Members), len(d.Waits))
 			}
 		}
 

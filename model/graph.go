@@ -13,19 +13,19 @@ import (
 // A sorted set of types is therefore a sorted list of numbers.
 type Graph struct {
 	// components are in declaration order, with each name once.
-	components []*Component
-	facets     []*Facet
-	rank       ranks
-	facetRank  ranks
+	components    []*Component
+	facets        []*Facet
+	componentRank rankTable
+	facetRank     rankTable
 	// sorted holds the components by rank.
-	sorted  []*Component
-	sortedF []*Facet
+	sorted       []*Component
+	sortedFacets []*Facet
 	// rankAt holds the rank of each element of components.
 	rankAt []int32
 	// facetRankAt holds the rank of each element of facets.
-	facetAt []int32
+	facetRankAt []int32
 	// declaredCount is the number of declared types, including repeated names.
-	declared int
+	declaredCount int
 
 	// super holds the rank of the direct super component of each component, or noRank.
 	super  []int32
@@ -34,11 +34,11 @@ type Graph struct {
 	// ownFacets holds the facets that each component lists, in order.
 	ownFacets rows
 	// extendedFacets holds the facets that each facet extends, in order.
-	ownFacetsF  rows
-	superFacets rows
-	facetsOf    rows
-	members     rows
-	children    rows // MOD-40
+	extendedFacets rows
+	superFacets    rows
+	facetsOf       rows
+	members        rows
+	children       rows // MOD-40
 	// ancestors is the inverse of children (MOD-41).
 	ancestors rows
 	roots     []int32
@@ -48,15 +48,15 @@ type Graph struct {
 	facetExports [][]Variable
 	imports      [][]Import
 
-	unknown []missing
-	names   *names // see Alike
+	unknown []unknownRef
+	names   *namesToken // see Alike
 	// policies holds the policies by component, except for those equal to the default.
 	policies map[string]Policy
 
 	// These values are computed on first use, because only checks need them. Graphs that have the same result share it.
-	cycles *lazy[[][]int32]
-	open   *lazy[[]open]
-	asked  *lazy[[][]string]
+	cycles        *lazy[[][]int32]
+	faultyImports *lazy[[]faultyImport]
+	importedNames *lazy[[][]string]
 
 	// history records how this graph was updated from a previous graph.
 	history
@@ -64,13 +64,13 @@ type Graph struct {
 
 // unknownRef is a reference to a type that does not exist. It is identified by the rank of its owner and its index in
 // the property.
-type missing struct {
-	owner int32
-	facet bool
+type unknownRef struct {
+	owner        int32
+	ownerIsFacet bool
 	// inChildren is true if the reference is in the property children. Otherwise it is in extends or facets.
-	child  bool
-	at     int
-	wanted Want
+	inChildren bool
+	index      int
+	wanted     Want
 }
 
 // Want is the kind of type that a reference expects.
@@ -96,8 +96,8 @@ type Unknown struct {
 	Wanted Want
 }
 
-// none is the rank of a missing type.
-const none = int32(-1)
+// noRank is the rank of a missing type.
+const noRank = int32(-1)
 
 // rows is a relation between types. For each rank, it has a row with the related ranks. Rows may share memory.
 type rows [][]int32
@@ -105,36 +105,36 @@ type rows [][]int32
 // NewGraph computes a graph. If several declarations have one name, the first counts (MOD-36). Unknown names are
 // ignored. It terminates on every cycle (MOD-60).
 func NewGraph(components []*Component, facets []*Facet) *Graph {
-	g := &Graph{declared: len(components) + len(facets), names: new(names)}
+	g := &Graph{declaredCount: len(components) + len(facets), names: new(namesToken)}
 	setRankedTypes(g, rankByName(components, componentName), rankByName(facets, facetName))
-	g.relate()
-	g.contain()
-	g.qualify()
-	g.postpone()
-	g.id = new(identity)
+	g.computeInheritance()
+	g.computeContainment()
+	g.computeEffectiveProperties()
+	g.initLazyValues()
+	g.id = new(graphID)
 
 	return g
 }
 
-// postpone sets up the values that are computed on first use.
-func (g *Graph) postpone() {
-	g.cycles = later(g.findCycles)
-	g.open = later(g.findOpen)
-	g.asked = later(g.findAsked)
+// initLazyValues sets up the values that are computed on first use.
+func (g *Graph) initLazyValues() {
+	g.cycles = newLazy(g.findCycles)
+	g.faultyImports = newLazy(g.findFaultyImports)
+	g.importedNames = newLazy(g.findImportedNames)
 }
 
 // setRankedTypes stores the components and facets in g, sorted by name.
 //
 // It is not a method, because the compiler would then instantiate ranked again in every package that uses Graph.
-func setRankedTypes(g *Graph, c ranked[*Component], f ranked[*Facet]) {
-	g.components = c.kept
+func setRankedTypes(g *Graph, c rankedTypes[*Component], f rankedTypes[*Facet]) {
+	g.components = c.declared
 	g.sorted = c.sorted
-	g.rank = c.ranks
-	g.rankAt = c.at
-	g.facets = f.kept
-	g.sortedF = f.sorted
+	g.componentRank = c.ranks
+	g.rankAt = c.rankAt
+	g.facets = f.declared
+	g.sortedFacets = f.sorted
 	g.facetRank = f.ranks
-	g.facetAt = f.at
+	g.facetRankAt = f.rankAt
 }
 
 func componentName(c *Component) string { return c.Name }
@@ -151,35 +151,35 @@ func (g *Graph) Facets() []*Facet { return g.facets }
 func (g *Graph) Unknown() []Unknown {
 	out := make([]Unknown, len(g.unknown))
 	for i, m := range g.unknown {
-		out[i] = g.describe(m)
+		out[i] = g.describeUnknown(m)
 	}
 	return out
 }
 
-func (g *Graph) describe(m missing) Unknown {
-	if m.facet {
-		f := g.sortedF[m.owner]
+func (g *Graph) describeUnknown(m unknownRef) Unknown {
+	if m.ownerIsFacet {
+		f := g.sortedFacets[m.owner]
 		refs := f.Extends
-		if m.child {
+		if m.inChildren {
 			refs = f.Children
 		}
-		return Unknown{f.Name, f.Origin, refs[m.at], m.wanted}
+		return Unknown{f.Name, f.Origin, refs[m.index], m.wanted}
 	}
 
 	c := g.sorted[m.owner]
 	switch {
-	case m.child:
-		return Unknown{c.Name, c.Origin, c.Children[m.at], m.wanted}
+	case m.inChildren:
+		return Unknown{c.Name, c.Origin, c.Children[m.index], m.wanted}
 	case m.wanted == WantComponent:
 		return Unknown{c.Name, c.Origin, c.Extends, m.wanted}
 	}
 
-	return Unknown{c.Name, c.Origin, c.Facets[m.at], m.wanted}
+	return Unknown{c.Name, c.Origin, c.Facets[m.index], m.wanted}
 }
 
 // Component returns the component with a name, or nil if there is none.
 func (g *Graph) Component(name string) *Component {
-	if i := g.rank.get(name); i != none {
+	if i := g.componentRank.get(name); i != noRank {
 		return g.sorted[i]
 	}
 	return nil
@@ -187,8 +187,8 @@ func (g *Graph) Component(name string) *Component {
 
 // Facet returns the facet with a name, or nil if there is none.
 func (g *Graph) Facet(name string) *Facet {
-	if i := g.facetRank.get(name); i != none {
-		return g.sortedF[i]
+	if i := g.facetRank.get(name); i != noRank {
+		return g.sortedFacets[i]
 	}
 	return nil
 }
@@ -197,43 +197,49 @@ func (g *Graph) Facet(name string) *Facet {
 func (g *Graph) Roots() []*Component { return g.componentsOf(rows{g.roots}, 0) }
 
 // Supers returns c and the components that it extends, the nearest first.
-func (g *Graph) Supers(c *Component) []*Component { return g.componentsOf(g.supers, g.of(c)) }
+func (g *Graph) Supers(c *Component) []*Component {
+	return g.componentsOf(g.supers, g.rankOfComponent(c))
+}
 
 // Subs returns the components that extend c, directly or not, sorted by name.
-func (g *Graph) Subs(c *Component) []*Component { return g.componentsOf(g.subs, g.of(c)) }
+func (g *Graph) Subs(c *Component) []*Component { return g.componentsOf(g.subs, g.rankOfComponent(c)) }
 
 // FacetsOf returns the facets of c and of its super components, with the facets they extend, sorted by name.
-func (g *Graph) FacetsOf(c *Component) []*Facet { return g.facetsAt(g.facetsOf, g.of(c)) }
+func (g *Graph) FacetsOf(c *Component) []*Facet { return g.facetsAt(g.facetsOf, g.rankOfComponent(c)) }
 
 // SuperFacets returns the facets that f extends, directly or not, sorted by name; it includes f only in a cycle.
-func (g *Graph) SuperFacets(f *Facet) []*Facet { return g.facetsAt(g.superFacets, g.ofFacet(f)) }
+func (g *Graph) SuperFacets(f *Facet) []*Facet { return g.facetsAt(g.superFacets, g.rankOfFacet(f)) }
 
 // Members returns the components that have the facet, sorted by name.
-func (g *Graph) Members(f *Facet) []*Component { return g.componentsOf(g.members, g.ofFacet(f)) }
+func (g *Graph) Members(f *Facet) []*Component { return g.componentsOf(g.members, g.rankOfFacet(f)) }
 
 // Children returns the components that may be deployed on c, sorted by name (MOD-40).
-func (g *Graph) Children(c *Component) []*Component { return g.componentsOf(g.children, g.of(c)) }
+func (g *Graph) Children(c *Component) []*Component {
+	return g.componentsOf(g.children, g.rankOfComponent(c))
+}
 
 // Ancestors returns the components that c may be deployed on, sorted by name (MOD-41).
-func (g *Graph) Ancestors(c *Component) []*Component { return g.componentsOf(g.ancestors, g.of(c)) }
+func (g *Graph) Ancestors(c *Component) []*Component {
+	return g.componentsOf(g.ancestors, g.rankOfComponent(c))
+}
 
 // IsRoot reports whether c has no ancestor (MOD-44).
 func (g *Graph) IsRoot(c *Component) bool {
-	i := g.of(c)
-	return i != none && len(g.ancestors[i]) == 0
+	i := g.rankOfComponent(c)
+	return i != noRank && len(g.ancestors[i]) == 0
 }
 
 // IsOrphan reports whether no component has the facet (MOD-66).
 func (g *Graph) IsOrphan(f *Facet) bool {
-	i := g.ofFacet(f)
-	return i != none && len(g.members[i]) == 0
+	i := g.rankOfFacet(f)
+	return i != noRank && len(g.members[i]) == 0
 }
 
 // MayContain reports whether child may be deployed on parent (MOD-95).
 func (g *Graph) MayContain(parent, child *Component) bool {
-	p := g.of(parent)
-	c := g.of(child)
-	if p == none || c == none {
+	p := g.rankOfComponent(parent)
+	c := g.rankOfComponent(child)
+	if p == noRank || c == noRank {
 		return false
 	}
 
@@ -243,14 +249,14 @@ func (g *Graph) MayContain(parent, child *Component) bool {
 
 // Extends reports whether c is super or extends it, directly or not.
 func (g *Graph) Extends(c, super *Component) bool {
-	i := g.of(c)
-	s := g.of(super)
-	return i != none && slices.Contains(g.supers[i], s)
+	i := g.rankOfComponent(c)
+	s := g.rankOfComponent(super)
+	return i != noRank && slices.Contains(g.supers[i], s)
 }
 
 // Installer returns the effective installer of c; "" if there is none (MOD-50).
 func (g *Graph) Installer(c *Component) string {
-	if i := g.of(c); i != none {
+	if i := g.rankOfComponent(c); i != noRank {
 		return g.installer[i]
 	}
 	return ""
@@ -277,7 +283,7 @@ func (g *Graph) IsMachine(c *Component) bool {
 
 // Exports returns the exports of c under their full names, sorted by full name (MOD-72).
 func (g *Graph) Exports(c *Component) []Variable {
-	if i := g.of(c); i != none {
+	if i := g.rankOfComponent(c); i != noRank {
 		return g.exports[i]
 	}
 	return nil
@@ -285,7 +291,7 @@ func (g *Graph) Exports(c *Component) []Variable {
 
 // FacetExports returns the exports of a facet under their full names, sorted by full name (MOD-71).
 func (g *Graph) FacetExports(f *Facet) []Variable {
-	if i := g.ofFacet(f); i != none {
+	if i := g.rankOfFacet(f); i != noRank {
 		return g.facetExports[i]
 	}
 	return nil
@@ -293,22 +299,22 @@ func (g *Graph) FacetExports(f *Facet) []Variable {
 
 // Imports returns the imports of c, including inherited ones, which come first (MOD-76).
 func (g *Graph) Imports(c *Component) []Import {
-	if i := g.of(c); i != none {
+	if i := g.rankOfComponent(c); i != noRank {
 		return g.imports[i]
 	}
 	return nil
 }
 
-func (g *Graph) of(c *Component) int32 {
+func (g *Graph) rankOfComponent(c *Component) int32 {
 	if c == nil {
-		return none
+		return noRank
 	}
-	return g.rank.get(c.Name)
+	return g.componentRank.get(c.Name)
 }
 
-func (g *Graph) ofFacet(f *Facet) int32 {
+func (g *Graph) rankOfFacet(f *Facet) int32 {
 	if f == nil {
-		return none
+		return noRank
 	}
 	return g.facetRank.get(f.Name)
 }
@@ -316,7 +322,7 @@ func (g *Graph) ofFacet(f *Facet) int32 {
 // componentsOf returns the components in row i of a relation. The result is a copy, because callers must not share
 // memory with the graph.
 func (g *Graph) componentsOf(r rows, i int32) []*Component {
-	if i == none || len(r[i]) == 0 {
+	if i == noRank || len(r[i]) == 0 {
 		return nil
 	}
 
@@ -330,13 +336,13 @@ func (g *Graph) componentsOf(r rows, i int32) []*Component {
 
 // facetsAt returns the facets in row i of a relation.
 func (g *Graph) facetsAt(r rows, i int32) []*Facet {
-	if i == none || len(r[i]) == 0 {
+	if i == noRank || len(r[i]) == 0 {
 		return nil
 	}
 
 	out := make([]*Facet, len(r[i]))
 	for k, j := range r[i] {
-		out[k] = g.sortedF[j]
+		out[k] = g.sortedFacets[j]
 	}
 
 	return out

@@ -56,7 +56,7 @@ func shown(list []model.Variable) string {
 	return strings.Join(out, ", ")
 }
 
-func names(list []*model.Component) string {
+func namesToken(list []*model.Component) string {
 	var out []string
 	for _, c := range list {
 		out = append(out, c.Name)
@@ -163,14 +163,14 @@ func TestContainment(t *testing.T) {
 
 	of := g.Component
 	for what, pair := range map[string][2]string{
-		"children of R":  {names(g.Children(of("R"))), "A B"},
-		"children of S":  {names(g.Children(of("S"))), "A B"},
-		"ancestors of B": {names(g.Ancestors(of("B"))), "R S"},
-		"roots":          {names(g.Roots()), "R S"},
-		"subs of A":      {names(g.Subs(of("A"))), "B"},
-		"supers of B":    {names(g.Supers(of("B"))), "B A"},
+		"children of R":  {namesToken(g.Children(of("R"))), "A B"},
+		"children of S":  {namesToken(g.Children(of("S"))), "A B"},
+		"ancestors of B": {namesToken(g.Ancestors(of("B"))), "R S"},
+		"roots":          {namesToken(g.Roots()), "R S"},
+		"subs of A":      {namesToken(g.Subs(of("A"))), "B"},
+		"supers of B":    {namesToken(g.Supers(of("B"))), "B A"},
 		"facets of B":    {facetNames(g.FacetsOf(of("B"))), "hosted"},
-		"members":        {names(g.Members(g.Facet("hosted"))), "A B"},
+		"members":        {namesToken(g.Members(g.Facet("hosted"))), "A B"},
 		"installer of B": {g.Installer(of("B")), "script"},
 		"installer of S": {g.Installer(of("S")), "Target"},
 	} {
@@ -208,7 +208,7 @@ func TestNames(t *testing.T) {
 		t.Error("the first declaration counts")
 	}
 
-	if got := names(g.Children(first)); got != "both" {
+	if got := namesToken(g.Children(first)); got != "both" {
 		t.Errorf("children %q", got)
 	}
 
@@ -361,9 +361,10 @@ func TestGraphsAgainstTheSpecification(t *testing.T) {
 			byName := func(x, y *model.Component) int { return strings.Compare(x.Name, y.Name) }
 			slices.SortFunc(children, byName)
 			slices.SortFunc(ancestors, byName)
-			if names(g.Children(a)) != names(children) || names(g.Ancestors(a)) != names(ancestors) {
+			if namesToken(g.Children(a)) != namesToken(children) ||
+				namesToken(g.Ancestors(a)) != namesToken(ancestors) {
 				t.Fatalf("replay with seed %d: %s holds %q, want %q; stands on %q, want %q", seed, a.Name,
-					names(g.Children(a)), names(children), names(g.Ancestors(a)), names(ancestors))
+					namesToken(g.Children(a)), namesToken(children), namesToken(g.Ancestors(a)), namesToken(ancestors))
 			}
 
 			if !reflect.DeepEqual(g.Supers(a), n.supers(a)) || len(g.FacetsOf(a)) != len(n.facets(a)) {

@@ -2,18 +2,18 @@ package model
 
 import "slices"
 
-// identity identifies a graph by its address.
-type identity struct{ _ byte }
+// graphID identifies a graph by its address.
+type graphID struct{ _ byte }
 
 // history records how a graph was updated from an earlier one.
 type history struct {
-	id *identity
+	id *graphID
 	// previousID identifies the graph that this graph was computed from. It is nil if there was none.
-	from *identity
+	previousID *graphID
 	// touched and touchedFacets mark, by rank, the touched types: the components and facets whose findings may differ
 	// from their findings in the previous graph. They are nil if there are none.
-	touched, touchedF []bool
-	renamed           bool
+	touched, touchedFacets []bool
+	renamed                bool
 }
 
 // Difference lists what changed since an earlier graph. A type that is not listed has the same content, though its
@@ -34,7 +34,7 @@ func (g *Graph) Since(old *Graph) (d Difference, known bool) {
 		return d, false
 	case g.id == old.id:
 		return d, true
-	case g.from != old.id:
+	case g.previousID != old.id:
 		return d, false
 	}
 
@@ -46,9 +46,9 @@ func (g *Graph) Since(old *Graph) (d Difference, known bool) {
 		}
 	}
 
-	for r, is := range g.touchedF {
+	for r, is := range g.touchedFacets {
 		if is {
-			d.Facets = append(d.Facets, g.sortedF[r])
+			d.Facets = append(d.Facets, g.sortedFacets[r])
 		}
 	}
 
@@ -57,9 +57,11 @@ func (g *Graph) Since(old *Graph) (d Difference, known bool) {
 
 // markTouched marks the changed types as touched, and all types whose findings may change with them. It returns the
 // names of the types from which different variables are now imported.
-func (g *Graph) touch(old *Graph, changed, changedF []int32, done, doneF []bool) (asked map[string]bool) {
-	g.touched = negated(done)
-	g.touchedF = negated(doneF)
+func (g *Graph) markTouched(
+	old *Graph, changed, changedFacets []int32, done, doneFacets []bool,
+) (asked map[string]bool) {
+	g.touched = negateAll(done)
+	g.touchedFacets = negateAll(doneFacets)
 
 	asked = make(map[string]bool)
 	others := false
@@ -73,20 +75,20 @@ func (g *Graph) touch(old *Graph, changed, changedF []int32, done, doneF []bool)
 		others = others || !slices.EqualFunc(a.Exports, b.Exports, sameName)
 	}
 
-	for _, f := range changedF {
-		others = others || !slices.EqualFunc(old.sortedF[f].Exports, g.sortedF[f].Exports, sameName)
+	for _, f := range changedFacets {
+		others = others || !slices.EqualFunc(old.sortedFacets[f].Exports, g.sortedFacets[f].Exports, sameName)
 	}
 
-	said := make(map[string]bool) // These are the types whose variables were renamed, added or removed.
+	changedExporters := make(map[string]bool) // These are the types whose variables were renamed, added or removed.
 	for r, is := range g.touched {
 		if is && others {
-			g.addTypes(said, int32(r))
+			g.addInheritedTypeNames(changedExporters, int32(r))
 		}
 	}
 
-	g.touchAsked(asked)
-	g.touchAround()
-	g.touchAskers(said)
+	g.touchExporters(asked)
+	g.touchSupers()
+	g.touchImporters(changedExporters)
 
 	return asked
 }
@@ -99,25 +101,25 @@ func addPrefixes(names map[string]bool, imports []Import) {
 
 func sameName(a, b Variable) bool { return a.Name == b.Name }
 
-// addTypes adds the names of all types that a component is or inherits from.
-func (g *Graph) addTypes(names map[string]bool, r int32) {
+// addInheritedTypeNames adds the names of all types that a component is or inherits from.
+func (g *Graph) addInheritedTypeNames(names map[string]bool, r int32) {
 	for _, s := range g.supers[r] {
 		names[g.sorted[s].Name] = true
 	}
 
 	for _, f := range g.facetsOf[r] {
-		names[g.sortedF[f].Name] = true
+		names[g.sortedFacets[f].Name] = true
 	}
 }
 
 // touchImporters marks the components that import from the named types as touched, because their recipes use those
 // variables.
-func (g *Graph) touchAskers(names map[string]bool) {
+func (g *Graph) touchImporters(names map[string]bool) {
 	if len(names) == 0 {
 		return
 	}
 
-	wanted := nameFilter(names)
+	wanted := newNameFilter(names)
 	for r, c := range g.sorted {
 		if slices.ContainsFunc(c.Imports, func(i Import) bool { return wanted.has(i.Prefix) }) {
 			g.touched[r] = true
@@ -128,7 +130,7 @@ func (g *Graph) touchAskers(names map[string]bool) {
 	}
 }
 
-func negated(list []bool) []bool {
+func negateAll(list []bool) []bool {
 	out := make([]bool, len(list))
 	for i, b := range list {
 		out[i] = !b
@@ -137,14 +139,14 @@ func negated(list []bool) []bool {
 }
 
 // touchExporters marks the types whose variables are exported with one of the prefixes as touched.
-func (g *Graph) touchAsked(prefixes map[string]bool) {
+func (g *Graph) touchExporters(prefixes map[string]bool) {
 	for name := range prefixes { // the order does not matter, because the result is a set
-		if r := g.rank.get(name); r != none {
+		if r := g.componentRank.get(name); r != noRank {
 			g.touchAll(g.supers[r], g.subs[r], g.facetsOf[r])
 		}
 
-		if f := g.facetRank.get(name); f != none {
-			g.touchedF[f] = true
+		if f := g.facetRank.get(name); f != noRank {
+			g.touchedFacets[f] = true
 			g.touchAll(g.members[f], nil, g.superFacets[f])
 		}
 	}
@@ -161,13 +163,13 @@ func (g *Graph) touchAll(components, more, facets []int32) {
 	}
 
 	for _, f := range facets {
-		g.touchedF[f] = true
+		g.touchedFacets[f] = true
 	}
 }
 
 // touchSupers marks the types that touched components inherit from as touched, because whether their exports are used
 // depends on the components that inherit them.
-func (g *Graph) touchAround() {
+func (g *Graph) touchSupers() {
 	for r, is := range slices.Clone(g.touched) {
 		if is {
 			g.touchAll(g.supers[r], nil, g.facetsOf[r])

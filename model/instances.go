@@ -11,9 +11,9 @@ func Walk(roots []*Instance) iter.Seq2[string, *Instance] {
 	return func(yield func(string, *Instance) bool) { walk("", roots, yield) }
 }
 
-func walk(above string, list []*Instance, yield func(string, *Instance) bool) bool {
+func walk(parentPath string, list []*Instance, yield func(string, *Instance) bool) bool {
 	for _, i := range list {
-		path := above + "/" + i.Name
+		path := parentPath + "/" + i.Name
 		if !yield(path, i) || !walk(path, i.Children, yield) {
 			return false
 		}
@@ -36,7 +36,7 @@ func Branch(roots []*Instance, path string) []*Instance {
 	var branch []*Instance
 	list := roots
 	for name := range strings.SplitSeq(strings.TrimPrefix(path, "/"), "/") {
-		next := named(list, name)
+		next := findByName(list, name)
 		if next == nil {
 			return nil
 		}
@@ -47,7 +47,7 @@ func Branch(roots []*Instance, path string) []*Instance {
 	return branch
 }
 
-func named(list []*Instance, name string) *Instance {
+func findByName(list []*Instance, name string) *Instance {
 	for _, i := range list {
 		if i.Name == name {
 			return i
@@ -88,8 +88,8 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 	out := make([]Variable, len(declared), len(declared)+len(i.Overrides))
 	copy(out, declared)
 
-	out = override(out, i.Overrides)
-	withSecretRefs(out, path)
+	out = applyOverrides(out, i.Overrides)
+	setSecretRefs(out, path)
 	for k := range out {
 		v := &out[k]
 		if address != "" && IsAddress(v.Name) && !IsStandIn(i) {
@@ -113,7 +113,7 @@ func WithAddress(exports []Variable, address string) []Variable {
 		return out
 	}
 
-	withAddressIn(out, address)
+	replaceAddressPlaceholders(out, address)
 
 	for k := range out {
 		if IsAddress(out[k].Name) {
@@ -133,7 +133,7 @@ func IsAddress(full string) bool {
 
 // applyOverrides applies the values of an instance to its exports. Local names are applied first, so that full names
 // win (MOD-112).
-func override(exports []Variable, list []Override) []Variable {
+func applyOverrides(exports []Variable, list []Override) []Variable {
 	declared := len(exports)
 	for _, o := range list {
 		switch local := Overridden(exports[:declared], o.Name); {
@@ -145,7 +145,7 @@ func override(exports []Variable, list []Override) []Variable {
 			for _, k := range local.Local {
 				exports[k].Value = Text(o.Value)
 			}
-			exports = setOwn(exports, declared, o)
+			exports = setInstanceVariable(exports, declared, o)
 		}
 	}
 
@@ -160,7 +160,7 @@ func override(exports []Variable, list []Override) []Variable {
 
 // setInstanceVariable adds a variable without prefix, which only the instance has. If a name is repeated, the last
 // value wins.
-func setOwn(exports []Variable, declared int, o Override) []Variable {
+func setInstanceVariable(exports []Variable, declared int, o Override) []Variable {
 	for k := declared; k < len(exports); k++ {
 		if exports[k].Name == o.Name {
 			exports[k].Value = Text(o.Value)
@@ -219,13 +219,13 @@ func MetaVariables(path, component string) []string {
 		"ROBOCONF_INSTANCE_NAME", name,
 		"ROBOCONF_INSTANCE_PATH", path,
 		"ROBOCONF_COMPONENT_NAME", component,
-		"ROBOCONF_CLEAN_INSTANCE_PATH", clean(inner),
-		"ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH", clean(strings.Join(names, "/")),
+		"ROBOCONF_CLEAN_INSTANCE_PATH", sanitizeName(inner),
+		"ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH", sanitizeName(strings.Join(names, "/")),
 	}
 }
 
 // sanitizeName replaces every character other than an ASCII letter, digit or underscore.
-func clean(s string) string {
+func sanitizeName(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '_' || ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') {
 			return r

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-func overrides(list string) (out []model.Override) {
+func overridesExport(list string) (out []model.Override) {
 	for o := range strings.SplitSeq(list, ",") {
 		if name, value, ok := strings.Cut(strings.TrimSpace(o), "="); ok {
 			out = append(out, model.Override{Name: name, Value: value})
@@ -70,7 +70,7 @@ func TestEffectiveExports(t *testing.T) {
 		{"an unknown component", "lost", "ip=1, x=2", "10.0.0.1", "ip=10.0.0.1, x=2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			i := &model.Instance{Name: "s", Component: c.component, Overrides: overrides(c.overrides)}
+			i := &model.Instance{Name: "s", Component: c.component, Overrides: overridesExport(c.overrides)}
 			if got := shown(model.EffectiveExports(shop(), "/s", i, c.address)); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
@@ -80,7 +80,7 @@ func TestEffectiveExports(t *testing.T) {
 
 // MOD-115, step 4: meta-variables are replaced as in the table of the specification.
 func TestMetaVariables(t *testing.T) {
-	i := &model.Instance{Name: "tomcat-a", Component: "Tomcat", Overrides: overrides(
+	i := &model.Instance{Name: "tomcat-a", Component: "Tomcat", Overrides: overridesExport(
 		"a=$(ROBOCONF_INSTANCE_NAME), b=$(ROBOCONF_INSTANCE_PATH), c=$(ROBOCONF_COMPONENT_NAME), d=$(ROBOCONF_CLEAN_INSTANCE_PATH), " +
 			"e=$(ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH), f=$(roboconf_instance_name), " +
 			"g=[$(ROBOCONF_INSTANCE_NAME)$(ROBOCONF_COMPONENT_NAME)]")}
@@ -98,7 +98,7 @@ func TestEffectiveExportsLeaveTheGraphAlone(t *testing.T) {
 	model.EffectiveExports(g, "/a", &model.Instance{
 		Name:      "a",
 		Component: "My",
-		Overrides: overrides("port=1, ip=2, admin=3"),
+		Overrides: overridesExport("port=1, ip=2, admin=3"),
 	}, "x")
 
 	if after := shown(g.Exports(g.Component("My"))); after != before {
@@ -178,7 +178,7 @@ func TestPorts(t *testing.T) {
 	} {
 		if got := model.Unset(g, &model.Instance{
 			Component: c.component,
-			Overrides: overrides(c.overrides),
+			Overrides: overridesExport(c.overrides),
 		}); !slices.Equal(got, c.want) {
 			t.Errorf("%s with %q: %q, want %q", c.component, c.overrides, got, c.want)
 		}

@@ -33,25 +33,25 @@ func IsNetworkName(name string) bool {
 
 // The classes of characters in names. Names are ASCII.
 const (
-	first  = 1 << iota // may start a name
-	idByte             // may follow in an ID
-	space              // may follow in a FLEX-ID
-	paren              // may follow in an APP-NAME
+	startByte = 1 << iota // may start a name
+	idByte                // may follow in an ID
+	spaceByte             // may follow in a FLEX-ID
+	parenByte             // may follow in an APP-NAME
 )
 
-var class = classes()
+var byteClasses = buildByteClasses()
 
-func classes() (table [256]uint8) {
+func buildByteClasses() (table [256]uint8) {
 	for c := range 256 {
 		switch b := byte(c); {
 		case b == '_', 'a' <= b && b <= 'z', 'A' <= b && b <= 'Z':
-			table[c] = first | idByte
+			table[c] = startByte | idByte
 		case '0' <= b && b <= '9', b == '-', b == '.':
 			table[c] = idByte
 		case b == ' ':
-			table[c] = space
+			table[c] = spaceByte
 		case b == '(', b == ')':
-			table[c] = paren
+			table[c] = parenByte
 		}
 	}
 
@@ -60,13 +60,13 @@ func classes() (table [256]uint8) {
 
 // isName reports whether s starts with a character that may start a name, and continues with characters of the classes
 // in rest.
-func matches(s string, rest uint8) bool {
-	if s == "" || class[s[0]]&first == 0 {
+func isName(s string, rest uint8) bool {
+	if s == "" || byteClasses[s[0]]&startByte == 0 {
 		return false
 	}
 
 	for i := 1; i < len(s); i++ {
-		if class[s[i]]&rest == 0 {
+		if byteClasses[s[i]]&rest == 0 {
 			return false
 		}
 	}
@@ -75,13 +75,13 @@ func matches(s string, rest uint8) bool {
 }
 
 // IsID reports whether s is an ID.
-func IsID(s string) bool { return matches(s, idByte) }
+func IsID(s string) bool { return isName(s, idByte) }
 
 // IsFlexID reports whether s is a FLEX-ID: an ID that may contain spaces.
-func IsFlexID(s string) bool { return matches(s, idByte|space) }
+func IsFlexID(s string) bool { return isName(s, idByte|spaceByte) }
 
 // IsAppName reports whether s is an APP-NAME: a FLEX-ID that may contain parentheses.
-func IsAppName(s string) bool { return matches(s, idByte|space|paren) }
+func IsAppName(s string) bool { return isName(s, idByte|spaceByte|parenByte) }
 
 // IsTypeName reports whether s can name a component or a facet: an ID without any dot (DSL-10).
 func IsTypeName(s string) bool { return IsID(s) && strings.IndexByte(s, '.') < 0 }

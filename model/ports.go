@@ -27,7 +27,7 @@ func Unset(g *Graph, i *Instance) []string {
 	exports := g.Exports(g.Component(i.Component))
 	var names []string
 	for k, v := range exports {
-		if !v.RandomPort() || v.Value.Set || overrides(exports, i.Overrides, k) {
+		if !v.RandomPort() || v.Value.Set || overridesExport(exports, i.Overrides, k) {
 			continue
 		}
 
@@ -40,8 +40,8 @@ func Unset(g *Graph, i *Instance) []string {
 	return names
 }
 
-// overrides reports whether one of the overrides changes the export at k.
-func overrides(exports []Variable, list []Override, k int) bool {
+// overridesExport reports whether one of the overrides changes the export at k.
+func overridesExport(exports []Variable, list []Override, k int) bool {
 	return slices.ContainsFunc(list, func(o Override) bool {
 		m := Overridden(exports, o.Name)
 		return m.Full == k || (m.Full < 0 && slices.Contains(m.Local, k))

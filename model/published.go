@@ -45,7 +45,7 @@ func ParsePublishedPort(text string) (PublishedPort, error) {
 	}
 
 	var errs [3]error
-	p.Machine, errs[0] = portNumber(machine)
+	p.Machine, errs[0] = parsePort(machine)
 	if first, last, ok := ParsePortRange(host); !ok {
 		errs[1] = errNoPublishedPort
 	} else if p.Host = first; last > first {
@@ -76,16 +76,16 @@ func cutLast(text string, sign byte) (before, after string, found bool) {
 // ParsePortRange parses a port, or FIRST-LAST.
 func ParsePortRange(text string) (first, last uint16, ok bool) {
 	from, to, isRange := strings.Cut(text, "-")
-	first, err := portNumber(from)
+	first, err := parsePort(from)
 	if !isRange {
 		return first, first, err == nil
 	}
 
-	last, errLast := portNumber(to)
+	last, errLast := parsePort(to)
 	return first, last, err == nil && errLast == nil && first > 0 && first <= last
 }
 
-func portNumber(text string) (uint16, error) {
+func parsePort(text string) (uint16, error) {
 	n, err := strconv.ParseUint(text, 10, 16)
 	return uint16(n), err
 }

@@ -4,9 +4,9 @@ import "slices"
 
 // HasFacet reports whether a component has a facet, directly, through a super component or through another facet.
 func (g *Graph) HasFacet(c *Component, f *Facet) bool {
-	i := g.of(c)
-	k := g.ofFacet(f)
-	if i == none || k == none {
+	i := g.rankOfComponent(c)
+	k := g.rankOfFacet(f)
+	if i == noRank || k == noRank {
 		return false
 	}
 
@@ -16,9 +16,9 @@ func (g *Graph) HasFacet(c *Component, f *Facet) bool {
 
 // FacetExtends reports whether f extends super, directly or not.
 func (g *Graph) FacetExtends(f, super *Facet) bool {
-	i := g.ofFacet(f)
-	k := g.ofFacet(super)
-	if i == none || k == none {
+	i := g.rankOfFacet(f)
+	k := g.rankOfFacet(super)
+	if i == noRank || k == noRank {
 		return false
 	}
 
@@ -28,20 +28,20 @@ func (g *Graph) FacetExtends(f, super *Facet) bool {
 
 // typeNumber returns the number of a type. Components are numbered by rank, and facets follow them. It returns noRank
 // for an unknown name.
-func (g *Graph) typeOf(name string) int32 {
-	if r := g.rank.get(name); r != none {
+func (g *Graph) typeNumber(name string) int32 {
+	if r := g.componentRank.get(name); r != noRank {
 		return r
 	}
 
-	if f := g.facetRank.get(name); f != none {
+	if f := g.facetRank.get(name); f != noRank {
 		return int32(len(g.sorted)) + f
 	}
 
-	return none
+	return noRank
 }
 
-// bearers returns the ranks of the components that are, or extend, a type, or that have it as a facet.
-func (g *Graph) bearers(t int32) []int32 {
+// componentsOfType returns the ranks of the components that are, or extend, a type, or that have it as a facet.
+func (g *Graph) componentsOfType(t int32) []int32 {
 	if n := int32(len(g.sorted)); t >= n {
 		return g.members[t-n]
 	}
@@ -53,24 +53,24 @@ func (g *Graph) bearers(t int32) []int32 {
 	return append([]int32{t}, g.subs[t]...)
 }
 
-// name returns the name of a type by its number.
-func (g *Graph) name(t int32) string {
+// typeName returns the name of a type by its number.
+func (g *Graph) typeName(t int32) string {
 	if n := int32(len(g.sorted)); t >= n {
-		return g.sortedF[t-n].Name
+		return g.sortedFacets[t-n].Name
 	}
 	return g.sorted[t].Name
 }
 
 // findImportedNames returns, for each type, the local names that internal imports use. "*" means all names.
-func (g *Graph) findAsked() [][]string {
-	asked := make([][]string, len(g.sorted)+len(g.sortedF))
+func (g *Graph) findImportedNames() [][]string {
+	asked := make([][]string, len(g.sorted)+len(g.sortedFacets))
 	for _, c := range g.sorted {
 		for _, i := range c.Imports {
 			if i.External {
 				continue
 			}
 
-			if t := g.typeOf(i.Prefix); t != none && !slices.Contains(asked[t], i.Name) {
+			if t := g.typeNumber(i.Prefix); t != noRank && !slices.Contains(asked[t], i.Name) {
 				asked[t] = append(asked[t], i.Name)
 			}
 		}
@@ -82,43 +82,45 @@ func (g *Graph) findAsked() [][]string {
 // updateImportedNames is like findImportedNames for an updated graph, in which only the imports from the types in dirty
 // and from new types have changed. oldRanks and oldFacetRanks hold the previous ranks, or are nil if the ranks have not
 // changed.
-func (g *Graph) reask(before [][]string, old int, dirty map[string]bool, was, wasF []int32) [][]string {
+func (g *Graph) updateImportedNames(
+	before [][]string, old int, dirty map[string]bool, oldRanks, oldFacetRanks []int32,
+) [][]string {
 	n := len(g.sorted)
-	asked := make([][]string, n+len(g.sortedF))
-	if was == nil {
+	asked := make([][]string, n+len(g.sortedFacets))
+	if oldRanks == nil {
 		copy(asked, before)
 	}
 
-	for r, w := range was {
-		if w != none {
+	for r, w := range oldRanks {
+		if w != noRank {
 			asked[r] = before[w]
 		} else {
 			dirty[g.sorted[r].Name] = true
 		}
 	}
 
-	for f, w := range wasF {
-		if w != none {
+	for f, w := range oldFacetRanks {
+		if w != noRank {
 			asked[n+f] = before[old+int(w)]
 		} else {
-			dirty[g.sortedF[f].Name] = true
+			dirty[g.sortedFacets[f].Name] = true
 		}
 	}
 
 	for name := range dirty { // the order does not matter, because each name sets its own element
-		if t := g.typeOf(name); t != none {
+		if t := g.typeNumber(name); t != noRank {
 			asked[t] = nil
 		}
 	}
 
-	f := nameFilter(dirty)
+	f := newNameFilter(dirty)
 	for _, c := range g.sorted {
 		for _, i := range c.Imports {
 			if i.External || !f.has(i.Prefix) {
 				continue
 			}
 
-			if t := g.typeOf(i.Prefix); t != none && !slices.Contains(asked[t], i.Name) {
+			if t := g.typeNumber(i.Prefix); t != noRank && !slices.Contains(asked[t], i.Name) {
 				asked[t] = append(slices.Clip(asked[t]), i.Name)
 			}
 		}
@@ -127,26 +129,26 @@ func (g *Graph) reask(before [][]string, old int, dirty map[string]bool, was, wa
 	return asked
 }
 
-// nameFilter is a small set of names that is tested against many names. It compares lengths first.
-type filter struct {
-	names  map[string]bool
-	length []bool
+// newNameFilter is a small set of names that is tested against many names. It compares lengths first.
+type nameFilter struct {
+	names     map[string]bool
+	hasLength []bool
 }
 
-func nameFilter(names map[string]bool) filter {
-	f := filter{names: names}
+func newNameFilter(names map[string]bool) nameFilter {
+	f := nameFilter{names: names}
 	for n := range names { // the order does not matter, because the result is a set
-		for len(f.length) <= len(n) {
-			f.length = append(f.length, false)
+		for len(f.hasLength) <= len(n) {
+			f.hasLength = append(f.hasLength, false)
 		}
-		f.length[len(n)] = true
+		f.hasLength[len(n)] = true
 	}
 
 	return f
 }
 
-func (f filter) has(name string) bool {
-	return len(name) < len(f.length) && f.length[len(name)] && f.names[name]
+func (f nameFilter) has(name string) bool {
+	return len(name) < len(f.hasLength) && f.hasLength[len(name)] && f.names[name]
 }
 
 // Imported reports whether some component imports the variable, by its prefix and name or with a wildcard.
@@ -158,8 +160,8 @@ func (g *Graph) Imported(prefix, local string) bool {
 // Asked returns the local names of the variables that components import with this prefix; "*" means all. Callers must
 // not change the slice.
 func (g *Graph) Asked(prefix string) []string {
-	if t := g.typeOf(prefix); t != none {
-		return g.asked.get()[t]
+	if t := g.typeNumber(prefix); t != noRank {
+		return g.importedNames.get()[t]
 	}
 	return nil
 }
@@ -172,13 +174,13 @@ func (g *Graph) Unreachable() []*Component {
 		return nil // without cycles, every contained component is below a root
 	}
 
-	reached := newSet(len(g.sorted))
+	reached := newRankSet(len(g.sorted))
 	reached.clear()
 	for _, way := range g.cycles.get() {
 		reached.add(way[0])
 	}
 
-	g.reach(reached)
+	g.addReachable(reached)
 	var out []*Component
 	for r, c := range g.sorted {
 		if reached.add(int32(r)) {
@@ -189,10 +191,10 @@ func (g *Graph) Unreachable() []*Component {
 	return out
 }
 
-// reach adds the components that roots can contain. Rows that components share are followed once.
-func (g *Graph) reach(reached *set) {
+// addReachable adds the components that roots can contain. Rows that components share are followed once.
+func (g *Graph) addReachable(reached *rankSet) {
 	followed := make(map[*int32]bool)
-	visited := newSet(len(g.sorted))
+	visited := newRankSet(len(g.sorted))
 	visited.clear()
 
 	todo := slices.Clone(g.roots)
@@ -213,7 +215,7 @@ func (g *Graph) reach(reached *set) {
 }
 
 // Rank returns the position of a component in the list sorted by name; -1 if there is none of that name.
-func (g *Graph) Rank(name string) int { return int(g.rank.get(name)) }
+func (g *Graph) Rank(name string) int { return int(g.componentRank.get(name)) }
 
 // Len returns the number of components.
 func (g *Graph) Len() int { return len(g.sorted) }
@@ -262,7 +264,7 @@ func (g *Graph) Unanswered(counts []int32) (out []Asking) {
 				continue
 			}
 
-			if t := g.typeOf(i.Prefix); t != none && g.waitsFor(int32(r), t, counts) {
+			if t := g.typeNumber(i.Prefix); t != noRank && g.lacksExporter(int32(r), t, counts) {
 				out = append(out, Asking{g.sorted[r], i})
 			}
 		}
@@ -273,10 +275,10 @@ func (g *Graph) Unanswered(counts []int32) (out []Asking) {
 
 // lacksExporter reports whether no instance publishes the variables of type t, not counting the only instance of
 // component r itself.
-func (g *Graph) waitsFor(r, t int32, counts []int32) bool {
-	all := Import{Prefix: g.name(t), Name: "*"}
+func (g *Graph) lacksExporter(r, t int32, counts []int32) bool {
+	all := Import{Prefix: g.typeName(t), Name: "*"}
 	exists := false
-	for _, p := range g.bearers(t) {
+	for _, p := range g.componentsOfType(t) {
 		if !Answered(g.exports[p], all) {
 			continue
 		}

@@ -16,8 +16,8 @@ const MaxValueBytes = 64 << 10
 
 // These placeholders stand for the address of the machine in a value until WithAddress replaces them.
 const (
-	ownAddress   = "$(ip)"
-	aboveAddress = "$(" + AncestorPrefix + "ip)" // in an instance that exports no address itself
+	ownAddressPlaceholder      = "$(ip)"
+	ancestorAddressPlaceholder = "$(" + AncestorPrefix + "ip)" // in an instance that exports no address itself
 )
 
 // Finder returns the instance at a path; nil if there is none.
@@ -40,7 +40,7 @@ func References(value string) iter.Seq[Ref] {
 
 			at += open + len("$(")
 			end := at
-			for end < len(value) && class[value[end]]&idByte != 0 {
+			for end < len(value) && byteClasses[value[end]]&idByte != 0 {
 				end++
 			}
 
@@ -91,12 +91,12 @@ func (g *Graph) ReferredAbove(c *Component, exports []Variable, name string) (at
 		return -1, nil
 	}
 
-	rest = clean(rest)
+	rest = sanitizeName(rest)
 	for _, super := range g.Supers(c) {
-		wanted, ok := strings.CutPrefix(rest, clean(super.Name)+"_")
+		wanted, ok := strings.CutPrefix(rest, sanitizeName(super.Name)+"_")
 		for k := 0; ok && k < len(exports); k++ {
 			local := localName(exports[k].Name)
-			if clean(local) == wanted {
+			if sanitizeName(local) == wanted {
 				return Referred(c.Name, exports, local), super
 			}
 		}
@@ -150,7 +150,7 @@ type resolver struct {
 	parent  *resolver // nil until a reference needs it
 	states  []resolution
 	// inProgress holds the variables that are being resolved, the outermost first.
-	open       []int
+	inProgress []int
 	unresolved []Unresolved
 }
 
@@ -169,9 +169,9 @@ func newResolver(g *Graph, path string, i *Instance, exports []Variable, address
 	}
 
 	if address == "" {
-		address = aboveAddress
+		address = ancestorAddressPlaceholder
 		if hasAddress(exports) {
-			address = ownAddress
+			address = ownAddressPlaceholder
 		}
 	}
 
@@ -201,17 +201,17 @@ func (r *resolver) resolve(k int) bool {
 	switch r.states[k] {
 	case resolving:
 		var cycle []string
-		for _, at := range r.open[slices.Index(r.open, k):] {
+		for _, at := range r.inProgress[slices.Index(r.inProgress, k):] {
 			cycle = append(cycle, localName(r.exports[at].Name))
 		}
 		r.unresolved = append(r.unresolved, Unresolved{r.exports[k].Name, cycle})
 
 	case notResolved:
 		r.states[k] = resolving
-		r.open = append(r.open, k)
+		r.inProgress = append(r.inProgress, k)
 		text, ok := r.expand(k)
 		r.states[k] = unresolvable
-		r.open = r.open[:len(r.open)-1]
+		r.inProgress = r.inProgress[:len(r.inProgress)-1]
 
 		if ok {
 			r.states[k] = resolved
@@ -228,7 +228,7 @@ func (r *resolver) expand(k int) (text string, ok bool) {
 	var b strings.Builder
 	done := 0
 	for ref := range References(text) {
-		owner, at := r.target(ref.Name)
+		owner, at := r.lookup(ref.Name)
 		value := r.address
 		switch {
 		case at < 0:
@@ -243,7 +243,7 @@ func (r *resolver) expand(k int) (text string, ok bool) {
 		}
 
 		b.WriteString(text[done : ref.Span.Start-len("$(")])
-		b.WriteString(inURL(text, value))
+		b.WriteString(escapeIfInURL(text, value))
 		done = ref.Span.End + len(")")
 
 		if b.Len() > MaxValueBytes {
@@ -255,9 +255,9 @@ func (r *resolver) expand(k int) (text string, ok bool) {
 	return b.String() + text[done:], true
 }
 
-// inURL returns a value with its blanks encoded if it becomes part of a text that is a URL. Blanks are the only
+// escapeIfInURL returns a value with its blanks encoded if it becomes part of a text that is a URL. Blanks are the only
 // characters of an instance name that a URL cannot have.
-func inURL(text, value string) string {
+func escapeIfInURL(text, value string) string {
 	scheme, _, found := strings.Cut(text, "://")
 	if !found || !IsID(scheme) || strings.Contains(text, " ") || HasSecretRef(value) {
 		return value
@@ -265,14 +265,14 @@ func inURL(text, value string) string {
 	return strings.ReplaceAll(value, " ", "%20")
 }
 
-// target returns the instance and the position of the export that a name refers to; -1 for none.
-func (r *resolver) target(name string) (owner *resolver, at int) {
+// lookup returns the instance and the position of the export that a name refers to; -1 for none.
+func (r *resolver) lookup(name string) (owner *resolver, at int) {
 	at = Referred(r.component.Name, r.exports, name)
 	if at >= 0 || !strings.HasPrefix(name, AncestorPrefix) {
 		return r, at
 	}
 
-	for owner = r.above(); owner != nil; owner = owner.above() {
+	for owner = r.parentResolver(); owner != nil; owner = owner.parentResolver() {
 		at, _ = r.graph.ReferredAbove(owner.component, owner.exports, name)
 		if at >= 0 {
 			return owner, at
@@ -284,7 +284,7 @@ func (r *resolver) target(name string) (owner *resolver, at int) {
 
 // parentResolver returns the resolver of the parent instance. It returns nil for a machine, because the agent of a
 // machine does not know what is outside of it.
-func (r *resolver) above() *resolver {
+func (r *resolver) parentResolver() *resolver {
 	path := Parent(r.path)
 	if r.parent != nil || path == "" || r.graph.IsMachine(r.component) {
 		return r.parent
@@ -298,14 +298,14 @@ func (r *resolver) above() *resolver {
 }
 
 // replaceAddressPlaceholders replaces the placeholders for the address in the resolved values of an instance, in place.
-func withAddressIn(exports []Variable, address string) {
+func replaceAddressPlaceholders(exports []Variable, address string) {
 	if !slices.ContainsFunc(exports, hasReference) {
 		return
 	}
 
-	pending := aboveAddress
+	pending := ancestorAddressPlaceholder
 	if hasAddress(exports) {
-		pending = ownAddress
+		pending = ownAddressPlaceholder
 	}
 
 	for k := range exports {

@@ -32,10 +32,10 @@ func binding(exports, values string) (*model.Graph, model.Finder) {
 		{Name: "Binding", Facets: []model.Ref{{Name: "sql"}}, Exports: variables(exports)},
 	}, []*model.Facet{{Name: "sql", Exports: variables("user=nobody")}})
 
-	i := &model.Instance{Name: "shop", Component: "Binding", Overrides: overrides(values)}
+	i := &model.Instance{Name: "shop", Component: "Binding", Overrides: overridesExport(values)}
 	for _, above := range [][3]string{{"server", "Server", "port=6000"}, {"vm", "VM"}, {"outer", "Outer"}} {
 		i = &model.Instance{
-			Name: above[0], Component: above[1], Overrides: overrides(above[2]), Children: []*model.Instance{i},
+			Name: above[0], Component: above[1], Overrides: overridesExport(above[2]), Children: []*model.Instance{i},
 		}
 	}
 

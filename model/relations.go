@@ -4,94 +4,98 @@ import "slices"
 
 // computeInheritance computes the relations of inheritance: super components and subcomponents, facets and their
 // members.
-func (g *Graph) relate() {
+func (g *Graph) computeInheritance() {
 	g.super = make([]int32, len(g.sorted))
 	var refs arena
 	g.ownFacets = make(rows, len(g.sorted))
 	for i, c := range g.sorted {
-		g.super[i] = none
+		g.super[i] = noRank
 		if c.Extends.Name != "" {
-			g.super[i] = g.rank.get(c.Extends.Name)
-			if g.super[i] == none {
-				g.unknown = append(g.unknown, missing{owner: int32(i), wanted: WantComponent})
+			g.super[i] = g.componentRank.get(c.Extends.Name)
+			if g.super[i] == noRank {
+				g.unknown = append(g.unknown, unknownRef{owner: int32(i), wanted: WantComponent})
 			}
 		}
-		g.ownFacets[i] = g.resolveFacets(&refs, missing{owner: int32(i), wanted: WantFacet}, c.Facets)
+		g.ownFacets[i] = g.resolveFacets(&refs, unknownRef{owner: int32(i), wanted: WantFacet}, c.Facets)
 	}
 
-	g.ownFacetsF = make(rows, len(g.sortedF))
-	for i, f := range g.sortedF {
-		g.ownFacetsF[i] = g.resolveFacets(&refs, missing{owner: int32(i), facet: true, wanted: WantFacet}, f.Extends)
+	g.extendedFacets = make(rows, len(g.sortedFacets))
+	for i, f := range g.sortedFacets {
+		g.extendedFacets[i] = g.resolveFacets(&refs, unknownRef{
+			owner:        int32(i),
+			ownerIsFacet: true,
+			wanted:       WantFacet,
+		}, f.Extends)
 	}
 
-	g.supers = g.climb()
+	g.supers = g.computeSupers()
 	g.subs = invert(g.supers, len(g.sorted), false)
-	g.superFacets = g.climbFacets()
-	g.facetsOf = g.spreadFacets()
-	g.members = invert(g.facetsOf, len(g.sortedF), true)
+	g.superFacets = g.computeSuperFacets()
+	g.facetsOf = g.computeFacetsOf()
+	g.members = invert(g.facetsOf, len(g.sortedFacets), true)
 }
 
 // resolveFacets turns names into ranks, in order. Repeated names count once (DSL-48).
-func (g *Graph) resolveFacets(space *arena, owner missing, refs []Ref) []int32 {
+func (g *Graph) resolveFacets(space *arena, owner unknownRef, refs []Ref) []int32 {
 	for k, r := range refs {
 		i := g.facetRank.get(r.Name)
-		if i == none {
-			owner.at = k
+		if i == noRank {
+			owner.index = k
 			g.unknown = append(g.unknown, owner)
 		} else if !slices.Contains(space.block[space.start:], i) {
 			space.push(i)
 		}
 	}
 
-	return space.cut()
+	return space.finishRow()
 }
 
 // computeSupers returns the chain of super components of each component, by following extends. A chain stops at the
 // first repetition.
-func (g *Graph) climb() rows {
+func (g *Graph) computeSupers() rows {
 	out := make(rows, len(g.super))
 	var space arena
-	seen := newSet(len(g.super))
+	seen := newRankSet(len(g.super))
 	for i := range g.super {
 		seen.clear()
-		for j := int32(i); j != none && seen.add(j); j = g.super[j] {
+		for j := int32(i); j != noRank && seen.add(j); j = g.super[j] {
 			space.push(j)
 		}
-		out[i] = space.cut()
+		out[i] = space.finishRow()
 	}
 
 	return out
 }
 
 // computeSuperFacets returns the facets that each facet extends, directly or not. A facet may have several parents.
-func (g *Graph) climbFacets() rows {
-	out := make(rows, len(g.ownFacetsF))
+func (g *Graph) computeSuperFacets() rows {
+	out := make(rows, len(g.extendedFacets))
 	var space arena
-	seen := newSet(len(g.ownFacetsF))
+	seen := newRankSet(len(g.extendedFacets))
 	var todo []int32
-	for i := range g.ownFacetsF {
+	for i := range g.extendedFacets {
 		seen.clear()
-		todo = append(todo[:0], g.ownFacetsF[i]...)
+		todo = append(todo[:0], g.extendedFacets[i]...)
 		for len(todo) > 0 {
 			f := todo[len(todo)-1]
 			todo = todo[:len(todo)-1]
 			if seen.add(f) {
 				space.push(f)
-				todo = append(todo, g.ownFacetsF[f]...)
+				todo = append(todo, g.extendedFacets[f]...)
 			}
 		}
 
-		out[i] = space.cutSorted()
+		out[i] = space.finishSortedRow()
 	}
 
 	return out
 }
 
 // computeFacetsOf returns, for each component, the facets of its super components and the facets that these extend.
-func (g *Graph) spreadFacets() rows {
+func (g *Graph) computeFacetsOf() rows {
 	out := make(rows, len(g.sorted))
 	var space arena
-	seen := newSet(len(g.sortedF))
+	seen := newRankSet(len(g.sortedFacets))
 	for i := range g.sorted {
 		if len(g.supers[i]) == 1 && len(g.ownFacets[i]) == 0 {
 			continue
@@ -108,33 +112,33 @@ func (g *Graph) spreadFacets() rows {
 			}
 		}
 
-		out[i] = space.cutSorted()
+		out[i] = space.finishSortedRow()
 	}
 
 	return out
 }
 
-// contain computes which component can contain which (MOD-40, MOD-41).
+// computeContainment computes which component can contain which (MOD-40, MOD-41).
 //
 // children(c) are the types listed by a member of supers(c) or by one of facets(c). A listed component adds the
 // components that extend it; a listed facet adds its members. Many components list only the same facet, so they share
 // one row.
-func (g *Graph) contain() {
+func (g *Graph) computeContainment() {
 	n := len(g.sorted)
-	m := len(g.sortedF)
+	m := len(g.sortedFacets)
 
-	ofType := make([]listed, n)
-	ofFacet := make([]listed, m)
+	ofType := make([]typeList, n)
+	ofFacet := make([]typeList, m)
 	for i, c := range g.sorted {
-		ofType[i] = g.resolveChildren(missing{owner: int32(i), child: true}, c.Children)
+		ofType[i] = g.resolveChildren(unknownRef{owner: int32(i), inChildren: true}, c.Children)
 	}
 
-	for i, f := range g.sortedF {
-		ofFacet[i] = g.resolveChildren(missing{owner: int32(i), facet: true, child: true}, f.Children)
+	for i, f := range g.sortedFacets {
+		ofFacet[i] = g.resolveChildren(unknownRef{owner: int32(i), ownerIsFacet: true, inChildren: true}, f.Children)
 	}
 
-	g.children = g.union(ofType, ofFacet)
-	g.ancestors = g.union(g.listers(ofType, ofFacet))
+	g.children = g.inheritedUnion(ofType, ofFacet)
+	g.ancestors = g.inheritedUnion(g.invertChildLists(ofType, ofFacet))
 	for i, a := range g.ancestors {
 		if len(a) == 0 {
 			g.roots = append(g.roots, int32(i))
@@ -143,17 +147,17 @@ func (g *Graph) contain() {
 }
 
 // typeList holds the ranks of the types that one type lists as children, or of the types that list it.
-type listed struct{ components, facets []int32 }
+type typeList struct{ components, facets []int32 }
 
 // resolveChildren resolves the names of children to components, otherwise to facets (MOD-37).
-func (g *Graph) resolveChildren(owner missing, refs []Ref) (l listed) {
+func (g *Graph) resolveChildren(owner unknownRef, refs []Ref) (l typeList) {
 	for k, r := range refs {
-		if c := g.rank.get(r.Name); c != none {
+		if c := g.componentRank.get(r.Name); c != noRank {
 			l.components = append(l.components, c)
-		} else if f := g.facetRank.get(r.Name); f != none {
+		} else if f := g.facetRank.get(r.Name); f != noRank {
 			l.facets = append(l.facets, f)
 		} else {
-			owner.at = k
+			owner.index = k
 			g.unknown = append(g.unknown, owner)
 		}
 	}
@@ -163,9 +167,9 @@ func (g *Graph) resolveChildren(owner missing, refs []Ref) (l listed) {
 
 // invertChildLists takes the children that each component and facet lists, and returns the types that list each
 // component and facet.
-func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
-	byType = make([]listed, len(ofType))
-	byFacet = make([]listed, len(ofFacet))
+func (g *Graph) invertChildLists(ofType, ofFacet []typeList) (byType, byFacet []typeList) {
+	byType = make([]typeList, len(ofType))
+	byFacet = make([]typeList, len(ofFacet))
 	for i, l := range ofType {
 		for _, c := range l.components {
 			byType[c].components = append(byType[c].components, int32(i))
@@ -191,18 +195,18 @@ func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
 
 // inheritedUnion returns, for each component, the union of the type lists of its super components and facets, expanded
 // to components.
-func (g *Graph) union(ofType, ofFacet []listed) rows {
+func (g *Graph) inheritedUnion(ofType, ofFacet []typeList) rows {
 	spreadType := make(rows, len(ofType))
 	spreadFacet := make(rows, len(ofFacet))
 
 	var space arena
-	seen := newSet(len(g.sorted))
+	seen := newRankSet(len(g.sorted))
 	for i, l := range ofType {
-		spreadType[i] = g.spread(&space, seen, l)
+		spreadType[i] = g.expandToComponents(&space, seen, l)
 	}
 
 	for i, l := range ofFacet {
-		spreadFacet[i] = g.spread(&space, seen, l)
+		spreadFacet[i] = g.expandToComponents(&space, seen, l)
 	}
 
 	out := make(rows, len(g.sorted))
@@ -210,11 +214,11 @@ func (g *Graph) union(ofType, ofFacet []listed) rows {
 	for i := range g.sorted {
 		parts = parts[:0]
 		for _, s := range g.supers[i] {
-			parts = appendPart(parts, spreadType[s])
+			parts = appendNonEmpty(parts, spreadType[s])
 		}
 
 		for _, f := range g.facetsOf[i] {
-			parts = appendPart(parts, spreadFacet[f])
+			parts = appendNonEmpty(parts, spreadFacet[f])
 		}
 
 		out[i] = space.merge(seen, parts)
@@ -225,7 +229,7 @@ func (g *Graph) union(ofType, ofFacet []listed) rows {
 
 // expandToComponents returns the components that a list of types refers to: the listed components, their subcomponents,
 // and the members of the listed facets.
-func (g *Graph) spread(space *arena, seen *set, l listed) []int32 {
+func (g *Graph) expandToComponents(space *arena, seen *rankSet, l typeList) []int32 {
 	if len(l.components) == 0 && len(l.facets) == 1 {
 		return g.members[l.facets[0]]
 	}
@@ -248,10 +252,10 @@ func (g *Graph) spread(space *arena, seen *set, l listed) []int32 {
 		}
 	}
 
-	return space.cutSorted()
+	return space.finishSortedRow()
 }
 
-func appendPart(parts [][]int32, p []int32) [][]int32 {
+func appendNonEmpty(parts [][]int32, p []int32) [][]int32 {
 	if len(p) == 0 {
 		return parts
 	}
@@ -290,18 +294,18 @@ func invert(r rows, n int, self bool) rows {
 	return out
 }
 
-// set is a set of ranks that can be emptied in constant time.
-type set struct {
+// rankSet is a set of ranks that can be emptied in constant time.
+type rankSet struct {
 	mark  []uint32
 	epoch uint32
 }
 
-func newSet(n int) *set { return &set{mark: make([]uint32, n)} }
+func newRankSet(n int) *rankSet { return &rankSet{mark: make([]uint32, n)} }
 
-func (s *set) clear() { s.epoch++ }
+func (s *rankSet) clear() { s.epoch++ }
 
 // add adds a rank to the set. It returns false if the rank was already in the set.
-func (s *set) add(i int32) bool {
+func (s *rankSet) add(i int32) bool {
 	if s.mark[i] == s.epoch {
 		return false
 	}
@@ -317,42 +321,42 @@ type arena struct {
 
 // Blocks double in size between these limits, so that a small graph allocates little.
 const (
-	firstBlock   = 64
-	largestBlock = 8192
+	minBlockSize = 64
+	maxBlockSize = 8192
 )
 
 // push appends a rank to the current row.
 func (a *arena) push(i int32) {
 	if len(a.block) == cap(a.block) {
 		row := a.block[a.start:]
-		a.block = append(make([]int32, 0, max(firstBlock, min(largestBlock, 2*cap(a.block)), 2*len(row))), row...)
+		a.block = append(make([]int32, 0, max(minBlockSize, min(maxBlockSize, 2*cap(a.block)), 2*len(row))), row...)
 		a.start = 0
 	}
 	a.block = append(a.block, i)
 }
 
 // pushNew appends a rank to the current row and adds it to seen, unless seen already has it.
-func (a *arena) pushNew(seen *set, i int32) {
+func (a *arena) pushNew(seen *rankSet, i int32) {
 	if seen.add(i) {
 		a.push(i)
 	}
 }
 
 // finishRow ends the current row and returns it.
-func (a *arena) cut() []int32 {
+func (a *arena) finishRow() []int32 {
 	row := a.block[a.start:len(a.block):len(a.block)]
 	a.start = len(a.block)
 	return row
 }
 
-func (a *arena) cutSorted() []int32 {
-	row := a.cut()
+func (a *arena) finishSortedRow() []int32 {
+	row := a.finishRow()
 	slices.Sort(row)
 	return row
 }
 
 // merge returns the union of sorted rows. A single row is shared instead of copied.
-func (a *arena) merge(seen *set, parts [][]int32) []int32 {
+func (a *arena) merge(seen *rankSet, parts [][]int32) []int32 {
 	switch len(parts) {
 	case 0:
 		return nil
@@ -368,5 +372,5 @@ func (a *arena) merge(seen *set, parts [][]int32) []int32 {
 		}
 	}
 
-	return a.cutSorted()
+	return a.finishSortedRow()
 }

@@ -5,22 +5,22 @@ import "slices"
 // reshape implements Update when types were added or removed, or their references changed. It computes the relations
 // again, but of the other results only those that can differ.
 func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
-	u := &Graph{declared: len(components) + len(facets), names: new(names)}
+	u := &Graph{declaredCount: len(components) + len(facets), names: new(namesToken)}
 	c := &comparison{old: g, new: u}
-	oldC := ranked[*Component]{g.components, g.sorted, g.rank, g.rankAt}
-	oldF := ranked[*Facet]{g.facets, g.sortedF, g.facetRank, g.facetAt}
-	newC, was := oldC.again(components, componentName)
-	newF, wasF := oldF.again(facets, facetName)
+	oldC := rankedTypes[*Component]{g.components, g.sorted, g.componentRank, g.rankAt}
+	oldF := rankedTypes[*Facet]{g.facets, g.sortedFacets, g.facetRank, g.facetRankAt}
+	newC, oldRanks := oldC.rerank(components, componentName)
+	newF, oldFacetRanks := oldF.rerank(facets, facetName)
 
-	c.was = was
-	c.wasF = wasF
+	c.oldRanks = oldRanks
+	c.oldFacetRanks = oldFacetRanks
 	setRankedTypes(u, newC, newF)
-	u.relate()
-	u.contain()
-	u.postpone()
-	u.history = history{id: new(identity), from: g.id, renamed: true}
-	c.compare()
-	c.qualify()
+	u.computeInheritance()
+	u.computeContainment()
+	u.initLazyValues()
+	u.history = history{id: new(graphID), previousID: g.id, renamed: true}
+	c.findUnchanged()
+	c.updateEffectiveProperties()
 
 	return u
 }
@@ -29,53 +29,54 @@ func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
 type comparison struct {
 	old, new *Graph
 	// oldRanks and oldFacetRanks hold the previous rank of each type, or noRank for a new type.
-	was, wasF []int32
+	oldRanks, oldFacetRanks []int32
 	// unchanged and unchangedFacets mark the types that have the same declarations and references as before.
-	own, ownF []bool
+	unchanged, unchangedFacets []bool
 }
 
-// compare finds the types with the same declaration as before.
-func (c *comparison) compare() {
+// findUnchanged finds the types with the same declaration as before.
+func (c *comparison) findUnchanged() {
 	g := c.new
 	old := c.old
-	c.own = make([]bool, len(g.sorted))
+	c.unchanged = make([]bool, len(g.sorted))
 
-	c.ownF = make([]bool, len(g.sortedF))
-	for f, t := range g.sortedF {
-		if w := c.wasF[f]; w != none {
-			o := old.sortedF[w]
-			c.ownF[f] = (o == t || (sameFacet(o, t) && sameNames(o.Children, t.Children))) &&
-				alike(g.ownFacetsF[f], old.ownFacetsF[w], c.wasF)
+	c.unchangedFacets = make([]bool, len(g.sortedFacets))
+	for f, t := range g.sortedFacets {
+		if w := c.oldFacetRanks[f]; w != noRank {
+			o := old.sortedFacets[w]
+			c.unchangedFacets[f] = (o == t || (sameFacet(o, t) && sameNames(o.Children, t.Children))) &&
+				sameTypes(g.extendedFacets[f], old.extendedFacets[w], c.oldFacetRanks)
 		}
 	}
 
 	for r, t := range g.sorted {
-		if w := c.was[r]; w != none {
+		if w := c.oldRanks[r]; w != noRank {
 			o := old.sorted[w]
-			c.own[r] = (o == t || (sameContent(o, t) && sameNames(o.Children, t.Children))) &&
-				alike(g.super[r:r+1], old.super[w:w+1], c.was) && alike(g.ownFacets[r], old.ownFacets[w], c.wasF)
+			c.unchanged[r] = (o == t || (sameContent(o, t) && sameNames(o.Children, t.Children))) &&
+				sameTypes(g.super[r:r+1], old.super[w:w+1], c.oldRanks) &&
+				sameTypes(g.ownFacets[r], old.ownFacets[w], c.oldFacetRanks)
 		}
 	}
 }
 
 // sameTypes reports whether a row of the new graph and a row of the previous graph name the same types in the same
 // order.
-func alike(row, before, was []int32) bool {
+func sameTypes(row, before, oldRanks []int32) bool {
 	return slices.EqualFunc(row, before, func(a, b int32) bool {
-		if a == none {
-			return b == none
+		if a == noRank {
+			return b == noRank
 		}
-		return was[a] == b
+		return oldRanks[a] == b
 	})
 }
 
 // updateEffectiveProperties computes the installers, imports and exports that may differ, and copies the rest from the
 // previous graph.
-func (c *comparison) qualify() {
+func (c *comparison) updateEffectiveProperties() {
 	g := c.new
 	old := c.old
 	n := len(g.sorted)
-	m := len(g.sortedF)
+	m := len(g.sortedFacets)
 
 	g.installer = make([]string, n)
 	g.imports = make([][]Import, n)
@@ -83,40 +84,40 @@ func (c *comparison) qualify() {
 	g.facetExports = make([][]Variable, m)
 
 	done := make([]bool, n)
-	doneF := make([]bool, m)
-	kept := func(r int32) bool { return c.own[r] }
+	doneFacets := make([]bool, m)
+	kept := func(r int32) bool { return c.unchanged[r] }
 
-	keptF := func(f int32) bool { return c.ownF[f] }
-	for f := range g.sortedF {
-		doneF[f] = c.ownF[f] && all(g.superFacets[f], keptF)
-		if doneF[f] {
-			g.facetExports[f] = old.facetExports[c.wasF[f]]
+	isFacetKept := func(f int32) bool { return c.unchangedFacets[f] }
+	for f := range g.sortedFacets {
+		doneFacets[f] = c.unchangedFacets[f] && allSatisfy(g.superFacets[f], isFacetKept)
+		if doneFacets[f] {
+			g.facetExports[f] = old.facetExports[c.oldFacetRanks[f]]
 		}
 	}
 
 	for r := range g.sorted {
-		done[r] = all(g.supers[r], kept) && all(g.facetsOf[r], keptF)
+		done[r] = allSatisfy(g.supers[r], kept) && allSatisfy(g.facetsOf[r], isFacetKept)
 		if done[r] {
-			w := c.was[r]
+			w := c.oldRanks[r]
 			g.installer[r] = old.installer[w]
 			g.imports[r] = old.imports[w]
 			g.exports[r] = old.exports[w]
 		}
 	}
 
-	g.touched = negated(done)
-	g.touchedF = negated(doneF)
-	asked := c.touch()
+	g.touched = negateAll(done)
+	g.touchedFacets = negateAll(doneFacets)
+	asked := c.markTouched()
 
-	if before, known := old.cycles.known(); known && len(before) == 0 {
-		g.cycles = later(g.newCycles)
+	if before, known := old.cycles.getIfComputed(); known && len(before) == 0 {
+		g.cycles = newLazy(g.findNewCycles)
 	}
 
-	g.requalify(done, doneF)
-	g.answerAgain(old, asked, c)
+	g.computeMissingProperties(done, doneFacets)
+	g.updateImportTables(old, asked, c)
 }
 
-func all(row []int32, ok func(int32) bool) bool {
+func allSatisfy(row []int32, ok func(int32) bool) bool {
 	for _, r := range row {
 		if !ok(r) {
 			return false
@@ -127,72 +128,73 @@ func all(row []int32, ok func(int32) bool) bool {
 
 // markTouched marks as touched the types whose relations changed, the types around changed types, and the types from
 // which different variables are imported. It returns the names of the last group.
-func (c *comparison) touch() map[string]bool {
+func (c *comparison) markTouched() map[string]bool {
 	g := c.new
 	old := c.old
-	said, asked := c.names()
+	said, asked := c.changedTypeNames()
 
-	held := rowPair{was: c.was}
-	holds := rowPair{was: c.was}
+	held := rowComparer{oldRanks: c.oldRanks}
+	holds := rowComparer{oldRanks: c.oldRanks}
 	for r := range g.sorted {
-		w := c.was[r]
+		w := c.oldRanks[r]
 		switch {
-		case w == none || !c.own[r]:
+		case w == noRank || !c.unchanged[r]:
 			g.touchAll(g.ancestors[r], g.children[r], nil)
-		case !alike(g.subs[r], old.subs[w], c.was), !held.same(g.ancestors[r], old.ancestors[w]),
-			!holds.same(g.children[r], old.children[w]):
+		case !sameTypes(g.subs[r], old.subs[w], c.oldRanks), !held.sameTypes(g.ancestors[r], old.ancestors[w]),
+			!holds.sameTypes(g.children[r], old.children[w]):
 			g.touched[r] = true
 		}
 	}
 
-	for f := range g.sortedF {
-		if w := c.wasF[f]; w == none || !c.ownF[f] || !alike(g.members[f], old.members[w], c.was) {
-			g.touchedF[f] = true
+	for f := range g.sortedFacets {
+		if w := c.oldFacetRanks[f]; w == noRank || !c.unchangedFacets[f] ||
+			!sameTypes(g.members[f], old.members[w], c.oldRanks) {
+			g.touchedFacets[f] = true
 		}
 	}
 
-	g.touchAsked(asked)
-	g.touchAround()
-	g.touchAskers(said)
+	g.touchExporters(asked)
+	g.touchSupers()
+	g.touchImporters(said)
 
 	return asked
 }
 
 // changedTypeNames returns the types whose variables may differ, and the types from which different variables may be
 // imported. Both include the removed types.
-func (c *comparison) names() (said, asked map[string]bool) {
-	said = make(map[string]bool)
+func (c *comparison) changedTypeNames() (changedExporters, asked map[string]bool) {
+	changedExporters = make(map[string]bool)
 	asked = make(map[string]bool)
-	for r, w := range c.was {
+	for r, w := range c.oldRanks {
 		if c.new.touched[r] {
-			c.new.addTypes(said, int32(r))
+			c.new.addInheritedTypeNames(changedExporters, int32(r))
 			addPrefixes(asked, c.new.sorted[r].Imports)
-			if w != none {
-				c.old.addTypes(said, w)
+			if w != noRank {
+				c.old.addInheritedTypeNames(changedExporters, w)
 				addPrefixes(asked, c.old.sorted[w].Imports)
 			}
 		}
 	}
 
-	for w, r := range c.now() {
-		if r == none {
-			c.old.addTypes(said, int32(w))
+	for w, r := range c.newRanks() {
+		if r == noRank {
+			c.old.addInheritedTypeNames(changedExporters, int32(w))
 			addPrefixes(asked, c.old.sorted[w].Imports)
 		}
 	}
 
-	return said, asked
+	return changedExporters, asked
 }
 
 // newRanks returns the current rank of each previous component, or noRank for a removed component.
-func (c *comparison) now() []int32 {
+func (c *comparison) newRanks() []int32 {
 	ranks := make([]int32, len(c.old.sorted))
 	for w := range ranks {
-		ranks[w] = none
+		ranks[w] = noRank
 	}
 
-	for r, w := range c.was {
-		if w != none {
+	for r, w := range c.oldRanks {
+		if w != noRank {
 			ranks[w] = int32(r)
 		}
 	}
@@ -201,14 +203,14 @@ func (c *comparison) now() []int32 {
 }
 
 // rowComparer compares rows and remembers the most recent result, because many components share a row.
-type rowPair struct {
-	was         []int32
+type rowComparer struct {
+	oldRanks    []int32
 	row, before *int32
-	alike       bool
+	lastResult  bool
 }
 
 // sameTypes is like the function sameTypes, but reuses the previous result if it is called with the same rows again.
-func (p *rowPair) same(row, before []int32) bool {
+func (p *rowComparer) sameTypes(row, before []int32) bool {
 	if len(row) != len(before) {
 		return false
 	}
@@ -219,8 +221,8 @@ func (p *rowPair) same(row, before []int32) bool {
 	if p.row != &row[0] || p.before != &before[0] {
 		p.row = &row[0]
 		p.before = &before[0]
-		p.alike = alike(row, before, p.was)
+		p.lastResult = sameTypes(row, before, p.oldRanks)
 	}
 
-	return p.alike
+	return p.lastResult
 }

@@ -24,9 +24,9 @@ type SecretRef struct {
 }
 
 const (
-	generatedStart = "${random:"
-	storedStart    = "${secret:"
-	sealedStart    = "${sealed:"
+	generatedPrefix = "${random:"
+	storedPrefix    = "${secret:"
+	sealedPrefix    = "${sealed:"
 )
 
 // Generated reports whether the manager generates the secret.
@@ -35,13 +35,13 @@ func (r SecretRef) Generated() bool { return r.Path != "" }
 // String returns the reference as values contain it: ${secret:NAME} or ${random:PATH:NAME}.
 func (r SecretRef) String() string {
 	if r.Generated() {
-		return generatedStart + r.Path + ":" + r.Name + "}"
+		return generatedPrefix + r.Path + ":" + r.Name + "}"
 	}
 	if r.Sealed {
-		return sealedStart + r.Name + "}"
+		return sealedPrefix + r.Name + "}"
 	}
 
-	return storedStart + r.Name + "}"
+	return storedPrefix + r.Name + "}"
 }
 
 // SecretRefs returns the references in a text, in order.
@@ -190,22 +190,22 @@ func cutSecretRef(text string) (before string, ref SecretRef, after string, foun
 
 // parseSecretRef parses a reference without its closing brace. Names of instances contain neither colons nor braces.
 func parseSecretRef(tag string) (ref SecretRef, ok bool) {
-	if name, stored := strings.CutPrefix(tag, storedStart); stored {
+	if name, stored := strings.CutPrefix(tag, storedPrefix); stored {
 		return SecretRef{Name: name}, name != "" && !strings.Contains(name, "{")
 	}
 
-	if name, sealed := strings.CutPrefix(tag, sealedStart); sealed {
+	if name, sealed := strings.CutPrefix(tag, sealedPrefix); sealed {
 		return SecretRef{Name: name, Sealed: true}, strings.Contains(name, ":") && !strings.Contains(name, "{")
 	}
 
-	rest, generated := strings.CutPrefix(tag, generatedStart)
+	rest, generated := strings.CutPrefix(tag, generatedPrefix)
 	ref.Path, ref.Name, _ = strings.Cut(rest, ":")
 	return ref, generated && strings.HasPrefix(rest, "/") && ref.Name != "" && !strings.Contains(rest, "{")
 }
 
 // setSecretRefs sets the value of each random secret without a value to its reference, in place. The reference is the
 // same under all prefixes.
-func withSecretRefs(exports []Variable, path string) {
+func setSecretRefs(exports []Variable, path string) {
 	for k := range exports {
 		if v := &exports[k]; v.RandomSecret() && !v.Value.Set {
 			_, local := SplitName(v.Name)

@@ -16,14 +16,14 @@ const (
 )
 
 var (
-	targetID      = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
-	notInTargetID = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+	targetIDPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
+	notInTargetID   = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 )
 
 // IsTargetID reports whether a text can be the id of a target of an application: both the manager and its store of
 // templates accept it.
 func IsTargetID(id string) bool {
-	return len(id) <= maxTargetID && targetID.MatchString(id) && !strings.HasSuffix(id, ".")
+	return len(id) <= maxTargetID && targetIDPattern.MatchString(id) && !strings.HasSuffix(id, ".")
 }
 
 // TargetID returns a valid id for a text. If letters are lost, a checksum keeps the ids of different texts apart.

@@ -15,16 +15,16 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	}
 
 	u := *g
-	u.history = history{id: new(identity), from: g.id}
+	u.history = history{id: new(graphID), previousID: g.id}
 	u.components = components
 	u.facets = facets
 	u.sorted = make([]*Component, len(components))
-	u.sortedF = make([]*Facet, len(facets))
+	u.sortedFacets = make([]*Facet, len(facets))
 
 	done := make([]bool, len(components))
-	doneF := make([]bool, len(facets))
+	doneFacets := make([]bool, len(facets))
 
-	var changed, changedF []int32
+	var changed, changedFacets []int32
 	for i, c := range components {
 		r := g.rankAt[i]
 		u.sorted[r] = c
@@ -35,15 +35,15 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	}
 
 	for i, f := range facets {
-		r := g.facetAt[i]
-		u.sortedF[r] = f
-		doneF[r] = true
+		r := g.facetRankAt[i]
+		u.sortedFacets[r] = f
+		doneFacets[r] = true
 		if old := g.facets[i]; old != f && !sameFacet(old, f) {
-			changedF = append(changedF, r)
+			changedFacets = append(changedFacets, r)
 		}
 	}
 
-	if len(changed)+len(changedF) == 0 {
+	if len(changed)+len(changedFacets) == 0 {
 		return &u
 	}
 
@@ -51,17 +51,17 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	u.imports = slices.Clone(g.imports)
 	u.exports = slices.Clone(g.exports)
 	u.facetExports = slices.Clone(g.facetExports)
-	u.spoil(changed, changedF, done, doneF)
+	u.invalidateDependents(changed, changedFacets, done, doneFacets)
 
-	asked := u.touch(g, changed, changedF, done, doneF)
-	u.requalify(done, doneF)
+	asked := u.markTouched(g, changed, changedFacets, done, doneFacets)
+	u.computeMissingProperties(done, doneFacets)
 
-	sameAnswers := u.sameAnswers(g, changed, changedF)
-	if !sameAnswers || !u.sameInstallers(g, changed, changedF) {
-		u.names = new(names)
+	sameAnswers := u.sameImportResolution(g, changed, changedFacets)
+	if !sameAnswers || !u.sameInstallers(g, changed, changedFacets) {
+		u.names = new(namesToken)
 	}
 	if !sameAnswers {
-		u.answerAgain(g, asked, nil)
+		u.updateImportTables(g, asked, nil)
 	}
 
 	return &u
@@ -69,30 +69,32 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 
 // updateImportTables sets up the lazy values faultyImports and importedNames, so that they reuse the results of the
 // previous graph. c holds the previous ranks, or is nil if the ranks have not changed.
-func (g *Graph) answerAgain(old *Graph, asked map[string]bool, c *comparison) {
-	var was, wasF, now []int32
+func (g *Graph) updateImportTables(old *Graph, asked map[string]bool, c *comparison) {
+	var oldRanks, oldFacetRanks, now []int32
 	if c != nil {
-		was = c.was
-		wasF = c.wasF
-		now = c.now()
+		oldRanks = c.oldRanks
+		oldFacetRanks = c.oldFacetRanks
+		now = c.newRanks()
 	}
 
-	g.open = later(g.findOpen)
-	g.asked = later(g.findAsked)
+	g.faultyImports = newLazy(g.findFaultyImports)
+	g.importedNames = newLazy(g.findImportedNames)
 
-	if before, known := old.open.known(); known {
-		g.open = later(func() []open { return g.reopen(before, now) })
+	if before, known := old.faultyImports.getIfComputed(); known {
+		g.faultyImports = newLazy(func() []faultyImport { return g.updateFaultyImports(before, now) })
 	}
 
-	if before, known := old.asked.known(); known {
+	if before, known := old.importedNames.getIfComputed(); known {
 		n := len(old.sorted)
-		g.asked = later(func() [][]string { return g.reask(before, n, asked, was, wasF) })
+		g.importedNames = newLazy(func() [][]string {
+			return g.updateImportedNames(before, n, asked, oldRanks, oldFacetRanks)
+		})
 	}
 }
 
 // sameImportResolution reports whether the same imports are satisfied as before, because no type imports or exports a
 // different name.
-func (g *Graph) sameAnswers(old *Graph, changed, changedF []int32) bool {
+func (g *Graph) sameImportResolution(old *Graph, changed, changedFacets []int32) bool {
 	names := func(a, b Variable) bool { return a.Name == b.Name }
 	for _, r := range changed {
 		a := old.sorted[r]
@@ -102,8 +104,8 @@ func (g *Graph) sameAnswers(old *Graph, changed, changedF []int32) bool {
 		}
 	}
 
-	for _, r := range changedF {
-		if !slices.EqualFunc(old.sortedF[r].Exports, g.sortedF[r].Exports, names) {
+	for _, r := range changedFacets {
+		if !slices.EqualFunc(old.sortedFacets[r].Exports, g.sortedFacets[r].Exports, names) {
 			return false
 		}
 	}
@@ -120,7 +122,7 @@ func sameImport(a, b Import) bool {
 // sameShape reports whether the types have the same names, in the same order, with the same references.
 func (g *Graph) sameShape(components []*Component, facets []*Facet) bool {
 	if len(components) != len(g.components) || len(facets) != len(g.facets) ||
-		len(components)+len(facets) != g.declared {
+		len(components)+len(facets) != g.declaredCount {
 		return false
 	}
 
@@ -145,24 +147,25 @@ func (g *Graph) sameShape(components []*Component, facets []*Facet) bool {
 
 // sameContent reports whether two declarations with the same references are equal. It may return false for equal ones.
 func sameContent(a, b *Component) bool {
-	return a.Installer.Name == b.Installer.Name && same(a.Exports, b.Exports) && same(a.Imports, b.Imports)
+	return a.Installer.Name == b.Installer.Name &&
+		isSameSlice(a.Exports, b.Exports) && isSameSlice(a.Imports, b.Imports)
 }
 
 func sameFacet(a, b *Facet) bool {
-	return a.Installer.Name == b.Installer.Name && same(a.Exports, b.Exports)
+	return a.Installer.Name == b.Installer.Name && isSameSlice(a.Exports, b.Exports)
 }
 
-// same reports whether two slices share their memory. Declarations that did not change share theirs.
-func same[T any](a, b []T) bool {
+// isSameSlice reports whether two slices share their memory. Declarations that did not change share theirs.
+func isSameSlice[T any](a, b []T) bool {
 	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
 }
 
 func sameNames(a, b []Ref) bool {
-	return same(a, b) || slices.EqualFunc(a, b, func(x, y Ref) bool { return x.Name == y.Name })
+	return isSameSlice(a, b) || slices.EqualFunc(a, b, func(x, y Ref) bool { return x.Name == y.Name })
 }
 
 // invalidateDependents marks everything that depends on the changed types as not computed.
-func (g *Graph) spoil(changed, changedF []int32, done, doneF []bool) {
+func (g *Graph) invalidateDependents(changed, changedFacets []int32, done, doneFacets []bool) {
 	for _, r := range changed {
 		done[r] = false
 		for _, s := range g.subs[r] {
@@ -170,11 +173,11 @@ func (g *Graph) spoil(changed, changedF []int32, done, doneF []bool) {
 		}
 	}
 
-	for _, r := range changedF {
-		doneF[r] = false
+	for _, r := range changedFacets {
+		doneFacets[r] = false
 		for f, supers := range g.superFacets {
 			if slices.Contains(supers, r) {
-				doneF[f] = false
+				doneFacets[f] = false
 			}
 		}
 
@@ -183,7 +186,7 @@ func (g *Graph) spoil(changed, changedF []int32, done, doneF []bool) {
 		}
 	}
 
-	for f, fresh := range doneF {
+	for f, fresh := range doneFacets {
 		if !fresh {
 			g.facetExports[f] = nil
 		}

@@ -129,14 +129,14 @@ func (w *world) step() {
 
 // about returns all properties of a component in a graph.
 func about(g *model.Graph, c *model.Component) string {
-	return fmt.Sprint(names(g.Supers(c)), "|", names(g.Subs(c)), "|",
-		facetNames(g.FacetsOf(c)), "|", names(g.Children(c)), "|", names(g.Ancestors(c)), "|",
+	return fmt.Sprint(namesToken(g.Supers(c)), "|", namesToken(g.Subs(c)), "|",
+		facetNames(g.FacetsOf(c)), "|", namesToken(g.Children(c)), "|", namesToken(g.Ancestors(c)), "|",
 		g.Installer(c), "|", shown(g.Exports(c)), "|", g.Imports(c), "|", asked(g, c.Name),
 		"|", asking(g.Unresolved(), c.Name), "|", asking(g.SelfImports(), c.Name))
 }
 
 func aboutFacet(g *model.Graph, f *model.Facet) string {
-	return fmt.Sprint(names(g.Members(f)), "|", facetNames(g.SuperFacets(f)),
+	return fmt.Sprint(namesToken(g.Members(f)), "|", facetNames(g.SuperFacets(f)),
 		"|", shown(g.FacetExports(f)), "|", asked(g, f.Name))
 }
 
@@ -166,13 +166,14 @@ func whole(g *model.Graph) string {
 		fmt.Fprintln(&b, f.Name, aboutFacet(g, f))
 	}
 
-	fmt.Fprintln(&b, names(g.Roots()), len(g.Unknown()), names(g.Unreachable()), names(g.ExtendingThemselves()))
+	fmt.Fprintln(&b, namesToken(g.Roots()), len(g.Unknown()),
+		namesToken(g.Unreachable()), namesToken(g.ExtendingThemselves()))
 	for _, cycle := range g.ContainmentCycles() {
-		fmt.Fprintln(&b, names(cycle))
+		fmt.Fprintln(&b, namesToken(cycle))
 	}
 
 	for _, d := range g.Deadlocks(nil) {
-		fmt.Fprintln(&b, names(d.Members), "|", names(d.Chain), "|", len(d.Waits))
+		fmt.Fprintln(&b, namesToken(d.Members), "|", namesToken(d.Chain), "|", len(d.Waits))
 	}
 
 	return b.String()
@@ -218,7 +219,7 @@ func differences(t *testing.T, g, next *model.Graph, when string) {
 		}
 
 		if old := g.Component(c.Name); old == nil || about(g, old) != about(next, c) {
-			t.Fatalf("%s: %s is not in the difference %s", when, c.Name, names(d.Components))
+			t.Fatalf("%s: %s is not in the difference %s", when, c.Name, namesToken(d.Components))
 		}
 	}
 

@@ -6,20 +6,20 @@ import (
 )
 
 // computeEffectiveProperties computes the installers, exports and imports of all types, including inherited ones.
-func (g *Graph) qualify() {
+func (g *Graph) computeEffectiveProperties() {
 	n := len(g.sorted)
-	m := len(g.sortedF)
+	m := len(g.sortedFacets)
 	g.installer = make([]string, n)
 	g.imports = make([][]Import, n)
 	g.exports = make([][]Variable, n)
 	g.facetExports = make([][]Variable, m)
-	g.requalify(make([]bool, n), make([]bool, m))
+	g.computeMissingProperties(make([]bool, n), make([]bool, m))
 }
 
 // computeMissingProperties computes the installers, exports and imports of the types that are not marked as done.
-func (g *Graph) requalify(done, doneF []bool) {
-	for i := range g.sortedF {
-		g.exportFacet(int32(i), doneF)
+func (g *Graph) computeMissingProperties(done, doneFacets []bool) {
+	for i := range g.sortedFacets {
+		g.computeFacetExports(int32(i), doneFacets)
 	}
 
 	for i := range g.sorted {
@@ -32,7 +32,7 @@ func (g *Graph) requalify(done, doneF []bool) {
 
 	for i := range g.sorted {
 		if !done[i] {
-			g.exportComponent(int32(i), done)
+			g.computeComponentExports(int32(i), done)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func (g *Graph) installerOf(i int) string {
 
 	for _, s := range g.supers[i] {
 		for _, f := range g.ownFacets[s] {
-			if name := g.sortedF[f].Installer.Name; name != "" {
+			if name := g.sortedFacets[f].Installer.Name; name != "" {
 				return name
 			}
 		}
@@ -59,7 +59,7 @@ func (g *Graph) installerOf(i int) string {
 // importsOf returns the imports of a component, including inherited ones. It shares the declared list if there is
 // nothing to merge.
 func (g *Graph) importsOf(i int) []Import {
-	if own := g.sorted[i].Imports; len(g.supers[i]) == 1 && distinct(own) {
+	if own := g.sorted[i].Imports; len(g.supers[i]) == 1 && areImportsDistinct(own) {
 		return own
 	}
 
@@ -80,7 +80,7 @@ func (g *Graph) importsOf(i int) []Import {
 	return out
 }
 
-func distinct(list []Import) bool {
+func areImportsDistinct(list []Import) bool {
 	for i := range list {
 		for k := range i {
 			if list[k].Prefix == list[i].Prefix && list[k].Name == list[i].Name {
@@ -94,7 +94,7 @@ func distinct(list []Import) bool {
 
 // computeFacetExports computes the exports of a facet, after the exports of the facets that it extends (MOD-71). A
 // facet in a cycle exports nothing (MOD-60).
-func (g *Graph) exportFacet(i int32, done []bool) {
+func (g *Graph) computeFacetExports(i int32, done []bool) {
 	if done[i] {
 		return
 	}
@@ -105,16 +105,16 @@ func (g *Graph) exportFacet(i int32, done []bool) {
 		return
 	}
 
-	f := g.sortedF[i]
+	f := g.sortedFacets[i]
 
-	if len(g.ownFacetsF[i]) == 0 {
+	if len(g.extendedFacets[i]) == 0 {
 		g.facetExports[i] = ownExports(f.Name, f.Exports)
 		return
 	}
 
-	var t table
-	for _, up := range g.ownFacetsF[i] {
-		g.exportFacet(up, done)
+	var t variableTable
+	for _, up := range g.extendedFacets[i] {
+		g.computeFacetExports(up, done)
 		t.addMissing(g.facetExports[up])
 	}
 
@@ -131,7 +131,7 @@ func (g *Graph) exportFacet(i int32, done []bool) {
 }
 
 // computeComponentExports computes the exports of a component, after the exports of its super component (MOD-72).
-func (g *Graph) exportComponent(i int32, done []bool) {
+func (g *Graph) computeComponentExports(i int32, done []bool) {
 	// The chain is followed from its far end, without recursion: it may be long.
 	for _, s := range slices.Backward(g.supers[i]) {
 		if !done[s] {
@@ -145,20 +145,20 @@ func (g *Graph) exportsOf(i int32) []Variable {
 	c := g.sorted[i]
 	super := g.super[i]
 	if g.extendsItself(i) {
-		super = none // otherwise the inherited variables would depend on the order of evaluation
+		super = noRank // otherwise the inherited variables would depend on the order of evaluation
 	}
 
-	if super == none && len(g.ownFacets[i]) == 0 {
+	if super == noRank && len(g.ownFacets[i]) == 0 {
 		return ownExports(c.Name, c.Exports)
 	}
 
-	t := table{vars: make([]Variable, 0, g.roomFor(i))}
+	t := variableTable{vars: make([]Variable, 0, g.maxExportCount(i))}
 	for _, f := range g.ownFacets[i] {
 		t.addMissing(g.facetExports[f])
 	}
 
-	if super != none {
-		t.replace(g.exports[super])
+	if super != noRank {
+		t.putAll(g.exports[super])
 	}
 
 	inherited := len(t.vars)
@@ -167,19 +167,19 @@ func (g *Graph) exportsOf(i int32) []Variable {
 		t.declare(c.Name, v, inherited, overridden)
 	}
 
-	g.replicate(i, &t, inherited, overridden)
+	g.exportUnderOwnName(i, &t, inherited, overridden)
 	return t.sorted()
 }
 
 // maxExportCount returns the maximum number of variables that a component exports: the inherited variables, each of
 // them again under the component's name, and its own variables.
-func (g *Graph) roomFor(i int32) int {
+func (g *Graph) maxExportCount(i int32) int {
 	inherited := 0
 	for _, f := range g.ownFacets[i] {
 		inherited += len(g.facetExports[f])
 	}
 
-	if super := g.super[i]; super != none && !g.extendsItself(i) {
+	if super := g.super[i]; super != noRank && !g.extendsItself(i) {
 		inherited += len(g.exports[super])
 	}
 
@@ -220,19 +220,19 @@ func (v *Variable) assign(from Variable) {
 	}
 }
 
-// table collects variables by full name.
-type table struct {
+// variableTable collects variables by full name.
+type variableTable struct {
 	vars []Variable
 	// indexByName is nil while the table has few variables.
-	at map[string]int
+	indexByName map[string]int
 }
 
-const fewVariables = 12
+const maxUnindexedVariables = 12
 
 // find returns the index of the variable with a full name, or -1 if there is none.
-func (t *table) find(full string) int {
-	if t.at != nil {
-		if i, ok := t.at[full]; ok {
+func (t *variableTable) find(full string) int {
+	if t.indexByName != nil {
+		if i, ok := t.indexByName[full]; ok {
 			return i
 		}
 		return -1
@@ -248,7 +248,7 @@ func (t *table) find(full string) int {
 }
 
 // put adds a variable under a full name, or replaces the existing one.
-func (t *table) put(full string, v Variable) {
+func (t *variableTable) put(full string, v Variable) {
 	v.Name = full
 
 	if i := t.find(full); i >= 0 {
@@ -258,19 +258,19 @@ func (t *table) put(full string, v Variable) {
 
 	t.vars = append(t.vars, v)
 	switch {
-	case t.at != nil:
-		t.at[full] = len(t.vars) - 1
-	case len(t.vars) > fewVariables:
-		t.at = make(map[string]int, 2*len(t.vars))
+	case t.indexByName != nil:
+		t.indexByName[full] = len(t.vars) - 1
+	case len(t.vars) > maxUnindexedVariables:
+		t.indexByName = make(map[string]int, 2*len(t.vars))
 		for i := range t.vars {
-			t.at[t.vars[i].Name] = i
+			t.indexByName[t.vars[i].Name] = i
 		}
 	}
 }
 
 // addMissing adds the variables that have no value yet. If several facets give a value, the first facet in the order of
 // the property wins.
-func (t *table) addMissing(list []Variable) {
+func (t *variableTable) addMissing(list []Variable) {
 	for _, v := range list {
 		if t.find(v.Name) < 0 {
 			t.put(v.Name, v)
@@ -278,7 +278,7 @@ func (t *table) addMissing(list []Variable) {
 	}
 }
 
-func (t *table) replace(list []Variable) {
+func (t *variableTable) putAll(list []Variable) {
 	for _, v := range list {
 		t.put(v.Name, v)
 	}
@@ -286,7 +286,7 @@ func (t *table) replace(list []Variable) {
 
 // declare applies step 3 of MOD-72 to one variable that the component declares. It compares the variable only with
 // inherited variables.
-func (t *table) declare(owner string, v Variable, inherited int, overridden []bool) {
+func (t *variableTable) declare(owner string, v Variable, inherited int, overridden []bool) {
 	if k := t.find(v.Name); k >= 0 && k < inherited {
 		t.vars[k].assign(v)
 		overridden[k] = true
@@ -302,20 +302,20 @@ func (t *table) declare(owner string, v Variable, inherited int, overridden []bo
 	}
 }
 
-func (t *table) sorted() []Variable {
+func (t *variableTable) sorted() []Variable {
 	sortVariables(t.vars)
 	return t.vars
 }
 
 // exportUnderOwnName applies step 4 of MOD-72, which also exports inherited variables under the component's own name.
-func (g *Graph) replicate(i int32, t *table, inherited int, overridden []bool) {
+func (g *Graph) exportUnderOwnName(i int32, t *variableTable, inherited int, overridden []bool) {
 	name := g.sorted[i].Name
 	order := make([]int, inherited)
 	for k := range order {
 		order[k] = k
 	}
 
-	rank := g.replicaRank(i, t, overridden)
+	rank := g.inheritancePriority(i, t, overridden)
 	slices.SortFunc(order, func(a, b int) int {
 		ra := rank(a)
 		rb := rank(b)
@@ -341,14 +341,14 @@ func (g *Graph) replicate(i int32, t *table, inherited int, overridden []bool) {
 // inheritancePriority returns a function that orders the variables which compete for one local name (MOD-75).
 // Overridden variables come first, then the variables of the nearest super component, then the variables of the first
 // facet. Ties are broken alphabetically.
-func (g *Graph) replicaRank(i int32, t *table, overridden []bool) func(int) int {
+func (g *Graph) inheritancePriority(i int32, t *variableTable, overridden []bool) func(int) int {
 	prefixes := make([]string, 0, len(g.supers[i])+len(g.ownFacets[i]))
 	for _, s := range g.supers[i][1:] {
 		prefixes = append(prefixes, g.sorted[s].Name)
 	}
 
 	for _, f := range g.ownFacets[i] {
-		prefixes = append(prefixes, g.sortedF[f].Name)
+		prefixes = append(prefixes, g.sortedFacets[f].Name)
 	}
 
 	return func(k int) int {

@@ -87,13 +87,13 @@ func (r *reader) readDataOrOverride(i *model.Instance, p property) {
 }
 
 // unquote removes the quotes around a whole value (DSL-64).
-func unquote(f valueText) (string, source.Span) {
-	s := f.trimmedSpan()
-	if text := s.Of(f.text); len(text) >= 2 && text[0] == '"' && text[len(text)-1] == '"' {
+func unquote(v valueText) (string, source.Span) {
+	s := v.trimmedSpan()
+	if text := s.Of(v.text); len(text) >= 2 && text[0] == '"' && text[len(text)-1] == '"' {
 		s = source.Span{Start: s.Start + 1, End: s.End - 1}
-		return s.Of(f.text), f.chunkSpan(s)
+		return s.Of(v.text), v.chunkSpan(s)
 	}
-	return f.text, f.wholeSpan()
+	return v.text, v.wholeSpan()
 }
 
 // checkInstanceName checks the name of an instance, and places the findings on the header. If the header hides a part

@@ -32,23 +32,23 @@ func (r *reader) valueAt(s source.Span) valueText {
 }
 
 // chunkSpan converts a span of the value to a span of the chunk.
-func (f valueText) chunkSpan(s source.Span) source.Span {
-	if len(f.text) == len(f.raw) {
-		return s.Shift(f.base)
+func (v valueText) chunkSpan(s source.Span) source.Span {
+	if len(v.text) == len(v.raw) {
+		return s.Shift(v.base)
 	}
 
 	if s.Len() == 0 {
-		n := f.base + f.rawOffset(s.Start)
+		n := v.base + v.rawOffset(s.Start)
 		return source.Span{Start: n, End: n}
 	}
 
-	return source.Span{Start: f.base + f.rawOffset(s.Start), End: f.base + f.rawOffset(s.End-1) + 1}
+	return source.Span{Start: v.base + v.rawOffset(s.Start), End: v.base + v.rawOffset(s.End-1) + 1}
 }
 
 // rawOffset converts an offset in the cleaned text to an offset in the raw text, which still has its carriage returns.
-func (f valueText) rawOffset(n int) int {
-	for i := range len(f.raw) {
-		if f.raw[i] == '\r' {
+func (v valueText) rawOffset(n int) int {
+	for i := range len(v.raw) {
+		if v.raw[i] == '\r' {
 			continue
 		}
 		if n == 0 {
@@ -57,25 +57,25 @@ func (f valueText) rawOffset(n int) int {
 		n--
 	}
 
-	return len(f.raw)
+	return len(v.raw)
 }
 
 // trimmed returns the value without the blanks at its ends, and its span in the chunk.
-func (f valueText) trimmed() (string, source.Span) {
-	s := f.trimmedSpan()
-	return s.Of(f.text), f.chunkSpan(s)
+func (v valueText) trimmed() (string, source.Span) {
+	s := v.trimmedSpan()
+	return s.Of(v.text), v.chunkSpan(s)
 }
 
-func (f valueText) trimmedSpan() source.Span {
-	text := syntax.Trim(f.text)
-	start := strings.Index(f.text, text)
+func (v valueText) trimmedSpan() source.Span {
+	text := syntax.Trim(v.text)
+	start := strings.Index(v.text, text)
 	return source.Span{Start: start, End: start + len(text)}
 }
 
 // wholeSpan returns the span of the whole value.
-func (f valueText) wholeSpan() source.Span { return f.chunkSpan(source.Span{End: len(f.text)}) }
+func (v valueText) wholeSpan() source.Span { return v.chunkSpan(source.Span{End: len(v.text)}) }
 
-func (f valueText) isEmpty() bool { return syntax.Trim(f.text) == "" }
+func (v valueText) isEmpty() bool { return syntax.Trim(v.text) == "" }
 
 // properties yields the properties of a block. It also reports the mistakes that any property can have: words before
 // the name, a repetition (DSL-41, DSL-60), and a # in quotes.

@@ -38,29 +38,29 @@ func (r *reader) readReferences(p property, empty, invalid diag.Code) []model.Re
 
 // itemSpan returns the span to report for an item of a list. For an empty item, it is the comma after or before the
 // item.
-func (f valueText) itemSpan(piece source.Span) source.Span {
+func (v valueText) itemSpan(piece source.Span) source.Span {
 	if piece.Len() > 0 {
-		return f.chunkSpan(piece)
+		return v.chunkSpan(piece)
 	}
 
-	comma := strings.IndexByte(f.text[piece.Start:], ',')
+	comma := strings.IndexByte(v.text[piece.Start:], ',')
 	if comma >= 0 {
 		comma += piece.Start
 	} else {
-		comma = strings.LastIndexByte(f.text[:piece.Start], ',')
+		comma = strings.LastIndexByte(v.text[:piece.Start], ',')
 	}
 
 	if comma < 0 {
-		return f.wholeSpan()
+		return v.wholeSpan()
 	}
 
-	return f.chunkSpan(source.Span{Start: comma, End: comma + 1})
+	return v.chunkSpan(source.Span{Start: comma, End: comma + 1})
 }
 
 // reportExtraCommas reports empty items that are tolerated.
-func (r *reader) reportExtraCommas(f valueText, extra source.Span) {
+func (r *reader) reportExtraCommas(v valueText, extra source.Span) {
 	if extra.Len() > 0 {
-		span := f.chunkSpan(extra)
+		span := v.chunkSpan(extra)
 		r.report(diag.XTrailingComma, span).addFix(diag.Say("Remove the comma"), deleteEdit(span))
 	}
 }

@@ -289,23 +289,23 @@ func (r *Result) MaxInstances() int {
 	return DefaultMaxInstances
 }
 
-func (c *replicator) expandAll(list []*model.Instance) []*model.Instance {
+func (r *replicator) expandAll(list []*model.Instance) []*model.Instance {
 	out := make([]*model.Instance, 0, len(list))
 	for _, i := range list {
-		out = append(out, c.expand(i)...)
+		out = append(out, r.expand(i)...)
 	}
 	return out
 }
 
 // expand returns the replicas of an instance, each with replicas of its children (MOD-100). Only the first replica
 // keeps the data and the state (MOD-101).
-func (c *replicator) expand(i *model.Instance) []*model.Instance {
-	room := c.remaining
-	c.remaining--
+func (r *replicator) expand(i *model.Instance) []*model.Instance {
+	room := r.remaining
+	r.remaining--
 
 	if len(i.Children) > 0 {
 		whole := *i
-		whole.Children = c.expandAll(i.Children)
+		whole.Children = r.expandAll(i.Children)
 		i = &whole
 	}
 
@@ -313,10 +313,10 @@ func (c *replicator) expand(i *model.Instance) []*model.Instance {
 		return []*model.Instance{i}
 	}
 
-	c.hasReplicas = true
-	size := room - c.remaining
+	r.hasReplicas = true
+	size := room - r.remaining
 	n := min(i.Count, max(1, room/size))
-	c.remaining = room - n*size
+	r.remaining = room - n*size
 
 	width := len(strconv.Itoa(i.Count))
 	out := make([]*model.Instance, n)
@@ -349,7 +349,7 @@ func copyWithoutData(i *model.Instance) *model.Instance {
 }
 
 // reportConflicts reports computed paths that already exist, on the block with the count (MOD-102, DEV-10).
-func (c *replicator) reportConflicts(parentPath string, list []*model.Instance) {
+func (r *replicator) reportConflicts(parentPath string, list []*model.Instance) {
 	first := make(map[string]*model.Instance, len(list))
 	for _, i := range list {
 		name := parentPath + "/" + i.Name
@@ -366,12 +366,12 @@ func (c *replicator) reportConflicts(parentPath string, list []*model.Instance) 
 		}
 
 		// Two blocks with the same declared path were already reported, so their replicas are not.
-		if copied.Count < 2 || c.haveSameDeclaredPath(parentPath, copied, other) {
+		if copied.Count < 2 || r.haveSameDeclaredPath(parentPath, copied, other) {
 			continue
 		}
 
 		at := copied.Place(copied.Header)
-		c.report(diag.Problem{
+		r.report(diag.Problem{
 			Code:    diag.COConflictingInferredInstance,
 			Place:   at,
 			On:      name,
@@ -387,14 +387,14 @@ func (c *replicator) reportConflicts(parentPath string, list []*model.Instance) 
 	for _, i := range list {
 		if at := i.Place(i.Header); len(i.Children) > 0 && !told[at] {
 			told[at] = i.Count >= 2
-			c.reportConflicts(parentPath+"/"+i.Name, i.Children)
+			r.reportConflicts(parentPath+"/"+i.Name, i.Children)
 		}
 	}
 }
 
 // haveSameDeclaredPath reports whether a and b are replicas of two blocks that were declared with the same path.
-func (c *replicator) haveSameDeclaredPath(parentPath string, a, b *model.Instance) bool {
-	return a.Count == b.Count && c.repeated[parentPath+"/"+declaredName(a)] && declaredName(a) == declaredName(b)
+func (r *replicator) haveSameDeclaredPath(parentPath string, a, b *model.Instance) bool {
+	return a.Count == b.Count && r.repeated[parentPath+"/"+declaredName(a)] && declaredName(a) == declaredName(b)
 }
 
 // declaredName returns the name of a replica without its index.

@@ -78,7 +78,7 @@ func (n Names) Variables() (list []string) {
 
 	for _, above := range slices.Sorted(maps.Keys(n.Ancestors)) {
 		for _, local := range n.Ancestors[above] {
-			list = append(list, ancestorStart+Mangle(above)+"_"+Mangle(local))
+			list = append(list, ancestorPrefix+Mangle(above)+"_"+Mangle(local))
 		}
 	}
 

@@ -28,10 +28,10 @@ type pattern struct {
 	dir  string
 	glob string
 	// matchesWholePath is true if the pattern applies to the path below dir, not only to its last element.
-	whole   bool
-	folders bool
+	matchesWholePath bool
+	foldersOnly      bool
 	// negated is true for a pattern with "!", which includes what an earlier pattern excludes.
-	keeps bool
+	negated bool
 }
 
 // PatternError is the error for a line of IgnoreFile that is not a valid pattern.
@@ -48,7 +48,7 @@ func (e *PatternError) Error() string {
 
 // ReadIgnore reads the patterns of an application, followed by the patterns of its recipes.
 func ReadIgnore(fsys fs.FS) (Ignore, error) {
-	list, err := readList(fsys, ".")
+	list, err := readIgnoreFile(fsys, ".")
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func ReadIgnore(fsys fs.FS) (Ignore, error) {
 
 	for _, d := range folders {
 		if d.IsDir() {
-			more, err := readList(fsys, "graph/"+d.Name())
+			more, err := readIgnoreFile(fsys, "graph/"+d.Name())
 			if err != nil {
 				return nil, err
 			}
@@ -71,7 +71,7 @@ func ReadIgnore(fsys fs.FS) (Ignore, error) {
 	return list, nil
 }
 
-func readList(fsys fs.FS, dir string) (Ignore, error) {
+func readIgnoreFile(fsys fs.FS, dir string) (Ignore, error) {
 	name := path.Join(dir, IgnoreFile)
 	text, _, err := textfile.Read(fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -90,9 +90,9 @@ func readList(fsys fs.FS, dir string) (Ignore, error) {
 
 		p := pattern{dir: dir}
 		written := line
-		line, p.keeps = strings.CutPrefix(line, "!")
-		p.glob, p.folders = strings.CutSuffix(line, "/")
-		p.whole = strings.Contains(p.glob, "/")
+		line, p.negated = strings.CutPrefix(line, "!")
+		p.glob, p.foldersOnly = strings.CutSuffix(line, "/")
+		p.matchesWholePath = strings.Contains(p.glob, "/")
 
 		p.glob = strings.TrimPrefix(p.glob, "/")
 		if _, err := path.Match(p.glob, ""); err != nil || p.glob == "" {
@@ -117,7 +117,7 @@ func (list Ignore) Skips(name string, folder bool) bool {
 
 	out := textfile.IsStray(base)
 	for _, p := range list {
-		if p.folders && !folder {
+		if p.foldersOnly && !folder {
 			continue
 		}
 
@@ -127,7 +127,7 @@ func (list Ignore) Skips(name string, folder bool) bool {
 			subject, below = strings.CutPrefix(name, p.dir+"/")
 		}
 
-		if !p.whole {
+		if !p.matchesWholePath {
 			subject = base
 		}
 
@@ -136,7 +136,7 @@ func (list Ignore) Skips(name string, folder bool) bool {
 		}
 
 		if match, _ := path.Match(p.glob, subject); match {
-			out = !p.keeps
+			out = !p.negated
 		}
 	}
 

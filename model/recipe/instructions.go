@@ -55,7 +55,7 @@ func ReadInstructions(f *properties.File) (list []Instruction) {
 
 	first := make(map[slot]int)
 	for _, e := range f.Entries {
-		i := instructionOf(e)
+		i := parseInstruction(e)
 		if i.Flaw == Sound || i.Flaw == BadParameter {
 			at := slot{i.Action, i.Position}
 			other, taken := first[at]
@@ -74,7 +74,7 @@ func ReadInstructions(f *properties.File) (list []Instruction) {
 	return list
 }
 
-func instructionOf(e properties.Entry) Instruction {
+func parseInstruction(e properties.Entry) Instruction {
 	i := Instruction{Entry: e, At: e.KeySpan}
 
 	words := strings.Split(e.Key, ".")
@@ -109,7 +109,7 @@ func instructionOf(e properties.Entry) Instruction {
 	case !slices.Contains(Verbs, i.Verb):
 		i.Flaw = NoVerb
 		i.At = spans[2]
-	case !fits(i.Verb, e.Value):
+	case !isValidParameter(i.Verb, e.Value):
 		i.Flaw = BadParameter
 		i.At = e.ValueSpan
 		if e.Value == "" {
@@ -120,8 +120,8 @@ func instructionOf(e properties.Entry) Instruction {
 	return i
 }
 
-// fits reports whether a value is valid for a verb.
-func fits(verb, value string) bool {
+// isValidParameter reports whether a value is valid for a verb.
+func isValidParameter(verb, value string) bool {
 	from, to, arrow := strings.Cut(value, "->")
 	from = strings.TrimSpace(from)
 	to = strings.TrimSpace(to)
@@ -129,14 +129,14 @@ func fits(verb, value string) bool {
 	case "delete":
 		return value != ""
 	case "download":
-		return (!arrow || to != "") && isAddress(from)
+		return (!arrow || to != "") && isDownloadURL(from)
 	}
 
 	return arrow && from != "" && to != "" && !strings.Contains(to, "->")
 }
 
-// isAddress reports whether a text is an address for a download. A variable in it may contain any text.
-func isAddress(s string) bool {
+// isDownloadURL reports whether a text is an address for a download. A variable in it may contain any text.
+func isDownloadURL(s string) bool {
 	if strings.Contains(s, "${") {
 		return true
 	}

@@ -41,15 +41,15 @@ func ReadClass(text string) (Class, bool) {
 
 		start := at + n
 		at = start + len("class")
-		if c, ok := classAt(text, start, at); ok {
+		if c, ok := parseClassAt(text, start, at); ok {
 			return c, true
 		}
 	}
 }
 
-// classAt parses the text after the word class at [start, end).
-func classAt(text string, start, end int) (c Class, ok bool) {
-	if (start > 0 && !isSpace(text[start-1])) || end >= len(text) || !isSpace(text[end]) || commented(text, start) {
+// parseClassAt parses the text after the word class at [start, end).
+func parseClassAt(text string, start, end int) (c Class, ok bool) {
+	if (start > 0 && !isSpace(text[start-1])) || end >= len(text) || !isSpace(text[end]) || isInComment(text, start) {
 		return c, false
 	}
 
@@ -70,8 +70,8 @@ func classAt(text string, start, end int) (c Class, ok bool) {
 	return c, c.readParameters(text, open+1)
 }
 
-// commented reports whether an offset is after a "#" of its line.
-func commented(text string, at int) bool {
+// isInComment reports whether an offset is after a "#" of its line.
+func isInComment(text string, at int) bool {
 	line := text[strings.LastIndexByte(text[:at], '\n')+1 : at]
 	return strings.Contains(line, "#")
 }
@@ -95,14 +95,14 @@ func (c *Class) readParameters(text string, start int) bool {
 			depth--
 		case ',':
 			if depth == 0 {
-				c.add(text, piece, at)
+				c.addParameter(text, piece, at)
 				piece = at + 1
 			}
 		case ')':
 			depth--
 			if depth < 0 {
 				c.Inside.End = at
-				c.add(text, piece, at)
+				c.addParameter(text, piece, at)
 				return true
 			}
 		}
@@ -113,8 +113,8 @@ func (c *Class) readParameters(text string, start int) bool {
 	return false
 }
 
-// add parses a parameter: an optional type, $name, an optional value.
-func (c *Class) add(text string, start, end int) {
+// addParameter parses a parameter: an optional type, $name, an optional value.
+func (c *Class) addParameter(text string, start, end int) {
 	for at := start; at < end; {
 		switch text[at] {
 		case '#':

@@ -15,12 +15,12 @@ func Mangle(name string) string {
 	var b strings.Builder
 	for i := 0; i < len(name); i++ {
 		switch {
-		case isWord(name[i]):
+		case isWordByte(name[i]):
 			if b.Len() == 0 && isDigit(name[i]) {
 				b.WriteByte('_')
 			}
 			b.WriteByte(name[i])
-		case i == 0 || isWord(name[i-1]):
+		case i == 0 || isWordByte(name[i-1]):
 			b.WriteByte('_')
 		}
 	}
@@ -74,16 +74,16 @@ type Names struct {
 }
 
 const (
-	ancestorStart = "ANCESTOR_"
-	changedStart  = "ROBOCONF_IMPORT_CHANGED_"
-	listenStart   = "ROBOCONF_LISTEN_"
+	ancestorPrefix = "ANCESTOR_"
+	changedPrefix  = "ROBOCONF_IMPORT_CHANGED_"
+	listenPrefix   = "ROBOCONF_LISTEN_"
 )
 
-// constants are set for every recipe, or for every update.
-var constants = []string{
+// constantVariables are set for every recipe, or for every update.
+var constantVariables = []string{
 	"ROBOCONF_INSTANCE_NAME", "ROBOCONF_INSTANCE_PATH", "ROBOCONF_COMPONENT_NAME",
 	"ROBOCONF_CLEAN_INSTANCE_PATH", "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH", "ROBOCONF_FILES_DIR",
-	"ROBOCONF_UPDATE_STATUS", changedStart + "INSTANCE_PATH", changedStart + "COMPONENT",
+	"ROBOCONF_UPDATE_STATUS", changedPrefix + "INSTANCE_PATH", changedPrefix + "COMPONENT",
 	"ROBOCONF_APPLICATION_NAME", "ROBOCONF_SCOPED_INSTANCE_PATH",
 	"ROBOCONF_DOMAIN", "ROBOCONF_ACTION", "ROBOCONF_REQUEST_ID",
 	"ROBOCONF_CONTEXT_FILE", "ROBOCONF_SECRETS_DIR", "ROBOCONF_OUTPUT", "TRACEPARENT",
@@ -91,41 +91,41 @@ var constants = []string{
 }
 
 // Constants returns the variables that are set for every recipe, sorted.
-func Constants() []string { return slices.Sorted(slices.Values(constants)) }
+func Constants() []string { return slices.Sorted(slices.Values(constantVariables)) }
 
 // Decode returns the meaning of a variable name in a recipe. If several prefixes match, the longest is used.
 func (n Names) Decode(name string) Meaning {
-	if slices.Contains(constants, name) {
+	if slices.Contains(constantVariables, name) {
 		return Meaning{Role: Constant, Local: name, Known: true}
 	}
 
-	if port, ok := strings.CutPrefix(name, listenStart); ok && n.exports(port) {
-		return Meaning{Role: Constant, Local: listenStart + "port", Known: true}
+	if port, ok := strings.CutPrefix(name, listenPrefix); ok && n.isExport(port) {
+		return Meaning{Role: Constant, Local: listenPrefix + "port", Known: true}
 	}
 
-	if m, ok := n.imported(name); ok {
+	if m, ok := n.decodeImported(name); ok {
 		return m
 	}
 
-	if local, ok := find(n.Own, name); ok {
+	if local, ok := findModelName(n.Own, name); ok {
 		return Meaning{Role: Own, Local: local, Known: true}
 	}
 
-	if rest, ok := strings.CutPrefix(name, ancestorStart); ok {
-		return n.ancestor(rest)
+	if rest, ok := strings.CutPrefix(name, ancestorPrefix); ok {
+		return n.decodeAncestor(rest)
 	}
 
-	if rest, ok := strings.CutPrefix(name, changedStart); ok {
-		return n.changed(rest)
+	if rest, ok := strings.CutPrefix(name, changedPrefix); ok {
+		return n.decodeChanged(rest)
 	}
 
 	return Meaning{Local: name}
 }
 
-// exports reports whether a variable is an export, by its local name or with a prefix.
-func (n Names) exports(name string) bool {
+// isExport reports whether a variable is an export, by its local name or with a prefix.
+func (n Names) isExport(name string) bool {
 	own := func(local string) bool {
-		_, ok := find(n.Own, local)
+		_, ok := findModelName(n.Own, local)
 		return ok
 	}
 	return own(name) || slices.ContainsFunc(n.Prefixes, func(prefix string) bool {
@@ -134,7 +134,7 @@ func (n Names) exports(name string) bool {
 }
 
 // decodeImported returns the meaning of a name that starts with an imported prefix. found is false for other names.
-func (n Names) imported(name string) (best Meaning, found bool) {
+func (n Names) decodeImported(name string) (best Meaning, found bool) {
 	// The longest match wins, then the first by name, so the order does not matter.
 	for prefix, locals := range n.Imports {
 		rest, ok := strings.CutPrefix(name, Mangle(prefix)+"_")
@@ -143,7 +143,7 @@ func (n Names) imported(name string) (best Meaning, found bool) {
 			continue
 		}
 
-		if m, ok := afterPrefix(rest, locals); ok {
+		if m, ok := decodeImportSuffix(rest, locals); ok {
 			m.Prefix = prefix
 			best = m
 			found = true
@@ -154,7 +154,7 @@ func (n Names) imported(name string) (best Meaning, found bool) {
 }
 
 // decodeImportSuffix decodes the part of a name after an imported prefix, such as size, 0_name, 0_ip or *_ip.
-func afterPrefix(rest string, locals []string) (Meaning, bool) {
+func decodeImportSuffix(rest string, locals []string) (Meaning, bool) {
 	if rest == "size" {
 		return Meaning{Role: Size, Known: true}, true
 	}
@@ -168,7 +168,7 @@ func afterPrefix(rest string, locals []string) (Meaning, bool) {
 	}
 
 	m := Meaning{Role: Imported, Index: index, Local: local}
-	if exported, ok := find(locals, local); ok {
+	if exported, ok := findModelName(locals, local); ok {
 		m.Local = exported
 		m.Known = true
 	}
@@ -177,7 +177,7 @@ func afterPrefix(rest string, locals []string) (Meaning, bool) {
 }
 
 // decodeAncestor returns the meaning of the part of a name after ANCESTOR_.
-func (n Names) ancestor(rest string) Meaning {
+func (n Names) decodeAncestor(rest string) Meaning {
 	best := Meaning{Role: Ancestor, Local: rest}
 	// The longest match wins, then the first by name, so the order does not matter.
 	for component, locals := range n.Ancestors {
@@ -185,7 +185,7 @@ func (n Names) ancestor(rest string) Meaning {
 		if !ok || len(component) < len(best.Prefix) || (len(component) == len(best.Prefix) && component > best.Prefix) {
 			continue
 		}
-		local, known := find(locals, written)
+		local, known := findModelName(locals, written)
 		best = Meaning{Role: Ancestor, Prefix: component, Local: local, Known: known}
 	}
 
@@ -193,10 +193,10 @@ func (n Names) ancestor(rest string) Meaning {
 }
 
 // decodeChanged returns the meaning of the part of a name after ROBOCONF_IMPORT_CHANGED_.
-func (n Names) changed(rest string) Meaning {
+func (n Names) decodeChanged(rest string) Meaning {
 	m := Meaning{Role: Changed, Local: rest}
 	for _, locals := range n.Imports { // any order: the smallest name is used
-		if local, ok := find(locals, rest); ok && (!m.Known || local < m.Local) {
+		if local, ok := findModelName(locals, rest); ok && (!m.Known || local < m.Local) {
 			m.Local = local
 			m.Known = true
 		}
@@ -207,7 +207,7 @@ func (n Names) changed(rest string) Meaning {
 
 // findModelName returns the name in the model for a name in the environment. If there is none, it returns the
 // environment name and false. A name that needs no conversion is preferred.
-func find(locals []string, written string) (local string, ok bool) {
+func findModelName(locals []string, written string) (local string, ok bool) {
 	if slices.Contains(locals, written) {
 		return written, true
 	}

@@ -11,7 +11,7 @@ import (
 // are the uses without a default after set -u (POSIX, Shell Command Language, 2.15: set). Uses in branches, loops and
 // subshells are left out, because they may not run, or may exit only the subshell.
 func Required(text string) []Use {
-	if len(text) > largest {
+	if len(text) > maxParsedSize {
 		return nil
 	}
 
@@ -22,7 +22,7 @@ func Required(text string) []Use {
 
 	r := requiredReader{shellReader: shellReader{text: text}, functions: map[string]*syntax.Stmt{}}
 	if first, _, _ := strings.Cut(text, "\n"); strings.HasPrefix(first, "#!") {
-		r.options(strings.Fields(first))
+		r.applyOptions(strings.Fields(first))
 	}
 
 	syntax.Walk(file, r.visit)
@@ -48,21 +48,21 @@ func (r *requiredReader) visit(n syntax.Node) bool {
 	case *syntax.Stmt:
 		return !n.Background
 	case *syntax.IfClause:
-		r.condition(n, n.Cond)
+		r.visitCondition(n, n.Cond)
 	case *syntax.WhileClause:
-		r.condition(n, n.Cond)
+		r.visitCondition(n, n.Cond)
 	case *syntax.CaseClause:
 		syntax.Walk(n.Word, r.visit)
 	case *syntax.BinaryCmd:
 		if n.Op == syntax.AndStmt || n.Op == syntax.OrStmt {
-			r.condition(n, []*syntax.Stmt{n.X})
+			r.visitCondition(n, []*syntax.Stmt{n.X})
 		}
 	case *syntax.ParamExp:
 		if r.nounset && n.Exp == nil && n.Names == 0 && n.Index == nil {
-			r.use(n.Param)
+			r.recordUse(n.Param)
 		}
 	case *syntax.CallExpr:
-		r.command(n)
+		r.visitCommand(n)
 	case *syntax.ForClause, *syntax.Subshell, *syntax.CmdSubst, *syntax.ProcSubst, *syntax.BinaryTest:
 	default:
 		return true
@@ -71,15 +71,15 @@ func (r *requiredReader) visit(n syntax.Node) bool {
 	return false
 }
 
-// condition visits the part of a compound command that always runs. The rest may switch the option off.
-func (r *requiredReader) condition(whole syntax.Node, always []*syntax.Stmt) {
+// visitCondition visits the part of a compound command that always runs. The rest may switch the option off.
+func (r *requiredReader) visitCondition(whole syntax.Node, always []*syntax.Stmt) {
 	for _, s := range always {
 		syntax.Walk(s, r.visit)
 	}
 
 	syntax.Walk(whole, func(n syntax.Node) bool {
 		if call, ok := n.(*syntax.CallExpr); ok && r.nounset && len(call.Args) > 0 && call.Args[0].Lit() == "set" {
-			r.options(literals(call.Args))
+			r.applyOptions(literals(call.Args))
 		}
 		return true
 	})
@@ -87,7 +87,7 @@ func (r *requiredReader) condition(whole syntax.Node, always []*syntax.Stmt) {
 
 // visitCommand visits a simple command. It tracks the options of set, and visits the body of a function at its first
 // call.
-func (r *requiredReader) command(n *syntax.CallExpr) {
+func (r *requiredReader) visitCommand(n *syntax.CallExpr) {
 	for _, a := range n.Assigns {
 		syntax.Walk(a, r.visit)
 	}
@@ -100,7 +100,7 @@ func (r *requiredReader) command(n *syntax.CallExpr) {
 	switch {
 	case len(words) == 0:
 	case words[0] == "set":
-		r.options(words)
+		r.applyOptions(words)
 	case r.functions[words[0]] != nil:
 		body := r.functions[words[0]]
 		delete(r.functions, words[0])
@@ -116,7 +116,7 @@ func literals(words []*syntax.Word) (texts []string) {
 }
 
 // applyOptions updates nounset from the arguments of set, or of the interpreter in the first line.
-func (r *requiredReader) options(words []string) {
+func (r *requiredReader) applyOptions(words []string) {
 	if end := slices.Index(words, "--"); end >= 0 {
 		words = words[:end]
 	}

@@ -34,7 +34,7 @@ func SyntaxError(text string) error {
 
 // Commands returns the commands of a shell script in their order; none if it cannot be parsed.
 func Commands(text string) (list []Command) {
-	if len(text) > largest {
+	if len(text) > maxParsedSize {
 		return nil
 	}
 
@@ -59,7 +59,7 @@ func Commands(text string) (list []Command) {
 			}
 		case *syntax.CallExpr:
 			c.Span = source.Span{Start: int(cmd.Pos().Offset()), End: int(cmd.End().Offset())}
-			c.Words = unwrapped(text, cmd.Args)
+			c.Words = commandWords(text, cmd.Args)
 			if len(c.Words) > 0 {
 				list = append(list, c)
 			}
@@ -73,12 +73,12 @@ func Commands(text string) (list []Command) {
 	return list
 }
 
-var unquote = strings.NewReplacer(`"`, "", `'`, "")
+var quoteRemover = strings.NewReplacer(`"`, "", `'`, "")
 
 // commandWords returns the words of a command, starting at the program, so without wrappers such as exec.
-func unwrapped(text string, args []*syntax.Word) (words []string) {
+func commandWords(text string, args []*syntax.Word) (words []string) {
 	for _, w := range args {
-		word := unquote.Replace(source.Span{Start: int(w.Pos().Offset()), End: int(w.End().Offset())}.Of(text))
+		word := quoteRemover.Replace(source.Span{Start: int(w.Pos().Offset()), End: int(w.End().Offset())}.Of(text))
 		wrapper := slices.Contains([]string{"exec", "env", "nohup", "sudo"}, word) || strings.Contains(word, "=")
 		if len(words) > 0 || !wrapper {
 			words = append(words, word)
@@ -89,45 +89,47 @@ func unwrapped(text string, args []*syntax.Word) (words []string) {
 }
 
 // commandLine returns the words as one line, with the folder removed from the program.
-func (c Command) line() string {
+func (c Command) commandLine() string {
 	return path.Base(c.Words[0]) + " " + strings.Join(c.Words[1:], " ") + " "
 }
 
 // The options in these patterns come from the manual page or the usage text of each program.
 var (
 	// daemonPattern matches commands that exit and leave a process behind.
-	daemons = regexp.MustCompile(`^(?:systemctl .*\b(?:re)?start|service \S+ (?:re)?start|startup\.sh` +
+	daemonPattern = regexp.MustCompile(`^(?:systemctl .*\b(?:re)?start|service \S+ (?:re)?start|startup\.sh` +
 		`|(?:catalina\.sh|apachectl|apache2ctl|pg_ctl|pm2) (?:.* )?start|haproxy (?:.* )?-D|gunicorn (?:.* )?-D` +
 		`|(?:mosquitto|memcached) (?:.* )?-d|(?:docker|podman) (?:run|compose .*up) (?:.* )?-d|setsid -f` +
 		`|start-stop-daemon (?:.* )?(?:-b|--background)|.* --(?:daemonize(?:[ =]yes)?|daemon|fork|detach)) `)
-	// stays matches options that keep such a program in the foreground.
-	stays = regexp.MustCompile(`daemon +off|-D ?FOREGROUND|--daemonize[ =]no|--no-daemon| -X `)
-	// forks matches programs that go to the background unless an option prevents it.
-	forks = regexp.MustCompile(`^(?:nginx|apache2|httpd) `)
-	// servers matches commands that run until they get a signal.
-	servers = regexp.MustCompile(`^(?:python[\d.]* (?:-\w+ )*-m (?:http\.server|uvicorn|flask run)|gunicorn|uvicorn` +
+	// foregroundOptionPattern matches options that keep such a program in the foreground.
+	foregroundOptionPattern = regexp.MustCompile(`daemon +off|-D ?FOREGROUND|--daemonize[ =]no|--no-daemon| -X `)
+	// forkingProgramPattern matches programs that go to the background unless an option prevents it.
+	forkingProgramPattern = regexp.MustCompile(`^(?:nginx|apache2|httpd) `)
+	// serverPattern matches commands that run until they get a signal.
+	serverPattern = regexp.MustCompile(`^(?:python[\d.]* (?:-\w+ )*-m (?:http\.server|uvicorn|flask run)|gunicorn|uvicorn` +
 		`|flask (?:.* )?run|php (?:.* )?-S|redis-server(?: --.*)? $|mysqld|mariadbd|mysqld_safe|postgres|memcached` +
 		`|mosquitto|etcd|(?:npm|yarn) (?:run )?(?:start|dev)|catalina\.sh run|haproxy (?:.* )?-db` +
 		`|tail (?:.* )?-[fF]|sleep (?:infinity|\d{4,}))(?: |$)`)
 	// oneShotPattern matches options with which a server does one job and exits.
-	oneShot = regexp.MustCompile(` (?:--help|--version|--initialize\S*|--bootstrap|--single|--check-config|-[tTvVs]) `)
+	oneShotPattern = regexp.MustCompile(` (?:--help|--version|--initialize\S*|--bootstrap|--single|--check-config|-[tTvVs]) `)
 )
 
 // Detaches reports whether the command exits while its server keeps running. For nginx, that also depends on its
 // configuration.
 func (c Command) Detaches() bool {
-	line := c.line()
+	line := c.commandLine()
 	initScript := strings.HasPrefix(c.Words[0], "/etc/init.d/")
 	return c.Ampersand.Len() > 0 || initScript ||
-		(!stays.MatchString(line) &&
-			(daemons.MatchString(line) || (forks.MatchString(line) && !oneShot.MatchString(line))))
+		(!foregroundOptionPattern.MatchString(line) &&
+			(daemonPattern.MatchString(line) ||
+				(forkingProgramPattern.MatchString(line) && !oneShotPattern.MatchString(line))))
 }
 
 // Blocks reports whether the command is a known server that does not exit by itself.
 func (c Command) Blocks() bool {
-	line := c.line()
-	return !c.Detaches() && !oneShot.MatchString(line) &&
-		(servers.MatchString(line) || (forks.MatchString(line) && stays.MatchString(line)))
+	line := c.commandLine()
+	return !c.Detaches() && !oneShotPattern.MatchString(line) &&
+		(serverPattern.MatchString(line) ||
+			(forkingProgramPattern.MatchString(line) && foregroundOptionPattern.MatchString(line)))
 }
 
 // serverWords are parts of every command for which Blocks is true or Source has a result.
@@ -141,20 +143,22 @@ func MayServe(text string) bool {
 	return slices.ContainsFunc(serverWords, func(word string) bool { return strings.Contains(text, word) })
 }
 
-var interpreters = regexp.MustCompile(`^(?:python[\d.]*|node|nodejs) (?:-\S+ )*(\S+\.(?:py|m?js)) `)
+var interpreterPattern = regexp.MustCompile(`^(?:python[\d.]*|node|nodejs) (?:-\S+ )*(\S+\.(?:py|m?js)) `)
 
 // Source returns the name of the Python or JavaScript file that the command runs, without its folder; "" for none.
 func (c Command) Source() string {
-	if m := interpreters.FindStringSubmatch(c.line()); m != nil {
+	if m := interpreterPattern.FindStringSubmatch(c.commandLine()); m != nil {
 		return path.Base(m[1])
 	}
 	return ""
 }
 
 var (
-	serving   = regexp.MustCompile(`\bserve_forever\(\)|\b(?:app|uvicorn)\.run\(|\.listen\(`)
-	detaching = regexp.MustCompile(`(?i)fork|daemoniz|detach`)
+	servingCallPattern   = regexp.MustCompile(`\bserve_forever\(\)|\b(?:app|uvicorn)\.run\(|\.listen\(`)
+	detachingCallPattern = regexp.MustCompile(`(?i)fork|daemoniz|detach`)
 )
 
 // Serves reports whether a program in Python or JavaScript runs a server in the foreground.
-func Serves(text string) bool { return serving.MatchString(text) && !detaching.MatchString(text) }
+func Serves(text string) bool {
+	return servingCallPattern.MatchString(text) && !detachingCallPattern.MatchString(text)
+}

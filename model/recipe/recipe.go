@@ -38,7 +38,7 @@ func LanguageOf(name, text string) Language {
 		return Manifest
 	}
 
-	if lang, told := interpreter(text); told {
+	if lang, told := interpreterLanguage(text); told {
 		return lang
 	}
 
@@ -58,7 +58,7 @@ func LanguageOf(name, text string) Language {
 
 // interpreterLanguage returns the language that a line like "#!/usr/bin/env python3" selects. found is false if there
 // is no such line.
-func interpreter(text string) (lang Language, told bool) {
+func interpreterLanguage(text string) (lang Language, found bool) {
 	line, isScript := strings.CutPrefix(text, "#!")
 	if !isScript {
 		return Other, false
@@ -111,7 +111,7 @@ func Read(lang Language, text string) *Script {
 	case Shell:
 		return readShell(text)
 	case Template:
-		return &Script{Uses: slices.Collect(dollars(text))}
+		return &Script{Uses: slices.Collect(scanDollarNames(text))}
 	case Python, Perl, Ruby:
 		return &Script{Uses: scanEnvironment(lang, text)}
 	}
@@ -123,7 +123,7 @@ func Read(lang Language, text string) *Script {
 // text, so some results may not be real uses.
 func Scan(lang Language, text string) iter.Seq[Use] {
 	if lang == Shell || lang == Template {
-		return dollars(text)
+		return scanDollarNames(text)
 	}
 	return slices.Values(Read(lang, text).Uses)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// dollars yields $name, ${name}, and names that contain an expansion: Tomcat_${i}_ip.
-func dollars(text string) iter.Seq[Use] {
+// scanDollarNames yields $name, ${name}, and names that contain an expansion: Tomcat_${i}_ip.
+func scanDollarNames(text string) iter.Seq[Use] {
 	return func(yield func(Use) bool) {
 		for at := 0; ; {
 			n := strings.IndexByte(text[at:], '$')
@@ -37,7 +37,7 @@ func dollars(text string) iter.Seq[Use] {
 				return
 			}
 
-			if u, ok := around(text, dollar, start, end); ok && !yield(u) {
+			if u, ok := nameAroundExpansion(text, dollar, start, end); ok && !yield(u) {
 				return
 			}
 
@@ -48,9 +48,9 @@ func dollars(text string) iter.Seq[Use] {
 
 // nameAroundExpansion returns a name with an expansion in its middle, if the text before and after the expansion
 // belongs to the same word.
-func around(text string, dollar, start, end int) (Use, bool) {
+func nameAroundExpansion(text string, dollar, start, end int) (Use, bool) {
 	first := dollar
-	for first > 0 && isWord(text[first-1]) {
+	for first > 0 && isWordByte(text[first-1]) {
 		first--
 	}
 
@@ -60,7 +60,7 @@ func around(text string, dollar, start, end int) (Use, bool) {
 			return Use{}, false
 		}
 		after++
-	} else if after < len(text) && isWord(text[after]) {
+	} else if after < len(text) && isWordByte(text[after]) {
 		return Use{}, false
 	}
 
@@ -74,7 +74,7 @@ func around(text string, dollar, start, end int) (Use, bool) {
 
 // envAccessPrefixes holds, for each other language, the texts that precede the name when a program reads an environment
 // variable.
-var accesses = map[Language][]string{
+var envAccessPrefixes = map[Language][]string{
 	Python: {"environ[", "environ.get(", "getenv(", "environ.pop(", "environ.setdefault("},
 	Perl:   {"$ENV{", "getenv("},
 	Ruby:   {"ENV[", "ENV.fetch(", "ENV.key?(", "ENV.dig("},
@@ -82,7 +82,7 @@ var accesses = map[Language][]string{
 
 // scanEnvironment finds the names that are read from the environment.
 func scanEnvironment(lang Language, text string) (uses []Use) {
-	for _, access := range accesses[lang] {
+	for _, access := range envAccessPrefixes[lang] {
 		for at := 0; ; {
 			n := strings.Index(text[at:], access)
 			if n < 0 {
@@ -114,13 +114,13 @@ func sortUses(uses []Use) {
 }
 
 func wordEnd(text string, at int) int {
-	for at < len(text) && isWord(text[at]) {
+	for at < len(text) && isWordByte(text[at]) {
 		at++
 	}
 	return at
 }
 
-func isWord(c byte) bool {
+func isWordByte(c byte) bool {
 	return c == '_' || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || isDigit(c)
 }
 

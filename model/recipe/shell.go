@@ -9,28 +9,29 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// largest is the maximum size of a script that is parsed. Larger ones, which contain data, are only searched.
-const largest = 1 << 20
+// maxParsedSize is the maximum size of a script that is parsed. Larger ones, which contain data, are only searched.
+const maxParsedSize = 1 << 20
 
 // readShell parses a script. If it has syntax errors, it is searched for names.
 func readShell(text string) *Script {
-	if len(text) > largest {
-		return guess(text)
+	if len(text) > maxParsedSize {
+		return searchForUses(text)
 	}
 
 	file := parseShell(text)
 	if file == nil {
-		return guess(text)
+		return searchForUses(text)
 	}
 
-	r := shellReader{text: text, built: make(map[string][]Use), indirect: make(map[string]bool)}
-	syntax.Walk(file, r.node)
-	return r.script()
+	r := shellReader{text: text, computedNames: make(map[string][]Use), indirect: make(map[string]bool)}
+	syntax.Walk(file, r.visitNode)
+	return r.result()
 }
 
-// guess returns the variables that a text uses, without parsing it. Comments and escaped dollar signs are ignored.
-func guess(text string) *Script {
-	uses := slices.DeleteFunc(slices.Collect(dollars(text)), func(u Use) bool {
+// searchForUses returns the variables that a text uses, without parsing it. Comments and escaped dollar signs are
+// ignored.
+func searchForUses(text string) *Script {
+	uses := slices.DeleteFunc(slices.Collect(scanDollarNames(text)), func(u Use) bool {
 		line := text[strings.LastIndexByte(text[:u.Span.Start], '\n')+1 : u.Span.Start]
 		return strings.HasPrefix(strings.TrimLeft(line, " \t"), "#") ||
 			strings.HasSuffix(strings.TrimRight(line, "${"), `\`)
@@ -55,20 +56,20 @@ type shellReader struct {
 	sets []string
 	// computedNames holds the names that the script computes, by the variable that stores them. indirect holds the
 	// variables whose value is used as a name.
-	built    map[string][]Use
-	indirect map[string]bool
+	computedNames map[string][]Use
+	indirect      map[string]bool
 	// positionsUnreliable is true if positions in the syntax tree differ from positions in the text.
-	doubtful bool
+	positionsUnreliable bool
 }
 
 // result returns the collected uses and assignments. If the positions are unreliable, it searches the text instead.
-func (r *shellReader) script() *Script {
+func (r *shellReader) result() *Script {
 	for name := range r.indirect { // any order: the uses are sorted below
-		r.uses = append(r.uses, r.built[name]...)
+		r.uses = append(r.uses, r.computedNames[name]...)
 	}
 
-	if r.doubtful {
-		return guess(r.text)
+	if r.positionsUnreliable {
+		return searchForUses(r.text)
 	}
 
 	sortUses(r.uses)
@@ -76,75 +77,75 @@ func (r *shellReader) script() *Script {
 	return &Script{Uses: slices.Compact(r.uses), Sets: slices.Compact(r.sets)}
 }
 
-// visit is the callback for syntax.Walk. It records the variables that a node uses or sets.
-func (r *shellReader) node(n syntax.Node) bool {
+// visitNode is the callback for syntax.Walk. It records the variables that a node uses or sets.
+func (r *shellReader) visitNode(n syntax.Node) bool {
 	switch n := n.(type) {
 	case *syntax.ParamExp:
-		r.expansion(n)
+		r.visitExpansion(n)
 	case *syntax.Assign:
-		r.assignment(n)
+		r.visitAssignment(n)
 	case *syntax.WordIter:
-		r.set(n.Name)
+		r.recordSet(n.Name)
 	case *syntax.CallExpr:
-		r.call(n)
+		r.visitCall(n)
 	case *syntax.ArithmExp:
-		r.arithmetic(n.X)
+		r.visitArithmetic(n.X)
 	case *syntax.ArithmCmd:
-		r.arithmetic(n.X)
+		r.visitArithmetic(n.X)
 	case *syntax.CStyleLoop:
-		r.arithmetic(n.Init)
-		r.arithmetic(n.Cond)
-		r.arithmetic(n.Post)
+		r.visitArithmetic(n.Init)
+		r.visitArithmetic(n.Cond)
+		r.visitArithmetic(n.Post)
 	case *syntax.LetClause:
 		for _, x := range n.Exprs {
-			r.arithmetic(x)
+			r.visitArithmetic(x)
 		}
 	case *syntax.UnaryTest:
-		r.test(n)
+		r.visitTest(n)
 	}
 
 	return true
 }
 
-// use records a literal that is the name of a variable.
-func (r *shellReader) use(l *syntax.Lit) {
+// recordUse records a literal that is the name of a variable.
+func (r *shellReader) recordUse(l *syntax.Lit) {
 	if l == nil || !isName(l.Value) {
 		return
 	}
-	r.uses = append(r.uses, Use{l.Value, r.place(l)})
+	r.uses = append(r.uses, Use{l.Value, r.spanOf(l)})
 }
 
-// place returns the span of a literal. The end from the parser may be after a carriage return.
-func (r *shellReader) place(l *syntax.Lit) source.Span {
+// spanOf returns the span of a literal. The end from the parser may be after a carriage return.
+func (r *shellReader) spanOf(l *syntax.Lit) source.Span {
 	start := int(l.ValuePos.Offset())
 	s := source.Span{Start: start, End: start + len(l.Value)}
 	if s.Of(r.text) != l.Value {
-		r.doubtful = true
+		r.positionsUnreliable = true
 	}
 
 	return s
 }
 
-func (r *shellReader) set(l *syntax.Lit) {
+func (r *shellReader) recordSet(l *syntax.Lit) {
 	if l != nil && isName(l.Value) {
 		r.sets = append(r.sets, l.Value)
 	}
 }
 
-func (r *shellReader) expansion(n *syntax.ParamExp) {
+func (r *shellReader) visitExpansion(n *syntax.ParamExp) {
 	if n.Names != 0 {
 		return // ${!Tomcat_*}: the start of several names
 	}
 
-	r.use(n.Param)
+	r.recordUse(n.Param)
 
 	if n.Excl && n.Param != nil {
 		r.indirect[n.Param.Value] = true
 	}
 }
 
-// assignment records that a variable is set. If the value is a computed name, it may be used later.
-func (r *shellReader) assignment(n *syntax.Assign) {
+// visitAssignment records that a variable is set. If the value is a computed name, it may be used later.
+func (r *shellReader) visitAssignment(n *syntax.Assign) {
 	if n.Name == nil {
 		return
 	}
@@ -153,12 +154,12 @@ func (r *shellReader) assignment(n *syntax.Assign) {
 	}
 
 	if !readsItself(n) {
-		r.set(n.Name)
+		r.recordSet(n.Name)
 	}
 
 	if n.Value != nil {
-		if u, ok := r.puzzle(n.Value.Parts); ok {
-			r.built[n.Name.Value] = append(r.built[n.Name.Value], u)
+		if u, ok := r.parseComputedName(n.Value.Parts); ok {
+			r.computedNames[n.Name.Value] = append(r.computedNames[n.Name.Value], u)
 		}
 	}
 }
@@ -184,10 +185,10 @@ func readsItself(n *syntax.Assign) (itself bool) {
 }
 
 // parseComputedName parses a word that computes a name, such as Tomcat_${i}_ip.
-func (r *shellReader) puzzle(parts []syntax.WordPart) (Use, bool) {
+func (r *shellReader) parseComputedName(parts []syntax.WordPart) (Use, bool) {
 	if len(parts) == 1 {
 		if q, ok := parts[0].(*syntax.DblQuoted); ok {
-			return r.puzzle(q.Parts)
+			return r.parseComputedName(q.Parts)
 		}
 	}
 
@@ -203,15 +204,15 @@ func (r *shellReader) puzzle(parts []syntax.WordPart) (Use, bool) {
 
 	switch parts[1].(type) {
 	case *syntax.ParamExp, *syntax.ArithmExp, *syntax.CmdSubst:
-		s := source.Span{Start: r.place(first).Start, End: r.place(last).End}
+		s := source.Span{Start: r.spanOf(first).Start, End: r.spanOf(last).End}
 		return Use{first.Value + "*" + last.Value, s}, true
 	}
 
 	return Use{}, false
 }
 
-// call handles commands that set variables, or that use names as arguments.
-func (r *shellReader) call(n *syntax.CallExpr) {
+// visitCall handles commands that set variables, or that use names as arguments.
+func (r *shellReader) visitCall(n *syntax.CallExpr) {
 	if len(n.Args) == 0 {
 		return
 	}
@@ -219,49 +220,49 @@ func (r *shellReader) call(n *syntax.CallExpr) {
 	switch n.Args[0].Lit() {
 	case "read", "mapfile", "readarray", "unset":
 		for _, w := range n.Args[1:] {
-			r.setWord(w)
+			r.recordSetWord(w)
 		}
 	case "getopts":
 		if len(n.Args) > 2 {
-			r.setWord(n.Args[2])
+			r.recordSetWord(n.Args[2])
 		}
 	case "printenv":
 		for _, w := range n.Args[1:] {
-			r.given(w)
+			r.recordUseWord(w)
 		}
 	case "eval":
 		for _, w := range n.Args[1:] {
-			r.evaluated(w)
+			r.visitEvaluated(w)
 		}
 	case "printf":
 		if len(n.Args) > 2 && n.Args[1].Lit() == "-v" {
-			r.setWord(n.Args[2])
+			r.recordSetWord(n.Args[2])
 		}
 	}
 }
 
-func (r *shellReader) setWord(w *syntax.Word) {
+func (r *shellReader) recordSetWord(w *syntax.Word) {
 	if name := w.Lit(); isName(name) {
 		r.sets = append(r.sets, name)
 	}
 }
 
-// given records a word that is the name of a variable.
-func (r *shellReader) given(w *syntax.Word) {
+// recordUseWord records a word that is the name of a variable.
+func (r *shellReader) recordUseWord(w *syntax.Word) {
 	if len(w.Parts) == 1 {
 		if l, ok := w.Parts[0].(*syntax.Lit); ok {
-			r.use(l)
+			r.recordUse(l)
 			return
 		}
 	}
 
-	if u, ok := r.puzzle(w.Parts); ok {
+	if u, ok := r.parseComputedName(w.Parts); ok {
 		r.uses = append(r.uses, u)
 	}
 }
 
 // visitEvaluated handles text that is evaluated as a script, such as \$Tomcat_${i}_ip.
-func (r *shellReader) evaluated(w *syntax.Word) {
+func (r *shellReader) visitEvaluated(w *syntax.Word) {
 	s := source.Span{Start: int(w.Pos().Offset()), End: int(w.End().Offset())}
 	text := s.Of(r.text)
 	for _, start := range []string{`\$`, `\${`} {
@@ -282,7 +283,7 @@ func (r *shellReader) evaluated(w *syntax.Word) {
 				open++
 			}
 
-			if u, ok := around(text, first, open, wordEnd(text, open)); ok {
+			if u, ok := nameAroundExpansion(text, first, open, wordEnd(text, open)); ok {
 				u.Span = u.Span.Shift(s.Start)
 				r.uses = append(r.uses, u)
 			}
@@ -290,8 +291,8 @@ func (r *shellReader) evaluated(w *syntax.Word) {
 	}
 }
 
-// arithmetic handles expressions in which names have no dollar sign.
-func (r *shellReader) arithmetic(x syntax.ArithmExpr) {
+// visitArithmetic handles expressions in which names have no dollar sign.
+func (r *shellReader) visitArithmetic(x syntax.ArithmExpr) {
 	if x == nil {
 		return
 	}
@@ -300,13 +301,13 @@ func (r *shellReader) arithmetic(x syntax.ArithmExpr) {
 		switch n := n.(type) {
 		case *syntax.BinaryArithm:
 			if w, ok := n.X.(*syntax.Word); ok && n.Op == syntax.Assgn {
-				r.setWord(w)
-				r.arithmetic(n.Y)
+				r.recordSetWord(w)
+				r.visitArithmetic(n.Y)
 				return false
 			}
 		case *syntax.Word:
-			if l, ok := onlyLit(n); ok {
-				r.use(l)
+			if l, ok := singleLiteral(n); ok {
+				r.recordUse(l)
 			}
 		case *syntax.ParamExp, *syntax.CmdSubst:
 			return false // the caller visits them
@@ -316,7 +317,7 @@ func (r *shellReader) arithmetic(x syntax.ArithmExpr) {
 	})
 }
 
-func onlyLit(w *syntax.Word) (*syntax.Lit, bool) {
+func singleLiteral(w *syntax.Word) (*syntax.Lit, bool) {
 	if len(w.Parts) != 1 {
 		return nil, false
 	}
@@ -324,10 +325,10 @@ func onlyLit(w *syntax.Word) (*syntax.Lit, bool) {
 	return l, ok
 }
 
-// test handles [[ -v NAME ]].
-func (r *shellReader) test(n *syntax.UnaryTest) {
+// visitTest handles [[ -v NAME ]].
+func (r *shellReader) visitTest(n *syntax.UnaryTest) {
 	if w, ok := n.X.(*syntax.Word); ok && n.Op == syntax.TsVarSet {
-		r.given(w)
+		r.recordUseWord(w)
 	}
 }
 

@@ -23,10 +23,10 @@ type Sketch struct {
 func Skeleton(s Sketch) (files []source.File) {
 	switch strings.ToLower(s.Installer) {
 	case "script":
-		files = []source.File{serviceFor(s)}
+		files = []source.File{serviceSkeleton(s)}
 	case "puppet":
 		module := ModulePrefix + strings.ToLower(Mangle(s.Component))
-		files = []source.File{{Name: module + "/manifests/init.pp", Text: manifestOf(s, module)}}
+		files = []source.File{{Name: module + "/manifests/init.pp", Text: manifestSkeleton(s, module)}}
 	case "file":
 		text := "# What is done, in the order of the numbers: action.number.verb = parameter.\n" +
 			"# deploy.1.copy = files/site.conf -> /etc/site.conf\n# undeploy.1.delete = /etc/site.conf\n"
@@ -50,12 +50,12 @@ const (
 	Templates    = "roboconf-templates"
 )
 
-// serviceFor returns the recipe.properties of a service that does nothing yet.
-func serviceFor(s Sketch) source.File {
+// serviceSkeleton returns the recipe.properties of a service that does nothing yet.
+func serviceSkeleton(s Sketch) source.File {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Replace the command by the one that runs %s in the foreground. The agent keeps it running.\n",
 		s.Component)
-	given(&b, s.Exports, s.Imports)
+	writeVariableComments(&b, s.Exports, s.Imports)
 	b.WriteString("run = sleep infinity\n")
 
 	if slices.Contains(s.Exports, "port") {
@@ -67,7 +67,7 @@ func serviceFor(s Sketch) source.File {
 }
 
 // writeVariableComments writes comments that list the variables which a script gets for the given exports and imports.
-func given(b *strings.Builder, exports, imports []string) {
+func writeVariableComments(b *strings.Builder, exports, imports []string) {
 	if len(exports) > 0 {
 		fmt.Fprintf(b, "# Given: %s\n", strings.Join(withDollars(exports), ", "))
 	}
@@ -86,11 +86,11 @@ func ScriptFor(s Sketch, action string) source.File {
 	case "start":
 		b.WriteString("# This script must return. " +
 			"A server that stays in the foreground belongs in recipe.properties:\n# run = COMMAND\n")
-		given(&b, s.Exports, s.Imports)
+		writeVariableComments(&b, s.Exports, s.Imports)
 	case "update":
-		given(&b, nil, s.Imports)
+		writeVariableComments(&b, nil, s.Imports)
 	default:
-		given(&b, s.Exports, nil)
+		writeVariableComments(&b, s.Exports, nil)
 	}
 
 	return source.File{Name: Scripts + "/" + action + ".sh", Text: b.String(), Executable: true}
@@ -112,8 +112,8 @@ func withDollars(names []string) []string {
 	return out
 }
 
-// manifestOf returns a class with all parameters that the installer passes (PL-52).
-func manifestOf(s Sketch, module string) string {
+// manifestSkeleton returns a class with all parameters that the installer passes (PL-52).
+func manifestSkeleton(s Sketch, module string) string {
 	parameters := []string{"$runningState"}
 	for _, name := range append(slices.Clone(s.Exports), s.Imports...) {
 		if p := "$" + strings.ToLower(Mangle(name)); !slices.Contains(parameters, p) {

@@ -81,7 +81,7 @@ func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 		}
 
 		end := start + len(open) + length + len(close)
-		t := tagOf(text, source.Span{Start: start, End: end}, len(open), len(close))
+		t := parseTag(text, source.Span{Start: start, End: end}, len(open), len(close))
 		switch last := len(inside) - 1; {
 		case t.Kind == TagComment:
 		case t.Kind == TagDelimiters:
@@ -115,7 +115,7 @@ func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 	}
 }
 
-var sigils = map[byte]TagKind{
+var tagKindBySigil = map[byte]TagKind{
 	'#': TagSection,
 	'^': TagInverted,
 	'/': TagClose,
@@ -128,11 +128,11 @@ var sigils = map[byte]TagKind{
 
 // parseTag parses the text between the braces of a tag. openLen and closeLen are the lengths of the opening and closing
 // braces.
-func tagOf(text string, whole source.Span, open, shut int) Tag {
-	name := source.Span{Start: whole.Start + open, End: whole.End - shut}
+func parseTag(text string, whole source.Span, openLen, closeLen int) Tag {
+	name := source.Span{Start: whole.Start + openLen, End: whole.End - closeLen}
 	t := Tag{Span: whole}
 	if name.Len() > 0 {
-		if kind, ok := sigils[text[name.Start]]; ok {
+		if kind, ok := tagKindBySigil[text[name.Start]]; ok {
 			t.Kind = kind
 			name.Start++
 		}
@@ -163,10 +163,10 @@ func ImportedNames(text string) (uses []Use) {
 		scope := strings.Join(append(append([]string{""}, t.Inside...), ""), ".")
 		name := t.Name
 		at := t.NameSpan.Start
-		if rest, ok := strings.CutPrefix(name, "vars."); ok && ofImports(scope) {
+		if rest, ok := strings.CutPrefix(name, "vars."); ok && isImportScope(scope) {
 			name = rest
 			at += len("vars.")
-		} else if !ofVars(scope) {
+		} else if !isImportVarsScope(scope) {
 			continue
 		}
 
@@ -178,8 +178,8 @@ func ImportedNames(text string) (uses []Use) {
 	return uses
 }
 
-// ofImports reports whether the sections select an import: {{#importLists}}{{#imports}}.
-func ofImports(scope string) bool { return strings.HasSuffix(scope, ".imports.") }
+// isImportScope reports whether the sections select an import: {{#importLists}}{{#imports}}.
+func isImportScope(scope string) bool { return strings.HasSuffix(scope, ".imports.") }
 
-// ofVars reports whether the sections select the variables of an import.
-func ofVars(scope string) bool { return strings.HasSuffix(scope, ".imports.vars.") }
+// isImportVarsScope reports whether the sections select the variables of an import.
+func isImportVarsScope(scope string) bool { return strings.HasSuffix(scope, ".imports.vars.") }

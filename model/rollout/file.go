@@ -91,7 +91,7 @@ func Of(scripts []model.Script) (lines []Line) {
 func Use(app *model.Application, name, text string) {
 	app.Rollout = true
 	app.Scripts = slices.DeleteFunc(slices.Clone(app.Scripts), IsScript)
-	for r := range rows(text) {
+	for r := range scanLines(text) {
 		if len(r.words) > 0 {
 			app.Scripts = append(app.Scripts, model.Script{Name: name, Text: text})
 			return
@@ -107,7 +107,7 @@ func IsScript(s model.Script) bool {
 // Parse reads a rollout file. It reports the first mistake of each line.
 func Parse(name, text string) *File {
 	f := &File{}
-	for r := range rows(text) {
+	for r := range scanLines(text) {
 		if len(r.words) == 0 {
 			continue
 		}
@@ -136,22 +136,22 @@ func Parse(name, text string) *File {
 	return f
 }
 
-// row is a line of a text.
-type row struct {
+// textLine is a line of a text.
+type textLine struct {
 	number  int
 	words   []Word
 	comment source.Span
 }
 
-// rows yields the lines of a text. A lone CR ends a line too, but lines are numbered by LF, as in findings.
-func rows(text string) iter.Seq[row] {
-	return func(yield func(row) bool) {
+// scanLines yields the lines of a text. A lone CR ends a line too, but lines are numbered by LF, as in findings.
+func scanLines(text string) iter.Seq[textLine] {
+	return func(yield func(textLine) bool) {
 		start := 0
 		number := 1
 		for line := range strings.Lines(textfile.EndLines(text)) {
 			code, _, _ := strings.Cut(line, "#")
 			comment := source.Span{Start: start + len(code), End: start + len(line)}.Trim(text)
-			if !yield(row{number, split(code, start), comment}) {
+			if !yield(textLine{number, splitWords(code, start), comment}) {
 				return
 			}
 
@@ -166,8 +166,8 @@ func rows(text string) iter.Seq[row] {
 // maxWords is above the length of any valid line. The rest of a longer line is one word.
 const maxWords = 4 * MaxStages
 
-// split returns the words of a line that starts at an offset. It ignores invisible characters.
-func split(line string, offset int) (words []Word) {
+// splitWords returns the words of a line that starts at an offset. It ignores invisible characters.
+func splitWords(line string, offset int) (words []Word) {
 	start := 0
 	end := 0
 	flush := func() {

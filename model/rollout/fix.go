@@ -11,7 +11,7 @@ import (
 
 // keywordByMistakenStart maps words that users mistakenly write at the start of a line to the right words. The keys are
 // in lower case, without - and _.
-var otherStarts = map[string]string{
+var keywordByMistakenStart = map[string]string{
 	"atleast": "at least", "least": "at least", "min": "at least", "minimum": "at least",
 	"atmost": "at most", "most": "at most", "max": "at most", "maximum": "at most",
 	"bluegreen": "blue-green", "blue/green": "blue-green", "rolling": "roll",
@@ -30,10 +30,10 @@ func (p *parser) fixes() []diag.Fix {
 		return nil
 	}
 
-	code, comment, commented := strings.Cut(strings.Join(texts(p.Words), " "), "//")
-	tidy := parse(split(withoutNoise(code), 0))
-	for _, words := range tidy.guesses() {
-		if q := parse(split(strings.Join(words, " "), 0)); q.Valid {
+	code, comment, commented := strings.Cut(strings.Join(wordTexts(p.Words), " "), "//")
+	tidy := parse(splitWords(withoutNoise(code), 0))
+	for _, words := range tidy.candidateLines() {
+		if q := parse(splitWords(strings.Join(words, " "), 0)); q.Valid {
 			text := q.formatted()
 			if commented {
 				text += " #" + comment
@@ -56,20 +56,22 @@ func withoutNoise(line string) string {
 }
 
 // candidateLines returns the words of a line, followed by variants that differ at its mistake, the most likely first.
-func (p *parser) guesses() [][]string {
-	words := texts(p.Words)
+func (p *parser) candidateLines() [][]string {
+	words := wordTexts(p.Words)
 	list := [][]string{words}
-	if p.at == len(words) {
+	if p.next == len(words) {
 		return list
 	}
 
-	replace := func(n int, with ...string) { list = append(list, slices.Concat(words[:p.at], with, words[p.at+n:])) }
-	word := strings.ToLower(words[p.at])
+	replace := func(n int, with ...string) {
+		list = append(list, slices.Concat(words[:p.next], with, words[p.next+n:]))
+	}
+	word := strings.ToLower(words[p.next])
 	keywords := p.expected.Keywords
 
-	for n := 1; p.at == 0 && n <= min(2, len(words)); n++ {
+	for n := 1; p.next == 0 && n <= min(2, len(words)); n++ {
 		start := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(strings.Join(words[:n], "")))
-		if known := otherStarts[start]; known != "" {
+		if known := keywordByMistakenStart[start]; known != "" {
 			replace(n, known)
 		}
 	}
@@ -81,13 +83,13 @@ func (p *parser) guesses() [][]string {
 	switch {
 	case slices.Equal(keywords, []string{","}):
 		stages := strings.NewReplacer(" %",
-			"%", ",", "", "then", "", "and", "").Replace(strings.Join(words[p.at:], " "))
-		replace(len(words)-p.at, ",", strings.Join(strings.Fields(stages), ","))
+			"%", ",", "", "then", "", "and", "").Replace(strings.Join(words[p.next:], " "))
+		replace(len(words)-p.next, ",", strings.Join(strings.Fields(stages), ","))
 	case len(keywords) == 1:
 		replace(0, keywords[0])
 		replace(1, keywords[0])
 	case p.expected.Role == Number && p.Kind.Invariant(): // at least Web 2
-		list = append(list, slices.Concat(words[:p.at], words[p.at+1:], words[p.at:p.at+1]))
+		list = append(list, slices.Concat(words[:p.next], words[p.next+1:], words[p.next:p.next+1]))
 	}
 
 	return list

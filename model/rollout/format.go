@@ -14,7 +14,7 @@ func Format(text string) string {
 	var b strings.Builder
 	eol := source.LineEnd(text)
 	gap := false
-	for r := range rows(text) {
+	for r := range scanLines(text) {
 		var parts []string
 		if p := parse(r.words); p.Valid {
 			parts = append(parts, p.formatted())
@@ -63,7 +63,7 @@ func Tokens(text string) []syntax.Token {
 	}
 
 	c := tint.New(text)
-	for r := range rows(text) {
+	for r := range scanLines(text) {
 		for _, w := range parse(r.words).Words {
 			c.Paint(w.Span, classes[w.Role])
 			if w.Text == "," {

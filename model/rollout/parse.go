@@ -20,8 +20,8 @@ type Expected struct {
 
 // Next returns what can follow the start of a line, and the line as far as it is written.
 func Next(start string) (Expected, Line) {
-	p := parse(split(start, 0))
-	if p.at < len(p.Words) {
+	p := parse(splitWords(start, 0))
+	if p.next < len(p.Words) {
 		return Expected{}, p.Line
 	}
 	return p.expected, p.Line
@@ -31,7 +31,7 @@ func Next(start string) (Expected, Line) {
 type parser struct {
 	Statement
 	// next is the index of the next word.
-	at int
+	next int
 	// expected records what the parser has tried at the next word.
 	expected Expected
 	problem  diag.Problem
@@ -42,27 +42,27 @@ func parse(words []Word) *parser {
 	p := &parser{Statement: Statement{Words: words, Valid: true}}
 	switch {
 	case p.accept("at"):
-		p.bound()
+		p.parseBound()
 	case p.accept("never"):
-		p.Subject = p.subject()
-		p.Kind = p.either("with", NeverWith, "without", NeverWithout)
-		p.Other = p.subject()
+		p.Subject = p.parseSubject()
+		p.Kind = p.parseEither("with", NeverWith, "without", NeverWithout)
+		p.Other = p.parseSubject()
 	case p.accept("roll"):
-		p.strategy(Roll, "by")
-		p.Amount = p.amount(1, 1, 100)
+		p.parseStrategyHead(Roll, "by")
+		p.Amount = p.parseAmount(1, 1, 100)
 	case p.accept("surge"):
-		p.strategy(Surge, "by")
-		p.Amount = p.amount(1, 1, 100)
+		p.parseStrategyHead(Surge, "by")
+		p.Amount = p.parseAmount(1, 1, 100)
 	case p.accept("canary"):
-		p.strategy(Canary, "at")
-		p.stages()
+		p.parseStrategyHead(Canary, "at")
+		p.parseStages()
 	case p.accept("watch"):
-		p.strategy(Watch, "for")
-		p.duration()
-		p.event()
+		p.parseStrategyHead(Watch, "for")
+		p.parseDuration()
+		p.parseUnlessEvent()
 	case p.accept("blue-green"):
 		p.Kind = BlueGreen
-		p.Subject.Type = p.typeName()
+		p.Subject.Type = p.parseTypeName()
 	default:
 		p.fail(diag.Say("a line starts with at least, at most, never, roll, surge, canary, watch or blue-green"))
 	}
@@ -81,19 +81,19 @@ func parse(words []Word) *parser {
 // peek returns the next word, or the word that is ahead positions after it. It returns "" at the end of the line and
 // after a mistake.
 func (p *parser) peek(ahead int) string {
-	if !p.Valid || p.at+ahead >= len(p.Words) {
+	if !p.Valid || p.next+ahead >= len(p.Words) {
 		return ""
 	}
-	return p.Words[p.at+ahead].Text
+	return p.Words[p.next+ahead].Text
 }
 
 // take consumes and returns the next word, and gives it a role.
 func (p *parser) take(role Role) string {
 	word := p.peek(0)
 	if word != "" {
-		p.Words[p.at].Role = role
+		p.Words[p.next].Role = role
 		p.expected = Expected{}
-		p.at++
+		p.next++
 	}
 	return word
 }
@@ -107,12 +107,12 @@ func (p *parser) fail(reason diag.Phrase) {
 	p.Valid = false
 	p.problem = diag.Problem{Code: diag.XRolloutLine, Reason: reason}
 	if len(p.Words) > 0 {
-		p.problem.Place = source.Place{Span: p.Words[min(p.at, len(p.Words)-1)].Span}
+		p.problem.Place = source.Place{Span: p.Words[min(p.next, len(p.Words)-1)].Span}
 	}
 }
 
-// want records that a word of a role comes next.
-func (p *parser) want(role Role) {
+// expectRole records that a word of a role comes next.
+func (p *parser) expectRole(role Role) {
 	if p.Valid {
 		p.expected.Role = role
 	}
@@ -130,7 +130,7 @@ func (p *parser) accept(keyword string) bool {
 }
 
 // parseEither consumes the keyword a or b, and returns the matching kind. Any other word is a mistake.
-func (p *parser) either(a string, ifA Kind, b string, ifB Kind) Kind {
+func (p *parser) parseEither(a string, ifA Kind, b string, ifB Kind) Kind {
 	switch {
 	case p.accept(a):
 		return ifA
@@ -143,21 +143,21 @@ func (p *parser) either(a string, ifA Kind, b string, ifB Kind) Kind {
 }
 
 // parseBound parses the rest of a line "at least N T" or "at most N T".
-func (p *parser) bound() {
+func (p *parser) parseBound() {
 	maxPercent := 100
-	p.Kind = p.either("least", AtLeast, "most", AtMost)
+	p.Kind = p.parseEither("least", AtLeast, "most", AtMost)
 	if p.Kind == AtMost {
 		maxPercent = 200 // a surge can double the instances
 	}
 
-	p.Amount = p.amount(0, 0, maxPercent)
-	p.Subject.Type = p.typeName()
+	p.Amount = p.parseAmount(0, 0, maxPercent)
+	p.Subject.Type = p.parseTypeName()
 }
 
 // parseStrategyHead parses the type of a strategy and the keyword that follows it.
-func (p *parser) strategy(kind Kind, keyword string) {
+func (p *parser) parseStrategyHead(kind Kind, keyword string) {
 	p.Kind = kind
-	p.Subject.Type = p.typeName()
+	p.Subject.Type = p.parseTypeName()
 	if !p.accept(keyword) {
 		p.fail(diag.Say(`expected "%s"`, keyword))
 	}
@@ -178,18 +178,18 @@ func (p *parser) isAge() bool {
 	return !slices.Contains([]string{"with", "without", "by", "at", "for"}, strings.ToLower(p.peek(1)))
 }
 
-func (p *parser) subject() (s Subject) {
+func (p *parser) parseSubject() (s Subject) {
 	if p.isAge() {
 		s.Age = Age(strings.ToLower(p.take(Keyword)))
 	} else if p.Valid {
 		p.expected.Keywords = []string{string(Old), string(New)}
 	}
-	s.Type = p.typeName()
+	s.Type = p.parseTypeName()
 	return s
 }
 
-func (p *parser) typeName() string {
-	p.want(TypeName)
+func (p *parser) parseTypeName() string {
+	p.expectRole(TypeName)
 
 	switch {
 	case !model.IsTypeName(p.peek(0)):
@@ -202,13 +202,13 @@ func (p *parser) typeName() string {
 }
 
 // parseAmount parses a number or a percentage, and checks its range.
-func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
-	p.want(Number)
+func (p *parser) parseAmount(minNumber, minPercent, maxPercent int) Amount {
+	p.expectRole(Number)
 
 	n, err := strconv.Atoi(p.peek(0)) // n is the largest integer after an overflow
 	a := Amount{N: n, Percent: p.peek(1) == "%"}
 	switch {
-	case err != nil && n == 0, hasDecimalComma(p.Words[p.at:min(p.at+4, len(p.Words))]):
+	case err != nil && n == 0, hasDecimalComma(p.Words[p.next:min(p.next+4, len(p.Words))]):
 		p.fail(diag.Say("expected a whole number or a percentage, such as 2 or 25%%"))
 	case a.Percent && (n < minPercent || n > maxPercent):
 		p.fail(diag.Say("the percentage must be from %s to %s", strconv.Itoa(minPercent), strconv.Itoa(maxPercent)))
@@ -236,18 +236,18 @@ func hasDecimalComma(words []Word) bool {
 }
 
 // parseStages parses a list of increasing stages. Numbers cannot be compared with percentages, except with 100%.
-func (p *parser) stages() {
+func (p *parser) parseStages() {
 	for more := true; more; more = p.accept(",") {
 		if len(p.Stages) == MaxStages {
 			p.fail(diag.Say("a canary can have at most %s stages", strconv.Itoa(MaxStages)))
 		}
 
-		first := p.at
-		a := p.amount(1, 0, 100)
+		first := p.next
+		a := p.parseAmount(1, 0, 100)
 		for _, before := range slices.Backward(p.Stages) {
 			if p.Valid &&
 				((before.Percent == a.Percent && before.N >= a.N) || before == Amount{100, true} || a.N == 0) {
-				p.at = first
+				p.next = first
 				p.fail(diag.Say("stages must rise, but %s comes after %s", a.String(), before.String()))
 			}
 		}
@@ -256,9 +256,9 @@ func (p *parser) stages() {
 	}
 }
 
-func (p *parser) duration() {
-	p.want(Time)
-	d, n := scalar.Leading(texts(p.Words[p.at:]))
+func (p *parser) parseDuration() {
+	p.expectRole(Time)
+	d, n := scalar.Leading(wordTexts(p.Words[p.next:]))
 	switch {
 	case n == 0:
 		p.fail(diag.Say("expected a duration with a unit, such as 30s or 2m"))
@@ -272,12 +272,12 @@ func (p *parser) duration() {
 }
 
 // parseUnlessEvent parses an optional "unless EVENT".
-func (p *parser) event() {
+func (p *parser) parseUnlessEvent() {
 	if !p.accept("unless") {
 		return
 	}
 
-	p.want(EventName)
+	p.expectRole(EventName)
 
 	if word := p.peek(0); word == "" || word[0] == '@' || strings.ContainsAny(word, `,%;"'`) {
 		p.fail(diag.Say("expected the event of a probe"))
@@ -290,7 +290,7 @@ func (p *parser) event() {
 	}
 }
 
-func texts(words []Word) []string {
+func wordTexts(words []Word) []string {
 	list := make([]string, len(words))
 	for k, w := range words {
 		list[k] = w.Text

@@ -16,12 +16,12 @@ import (
 type attribute struct {
 	name string
 	// hasNumber is true if a whole number follows the name.
-	number bool
+	hasNumber bool
 	// unit may follow the number.
 	unit string
 	// isExtension is true if only this tool supports the attribute (RUL-20).
-	ours bool
-	set  func(r *Rule, n int)
+	isExtension bool
+	set         func(r *Rule, n int)
 	// limit is set if a component follows the number, up to the end of the line.
 	limit func(r *Rule) *Limit
 }
@@ -40,92 +40,95 @@ var attributes = []attribute{
 	{"at least", true, "", true, func(r *Rule, n int) { r.Least.Count = n }, func(r *Rule) *Limit { return &r.Least }},
 }
 
-// attributes parses the text between the name and when. In an incomplete rule the first text that is not an attribute
-// is the error.
-func (p *parser) attributes(from, to int, unfinished bool) {
+// parseAttributes parses the text between the name and when. In an incomplete rule the first text that is not an
+// attribute is the error.
+func (p *parser) parseAttributes(from, to int, unfinished bool) {
 	given := map[string]source.Span{}
-	for at := p.trim(from, to).Start; at < to && p.word(at).Len() > 0 && p.word(at).Start < to; {
-		a, n, end := p.attribute(at, to)
-		at = p.skip(at)
+	for at := p.trim(from, to).Start; at < to && p.nextWord(at).Len() > 0 && p.nextWord(at).Start < to; {
+		a, n, end := p.matchAttribute(at, to)
+		at = p.skipBlanks(at)
 		if end < 0 {
-			end = p.untilAttribute(at, to)
+			end = p.unknownTextEnd(at, to)
 			span := p.trim(at, end)
 			p.paint(span, syntax.ClassBad)
-			p.part(Unrecognized, span, "")
+			p.addPart(Unrecognized, span, "")
 
 			if unfinished {
-				p.broken(span)
+				p.reportSyntaxError(span)
 				return
 			}
 
-			p.report(diag.XRuleUnknownAttribute, span, diag.Detail{Kind: diag.KindUnrecognized, Text: p.plain(span)})
+			p.report(diag.XRuleUnknownAttribute, span, diag.Detail{
+				Kind: diag.KindUnrecognized,
+				Text: p.textWithoutComments(span),
+			})
 			at = end
 			continue
 		}
 
 		span := source.Span{Start: at, End: end}
 		p.paint(span, syntax.ClassProperty)
-		p.attributePart(a, n, span)
-		p.given(a, n, span, given)
+		p.addAttributePart(a, n, span)
+		p.applyAttribute(a, n, span, given)
 		at = end
 	}
 }
 
 // applyAttribute applies an attribute to the rule, and records it in seen. Only the first occurrence is used (RUL-5),
 // and a repetition is reported.
-func (p *parser) given(a *attribute, n int, span source.Span, given map[string]source.Span) {
+func (p *parser) applyAttribute(a *attribute, n int, span source.Span, seen map[string]source.Span) {
 	key, _, _ := strings.Cut(a.name, ":")
-	if first, again := given[key]; again {
+	if first, again := seen[key]; again {
 		found := p.report(diag.XRuleUnknownAttribute, span, diag.Detail{
 			Kind: diag.KindUnrecognized,
-			Text: p.plain(span),
+			Text: p.textWithoutComments(span),
 		})
 		found.Related = []diag.Related{{Place: p.Place(first), Message: diag.Say("this one is used")}}
 		return
 	}
 
-	given[key] = span
+	seen[key] = span
 	a.set(&p.Rule, n)
 
 	if a.limit != nil {
-		a.limit(&p.Rule).Component = p.component(a, span)
+		a.limit(&p.Rule).Component = p.limitComponent(a, span)
 	}
-	if a.ours || p.otherUnits(a, span) != "" {
-		p.report(diag.XRuleExtension, span, diag.Detail{Kind: diag.KindValue, Text: p.plain(span)})
+	if a.isExtension || p.nonSecondsDuration(a, span) != "" {
+		p.report(diag.XRuleExtension, span, diag.Detail{Kind: diag.KindValue, Text: p.textWithoutComments(span)})
 	}
 
-	p.Rule.spans(key, span)
+	p.Rule.recordAttributeSpan(key, span)
 }
 
-// untilAttribute returns the end of an unknown text: the end of its line, or the start of an attribute.
-func (p *parser) untilAttribute(at, to int) int {
+// unknownTextEnd returns the end of an unknown text: the end of its line, or the start of an attribute.
+func (p *parser) unknownTextEnd(at, to int) int {
 	end := min(to, p.restOfLine(at).End)
-	for s := p.word(p.word(at).End); s.Len() > 0 && s.Start < end; s = p.word(s.End) {
-		if _, _, stop := p.attribute(s.Start, to); stop >= 0 {
+	for s := p.nextWord(p.nextWord(at).End); s.Len() > 0 && s.Start < end; s = p.nextWord(s.End) {
+		if _, _, stop := p.matchAttribute(s.Start, to); stop >= 0 {
 			return s.Start
 		}
 	}
 	return end
 }
 
-// attribute recognises an attribute at an offset; end is -1 if there is none.
-func (p *parser) attribute(at, to int) (a *attribute, n, end int) {
+// matchAttribute recognises an attribute at an offset; end is -1 if there is none.
+func (p *parser) matchAttribute(at, to int) (a *attribute, n, end int) {
 	for i := range attributes {
 		a = &attributes[i]
-		end = p.words(at, to, a.name)
+		end = p.matchWords(at, to, a.name)
 		if end < 0 {
 			continue
 		}
-		if !a.number {
+		if !a.hasNumber {
 			return a, 0, end
 		}
 
-		if seconds, stop := p.period(a, end, to); stop >= 0 {
+		if seconds, stop := p.parsePeriod(a, end, to); stop >= 0 {
 			return a, seconds, stop
 		}
 
-		number := p.word(end)
-		text := p.said(number)
+		number := p.nextWord(end)
+		text := p.wordText(number)
 		if a.unit != "" && len(text) > 1 {
 			text = strings.TrimSuffix(strings.ToLower(text), a.unit)
 		}
@@ -142,7 +145,7 @@ func (p *parser) attribute(at, to int) (a *attribute, n, end int) {
 			return nil, 0, -1
 		}
 
-		if unit := p.words(number.End, to, a.unit); a.unit != "" && unit >= 0 {
+		if unit := p.matchWords(number.End, to, a.unit); a.unit != "" && unit >= 0 {
 			return a, int(value), unit
 		}
 
@@ -152,12 +155,14 @@ func (p *parser) attribute(at, to int) (a *attribute, n, end int) {
 	return nil, 0, -1
 }
 
-// period parses the duration of an attribute, such as 2m or 1 h 30 min; end is -1 if there is none of whole seconds.
-func (p *parser) period(a *attribute, at, to int) (seconds, end int) {
+// parsePeriod parses the duration of an attribute, such as 2m or 1 h 30 min; end is -1 if there is none of whole
+// seconds.
+func (p *parser) parsePeriod(a *attribute, at, to int) (seconds, end int) {
 	var words []string
 	var ends []int
-	for s := p.word(at); a.unit != "" && s.Len() > 0 && s.End <= to && len(words) < scalar.MaxWords; s = p.word(s.End) {
-		words = append(words, p.said(s))
+	for s := p.nextWord(at); a.unit != "" && s.Len() > 0 &&
+		s.End <= to && len(words) < scalar.MaxWords; s = p.nextWord(s.End) {
+		words = append(words, p.wordText(s))
 		ends = append(ends, s.End)
 	}
 
@@ -171,14 +176,14 @@ func (p *parser) period(a *attribute, at, to int) (seconds, end int) {
 
 // nonSecondsDuration returns the duration of an attribute as it is written, or "" if it is written as a whole number of
 // seconds. The historical platform reads only that form.
-func (p *parser) otherUnits(a *attribute, s source.Span) string {
+func (p *parser) nonSecondsDuration(a *attribute, s source.Span) string {
 	if a.unit == "" {
 		return ""
 	}
 
 	var words []string
-	for w := p.word(p.words(s.Start, s.End, a.name)); w.Len() > 0 && w.End <= s.End; w = p.word(w.End) {
-		words = append(words, p.said(w))
+	for w := p.nextWord(p.matchWords(s.Start, s.End, a.name)); w.Len() > 0 && w.End <= s.End; w = p.nextWord(w.End) {
+		words = append(words, p.wordText(w))
 	}
 
 	if _, err := strconv.Atoi(strings.TrimSuffix(strings.ToLower(strings.Join(words, "")), a.unit)); err == nil {
@@ -189,17 +194,17 @@ func (p *parser) otherUnits(a *attribute, s source.Span) string {
 }
 
 // limitComponent returns the component that follows the number of a limit.
-func (p *parser) component(a *attribute, limit source.Span) Word {
-	number := p.word(p.words(limit.Start, limit.End, a.name))
+func (p *parser) limitComponent(a *attribute, limit source.Span) Word {
+	number := p.nextWord(p.matchWords(limit.Start, limit.End, a.name))
 	name := p.trim(number.End, limit.End)
-	return Word{p.plain(name), name}
+	return Word{p.textWithoutComments(name), name}
 }
 
-// words returns the end of a sequence of words at an offset; -1 if it is not there.
-func (p *parser) words(at, to int, sequence string) int {
+// matchWords returns the end of a sequence of words at an offset; -1 if it is not there.
+func (p *parser) matchWords(at, to int, sequence string) int {
 	for name := range strings.FieldsSeq(sequence) {
-		s := p.word(at)
-		if s.End > to || !strings.EqualFold(p.said(s), name) {
+		s := p.nextWord(at)
+		if s.End > to || !strings.EqualFold(p.wordText(s), name) {
 			return -1
 		}
 		at = s.End

@@ -15,13 +15,13 @@ import (
 
 const minutesPerDay = 24 * 60
 
-// anyClock matches the usual ways to write a time of day: 08:30, 8, 8h30, 8.30, 8 pm, 08:30:00.
-var anyClock = sync.OnceValue(func() *regexp.Regexp {
+// timeOfDayPattern matches the usual ways to write a time of day: 08:30, 8, 8h30, 8.30, 8 pm, 08:30:00.
+var timeOfDayPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(\d\d?)(?:[:h.]?([0-5]\d)(?::00)?|h)? ?(am|pm)?$`)
 })
 
-// clock reads a time of day from 00:00 to 24:00, and returns its minutes after midnight.
-func (l *line) clock() int {
+// readTimeOfDay reads a time of day from 00:00 to 24:00, and returns its minutes after midnight.
+func (l *lineReader) readTimeOfDay() int {
 	words := 1
 	if l.peek(1) == "am" || l.peek(1) == "pm" {
 		words++
@@ -30,7 +30,7 @@ func (l *line) clock() int {
 	w := l.take(words, syntax.ClassValue)
 	minutes := 0
 	right := ""
-	if m := anyClock().FindStringSubmatch(strings.ToLower(w.Text)); m != nil {
+	if m := timeOfDayPattern().FindStringSubmatch(strings.ToLower(w.Text)); m != nil {
 		hour, _ := strconv.Atoi(m[1])
 		minute, _ := strconv.Atoi(m[2]) // 0 if there is none
 		if m[3] == "am" && hour == 12 {
@@ -56,11 +56,11 @@ func (l *line) clock() int {
 	return minutes
 }
 
-// days reads days of the week and ranges of them, separated by commas. A range may include the weekend: Fri-Mon.
-func (l *line) days() (days [7]bool) {
-	words := l.until("in")
+// readDays reads days of the week and ranges of them, separated by commas. A range may include the weekend: Fri-Mon.
+func (l *lineReader) readDays() (days [7]bool) {
+	words := l.wordsBefore("in")
 	if words < 0 {
-		words = len(l.left)
+		words = len(l.remaining)
 	}
 
 	w := l.take(words, syntax.ClassValue)
@@ -70,8 +70,8 @@ func (l *line) days() (days [7]bool) {
 			to = from
 		}
 
-		day := l.day(w, from)
-		last := l.day(w, to)
+		day := l.parseDay(w, from)
+		last := l.parseDay(w, to)
 		for ; day != last; day = (day + 1) % 7 {
 			days[day] = true
 		}
@@ -82,14 +82,14 @@ func (l *line) days() (days [7]bool) {
 	return days
 }
 
-// otherDays are corrections of what users write in place of days.
-var otherDays = map[string]string{
+// dayCorrections are corrections of what users write in place of days.
+var dayCorrections = map[string]string{
 	"weekdays": "Mon-Fri", "workdays": "Mon-Fri", "weekend": "Sat-Sun", "weekends": "Sat-Sun",
 	"tues": "Tue", "thur": "Thu", "thurs": "Thu",
 }
 
-// day returns the day of a name in a list: in English, whole or its first three letters.
-func (l *line) day(list Word, name string) time.Weekday {
+// parseDay returns the day of a name in a list: in English, whole or its first three letters.
+func (l *lineReader) parseDay(list Word, name string) time.Weekday {
 	name = strings.TrimSpace(name)
 	var known []string
 	for d := range time.Weekday(7) {
@@ -99,11 +99,11 @@ func (l *line) day(list Word, name string) time.Weekday {
 		known = append(known, d.String(), d.String()[:3])
 	}
 
-	right := otherDays[strings.ToLower(name)]
+	right := dayCorrections[strings.ToLower(name)]
 	if ranged := strings.NewReplacer(" to ", "-", "–", "-", "..", "-", " and ", ",").Replace(name); ranged != name {
 		right = ranged
 	} else if right == "" && len(name) > 3 { // Lun is not a misspelt Sun
-		right = similar(name, known...)
+		right = closestWord(name, known...)
 	}
 
 	if right != "" {
@@ -114,8 +114,8 @@ func (l *line) day(list Word, name string) time.Weekday {
 	return time.Sunday
 }
 
-// zone reads the name of a time zone.
-func (l *line) zone() *time.Location {
+// readZone reads the name of a time zone.
+func (l *lineReader) readZone() *time.Location {
 	w := l.take(1, syntax.ClassValue)
 	zone, problem := cron.Zone(w.Text)
 	if problem != nil {

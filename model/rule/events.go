@@ -15,13 +15,14 @@ const (
 	or          = "or"
 )
 
-// events parses the text between when and then: one event, or several joined by words or line breaks (RUL-8, RUL-20).
-func (p *parser) events(when source.Span, to int) {
+// parseEvents parses the text between when and then: one event, or several joined by words or line breaks (RUL-8,
+// RUL-20).
+func (p *parser) parseEvents(when source.Span, to int) {
 	at := when.End
-	if end := p.words(at, to, perInstance); end >= 0 {
+	if end := p.matchWords(at, to, perInstance); end >= 0 {
 		s := p.trim(at, end)
 		p.paint(s, syntax.ClassKeyword)
-		p.part(PerInstance, s, perInstance)
+		p.addPart(PerInstance, s, perInstance)
 		p.Rule.PerInstance = true
 		p.report(diag.XRuleExtension, s, diag.Detail{Kind: diag.KindValue, Text: perInstance})
 		at = end
@@ -32,7 +33,7 @@ func (p *parser) events(when source.Span, to int) {
 		return
 	}
 
-	joints, ok := p.joined(at, to)
+	joints, ok := p.splitEvents(at, to)
 	if !ok {
 		return
 	}
@@ -41,32 +42,32 @@ func (p *parser) events(when source.Span, to int) {
 
 	for i, e := range p.Rule.Events {
 		_, condition := ConditionOf(e.Text)
-		if i > 0 || (len(p.Rule.Events) == 1 && (condition || isOurs(e.Text))) {
+		if i > 0 || (len(p.Rule.Events) == 1 && (condition || isExtensionEvent(e.Text))) {
 			p.report(diag.XRuleExtension, e.Span, diag.Detail{Kind: diag.KindValue, Text: e.Text})
 		}
 	}
 }
 
-// joined splits the text into events and returns the word that joins them.
-func (p *parser) joined(at, to int) (by string, ok bool) {
+// splitEvents splits the text into events and returns the word that joins them.
+func (p *parser) splitEvents(at, to int) (by string, ok bool) {
 	var name source.Span // the event that is being read
 	var joint source.Span
 	flush := func() {
 		if name.Len() > 0 {
-			p.event(Word{p.plain(name), name})
+			p.addEvent(Word{p.textWithoutComments(name), name})
 		}
 		name = source.Span{}
 	}
 
-	for s := p.word(at); s.Len() > 0 && s.Start < to; s = p.word(s.End) {
-		if name.Len() > 0 && strings.Contains(p.bare[name.End:s.Start], "\n") {
+	for s := p.nextWord(at); s.Len() > 0 && s.Start < to; s = p.nextWord(s.End) {
+		if name.Len() > 0 && strings.Contains(p.withoutComments[name.End:s.Start], "\n") {
 			flush()
 		}
 
-		word := strings.ToLower(p.said(s))
+		word := strings.ToLower(p.wordText(s))
 		if word != and && word != or {
 			if by == or && joint.Len() == 0 && name.Len() == 0 && len(p.Rule.Events) > 0 {
-				p.broken(s) // a line break has the meaning of "and"
+				p.reportSyntaxError(s) // a line break has the meaning of "and"
 				return by, false
 			}
 
@@ -85,33 +86,33 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 		flush()
 
 		if len(p.Rule.Events) == 0 || joint.Len() > 0 || (by != "" && by != word) {
-			p.broken(s)
+			p.reportSyntaxError(s)
 			return by, false
 		}
 
 		by = word
 		joint = s
 		p.paint(s, syntax.ClassKeyword)
-		p.part(Joint, s, word)
+		p.addPart(Joint, s, word)
 	}
 
 	flush()
 
 	if joint.Len() > 0 {
-		p.broken(joint)
+		p.reportSyntaxError(joint)
 		return by, false
 	}
 
 	return by, true
 }
 
-// isOurs reports whether only this tool can raise the event: @name, or name(text).
-func isOurs(event string) bool {
+// isExtensionEvent reports whether only this tool can raise the event: @name, or name(text).
+func isExtensionEvent(event string) bool {
 	return strings.HasPrefix(event, "@") || (strings.Contains(event, "(") && strings.HasSuffix(event, ")"))
 }
 
 // checkPeriods reports a missing sleep period, and a time window that is missing or too short (RUL-20).
-func (p *parser) timing() {
+func (p *parser) checkPeriods() {
 	r := &p.Rule
 	ours := func(found diag.Problem) bool {
 		return found.Code == diag.XRuleExtension || found.Code == diag.XRuleCondition
@@ -122,20 +123,20 @@ func (p *parser) timing() {
 
 	switch {
 	case r.TimeWindow == 0:
-		p.report(diag.XRuleWindowTooShort, r.window)
+		p.report(diag.XRuleWindowTooShort, r.windowSpan)
 	case r.TimeWindow < 0 && r.Occurrences > 0:
-		p.report(diag.XRuleWindowTooShort, r.occurrences)
+		p.report(diag.XRuleWindowTooShort, r.occurrencesSpan)
 	case r.TimeWindow < 0 && len(r.Events) > 1:
 		p.report(diag.XRuleWindowTooShort, r.Events[1].Span)
 	}
 }
 
-// spans stores the positions of attributes that are checked together.
-func (r *Rule) spans(key string, s source.Span) {
+// recordAttributeSpan stores the positions of attributes that are checked together.
+func (r *Rule) recordAttributeSpan(key string, s source.Span) {
 	switch key {
 	case "time window is":
-		r.window = s
+		r.windowSpan = s
 	case "occurrences is":
-		r.occurrences = s
+		r.occurrencesSpan = s
 	}
 }

@@ -14,7 +14,7 @@ import (
 // that is not a valid rule does not change, nor does text after the rule. All lines end like the first line that is not
 // blank. A byte-order mark is removed.
 func Format(text string) string {
-	text = straighten(textfile.EndLines(text))
+	text = replaceOddCharacters(textfile.EndLines(text))
 	f := Parse("", text)
 	end, whole := f.Find(KeywordEnd)
 	for _, p := range f.Problems {
@@ -27,31 +27,31 @@ func Format(text string) string {
 		return text
 	}
 
-	p := printer{source: text, eol: source.LineEnd(text), tail: f.rest >= 0}
+	p := printer{source: text, eol: source.LineEnd(text), keepsTail: f.trailingStart >= 0}
 
 	if strings.HasPrefix(text, "\uFEFF\uFEFF") {
 		return text
 	}
 
 	for _, part := range f.parts {
-		if p.tail && part.Span.Start >= end.Span.End {
+		if p.keepsTail && part.Span.Start >= end.Span.End {
 			break
 		}
-		p.part(part)
+		p.writePart(part)
 	}
 
-	if p.tail {
+	if p.keepsTail {
 		p.out.WriteString(text[end.Span.End:])
-	} else if !p.open() {
+	} else if !p.endsInOpenComment() {
 		p.out.WriteString(p.eol)
 	}
 
 	return p.out.String()
 }
 
-// straighten replaces the odd characters outside of comments. [textfile.Straighten] does not suit, because it knows
-// only the first line of a comment, and only if a blank comes before it.
-func straighten(text string) string {
+// replaceOddCharacters replaces the odd characters outside of comments. [textfile.Straighten] does not suit, because it
+// knows only the first line of a comment, and only if a blank comes before it.
+func replaceOddCharacters(text string) string {
 	if textfile.Clean(text) {
 		return text
 	}
@@ -74,7 +74,7 @@ func straighten(text string) string {
 	straight := source.Apply(text, edits)
 
 	if len(edits) > 0 && !utf8.ValidString(text) { // the bytes around a removed character can form another one
-		return straighten(straight)
+		return replaceOddCharacters(straight)
 	}
 
 	return straight
@@ -86,23 +86,23 @@ type printer struct {
 	eol    string
 	out    strings.Builder
 	// keepsTail is true if the text after the rule is kept.
-	tail  bool
-	depth string
-	last  *Part // the last written part
+	keepsTail bool
+	depth     string
+	last      *Part // the last written part
 }
 
-// part writes one part with the separator before it.
-func (p *printer) part(x Part) {
+// writePart writes one part with the separator before it.
+func (p *printer) writePart(x Part) {
 	switch x.Kind {
 	case KeywordWhen, KeywordThen, KeywordEnd:
 		p.depth = ""
 	}
 
-	p.gap(&x)
+	p.writeGap(&x)
 	text := x.Span.Of(p.source)
 	switch {
 	case x.Kind == Comment:
-		text = trimmed(text)
+		text = trimComment(text)
 	case x.text != "":
 		text = x.text
 	}
@@ -121,15 +121,15 @@ func (p *printer) part(x Part) {
 	p.last = &x
 }
 
-// gap writes the separator of two parts: a blank, a line end, or a blank line.
-func (p *printer) gap(x *Part) {
+// writeGap writes the separator of two parts: a blank, a line end, or a blank line.
+func (p *printer) writeGap(x *Part) {
 	if p.last == nil {
 		return
 	}
 
 	between := p.source[p.last.Span.End:x.Span.Start]
 	lines := strings.Count(between, "\n")
-	if (lines == 0 && !p.breaks(x)) || (x.Kind == Name && p.last.Kind == KeywordRule) {
+	if (lines == 0 && !p.startsNewLine(x)) || (x.Kind == Name && p.last.Kind == KeywordRule) {
 		p.out.WriteByte(' ')
 		return
 	}
@@ -144,8 +144,8 @@ func (p *printer) gap(x *Part) {
 	p.out.WriteString(p.depth)
 }
 
-// open reports whether the text ends inside a comment, so that a line end would be part of it.
-func (p *printer) open() bool {
+// endsInOpenComment reports whether the text ends inside a comment, so that a line end would be part of it.
+func (p *printer) endsInOpenComment() bool {
 	if p.last == nil || p.last.Kind != Comment {
 		return false
 	}
@@ -153,8 +153,8 @@ func (p *printer) open() bool {
 	return strings.HasPrefix(text, "/*") && (len(text) < len("/**/") || !strings.HasSuffix(text, "*/"))
 }
 
-// breaks reports whether a part always starts a new line.
-func (p *printer) breaks(x *Part) bool {
+// startsNewLine reports whether a part always starts a new line.
+func (p *printer) startsNewLine(x *Part) bool {
 	switch x.Kind {
 	case KeywordRule, Attribute, Unrecognized, KeywordWhen, KeywordThen, Command, KeywordEnd, ScaleLine:
 		return true

@@ -14,34 +14,34 @@ import (
 
 // lineReader reads the words of a line with a fixed form. It reports only the first mistake, and reads nothing after
 // it.
-type line struct {
+type lineReader struct {
 	*parser
 	code diag.Code
 	// example shows the form of the line in findings.
-	form      string
-	left      []Word
+	example   string
+	remaining []Word
 	last      Word
 	formatted []string // the words that were read
 	failed    bool
 }
 
-// line returns a reader of the words in a span.
-func (p *parser) line(s source.Span, code diag.Code) *line {
-	l := &line{parser: p, code: code}
-	for w := p.word(s.Start); w.Len() > 0 && w.Start < s.End; w = p.word(w.End) {
-		l.left = append(l.left, Word{valid(w.Of(p.bare)), w})
+// newLineReader returns a reader of the words in a span.
+func (p *parser) newLineReader(s source.Span, code diag.Code) *lineReader {
+	l := &lineReader{parser: p, code: code}
+	for w := p.nextWord(s.Start); w.Len() > 0 && w.Start < s.End; w = p.nextWord(w.End) {
+		l.remaining = append(l.remaining, Word{sanitizeName(w.Of(p.withoutComments)), w})
 	}
 	return l
 }
 
 // fail reports a mistake. A correction that is not empty is offered as a fix.
-func (l *line) fail(w Word, reason diag.Phrase, correction string) {
+func (l *lineReader) fail(w Word, reason diag.Phrase, correction string) {
 	if l.failed {
 		return
 	}
 
 	l.failed = true
-	l.left = nil
+	l.remaining = nil
 	l.paint(w.Span, syntax.ClassBad)
 	found := l.report(l.code, w.Span)
 	found.Reason = reason
@@ -53,36 +53,38 @@ func (l *line) fail(w Word, reason diag.Phrase, correction string) {
 }
 
 // peek returns a word that is not read yet, in lower case; "" beyond the end.
-func (l *line) peek(i int) string {
-	if i >= len(l.left) {
+func (l *lineReader) peek(i int) string {
+	if i >= len(l.remaining) {
 		return ""
 	}
-	return strings.ToLower(l.left[i].Text)
+	return strings.ToLower(l.remaining[i].Text)
 }
 
 // wordsBefore returns the number of words before the first of the given keywords, or -1 if none of them follows.
-func (l *line) until(keywords ...string) int {
-	return slices.IndexFunc(l.left, func(w Word) bool { return slices.Contains(keywords, strings.ToLower(w.Text)) })
+func (l *lineReader) wordsBefore(keywords ...string) int {
+	return slices.IndexFunc(l.remaining, func(w Word) bool {
+		return slices.Contains(keywords, strings.ToLower(w.Text))
+	})
 }
 
 // take reads n words, but at least one, and returns them as a single word.
-func (l *line) take(n int, class syntax.Class) Word {
-	if len(l.left) == 0 {
-		l.fail(l.last, diag.Say(`it ends too early, after "%s"; its form is "%s"`, l.last.Text, l.form), "")
+func (l *lineReader) take(n int, class syntax.Class) Word {
+	if len(l.remaining) == 0 {
+		l.fail(l.last, diag.Say(`it ends too early, after "%s"; its form is "%s"`, l.last.Text, l.example), "")
 		return Word{}
 	}
 
-	n = min(max(n, 1), len(l.left))
-	span := source.Span{Start: l.left[0].Span.Start, End: l.left[n-1].Span.End}
-	l.last = Word{strings.Join(texts(l.left[:n]), " "), span}
-	l.left = l.left[n:]
+	n = min(max(n, 1), len(l.remaining))
+	span := source.Span{Start: l.remaining[0].Span.Start, End: l.remaining[n-1].Span.End}
+	l.last = Word{strings.Join(wordTexts(l.remaining[:n]), " "), span}
+	l.remaining = l.remaining[n:]
 	l.formatted = append(l.formatted, l.last.Text)
 	l.paint(span, class)
 
 	return l.last
 }
 
-func texts(words []Word) []string {
+func wordTexts(words []Word) []string {
 	out := make([]string, len(words))
 	for i, w := range words {
 		out[i] = w.Text
@@ -91,29 +93,29 @@ func texts(words []Word) []string {
 }
 
 // formatAs sets how the last word is formatted.
-func (l *line) formatAs(text string) {
+func (l *lineReader) formatAs(text string) {
 	if !l.failed {
 		l.formatted[len(l.formatted)-1] = text
 	}
 }
 
 // expect reads a keyword. A misspelling, or one of the words that users write in its place, gets a fix.
-func (l *line) expect(keyword string, mistaken ...string) {
+func (l *lineReader) expect(keyword string, mistaken ...string) {
 	got := l.peek(0)
 	w := l.take(1, syntax.ClassKeyword)
 	if got != keyword {
 		correction := ""
-		if slices.Contains(mistaken, got) || (len(keyword) > 3 && similar(got, keyword) != "") {
+		if slices.Contains(mistaken, got) || (len(keyword) > 3 && closestWord(got, keyword) != "") {
 			correction = keyword
 		}
-		l.fail(w, diag.Say(`expected "%s", not "%s", as in "%s"`, keyword, w.Text, l.form), correction)
+		l.fail(w, diag.Say(`expected "%s", not "%s", as in "%s"`, keyword, w.Text, l.example), correction)
 	}
 
 	l.formatAs(keyword)
 }
 
 // accept reads a keyword if it is the next word.
-func (l *line) accept(keyword string) bool {
+func (l *lineReader) accept(keyword string) bool {
 	if l.peek(0) != keyword {
 		return false
 	}
@@ -121,16 +123,16 @@ func (l *line) accept(keyword string) bool {
 	return true
 }
 
-// similar returns the one known word that a wrong one probably stands for; "" if there is none.
-func similar(word string, known ...string) string {
+// closestWord returns the one known word that a wrong one probably stands for; "" if there is none.
+func closestWord(word string, known ...string) string {
 	if names := near.Names(word, known); len(names) == 1 {
 		return names[0]
 	}
 	return ""
 }
 
-// name reads a name of n words.
-func (l *line) name(n int, class syntax.Class) Word {
+// readName reads a name of n words.
+func (l *lineReader) readName(n int, class syntax.Class) Word {
 	w := l.take(n, class)
 	if strings.IndexAny(w.Text, `"'`) == 0 {
 		l.fail(w, diag.Say("write the name %s without quotes", w.Text), strings.Trim(w.Text, `"'`))
@@ -138,8 +140,8 @@ func (l *line) name(n int, class syntax.Class) Word {
 	return w
 }
 
-// count reads a number of instances.
-func (l *line) count() int {
+// readCount reads a number of instances.
+func (l *lineReader) readCount() int {
 	w := l.take(1, syntax.ClassValue)
 	n, err := strconv.ParseUint(w.Text, 10, 31)
 	if err != nil {
@@ -149,8 +151,8 @@ func (l *line) count() int {
 	return int(n)
 }
 
-// number reads a value of a quantity.
-func (l *line) number() float64 {
+// readNumber reads a value of a quantity.
+func (l *lineReader) readNumber() float64 {
 	words := 1
 	if l.peek(1) == "%" {
 		words++
@@ -182,10 +184,10 @@ func (l *line) number() float64 {
 }
 
 // finishLine reports words after the end of the form. It returns whether the line is valid.
-func (l *line) done() bool {
-	if len(l.left) > 0 {
-		w := l.take(len(l.left), syntax.ClassBad)
-		l.fail(w, diag.Say(`"%s" is not expected here; the form is "%s"`, w.Text, l.form), "")
+func (l *lineReader) finishLine() bool {
+	if len(l.remaining) > 0 {
+		w := l.take(len(l.remaining), syntax.ClassBad)
+		l.fail(w, diag.Say(`"%s" is not expected here; the form is "%s"`, w.Text, l.example), "")
 	}
 	return !l.failed
 }

@@ -51,29 +51,33 @@ var firstParameter = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`\S\s+((?i:with))\s+[A-Za-z_][\w.-]*\s*=`)
 })
 
-// inValue reports whether the commands of a rule, up to some offset, end inside a word of a parameter. No comment
-// begins there, so that URLs and patterns of files are values (RUL-9).
-func inValue(commands []byte) bool {
+// endsInParameterValue reports whether the commands of a rule, up to some offset, end inside a word of a parameter. No
+// comment begins there, so that URLs and patterns of files are values (RUL-9).
+func endsInParameterValue(commands []byte) bool {
 	last := commands[bytes.LastIndexAny(commands, ";\n")+1:]
 	return len(last) > 0 && !isBlank(last[len(last)-1]) && firstParameter().Match(last)
 }
 
-// command parses one command: NAME, or NAME with NAME=VALUE, NAME=VALUE (RUL-9).
-func (p *parser) command(s source.Span) {
+// parseCommand parses one command: NAME, or NAME with NAME=VALUE, NAME=VALUE (RUL-9).
+func (p *parser) parseCommand(s source.Span) {
 	r := &p.Rule
 
 	name := s
 	var parameters map[string]string
-	if m := firstParameter().FindStringSubmatchIndex(s.Of(p.bare)); m != nil && !slices.Contains(p.known, p.plain(s)) {
+	if m := firstParameter().FindStringSubmatchIndex(s.Of(p.withoutComments)); m != nil &&
+		!slices.Contains(p.knownCommands, p.textWithoutComments(s)) {
 		with := source.Span{Start: s.Start + m[2], End: s.Start + m[3]}
 		list := p.trim(with.End, s.End)
-		parameters = command.ParseParameters(strings.ReplaceAll(p.plain(list), `\#`, "#"))
+		parameters = command.ParseParameters(strings.ReplaceAll(p.textWithoutComments(list), `\#`, "#"))
 		if parameters != nil {
 			name = p.trim(s.Start, with.Start)
 			p.paint(with, syntax.ClassKeyword)
 			p.paint(list, syntax.ClassValue)
-			p.report(diag.XRuleExtension, with, diag.Detail{Kind: diag.KindValue, Text: "with " + p.plain(list)})
-			p.checkParameters(p.plain(name), list)
+			p.report(diag.XRuleExtension, with, diag.Detail{
+				Kind: diag.KindValue,
+				Text: "with " + p.textWithoutComments(list),
+			})
+			p.checkParameters(p.textWithoutComments(name), list)
 		}
 	}
 
@@ -85,10 +89,10 @@ func (p *parser) command(s source.Span) {
 	}
 
 	p.paint(name, syntax.ClassType)
-	p.part(Command, s, "")
-	r.Commands = append(r.Commands, Word{p.plain(name), name})
+	p.addPart(Command, s, "")
+	r.Commands = append(r.Commands, Word{p.textWithoutComments(name), name})
 
-	if p.plain(name) == Repair {
+	if p.textWithoutComments(name) == Repair {
 		p.report(diag.XRuleExtension, name, diag.Detail{Kind: diag.KindValue, Text: Repair})
 	}
 }
@@ -100,11 +104,11 @@ var nameOrVariable = sync.OnceValue(func() *regexp.Regexp {
 
 // checkParameters reports the first parameter that would not reach a command as it is meant.
 func (p *parser) checkParameters(name string, list source.Span) {
-	l := p.line(list, diag.XRuleParameters)
+	l := p.newLineReader(list, diag.XRuleParameters)
 
 	word := func(start, end int) Word {
 		s := source.Span{Start: list.Start + start, End: list.Start + end}
-		return Word{p.plain(s), s}
+		return Word{p.textWithoutComments(s), s}
 	}
 
 	if name == Repair {
@@ -117,7 +121,7 @@ func (p *parser) checkParameters(name string, list source.Span) {
 	}
 
 	given := map[string]bool{}
-	for _, m := range nameOrVariable().FindAllStringSubmatchIndex(list.Of(p.bare), -1) {
+	for _, m := range nameOrVariable().FindAllStringSubmatchIndex(list.Of(p.withoutComments), -1) {
 		if m[2] >= 0 {
 			w := word(m[2], m[3])
 			if given[w.Text] {

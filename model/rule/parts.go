@@ -55,8 +55,8 @@ func (f *File) Find(kind PartKind) (Part, bool) {
 // Attributes returns the names of all attributes, without a number.
 func Attributes() (keys []string) {
 	for _, a := range attributes {
-		if !slices.Contains(keys, a.canonical()) {
-			keys = append(keys, a.canonical())
+		if !slices.Contains(keys, a.canonicalText()) {
+			keys = append(keys, a.canonicalText())
 		}
 	}
 	return keys
@@ -64,45 +64,45 @@ func Attributes() (keys []string) {
 
 // addPart records a part with its formatted text. An empty text keeps the original. A part that contains a comment does
 // not change.
-func (p *parser) part(kind PartKind, s source.Span, text string) {
-	if len(p.within(s)) > 0 {
+func (p *parser) addPart(kind PartKind, s source.Span, text string) {
+	if len(p.commentsWithin(s)) > 0 {
 		text = ""
 	}
 	p.parts = append(p.parts, Part{Kind: kind, Span: s, text: text})
 }
 
-// canonical returns the formatted attribute, without its number.
-func (a *attribute) canonical() string {
+// canonicalText returns the formatted attribute, without its number.
+func (a *attribute) canonicalText() string {
 	if key, value, ok := strings.Cut(a.name, ":"); ok {
 		return key + ": " + strings.TrimSpace(value)
 	}
 	return a.name
 }
 
-// attributePart records an attribute.
-func (p *parser) attributePart(a *attribute, n int, s source.Span) {
-	text := a.canonical()
-	if a.number {
-		text += " " + cmp.Or(p.otherUnits(a, s), strconv.Itoa(n)+a.unit)
+// addAttributePart records an attribute.
+func (p *parser) addAttributePart(a *attribute, n int, s source.Span) {
+	text := a.canonicalText()
+	if a.hasNumber {
+		text += " " + cmp.Or(p.nonSecondsDuration(a, s), strconv.Itoa(n)+a.unit)
 	}
 
 	if a.limit != nil {
-		text += " " + p.component(a, s).Span.Of(p.text)
+		text += " " + p.limitComponent(a, s).Span.Of(p.text)
 	}
 
-	p.part(Attribute, s, text)
-	p.parts[len(p.parts)-1].Key = a.canonical()
+	p.addPart(Attribute, s, text)
+	p.parts[len(p.parts)-1].Key = a.canonicalText()
 }
 
-// within returns the comments inside a span.
-func (p *parser) within(s source.Span) []source.Span {
+// commentsWithin returns the comments inside a span.
+func (p *parser) commentsWithin(s source.Span) []source.Span {
 	first, _ := slices.BinarySearchFunc(p.comments, s.Start, func(c source.Span, at int) int { return c.Start - at })
 	end, _ := slices.BinarySearchFunc(p.comments, s.End, func(c source.Span, at int) int { return c.Start - at })
 	return p.comments[first:max(first, end)]
 }
 
-// finish sorts the parts and adds the comments between them.
-func (p *parser) finish() {
+// finishParts sorts the parts and adds the comments between them.
+func (p *parser) finishParts() {
 	order := func(a, b Part) int { return a.Span.Start - b.Span.Start }
 
 	slices.SortStableFunc(p.parts, order)
@@ -111,29 +111,29 @@ func (p *parser) finish() {
 	next := 0
 	for _, x := range p.parts {
 		for ; next < len(p.comments) && p.comments[next].Start < x.Span.Start; next++ {
-			all = p.between(all, p.comments[next], end)
+			all = p.appendComment(all, p.comments[next], end)
 		}
 		all = append(all, x)
 		end = max(end, x.Span.End)
 	}
 
 	for ; next < len(p.comments); next++ {
-		all = p.between(all, p.comments[next], end)
+		all = p.appendComment(all, p.comments[next], end)
 	}
 
 	p.parts = all
 }
 
-// between adds a comment that is not inside the part before it.
-func (p *parser) between(all []Part, c source.Span, end int) []Part {
+// appendComment adds a comment that is not inside the part before it.
+func (p *parser) appendComment(all []Part, c source.Span, end int) []Part {
 	if c.Start < end {
 		return all
 	}
 	return append(all, Part{Kind: Comment, Span: c})
 }
 
-// trimmed returns a comment without blanks at the end of its line.
-func trimmed(comment string) string {
+// trimComment returns a comment without blanks at the end of its line.
+func trimComment(comment string) string {
 	if strings.HasPrefix(comment, "/*") {
 		return comment
 	}

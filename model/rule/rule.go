@@ -57,7 +57,7 @@ type Rule struct {
 	Settled     bool
 	Most, Least Limit
 
-	window, occurrences source.Span
+	windowSpan, occurrencesSpan source.Span
 }
 
 // File is a parsed rule file, valid or not.
@@ -77,7 +77,7 @@ type File struct {
 	canvas   *tint.Canvas
 	parts    []Part
 	// trailingStart is the offset of invalid text after the rule, or -1 if there is none.
-	rest int
+	trailingStart int
 }
 
 // Loadable reports whether the rule can be used: it has no severe finding of its own (RUL-11).
@@ -98,9 +98,9 @@ type parser struct {
 	text string // the text for the parser; the offsets are those of the file
 	// withoutComments is the text with blanks instead of comments, so that offsets are the same. Line breaks in block
 	// comments are replaced too.
-	bare     string
-	comments []source.Span
-	known    []string
+	withoutComments string
+	comments        []source.Span
+	knownCommands   []string
 	// keyword is the span of the word "rule".
 	keyword source.Span
 }
@@ -113,11 +113,11 @@ func Parse(name, text string) *File { return ParseAmong(name, text, nil) }
 func ParseAmong(name, text string, commands []string) *File { return parse(name, text, commands).File }
 
 func parse(name, text string, commands []string) *parser {
-	p := &parser{File: &File{Name: name, canvas: tint.New(text), rest: -1}, text: textfile.Script(text)}
-	p.known = commands
+	p := &parser{File: &File{Name: name, canvas: tint.New(text), trailingStart: -1}, text: textfile.Script(text)}
+	p.knownCommands = commands
 	p.Rule.TimeWindow = -1
-	p.file()
-	p.finish()
+	p.parseFile()
+	p.finishParts()
 
 	for _, c := range p.comments {
 		p.paint(c, syntax.ClassComment)
@@ -138,27 +138,27 @@ func (p *parser) report(code diag.Code, at source.Span, details ...diag.Detail) 
 	return &p.Problems[len(p.Problems)-1]
 }
 
-// broken reports the first line that cannot be part of a rule.
-func (p *parser) broken(at source.Span) {
+// reportSyntaxError reports the first line that cannot be part of a rule.
+func (p *parser) reportSyntaxError(at source.Span) {
 	p.paint(at, syntax.ClassBad)
 	p.report(diag.RuleInvalidSyntax, at)
 }
 
-// file parses the parts of a rule in their order.
-func (p *parser) file() {
+// parseFile parses the parts of a rule in their order.
+func (p *parser) parseFile() {
 	start := 0
 	if strings.HasPrefix(p.text, "\uFEFF") {
 		start = len("\uFEFF")
 	}
 
-	p.bare = p.uncomment(start, len(p.text))
+	p.withoutComments = p.blankOutComments(start, len(p.text))
 
-	if !strings.EqualFold(p.said(p.word(start)), "rule") && p.scales(start) {
-		p.bareScale(start)
+	if !strings.EqualFold(p.wordText(p.nextWord(start)), "rule") && p.isScaleRule(start) {
+		p.parseBareScaleRule(start)
 		return
 	}
 
-	rest, ok := p.header(start)
+	rest, ok := p.parseHeader(start)
 	if !ok {
 		return
 	}
@@ -167,100 +167,100 @@ func (p *parser) file() {
 		p.report(diag.RuleEmptyName, p.keyword)
 	}
 
-	if p.scales(rest) {
-		p.namedScale(rest)
+	if p.isScaleRule(rest) {
+		p.parseNamedScaleRule(rest)
 		return
 	}
 
-	when, ok := p.find("when", rest)
+	when, ok := p.findWord("when", rest)
 	if !ok {
-		p.attributes(rest, len(p.bare), true)
-		p.unfinished()
+		p.parseAttributes(rest, len(p.withoutComments), true)
+		p.reportUnfinished()
 		return
 	}
 
 	p.paint(when, syntax.ClassKeyword)
-	p.attributes(rest, when.Start, false)
-	p.part(KeywordWhen, when, "when")
+	p.parseAttributes(rest, when.Start, false)
+	p.addPart(KeywordWhen, when, "when")
 
-	then, ok := p.find("then", when.End)
+	then, ok := p.findWord("then", when.End)
 	if !ok {
-		p.unfinished()
+		p.reportUnfinished()
 		return
 	}
 
 	p.paint(then, syntax.ClassKeyword)
-	p.part(KeywordThen, then, "then")
-	p.events(when, then.Start)
+	p.addPart(KeywordThen, then, "then")
+	p.parseEvents(when, then.Start)
 
-	if strings.Contains(p.bare[then.End:], "=") {
-		p.bare = p.uncomment(start, then.End)
+	if strings.Contains(p.withoutComments[then.End:], "=") {
+		p.withoutComments = p.blankOutComments(start, then.End)
 	}
 
-	end, ok := p.end(then.End)
+	end, ok := p.findEnd(then.End)
 	if !ok {
-		p.unfinished()
+		p.reportUnfinished()
 		return
 	}
 
 	p.paint(end, syntax.ClassKeyword)
-	p.part(KeywordEnd, end, "end")
-	p.commands(then, end.Start)
-	p.after(end.End)
-	p.timing()
+	p.addPart(KeywordEnd, end, "end")
+	p.parseCommands(then, end.Start)
+	p.reportTrailingText(end.End)
+	p.checkPeriods()
 }
 
 // reportUnfinished reports a text that stops before the end of the rule. The finding is placed on the last word, or on
 // a word "end" that comes too early.
-func (p *parser) unfinished() {
+func (p *parser) reportUnfinished() {
 	if diag.Has(p.Problems, diag.Severe) && p.Problems[len(p.Problems)-1].Code == diag.RuleInvalidSyntax {
 		return
 	}
 	last := p.lastWord()
-	p.broken(last)
+	p.reportSyntaxError(last)
 }
 
-// header parses the word rule and the name (RUL-4: only comments may precede it).
-func (p *parser) header(start int) (rest int, ok bool) {
-	first := p.word(start)
+// parseHeader parses the word rule and the name (RUL-4: only comments may precede it).
+func (p *parser) parseHeader(start int) (rest int, ok bool) {
+	first := p.nextWord(start)
 	if first.Len() == 0 {
-		p.broken(source.Span{})
+		p.reportSyntaxError(source.Span{})
 		return 0, false
 	}
 
-	if !strings.EqualFold(p.said(first), "rule") {
-		p.broken(p.restOfLine(first.Start))
+	if !strings.EqualFold(p.wordText(first), "rule") {
+		p.reportSyntaxError(p.restOfLine(first.Start))
 		return 0, false
 	}
 
 	p.keyword, p.Header = first, first
 	p.paint(first, syntax.ClassKeyword)
-	p.part(KeywordRule, first, "rule")
+	p.addPart(KeywordRule, first, "rule")
 
-	open := p.skip(first.End)
-	if open >= len(p.bare) {
-		p.broken(first)
+	open := p.skipBlanks(first.End)
+	if open >= len(p.withoutComments) {
+		p.reportSyntaxError(first)
 		return 0, false
 	}
 
 	length := strings.IndexByte(p.text[open+1:], '"')
-	if p.bare[open] != '"' || length < 0 {
-		p.broken(p.restOfLine(open))
+	if p.withoutComments[open] != '"' || length < 0 {
+		p.reportSyntaxError(p.restOfLine(open))
 		return 0, false
 	}
 
 	quoted := source.Span{Start: open, End: open + length + 2}
 	p.paint(quoted, syntax.ClassName)
-	p.part(Name, quoted, "")
+	p.addPart(Name, quoted, "")
 	inner := p.trim(open+1, quoted.End-1)
-	p.Rule.Name = Word{valid(inner.Of(p.text)), inner}
+	p.Rule.Name = Word{sanitizeName(inner.Of(p.text)), inner}
 
 	if !strings.Contains(p.text[first.Start:quoted.End], "\n") {
 		p.Header = quoted
 	}
 
-	if quoted.End < len(p.bare) && !isBlank(p.bare[quoted.End]) {
-		p.broken(p.restOfLine(quoted.End))
+	if quoted.End < len(p.withoutComments) && !isBlank(p.withoutComments[quoted.End]) {
+		p.reportSyntaxError(p.restOfLine(quoted.End))
 		return 0, false
 	}
 
@@ -269,26 +269,26 @@ func (p *parser) header(start int) (rest int, ok bool) {
 
 // findEnd finds the word "end" that closes the rule, which is the first "end" that is followed by nothing or by another
 // rule.
-func (p *parser) end(from int) (source.Span, bool) {
-	first, found := p.find("end", from)
-	for s, ok := first, found; ok; s, ok = p.find("end", s.End) {
-		if next := p.word(s.End); next.Len() == 0 || strings.EqualFold(p.said(next), "rule") {
+func (p *parser) findEnd(from int) (source.Span, bool) {
+	first, found := p.findWord("end", from)
+	for s, ok := first, found; ok; s, ok = p.findWord("end", s.End) {
+		if next := p.nextWord(s.End); next.Len() == 0 || strings.EqualFold(p.wordText(next), "rule") {
 			return s, true
 		}
 	}
 	return first, found
 }
 
-// commands parses the text between then and end (RUL-6: a comma is not a separator).
-func (p *parser) commands(then source.Span, end int) {
+// parseCommands parses the text between then and end (RUL-6: a comma is not a separator).
+func (p *parser) parseCommands(then source.Span, end int) {
 	for start := then.End; start < end; {
 		stop := end
-		if n := strings.IndexAny(p.bare[start:end], ";\n"); n >= 0 {
+		if n := strings.IndexAny(p.withoutComments[start:end], ";\n"); n >= 0 {
 			stop = start + n
 		}
 
 		if s := p.trim(start, stop); s.Len() > 0 {
-			p.command(s)
+			p.parseCommand(s)
 		}
 
 		start = stop + 1
@@ -299,21 +299,21 @@ func (p *parser) commands(then source.Span, end int) {
 	}
 }
 
-// after reports text after the rule. A second rule has its own code (RUL-3, RUL-4).
-func (p *parser) after(from int) {
-	next := p.word(from)
+// reportTrailingText reports text after the rule. A second rule has its own code (RUL-3, RUL-4).
+func (p *parser) reportTrailingText(from int) {
+	next := p.nextWord(from)
 	if next.Len() > 0 {
-		p.rest = next.Start
+		p.trailingStart = next.Start
 	}
 
 	switch {
 	case next.Len() == 0:
-	case strings.EqualFold(p.said(next), "rule"):
+	case strings.EqualFold(p.wordText(next), "rule"):
 		p.paint(source.Span{Start: next.Start, End: len(p.text)}, syntax.ClassBad)
 		found := p.report(diag.XRuleSeveralRules, next)
 		found.Related = []diag.Related{{Place: p.Place(p.keyword), Message: diag.Say("the first rule is here")}}
 	default:
-		p.broken(p.restOfLine(next.Start))
+		p.reportSyntaxError(p.restOfLine(next.Start))
 	}
 }
 

@@ -72,13 +72,13 @@ func (m Minimum) period(now time.Time, days int) (from, to time.Time, ok bool) {
 	}
 
 	to = time.Date(year, month, day+days, 0, m.To, 0, 0, time.UTC)
-	return shownIn(zone, from), shownIn(zone, to), m.Days[from.Weekday()]
+	return wallClockInZone(zone, from), wallClockInZone(zone, to), m.Days[from.Weekday()]
 }
 
 // wallClockInZone returns the first instant at which the clocks of a zone show the date and time that clock shows in
 // UTC. A time that the clocks skip is delayed by as much as they are put forward, as for jobs (SCH-15). time.Date
 // leaves both cases unspecified.
-func shownIn(zone *time.Location, clock time.Time) time.Time {
+func wallClockInZone(zone *time.Location, clock time.Time) time.Time {
 	offset := func(t time.Time) time.Duration {
 		_, seconds := t.In(zone).Zone()
 		return time.Duration(seconds) * time.Second

@@ -22,18 +22,18 @@ const (
 	KeyShrink  = "shrink after"
 )
 
-// lines returns the lines between two offsets that are not empty, without blanks and comments at their ends.
+// logicalLines returns the lines between two offsets that are not empty, without blanks and comments at their ends.
 // A line that begins with an inner keyword continues the one before it.
-func (p *parser) lines(from, to int) (lines []source.Span) {
-	for at := p.skip(from); at < to; {
+func (p *parser) logicalLines(from, to int) (lines []source.Span) {
+	for at := p.skipBlanks(from); at < to; {
 		s := p.trim(at, min(to, p.restOfLine(at).End))
-		first := strings.ToLower(p.said(p.word(at)))
+		first := strings.ToLower(p.wordText(p.nextWord(at)))
 		if len(lines) > 0 && slices.Contains([]string{"between", "to", "from", "on", "in"}, first) {
 			lines[len(lines)-1].End = s.End
 		} else {
 			lines = append(lines, s)
 		}
-		at = p.skip(s.End)
+		at = p.skipBlanks(s.End)
 	}
 
 	return lines
@@ -41,14 +41,14 @@ func (p *parser) lines(from, to int) (lines []source.Span) {
 
 // isScaleRule reports whether a line after an offset, and before any word "when", begins with "scale" or a misspelling
 // of it.
-func (p *parser) scales(from int) bool {
-	to := len(p.bare)
-	if when, ok := p.find("when", from); ok {
+func (p *parser) isScaleRule(from int) bool {
+	to := len(p.withoutComments)
+	if when, ok := p.findWord("when", from); ok {
 		to = when.Start
 	}
 
-	for _, s := range p.lines(from, to) {
-		if keyOf(p.said(p.word(s.Start))) == KeyScale {
+	for _, s := range p.logicalLines(from, to) {
+		if scaleLineKey(p.wordText(p.nextWord(s.Start))) == KeyScale {
 			return true
 		}
 	}
@@ -56,15 +56,15 @@ func (p *parser) scales(from int) bool {
 	return false
 }
 
-// keyOf returns the kind of line that a first word probably begins; "" if there is none.
-func keyOf(first string) string {
+// scaleLineKey returns the kind of line that a first word probably begins; "" if there is none.
+func scaleLineKey(first string) string {
 	first = strings.ToLower(first)
 	switch {
 	case first == "at":
 		return KeyMinimum
-	case first == "scale" || first == "autoscale" || similar(first, "scale") != "":
+	case first == "scale" || first == "autoscale" || closestWord(first, "scale") != "":
 		return KeyScale
-	case first == "shrink" || similar(first, "shrink") != "":
+	case first == "shrink" || closestWord(first, "shrink") != "":
 		return KeyShrink
 	}
 
@@ -72,46 +72,46 @@ func keyOf(first string) string {
 }
 
 // parseBareScaleRule parses a scale rule without the words "rule" and "end". Such a rule gets the name of its file.
-func (p *parser) bareScale(from int) {
+func (p *parser) parseBareScaleRule(from int) {
 	base := path.Base(p.Name)
-	p.Rule.Name.Text = valid(strings.TrimSuffix(base, path.Ext(base)))
-	p.Header = p.word(from)
-	p.scale(from, len(p.bare))
+	p.Rule.Name.Text = sanitizeName(strings.TrimSuffix(base, path.Ext(base)))
+	p.Header = p.nextWord(from)
+	p.parseScaleLines(from, len(p.withoutComments))
 }
 
-// namedScale parses a scale rule after its name.
-func (p *parser) namedScale(from int) {
-	end, ok := p.end(from)
+// parseNamedScaleRule parses a scale rule after its name.
+func (p *parser) parseNamedScaleRule(from int) {
+	end, ok := p.findEnd(from)
 	if !ok {
-		p.scale(from, len(p.bare))
+		p.parseScaleLines(from, len(p.withoutComments))
 
 		if p.Loadable() {
 			last := p.lastWord()
-			l := p.line(last, diag.XRuleScaleLine)
-			w := Word{p.plain(last), last}
+			l := p.newLineReader(last, diag.XRuleScaleLine)
+			w := Word{p.textWithoutComments(last), last}
 			l.fail(w, diag.Say(`"end" must follow, because the file begins with "rule"`), "")
 		}
 
 		return
 	}
 
-	p.scale(from, end.Start)
+	p.parseScaleLines(from, end.Start)
 	p.paint(end, syntax.ClassKeyword)
-	p.part(KeywordEnd, end, "end")
-	p.after(end.End)
+	p.addPart(KeywordEnd, end, "end")
+	p.reportTrailingText(end.End)
 }
 
-// scale parses the lines of a scale rule, in any order.
-func (p *parser) scale(from, to int) {
+// parseScaleLines parses the lines of a scale rule, in any order.
+func (p *parser) parseScaleLines(from, to int) {
 	p.Rule.Scale = &Scale{}
 
 	seen := map[string]bool{}
-	var minimums []*line
-	for _, s := range p.lines(from, to) {
-		l := p.line(s, diag.XRuleScaleLine)
+	var minimums []*lineReader
+	for _, s := range p.logicalLines(from, to) {
+		l := p.newLineReader(s, diag.XRuleScaleLine)
 		first := l.peek(0)
-		whole := Word{p.plain(s), s}
-		key := keyOf(first)
+		whole := Word{p.textWithoutComments(s), s}
+		key := scaleLineKey(first)
 		switch {
 		case first == "when" || first == "then":
 			l.fail(whole, diag.Say("a scale rule has no events or commands; write those in another file"), "")
@@ -124,63 +124,64 @@ func (p *parser) scale(from, to int) {
 		case seen[key]:
 			l.fail(whole, diag.Say(`a file has one line "%s"; another component needs its own file`, key), "")
 		case key == KeyScale:
-			l.scaleLine()
+			l.readScaleLine()
 		default:
-			l.shrinkLine()
+			l.readShrinkLine()
 		}
 
 		seen[key] = true
-		l.record(key, s)
+		l.addScalePart(key, s)
 	}
 
 	for _, l := range minimums { // they are compared with the maximum
-		s := source.Span{Start: l.left[0].Span.Start, End: l.left[len(l.left)-1].Span.End}
-		l.minimumLine()
-		l.record(KeyMinimum, s)
+		s := source.Span{Start: l.remaining[0].Span.Start, End: l.remaining[len(l.remaining)-1].Span.End}
+		l.readMinimumLine()
+		l.addScalePart(KeyMinimum, s)
 	}
 
 	if !seen[KeyScale] && p.Loadable() { // the line is after the word end
-		p.broken(p.Header)
+		p.reportSyntaxError(p.Header)
 	}
 }
 
-// record ends a line of a scale rule, and adds its part.
-func (l *line) record(key string, s source.Span) {
-	l.done()
-	l.part(ScaleLine, s, strings.Join(l.formatted, " "))
+// addScalePart ends a line of a scale rule, and adds its part.
+func (l *lineReader) addScalePart(key string, s source.Span) {
+	l.finishLine()
+	l.addPart(ScaleLine, s, strings.Join(l.formatted, " "))
 	l.parts[len(l.parts)-1].Key = key
 }
 
-// scaleLine reads: scale COMPONENT between MIN and MAX to keep QUANTITY at TARGET.
-func (l *line) scaleLine() {
+// readScaleLine reads: scale COMPONENT between MIN and MAX to keep QUANTITY at TARGET.
+func (l *lineReader) readScaleLine() {
 	s := l.Rule.Scale
-	l.form = "scale Web between 2 and 6 to keep sessions at 150"
+	l.example = "scale Web between 2 and 6 to keep sessions at 150"
 	l.expect("scale", "autoscale")
 
 	if l.peek(0) == "between" && l.peek(1) != "between" {
-		l.fail(l.left[0], diag.Say(`the component is missing before "%s"`, l.left[0].Text), "")
+		l.fail(l.remaining[0], diag.Say(`the component is missing before "%s"`, l.remaining[0].Text), "")
 	}
 
-	s.Component = l.name(l.until("between"), syntax.ClassType)
-	l.bounds()
+	s.Component = l.readName(l.wordsBefore("between"), syntax.ClassType)
+	l.readBounds()
 	l.expect("to", "and")
 	l.expect("keep", "hold", "maintain")
 
 	if l.peek(0) == "at" && l.peek(1) != "at" {
-		l.fail(l.left[0], diag.Say(`the name of the measured value is missing before "%s"`, l.left[0].Text), "")
+		l.fail(l.remaining[0],
+			diag.Say(`the name of the measured value is missing before "%s"`, l.remaining[0].Text), "")
 	}
 
 	if l.peek(2) == "at" && slices.Contains([]string{"mean", "average", "the"}, l.peek(0)) {
-		name := l.left[1].Text
+		name := l.remaining[1].Text
 		w := l.take(2, syntax.ClassBad)
 		l.fail(w, diag.Say(`expected "%s", not "%s"`, name, w.Text), name)
 	}
 
-	s.Quantity = l.name(1, syntax.ClassVariable)
+	s.Quantity = l.readName(1, syntax.ClassVariable)
 	l.Readings = append(l.Readings, Reading{s.Quantity, s.Component})
 	l.expect("at", "to", "near", "around", "below", "under", "<", "<=", "=", "==")
 
-	s.Target = l.number()
+	s.Target = l.readNumber()
 	if s.Target <= 0 {
 		l.fail(l.last,
 			diag.Say("the target must be above 0, not %s, because the load is divided by it", l.last.Text), "")
@@ -188,14 +189,15 @@ func (l *line) scaleLine() {
 }
 
 // anyRangePattern matches the usual ways to write a range, both the valid one and invalid ones.
-var otherRange = sync.OnceValue(func() *regexp.Regexp {
+var anyRangePattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:between |from )?(\d+) ?(?:and|to|-|–|\.\.|,) ?(\d+)$`)
 })
 
-// bounds reads: between MIN and MAX.
-func (l *line) bounds() {
-	for n := 1; n <= min(4, len(l.left)); n++ {
-		if m := otherRange().FindStringSubmatch(strings.ToLower(strings.Join(texts(l.left[:n]), " "))); m != nil {
+// readBounds reads: between MIN and MAX.
+func (l *lineReader) readBounds() {
+	for n := 1; n <= min(4, len(l.remaining)); n++ {
+		if m := anyRangePattern().FindStringSubmatch(strings.ToLower(strings.Join(wordTexts(l.remaining[:n]),
+			" "))); m != nil {
 			if right := "between " + m[1] + " and " + m[2]; m[0] != right && l.peek(n) != "and" {
 				w := l.take(n, syntax.ClassBad)
 				l.fail(w, diag.Say(`expected "%s", not "%s"`, right, w.Text), right)
@@ -205,7 +207,7 @@ func (l *line) bounds() {
 
 	l.expect("between")
 
-	minimum := l.count()
+	minimum := l.readCount()
 	first := l.last
 	if minimum == 0 {
 		l.fail(first, diag.Say("the minimum must be 1 or more, because nothing measures the load of no instance"), "1")
@@ -213,10 +215,11 @@ func (l *line) bounds() {
 
 	l.expect("and")
 
-	maximum := l.count()
+	maximum := l.readCount()
 	both := source.Span{Start: first.Span.Start, End: l.last.Span.End}
 	if minimum > maximum {
-		l.fail(Word{l.plain(both), both}, diag.Say("the minimum %s is above the maximum %s", first.Text, l.last.Text),
+		l.fail(Word{l.textWithoutComments(both), both},
+			diag.Say("the minimum %s is above the maximum %s", first.Text, l.last.Text),
 			l.last.Text+" and "+first.Text)
 	}
 
@@ -227,13 +230,13 @@ func (l *line) bounds() {
 	}
 }
 
-// shrinkLine reads: shrink after DURATION.
-func (l *line) shrinkLine() {
-	l.form = "shrink after 10m"
+// readShrinkLine reads: shrink after DURATION.
+func (l *lineReader) readShrinkLine() {
+	l.example = "shrink after 10m"
 	l.expect("shrink")
 	l.expect("after", "in")
 
-	w := l.take(len(l.left), syntax.ClassValue)
+	w := l.take(len(l.remaining), syntax.ClassValue)
 	d, err := scalar.Duration(w.Text)
 	if invalid := (*scalar.Error)(nil); errors.As(err, &invalid) && invalid.Cause == scalar.NoUnit {
 		l.fail(w, diag.Say(`"%s" needs a unit, such as s, m or h`, w.Text), "")
@@ -244,14 +247,14 @@ func (l *line) shrinkLine() {
 	l.Rule.Scale.ShrinkAfter = d
 }
 
-// minimumLine reads: at least COUNT from TIME to TIME [on DAYS] [in ZONE].
-func (l *line) minimumLine() {
+// readMinimumLine reads: at least COUNT from TIME to TIME [on DAYS] [in ZONE].
+func (l *lineReader) readMinimumLine() {
 	s := l.Rule.Scale
-	l.form = "at least 4 from 08:00 to 18:00 on Mon-Fri in Europe/Paris"
+	l.example = "at least 4 from 08:00 to 18:00 on Mon-Fri in Europe/Paris"
 	l.expect("at")
 	l.expect("least")
 
-	m := Minimum{Count: l.count(), Days: [7]bool{true, true, true, true, true, true, true}}
+	m := Minimum{Count: l.readCount(), Days: [7]bool{true, true, true, true, true, true, true}}
 	count := l.last
 	switch {
 	case s.Max > 0 && m.Count > s.Max:
@@ -259,32 +262,33 @@ func (l *line) minimumLine() {
 	case m.Count < s.Min:
 		l.fail(count, diag.Say("%s is below %s, the minimum at all times; this line can only raise it", count.Text,
 			strconv.Itoa(s.Min)), "")
-	case l.until("from") == 1: // the component, as in the limits of other rules
+	case l.wordsBefore("from") == 1: // the component, as in the limits of other rules
 		w := l.take(2, syntax.ClassBad)
 		l.fail(w, diag.Say(`expected "%s", not "%s"`, "from", w.Text), "from")
 	}
 
 	l.expect("from", "between")
 
-	if from, to, _ := strings.Cut(l.peek(0), "-"); anyClock().MatchString(from) && anyClock().MatchString(to) {
-		l.fail(l.left[0], diag.Say(`expected "%s", not "%s"`, from+" to "+to, l.left[0].Text), from+" to "+to)
+	if from, to, _ := strings.Cut(l.peek(0), "-"); timeOfDayPattern().MatchString(from) &&
+		timeOfDayPattern().MatchString(to) {
+		l.fail(l.remaining[0], diag.Say(`expected "%s", not "%s"`, from+" to "+to, l.remaining[0].Text), from+" to "+to)
 	}
 
-	m.From = l.clock()
+	m.From = l.readTimeOfDay()
 	if m.From == minutesPerDay {
 		l.fail(l.last, diag.Say(`expected "%s", not "%s"`, "00:00", l.last.Text), "")
 	}
 
 	l.expect("to", "and", "until", "till", "-")
-	m.To = l.clock() % minutesPerDay
+	m.To = l.readTimeOfDay() % minutesPerDay
 
 	if l.accept("on") {
-		m.Days = l.days()
+		m.Days = l.readDays()
 	}
 	if l.accept("in") {
-		m.Zone = l.zone()
+		m.Zone = l.readZone()
 	}
-	if l.done() {
+	if l.finishLine() {
 		s.Minimums = append(s.Minimums, m)
 	}
 }

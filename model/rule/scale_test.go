@@ -211,7 +211,7 @@ func TestParameters(t *testing.T) {
 	} {
 		text := "rule \"r\" when e then\n" + commands + "\nend"
 		f := Parse("r.drl", text)
-		if got := fmt.Sprintf("%q %v", texts(f.Rule.Commands), f.Rule.Parameters); got != want || !f.Loadable() {
+		if got := fmt.Sprintf("%q %v", wordTexts(f.Rule.Commands), f.Rule.Parameters); got != want || !f.Loadable() {
 			t.Errorf("%s: got %s, %v", commands, got, f.Problems)
 		}
 		law(t, text)

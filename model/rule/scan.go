@@ -10,15 +10,15 @@ import (
 
 func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
-// valid replaces invalid UTF-8 in names and removes ignored characters.
-func valid(s string) string { return strings.ToValidUTF8(syntax.Clean(s), "?") }
+// sanitizeName replaces invalid UTF-8 in names and removes ignored characters.
+func sanitizeName(s string) string { return strings.ToValidUTF8(syntax.Clean(s), "?") }
 
 // wordText returns the text of a word without comments.
-func (p *parser) said(s source.Span) string { return syntax.Clean(s.Of(p.bare)) }
+func (p *parser) wordText(s source.Span) string { return syntax.Clean(s.Of(p.withoutComments)) }
 
-// uncomment replaces comments by blanks (RUL-2). Text in the quotes of the first name is not a comment.
+// blankOutComments replaces comments by blanks (RUL-2). Text in the quotes of the first name is not a comment.
 // The commands begin at an offset, which is the end of the text while it is not known.
-func (p *parser) uncomment(start, commands int) string {
+func (p *parser) blankOutComments(start, commands int) string {
 	p.comments = nil
 	bare := []byte(p.text)
 	for i := range start {
@@ -27,7 +27,7 @@ func (p *parser) uncomment(start, commands int) string {
 
 	quoted := false
 	for i := start; i < len(bare); {
-		if end := p.comment(i); end > i && (i < commands || !inValue(bare[commands:i])) {
+		if end := p.commentEnd(i); end > i && (i < commands || !endsInParameterValue(bare[commands:i])) {
 			p.comments = append(p.comments, source.Span{Start: i, End: end})
 			for ; i < end; i++ {
 				bare[i] = ' '
@@ -48,9 +48,9 @@ func (p *parser) uncomment(start, commands int) string {
 	return string(bare)
 }
 
-// comment returns the end of the comment that starts at an offset; the same offset if there is none. The line break is
-// not part of a line comment.
-func (p *parser) comment(i int) int {
+// commentEnd returns the end of the comment that starts at an offset; the same offset if there is none. The line break
+// is not part of a line comment.
+func (p *parser) commentEnd(i int) int {
 	rest := p.text[i:]
 	switch {
 	case strings.HasPrefix(rest, "/*"):
@@ -68,23 +68,23 @@ func (p *parser) comment(i int) int {
 	return i
 }
 
-func (p *parser) skip(i int) int {
-	for i < len(p.bare) && isBlank(p.bare[i]) {
+func (p *parser) skipBlanks(i int) int {
+	for i < len(p.withoutComments) && isBlank(p.withoutComments[i]) {
 		i++
 	}
 	return i
 }
 
-// word returns the next word, empty at the end of the text.
-func (p *parser) word(i int) source.Span {
-	start := p.skip(i)
-	return source.Span{Start: start, End: textfile.WordEnd(p.bare, start)}
+// nextWord returns the next word, empty at the end of the text.
+func (p *parser) nextWord(i int) source.Span {
+	start := p.skipBlanks(i)
+	return source.Span{Start: start, End: textfile.WordEnd(p.withoutComments, start)}
 }
 
-// find returns the next whole word with a name, ignoring letter case.
-func (p *parser) find(name string, from int) (source.Span, bool) {
-	for s := p.word(from); s.Len() > 0; s = p.word(s.End) {
-		if strings.EqualFold(p.said(s), name) {
+// findWord returns the next whole word with a name, ignoring letter case.
+func (p *parser) findWord(name string, from int) (source.Span, bool) {
+	for s := p.nextWord(from); s.Len() > 0; s = p.nextWord(s.End) {
+		if strings.EqualFold(p.wordText(s), name) {
 			return s, true
 		}
 	}
@@ -92,13 +92,13 @@ func (p *parser) find(name string, from int) (source.Span, bool) {
 }
 
 func (p *parser) lastWord() source.Span {
-	end := len(p.bare)
-	for end > 0 && isBlank(p.bare[end-1]) {
+	end := len(p.withoutComments)
+	for end > 0 && isBlank(p.withoutComments[end-1]) {
 		end--
 	}
 
 	start := end
-	for start > 0 && !isBlank(p.bare[start-1]) {
+	for start > 0 && !isBlank(p.withoutComments[start-1]) {
 		start--
 	}
 
@@ -107,11 +107,11 @@ func (p *parser) lastWord() source.Span {
 
 // trim removes blanks and comments at both ends.
 func (p *parser) trim(start, end int) source.Span {
-	for start < end && isBlank(p.bare[start]) {
+	for start < end && isBlank(p.withoutComments[start]) {
 		start++
 	}
 
-	for end > start && isBlank(p.bare[end-1]) {
+	for end > start && isBlank(p.withoutComments[end-1]) {
 		end--
 	}
 
@@ -119,18 +119,18 @@ func (p *parser) trim(start, end int) source.Span {
 }
 
 func (p *parser) restOfLine(start int) source.Span {
-	end := len(p.bare)
-	if n := strings.IndexByte(p.bare[start:], '\n'); n >= 0 {
+	end := len(p.withoutComments)
+	if n := strings.IndexByte(p.withoutComments[start:], '\n'); n >= 0 {
 		end = start + n
 	}
 	return p.trim(start, end)
 }
 
-// plain returns the text of a span, with a blank instead of each comment.
-func (p *parser) plain(s source.Span) string {
+// textWithoutComments returns the text of a span, with a blank instead of each comment.
+func (p *parser) textWithoutComments(s source.Span) string {
 	var b strings.Builder
 	at := s.Start
-	for _, c := range p.within(s) {
+	for _, c := range p.commentsWithin(s) {
 		if c.End <= s.End {
 			b.WriteString(p.text[at:c.Start])
 			b.WriteByte(' ')
@@ -139,5 +139,5 @@ func (p *parser) plain(s source.Span) string {
 	}
 
 	b.WriteString(p.text[at:s.End])
-	return valid(b.String())
+	return sanitizeName(b.String())
 }

@@ -27,9 +27,9 @@ var units = map[string]unit{
 // Duration parses numbers with units, such as 90s, 10 min, 8H, 1d12h or 2 weeks. Only 0 needs no unit. The result is
 // never negative.
 func Duration(text string) (time.Duration, error) {
-	d, cause := duration(text)
+	d, cause := parseDuration(text)
 	if cause != 0 {
-		return 0, invalid(text, "a duration", cause)
+		return 0, newError(text, "a duration", cause)
 	}
 	return d, nil
 }
@@ -41,16 +41,16 @@ func Seconds(text string) (time.Duration, error) {
 	case err != nil:
 		return Duration(text)
 	case n < 0:
-		return 0, invalid(text, "a duration", Negative)
+		return 0, newError(text, "a duration", Negative)
 	case nanoseconds >= math.MaxInt64:
-		return 0, invalid(text, "a duration", TooLong)
+		return 0, newError(text, "a duration", TooLong)
 	default:
 		return time.Duration(math.Round(nanoseconds)), nil
 	}
 }
 
 // parseDuration implements Duration. It returns the cause of a failure instead of an error.
-func duration(text string) (sum time.Duration, cause Cause) {
+func parseDuration(text string) (sum time.Duration, cause Cause) {
 	rest := strings.ToLower(strings.TrimSpace(text))
 	rest, negative := strings.CutPrefix(rest, "-")
 	if !negative {
@@ -118,7 +118,7 @@ const MaxWords = 12
 // its words; it is 0 if the list does not start with a duration.
 func Leading(words []string) (d time.Duration, n int) {
 	for n = min(len(words), MaxWords); n > 0; n-- {
-		if d, cause := duration(strings.Join(words[:n], " ")); cause == 0 {
+		if d, cause := parseDuration(strings.Join(words[:n], " ")); cause == 0 {
 			return d, n
 		}
 	}

@@ -29,7 +29,7 @@ const (
 	TrailingText                  // a unit or other text follows a number
 )
 
-var advice = map[Cause]string{
+var adviceByCause = map[Cause]string{
 	NotDuration:  "write a number with a unit, such as 90s, 10 min, 8h or 1d12h",
 	NotBool:      "write true or false",
 	NotNumber:    "write a number such as 20 or 0.5",
@@ -44,7 +44,7 @@ var advice = map[Cause]string{
 }
 
 // String returns what the user must change.
-func (c Cause) String() string { return advice[c] }
+func (c Cause) String() string { return adviceByCause[c] }
 
 // Error reports an invalid value. All errors of this package have this type.
 type Error struct {
@@ -58,7 +58,7 @@ func (e *Error) Error() string { return fmt.Sprintf("%q is not %s: %s", e.Text, 
 
 // newError returns an Error for a text. Quotes and comments take precedence over the given cause, because they hide the
 // value.
-func invalid(text, want string, cause Cause) error {
+func newError(text, want string, cause Cause) error {
 	switch trimmed := strings.TrimSpace(text); {
 	case strings.IndexAny(trimmed, "\"'“”„‘’«") == 0:
 		cause = Quoted
@@ -72,7 +72,7 @@ func invalid(text, want string, cause Cause) error {
 func Bool(text string) (bool, error) {
 	on, err := strconv.ParseBool(strings.ToLower(strings.TrimSpace(text)))
 	if err != nil {
-		return false, invalid(text, "a boolean", NotBool)
+		return false, newError(text, "a boolean", NotBool)
 	}
 	return on, nil
 }
@@ -95,7 +95,7 @@ func Number(text string) (float64, error) {
 		}
 	}
 
-	return 0, invalid(text, "a number", cause)
+	return 0, newError(text, "a number", cause)
 }
 
 // cutDigits splits a text after its leading digits and points.

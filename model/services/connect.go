@@ -43,7 +43,7 @@ func rolesOf(g *model.Graph, members []member) (roles []*role) {
 }
 
 // findDependencies records the dependencies between services and the missing imports, by the rules of bind.Links.
-func (m *Map) connect(g *model.Graph, members []member) {
+func (m *Map) findDependencies(g *model.Graph, members []member) {
 	roles := rolesOf(g, members)
 	exporters := map[string][]*role{}
 	for _, r := range roles {
@@ -63,7 +63,7 @@ func (m *Map) connect(g *model.Graph, members []member) {
 			for _, to := range exporters[need.Prefix] {
 				if (to != from || to.members > 1) && g.Admits(to.consumers, from.component.Name) {
 					met = true
-					m.depend(index, from.service, to.service, need)
+					m.addDependency(index, from.service, to.service, need)
 				}
 			}
 
@@ -76,7 +76,7 @@ func (m *Map) connect(g *model.Graph, members []member) {
 
 // addDependency records that the service from imports from the service to. index maps a pair of services to its
 // position in m.Dependencies.
-func (m *Map) depend(index map[[2]int]int, from, to int, need bind.Need) {
+func (m *Map) addDependency(index map[[2]int]int, from, to int, need bind.Need) {
 	if from == to || to < 0 {
 		return
 	}

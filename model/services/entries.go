@@ -34,9 +34,9 @@ func Callable(g *model.Graph, i *model.Instance) bool {
 // it returns the instances that export a port and that no other such instance calls. The instances deployed on an entry
 // point are entry points too.
 func Entries(app *model.Application) (paths []string) {
-	roots := published(app)
+	roots := instancesBehindPublishedPorts(app)
 	if len(roots) == 0 {
-		roots = outermost(app)
+		roots = uncalledListeners(app)
 	}
 
 	for path, i := range model.Walk(app.Instances) {
@@ -49,12 +49,12 @@ func Entries(app *model.Application) (paths []string) {
 	return paths
 }
 
-var portName = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$`)
+var portNamePattern = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$`)
 
-func isPort(v model.Variable) bool { return v.RandomPort() || portName.MatchString(v.Name) }
+func isPort(v model.Variable) bool { return v.RandomPort() || portNamePattern.MatchString(v.Name) }
 
 // instancesBehindPublishedPorts returns the paths of the programs that listen on a published port.
-func published(app *model.Application) map[string]bool {
+func instancesBehindPublishedPorts(app *model.Application) map[string]bool {
 	found := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		ports, own := model.WithDockerNames(i.Data)[model.DockerPorts]
@@ -104,7 +104,7 @@ func listeners(g *model.Graph, path string, machine *model.Instance, port uint16
 
 // uncalledListeners returns the paths of the programs that export a port, or run on a program that does, and that no
 // other such program calls.
-func outermost(app *model.Application) map[string]bool {
+func uncalledListeners(app *model.Application) map[string]bool {
 	g := app.Graph
 	found := map[string]bool{}
 	called := map[string]bool{}

@@ -72,7 +72,7 @@ func (e *Exporters) Consumers() []*model.Component { return e.consumers }
 func (e *Exporters) Sources(consumer *model.Component, prefixes ...string) []*Source {
 	var sources []*Source
 	for _, prefix := range prefixes {
-		for _, s := range e.exporting(prefix) {
+		for _, s := range e.sourcesOfPrefix(prefix) {
 			if s.Component != consumer.Name && model.MayImport(e.app.Graph, consumer.Name, s.Instance) {
 				sources = append(sources, s)
 			}
@@ -84,7 +84,7 @@ func (e *Exporters) Sources(consumer *model.Component, prefixes ...string) []*So
 }
 
 // sourcesOfPrefix returns the instances that export a prefix. The result is cached.
-func (e *Exporters) exporting(prefix string) []*Source {
+func (e *Exporters) sourcesOfPrefix(prefix string) []*Source {
 	sources, known := e.byPrefix[prefix]
 	if known {
 		return sources

@@ -7,15 +7,15 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// folder assigns instances to services.
-type folder struct {
+// grouper assigns instances to services.
+type grouper struct {
 	g *model.Graph
 	m *Map
 	// sharedServers are the components of which an instance hosts several applications.
-	shared map[string]bool
+	sharedServers map[string]bool
 	// seenPaths are the visited paths. If two instances have the same path, only the first counts.
-	seen  map[string]bool
-	known map[identity]int
+	seenPaths         map[string]bool
+	serviceByIdentity map[identity]int
 	// hosts holds, for each service, the index of the service on which it runs, or -1.
 	hosts   []int
 	members []member
@@ -31,20 +31,26 @@ type member struct {
 }
 
 // groupInstances assigns the instances of an application to services, which it adds to m.
-func fold(app *model.Application, m *Map) *folder {
-	f := &folder{g: app.Graph, m: m, shared: map[string]bool{}, seen: map[string]bool{}, known: map[identity]int{}}
+func groupInstances(app *model.Application, m *Map) *grouper {
+	g := &grouper{
+		g:                 app.Graph,
+		m:                 m,
+		sharedServers:     map[string]bool{},
+		seenPaths:         map[string]bool{},
+		serviceByIdentity: map[identity]int{},
+	}
 	for _, i := range model.Walk(app.Instances) {
 		first := ""
 		for _, child := range i.Children {
-			if f.isApplication(child) {
-				f.shared[i.Component] = f.shared[i.Component] || (first != "" && first != child.Component)
+			if g.isApplication(child) {
+				g.sharedServers[i.Component] = g.sharedServers[i.Component] || (first != "" && first != child.Component)
 				first = child.Component
 			}
 		}
 	}
 
-	f.walk(app.Instances, placement{service: -1})
-	return f
+	g.walk(app.Instances, placement{service: -1})
+	return g
 }
 
 // placement describes where a list of instances is in the tree.
@@ -53,97 +59,97 @@ type placement struct {
 	// server is the parent of the instances, or nil if the parent is a machine.
 	server *model.Instance
 	// service and replica are the indexes of the nearest replica above the instances. service is -1 if there is none.
-	service, copy int
+	service, replica int
 }
 
 // walk records each instance and its descendants as a machine, as a replica of a service, or as a part of a replica.
-func (f *folder) walk(list []*model.Instance, up placement) {
+func (g *grouper) walk(list []*model.Instance, up placement) {
 	for _, i := range list {
 		at := up
 		at.path = up.path + "/" + i.Name
 		at.server = i
-		if f.seen[at.path] {
+		if g.seenPaths[at.path] {
 			continue
 		}
 
-		f.seen[at.path] = true
+		g.seenPaths[at.path] = true
 
 		switch {
-		case f.isMachine(i), up.path == "" && f.g.Component(i.Component) == nil:
+		case g.isMachine(i), up.path == "" && g.g.Component(i.Component) == nil:
 			at.machine = at.path
 			at.server = nil
 			if len(i.Children) == 0 {
-				f.m.Idle = append(f.m.Idle, at.path)
+				g.m.Idle = append(g.m.Idle, at.path)
 			}
-		case up.server != nil && !f.standsAlone(up.server, i):
-			c := &f.m.Services[at.service].Copies[at.copy]
+		case up.server != nil && !g.isSeparateFromServer(up.server, i):
+			c := &g.m.Services[at.service].Copies[at.replica]
 			c.Parts = append(c.Parts, at.path)
 		default:
-			at.service = f.serviceOf(i, up.service)
-			s := &f.m.Services[at.service]
-			at.copy = len(s.Copies)
+			at.service = g.serviceOf(i, up.service)
+			s := &g.m.Services[at.service]
+			at.replica = len(s.Copies)
 			s.Copies = append(s.Copies, Copy{Path: at.path, Machine: at.machine})
 		}
 
 		own := member{i, -1}
 		if at.server != nil {
-			f.m.byPath[at.path] = at.service
+			g.m.byPath[at.path] = at.service
 			own.service = at.service
 		}
 
-		f.members = append(f.members, own)
-		f.walk(i.Children, at)
+		g.members = append(g.members, own)
+		g.walk(i.Children, at)
 	}
 }
 
-func (f *folder) isMachine(i *model.Instance) bool {
-	c := f.g.Component(i.Component)
-	return c != nil && f.g.IsMachine(c)
+func (g *grouper) isMachine(i *model.Instance) bool {
+	c := g.g.Component(i.Component)
+	return c != nil && g.g.IsMachine(c)
 }
 
 // isApplication reports whether an instance is neither a machine, nor a job, nor a binding for certain consumers.
-func (f *folder) isApplication(i *model.Instance) bool {
-	return Callable(f.g, i) && model.ForOverride(f.g, i) == nil
+func (g *grouper) isApplication(i *model.Instance) bool {
+	return Callable(g.g, i) && model.ForOverride(g.g, i) == nil
 }
 
 // isSeparateFromServer reports whether an instance on a server counts as a service or machine of its own, instead of as
 // a part of the server.
-func (f *folder) standsAlone(server, i *model.Instance) bool {
-	return f.isMachine(i) || (f.shared[server.Component] && f.isApplication(i))
+func (g *grouper) isSeparateFromServer(server, i *model.Instance) bool {
+	return g.isMachine(i) || (g.sharedServers[server.Component] && g.isApplication(i))
 }
 
 // serviceOf returns the index of the service of which an instance is a replica. It adds the service if it is new.
-func (f *folder) serviceOf(i *model.Instance, host int) int {
-	contents := f.contents(i)
-	byName := identity{component: i.Component, contents: contents, name: stem(i.Name)}
-	byValues := identity{component: i.Component, contents: contents, values: values(i)}
+func (g *grouper) serviceOf(i *model.Instance, host int) int {
+	contents := g.describeContents(i)
+	byName := identity{component: i.Component, contents: contents, name: trimReplicaSuffix(i.Name)}
+	byValues := identity{component: i.Component, contents: contents, values: describeOverrides(i)}
 
-	k, found := f.m.byPath[i.Data[model.SurgeOf]]
+	k, found := g.m.byPath[i.Data[model.SurgeOf]]
 	if !found {
-		k, found = f.known[byName]
+		k, found = g.serviceByIdentity[byName]
 	}
 	if !found {
-		k, found = f.known[byValues]
+		k, found = g.serviceByIdentity[byValues]
 	}
 
 	if !found {
-		k = len(f.m.Services)
-		f.hosts = append(f.hosts, host)
-		s := Service{Component: i.Component, Job: f.g.Policy(i.Component).Job, External: model.IsStandIn(i)}
-		f.m.Services = append(f.m.Services, s)
+		k = len(g.m.Services)
+		g.hosts = append(g.hosts, host)
+		s := Service{Component: i.Component, Job: g.g.Policy(i.Component).Job, External: model.IsStandIn(i)}
+		g.m.Services = append(g.m.Services, s)
 	}
 
-	f.known[byName] = k
-	f.known[byValues] = k
+	g.serviceByIdentity[byName] = k
+	g.serviceByIdentity[byValues] = k
 	return k
 }
 
 // describeContents returns a text that describes the consumers of an instance and the instances on it, apart from jobs.
-func (f *folder) contents(i *model.Instance) string {
-	list := model.Consumers(f.g, i)
+func (g *grouper) describeContents(i *model.Instance) string {
+	list := model.Consumers(g.g, i)
 	for _, child := range i.Children {
-		if !f.standsAlone(i, child) && !f.g.Policy(child.Component).Job {
-			list = append(list, child.Component+"("+f.contents(child)+")")
+		if !g.isSeparateFromServer(i, child) && !g.g.Policy(child.Component).Job {
+			list = append(list, child.Component+"("+g.describeContents(child)+")")
 		}
 	}
 
@@ -152,7 +158,7 @@ func (f *folder) contents(i *model.Instance) string {
 }
 
 // describeOverrides returns the overrides of an instance as one text that does not depend on their order.
-func values(i *model.Instance) string {
+func describeOverrides(i *model.Instance) string {
 	list := make([]string, len(i.Overrides))
 	for k, o := range i.Overrides {
 		list[k] = o.Name + "=" + o.Value

@@ -23,19 +23,22 @@ const (
 
 // serverPattern returns a pattern for the given server names. It matches whole names only, because mongo-express and
 // flask-redis are clients.
-func server(names string) *regexp.Regexp {
+func serverPattern(names string) *regexp.Regexp {
 	return regexp.MustCompile(`(?i)^(` + names + `)([-_]?(db|server|stack|primary|master|replica))*\d*$`)
 }
 
-var servers = []struct {
+var knownServers = []struct {
 	kind Kind
 	name *regexp.Regexp
 }{
-	{SQL, server("postgres|postgresql|postgis|pgvector|timescale|mysql|mariadb|percona|mssql|cockroach|clickhouse")},
-	{Cache, server("redis|valkey|keydb|memcached")},
-	{Queue, server("rabbitmq|(cp-)?kafka|redpanda|nats|activemq|(eclipse-)?mosquitto|beanstalkd")},
-	{Search, server("elasticsearch|opensearch|solr|meilisearch|typesense")},
-	{Database, server("db|database|mongo|cassandra|couchdb|influxdb|neo4j|etcd|(cp-)?zookeeper")},
+	{
+		SQL,
+		serverPattern("postgres|postgresql|postgis|pgvector|timescale|mysql|mariadb|percona|mssql|cockroach|clickhouse"),
+	},
+	{Cache, serverPattern("redis|valkey|keydb|memcached")},
+	{Queue, serverPattern("rabbitmq|(cp-)?kafka|redpanda|nats|activemq|(eclipse-)?mosquitto|beanstalkd")},
+	{Search, serverPattern("elasticsearch|opensearch|solr|meilisearch|typesense")},
+	{Database, serverPattern("db|database|mongo|cassandra|couchdb|influxdb|neo4j|etcd|(cp-)?zookeeper")},
 	{Database, regexp.MustCompile(`[a-z](Db|DB|Database)\d*$`)},
 }
 
@@ -43,7 +46,7 @@ var servers = []struct {
 func kindOf(component, image string) Kind {
 	image = path.Base(image)
 	for _, name := range []string{image[:strings.IndexAny(image+":", ":@")], component} {
-		for _, s := range servers {
+		for _, s := range knownServers {
 			if s.name.MatchString(name) {
 				return s.kind
 			}
@@ -55,7 +58,7 @@ func kindOf(component, image string) Kind {
 
 // classifyServices sets Kind, Listens and Entry of each service. A known server is not an entry point if HTTP clients
 // have another entry point, because its port is then published for developers.
-func (m *Map) describe(app *model.Application) {
+func (m *Map) classifyServices(app *model.Application) {
 	for k := range m.Services {
 		s := &m.Services[k]
 		if c := app.Graph.Component(s.Component); c != nil && !s.Job {
@@ -73,8 +76,8 @@ func (m *Map) describe(app *model.Application) {
 
 // guessDependencies adds to m.Guessed the services that mention a host name of another service, which is one of its
 // aliases or the name of its machine.
-func (m *Map) guess(traits map[string]model.Traits) {
-	bearers := map[string][]string{}
+func (m *Map) guessDependencies(traits map[string]model.Traits) {
+	servicesByHost := map[string][]string{}
 	known := map[[2]string]bool{}
 	for _, s := range m.Services {
 		if s.Job || s.External {
@@ -87,7 +90,7 @@ func (m *Map) guess(traits map[string]model.Traits) {
 		}
 
 		for _, host := range hosts {
-			bearers[host] = append(bearers[host], s.Name)
+			servicesByHost[host] = append(servicesByHost[host], s.Name)
 		}
 	}
 
@@ -97,8 +100,8 @@ func (m *Map) guess(traits map[string]model.Traits) {
 
 	for _, s := range m.Services {
 		for host := range strings.FieldsSeq(traits[s.Component].Hosts) {
-			for _, to := range bearers[host] {
-				if pair := [2]string{s.Name, to}; !known[pair] && !slices.Contains(bearers[host], s.Name) {
+			for _, to := range servicesByHost[host] {
+				if pair := [2]string{s.Name, to}; !known[pair] && !slices.Contains(servicesByHost[host], s.Name) {
 					known[pair] = true
 					m.Guessed = append(m.Guessed, Dependency{From: s.Name, To: to})
 				}

@@ -11,13 +11,13 @@ import (
 )
 
 // trimReplicaSuffix returns a name without the endings that replicas get.
-func stem(name string) string {
+func trimReplicaSuffix(name string) string {
 	const number = "0123456789-_ "
 	return cmp.Or(strings.TrimRight(strings.TrimSuffix(strings.TrimRight(name, number), "-surge"), number), name)
 }
 
 // normalizeName returns a name in lower case and without separators.
-func letters(name string) string {
+func normalizeName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
@@ -30,15 +30,15 @@ func letters(name string) string {
 // ShopWeb, which extends Shop, after web. Otherwise it returns the component in lower case.
 func usualName(g *model.Graph, s *Service) string {
 	own := path.Base(s.Copies[0].Path)
-	whole := letters(s.Component)
+	whole := normalizeName(s.Component)
 
 	family := ""
 	if c := g.Component(s.Component); c != nil {
-		family = letters(c.Extends.Name)
+		family = normalizeName(c.Extends.Name)
 	}
 
-	for _, name := range []string{own, stem(own)} {
-		l := letters(name)
+	for _, name := range []string{own, trimReplicaSuffix(own)} {
+		l := normalizeName(name)
 		if whole == l || whole == family+l || (g.Policy(s.Component).Image && strings.Contains(whole, l)) {
 			return name
 		}
@@ -49,35 +49,37 @@ func usualName(g *model.Graph, s *Service) string {
 
 // fallbackNames generate names that distinguish services with the same usual name, the best first. The last one gives
 // unique names.
-var otherNames = []func(s *Service) string{
+var fallbackNames = []func(s *Service) string{
 	func(s *Service) string { return strings.ToLower(s.Component) },
-	func(s *Service) string { return stem(path.Base(s.Copies[0].Path)) },
-	func(s *Service) string { return stem(path.Base(cmp.Or(s.Copies[0].Machine, s.Copies[0].Path))) },
+	func(s *Service) string { return trimReplicaSuffix(path.Base(s.Copies[0].Path)) },
+	func(s *Service) string {
+		return trimReplicaSuffix(path.Base(cmp.Or(s.Copies[0].Machine, s.Copies[0].Path)))
+	},
 	func(s *Service) string { return path.Base(cmp.Or(s.Copies[0].Machine, s.Copies[0].Path)) },
 	func(s *Service) string { return s.Copies[0].Path },
 }
 
 // assignNames gives each service a unique name.
-func (m *Map) name(g *model.Graph) {
-	bearers := map[string][]*Service{}
+func (m *Map) assignNames(g *model.Graph) {
+	servicesByName := map[string][]*Service{}
 	var ambiguous []string
 	for k := range m.Services {
 		s := &m.Services[k]
 		s.Name = usualName(g, s)
-		bearers[s.Name] = append(bearers[s.Name], s)
-		if len(bearers[s.Name]) == 2 {
+		servicesByName[s.Name] = append(servicesByName[s.Name], s)
+		if len(servicesByName[s.Name]) == 2 {
 			ambiguous = append(ambiguous, s.Name)
 		}
 	}
 
 	for _, name := range ambiguous {
-		group := bearers[name]
-		delete(bearers, name)
-		for _, other := range otherNames {
+		group := servicesByName[name]
+		delete(servicesByName, name)
+		for _, other := range fallbackNames {
 			used := map[string]bool{}
 			if !slices.ContainsFunc(group, func(s *Service) bool {
 				s.Name = other(s)
-				taken := used[s.Name] || bearers[s.Name] != nil
+				taken := used[s.Name] || servicesByName[s.Name] != nil
 				used[s.Name] = true
 				return taken
 			}) {
@@ -86,7 +88,7 @@ func (m *Map) name(g *model.Graph) {
 		}
 
 		for _, s := range group {
-			bearers[s.Name] = []*Service{s}
+			servicesByName[s.Name] = []*Service{s}
 		}
 	}
 }

@@ -58,17 +58,17 @@ type Map struct {
 // different consumers, or differ in both name and values. Applications that share a server are services of their own.
 func Of(app *model.Application) *Map {
 	m := &Map{byPath: map[string]int{}}
-	f := fold(app, m)
-	m.name(app.Graph)
-	for k, host := range f.hosts {
+	g := groupInstances(app, m)
+	m.assignNames(app.Graph)
+	for k, host := range g.hosts {
 		if host >= 0 {
 			m.Services[k].Host = m.Services[host].Name
 		}
 	}
 
-	m.describe(app)
-	m.connect(app.Graph, f.members)
-	m.guess(app.Traits)
+	m.classifyServices(app)
+	m.findDependencies(app.Graph, g.members)
+	m.guessDependencies(app.Traits)
 
 	return m
 }

@@ -22,8 +22,8 @@ type Split struct {
 // MetricsFacet is the facet of servers whose importer monitors all of them.
 const MetricsFacet = "metrics"
 
-// storeName matches the names of components that usually keep data.
-var storeName = regexp.MustCompile(`(?i)(database|db|store|storage|sql|postgres|mongo|redis|cassandra|elasticsearch|` +
+// storeNamePattern matches the names of components that usually keep data.
+var storeNamePattern = regexp.MustCompile(`(?i)(database|db|store|storage|sql|postgres|mongo|redis|cassandra|elasticsearch|` +
 	`etcd|zookeeper|kafka|rabbitmq|ldap|minio)[-_ ]?(server|primary|master)?\d*$`)
 
 // LooksStateful guesses from its name and its command line whether a component keeps data.
@@ -33,7 +33,7 @@ func LooksStateful(g *model.Graph, c *model.Component) bool {
 	}
 
 	namedLikeStore := slices.ContainsFunc(g.Supers(c), func(c *model.Component) bool {
-		return storeName.MatchString(c.Name)
+		return storeNamePattern.MatchString(c.Name)
 	})
 	return namedLikeStore || strings.Contains(g.Policy(c.Name).Run, "ROBOCONF_DATA_DIR")
 }
@@ -48,19 +48,19 @@ func (e *Exporters) Splits() []Split {
 		var seen []string
 		for _, i := range e.app.Graph.Imports(consumer) {
 			skipped := i.Optional || i.External || i.Prefix == MetricsFacet || slices.Contains(seen, i.Prefix)
-			if skipped || len(e.exporting(i.Prefix)) < 2 || e.app.Graph.Policy(consumer.Name).Job {
+			if skipped || len(e.sourcesOfPrefix(i.Prefix)) < 2 || e.app.Graph.Policy(consumer.Name).Job {
 				continue
 			}
 			seen = append(seen, i.Prefix)
 
-			if !slices.ContainsFunc(e.exporting(i.Prefix), stores.hasData) {
+			if !slices.ContainsFunc(e.sourcesOfPrefix(i.Prefix), stores.hasData) {
 				continue
 			}
 
 			sources := slices.DeleteFunc(e.Sources(consumer, i.Prefix), func(s *Source) bool {
 				return !stores.hasData(s)
 			})
-			if stores.onSeveralServers(sources) && !stores.replicate(sources) {
+			if stores.onSeveralServers(sources) && !stores.replicateEachOther(sources) {
 				splits = append(splits, Split{Consumer: consumer.Name, Prefix: i.Prefix, Sources: sources})
 			}
 		}
@@ -126,7 +126,7 @@ func (f storeFinder) onSeveralServers(sources []*Source) bool {
 }
 
 // replicateEachOther reports whether one of the servers imports from another, as replicas and members of a cluster do.
-func (f storeFinder) replicate(sources []*Source) bool {
+func (f storeFinder) replicateEachOther(sources []*Source) bool {
 	g := f.app.Graph
 	servers := map[*model.Component][]*Source{} // for each component, up to two servers that have it
 	for _, source := range sources {

@@ -21,13 +21,13 @@ func (t *Tree) Fixes(e Error) []diag.Fix {
 	var edits []source.Edit
 	switch span := e.Span; e.Code {
 	case diag.PPropertyEndsWithSemiColon, diag.PImportEndsWithSemiColon:
-		title, edits = t.endLine(span)
+		title, edits = t.fixLineEnd(span)
 	case diag.POCBracketMissing:
-		title, edits = t.addBracket(c, at, span)
+		title, edits = t.fixMissingBracket(c, at, span)
 	case diag.POCBracketExtraCharacters:
-		title, edits = t.openAlone(span)
+		title, edits = t.fixTextAfterOpeningBracket(span)
 	case diag.PCCBracketExtraCharacters:
-		title, edits = t.closeAlone(span)
+		title, edits = t.fixTextAfterClosingBracket(span)
 	case diag.POneBlockPerLine:
 		title, edits = t.splitLine(span)
 	case diag.PCCBracketMissing:
@@ -40,7 +40,7 @@ func (t *Tree) Fixes(e Error) []diag.Fix {
 		}
 	}
 
-	if edits == nil || !t.better(at, c, edits) {
+	if edits == nil || !t.reducesErrors(at, c, edits) {
 		return nil
 	}
 
@@ -61,19 +61,19 @@ func (t *Tree) chunkOf(e Error) (int, *Chunk) {
 	return 0, nil
 }
 
-func insert(at int, text string) []source.Edit {
-	return []source.Edit{replace(source.Span{Start: at, End: at}, text)}
+func insertEdits(at int, text string) []source.Edit {
+	return []source.Edit{replaceEdit(source.Span{Start: at, End: at}, text)}
 }
 
-func replace(s source.Span, text string) source.Edit {
+func replaceEdit(s source.Span, text string) source.Edit {
 	return source.Edit{Place: source.Place{Span: s}, With: text}
 }
 
 // fixLineEnd returns the fix that completes a property or an import. It adds a semicolon, which replaces a final comma,
 // or joins the next lines if the list continues there (DSL-7).
-func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
+func (t *Tree) fixLineEnd(line source.Span) (diag.Phrase, []source.Edit) {
 	if !strings.HasSuffix(line.Of(t.text), ",") {
-		return diag.Say("Add the semicolon"), insert(line.End, ";")
+		return diag.Say("Add the semicolon"), insertEdits(line.End, ";")
 	}
 
 	var joints []source.Edit
@@ -87,11 +87,11 @@ func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 		next = Trim(next)
 		if next == "" || strings.ContainsAny(next, ":{}#") {
 			return diag.Say("Write a semicolon instead of the comma"), []source.Edit{
-				replace(source.Span{Start: line.End - 1, End: line.End}, ";"),
+				replaceEdit(source.Span{Start: line.End - 1, End: line.End}, ";"),
 			}
 		}
 
-		joints = append(joints, replace(source.Span{Start: end, End: start}, " "))
+		joints = append(joints, replaceEdit(source.Span{Start: end, End: start}, " "))
 		end = start + len(next)
 
 		if strings.HasSuffix(next, ";") {
@@ -100,13 +100,13 @@ func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 	}
 }
 
-// addBracket adds the bracket of a header. If it is on its own line below, it is removed there. A header that was
-// skipped becomes an empty block.
-func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []source.Edit) {
-	edits := insert(header.End, " {")
+// fixMissingBracket adds the bracket of a header. If it is on its own line below, it is removed there. A header that
+// was skipped becomes an empty block.
+func (t *Tree) fixMissingBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []source.Edit) {
+	edits := insertEdits(header.End, " {")
 
 	i := slices.IndexFunc(c.nodes, func(n node) bool {
-		return int(n.start)+at <= header.Start && header.Start < int(n.limit)+at && int(n.tail)+at == header.End
+		return int(n.start)+at <= header.Start && header.Start < int(n.end)+at && int(n.headEnd)+at == header.End
 	})
 	if i < 0 {
 		return diag.Phrase{}, nil
@@ -114,8 +114,8 @@ func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []
 
 	n := Node{c, i}
 	if n.Kind() == Bad {
-		return diag.Say("Add the brackets"), insert(header.End,
-			" {"+LineEnd(t.text[header.End:])+t.indent(header.Start)+"}")
+		return diag.Say("Add the brackets"), insertEdits(header.End,
+			" {"+LineEnd(t.text[header.End:])+t.indentAt(header.Start)+"}")
 	}
 
 	for child := range n.Children() {
@@ -124,7 +124,7 @@ func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []
 			continue
 		case Bad:
 			if child.Head().Of(c.text) == "{" && child.Comment().Len() == 0 {
-				edits = append(edits, replace(child.Span().Shift(at), ""))
+				edits = append(edits, replaceEdit(child.Span().Shift(at), ""))
 			}
 		}
 		break
@@ -133,10 +133,11 @@ func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []
 	return diag.Say("Add the bracket"), edits
 }
 
-// openAlone moves the text after an opening bracket to the next line, and a closing bracket to the line after that.
-func (t *Tree) openAlone(header source.Span) (diag.Phrase, []source.Edit) {
+// fixTextAfterOpeningBracket moves the text after an opening bracket to the next line, and a closing bracket to the
+// line after that.
+func (t *Tree) fixTextAfterOpeningBracket(header source.Span) (diag.Phrase, []source.Edit) {
 	text := header.Of(t.text)
-	indent := t.indent(header.Start)
+	indent := t.indentAt(header.Start)
 	bracket := strings.IndexByte(text, '{')
 	rest := Trim(text[bracket+1:])
 
@@ -152,34 +153,35 @@ func (t *Tree) openAlone(header source.Span) (diag.Phrase, []source.Edit) {
 	}
 
 	after := source.Span{Start: header.Start + bracket + 1, End: header.End}
-	return diag.Say("Move the text to the next line"), []source.Edit{replace(after, b.String())}
+	return diag.Say("Move the text to the next line"), []source.Edit{replaceEdit(after, b.String())}
 }
 
-// closeAlone moves the text after a closing bracket to the next line. A semicolon is removed.
-func (t *Tree) closeAlone(line source.Span) (diag.Phrase, []source.Edit) {
+// fixTextAfterClosingBracket moves the text after a closing bracket to the next line. A semicolon is removed.
+func (t *Tree) fixTextAfterClosingBracket(line source.Span) (diag.Phrase, []source.Edit) {
 	after := source.Span{Start: line.Start + 1, End: line.End}
 	if rest := Trim(after.Of(t.text)); strings.Trim(rest, ";,") != "" {
 		return diag.Say("Move the text to the next line"), []source.Edit{
-			replace(after, LineEnd(t.text[line.End:])+t.indent(line.Start)+rest),
+			replaceEdit(after, LineEnd(t.text[line.End:])+t.indentAt(line.Start)+rest),
 		}
 	}
-	return diag.Say("Remove the text"), []source.Edit{replace(after, "")}
+	return diag.Say("Remove the text"), []source.Edit{replaceEdit(after, "")}
 }
 
-// maxOpen is the maximum number of open blocks that a fix closes. Each closing line is indented by its depth, so the
-// text grows with the square.
-const maxOpen = 100
+// maxBlocksToClose is the maximum number of open blocks that a fix closes. Each closing line is indented by its depth,
+// so the text grows with the square.
+const maxBlocksToClose = 100
 
-// closeBlocks returns the edits that close all open blocks of a chunk at an offset; none for more than maxOpen.
+// closeBlocks returns the edits that close all open blocks of a chunk at an offset; none for more than
+// maxBlocksToClose.
 func (t *Tree) closeBlocks(c *Chunk, at int) []source.Edit {
 	depth := 0
 	for i := range c.nodes {
-		if n := (Node{c, i}); n.Opens() && c.nodes[i].flags&closed == 0 {
+		if n := (Node{c, i}); n.Opens() && c.nodes[i].flags&flagClosed == 0 {
 			depth++
 		}
 	}
 
-	if depth > maxOpen {
+	if depth > maxBlocksToClose {
 		return nil
 	}
 
@@ -193,11 +195,11 @@ func (t *Tree) closeBlocks(c *Chunk, at int) []source.Edit {
 		b.WriteString(strings.Repeat("\t", depth) + "}" + end)
 	}
 
-	return insert(at, b.String())
+	return insertEdits(at, b.String())
 }
 
-// indent returns the indentation of the line with an offset.
-func (t *Tree) indent(at int) string {
+// indentAt returns the indentation of the line with an offset.
+func (t *Tree) indentAt(at int) string {
 	line := t.text[strings.LastIndexByte(t.text[:at], '\n')+1 : at]
 	return line[:trimLeft(line)]
 }
@@ -219,17 +221,17 @@ func (t *Tree) splitLine(line source.Span) (diag.Phrase, []source.Edit) {
 		}
 
 		if piece := Trim(rest[:end]); piece != "" && piece != ";" {
-			b.WriteString(LineEnd(t.text[line.End:]) + t.indent(line.Start) + piece)
+			b.WriteString(LineEnd(t.text[line.End:]) + t.indentAt(line.Start) + piece)
 		}
 
 		rest = rest[end:]
 	}
 
 	if b.Len() == 0 {
-		return diag.Say("Remove the text"), []source.Edit{replace(after, "")}
+		return diag.Say("Remove the text"), []source.Edit{replaceEdit(after, "")}
 	}
 
-	return diag.Say("Move the text to the next line"), []source.Edit{replace(after, b.String())}
+	return diag.Say("Move the text to the next line"), []source.Edit{replaceEdit(after, b.String())}
 }
 
 // firstSemicolon returns the end of the first construct of a line. Quoted text is skipped (DSL-20).
@@ -250,21 +252,21 @@ func firstSemicolon(line string) int {
 
 // reducesErrors reports whether edits improve the chunk of an error and the chunks after it. There must be fewer errors
 // than before, and no new error on a valid line.
-func (t *Tree) better(at int, c *Chunk, edits []source.Edit) bool {
+func (t *Tree) reducesErrors(at int, c *Chunk, edits []source.Edit) bool {
 	end := t.Settled(at + len(c.text))
 	before := Parse(t.text[at:end])
 	after := Parse(withEdits(t.text[at:end], at, edits))
-	was := before.faults()
-	now := after.faults()
+	was := before.errorLinesByCode()
+	now := after.errorLinesByCode()
 
 	// The order does not matter, because one additional error is enough.
 	for code, lines := range now {
-		if len(lines) > len(was[code]) && !stood(was, lines) {
+		if len(lines) > len(was[code]) && !allHadErrors(was, lines) {
 			return false
 		}
 	}
 
-	return total(now) < total(was) && !t.mixes(after, edits)
+	return countErrors(now) < countErrors(was) && !t.wouldMixLanguages(after, edits)
 }
 
 // Settled returns an offset after which a change before at cannot affect parsing any more: the end of the next block
@@ -273,7 +275,8 @@ func (t *Tree) Settled(at int) int {
 	for i := t.entryAt(at); i < len(t.entries); i++ {
 		if c := t.entries[i].chunk; at <= t.entries[i].start {
 			at = t.entries[i].start + len(c.text)
-			if c.Item().Opens() && !slices.ContainsFunc(c.errs, func(e Error) bool { return stops(e.Code) }) {
+			if c.Item().Opens() &&
+				!slices.ContainsFunc(c.errs, func(e Error) bool { return stopsHistoricalParser(e.Code) }) {
 				break
 			}
 		}
@@ -292,7 +295,7 @@ func withEdits(text string, at int, edits []source.Edit) string {
 
 // wouldMixLanguages reports whether edits turn the file into a mixture of both languages, because text after an error
 // was ignored before (DEV-7).
-func (t *Tree) mixes(part *Tree, edits []source.Edit) bool {
+func (t *Tree) wouldMixLanguages(part *Tree, edits []source.Edit) bool {
 	has := kindsOf(t.entries)
 	more := kindsOf(part.entries)
 	graph := has[Component] || has[Facet] || more[Component] || more[Facet]
@@ -300,15 +303,15 @@ func (t *Tree) mixes(part *Tree, edits []source.Edit) bool {
 		return false
 	}
 
-	return mixture(t.Reparse(withEdits(t.text, 0, edits))) && !mixture(t)
+	return mixesLanguages(t.Reparse(withEdits(t.text, 0, edits))) && !mixesLanguages(t)
 }
 
-func mixture(t *Tree) bool {
+func mixesLanguages(t *Tree) bool {
 	return slices.ContainsFunc(t.fileErrors(), func(e Error) bool { return e.Code == diag.PInvalidFileType })
 }
 
-// faults returns the lines with errors, by code. Errors about the whole file are left out.
-func (t *Tree) faults() map[diag.Code][]string {
+// errorLinesByCode returns the lines with errors, by code. Errors about the whole file are left out.
+func (t *Tree) errorLinesByCode() map[diag.Code][]string {
 	found := make(map[diag.Code][]string)
 	for _, e := range t.entries {
 		for _, err := range e.chunk.errs {
@@ -319,7 +322,7 @@ func (t *Tree) faults() map[diag.Code][]string {
 }
 
 // allHadErrors reports whether each line already had an error. Another error on the same line is the same mistake.
-func stood(before map[diag.Code][]string, lines []string) bool {
+func allHadErrors(before map[diag.Code][]string, lines []string) bool {
 	return !slices.ContainsFunc(lines, func(line string) bool {
 		// The order does not matter, because one match is enough.
 		for _, had := range before {
@@ -331,7 +334,7 @@ func stood(before map[diag.Code][]string, lines []string) bool {
 	})
 }
 
-func total(faults map[diag.Code][]string) (n int) {
+func countErrors(faults map[diag.Code][]string) (n int) {
 	// The order does not matter, because the result is a sum.
 	for _, lines := range faults {
 		n += len(lines)

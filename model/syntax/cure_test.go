@@ -81,7 +81,7 @@ func TestDIA52FixesMakeNothingWorse(t *testing.T) {
 // A fix closes all open blocks, or there is no fix. For very many blocks, the closing lines would be longer than any
 // file.
 func TestCureOfManyOpenBlocks(t *testing.T) {
-	for open, want := range map[int]bool{maxOpen: true, maxOpen + 1: false} {
+	for open, want := range map[int]bool{maxBlocksToClose: true, maxBlocksToClose + 1: false} {
 		text := strings.Repeat("instance of A {\n", open)
 		if after := fixed(text); (after != "") != want || (want && len(Parse(after).Errors()) > 0) {
 			t.Errorf("%d open blocks: %d bytes after the cure", open, len(after))

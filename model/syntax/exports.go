@@ -25,11 +25,11 @@ type Export struct {
 // ScanExports parses the value of exports. Entries with an invalid name are returned as faults.
 func ScanExports(value string) ([]Export, []Fault) {
 	s := exportScanner{value: value}
-	for s.at < len(value) {
-		if isSpace(value[s.at]) || value[s.at] == ',' {
-			s.at++
+	for s.offset < len(value) {
+		if isSpace(value[s.offset]) || value[s.offset] == ',' {
+			s.offset++
 		}
-		s.entry()
+		s.scanEntry()
 	}
 
 	return s.exports, s.faults
@@ -37,36 +37,36 @@ func ScanExports(value string) ([]Export, []Fault) {
 
 type exportScanner struct {
 	value   string
-	at      int
+	offset  int
 	exports []Export
 	faults  []Fault
 }
 
-func (s *exportScanner) fault(code diag.Code, text string, span source.Span) {
+func (s *exportScanner) addFault(code diag.Code, text string, span source.Span) {
 	s.faults = append(s.faults, Fault{code, text, span})
 }
 
-// until returns the offset of the first of some characters, or the end.
-func (s *exportScanner) until(chars string) int {
-	if n := strings.IndexAny(s.value[s.at:], chars); n >= 0 {
-		return s.at + n
+// indexOfAny returns the offset of the first of some characters, or the end.
+func (s *exportScanner) indexOfAny(chars string) int {
+	if n := strings.IndexAny(s.value[s.offset:], chars); n >= 0 {
+		return s.offset + n
 	}
 	return len(s.value)
 }
 
 // scanEntry parses one entry of the list, which is a name with an optional default.
-func (s *exportScanner) entry() {
-	stop := s.until(",=")
-	start, end := trim(s.value, s.at, stop)
+func (s *exportScanner) scanEntry() {
+	stop := s.indexOfAny(",=")
+	start, end := trim(s.value, s.offset, stop)
 	e := Export{Name: s.value[start:end], Span: source.Span{Start: start, End: end}}
 	before := len(s.faults)
-	ok := s.name(&e)
+	ok := s.scanName(&e)
 	named := len(s.faults)
 
-	s.at = stop
+	s.offset = stop
 	if stop < len(s.value) && s.value[stop] == '=' {
-		s.at++
-		s.defaultValue(&e)
+		s.offset++
+		s.scanDefaultValue(&e)
 	}
 
 	if len(s.faults) > named { // after a quoting error, the end of the name is uncertain
@@ -77,8 +77,8 @@ func (s *exportScanner) entry() {
 	}
 }
 
-// name parses random[kind] and checks the name.
-func (s *exportScanner) name(e *Export) bool {
+// scanName parses random[kind] and checks the name.
+func (s *exportScanner) scanName(e *Export) bool {
 	if n := randomPrefix(e.Name); n > 0 {
 		e.Kind = e.Name[len("random[") : n-1]
 		e.Random = source.Span{Start: e.Span.Start, End: e.Span.Start + n}
@@ -87,7 +87,7 @@ func (s *exportScanner) name(e *Export) bool {
 	}
 
 	if e.Name == "" {
-		s.fault(diag.PMEmptyVariableName, "", e.Span)
+		s.addFault(diag.PMEmptyVariableName, "", e.Span)
 		return false
 	}
 
@@ -95,10 +95,10 @@ func (s *exportScanner) name(e *Export) bool {
 		return true
 	}
 
-	s.fault(diag.PMInvalidExportedVarName, e.Name, e.Span)
+	s.addFault(diag.PMInvalidExportedVarName, e.Name, e.Span)
 
-	if n := len("external"); hasFold(e.Name, "external") && len(e.Name) > n && isSpace(e.Name[n]) {
-		s.fault(diag.PMExternalIsKeywordForImports, e.Name, e.Span)
+	if n := len("external"); hasPrefixFold(e.Name, "external") && len(e.Name) > n && isSpace(e.Name[n]) {
+		s.addFault(diag.PMExternalIsKeywordForImports, e.Name, e.Span)
 	}
 
 	return false
@@ -106,64 +106,64 @@ func (s *exportScanner) name(e *Export) bool {
 
 // randomPrefix returns the length of random[kind] at the start of a name, 0 if there is none.
 func randomPrefix(name string) int {
-	if !hasFold(name, "random[") {
+	if !hasPrefixFold(name, "random[") {
 		return 0
 	}
 	return strings.IndexByte(name, ']') + 1
 }
 
-// defaultValue parses the text after the equals sign.
-func (s *exportScanner) defaultValue(e *Export) {
-	stop := s.until(`,"`)
-	start, end := trim(s.value, s.at, stop)
+// scanDefaultValue parses the text after the equals sign.
+func (s *exportScanner) scanDefaultValue(e *Export) {
+	stop := s.indexOfAny(`,"`)
+	start, end := trim(s.value, s.offset, stop)
 	if stop == len(s.value) || s.value[stop] == ',' {
 		e.Value = s.value[start:end]
 		e.ValueSpan = source.Span{Start: start, End: end}
 		e.HasValue = start < end
-		s.at = stop
+		s.offset = stop
 		return
 	}
 
 	e.HasValue = true
 	e.Quoted = true
-	s.at = stop + 1
+	s.offset = stop + 1
 
 	if start < end {
-		s.broken(e, start, stop)
+		s.reportBadQuotes(e, start, stop)
 		return
 	}
 
-	s.quoted(e)
+	s.scanQuotedValue(e)
 }
 
-// quoted parses a quoted value and checks that only blanks follow it.
-func (s *exportScanner) quoted(e *Export) {
-	open := s.at
-	shut := s.until(`"`)
+// scanQuotedValue parses a quoted value and checks that only blanks follow it.
+func (s *exportScanner) scanQuotedValue(e *Export) {
+	open := s.offset
+	shut := s.indexOfAny(`"`)
 	e.Value = s.value[open:shut]
 	e.ValueSpan = source.Span{Start: open, End: shut}
-	s.at = shut
+	s.offset = shut
 
 	if shut == len(s.value) {
-		s.broken(e, open-1, shut)
+		s.reportBadQuotes(e, open-1, shut)
 		return
 	}
 
-	s.at++
-	stop := s.until(",")
-	if start, end := trim(s.value, s.at, stop); start < end {
-		s.broken(e, open-1, shut+1)
+	s.offset++
+	stop := s.indexOfAny(",")
+	if start, end := trim(s.value, s.offset, stop); start < end {
+		s.reportBadQuotes(e, open-1, shut+1)
 		return
 	}
 
-	s.at = stop
+	s.offset = stop
 }
 
-// broken reports a value with wrong quotes.
-func (s *exportScanner) broken(e *Export, start, end int) {
+// reportBadQuotes reports a value with wrong quotes.
+func (s *exportScanner) reportBadQuotes(e *Export, start, end int) {
 	if e.ValueSpan == (source.Span{}) {
 		e.Value = s.value[start:end]
 		e.ValueSpan = source.Span{Start: start, End: end}
 	}
-	s.fault(diag.PMInvalidExportComplexValue, e.Name, source.Span{Start: start, End: end})
+	s.addFault(diag.PMInvalidExportComplexValue, e.Name, source.Span{Start: start, End: end})
 }

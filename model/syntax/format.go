@@ -14,13 +14,13 @@ import (
 // line end of the first one. A byte-order mark is removed.
 func Format(text string) string {
 	t := Parse(textfile.Straighten(text))
-	p := &printer{eol: "\n", fresh: true, out: make([]byte, 0, len(text)+len(text)/8)}
+	p := &printer{eol: "\n", atBlockStart: true, out: make([]byte, 0, len(text)+len(text)/8)}
 	if n := strings.IndexByte(text, '\n'); n > 0 && text[n-1] == '\r' {
 		p.eol = "\r\n"
 	}
 
-	for _, s := range importsFirst(sections(t)) {
-		p.section(s)
+	for _, s := range moveImportsFirst(splitSections(t)) {
+		p.writeSection(s)
 	}
 
 	return string(p.out)
@@ -30,7 +30,7 @@ func Format(text string) string {
 type section struct {
 	chunk *Chunk
 	// leading holds the blank lines and comments before the construct.
-	lead     []Node
+	leading  []Node
 	item     Node
 	hasItem  bool
 	verbatim bool
@@ -42,15 +42,15 @@ func (s section) isImport() bool { return s.hasItem && s.item.Kind() == Import }
 
 // splitSections returns the constructs of a tree. A construct with uncertain brackets is marked as verbatim, and so is
 // the text after it that affected its parsing.
-func sections(t *Tree) []section {
+func splitSections(t *Tree) []section {
 	found := make([]section, 0, len(t.entries))
 	doubt := 0
 	for _, e := range t.entries {
-		s := section{chunk: e.chunk, verbatim: e.start < doubt || inDoubt(e.chunk)}
+		s := section{chunk: e.chunk, verbatim: e.start < doubt || hasMultiLineError(e.chunk)}
 		if s.verbatim {
-			doubt = max(doubt, e.end()+e.chunk.ahead)
+			doubt = max(doubt, e.end()+e.chunk.lookahead)
 		}
-		s.split()
+		s.findItem()
 		found = append(found, s)
 	}
 
@@ -58,19 +58,19 @@ func sections(t *Tree) []section {
 }
 
 // findItem splits the nodes of the chunk into the leading blank lines and comments, and the construct.
-func (s *section) split() {
+func (s *section) findItem() {
 	for n := range s.chunk.Nodes() {
 		if n.Kind() != Blank && n.Kind() != Comment {
 			s.item = n
 			s.hasItem = true
 			return
 		}
-		s.lead = append(s.lead, n)
+		s.leading = append(s.leading, n)
 	}
 }
 
-// inDoubt reports whether a chunk has an error that affects more than one line.
-func inDoubt(c *Chunk) bool {
+// hasMultiLineError reports whether a chunk has an error that affects more than one line.
+func hasMultiLineError(c *Chunk) bool {
 	for _, err := range c.errs {
 		switch err.Code {
 		case diag.POneBlockPerLine, diag.PPropertyEndsWithSemiColon, diag.PImportEndsWithSemiColon:
@@ -86,9 +86,9 @@ func inDoubt(c *Chunk) bool {
 	return false
 }
 
-// importsFirst moves imports after a block to the start, below the first comments. A file with an error keeps its
+// moveImportsFirst moves imports after a block to the start, below the first comments. A file with an error keeps its
 // order.
-func importsFirst(all []section) []section {
+func moveImportsFirst(all []section) []section {
 	first := slices.IndexFunc(all, section.isBlock)
 	if first < 0 || slices.ContainsFunc(all, func(s section) bool { return len(s.chunk.errs) > 0 }) ||
 		!slices.ContainsFunc(all[first:], section.isImport) {
@@ -98,10 +98,10 @@ func importsFirst(all []section) []section {
 	sorted := slices.Clone(all[:first])
 	rest := slices.Clone(all[first:])
 	if first == 0 {
-		touching := touchingRun(rest[0].lead)
-		if opening := rest[0].lead[:touching]; len(opening) > 0 {
-			sorted = append(sorted, section{chunk: rest[0].chunk, lead: opening})
-			rest[0].lead = rest[0].lead[touching:]
+		touching := firstAttachedComment(rest[0].leading)
+		if opening := rest[0].leading[:touching]; len(opening) > 0 {
+			sorted = append(sorted, section{chunk: rest[0].chunk, leading: opening})
+			rest[0].leading = rest[0].leading[touching:]
 		}
 	}
 
@@ -114,8 +114,8 @@ func importsFirst(all []section) []section {
 	return append(sorted, slices.DeleteFunc(rest, section.isImport)...)
 }
 
-// touchingRun returns the index of the first of the comments directly above the construct.
-func touchingRun(lead []Node) int {
+// firstAttachedComment returns the index of the first of the comments directly above the construct.
+func firstAttachedComment(lead []Node) int {
 	at := len(lead)
 	for at > 0 && lead[at-1].Kind() == Comment {
 		at--
@@ -131,9 +131,9 @@ func WithoutComments(text string) string {
 		at := 0
 		for i := range e.chunk.nodes {
 			n := Node{e.chunk, i}
-			at = dropComment(&b, n, at)
+			at = copyWithoutComment(&b, n, at)
 		}
-		dropClosingComments(&b, e.chunk.text[at:])
+		copyClosingLines(&b, e.chunk.text[at:])
 	}
 
 	return b.String()
@@ -141,10 +141,10 @@ func WithoutComments(text string) string {
 
 // copyWithoutComment copies the lines before a node that close blocks, then the first line of the node without its
 // comment. It returns the offset at which copying continues.
-func dropComment(b *strings.Builder, n Node, at int) int {
+func copyWithoutComment(b *strings.Builder, n Node, at int) int {
 	text := n.chunk.text
 	end := n.lineEnd()
-	dropClosingComments(b, text[at:n.node().start])
+	copyClosingLines(b, text[at:n.node().start])
 	switch n.Kind() {
 	case Comment:
 		return end
@@ -164,8 +164,8 @@ func dropComment(b *strings.Builder, n Node, at int) int {
 	return end
 }
 
-// dropClosingComments copies lines that close blocks, without their comments.
-func dropClosingComments(b *strings.Builder, lines string) {
+// copyClosingLines copies lines that close blocks, without their comments.
+func copyClosingLines(b *strings.Builder, lines string) {
 	for line := range strings.Lines(lines) {
 		comment := commentAfter(line, 0, len(line))
 		if comment.Len() == 0 {

@@ -16,8 +16,8 @@ type ImportEntry struct {
 	External, Optional source.Span
 }
 
-// optional marks an import that an instance can start without.
-const optional = "(optional)"
+// optionalKeyword marks an import that an instance can start without.
+const optionalKeyword = "(optional)"
 
 // ScanImports parses the value of imports. Entries with a fault are left out. extra covers the tolerated commas at the
 // end (DSL-45).
@@ -41,13 +41,14 @@ func ScanImports(value string) (entries []ImportEntry, faults []Fault, extra sou
 // unwrapImport removes external and (optional).
 func unwrapImport(value string, piece source.Span) ImportEntry {
 	e := ImportEntry{Span: piece}
-	if at := piece.End - len(optional); at >= piece.Start && hasFold(value[at:piece.End], optional) {
+	if at := piece.End - len(optionalKeyword); at >= piece.Start &&
+		hasPrefixFold(value[at:piece.End], optionalKeyword) {
 		e.Optional = source.Span{Start: at, End: piece.End}
 		e.Span.End = trimRight(value, piece.Start, at)
 	}
 
 	// The keyword needs a blank after it: ExternalDb is a name (DEV-5).
-	if after := word(value[:e.Span.End], e.Span.Start, "external"); after > 0 {
+	if after := matchWord(value[:e.Span.End], e.Span.Start, "external"); after > 0 {
 		e.External = source.Span{Start: e.Span.Start, End: after}
 		e.Span.Start, e.Span.End = trim(value, after, e.Span.End)
 	}

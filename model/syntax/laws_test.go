@@ -153,8 +153,8 @@ func laws(t *testing.T, text string) {
 			accessorsStayInside(t, Node{c, i})
 		}
 
-		if c.ahead > len(text)+1-start-len(c.text) {
-			t.Errorf("a chunk looked beyond the end: %d", c.ahead)
+		if c.lookahead > len(text)+1-start-len(c.text) {
+			t.Errorf("a chunk looked beyond the end: %d", c.lookahead)
 		}
 	}
 
@@ -302,7 +302,7 @@ func dump(tree *Tree) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, tree.Kind(), tree.Errors())
 	for start, c := range tree.Chunks() {
-		fmt.Fprintf(&b, "%d %q item %d ahead %d bom %t\n", start, c.text, c.item, c.ahead, c.bom)
+		fmt.Fprintf(&b, "%d %q item %d ahead %d bom %t\n", start, c.text, c.item, c.lookahead, c.bom)
 		for _, n := range c.nodes {
 			fmt.Fprintf(&b, "  %s %+v\n", n.kind, n)
 		}

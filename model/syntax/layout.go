@@ -3,36 +3,36 @@ package syntax
 import "strings"
 
 // writeProperty writes "name: value;". It keeps words before the name.
-func (p *printer) property(n Node) {
+func (p *printer) writeProperty(n Node) {
 	text := p.chunk.text
 	name := Clean(n.Name().Of(p.chunk.text))
 	inInstance := p.chunk.nodes[p.chunk.item].kind == Instance
 
 	if before := n.Before(); before.Len() > 0 {
-		p.span(before)
-		p.text(" ")
+		p.writeSpan(before)
+		p.write(" ")
 	}
 
 	value := Clean(n.Value().Of(text))
 
 	if inInstance && IsData(name) && !strings.HasPrefix(name, "data.") {
-		name = p.dataName(n, name)
+		name = p.formatDataName(n, name)
 	}
 
-	p.text(name, ": ")
+	p.write(name, ": ")
 
 	if inInstance {
-		p.instanceValue(name, value)
+		p.writeInstanceValue(name, value)
 	} else {
-		p.typeValue(name, value)
+		p.writeTypeValue(name, value)
 	}
 
-	p.text(";")
+	p.write(";")
 }
 
 // formatDataName returns a property name with the prefix "data." in lower case, unless the block has the same key in
 // another spelling, because names are compared exactly (DSL-60).
-func (p *printer) dataName(n Node, name string) string {
+func (p *printer) formatDataName(n Node, name string) string {
 	for other := range p.owner.Children() {
 		if other.index == n.index || other.Kind() != Property {
 			continue
@@ -46,36 +46,36 @@ func (p *printer) dataName(n Node, name string) string {
 	return "data." + name[len("data."):]
 }
 
-// typeValue writes the value of a property of a component or facet. An invalid value does not change.
-func (p *printer) typeValue(name, value string) {
+// writeTypeValue writes the value of a property of a component or facet. An invalid value does not change.
+func (p *printer) writeTypeValue(name, value string) {
 	switch name {
 	case "children", "facets", "extends":
-		p.names(value)
+		p.writeNames(value)
 	case "exports":
-		p.exports(value)
+		p.writeExports(value)
 	case "imports":
-		p.imports(value)
+		p.writeImports(value)
 	case "installer":
 		value = Trim(value)
 		if strings.EqualFold(value, "iaas") {
 			value = "target" // never a legacy form (DSL-92)
 		}
-		p.text(value)
+		p.write(value)
 	default:
-		p.text(Trim(value))
+		p.write(Trim(value))
 	}
 }
 
-// instanceValue writes the value of a property of an instance. Blanks at the end of names, private data and overrides
-// are part of the value (DSL-63), unless it is quoted.
-func (p *printer) instanceValue(name, value string) {
+// writeInstanceValue writes the value of a property of an instance. Blanks at the end of names, private data and
+// overrides are part of the value (DSL-63), unless it is quoted.
+func (p *printer) writeInstanceValue(name, value string) {
 	switch {
 	case name == "channels", name == "instance-data":
-		p.labels(value)
+		p.writeLabels(value)
 	case name == "count", name == "instance-state", isQuoted(value) && !IsInstanceProperty(name):
-		p.text(Trim(value))
+		p.write(Trim(value))
 	default:
-		p.text(value)
+		p.write(value)
 	}
 }
 
@@ -93,21 +93,21 @@ func Quote(value string) string {
 	return value
 }
 
-// names writes a list in which empty items are mistakes.
-func (p *printer) names(value string) {
+// writeNames writes a list in which empty items are mistakes.
+func (p *printer) writeNames(value string) {
 	pieces, _ := SplitList(value)
 	for _, piece := range pieces {
 		if !IsID(piece.Text) {
-			p.text(value)
+			p.write(value)
 			return
 		}
 	}
 
-	p.join(pieces, value)
+	p.writeList(pieces, value)
 }
 
-// labels writes a list in which empty items are ignored.
-func (p *printer) labels(value string) {
+// writeLabels writes a list in which empty items are ignored.
+func (p *printer) writeLabels(value string) {
 	pieces, _ := SplitList(value)
 	kept := pieces[:0]
 	for _, piece := range pieces {
@@ -116,78 +116,78 @@ func (p *printer) labels(value string) {
 		}
 	}
 
-	p.join(kept, value)
+	p.writeList(kept, value)
 }
 
 // writeList writes the pieces separated by commas. If there are no pieces, it writes the original value.
-func (p *printer) join(pieces []Piece, value string) {
+func (p *printer) writeList(pieces []Piece, value string) {
 	if len(pieces) == 0 {
-		p.text(value) // only commas: there is no list to write
+		p.write(value) // only commas: there is no list to write
 		return
 	}
 
 	for i, piece := range pieces {
-		p.comma(i)
-		p.text(piece.Text)
+		p.writeCommaUnlessFirst(i)
+		p.write(piece.Text)
 	}
 }
 
-func (p *printer) comma(i int) {
+func (p *printer) writeCommaUnlessFirst(i int) {
 	if i > 0 {
-		p.text(", ")
+		p.write(", ")
 	}
 }
 
-func (p *printer) exports(value string) {
+func (p *printer) writeExports(value string) {
 	exports, faults := ScanExports(value)
 	if len(faults) > 0 {
-		p.text(value)
+		p.write(value)
 		return
 	}
 
 	for i, e := range exports {
-		p.comma(i)
+		p.writeCommaUnlessFirst(i)
 
 		if e.Random.Len() > 0 {
-			p.text("random[", e.Kind, "] ")
+			p.write("random[", e.Kind, "] ")
 		}
 
-		p.text(e.Name)
+		p.write(e.Name)
 
 		if e.HasValue {
-			p.text(" = ")
-			p.exportValue(e.Value)
+			p.write(" = ")
+			p.writeExportValue(e.Value)
 		}
 	}
 }
 
-// exportValue writes a default, with quotes only if they are necessary.
-func (p *printer) exportValue(v string) {
+// writeExportValue writes a default, with quotes only if they are necessary.
+func (p *printer) writeExportValue(v string) {
 	if v == "" || Trim(v) != v || strings.ContainsAny(v, ",;#") {
-		p.text(`"`, v, `"`)
+		p.write(`"`, v, `"`)
 		return
 	}
-	p.text(v)
+	p.write(v)
 }
 
-func (p *printer) imports(value string) {
+func (p *printer) writeImports(value string) {
 	entries, faults, _ := ScanImports(value)
 	if len(faults) > 0 || len(entries) == 0 {
-		p.text(value)
+		p.write(value)
 		return
 	}
 
 	for i, e := range entries {
-		p.comma(i)
+		p.writeCommaUnlessFirst(i)
 
 		if e.External.Len() > 0 {
-			p.text("external ")
+			p.write("external ")
 		}
 
-		p.text(e.Prefix, ".", e.Name)
+		p.write(e.Prefix, ".", e.Name)
 
 		if e.Optional.Len() > 0 {
-			p.text(" (optional)")
+			p.write(" (optional)")
 		}
 	}
 }

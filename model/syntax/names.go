@@ -10,9 +10,9 @@ const (
 	spaceByte // white space inside patterns (DSL-5)
 )
 
-var byteClasses = classes()
+var byteClasses = buildByteClasses()
 
-func classes() (c [256]uint8) {
+func buildByteClasses() (c [256]uint8) {
 	for b := 'a'; b <= 'z'; b++ {
 		c[b] = letterByte
 		c[b-'a'+'A'] = letterByte
@@ -91,8 +91,8 @@ func trimRight(s string, start, end int) int {
 	return end
 }
 
-// hasFold reports whether s starts with a lower-case word, ignoring letter case.
-func hasFold(s, word string) bool {
+// hasPrefixFold reports whether s starts with a lower-case word, ignoring letter case.
+func hasPrefixFold(s, word string) bool {
 	if len(s) < len(word) {
 		return false
 	}

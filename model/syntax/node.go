@@ -12,11 +12,11 @@ type node struct {
 	kind  Kind
 	flags flag
 	// start and end delimit the node, including its line end.
-	start, limit  uint32
+	start, end    uint32
 	next          uint32 // index of the first node after this one and its children
 	name, nameEnd uint32
 	// headEnd is the end of the first line, trimmed and without its comment.
-	tail uint32
+	headEnd uint32
 }
 
 // Chunk is one top-level construct with the blank lines and comments before it. It is immutable; its spans are relative
@@ -28,8 +28,8 @@ type Chunk struct {
 	item  int32
 	// lookahead is the number of bytes after the chunk that affected its parsing. The end of the file counts as one
 	// byte.
-	ahead int
-	bom   bool // starts with the file's byte-order mark
+	lookahead int
+	bom       bool // starts with the file's byte-order mark
 }
 
 // Text returns the chunk's text.
@@ -79,13 +79,13 @@ func (n Node) Kind() Kind { return n.node().kind }
 
 // Span returns the span of the node with its line end. For a block it includes the line of the closing bracket.
 func (n Node) Span() source.Span {
-	return source.Span{Start: int(n.node().start), End: int(n.node().limit)}
+	return source.Span{Start: int(n.node().start), End: int(n.node().end)}
 }
 
 // Head returns the first line of the node, trimmed, without its comment.
 func (n Node) Head() source.Span {
 	d := n.node()
-	end := int(d.tail)
+	end := int(d.headEnd)
 	if d.kind == Blank || d.kind == Comment {
 		return source.Span{Start: end, End: end}
 	}
@@ -140,14 +140,14 @@ func (n Node) Opens() bool {
 }
 
 // CutShort reports whether the header has text after its bracket, which was not parsed (DSL-31.2).
-func (n Node) CutShort() bool { return n.node().flags&cutShort != 0 }
+func (n Node) CutShort() bool { return n.node().flags&flagCutShort != 0 }
 
 // Close returns the span of the closing bracket of a block; an empty span at the end of the block if it is missing.
 func (n Node) Close() source.Span {
 	text := n.chunk.text
-	end := int(n.node().limit)
+	end := int(n.node().end)
 
-	if n.node().flags&(closed|emptied) != closed {
+	if n.node().flags&(flagClosed|flagClosedOnHeader) != flagClosed {
 		return source.Span{Start: end, End: end}
 	}
 
@@ -164,12 +164,12 @@ func (n Node) Close() source.Span {
 func (n Node) Value() source.Span {
 	text := n.chunk.text
 	d := n.node()
-	end := int(d.tail)
+	end := int(d.headEnd)
 	if d.kind != Property {
 		return source.Span{Start: end, End: end}
 	}
 
-	if d.flags&semicolon != 0 {
+	if d.flags&flagSemicolon != 0 {
 		end--
 	}
 
@@ -185,7 +185,7 @@ func (n Node) Value() source.Span {
 }
 
 // HasSemicolon reports whether a property or an import has the semicolon that it needs.
-func (n Node) HasSemicolon() bool { return n.node().flags&semicolon != 0 }
+func (n Node) HasSemicolon() bool { return n.node().flags&flagSemicolon != 0 }
 
 // Before returns the span of the words before the name of a property (DEV-3); empty if there are none.
 func (n Node) Before() source.Span {
@@ -200,14 +200,14 @@ func (n Node) Before() source.Span {
 func (n Node) Comment() source.Span {
 	text := n.chunk.text
 	d := n.node()
-	return commentAfter(text, int(d.tail), n.lineEnd())
+	return commentAfter(text, int(d.headEnd), n.lineEnd())
 }
 
 // CloseComment returns the comment after the closing bracket of a block; empty if there is none.
 func (n Node) CloseComment() source.Span {
 	text := n.chunk.text
 	at := n.Close()
-	end := int(n.node().limit)
+	end := int(n.node().end)
 	if at.Len() == 0 {
 		return at
 	}
@@ -226,10 +226,10 @@ func commentAfter(text string, at, end int) source.Span {
 // lineEnd returns the end of the first line, including its line end.
 func (n Node) lineEnd() int {
 	d := n.node()
-	if nl := strings.IndexByte(n.chunk.text[d.tail:d.limit], '\n'); nl >= 0 {
-		return int(d.tail) + nl + 1
+	if nl := strings.IndexByte(n.chunk.text[d.headEnd:d.end], '\n'); nl >= 0 {
+		return int(d.headEnd) + nl + 1
 	}
-	return int(d.limit)
+	return int(d.end)
 }
 
 // Children returns the nodes inside a block, in order.
@@ -250,14 +250,14 @@ func (n Node) Doc() string {
 
 	var lines []string
 	for i := from; i < n.index; i++ {
-		lines = append(lines, uncommented(Node{n.chunk, i}.Span().Of(n.chunk.text)))
+		lines = append(lines, commentText(Node{n.chunk, i}.Span().Of(n.chunk.text)))
 	}
 
 	return Trim(strings.Join(lines, "\n"))
 }
 
-// uncommented returns the text of a comment line without # and the blanks after it.
-func uncommented(line string) string {
+// commentText returns the text of a comment line without # and the blanks after it.
+func commentText(line string) string {
 	parts := strings.Split(Trim(Clean(line)), "#")
 	for i := range parts[1:] {
 		parts[i+1] = parts[i+1][trimLeft(parts[i+1]):]

@@ -13,77 +13,77 @@ const byteOrderMark = "\uFEFF"
 
 // Nodes and chunks are allocated in groups, because many small slices would double the size of a tree.
 const (
-	nodeSlab  = 4096
-	chunkSlab = 512
+	nodeSlabSize  = 4096
+	chunkSlabSize = 512
 )
 
 // parser parses the chunks of one text.
 type parser struct {
-	text string
-	next int // start of the next line
-	base int // start of the current chunk
+	text          string
+	nextLineStart int // start of the next line
+	chunkStart    int // start of the current chunk
 	// lookaheadEnd is the largest offset that affected the parsing of the current chunk. It is len(text)+1 if the end
 	// of the file did.
-	reach int
-	line  int // start of the current line
-	shape shape
-	nodes []node // of the current chunk
-	stack []int  // open blocks, indexes into nodes
-	errs  []Error
+	lookaheadEnd int
+	lineStart    int // start of the current line
+	shape        lineShape
+	nodes        []node // of the current chunk
+	openBlocks   []int  // open blocks, indexes into nodes
+	errs         []Error
 	// allocateSeparately means that each chunk gets its own memory, because it may live longer than its neighbours.
-	own bool
+	allocateSeparately bool
 
-	nodeRoom  []node
-	chunkRoom []Chunk
+	freeNodes  []node
+	freeChunks []Chunk
 }
 
-// chunk parses the chunk that starts at an offset: blank lines and comments, then one construct.
-func (p *parser) chunk(at int) *Chunk {
-	p.base = at
-	p.next = at
-	p.reach = at
+// parseChunk parses the chunk that starts at an offset: blank lines and comments, then one construct.
+func (p *parser) parseChunk(at int) *Chunk {
+	p.chunkStart = at
+	p.nextLineStart = at
+	p.lookaheadEnd = at
 	p.nodes = p.nodes[:0]
 	p.errs = nil
-	p.stack = p.stack[:0]
+	p.openBlocks = p.openBlocks[:0]
 
 	bom := at == 0 && strings.HasPrefix(p.text, byteOrderMark)
 	if bom {
-		p.next = len(byteOrderMark)
+		p.nextLineStart = len(byteOrderMark)
 	}
 
 	item := -1
-	for item < 0 && p.next < len(p.text) {
+	for item < 0 && p.nextLineStart < len(p.text) {
 		line := p.readLine()
 		p.scan(line, Blank)
 
 		if p.shape.kind == Blank || p.shape.kind == Comment {
-			p.push()
+			p.pushNode()
 			continue
 		}
 
 		item = len(p.nodes)
-		p.item()
-		p.block()
+		p.addConstruct()
+		p.parseBlock()
 	}
 
 	if item < 0 {
-		p.reach = len(p.text) + 1
+		p.lookaheadEnd = len(p.text) + 1
 		if len(p.nodes) == 0 {
-			p.line = p.next
-			p.shape = shape{}
-			p.push()
+			p.lineStart = p.nextLineStart
+			p.shape = lineShape{}
+			p.pushNode()
 		}
 		item = len(p.nodes) - 1
 	}
 
-	return p.finish(item, bom)
+	return p.finishChunk(item, bom)
 }
 
 // readLine takes the next line, without its line end.
 func (p *parser) readLine() string {
-	p.line = p.next
-	line, next := p.peekLine(p.next)
-	p.next = next
+	p.lineStart = p.nextLineStart
+	line, next := p.peekLine(p.nextLineStart)
+	p.nextLineStart = next
 	return line
 }
 
@@ -91,11 +91,11 @@ func (p *parser) readLine() string {
 func (p *parser) peekLine(at int) (string, int) {
 	n := strings.IndexByte(p.text[at:], '\n')
 	if n < 0 {
-		p.reach = len(p.text) + 1
+		p.lookaheadEnd = len(p.text) + 1
 		return p.text[at:], len(p.text)
 	}
 
-	p.reach = max(p.reach, at+n+1)
+	p.lookaheadEnd = max(p.lookaheadEnd, at+n+1)
 	return p.text[at : at+n], at + n + 1
 }
 
@@ -109,10 +109,10 @@ func (p *parser) scan(line string, owner Kind) {
 
 	// Every CR is ignored (DSL-3).
 	scanLine(strings.ReplaceAll(line, "\r", ""), owner, &p.shape)
-	p.shape.spread(line)
+	p.shape.restoreOffsets(line)
 }
 
-func scanLine(line string, owner Kind, s *shape) {
+func scanLine(line string, owner Kind, s *lineShape) {
 	if owner == Blank {
 		scanTop(line, s)
 		return
@@ -121,7 +121,7 @@ func scanLine(line string, owner Kind, s *shape) {
 }
 
 // restoreOffsets converts offsets in a line without CR to offsets in the original line.
-func (s *shape) spread(line string) {
+func (s *lineShape) restoreOffsets(line string) {
 	at := make([]int, 0, len(line)+1)
 	for i := range len(line) {
 		if line[i] != '\r' {
@@ -143,59 +143,59 @@ func (s *shape) spread(line string) {
 	s.head = at[s.head]
 }
 
-// push adds the node of the current line. Its faults become errors.
-func (p *parser) push() {
+// pushNode adds the node of the current line. Its faults become errors.
+func (p *parser) pushNode() {
 	s := &p.shape
-	at := p.line - p.base
+	at := p.lineStart - p.chunkStart
 	p.nodes = append(p.nodes, node{
 		kind:    s.kind,
 		flags:   s.flags,
 		start:   uint32(at),
-		limit:   uint32(p.next - p.base),
+		end:     uint32(p.nextLineStart - p.chunkStart),
 		next:    uint32(len(p.nodes) + 1),
 		name:    uint32(at + s.name),
 		nameEnd: uint32(at + s.end),
-		tail:    uint32(at + s.tail),
+		headEnd: uint32(at + s.tail),
 	})
 
-	p.faults()
+	p.reportLineFaults()
 }
 
-func (p *parser) faults() {
+func (p *parser) reportLineFaults() {
 	for _, code := range p.shape.faults {
 		if code != "" {
-			p.fault(code)
+			p.reportLine(code)
 		}
 	}
 }
 
-// fault reports the current line.
-func (p *parser) fault(code diag.Code) {
-	at := p.line - p.base
+// reportLine reports the current line.
+func (p *parser) reportLine(code diag.Code) {
+	at := p.lineStart - p.chunkStart
 	p.errs = append(p.errs, Error{code, source.Span{Start: at + p.shape.head, End: at + p.shape.tail}})
 }
 
-// item adds the node of a construct, and opens its block if it has one.
-func (p *parser) item() {
+// addConstruct adds the node of a construct, and opens its block if it has one.
+func (p *parser) addConstruct() {
 	s := p.shape
 	i := len(p.nodes)
-	p.push()
+	p.pushNode()
 	switch {
 	case s.kind != Component && s.kind != Facet && s.kind != Instance:
-	case s.flags&emptied != 0:
-		p.nodes[i].flags |= closed
-	case s.flags&noBracket != 0 && !p.guessOpen(s.kind):
+	case s.flags&flagClosedOnHeader != 0:
+		p.nodes[i].flags |= flagClosed
+	case s.flags&flagNoBracket != 0 && !p.guessBlockOpens(s.kind):
 		p.nodes[i].kind = Bad
 	default:
-		p.stack = append(p.stack, i)
+		p.openBlocks = append(p.openBlocks, i)
 	}
 }
 
 // guessBlockOpens decides whether the block of a header without a bracket starts anyway (DSL-31.3). It does if one of
 // the next two lines starts with the bracket, or if the next significant line is a property or closes the block. The
 // lines up to a bracket are consumed.
-func (p *parser) guessOpen(kind Kind) bool {
-	at := p.next
+func (p *parser) guessBlockOpens(kind Kind) bool {
+	at := p.nextLineStart
 	for n := 0; at < len(p.text); n++ {
 		line, next := p.peekLine(at)
 		p.scan(line, kind)
@@ -210,78 +210,78 @@ func (p *parser) guessOpen(kind Kind) bool {
 			return true
 		}
 
-		return p.shape.kind == Property || p.shape.kind == closing
+		return p.shape.kind == Property || p.shape.kind == closingLine
 	}
 
-	p.reach = len(p.text) + 1
+	p.lookaheadEnd = len(p.text) + 1
 	return false
 }
 
 // takeUntil adds the lines up to an offset: blank lines and comments, then the line with the bracket, which is not
 // reported again.
 func (p *parser) takeUntil(end int, kind Kind) {
-	for p.next < end {
+	for p.nextLineStart < end {
 		p.scan(p.readLine(), kind)
 		if p.shape.kind != Blank && p.shape.kind != Comment {
 			p.shape.kind = Bad
 		}
 		p.shape.faults = [2]diag.Code{}
-		p.push()
+		p.pushNode()
 	}
 }
 
-// block parses lines until all open blocks are closed.
-func (p *parser) block() {
-	for len(p.stack) > 0 {
-		if p.next >= len(p.text) {
-			p.endOfFile()
+// parseBlock parses lines until all open blocks are closed.
+func (p *parser) parseBlock() {
+	for len(p.openBlocks) > 0 {
+		if p.nextLineStart >= len(p.text) {
+			p.reportUnclosedBlock()
 			return
 		}
 
-		top := p.stack[len(p.stack)-1]
+		top := p.openBlocks[len(p.openBlocks)-1]
 		line := p.readLine()
 		p.scan(line, p.nodes[top].kind)
 		switch p.shape.kind {
-		case closing:
-			p.faults()
-			p.shut(top, p.next)
-			p.nodes[top].flags |= closed
-			p.stack = p.stack[:len(p.stack)-1]
+		case closingLine:
+			p.reportLineFaults()
+			p.closeBlock(top, p.nextLineStart)
+			p.nodes[top].flags |= flagClosed
+			p.openBlocks = p.openBlocks[:len(p.openBlocks)-1]
 		case Instance:
-			p.item()
+			p.addConstruct()
 		case Bad:
 			if looksLikeHeader(line) {
-				p.faults()
-				p.giveBack()
+				p.reportLineFaults()
+				p.backUpToTopLevel()
 				return
 			}
-			p.push()
+			p.pushNode()
 		default:
-			p.push()
+			p.pushNode()
 		}
 	}
 }
 
-// shut ends a block at an offset of the text.
-func (p *parser) shut(i, at int) {
-	p.nodes[i].limit = uint32(at - p.base)
+// closeBlock ends a block at an offset of the text.
+func (p *parser) closeBlock(i, at int) {
+	p.nodes[i].end = uint32(at - p.chunkStart)
 	p.nodes[i].next = uint32(len(p.nodes))
 }
 
-// shutAll ends every open block at an offset.
-func (p *parser) shutAll(at int) {
-	for _, i := range p.stack {
-		p.shut(i, at)
+// closeAllBlocks ends every open block at an offset.
+func (p *parser) closeAllBlocks(at int) {
+	for _, i := range p.openBlocks {
+		p.closeBlock(i, at)
 	}
-	p.stack = p.stack[:0]
+	p.openBlocks = p.openBlocks[:0]
 }
 
-// endOfFile reports the innermost open block on the line after the text (DSL-4).
-func (p *parser) endOfFile() {
-	p.reach = len(p.text) + 1
-	after := p.reach - p.base
+// reportUnclosedBlock reports the innermost open block on the line after the text (DSL-4).
+func (p *parser) reportUnclosedBlock() {
+	p.lookaheadEnd = len(p.text) + 1
+	after := p.lookaheadEnd - p.chunkStart
 	p.errs = append(p.errs, Error{diag.PCCBracketMissing, source.Span{Start: after, End: after}})
-	p.shutAll(len(p.text))
+	p.closeAllBlocks(len(p.text))
 }
 
 // looksLikeHeader reports whether an unexpected line in a block is a header without indentation. Then a closing bracket
@@ -291,7 +291,7 @@ func looksLikeHeader(line string) bool {
 		return false
 	}
 
-	var s shape
+	var s lineShape
 	line = strings.ReplaceAll(line, "\r", "")
 	scanTop(line, &s)
 
@@ -299,31 +299,37 @@ func looksLikeHeader(line string) bool {
 		return false
 	}
 
-	return s.flags&(noBracket|cutShort) == 0 && IsID(line[s.name:s.end])
+	return s.flags&(flagNoBracket|flagCutShort) == 0 && IsID(line[s.name:s.end])
 }
 
-// giveBack closes all blocks before the current line. The line is parsed again at top level, with the blank lines and
-// comments above it.
-func (p *parser) giveBack() {
-	at := p.line
-	for last := len(p.nodes) - 1; last > p.stack[len(p.stack)-1]; last-- {
+// backUpToTopLevel closes all blocks before the current line. The line is parsed again at top level, with the blank
+// lines and comments above it.
+func (p *parser) backUpToTopLevel() {
+	at := p.lineStart
+	for last := len(p.nodes) - 1; last > p.openBlocks[len(p.openBlocks)-1]; last-- {
 		n := p.nodes[last]
-		if (n.kind != Blank && n.kind != Comment) || p.base+int(n.limit) != at {
+		if (n.kind != Blank && n.kind != Comment) || p.chunkStart+int(n.end) != at {
 			break
 		}
-		at = p.base + int(n.start)
+		at = p.chunkStart + int(n.start)
 		p.nodes = p.nodes[:last]
 	}
 
-	p.next = at
-	p.shutAll(at)
+	p.nextLineStart = at
+	p.closeAllBlocks(at)
 }
 
-// finish returns the chunk. A full parse takes its memory from shared slabs.
-func (p *parser) finish(item int, bom bool) *Chunk {
-	c := Chunk{text: p.text[p.base:p.next], errs: p.errs, item: int32(item), ahead: max(0, p.reach-p.next), bom: bom}
+// finishChunk returns the chunk. A full parse takes its memory from shared slabs.
+func (p *parser) finishChunk(item int, bom bool) *Chunk {
+	c := Chunk{
+		text:      p.text[p.chunkStart:p.nextLineStart],
+		errs:      p.errs,
+		item:      int32(item),
+		lookahead: max(0, p.lookaheadEnd-p.nextLineStart),
+		bom:       bom,
+	}
 
-	if p.own {
+	if p.allocateSeparately {
 		c.text = strings.Clone(c.text)
 		c.nodes = slices.Clone(p.nodes)
 		own := new(Chunk)
@@ -331,22 +337,22 @@ func (p *parser) finish(item int, bom bool) *Chunk {
 		return own
 	}
 
-	rest := len(p.text) - p.base // a short text gets small slabs
-	if len(p.nodeRoom) < len(p.nodes) {
-		p.nodeRoom = make([]node, max(min(nodeSlab, rest/4), len(p.nodes)))
+	rest := len(p.text) - p.chunkStart // a short text gets small slabs
+	if len(p.freeNodes) < len(p.nodes) {
+		p.freeNodes = make([]node, max(min(nodeSlabSize, rest/4), len(p.nodes)))
 	}
 
 	n := len(p.nodes)
-	c.nodes = p.nodeRoom[:n:n]
-	p.nodeRoom = p.nodeRoom[n:]
+	c.nodes = p.freeNodes[:n:n]
+	p.freeNodes = p.freeNodes[n:]
 	copy(c.nodes, p.nodes)
 
-	if len(p.chunkRoom) == 0 {
-		p.chunkRoom = make([]Chunk, min(chunkSlab, 1+rest/16))
+	if len(p.freeChunks) == 0 {
+		p.freeChunks = make([]Chunk, min(chunkSlabSize, 1+rest/16))
 	}
 
-	kept := &p.chunkRoom[0]
-	p.chunkRoom = p.chunkRoom[1:]
+	kept := &p.freeChunks[0]
+	p.freeChunks = p.freeChunks[1:]
 	*kept = c
 
 	return kept

@@ -6,27 +6,27 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// closing is the kind of a line that closes a block. Such a line is not a node of its own.
-const closing Kind = 255
+// closingLine is the kind of a line that closes a block. Such a line is not a node of its own.
+const closingLine Kind = 255
 
 // flag is a property of a line that its offsets do not show.
 type flag uint8
 
 const (
 	// flagSemicolon means that a property or an import has a semicolon.
-	semicolon flag = 1 << iota
+	flagSemicolon flag = 1 << iota
 	// flagNoBracket means that a header has no bracket.
-	noBracket
+	flagNoBracket
 	// flagClosedOnHeader means that the text after the bracket of a header ends with } (DSL-31.2).
-	emptied
+	flagClosedOnHeader
 	// flagClosed means that a block has a closing line.
-	closed
+	flagClosed
 	// flagCutShort means that a header has text after its bracket (DSL-31.2).
-	cutShort
+	flagCutShort
 )
 
-// shape is the structure of one line. Offsets are relative to the line.
-type shape struct {
+// lineShape is the structure of one line. Offsets are relative to the line.
+type lineShape struct {
 	kind      Kind
 	flags     flag
 	head      int // first non-blank character
@@ -35,7 +35,7 @@ type shape struct {
 	faults    [2]diag.Code
 }
 
-func (s *shape) fault(code diag.Code) {
+func (s *lineShape) addFault(code diag.Code) {
 	if s.faults[0] == "" {
 		s.faults[0] = code
 		return
@@ -43,18 +43,18 @@ func (s *shape) fault(code diag.Code) {
 	s.faults[1] = code
 }
 
-// bad marks the line as one that cannot be parsed.
-func (s *shape) bad(code diag.Code) {
+// markBad marks the line as one that cannot be parsed.
+func (s *lineShape) markBad(code diag.Code) {
 	s.kind = Bad
 	s.name = s.tail
 	s.end = s.tail
-	s.fault(code)
+	s.addFault(code)
 }
 
 // scanTrivia returns true for a blank line or a comment line, and records its kind in s. For any other line, it records
 // the trimmed range.
-func scanTrivia(line string, s *shape) bool {
-	*s = shape{}
+func scanTrivia(line string, s *lineShape) bool {
+	*s = lineShape{}
 	s.head, s.tail = trim(line, 0, len(line))
 	switch {
 	case s.head == s.tail:
@@ -72,60 +72,60 @@ func scanTrivia(line string, s *shape) bool {
 }
 
 // scanTop recognises a line at top level.
-func scanTop(line string, s *shape) {
+func scanTop(line string, s *lineShape) {
 	if scanTrivia(line, s) {
 		return
 	}
 
 	s.dropComment(line)
-	kind, after := keyword(line[s.head:s.tail])
+	kind, after := matchKeyword(line[s.head:s.tail])
 	if after < 0 {
 		kind = Component
 		after = 0
 	}
 
 	if kind == Import {
-		s.importLine(line, s.head+after)
+		s.scanImport(line, s.head+after)
 		return
 	}
 
-	if !s.header(line, kind, s.head+after) {
-		s.bad(diag.PUnrecognizedBlock)
+	if !s.scanHeader(line, kind, s.head+after) {
+		s.markBad(diag.PUnrecognizedBlock)
 	}
 }
 
 // scanInside recognises a line in a block of the given kind.
-func scanInside(line string, owner Kind, s *shape) {
+func scanInside(line string, owner Kind, s *lineShape) {
 	if scanTrivia(line, s) {
 		return
 	}
 
 	switch line[s.head] {
 	case '}':
-		s.close(line)
+		s.scanClosingLine(line)
 		return
 	case 'i', 'I':
-		if s.nested(line) {
+		if s.scanNestedHeader(line) {
 			return
 		}
 	}
 
-	if s.property(line, owner) {
+	if s.scanProperty(line, owner) {
 		return
 	}
 
 	s.dropComment(line)
 
 	if owner == Instance {
-		s.bad(diag.PInvalidPropertyOrInstance)
+		s.markBad(diag.PInvalidPropertyOrInstance)
 		return
 	}
 
-	s.bad(diag.PInvalidProperty)
+	s.markBad(diag.PInvalidProperty)
 }
 
 // dropComment cuts the line at its first #.
-func (s *shape) dropComment(line string) {
+func (s *lineShape) dropComment(line string) {
 	if h := strings.IndexByte(line[s.head:s.tail], '#'); h >= 0 {
 		s.tail = trimRight(line, s.head, s.head+h)
 	}
@@ -140,29 +140,29 @@ func IsKeyword(name string) bool {
 	return false
 }
 
-// keyword returns the kind for the first words of a trimmed text, and the offset after them; -1 if there is no keyword.
-// A keyword needs white space after it, or the end of the text (DSL-22).
-func keyword(s string) (Kind, int) {
+// matchKeyword returns the kind for the first words of a trimmed text, and the offset after them; -1 if there is no
+// keyword. A keyword needs white space after it, or the end of the text (DSL-22).
+func matchKeyword(s string) (Kind, int) {
 	switch s[0] {
 	case 'i', 'I':
-		if after := word(s, 0, "import"); after > 0 {
+		if after := matchWord(s, 0, "import"); after > 0 {
 			return Import, after
 		}
-		return Instance, instanceOf(s)
+		return Instance, matchInstanceOf(s)
 	case 'f', 'F':
-		return Facet, word(s, 0, "facet")
+		return Facet, matchWord(s, 0, "facet")
 	}
 
 	return Component, -1
 }
 
-// instanceOf parses "instance of" with any blanks between the words (DSL-21), and the legacy "instanceof".
-func instanceOf(s string) int {
-	if after := word(s, 0, "instanceof"); after > 0 {
+// matchInstanceOf parses "instance of" with any blanks between the words (DSL-21), and the legacy "instanceof".
+func matchInstanceOf(s string) int {
+	if after := matchWord(s, 0, "instanceof"); after > 0 {
 		return after
 	}
 
-	at := word(s, 0, "instance")
+	at := matchWord(s, 0, "instance")
 	if at < 0 {
 		return -1
 	}
@@ -171,12 +171,12 @@ func instanceOf(s string) int {
 		at++
 	}
 
-	return word(s, at, "of")
+	return matchWord(s, at, "of")
 }
 
-// word returns the offset after a whole word at an offset, -1 if it is not there.
-func word(s string, at int, w string) int {
-	if !hasFold(s[at:], w) {
+// matchWord returns the offset after a whole word at an offset, -1 if it is not there.
+func matchWord(s string, at int, w string) int {
+	if !hasPrefixFold(s[at:], w) {
 		return -1
 	}
 
@@ -188,10 +188,10 @@ func word(s string, at int, w string) int {
 	return at
 }
 
-// importLine parses the text after the word import (rule 3).
-func (s *shape) importLine(line string, at int) {
+// scanImport parses the text after the word import (rule 3).
+func (s *lineShape) scanImport(line string, at int) {
 	if at == s.tail {
-		s.bad(diag.PUnrecognizedBlock)
+		s.markBad(diag.PUnrecognizedBlock)
 		return
 	}
 
@@ -199,19 +199,19 @@ func (s *shape) importLine(line string, at int) {
 	end := s.tail
 	if n := strings.IndexByte(line[at:s.tail], ';'); n >= 0 {
 		end = at + n
-		s.flags |= semicolon
+		s.flags |= flagSemicolon
 		if end+1 < s.tail {
-			s.fault(diag.POneBlockPerLine)
+			s.addFault(diag.POneBlockPerLine)
 		}
 	} else {
-		s.fault(diag.PImportEndsWithSemiColon)
+		s.addFault(diag.PImportEndsWithSemiColon)
 	}
 
 	s.name, s.end = trim(line, at, end)
 }
 
-// header parses the text after the keyword of a header; false if the line is not a header.
-func (s *shape) header(line string, kind Kind, at int) bool {
+// scanHeader parses the text after the keyword of a header; false if the line is not a header.
+func (s *lineShape) scanHeader(line string, kind Kind, at int) bool {
 	text := line[at:s.tail]
 	b := strings.IndexByte(text, '{')
 	if b < 0 {
@@ -221,8 +221,8 @@ func (s *shape) header(line string, kind Kind, at int) bool {
 		}
 
 		s.kind = kind
-		s.flags |= noBracket
-		s.fault(diag.POCBracketMissing)
+		s.flags |= flagNoBracket
+		s.addFault(diag.POCBracketMissing)
 		return true
 	}
 
@@ -230,23 +230,23 @@ func (s *shape) header(line string, kind Kind, at int) bool {
 	s.name, s.end = trim(line, at, at+b)
 
 	if rest := text[b+1:]; strings.Trim(rest, "{") != "" {
-		s.flags |= cutShort
+		s.flags |= flagCutShort
 		if rest[len(rest)-1] == '}' {
-			s.flags |= emptied
+			s.flags |= flagClosedOnHeader
 		}
-		s.fault(diag.POCBracketExtraCharacters)
+		s.addFault(diag.POCBracketExtraCharacters)
 	}
 
 	return true
 }
 
-// nested parses the header of an instance inside a block.
-func (s *shape) nested(line string) bool {
+// scanNestedHeader parses the header of an instance inside a block.
+func (s *lineShape) scanNestedHeader(line string) bool {
 	cut := *s
 	cut.dropComment(line)
 
-	after := instanceOf(line[cut.head:cut.tail])
-	if after < 0 || !cut.header(line, Instance, cut.head+after) {
+	after := matchInstanceOf(line[cut.head:cut.tail])
+	if after < 0 || !cut.scanHeader(line, Instance, cut.head+after) {
 		return false
 	}
 
@@ -254,21 +254,21 @@ func (s *shape) nested(line string) bool {
 	return true
 }
 
-// close parses a line that starts with a closing bracket.
-func (s *shape) close(line string) {
+// scanClosingLine parses a line that starts with a closing bracket.
+func (s *lineShape) scanClosingLine(line string) {
 	s.dropComment(line)
-	s.kind = closing
+	s.kind = closingLine
 	s.name = s.head
 	s.end = s.head + 1
 
 	if s.tail > s.head+1 {
-		s.fault(diag.PCCBracketExtraCharacters)
+		s.addFault(diag.PCCBracketExtraCharacters)
 	}
 }
 
-// property parses a line name: value; (rule 5). Colons without a name before them are part of the text before the
+// scanProperty parses a line name: value; (rule 5). Colons without a name before them are part of the text before the
 // property.
-func (s *shape) property(line string, owner Kind) bool {
+func (s *lineShape) scanProperty(line string, owner Kind) bool {
 	for from := s.head; ; {
 		colon := strings.IndexByte(line[from:s.tail], ':')
 		if colon < 0 {
@@ -294,7 +294,7 @@ func (s *shape) property(line string, owner Kind) bool {
 			s.kind = Property
 			s.name = start
 			s.end = end
-			s.value(line, colon+1, quotingOf(owner, line[start:end]))
+			s.scanValue(line, colon+1, quotingOf(owner, line[start:end]))
 			return true
 		}
 
@@ -302,21 +302,21 @@ func (s *shape) property(line string, owner Kind) bool {
 	}
 }
 
-// value finds the end of the value of a property, and errors of its semicolons.
-func (s *shape) value(line string, at int, q quoting) {
+// scanValue finds the end of the value of a property, and errors of its semicolons.
+func (s *lineShape) scanValue(line string, at int, q quoting) {
 	text := line[at:s.tail]
 	s.tail = trimRight(line, at, at+commentStart(text, q))
 
 	value := line[at:s.tail]
 	if strings.HasSuffix(value, ";") {
-		s.flags |= semicolon
+		s.flags |= flagSemicolon
 		value = value[:len(value)-1]
 	} else {
-		s.fault(diag.PPropertyEndsWithSemiColon)
+		s.addFault(diag.PPropertyEndsWithSemiColon)
 	}
 
 	if strings.IndexByte(value, ';') >= 0 && strings.IndexByte(withoutQuoted(value), ';') >= 0 {
-		s.fault(diag.POneBlockPerLine)
+		s.addFault(diag.POneBlockPerLine)
 	}
 }
 
@@ -352,7 +352,7 @@ func IsInstanceProperty(name string) bool {
 }
 
 // IsData reports whether the name of an instance's property is data.something, in any case (DSL-20).
-func IsData(name string) bool { return hasFold(name, "data.") }
+func IsData(name string) bool { return hasPrefixFold(name, "data.") }
 
 // commentStart returns the offset of the # that starts a comment in a value, or the length of the value. A # in closed
 // quotes is text, if quotes have a meaning there (DSL-16).

@@ -53,8 +53,8 @@ type Error struct {
 	Span source.Span
 }
 
-// stops reports whether the historical platform stops reading at the error (DSL-30).
-func stops(code diag.Code) bool {
+// stopsHistoricalParser reports whether the historical platform stops reading at the error (DSL-30).
+func stopsHistoricalParser(code diag.Code) bool {
 	switch code {
 	case diag.POCBracketExtraCharacters, diag.POCBracketMissing, diag.PCCBracketExtraCharacters, diag.PCCBracketMissing,
 		diag.PInvalidProperty, diag.PInvalidPropertyOrInstance:

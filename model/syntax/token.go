@@ -44,17 +44,17 @@ func (t *Tree) Tokens(span source.Span) iter.Seq[Token] {
 				return
 			}
 
-			p := painter{text: e.chunk.text, base: e.start, window: span.Shift(-e.start), yield: yield}
-			p.chunk(e.chunk)
-			if p.done {
+			t := tokenizer{text: e.chunk.text, base: e.start, window: span.Shift(-e.start), yield: yield}
+			t.emitChunk(e.chunk)
+			if t.done {
 				return
 			}
 		}
 	}
 }
 
-// painter yields the tokens of one chunk.
-type painter struct {
+// tokenizer yields the tokens of one chunk.
+type tokenizer struct {
 	text   string
 	base   int
 	window source.Span // relative to the chunk
@@ -63,213 +63,213 @@ type painter struct {
 	marks  []Token // of the current value
 }
 
-// put yields a token, unless it is empty or outside of the window.
-func (p *painter) put(start, end int, class Class) {
-	if p.done || start >= end || start > p.window.End || end < p.window.Start {
+// emit yields a token, unless it is empty or outside of the window.
+func (t *tokenizer) emit(start, end int, class Class) {
+	if t.done || start >= end || start > t.window.End || end < t.window.Start {
 		return
 	}
-	p.done = !p.yield(Token{source.Span{Start: p.base + start, End: p.base + end}, class})
+	t.done = !t.yield(Token{source.Span{Start: t.base + start, End: t.base + end}, class})
 }
 
-func (p *painter) span(s source.Span, class Class) { p.put(s.Start, s.End, class) }
+func (t *tokenizer) emitSpan(s source.Span, class Class) { t.emit(s.Start, s.End, class) }
 
-// chunk scans the lines in the window. The lines between the first line of a node and the next node close blocks.
-func (p *painter) chunk(c *Chunk) {
-	first := sort.Search(len(c.nodes), func(i int) bool { return int(c.nodes[i].start) > p.window.Start }) - 1
-	for i := max(0, first); i < len(c.nodes) && !p.done; i++ {
+// emitChunk scans the lines in the window. The lines between the first line of a node and the next node close blocks.
+func (t *tokenizer) emitChunk(c *Chunk) {
+	first := sort.Search(len(c.nodes), func(i int) bool { return int(c.nodes[i].start) > t.window.Start }) - 1
+	for i := max(0, first); i < len(c.nodes) && !t.done; i++ {
 		n := Node{c, i}
 
-		if int(c.nodes[i].start) > p.window.End {
+		if int(c.nodes[i].start) > t.window.End {
 			return
 		}
 
-		p.line(n)
+		t.emitLine(n)
 		end := len(c.text)
 		if i+1 < len(c.nodes) {
 			end = int(c.nodes[i+1].start)
 		}
 
-		p.closingLines(n.lineEnd(), end)
+		t.emitClosingLines(n.lineEnd(), end)
 	}
 }
 
-func (p *painter) closingLines(at, end int) {
-	for at < end && at <= p.window.End && !p.done {
+func (t *tokenizer) emitClosingLines(at, end int) {
+	for at < end && at <= t.window.End && !t.done {
 		next := end
-		if n := strings.IndexByte(p.text[at:end], '\n'); n >= 0 {
+		if n := strings.IndexByte(t.text[at:end], '\n'); n >= 0 {
 			next = at + n + 1
 		}
 
-		start, stop := trim(p.text, at, next)
-		comment := commentAfter(p.text, start, stop)
+		start, stop := trim(t.text, at, next)
+		comment := commentAfter(t.text, start, stop)
 		if comment.Len() > 0 {
-			stop = trimRight(p.text, start, comment.Start)
+			stop = trimRight(t.text, start, comment.Start)
 		}
 
-		p.put(start, min(start+1, stop), ClassPunct)
-		rest, _ := trim(p.text, min(start+1, stop), stop)
-		p.put(rest, stop, ClassBad)
-		p.span(comment, ClassComment)
+		t.emit(start, min(start+1, stop), ClassPunct)
+		rest, _ := trim(t.text, min(start+1, stop), stop)
+		t.emit(rest, stop, ClassBad)
+		t.emitSpan(comment, ClassComment)
 		at = next
 	}
 }
 
-// line yields the tokens of the first line of a node.
-func (p *painter) line(n Node) {
+// emitLine yields the tokens of the first line of a node.
+func (t *tokenizer) emitLine(n Node) {
 	head := n.Head()
 	switch n.Kind() {
 	case Bad:
-		p.span(head, ClassBad)
+		t.emitSpan(head, ClassBad)
 	case Import:
-		p.span(n.Keyword(), ClassKeyword)
-		p.span(n.Name(), ClassValue)
-		p.rest(n.Name().End, head.End, 1)
+		t.emitSpan(n.Keyword(), ClassKeyword)
+		t.emitSpan(n.Name(), ClassValue)
+		t.emitLineRest(n.Name().End, head.End, 1)
 	case Component, Facet, Instance:
-		p.span(n.Keyword(), ClassKeyword)
-		p.span(n.Name(), ClassType)
-		p.rest(n.Name().End, head.End, n.Bracket().Len())
+		t.emitSpan(n.Keyword(), ClassKeyword)
+		t.emitSpan(n.Name(), ClassType)
+		t.emitLineRest(n.Name().End, head.End, n.Bracket().Len())
 	case Property:
-		p.property(n)
+		t.emitProperty(n)
 	}
 
-	p.span(n.Comment(), ClassComment)
+	t.emitSpan(n.Comment(), ClassComment)
 }
 
 // emitLineRest yields the end of a line: the given number of bytes as punctuation, and the remainder as invalid text.
-func (p *painter) rest(at, end, punctuation int) {
-	at, end = trim(p.text, at, end)
+func (t *tokenizer) emitLineRest(at, end, punctuation int) {
+	at, end = trim(t.text, at, end)
 	stop := min(at+punctuation, end)
-	p.put(at, stop, ClassPunct)
-	at, _ = trim(p.text, stop, end)
-	p.put(at, end, ClassBad)
+	t.emit(at, stop, ClassPunct)
+	at, _ = trim(t.text, stop, end)
+	t.emit(at, end, ClassBad)
 }
 
-func (p *painter) property(n Node) {
+func (t *tokenizer) emitProperty(n Node) {
 	name := n.Name()
 	value := n.Value()
 	inInstance := n.chunk.nodes[n.chunk.item].kind == Instance
-	word := Clean(name.Of(p.text))
-	p.span(n.Before(), ClassBad)
+	word := Clean(name.Of(t.text))
+	t.emitSpan(n.Before(), ClassBad)
 
 	class := ClassProperty
 	if inInstance && !IsInstanceProperty(word) && word != "for" { // MOD-117; rarely it sets a variable
 		class = ClassVariable
 	}
 
-	p.span(name, class)
-	colon := name.End + strings.IndexByte(p.text[name.End:], ':')
-	p.put(colon, colon+1, ClassPunct)
-	p.value(value, word, inInstance)
+	t.emitSpan(name, class)
+	colon := name.End + strings.IndexByte(t.text[name.End:], ':')
+	t.emit(colon, colon+1, ClassPunct)
+	t.emitValue(value, word, inInstance)
 
 	if n.HasSemicolon() {
-		p.put(n.Head().End-1, n.Head().End, ClassPunct)
+		t.emit(n.Head().End-1, n.Head().End, ClassPunct)
 	}
 }
 
-// value yields the tokens of a property's value.
-func (p *painter) value(span source.Span, name string, inInstance bool) {
-	text := span.Of(p.text)
-	p.marks = p.marks[:0]
+// emitValue yields the tokens of a property's value.
+func (t *tokenizer) emitValue(span source.Span, name string, inInstance bool) {
+	text := span.Of(t.text)
+	t.marks = t.marks[:0]
 	switch {
 	case inInstance:
-		p.instanceValue(text, name)
+		t.markInstanceValue(text, name)
 	case name == "exports":
-		p.exports(text)
+		t.markExports(text)
 	case name == "imports":
-		p.imports(text)
+		t.markImports(text)
 	case name == "children", name == "facets", name == "extends":
-		p.list(text, ClassType)
+		t.markList(text, ClassType)
 	default:
-		p.whole(text, ClassValue)
+		t.markWhole(text, ClassValue)
 	}
 
-	p.flush(span)
+	t.emitMarks(span)
 }
 
-func (p *painter) instanceValue(text, name string) {
+func (t *tokenizer) markInstanceValue(text, name string) {
 	trimmed := Trim(text)
 	switch {
 	case name == "name":
-		p.mark(source.Span{End: len(text)}, ClassName)
+		t.mark(source.Span{End: len(text)}, ClassName)
 	case name == "channels", name == "instance-data":
-		p.list(text, ClassValue)
+		t.markList(text, ClassValue)
 	case len(trimmed) > 1 && trimmed[0] == '"' && trimmed[len(trimmed)-1] == '"' && !IsInstanceProperty(name):
-		p.whole(text, ClassString)
+		t.markWhole(text, ClassString)
 	default:
-		p.whole(text, ClassValue)
+		t.markWhole(text, ClassValue)
 	}
 }
 
-func (p *painter) mark(s source.Span, class Class) { p.marks = append(p.marks, Token{s, class}) }
+func (t *tokenizer) mark(s source.Span, class Class) { t.marks = append(t.marks, Token{s, class}) }
 
-func (p *painter) whole(text string, class Class) {
+func (t *tokenizer) markWhole(text string, class Class) {
 	start, end := trim(text, 0, len(text))
-	p.mark(source.Span{Start: start, End: end}, class)
+	t.mark(source.Span{Start: start, End: end}, class)
 }
 
-func (p *painter) list(text string, class Class) {
+func (t *tokenizer) markList(text string, class Class) {
 	pieces, _ := SplitList(text)
 	for _, piece := range pieces {
-		p.mark(piece.Span, class)
+		t.mark(piece.Span, class)
 	}
 }
 
-func (p *painter) exports(text string) {
+func (t *tokenizer) markExports(text string) {
 	exports, faults := ScanExports(text)
-	p.faults(faults)
+	t.markFaults(faults)
 	for _, e := range exports {
-		p.mark(e.Random, ClassKeyword)
-		p.mark(e.Span, ClassVariable)
+		t.mark(e.Random, ClassKeyword)
+		t.mark(e.Span, ClassVariable)
 		if e.Quoted {
-			p.mark(source.Span{Start: max(e.ValueSpan.Start-1, 0), End: min(e.ValueSpan.End+1, len(text))}, ClassString)
+			t.mark(source.Span{Start: max(e.ValueSpan.Start-1, 0), End: min(e.ValueSpan.End+1, len(text))}, ClassString)
 			continue
 		}
-		p.mark(e.ValueSpan, ClassValue)
+		t.mark(e.ValueSpan, ClassValue)
 	}
 }
 
-func (p *painter) imports(text string) {
+func (t *tokenizer) markImports(text string) {
 	entries, faults, _ := ScanImports(text)
-	p.faults(faults)
+	t.markFaults(faults)
 	for _, e := range entries {
 		dot := e.Span.Start + len(e.Prefix)
-		p.mark(e.External, ClassKeyword)
-		p.mark(source.Span{Start: e.Span.Start, End: dot}, ClassType)
-		p.mark(source.Span{Start: dot + 1, End: e.Span.End}, ClassVariable)
-		p.mark(e.Optional, ClassKeyword)
+		t.mark(e.External, ClassKeyword)
+		t.mark(source.Span{Start: e.Span.Start, End: dot}, ClassType)
+		t.mark(source.Span{Start: dot + 1, End: e.Span.End}, ClassVariable)
+		t.mark(e.Optional, ClassKeyword)
 	}
 }
 
-func (p *painter) faults(faults []Fault) {
+func (t *tokenizer) markFaults(faults []Fault) {
 	for _, f := range faults {
-		p.mark(f.Span, ClassBad)
+		t.mark(f.Span, ClassBad)
 	}
 }
 
-// flush yields the marks of a value in order, with the text between them.
-func (p *painter) flush(span source.Span) {
-	slices.SortStableFunc(p.marks, func(a, b Token) int { return cmp.Compare(a.Span.Start, b.Span.Start) })
+// emitMarks yields the marks of a value in order, with the text between them.
+func (t *tokenizer) emitMarks(span source.Span) {
+	slices.SortStableFunc(t.marks, func(a, b Token) int { return cmp.Compare(a.Span.Start, b.Span.Start) })
 	at := span.Start
-	for _, m := range p.marks {
+	for _, m := range t.marks {
 		s := m.Span.Shift(span.Start)
 		if s.Start < at || s.Len() == 0 {
 			continue
 		}
-		p.between(at, s.Start)
-		p.span(s, m.Class)
+		t.emitUnmarked(at, s.Start)
+		t.emitSpan(s, m.Class)
 		at = s.End
 	}
 
-	p.between(at, span.End)
+	t.emitUnmarked(at, span.End)
 }
 
-// between yields text without a mark: punctuation, or an invalid value.
-func (p *painter) between(start, end int) {
-	start, end = trim(p.text, start, end)
+// emitUnmarked yields text without a mark: punctuation, or an invalid value.
+func (t *tokenizer) emitUnmarked(start, end int) {
+	start, end = trim(t.text, start, end)
 	class := ClassPunct
-	if strings.Trim(p.text[start:end], ",.= \t\"") != "" {
+	if strings.Trim(t.text[start:end], ",.= \t\"") != "" {
 		class = ClassPlain
 	}
 
-	p.put(start, end, class)
+	t.emit(start, end, class)
 }

@@ -17,23 +17,23 @@ type Tree struct {
 	text string
 	// normalized is the text for the parser, in which typographic characters of word processors are replaced by plain
 	// ones. The offsets are the same.
-	read string
+	normalized string
 	// isClean is true if the text cannot contain such characters.
-	clean   bool
-	entries []entry
+	isClean bool
+	entries []chunkEntry
 	lines   func() *source.Lines
 }
 
 // filler is a character that the language ignores everywhere (DSL-3).
 const filler = '\r'
 
-// entry is a chunk with its offset.
-type entry struct {
+// chunkEntry is a chunk with its offset.
+type chunkEntry struct {
 	start int
 	chunk *Chunk
 }
 
-func (e entry) end() int { return e.start + len(e.chunk.text) }
+func (e chunkEntry) end() int { return e.start + len(e.chunk.text) }
 
 // Parse parses a text. It never fails: text that cannot be parsed becomes Bad nodes and Errors.
 func Parse(text string) *Tree {
@@ -44,19 +44,19 @@ func Parse(text string) *Tree {
 	}
 
 	p := &parser{text: read}
-	p.nodeRoom = make([]node, strings.Count(text, "\n")+1)
+	p.freeNodes = make([]node, strings.Count(text, "\n")+1)
 
-	var entries []entry
-	for at := 0; at < len(text); at = p.next {
-		entries = append(entries, entry{at, p.chunk(at)})
+	var entries []chunkEntry
+	for at := 0; at < len(text); at = p.nextLineStart {
+		entries = append(entries, chunkEntry{at, p.parseChunk(at)})
 	}
 
 	return &Tree{
-		text:    text,
-		read:    read,
-		clean:   clean,
-		entries: entries,
-		lines:   sync.OnceValue(func() *source.Lines { return source.NewLines(text) }),
+		text:       text,
+		normalized: read,
+		isClean:    clean,
+		entries:    entries,
+		lines:      sync.OnceValue(func() *source.Lines { return source.NewLines(text) }),
 	}
 }
 
@@ -70,19 +70,19 @@ func (t *Tree) Reparse(text string) *Tree {
 
 	same := commonPrefix(t.text, text)
 	suffix := commonSuffix(t.text[same:], text[same:])
-	clean := t.clean && textfile.Clean(text[max(0, same-utf8.UTFMax):min(len(text), len(text)-suffix+utf8.UTFMax)])
+	clean := t.isClean && textfile.Clean(text[max(0, same-utf8.UTFMax):min(len(text), len(text)-suffix+utf8.UTFMax)])
 	if !clean {
 		text = textfile.Level(text, filler)
-		same = commonPrefix(t.read, text)
-		suffix = commonSuffix(t.read[same:], text[same:])
+		same = commonPrefix(t.normalized, text)
+		suffix = commonSuffix(t.normalized[same:], text[same:])
 	}
 
 	kept := 0
-	for kept < len(t.entries) && t.entries[kept].end()+t.entries[kept].chunk.ahead <= same {
+	for kept < len(t.entries) && t.entries[kept].end()+t.entries[kept].chunk.lookahead <= same {
 		kept++
 	}
 
-	entries := make([]entry, kept, len(t.entries)+8)
+	entries := make([]chunkEntry, kept, len(t.entries)+8)
 	copy(entries, t.entries)
 	at := 0
 	if kept > 0 {
@@ -91,57 +91,57 @@ func (t *Tree) Reparse(text string) *Tree {
 
 	lines := t.Lines().Edited(written, same, suffix)
 	return &Tree{
-		text:    written,
-		read:    text,
-		clean:   clean,
-		entries: t.resume(text, entries, at, len(text)-suffix),
-		lines:   func() *source.Lines { return lines },
+		text:       written,
+		normalized: text,
+		isClean:    clean,
+		entries:    t.reparseFrom(text, entries, at, len(text)-suffix),
+		lines:      func() *source.Lines { return lines },
 	}
 }
 
-// resume parses the text from an offset, until a chunk starts at the same place as an old one and the rest of the text
-// is equal.
-func (t *Tree) resume(text string, entries []entry, at, settled int) []entry {
-	p := &parser{text: text, own: true}
-	delta := len(text) - len(t.read)
-	for old := len(entries); at < len(text); at = p.next {
+// reparseFrom parses the text from an offset, until a chunk starts at the same place as an old one and the rest of the
+// text is equal.
+func (t *Tree) reparseFrom(text string, entries []chunkEntry, at, settled int) []chunkEntry {
+	p := &parser{text: text, allocateSeparately: true}
+	delta := len(text) - len(t.normalized)
+	for old := len(entries); at < len(text); at = p.nextLineStart {
 		if at >= settled {
 			for old < len(t.entries) && t.entries[old].start+delta < at {
 				old++
 			}
 
-			if old < len(t.entries) && t.entries[old].start+delta == at && t.entries[old].chunk.fits(text, at) {
-				return shifted(entries, t.entries[old:], delta)
+			if old < len(t.entries) && t.entries[old].start+delta == at && t.entries[old].chunk.canStartAt(text, at) {
+				return appendShifted(entries, t.entries[old:], delta)
 			}
 		}
-		entries = append(entries, entry{at, p.chunk(at)})
+		entries = append(entries, chunkEntry{at, p.parseChunk(at)})
 	}
 
 	return entries
 }
 
-// shifted appends entries with shifted offsets.
-func shifted(to, from []entry, delta int) []entry {
+// appendShifted appends entries with shifted offsets.
+func appendShifted(to, from []chunkEntry, delta int) []chunkEntry {
 	for _, e := range from {
-		to = append(to, entry{e.start + delta, e.chunk})
+		to = append(to, chunkEntry{e.start + delta, e.chunk})
 	}
 	return to
 }
 
-// fits reports whether a chunk with the same text can be at an offset: a byte-order mark is allowed only at the start
-// of the file.
-func (c *Chunk) fits(text string, at int) bool {
+// canStartAt reports whether a chunk with the same text can be at an offset: a byte-order mark is allowed only at the
+// start of the file.
+func (c *Chunk) canStartAt(text string, at int) bool {
 	return c.bom == (at == 0 && strings.HasPrefix(text, byteOrderMark))
 }
 
-// stride is the number of bytes that are compared at once.
-const stride = 1 << 12
+// compareBlockSize is the number of bytes that are compared at once.
+const compareBlockSize = 1 << 12
 
 func commonPrefix(a, b string) int {
 	n := 0
 	limit := min(len(a), len(b))
-	for n+stride <= limit && a[n:n+stride] == b[n:n+stride] {
-		n += stride
+	for n+compareBlockSize <= limit && a[n:n+compareBlockSize] == b[n:n+compareBlockSize] {
+		n += compareBlockSize
 	}
 
 	for n < limit && a[n] == b[n] {
@@ -154,8 +154,8 @@ func commonPrefix(a, b string) int {
 func commonSuffix(a, b string) int {
 	n := 0
 	limit := min(len(a), len(b))
-	for n+stride <= limit && a[len(a)-n-stride:len(a)-n] == b[len(b)-n-stride:len(b)-n] {
-		n += stride
+	for n+compareBlockSize <= limit && a[len(a)-n-compareBlockSize:len(a)-n] == b[len(b)-n-compareBlockSize:len(b)-n] {
+		n += compareBlockSize
 	}
 
 	for n < limit && a[len(a)-1-n] == b[len(b)-1-n] {
@@ -218,7 +218,7 @@ func (t *Tree) Kind() FileKind {
 }
 
 // kindsOf returns the kinds of the top-level constructs.
-func kindsOf(entries []entry) (has [Bad + 1]bool) {
+func kindsOf(entries []chunkEntry) (has [Bad + 1]bool) {
 	for _, e := range entries {
 		has[e.chunk.nodes[e.chunk.item].kind] = true
 	}
@@ -247,7 +247,7 @@ func (t *Tree) fileErrors() []Error {
 
 	// Constructs after the first error at which the historical platform stops reading are uncertain, so they do not
 	// make the file a mixture (DEV-7).
-	has := kindsOf(t.entries[:t.readable()])
+	has := kindsOf(t.entries[:t.readableChunkCount()])
 	if has[Instance] && (has[Component] || has[Facet]) {
 		return []Error{{diag.PInvalidFileType, first}}
 	}
@@ -255,11 +255,12 @@ func (t *Tree) fileErrors() []Error {
 	return nil
 }
 
-// readable returns the number of chunks before the first error at which the historical platform stops reading (DSL-30).
-func (t *Tree) readable() int {
+// readableChunkCount returns the number of chunks before the first error at which the historical platform stops reading
+// (DSL-30).
+func (t *Tree) readableChunkCount() int {
 	for i, e := range t.entries {
 		for _, err := range e.chunk.errs {
-			if stops(err.Code) {
+			if stopsHistoricalParser(err.Code) {
 				return i
 			}
 		}
@@ -270,14 +271,14 @@ func (t *Tree) readable() int {
 
 func (t *Tree) firstLine() source.Span {
 	start := 0
-	if strings.HasPrefix(t.read, byteOrderMark) {
+	if strings.HasPrefix(t.normalized, byteOrderMark) {
 		start = len(byteOrderMark)
 	}
 
-	end := len(t.read)
-	if n := strings.IndexByte(t.read, '\n'); n >= 0 {
+	end := len(t.normalized)
+	if n := strings.IndexByte(t.normalized, '\n'); n >= 0 {
 		end = n
 	}
 
-	return source.Span{Start: start, End: trimRight(t.read, start, end)}
+	return source.Span{Start: start, End: trimRight(t.normalized, start, end)}
 }

@@ -61,20 +61,20 @@ func (f Form) Err() error {
 	return ErrEncoding
 }
 
-// looked is the length of the part of a file that is searched for zero bytes, which text never contains.
-const looked = 8000
+// binarySniffLength is the length of the part of a file that is searched for zero bytes, which text never contains.
+const binarySniffLength = 8000
 
 // Decode returns the text of a file and its form. The text of a UTF-8 file is its bytes, including a byte-order mark.
 // Decoding a decoded text changes nothing.
 func Decode(data []byte) (string, Form) {
 	if text, form, ok := decodeUTF16(data); ok {
-		return form.lines(text)
+		return form.normalizeLineEnds(text)
 	}
 
 	var form Form
 	text := string(data)
 	switch {
-	case bytes.IndexByte(data[:min(len(data), looked)], 0) >= 0:
+	case bytes.IndexByte(data[:min(len(data), binarySniffLength)], 0) >= 0:
 		return text, Form{Encoding: Binary}
 	case utf8.Valid(data):
 	case isWindows1252(data):
@@ -84,18 +84,19 @@ func Decode(data []byte) (string, Form) {
 		return text, Form{Encoding: Unknown}
 	}
 
-	return form.lines(text)
+	return form.normalizeLineEnds(text)
 }
 
 // normalizeLineEnds returns a text with LF as its line end, and a form that records the line end that the text had.
-func (f Form) lines(text string) (string, Form) {
-	text, f.OldMac = newLines(text)
-	text, f.Separator, f.FinalLF = separatedLines(text)
+func (f Form) normalizeLineEnds(text string) (string, Form) {
+	text, f.OldMac = convertOldMacLineEnds(text)
+	text, f.Separator, f.FinalLF = convertSeparatorLineEnds(text)
 	return text, f
 }
 
-// newLines converts lone CR to LF if the text has no other line end. If it has both, a lone CR may not be a line end.
-func newLines(text string) (string, bool) {
+// convertOldMacLineEnds converts lone CR to LF if the text has no other line end. If it has both, a lone CR may not be
+// a line end.
+func convertOldMacLineEnds(text string) (string, bool) {
 	if strings.IndexByte(text, '\r') < 0 || strings.IndexByte(text, '\n') >= 0 {
 		return text, false
 	}

@@ -8,10 +8,10 @@ import (
 // separators are the line ends of Unicode besides CR and LF (The Unicode Standard, 5.8: Newline Guidelines).
 const separators = "\u2028\u2029\u0085\v\f"
 
-// separatedLines converts the lines of a text that end with one of the separators. It does so only if the text has no
-// other line end, apart from an LF that an editor added at its end. One separator inside a line is not enough, because
-// it may be a part of a value.
-func separatedLines(text string) (lines string, separator rune, finalLF bool) {
+// convertSeparatorLineEnds converts the lines of a text that end with one of the separators. It does so only if the
+// text has no other line end, apart from an LF that an editor added at its end. One separator inside a line is not
+// enough, because it may be a part of a value.
+func convertSeparatorLineEnds(text string) (lines string, separator rune, finalLF bool) {
 	body, finalLF := strings.CutSuffix(text, "\n")
 	if strings.IndexByte(body, '\n') >= 0 || strings.IndexByte(body, '\r') >= 0 {
 		return text, 0, false

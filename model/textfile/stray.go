@@ -32,7 +32,7 @@ func IsStray(name string) bool {
 	switch ext {
 	case ".bak", ".orig", ".rej", ".save", ".tmp", ".swp", ".swo":
 		// With other endings before them, these may be meant: shop.bak is a backup of SQL Server.
-		if isSource(strings.TrimSuffix(name, ext)) {
+		if isSourceFile(strings.TrimSuffix(name, ext)) {
 			return true
 		}
 	}
@@ -42,7 +42,7 @@ func IsStray(name string) bool {
 }
 
 // isSourceFile reports whether name is the name of a script or of a model file.
-func isSource(name string) bool {
+func isSourceFile(name string) bool {
 	switch path.Ext(name) {
 	case ".sh", ".bash", ".py", ".pl", ".rb", ".pp", ".template",
 		".graph", ".instances", ".properties", ".commands", ".drl", ".measures", ".rollout":

@@ -17,7 +17,7 @@ type Odd struct {
 }
 
 // unicodeNames holds the Unicode names of the most frequent odd characters.
-var names = map[rune]string{
+var unicodeNames = map[rune]string{
 	'\u00A0': "no-break space",
 	'\u202F': "narrow no-break space",
 	'\u3000': "ideographic space",
@@ -45,11 +45,11 @@ func (o Odd) Name(text string) string {
 		r, _ = utf8.DecodeLastRuneInString(text[:o.End])
 	}
 
-	if names[r] == "" {
+	if unicodeNames[r] == "" {
 		return fmt.Sprintf("%U", r)
 	}
 
-	return fmt.Sprintf("%U (%s)", r, names[r])
+	return fmt.Sprintf("%U (%s)", r, unicodeNames[r])
 }
 
 // Odds finds the odd characters of a text in which # starts a comment. It ignores comments, text between straight
@@ -62,7 +62,7 @@ func Odds(text string) (found []Odd) {
 		if n := strings.IndexByte(text[at:], '\n'); n >= 0 {
 			end = at + n
 		}
-		found = oddsOfLine(text, start, end, found)
+		found = appendOddsOfLine(text, start, end, found)
 		at = end
 	}
 
@@ -75,7 +75,7 @@ func Clean(text string) bool { return firstSuspect(text, 0) == len(text) && !has
 
 // firstSuspect returns the offset, from at, of the first character that may be odd. Letters with accents are not odd.
 func firstSuspect(text string, at int) int {
-	for at += firstHigh(text[at:]); at < len(text); at += firstHigh(text[at:]) {
+	for at += firstNonASCII(text[at:]); at < len(text); at += firstNonASCII(text[at:]) {
 		next := byte(0)
 		if at+1 < len(text) {
 			next = text[at+1]
@@ -131,9 +131,9 @@ func Plain(text string) string {
 // invisible.
 func PlainRune(r rune) rune {
 	switch {
-	case isBlank(r):
+	case isTypographicSpace(r):
 		return ' '
-	case isQuote(r):
+	case isCurlyQuote(r):
 		return '"'
 	case isInvisible(r):
 		return -1
@@ -165,7 +165,7 @@ func Kept(s string) iter.Seq2[int, int] {
 		end := max(at, len(strings.TrimRightFunc(s, blank)))
 		for i, r := range s[at:end] {
 			i += at
-			if isInvisible(r) && !joins(r, s[:i], s[i+utf8.RuneLen(r):]) {
+			if isInvisible(r) && !isNeededJoiner(r, s[:i], s[i+utf8.RuneLen(r):]) {
 				if i > at && !yield(at, i) {
 					return
 				}
@@ -206,11 +206,11 @@ func Level(text string, filler byte) string {
 	return string(data)
 }
 
-// firstHigh returns the offset of the first non-ASCII byte.
-func firstHigh(s string) int {
+// firstNonASCII returns the offset of the first non-ASCII byte.
+func firstNonASCII(s string) int {
 	rest := s
 	for len(rest) >= 16 { // the compiler turns each sum into one load of eight bytes
-		if (eight(rest[:8])|eight(rest[8:16]))&0x8080808080808080 != 0 {
+		if (loadUint64(rest[:8])|loadUint64(rest[8:16]))&0x8080808080808080 != 0 {
 			break
 		}
 		rest = rest[16:]
@@ -224,28 +224,28 @@ func firstHigh(s string) int {
 }
 
 // loadUint64 returns the first eight bytes of s as a little-endian number.
-func eight(s string) uint64 {
+func loadUint64(s string) uint64 {
 	_ = s[7]
 	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
 		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
 }
 
-// oddsOfLine appends the odd characters of the line from start to end.
-func oddsOfLine(text string, start, end int, found []Odd) []Odd {
+// appendOddsOfLine appends the odd characters of the line from start to end.
+func appendOddsOfLine(text string, start, end int, found []Odd) []Odd {
 	unpaired := false // a quote before at has no partner
 	for at := start; at < end; {
 		r, n := utf8.DecodeRuneInString(text[at:end])
 		next := at + n
 		switch {
-		case r == '/' && comments(text[start:at], text[next:end]) && text[next] == '*' &&
+		case r == '/' && startsRuleComment(text[start:at], text[next:end]) && text[next] == '*' &&
 			strings.Contains(text[next+1:end], "*/"):
 			next += strings.Index(text[next+1:end], "*/") + len("**/") // the line goes on after the comment of a rule
 
-		case r == '#', r == '/' && comments(text[start:at], text[next:end]):
+		case r == '#', r == '/' && startsRuleComment(text[start:at], text[next:end]):
 			return found
 
-		case r == '"' || isQuote(r):
-			shut := closing(text[start:at], text[next:end], r)
+		case r == '"' || isCurlyQuote(r):
+			shut := findClosingQuote(text[start:at], text[next:end], r)
 			if shut < 0 {
 				unpaired = true
 				break
@@ -263,19 +263,19 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 			}
 
 		case r == '«' && !unpaired && opensValue(text[start:at]):
-			if pair := guillemets(text[:end], at); pair != nil {
+			if pair := findGuillemets(text[:end], at); pair != nil {
 				found = append(found, pair...)
 				next = pair[1].End
 			}
 
-		case isBlank(r):
+		case isTypographicSpace(r):
 			o := Odd{Start: at, End: next, With: " "}
 			if strings.HasPrefix(text[next:end], ";") {
 				o.With = "" // French typography puts a space there; a blank would become part of a name
 			}
 			found = append(found, o)
 
-		case isInvisible(r) && (at > 0 || r != '\uFEFF') && !joins(r, text[start:at], text[next:end]):
+		case isInvisible(r) && (at > 0 || r != '\uFEFF') && !isNeededJoiner(r, text[start:at], text[next:end]):
 			found = append(found, Odd{Start: at, End: next})
 		}
 
@@ -285,15 +285,15 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 	return found
 }
 
-// guillemets returns the French quotes that begin at an offset of the last line of a text; nil unless they enclose a
-// whole value without other quotes. The spaces that French typography puts inside of them count as a part of them.
-func guillemets(text string, at int) []Odd {
+// findGuillemets returns the French quotes that begin at an offset of the last line of a text; nil unless they enclose
+// a whole value without other quotes. The spaces that French typography puts inside of them count as a part of them.
+func findGuillemets(text string, at int) []Odd {
 	value, after, closed := strings.Cut(text[at+len("«"):], "»")
 	if !closed || !closesValue(after) || strings.ContainsAny(value, `"“”„‟«`) {
 		return nil
 	}
 
-	blank := func(r rune) bool { return r == ' ' || isBlank(r) }
+	blank := func(r rune) bool { return r == ' ' || isTypographicSpace(r) }
 	end := len(text) - len(after)
 	first := end - len("»") - len(strings.TrimLeftFunc(value, blank))
 	last := first + len(strings.TrimFunc(value, blank))
@@ -304,7 +304,7 @@ func guillemets(text string, at int) []Odd {
 // findClosingQuote finds the quote that closes the quote between the texts before and after. It returns an offset in
 // after, or -1 if there is none. Two straight quotes always form a pair. Curly quotes do only if they enclose a whole
 // value or name.
-func closing(before, after string, quote rune) int {
+func findClosingQuote(before, after string, quote rune) int {
 	straight := -1
 	if quote == '"' {
 		straight = strings.IndexByte(after, '"')
@@ -316,7 +316,7 @@ func closing(before, after string, quote rune) int {
 				if i == straight {
 					break
 				}
-				if (r == '"' || isQuote(r)) && closesValue(after[i+utf8.RuneLen(r):]) {
+				if (r == '"' || isCurlyQuote(r)) && closesValue(after[i+utf8.RuneLen(r):]) {
 					return i
 				}
 			}
@@ -326,27 +326,33 @@ func closing(before, after string, quote rune) int {
 	return straight
 }
 
-// comments reports whether a slash between two texts starts a comment of a rule.
-func comments(before, after string) bool {
+// startsRuleComment reports whether a slash between two texts starts a comment of a rule.
+func startsRuleComment(before, after string) bool {
 	return (before == "" || before[len(before)-1] <= ' ') && after != "" && (after[0] == '/' || after[0] == '*')
 }
 
-func isQuote(r rune) bool { return r == '“' || r == '”' || r == '„' || r == '‟' }
+func isCurlyQuote(r rune) bool { return r == '“' || r == '”' || r == '„' || r == '‟' }
 
 // opensValue reports whether a value or a name starts after a text.
 func opensValue(before string) bool {
-	before = strings.TrimRightFunc(before, func(r rune) bool { return r <= ' ' || isBlank(r) || isInvisible(r) })
+	before = strings.TrimRightFunc(before, func(r rune) bool {
+		return r <= ' ' ||
+			isTypographicSpace(r) || isInvisible(r)
+	})
 	return before == "" || strings.IndexByte(":=,", before[len(before)-1]) >= 0 || before == "rule"
 }
 
 // closesValue reports whether a value or a name ends before a text.
 func closesValue(after string) bool {
-	after = strings.TrimLeftFunc(after, func(r rune) bool { return r <= ' ' || isBlank(r) || isInvisible(r) })
+	after = strings.TrimLeftFunc(after, func(r rune) bool {
+		return r <= ' ' ||
+			isTypographicSpace(r) || isInvisible(r)
+	})
 	return after == "" || strings.IndexByte(";,#", after[0]) >= 0
 }
 
-// isBlank reports whether a character is a typographic space.
-func isBlank(r rune) bool {
+// isTypographicSpace reports whether a character is a typographic space.
+func isTypographicSpace(r rune) bool {
 	return r == '\u00A0' || r == '\u202F' || (r >= '\u2000' && r <= '\u200A') ||
 		r == '\u205F' || r == '\u3000' || r == '\u1680'
 }
@@ -357,8 +363,8 @@ func isInvisible(r rune) bool {
 		(r >= '\u202A' && r <= '\u202E') || (r >= '\u2060' && r <= '\u2069') || r == '\uFEFF'
 }
 
-// joins reports whether an invisible character is needed between two others, as in Persian words and in emoji.
-func joins(r rune, before, after string) bool {
+// isNeededJoiner reports whether an invisible character is needed between two others, as in Persian words and in emoji.
+func isNeededJoiner(r rune, before, after string) bool {
 	return (r == '\u200C' || r == '\u200D') && before != "" && after != "" &&
 		before[len(before)-1] >= utf8.RuneSelf && after[0] >= utf8.RuneSelf
 }

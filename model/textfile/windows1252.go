@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// high are the characters of the bytes 0x80 to 0x9F; 0 where Windows-1252 has none.
-var high = [32]rune{
+// highByteRunes are the characters of the bytes 0x80 to 0x9F; 0 where Windows-1252 has none.
+var highByteRunes = [32]rune{
 	'€', 0, '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', 0, 'Ž', 0,
 	0, '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', 0, 'ž', 'Ÿ',
 }
@@ -16,7 +16,7 @@ func decode1252(data []byte) string {
 	b.Grow(len(data) + len(data)/16)
 	for _, c := range data {
 		if c >= 0x80 && c < 0xA0 {
-			b.WriteRune(high[c-0x80])
+			b.WriteRune(highByteRunes[c-0x80])
 			continue
 		}
 		b.WriteRune(rune(c))
@@ -42,7 +42,7 @@ func encode1252(text string) []byte {
 }
 
 func highByte(r rune) byte {
-	for i, other := range high {
+	for i, other := range highByteRunes {
 		if other == r && r != 0 {
 			return byte(0x80 + i)
 		}
@@ -73,7 +73,7 @@ func isWindows1252(data []byte) bool {
 			end++
 		}
 
-		if !isWord(data, start, i, end) {
+		if !fitsInWord(data, start, i, end) {
 			return false
 		}
 	}
@@ -83,22 +83,23 @@ func isWindows1252(data []byte) bool {
 
 // The signs that can be right before a letter, right after one, and between two.
 const (
-	leading  = "\x91\x92\x93\xA0\xA1\xA3\xA7\xA9\xAB\xAD\xB1\xB5\xB7\xBF"
-	trailing = "\x85\x92\x93\x94\x99\xA0\xAA\xAD\xAE\xB0\xB2\xB3\xB7\xB9\xBA\xBB"
-	joining  = "\x92\xA0\xAD\xB7"
+	leadingSigns  = "\x91\x92\x93\xA0\xA1\xA3\xA7\xA9\xAB\xAD\xB1\xB5\xB7\xBF"
+	trailingSigns = "\x85\x92\x93\x94\x99\xA0\xAA\xAD\xAE\xB0\xB2\xB3\xB7\xB9\xBA\xBB"
+	joiningSigns  = "\x92\xA0\xAD\xB7"
 )
 
-// isWord reports whether the byte at an offset can be part of the letters from start to end.
-func isWord(data []byte, start, at, end int) bool {
+// fitsInWord reports whether the byte at an offset can be part of the letters from start to end.
+func fitsInWord(data []byte, start, at, end int) bool {
 	c := data[at]
 	before := at > start
 	after := at+1 < end
 	switch {
-	case c < 0xA0 && high[c-0x80] == 0:
+	case c < 0xA0 && highByteRunes[c-0x80] == 0:
 		return false
 	case !isLetter(c):
-		return (!after || strings.IndexByte(leading, c) >= 0) && (!before || strings.IndexByte(trailing, c) >= 0) &&
-			(!before || !after || strings.IndexByte(joining, c) >= 0)
+		return (!after || strings.IndexByte(leadingSigns, c) >= 0) &&
+			(!before || strings.IndexByte(trailingSigns, c) >= 0) &&
+			(!before || !after || strings.IndexByte(joiningSigns, c) >= 0)
 	case before && isUpper(c) && isLower(data[at-1]):
 		return false
 	}
