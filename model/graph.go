@@ -254,7 +254,7 @@ func (g *Graph) Extends(c, super *Component) bool {
 	return i != noRank && slices.Contains(g.supers[i], s)
 }
 
-// Installer returns the effective installer of c; "" if there is none (MOD-50).
+// Installer returns the effective installer of c, or "" if there is none (MOD-50).
 func (g *Graph) Installer(c *Component) string {
 	if i := g.rankOfComponent(c); i != noRank {
 		return g.installer[i]

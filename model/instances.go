@@ -21,8 +21,8 @@ func walk(parentPath string, list []*Instance, yield func(string, *Instance) boo
 	return true
 }
 
-// Find returns the instance at a path below roots; nil if a name is missing (MOD-91). If siblings have the same name,
-// the first counts.
+// Find returns the instance at a path below roots, or nil if a name is missing (MOD-91). If siblings have the same
+// name, the first counts.
 func Find(roots []*Instance, path string) *Instance {
 	branch := Branch(roots, path)
 	if len(branch) == 0 {
@@ -31,7 +31,7 @@ func Find(roots []*Instance, path string) *Instance {
 	return branch[len(branch)-1]
 }
 
-// Branch returns the instances from the root down to path; nil if a name is missing.
+// Branch returns the instances from the root down to path, or nil if a name is missing.
 func Branch(roots []*Instance, path string) []*Instance {
 	var branch []*Instance
 	list := roots

@@ -47,7 +47,7 @@ type Variable struct {
 	Random bool        `json:"random,omitempty"`
 	Kind   string      `json:"kind,omitempty"` // the kind of a random variable, as written
 	Span   source.Span `json:"-"`
-	// ValueSpan covers the default without quotes; empty when there is none.
+	// ValueSpan covers the default without quotes. It is empty when there is none.
 	ValueSpan source.Span `json:"-"`
 }
 
@@ -114,7 +114,7 @@ type Instance struct {
 	// State is the property instance-state as written, or "" if it is absent.
 	State    string      `json:"state,omitempty"`
 	Children []*Instance `json:"children,omitempty"`
-	// NameSpan and CountSpan cover the values of name and count; zero when absent.
+	// NameSpan and CountSpan cover the values of name and count. They are zero when absent.
 	NameSpan, CountSpan source.Span `json:"-"`
 }
 

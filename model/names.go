@@ -99,7 +99,7 @@ func FreeName(request string, taken func(name string) bool) string {
 	return name
 }
 
-// Parent returns the path of the parent of an instance; "" for a root instance.
+// Parent returns the path of the parent of an instance, or "" for a root instance.
 func Parent(path string) string { return path[:max(0, strings.LastIndexByte(path, '/'))] }
 
 // Within reports whether path is equal to ancestor or is below it.

@@ -129,7 +129,7 @@ func (g *Graph) updateImportedNames(
 	return asked
 }
 
-// newNameFilter is a small set of names that is tested against many names. It compares lengths first.
+// nameFilter is a small set of names that is tested against many names. It compares lengths first.
 type nameFilter struct {
 	names     map[string]bool
 	hasLength []bool
@@ -214,13 +214,13 @@ func (g *Graph) addReachable(reached *rankSet) {
 	}
 }
 
-// Rank returns the position of a component in the list sorted by name; -1 if there is none of that name.
+// Rank returns the position of a component in the list sorted by name, or -1 if there is none of that name.
 func (g *Graph) Rank(name string) int { return int(g.componentRank.get(name)) }
 
 // Len returns the number of components.
 func (g *Graph) Len() int { return len(g.sorted) }
 
-// At returns the component with a rank; nil if the rank is -1.
+// At returns the component with a rank, or nil if the rank is -1.
 func (g *Graph) At(rank int) *Component {
 	if rank < 0 {
 		return nil

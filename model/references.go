@@ -20,7 +20,7 @@ const (
 	ancestorAddressPlaceholder = "$(" + AncestorPrefix + "ip)" // in an instance that exports no address itself
 )
 
-// Finder returns the instance at a path; nil if there is none.
+// Finder returns the instance at a path, or nil if there is none.
 type Finder func(path string) *Instance
 
 // FinderOf returns the Finder for the instances below roots.
@@ -265,7 +265,7 @@ func escapeIfInURL(text, value string) string {
 	return strings.ReplaceAll(value, " ", "%20")
 }
 
-// lookup returns the instance and the position of the export that a name refers to; -1 for none.
+// lookup returns the instance and the position of the export that a name refers to, or -1 if there is none.
 func (r *resolver) lookup(name string) (owner *resolver, at int) {
 	at = Referred(r.component.Name, r.exports, name)
 	if at >= 0 || !strings.HasPrefix(name, AncestorPrefix) {

@@ -15,7 +15,7 @@ func (v Variable) RandomPort() bool { return v.Random && !v.RandomSecret() }
 
 // SecretRef stands for a secret in a value. Only the agents that need the secret replace it, just before a recipe runs.
 type SecretRef struct {
-	// Path is the instance for which the manager generates the secret; "" for a secret of the user's store.
+	// Path is the instance for which the manager generates the secret. It is "" for a secret of the user's store.
 	Path string
 	// Name is the local name of the random variable, or the name in the store.
 	Name string

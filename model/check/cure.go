@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// fileText returns the text of a file; "" if it was not read.
+// fileText returns the text of a file, or "" if it was not read.
 func (s *checker) fileText(file string) string {
 	if f := s.result.Files[file]; f != nil {
 		return f.Text

@@ -182,7 +182,7 @@ func (s *checker) guessComponents(name string, guesses *load.Guesses) (list []*m
 }
 
 // isExportedExternally reports whether the descriptor exports a variable, or was probably meant to because it has a
-// similar name or an item that could not be read.
+// similar name or an item that could not be read. It may set mustRecheck as a side effect.
 func (s *checker) isExportedExternally(prefix, local string) bool {
 	for _, e := range s.app.Descriptor.Exports {
 		p, l := model.SplitName(e.Variable)

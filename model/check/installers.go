@@ -81,7 +81,8 @@ func (s *checker) checkInstallerName(owner, name string, at source.Place) []diag
 	return []diag.Problem{p}
 }
 
-// installerWithSuffix returns a file of the application such as installers/NAME.sh; "" if there is none.
+// installerWithSuffix returns a file of the application such as installers/NAME.sh, or "" if there is none. It may set
+// mustRecheck as a side effect.
 func (s *checker) installerWithSuffix(name string) string {
 	s.mustRecheck = true
 	prefix := path.Join(s.result.Base, model.InstallerFile(name)) + "."

@@ -286,8 +286,8 @@ func dedupeTasks[T comparable](tasks []task[T], n int) []task[T] {
 	return kept
 }
 
-// changedRecipes returns the recipe files that changed since the last check; false if this is not known, or if files
-// were added or removed.
+// changedRecipes returns the recipe files that changed since the last check. It returns false if this is not known, or
+// if files were added or removed.
 func (s *checker) changedRecipes(m *Memo) ([]string, bool) {
 	if s.fsys == nil {
 		return nil, true

@@ -207,7 +207,8 @@ func (r *recipeChecker) importedPrefixes(c *model.Component) (out []string) {
 	return slices.Compact(out)
 }
 
-// ClassParameters returns the parameters of the first "class name ( ... )" of a manifest; false if there is none.
+// ClassParameters returns the parameters of the first "class name ( ... )" of a manifest. It returns false if there is
+// none.
 func ClassParameters(text string) (parameters []string, ok bool) {
 	class, ok := recipe.ReadClass(text)
 	for _, p := range class.Parameters {

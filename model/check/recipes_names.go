@@ -66,7 +66,7 @@ func localNames(exports []model.Variable, prefix string) (list []string) {
 
 // recipeVariables returns the names of the variables that the recipe of c gets. It returns false if the names in the
 // recipe files cannot be checked, because the graph has errors or because other components extend c and may be the ones
-// that run the recipe.
+// that run the recipe. It may set mustRecheck as a side effect.
 func (r *recipeChecker) recipeVariables(c *model.Component) (recipe.Names, bool) {
 	r.mustRecheck = true // the names depend on other components
 

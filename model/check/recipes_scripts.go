@@ -227,7 +227,8 @@ func (r *recipeChecker) checkUnknownVariables(c *model.Component, dir string, f 
 }
 
 // splitTypePrefix splits a name such as Tomcat_0_ip into prefix and local name, if the prefix is a type of the graph.
-// It does not split the name while an import is misspelt, because that mistake is reported on the import.
+// It does not split the name while an import is misspelt, because that mistake is reported on the import. It may set
+// mustRecheck as a side effect.
 func (r *recipeChecker) splitTypePrefix(imports []model.Import, name string) (prefix, local string) {
 	r.mustRecheck = true // the result depends on types that the component does not refer to
 

@@ -44,7 +44,7 @@ func checkRedundantFacets(s *checker, c *model.Component) (found []diag.Problem)
 	return dropOverlappingFixes(found)
 }
 
-// superComponent returns the component that c extends; nil if there is none, or in a cycle.
+// superComponent returns the component that c extends, or nil if there is none, or in a cycle.
 func (s *checker) superComponent(c *model.Component) *model.Component {
 	if c.Extends.Name == "" {
 		return nil

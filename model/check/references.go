@@ -233,7 +233,8 @@ func (s *checker) localVariablePlace(c *model.Component, local string) source.Pl
 	return headerPlace(c.Origin)
 }
 
-// isReferenced reports whether a value refers to a variable of a family of components, by its local name.
+// isReferenced reports whether a value refers to a variable of a family of components, by its local name. It may set
+// mustRecheck as a side effect.
 func (s *checker) isReferenced(family []*model.Component, local string) bool {
 	s.mustRecheck = true // the result depends on other types and on instances
 	return slices.ContainsFunc(family, func(c *model.Component) bool {

@@ -182,7 +182,7 @@ func (c *rolloutChecker) isSubtypeOf(inner, outer string) bool {
 	return len(c.members[inner]) > 0 && !slices.ContainsFunc(c.members[inner], outside)
 }
 
-// commonComponent returns a component that is of both types; "" if there is none.
+// commonComponent returns a component that is of both types, or "" if there is none.
 func (c *rolloutChecker) commonComponent(t, u string) string {
 	for _, m := range c.members[t] {
 		if rollout.Is(c.graph, m.Name, u) {

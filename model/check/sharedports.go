@@ -113,7 +113,7 @@ func portExportIndexes(g *model.Graph, c *model.Component) (list []int) {
 	return list
 }
 
-// PortVariable returns the full name of the variable with which an instance exports a port; "" if there is none.
+// PortVariable returns the full name of the variable with which an instance exports a port, or "" if there is none.
 func PortVariable(g *model.Graph, i *model.Instance, port int) string {
 	c := g.Component(i.Component)
 	if c == nil {

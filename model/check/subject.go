@@ -38,7 +38,7 @@ type checker struct {
 	// rules and probes are the parsed rule and probe files of the application. They are nil until first use.
 	rules  []*rule.File
 	probes []probeFile
-	// rollouts are the rollout files; nil until first use.
+	// rollouts are the rollout files. They are nil until first use.
 	rollouts []rolloutFile
 	// scriptResults are the results of simulating all commands. They are nil until first use.
 	scriptResults []*command.Result
@@ -47,7 +47,7 @@ type checker struct {
 	// mustRecheck is set by a rule if its result for the current declaration depends on other data than the declaration
 	// and the types that it refers to. The declaration is then checked again next time.
 	mustRecheck bool
-	// unknownPrefixes are the imported prefixes that no component exports; nil until first use.
+	// unknownPrefixes are the imported prefixes that no component exports. They are nil until first use.
 	unknownPrefixes map[string]bool
 }
 

@@ -145,7 +145,7 @@ func checkRootInstaller(s *checker, c *model.Component) []diag.Problem {
 	return []diag.Problem{p}
 }
 
-// replaceFix returns the fix that replaces the text of a place; none if there is no place.
+// replaceFix returns the fix that replaces the text of a place. It returns nothing if there is no place.
 func replaceFix(title diag.Phrase, at source.Place, text string) []diag.Fix {
 	if at.IsZero() {
 		return nil

@@ -93,7 +93,7 @@ func (s *checker) isImported(prefix, local string) bool {
 }
 
 // hasMisspeltImport reports whether an unknown import has this prefix or a similar one. That import is reported, and it
-// may have meant any variable, so no variable is reported as unused.
+// may have meant any variable, so no variable is reported as unused. It may set mustRecheck as a side effect.
 func (s *checker) hasMisspeltImport(prefix string) bool {
 	if s.unknownPrefixes == nil {
 		s.unknownPrefixes = map[string]bool{}
@@ -126,7 +126,7 @@ func (s *checker) isImportedFromFamily(family []*model.Component, local string) 
 }
 
 // isUsedByRecipes reports whether a variable is used by the recipe of a member of the family, or of a component that
-// may run below a member.
+// may run below a member. It may set mustRecheck as a side effect.
 func (s *checker) isUsedByRecipes(family []*model.Component, local string) bool {
 	r := getRecipeChecker(s)
 	for _, c := range family {

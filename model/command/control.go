@@ -125,7 +125,7 @@ func (r *runner) hasUnmetCondition(in *Instruction) bool {
 		slices.ContainsFunc(in.Exists, func(p Part) bool { return !r.model.has(p.Text) })
 }
 
-// repeatCount returns how often an instruction is executed; 0 if its number is wrong.
+// repeatCount returns how often an instruction is executed, or 0 if its number is wrong.
 func (r *runner) repeatCount(in *Instruction) int {
 	if in.times.Text == "" || in.Disabled || in.Later {
 		return 1

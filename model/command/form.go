@@ -47,7 +47,7 @@ type Instruction struct {
 	Variable, Value, Content, File, Message Part
 	Command                                 Part
 	To                                      []Part
-	// Given is the value of a definition; "" if it has a finding or is disabled.
+	// Given is the value of a definition. It is "" if it has a finding or is disabled.
 	Given string
 	// For is the duration of a Wait. With a Path, it is the longest time to wait for the instance to reach the Status.
 	For time.Duration

@@ -27,7 +27,8 @@ func (in *Instruction) Parameters() map[string]string {
 	return out
 }
 
-// ParseParameters reads a text like NAME=VALUE, NAME=VALUE as in an execute instruction; nil if it is not one.
+// ParseParameters reads a text like NAME=VALUE, NAME=VALUE as in an execute instruction. It returns nil if it is not
+// one.
 func ParseParameters(list string) map[string]string {
 	f := Parse("", "", "execute c with "+strings.ReplaceAll(list, "#", `\#`))
 	if len(f.lines) != 1 {
@@ -65,7 +66,7 @@ func (in *Instruction) readParameters(rest mappedText) (name mappedText) {
 	}
 }
 
-// parameterEqualsOffset returns the offset of the equals sign of the parameter that begins a text; -1 if none does.
+// parameterEqualsOffset returns the offset of the equals sign of the parameter that begins a text, or -1 if none does.
 func (t mappedText) parameterEqualsOffset() int {
 	i := 0
 	for i < len(t.s) && isBlank(t.s[i]) {

@@ -60,7 +60,7 @@ func (t mappedText) slice(start, end int) mappedText {
 	return mappedText{t.s[start:end], t.raw[start:end], t.spans[start:end], here}
 }
 
-// pathStart returns where a path can start; -1 if there is none. A variable that is not replaced may be a path.
+// pathStart returns where a path can start, or -1 if there is none. A variable that is not replaced may be a path.
 func (t mappedText) pathStart() int {
 	slash := strings.IndexByte(t.s, '/')
 	if open := strings.Index(t.s, "$("); open >= 0 && (slash < 0 || open < slash) {
@@ -124,8 +124,8 @@ func (t mappedText) cutKeyword(name string) (word, rest mappedText, ok bool) {
 	return t.slice(start, end), t.sliceFrom(end), true
 }
 
-// findSeparator returns the offset of the first or last keyword between blanks, or at the end of the text (CMD-16); -1
-// if there is none.
+// findSeparator returns the offset of the first or last keyword between blanks, or at the end of the text (CMD-16). It
+// returns -1 if there is none.
 func (t mappedText) findSeparator(name string, last bool) int {
 	found := -1
 	for i := 1; i+len(name) <= len(t.s); i++ {

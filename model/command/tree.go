@@ -12,7 +12,7 @@ type Line struct {
 	// Whole is the span of all physical lines without the last line end, Text that of the instruction, Comment that
 	// of the text from the # on. Text and Comment may be empty.
 	Whole, Text, Comment source.Span
-	// Instruction is the recognised instruction; nil if there is none. Formed reports whether its form is valid.
+	// Instruction is the recognised instruction. It is nil if there is none. Formed reports whether its form is valid.
 	Instruction *Instruction
 	Formed      bool
 	// Variables are the places of $(name), without those inside others.
@@ -133,7 +133,7 @@ func Before(f *File, c Context, offset int) State {
 	return s
 }
 
-// Allows returns the severe findings that an instruction would have in this state; none if it is valid.
+// Allows returns the severe findings that an instruction would have in this state. It returns nothing if it is valid.
 func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 	r := newRunner(file, c)
 	r.model = simulatedApp{componentByPath: s.Instances, originalPaths: s.Paths}

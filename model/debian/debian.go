@@ -45,7 +45,7 @@ func (r Release) System() System { return System{"debian", r.Number()} }
 // String returns a name such as Debian 12.
 func (r Release) String() string { return r.System().String() }
 
-// Line returns the line of a target that selects the release; "" if none is needed.
+// Line returns the line of a target that selects the release, or "" if none is needed.
 func (r Release) Line() string {
 	if r == Bookworm {
 		return ""

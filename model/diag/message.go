@@ -15,7 +15,7 @@ const (
 	French
 )
 
-// ParseLanguage returns the language of a locale ("fr_FR.UTF-8"); English if it is not supported.
+// ParseLanguage returns the language of a locale ("fr_FR.UTF-8"), or English if it is not supported.
 func ParseLanguage(locale string) Language {
 	if strings.HasPrefix(strings.ToLower(locale), "fr") {
 		return French

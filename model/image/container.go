@@ -35,7 +35,7 @@ type Volume struct {
 	// Source is the name of a Named volume, or the path of a Bind, which may be relative to the project or begin with
 	// ~.
 	Source, Target string
-	// Subpath is the folder in a Named volume that is mounted; "" for the whole volume.
+	// Subpath is the folder in a Named volume that is mounted. It is "" for the whole volume.
 	Subpath  string
 	ReadOnly bool
 	// NoCopy means that a new volume is not filled from the image.

@@ -131,7 +131,7 @@ type Spec struct {
 	Lines map[string]int
 }
 
-// SpecOf returns the settings in a file; nil if it names no image.
+// SpecOf returns the settings in a file, or nil if it names no image.
 func SpecOf(file string, v *properties.Values) *Spec {
 	if v.Valid(KeyImage) == "" && v.Valid(KeyBuild) == "" {
 		return nil

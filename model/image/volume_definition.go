@@ -122,7 +122,7 @@ func (d VolumeDefinition) HasDriver() bool { return !d.isLocal() || len(d.Option
 
 func (d VolumeDefinition) isLocal() bool { return d.Driver == "" || d.Driver == "local" }
 
-// BindPath returns the folder of the host that the volume stands for; "" if it is not a bind mount.
+// BindPath returns the folder of the host that the volume stands for, or "" if it is not a bind mount.
 func (d VolumeDefinition) BindPath() string {
 	flags := strings.Split(d.Options["o"], ",")
 	isBind := slices.Contains(flags, "bind") || slices.Contains(flags, "rbind")
@@ -162,7 +162,7 @@ func VolumeDefinitionIn(machine map[string]string, name string) (VolumeDefinitio
 	return ParseVolumeDefinition(name, items)
 }
 
-// DefinedVolume returns the name of the volume that a property of a machine defines; "" for any other property.
+// DefinedVolume returns the name of the volume that a property of a machine defines, or "" for any other property.
 func DefinedVolume(key string) string {
 	if rest, ok := strings.CutPrefix(key, VolumeOptionPrefix); ok {
 		name, _, _ := strings.Cut(rest, "/")

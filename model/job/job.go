@@ -106,7 +106,7 @@ func Of(files []model.Script) (jobs []Job) {
 	return jobs
 }
 
-// IDOf returns the ID of the job that a file of an application defines; false for other files.
+// IDOf returns the ID of the job that a file of an application defines. It returns false for other files.
 func IDOf(file string) (string, bool) {
 	id, below := strings.CutPrefix(file, Dir+"/")
 	id, named := strings.CutSuffix(id, Ext)
@@ -142,7 +142,7 @@ func ParseFile(name, id, text string) *File {
 	return f
 }
 
-// requiredValue returns the value of a key that each job needs; "" if it is missing or wrong.
+// requiredValue returns the value of a key that each job needs, or "" if it is missing or wrong.
 func (f *File) requiredValue(v *properties.Values, key string) (string, source.Span) {
 	e, _ := f.Keys.Find(key)
 	if e.Value == "" {

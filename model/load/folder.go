@@ -229,8 +229,8 @@ func (r *Result) Has(name string) bool {
 	return found
 }
 
-// InAnotherCase returns the file whose name differs only in letter case; "" if the project has the name itself, or no
-// such file. If there are several, the first counts.
+// InAnotherCase returns the file whose name differs only in letter case, or "" if the project has the name itself, or
+// no such file. If there are several, the first counts.
 func (r *Result) InAnotherCase(name string) string {
 	if r.listing == nil || r.Has(name) {
 		return ""

@@ -69,7 +69,8 @@ type Result struct {
 	Broken bool
 	// GraphFile is the entry file of the graph, or "" if there is none.
 	GraphFile string
-	// Descriptor contains the keys of the descriptor and their positions; nil if it could not be read.
+	// Descriptor contains the keys of the descriptor and their positions. It is nil if the descriptor could not be
+	// read.
 	Descriptor *Properties
 
 	// Resources are the folders directly below graph/, with their files relative to the folder, in the order of All.

@@ -23,7 +23,7 @@ type Overlay struct {
 	Git bool
 	// EnvFiles is the value of image.KeyEnvFiles for Source, and SourceRecipe the file that has it.
 	EnvFiles, SourceRecipe string
-	// Installer is the file of an external installer; "" for none.
+	// Installer is the file of an external installer. It is "" if there is none.
 	Installer string
 
 	// folderByFile maps each file to the layer that provides it.
@@ -45,7 +45,7 @@ func (r *Result) RecipePath(folder, file string) string {
 }
 
 // SplitRecipePath splits the path of a file in a recipe folder of the application or of a package. The folder is
-// relative to Base, such as graph/Shop; "" for any other file.
+// relative to Base, such as graph/Shop. It returns "" for any other file.
 func (r *Result) SplitRecipePath(file string) (folder, inside string) {
 	root := path.Join(r.Base, graphDir) + "/"
 	if p := r.PackageOf(file); p != nil {
@@ -134,7 +134,7 @@ func (l *loader) layersOf(c *model.Component) (folders []string, packaged bool) 
 	return folders, packaged
 }
 
-// externalInstaller returns the file of the installer of a component; "" if it is built in or unknown.
+// externalInstaller returns the file of the installer of a component, or "" if it is built in or unknown.
 func (l *loader) externalInstaller(c *model.Component) string {
 	name := strings.ToLower(l.App.Graph.Installer(c))
 	if slices.Contains(model.BuiltinInstallers(), name) {

@@ -90,7 +90,7 @@ func (p *packageListing) addInstaller(file, name string) {
 	p.installers[strings.ToLower(name)] = file
 }
 
-// PackageOf returns the package that has a file; nil for a file of the application.
+// PackageOf returns the package that has a file, or nil for a file of the application.
 func (r *Result) PackageOf(file string) *Package {
 	for i := range r.Packages {
 		if dir := r.Packages[i].Dir; strings.HasPrefix(file, dir) && (len(file) == len(dir) || file[len(dir)] == '/') {
@@ -115,7 +115,7 @@ func (r *Result) Editable(name string) error {
 	return fmt.Errorf("only roboconf packages changes the files of the package %s", p.Name)
 }
 
-// Package returns the package with a name; nil if there is none.
+// Package returns the package with a name, or nil if there is none.
 func (r *Result) Package(name string) *Package {
 	return r.PackageOf(path.Join(r.Base, packages.Dir, name))
 }

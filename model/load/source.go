@@ -33,7 +33,7 @@ func OutsideSource(name string) bool {
 		name == settingsDir || name == StoredSources
 }
 
-// sourceOf returns the folder that a value of KeySource names; "" if it is no relative path.
+// sourceOf returns the folder that a value of KeySource names, or "" if it is no relative path.
 func sourceOf(value string) string {
 	dir := path.Clean(strings.ReplaceAll(value, `\`, "/"))
 	if value == "" || path.IsAbs(dir) || (len(dir) > 1 && dir[1] == ':') {

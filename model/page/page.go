@@ -14,7 +14,7 @@ type Page struct {
 	Code diag.Code
 	// Why explains what the finding means, why it matters and what to do, in a few paragraphs of Markdown.
 	Why string
-	// French is Why in French; "" if there is no translation.
+	// French is Why in French. It is "" if there is no translation.
 	French string
 	// Wrong and Right are small applications: texts by file name; a name that ends with a slash is an empty folder.
 	// They are complete, because files that the page leaves out were added. They are empty for codes that files cannot
@@ -39,7 +39,7 @@ var (
 	defaultApp embed.FS
 )
 
-// Of returns the page of a code; false when there is none.
+// Of returns the page of a code. It returns false when there is none.
 func Of(c diag.Code) (Page, bool) {
 	text, err := pages.ReadFile("pages/" + string(c) + ".txt")
 	if err != nil {

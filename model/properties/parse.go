@@ -115,7 +115,7 @@ func (d *decodedText) span() source.Span {
 	return source.Span{Start: d.start, End: d.end}
 }
 
-// byteOffsets returns the offset of each byte, and of the end; nil if they are consecutive.
+// byteOffsets returns the offset of each byte, and of the end, or nil if they are consecutive.
 func (d *decodedText) byteOffsets() []int {
 	if !d.escaped {
 		return nil

@@ -26,7 +26,7 @@ type Line struct {
 	Kind Kind
 	// Span covers the whole line with its line end, so there are no gaps between lines.
 	Span source.Span
-	// Entry is the property; empty for other lines.
+	// Entry is the property. It is empty for other lines.
 	Entry Entry
 }
 
@@ -80,7 +80,7 @@ type File struct {
 // Text returns the text of the file, byte for byte.
 func (f *File) Text() string { return f.text }
 
-// Err returns the first fault; nil if there is none.
+// Err returns the first fault, or nil if there is none.
 func (f *File) Err() error {
 	if len(f.Faults) > 0 {
 		return f.Faults[0]
@@ -98,7 +98,7 @@ func (f *File) Find(key string) (Entry, bool) {
 	return Entry{}, false
 }
 
-// Value returns the trimmed value of a key; "" if the key is missing.
+// Value returns the trimmed value of a key, or "" if the key is missing.
 func (f *File) Value(key string) string {
 	e, _ := f.Find(key)
 	return e.Value
@@ -131,7 +131,7 @@ func (f *File) Room(key, value string) (at int, text string) {
 	return at, end + text
 }
 
-// At returns the logical line that contains an offset; false if the text has no lines.
+// At returns the logical line that contains an offset. It returns false if the text has no lines.
 func (f *File) At(offset int) (Line, bool) {
 	for _, l := range f.Lines {
 		if offset < l.Span.End {

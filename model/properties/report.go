@@ -166,8 +166,8 @@ func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 	return p
 }
 
-// commentOffset returns the offset of the # that seems to start a comment in a value; -1 if there is none. A value can
-// start with one, as in #ff0000, and a reference such as ${exec:...} can contain one.
+// commentOffset returns the offset of the # that seems to start a comment in a value, or -1 if there is none. A value
+// can start with one, as in #ff0000, and a reference such as ${exec:...} can contain one.
 func commentOffset(written string) int {
 	if strings.HasPrefix(written, "# ") {
 		return 0
@@ -199,7 +199,7 @@ func isNumberOrColour(text string) bool {
 
 const quotes = "\"'“”„‘’«»"
 
-// quoteLengths returns the lengths of the quotes around a value; 0 if it has none, or has more of them inside.
+// quoteLengths returns the lengths of the quotes around a value, or 0 if it has none, or has more of them inside.
 func quoteLengths(written string) (openLen, closeLen int) {
 	first, openLen := utf8.DecodeRuneInString(written)
 	last, closeLen := utf8.DecodeLastRuneInString(written[openLen:])
@@ -231,7 +231,7 @@ func Escape(line string) string {
 // maxErrors is the number of findings that the text of an error contains.
 const maxErrors = 10
 
-// Err returns an error with a line for each severe finding; nil if there is none.
+// Err returns an error with a line for each severe finding, or nil if there is none.
 func Err(problems []diag.Problem) error {
 	var severe findingsError
 	for _, p := range problems {

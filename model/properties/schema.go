@@ -107,7 +107,7 @@ func (s Schema) Read(name string, f *File) *Values {
 	return v
 }
 
-// Valid returns the value of a key; "" if it is missing or wrong.
+// Valid returns the value of a key, or "" if it is missing or wrong.
 func (v *Values) Valid(key string) string {
 	if _, invalid := v.errors[key]; invalid {
 		return ""
@@ -124,7 +124,7 @@ func (v *Values) Wrong(key string) bool {
 // Misspelt reports whether an unknown key of the file probably stands for a key.
 func (v *Values) Misspelt(key string) bool { return v.misspelt[key] }
 
-// ErrOf returns an error for the wrong values of the keys with one of the prefixes; nil if there are none.
+// ErrOf returns an error for the wrong values of the keys with one of the prefixes, or nil if there are none.
 func (v *Values) ErrOf(prefixes ...string) error {
 	var problems []diag.Problem
 	for key, p := range v.errors { // sorted below, so the order does not matter

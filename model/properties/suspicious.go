@@ -19,7 +19,7 @@ var (
 	escapeSequence = regexp.MustCompile(`(?s)\\n(?: |\\[\r\n])|\\.`)
 )
 
-// ForeignComment returns the offset of a comment with // or /* in a value; -1 if there is none.
+// ForeignComment returns the offset of a comment with // or /* in a value. It returns -1 if there is none.
 func ForeignComment(value string) int {
 	if !strings.Contains(value, "/") {
 		return -1

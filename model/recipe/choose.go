@@ -8,9 +8,9 @@ import (
 
 // Choice is the file that runs for an action (PL-30).
 type Choice struct {
-	// File is relative to the folder of the recipe; "" if there is none for the action.
+	// File is relative to the folder of the recipe. It is "" if there is none for the action.
 	File string
-	// Rivals are all matching files, File included, in byte order; nil if there is only one.
+	// Rivals are all matching files, File included, in byte order. Rivals is nil if there is only one.
 	Rivals []string
 }
 

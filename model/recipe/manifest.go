@@ -31,7 +31,7 @@ func (c Class) Has(name string) bool {
 	return false
 }
 
-// ReadClass parses the first "class name ( ... )" of a manifest; false if there is none.
+// ReadClass parses the first "class name ( ... )" of a manifest. It returns false if there is none.
 func ReadClass(text string) (Class, bool) {
 	for at := 0; ; {
 		n := strings.Index(text[at:], "class")

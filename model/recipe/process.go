@@ -23,7 +23,7 @@ type Command struct {
 	Last bool
 }
 
-// SyntaxError returns why a shell cannot read a text; nil if it can.
+// SyntaxError returns why a shell cannot read a text, or nil if it can.
 func SyntaxError(text string) error {
 	if parseShell(text) != nil {
 		return nil
@@ -32,7 +32,7 @@ func SyntaxError(text string) error {
 	return err
 }
 
-// Commands returns the commands of a shell script in their order; none if it cannot be parsed.
+// Commands returns the commands of a shell script in their order. It returns nothing if it cannot be parsed.
 func Commands(text string) (list []Command) {
 	if len(text) > maxParsedSize {
 		return nil
@@ -145,7 +145,8 @@ func MayServe(text string) bool {
 
 var interpreterPattern = regexp.MustCompile(`^(?:python[\d.]*|node|nodejs) (?:-\S+ )*(\S+\.(?:py|m?js)) `)
 
-// Source returns the name of the Python or JavaScript file that the command runs, without its folder; "" for none.
+// Source returns the name of the Python or JavaScript file that the command runs, without its folder. It returns "" if
+// there is none.
 func (c Command) Source() string {
 	if m := interpreterPattern.FindStringSubmatch(c.commandLine()); m != nil {
 		return path.Base(m[1])

@@ -39,7 +39,7 @@ func searchForUses(text string) *Script {
 	return &Script{Uses: uses, Guessed: true}
 }
 
-// parseShell tries Bash, which accepts most other shells, then POSIX; nil if both fail.
+// parseShell tries Bash, which accepts most other shells, then POSIX. It returns nil if both fail.
 func parseShell(text string) (file *syntax.File) {
 	for _, lang := range []syntax.LangVariant{syntax.LangBash, syntax.LangPOSIX} {
 		if f, err := syntax.NewParser(syntax.Variant(lang)).Parse(strings.NewReader(text), ""); err == nil {

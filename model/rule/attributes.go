@@ -200,7 +200,7 @@ func (p *parser) limitComponent(a *attribute, limit source.Span) Word {
 	return Word{p.textWithoutComments(name), name}
 }
 
-// matchWords returns the end of a sequence of words at an offset; -1 if it is not there.
+// matchWords returns the end of a sequence of words at an offset, or -1 if it is not there.
 func (p *parser) matchWords(at, to int, sequence string) int {
 	for name := range strings.FieldsSeq(sequence) {
 		s := p.nextWord(at)

@@ -125,7 +125,8 @@ func (l *lineReader) readZone() *time.Location {
 	return zone
 }
 
-// likelyZone returns the zone whose name has the wrong letter case or lacks its continent; "" if there is none.
+// likelyZone returns the zone whose name has the wrong letter case or lacks its continent. It returns "" if there is
+// none.
 func likelyZone(name string) string {
 	title := []byte(strings.ToLower(name))
 	for i, c := range title {

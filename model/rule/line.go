@@ -52,7 +52,7 @@ func (l *lineReader) fail(w Word, reason diag.Phrase, correction string) {
 	}
 }
 
-// peek returns a word that is not read yet, in lower case; "" beyond the end.
+// peek returns a word that is not read yet, in lower case, or "" beyond the end.
 func (l *lineReader) peek(i int) string {
 	if i >= len(l.remaining) {
 		return ""
@@ -123,7 +123,7 @@ func (l *lineReader) accept(keyword string) bool {
 	return true
 }
 
-// closestWord returns the one known word that a wrong one probably stands for; "" if there is none.
+// closestWord returns the one known word that a wrong one probably stands for, or "" if there is none.
 func closestWord(word string, known ...string) string {
 	if names := near.Names(word, known); len(names) == 1 {
 		return names[0]

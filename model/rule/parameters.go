@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// ParametersOf returns what the rule gives to the command at a position of Commands; nil if it gives nothing.
+// ParametersOf returns what the rule gives to the command at a position of Commands, or nil if it gives nothing.
 func (r *Rule) ParametersOf(i int) map[string]string {
 	if i >= len(r.Parameters) {
 		return nil

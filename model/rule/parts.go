@@ -35,14 +35,14 @@ type Part struct {
 	Span source.Span
 	// Key is the normalised name of an attribute or a ScaleLine: "sleep period is", "on-sleep: drop" ...
 	Key string
-	// text is the formatted part; "" if it does not change.
+	// text is the formatted part. It is "" if it does not change.
 	text string
 }
 
 // Parts returns all parts in the order of the text.
 func (f *File) Parts() []Part { return slices.Clone(f.parts) }
 
-// Find returns the first part of a kind; false if there is none.
+// Find returns the first part of a kind. It returns false if there is none.
 func (f *File) Find(kind PartKind) (Part, bool) {
 	for _, p := range f.parts {
 		if p.Kind == kind {

@@ -42,10 +42,10 @@ var PlatformEvents = []string{
 // IsPlatform reports whether the name of an event has the form of a platform event, as opposed to the event of a probe.
 func IsPlatform(event string) bool { return strings.HasPrefix(event, "@") }
 
-// Waited returns the time of an event like UnresolvedFor; false for other events.
+// Waited returns the time of an event like UnresolvedFor. It returns false for other events.
 func Waited(event string) (time.Duration, bool) { return durationOf(event, unresolvedFor) }
 
-// DeadFor returns the time of an event like MachineDeadFor; false for other events.
+// DeadFor returns the time of an event like MachineDeadFor. It returns false for other events.
 func DeadFor(event string) (time.Duration, bool) { return durationOf(event, machineDeadFor) }
 
 func durationOf(event, prefix string) (time.Duration, bool) {

@@ -15,7 +15,7 @@ type Scale struct {
 	Quantity  Word
 	Target    float64
 	Minimums  []Minimum
-	// ShrinkAfter is how long the need must be lower before an instance is removed; 0 for the default.
+	// ShrinkAfter is how long the need must be lower before an instance is removed. Zero means the default.
 	ShrinkAfter time.Duration
 }
 
@@ -44,7 +44,7 @@ func (s *Scale) Least(now time.Time) int {
 	return min(minimum, s.Max)
 }
 
-// NextChange returns when a minimum begins or ends next; zero if there are none.
+// NextChange returns when a minimum begins or ends next. It returns zero if there are none.
 func (s *Scale) NextChange(now time.Time) (next time.Time) {
 	for _, m := range s.Minimums {
 		for day := -1; day <= 7; day++ {

@@ -56,7 +56,7 @@ func (p *parser) isScaleRule(from int) bool {
 	return false
 }
 
-// scaleLineKey returns the kind of line that a first word probably begins; "" if there is none.
+// scaleLineKey returns the kind of line that a first word probably begins, or "" if there is none.
 func scaleLineKey(first string) string {
 	first = strings.ToLower(first)
 	switch {

@@ -48,8 +48,8 @@ func (p *parser) blankOutComments(start, commands int) string {
 	return string(bare)
 }
 
-// commentEnd returns the end of the comment that starts at an offset; the same offset if there is none. The line break
-// is not part of a line comment.
+// commentEnd returns the end of the comment that starts at an offset, or the same offset if there is none. The line
+// break is not part of a line comment.
 func (p *parser) commentEnd(i int) int {
 	rest := p.text[i:]
 	switch {

@@ -22,7 +22,8 @@ type Service struct {
 	Listens bool
 	// Kind is "" unless the service is a known server.
 	Kind Kind
-	// Host is the name of the service on which it runs, such as a server with several applications; "" for none.
+	// Host is the name of the service on which it runs, such as a server with several applications. It is "" if there
+	// is none.
 	Host string
 	// Missing are the prefixes of its mandatory imports that no instance exports to it.
 	Missing []string
@@ -73,7 +74,7 @@ func Of(app *model.Application) *Map {
 	return m
 }
 
-// Named returns the service with a name; nil if there is none.
+// Named returns the service with a name, or nil if there is none.
 func (m *Map) Named(name string) *Service {
 	if k := slices.IndexFunc(m.Services, func(s Service) bool { return s.Name == name }); k >= 0 {
 		return &m.Services[k]

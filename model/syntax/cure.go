@@ -171,7 +171,7 @@ func (t *Tree) fixTextAfterClosingBracket(line source.Span) (diag.Phrase, []sour
 // so the text grows with the square.
 const maxBlocksToClose = 100
 
-// closeBlocks returns the edits that close all open blocks of a chunk at an offset; none for more than
+// closeBlocks returns the edits that close all open blocks of a chunk at an offset. It returns nothing for more than
 // maxBlocksToClose.
 func (t *Tree) closeBlocks(c *Chunk, at int) []source.Edit {
 	depth := 0

@@ -12,7 +12,7 @@ type ImportEntry struct {
 	Prefix string // before the first dot
 	Name   string // after it; "*" for every variable
 	Span   source.Span
-	// External and Optional cover their keywords; empty if they are missing.
+	// External and Optional cover their keywords. They are empty if they are missing.
 	External, Optional source.Span
 }
 
@@ -56,7 +56,7 @@ func unwrapImport(value string, piece source.Span) ImportEntry {
 	return e
 }
 
-// importFault returns the error of a reference; "" if it is valid.
+// importFault returns the error of a reference, or "" if it is valid.
 func importFault(name string) diag.Code {
 	switch dot := strings.IndexByte(name, '.'); {
 	case name == "":

@@ -62,7 +62,7 @@ func isName(s string, spaces bool) bool {
 
 func isSpace(b byte) bool { return byteClasses[b] == spaceByte }
 
-// LineEnd returns how the first line of a text ends; LF if there is only one line.
+// LineEnd returns how the first line of a text ends, or LF if there is only one line.
 func LineEnd(text string) string {
 	if n := strings.IndexByte(text, '\n'); n > 0 && text[n-1] == '\r' {
 		return "\r\n"

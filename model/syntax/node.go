@@ -42,7 +42,7 @@ func (c *Chunk) Item() Node { return Node{c, int(c.item)} }
 // header of the next chunk, and one that is missing at the end of the file.
 func (c *Chunk) Errors() []Error { return c.errs }
 
-// ByteOrderMark covers the byte-order mark that starts the file; empty in any other chunk (DSL-2).
+// ByteOrderMark covers the byte-order mark that starts the file. It returns an empty span in any other chunk (DSL-2).
 func (c *Chunk) ByteOrderMark() source.Span {
 	if c.bom {
 		return source.Span{Start: 0, End: len(byteOrderMark)}
@@ -94,7 +94,7 @@ func (n Node) Head() source.Span {
 	return source.Span{Start: start, End: end}
 }
 
-// Keyword returns the span of import, facet or "instance of"; empty if there is none.
+// Keyword returns the span of import, facet or "instance of". It returns an empty span if there is none.
 func (n Node) Keyword() source.Span {
 	head := n.Head()
 	switch n.Kind() {
@@ -104,14 +104,14 @@ func (n Node) Keyword() source.Span {
 	return source.Span{Start: head.Start, End: head.Start}
 }
 
-// Name returns the name in a header, the name of a property, or the location of an import; an empty span if it is
-// missing.
+// Name returns the name in a header, the name of a property, or the location of an import. It returns an empty span if
+// it is missing.
 func (n Node) Name() source.Span {
 	d := n.node()
 	return source.Span{Start: int(d.name), End: int(d.nameEnd)}
 }
 
-// Bracket returns the span of the opening brackets of a header; empty if they are missing.
+// Bracket returns the span of the opening brackets of a header, or an empty span if they are missing.
 func (n Node) Bracket() source.Span {
 	text := n.chunk.text
 	head := n.Head()
@@ -142,7 +142,7 @@ func (n Node) Opens() bool {
 // CutShort reports whether the header has text after its bracket, which was not parsed (DSL-31.2).
 func (n Node) CutShort() bool { return n.node().flags&flagCutShort != 0 }
 
-// Close returns the span of the closing bracket of a block; an empty span at the end of the block if it is missing.
+// Close returns the span of the closing bracket of a block, or an empty span at the end of the block if it is missing.
 func (n Node) Close() source.Span {
 	text := n.chunk.text
 	end := int(n.node().end)
@@ -187,7 +187,7 @@ func (n Node) Value() source.Span {
 // HasSemicolon reports whether a property or an import has the semicolon that it needs.
 func (n Node) HasSemicolon() bool { return n.node().flags&flagSemicolon != 0 }
 
-// Before returns the span of the words before the name of a property (DEV-3); empty if there are none.
+// Before returns the span of the words before the name of a property (DEV-3), or an empty span if there are none.
 func (n Node) Before() source.Span {
 	head := n.Head()
 	if n.Kind() != Property {
@@ -196,14 +196,15 @@ func (n Node) Before() source.Span {
 	return source.Span{Start: head.Start, End: trimRight(n.chunk.text, head.Start, int(n.node().name))}
 }
 
-// Comment returns the comment of the first line, from its # to the last non-blank character; empty if there is none.
+// Comment returns the comment of the first line, from its # to the last non-blank character, or an empty span if there
+// is none.
 func (n Node) Comment() source.Span {
 	text := n.chunk.text
 	d := n.node()
 	return commentAfter(text, int(d.headEnd), n.lineEnd())
 }
 
-// CloseComment returns the comment after the closing bracket of a block; empty if there is none.
+// CloseComment returns the comment after the closing bracket of a block, or an empty span if there is none.
 func (n Node) CloseComment() source.Span {
 	text := n.chunk.text
 	at := n.Close()

@@ -140,7 +140,7 @@ func IsKeyword(name string) bool {
 	return false
 }
 
-// matchKeyword returns the kind for the first words of a trimmed text, and the offset after them; -1 if there is no
+// matchKeyword returns the kind for the first words of a trimmed text, and the offset after them, or -1 if there is no
 // keyword. A keyword needs white space after it, or the end of the text (DSL-22).
 func matchKeyword(s string) (Kind, int) {
 	switch s[0] {
@@ -210,7 +210,7 @@ func (s *lineShape) scanImport(line string, at int) {
 	s.name, s.end = trim(line, at, end)
 }
 
-// scanHeader parses the text after the keyword of a header; false if the line is not a header.
+// scanHeader parses the text after the keyword of a header. It returns false if the line is not a header.
 func (s *lineShape) scanHeader(line string, kind Kind, at int) bool {
 	text := line[at:s.tail]
 	b := strings.IndexByte(text, '{')

@@ -182,8 +182,8 @@ func (t *Tree) Chunks() iter.Seq2[int, *Chunk] {
 	}
 }
 
-// ChunkAt returns the chunk that contains an offset, with its start; nil for an empty text. The end of the text belongs
-// to the last chunk.
+// ChunkAt returns the chunk that contains an offset, with its start, or nil for an empty text. The end of the text
+// belongs to the last chunk.
 func (t *Tree) ChunkAt(offset int) (int, *Chunk) {
 	i := t.entryAt(offset)
 	if i >= len(t.entries) {

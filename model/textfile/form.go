@@ -41,8 +41,8 @@ type Form struct {
 	Encoding Encoding
 	// OldMac is true if CR alone ends the lines of the file. They end with LF in the text.
 	OldMac bool
-	// Separator is the character, such as U+2028, that ends the lines of the file in place of LF; 0 if there is none.
-	// FinalLF is true if the last line ends with LF nevertheless.
+	// Separator is the character, such as U+2028, that ends the lines of the file in place of LF. It is 0 if there is
+	// none. FinalLF is true if the last line ends with LF nevertheless.
 	Separator rune
 	FinalLF   bool
 }

@@ -15,7 +15,7 @@ const Largest = 64 << 20
 // Texts is a file system that already has its files as text.
 type Texts interface {
 	fs.FS
-	// Text returns the decoded text of a file; false if the file must be opened and read.
+	// Text returns the decoded text of a file. It returns false if the file must be opened and read.
 	Text(name string) (string, bool)
 }
 
@@ -73,7 +73,7 @@ func read(name string, info fs.FileInfo, open func() (io.ReadCloser, error)) (st
 	return text, form, nil
 }
 
-// Refusal returns the reason why a file must not be read as text; nil if it may be.
+// Refusal returns the reason why a file must not be read as text, or nil if it may be.
 func Refusal(info fs.FileInfo) error {
 	switch {
 	case info.IsDir():

@@ -127,8 +127,8 @@ func Plain(text string) string {
 	return strings.Map(PlainRune, EndLines(text))
 }
 
-// PlainRune returns the plain character that a character looks like: a blank, a quote, or itself; -1 if it is
-// invisible.
+// PlainRune returns the plain character that a character looks like: a blank, a quote, or itself. It returns -1 if it
+// is invisible.
 func PlainRune(r rune) rune {
 	switch {
 	case isTypographicSpace(r):
@@ -285,8 +285,9 @@ func appendOddsOfLine(text string, start, end int, found []Odd) []Odd {
 	return found
 }
 
-// findGuillemets returns the French quotes that begin at an offset of the last line of a text; nil unless they enclose
-// a whole value without other quotes. The spaces that French typography puts inside of them count as a part of them.
+// findGuillemets returns the French quotes that begin at an offset of the last line of a text, or nil unless they
+// enclose a whole value without other quotes. The spaces that French typography puts inside of them count as a part of
+// them.
 func findGuillemets(text string, at int) []Odd {
 	value, after, closed := strings.Cut(text[at+len("«"):], "»")
 	if !closed || !closesValue(after) || strings.ContainsAny(value, `"“”„‟«`) {
