@@ -28,7 +28,7 @@ func TestContract(t *testing.T) {
 	contract(t, start(t, false))
 }
 
-func TestContractOverSSH(t *testing.T) {
+func TestContractWithGuestsOverSSH(t *testing.T) {
 	v := start(t, false)
 	v.properties[target.ConnectKey] = target.ConnectSSH
 	contract(t, v)
