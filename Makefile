@@ -190,7 +190,7 @@ dist: ## build the archives and packages of a release into dist/; PLATFORMS=linu
 	tools/dist.sh $(PLATFORMS)
 
 try-package: ## build the Debian package, install, use and remove it in a container
-	tools/try-package.sh
+	BUILD_FLAGS='$(FLAGS)' tools/try-package.sh
 
 stand-ins: ## imitate official images on a machine without a registry; IMAGES or the projects in DIR select them
 	tools/stand-ins/stand-ins.sh $(IMAGES)

@@ -23,7 +23,8 @@ done
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH TZ=UTC LC_ALL=C
 unset GOOS GOARCH
-export GOFLAGS=-trimpath CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOARM=6 # the oldest processors: a Raspberry Pi 1 is ARMv6
+# BUILD_FLAGS is for trials: with the flags of make, this shares its build cache.
+export GOFLAGS=${BUILD_FLAGS:--trimpath} CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOARM=6 # the oldest processors: a Raspberry Pi 1 is ARMv6
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
