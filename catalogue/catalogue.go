@@ -20,12 +20,12 @@ import (
 //go:embed packages
 var embedded embed.FS
 
-// preferred are the built-in packages that a facet stands for, if several provide it.
+// defaultProviders are the built-in packages that are chosen for a facet when several packages provide it.
 var preferred = []string{"postgresql", "redis", "haproxy"}
 
-// Builtin returns the packages inside the program, sorted by name. Callers must not change them.
+// Builtin returns the packages that are embedded in the roboconf binary, sorted by name. Callers must not change them.
 var Builtin = sync.OnceValue(func() (list []*Package) {
-	entries, _ := embedded.ReadDir("packages") // it is part of the program
+	entries, _ := embedded.ReadDir("packages") // the folder is embedded, so reading it cannot fail
 	for _, e := range entries {
 		if !e.IsDir() {
 			continue
@@ -44,7 +44,7 @@ var Builtin = sync.OnceValue(func() (list []*Package) {
 	return list
 })
 
-// Find returns a built-in package; nil if there is none with this name.
+// Find returns the built-in package with the given name, or nil if there is none.
 func Find(name string) *Package {
 	if at := slices.IndexFunc(Builtin(), func(p *Package) bool { return p.Name == name }); at >= 0 {
 		return Builtin()[at]
@@ -52,7 +52,7 @@ func Find(name string) *Package {
 	return nil
 }
 
-// Providers returns the built-in packages whose bindings have a facet, the default first.
+// Providers returns the built-in packages whose bindings have the given facet. The default provider comes first.
 func Providers(facet string) (list []*Package) {
 	for _, p := range Builtin() {
 		switch {
@@ -67,7 +67,7 @@ func Providers(facet string) (list []*Package) {
 	return list
 }
 
-// Fetch returns the package of a reference. A relative folder begins at dir.
+// Fetch reads the package that ref names from its source. A relative path in ref is resolved against dir.
 func Fetch(ctx context.Context, ref Ref, dir string) (p *Package, err error) {
 	switch ref.Kind {
 	case FromProgram:
@@ -86,6 +86,8 @@ func Fetch(ctx context.Context, ref Ref, dir string) (p *Package, err error) {
 	return p, nil
 }
 
+// fetchBuiltin returns the built-in package that ref names, provided that it satisfies the requested version. The error
+// for an unknown name suggests similar names.
 func fetchBuiltin(ref Ref) (*Package, error) {
 	p := Find(ref.Location)
 	if p == nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Placeholders of an example.
+// MachineType and ConsumerType are the placeholder types that an example uses for the machine and for the consumer of
+// its binding.
 const (
 	MachineType  = "Machine"
 	ConsumerType = "Consumer"
@@ -26,7 +27,8 @@ const KeyFor = "for"
 // Example is the content of example.instances: one machine with the server of a package.
 type Example struct {
 	*load.Result
-	// Machine and Binding are paths; "" if the example has none.
+	// Machine and Binding are the instance paths of the machine and of the binding. Each is empty if the example has
+	// none.
 	Machine, Binding string
 }
 
@@ -52,11 +54,14 @@ func ParseExample(text string) Example {
 // Instance returns the instance at a path.
 func (e Example) Instance(path string) *model.Instance { return model.Find(e.App.Instances, path) }
 
-// With returns the example after edits.
+// With returns a copy of the example with the edits applied.
 func (e Example) With(edits []source.Edit) Example {
 	return ParseExample(source.Apply(e.Files[packages.ExampleFile].Text, edits))
 }
 
+// checkExample returns an error unless the example has exactly one machine, which hosts other instances, and no
+// imports. Apart from the application name, the only data that it may set are the ports and named volumes of that
+// machine.
 func (p *Package) checkExample() error {
 	e := p.Example()
 	if roots := e.App.Instances; e.Unsettled || len(roots) != 1 || roots[0].Component != MachineType ||

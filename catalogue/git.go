@@ -21,11 +21,12 @@ import (
 // git runs the system's git in the folder dir, on a bare repository. Nothing is checked out, so no hook or filter runs.
 type git struct{ dir, repository string }
 
+// run runs git with args, passes input on its standard input, and returns its standard output.
 func (g git) run(ctx context.Context, input string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "git", args...)
 
-	// A hook of the user's repository sets variables that would lead git there. The transport ext runs commands
-	// (git-remote-ext(1)).
+	// If roboconf runs in a hook of the user's repository, these variables would point git at that repository. The
+	// allowed protocols exclude the ext transport, which runs commands (git-remote-ext(1)).
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		name, _, _ := strings.Cut(v, "=")
 		return slices.Contains([]string{"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY"}, name)
@@ -56,6 +57,7 @@ func (g git) run(ctx context.Context, input string, args ...string) ([]byte, err
 	return out, err
 }
 
+// fetchGit fetches the tag of ref into a temporary repository, and reads the package from there.
 func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 	repository, err := os.MkdirTemp("", "roboconf-package-")
 	if err != nil {
@@ -101,7 +103,8 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 	return p, nil
 }
 
-// otherVersion is the error for a tag whose number is not that of the package, as in a repository with several.
+// versionMismatchError is returned for a tag whose version number differs from the version of the package, as happens
+// in a repository with several packages.
 type otherVersion struct {
 	tag string
 	has packages.Manifest
@@ -109,6 +112,7 @@ type otherVersion struct {
 
 func (e otherVersion) Error() string { return e.Words().String() }
 
+// Words returns the error message as a translatable text.
 func (e otherVersion) Words() i18n.Text {
 	return i18n.Textf("the tag %s has version %s of %s", e.tag, e.has.Version, e.has.Name)
 }
@@ -155,7 +159,8 @@ func parseTree(tree string) (list []blob, err error) {
 	return list, nil
 }
 
-// files returns the contents of a tree. git-cat-file(1) prints a line before each, and a line end after it.
+// readBlobs returns the contents of the files in tree, which is the output of git-ls-tree(1). It relies on
+// git-cat-file(1) printing a header line before each file and a newline after it.
 func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
 	list, err := parseTree(tree)
 	if err != nil {
@@ -185,8 +190,9 @@ func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
 	return files, nil
 }
 
-// Latest returns the reference to the newest version at a source that is compatible with a given one. skipped has the
-// reasons why newer tags do not count.
+// Latest returns a reference to the newest version in a git repository that is compatible with the version have. It
+// returns ref unchanged if there is no newer version, or if the source is not a repository. skipped explains why newer
+// tags were ignored.
 func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ Ref, skipped []error, err error) {
 	if ref.Kind != FromGit {
 		return ref, nil, nil

@@ -22,9 +22,9 @@ import (
 // Package is a package that was read and found safe to copy into an application.
 type Package struct {
 	packages.Manifest
-	// Source, Commit and Sum are those of its line in the lock file.
+	// Source, Commit and Sum are the values that the lock file records for the package.
 	Source, Commit, Sum string
-	// Files has regular files only, without hidden ones.
+	// Files holds the regular files of the package. Hidden files are left out.
 	Files fstest.MapFS
 }
 
@@ -33,14 +33,14 @@ func (p *Package) Locked() packages.Locked {
 	return packages.Locked{Name: p.Name, Version: p.Version, Source: p.Source, Commit: p.Commit, Sum: p.Sum}
 }
 
-// Text returns the text of a file; "" if there is none.
+// Text returns the text of a file of the package, or "" if the file does not exist.
 func (p *Package) Text(name string) string {
 	text, _, _ := textfile.Read(p.Files, name) // a missing file has no text
 	return text
 }
 
-// Read reads the package at the top of a file system. It runs nothing of it, and refuses what could reach the host of
-// its user.
+// Read reads the package at the root of fsys. It executes nothing from the package, and rejects any content that could
+// access the user's host.
 func Read(fsys fs.FS) (*Package, error) {
 	if _, err := fs.Lstat(fsys, packages.ManifestFile); errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("it has no file %s, so it is not a package", packages.ManifestFile)
@@ -69,6 +69,8 @@ func Read(fsys fs.FS) (*Package, error) {
 	return p, err
 }
 
+// readFiles copies the files of a package into memory. It rejects symbolic links, invalid names, hidden files in
+// recipes and oversized packages, and skips other hidden files.
 func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 	files := fstest.MapFS{}
 	left := int64(recipe.MaxBytes)
@@ -126,10 +128,12 @@ func nameError(name string) error {
 	return i18n.Errorf("the path %q leaves the package, or cannot be a name on every system", name)
 }
 
-// hostReference matches a reference to something of the user's host. ${file:-x} and the like belong to the shell.
+// hostReference matches a placeholder that is resolved on the user's host, such as ${env:NAME}. It does not match shell
+// expansions such as ${file:-x}.
 var hostReference = regexp.MustCompile(`\$\{(?:exec|file|env|secret|random):[^-=+?][^}\n]*\}?`)
 
-// checkFile refuses what a package must not have. Scripts are free, because they only run on machines.
+// checkFile returns an error if a file has content that is forbidden in packages. Scripts are not checked, because they
+// only run on machines.
 func (p *Package) checkFile(name string) error {
 	ext := strings.ToLower(path.Ext(name))
 	if !slices.Contains([]string{".graph", ".instances", ".properties", ".commands", ".drl", ".measures"}, ext) {
@@ -167,6 +171,7 @@ func (p *Package) graph() *load.Result {
 	return load.Graph(fsys, path.Base(packages.GraphFile), load.Options{})
 }
 
+// checkGraph returns an error if the graph imports a file from outside the package, or declares a machine type.
 func (p *Package) checkGraph() error {
 	r := p.graph()
 	for _, i := range r.Imports() {
@@ -184,7 +189,7 @@ func (p *Package) checkGraph() error {
 	return nil
 }
 
-// Provides returns the facets that the bindings of the package have, the widest first.
+// Provides returns the facets that the bindings of the package have. The most general facet comes first.
 func (p *Package) Provides() (facets []string) {
 	example := p.Example()
 	if example.Binding == "" {
@@ -207,7 +212,7 @@ func (p *Package) Provides() (facets []string) {
 	return facets
 }
 
-// ServiceFacets returns the facets of a component that export something, the widest first.
+// ServiceFacets returns the facets of a component that export variables. The most general facet comes first.
 func ServiceFacets(g *model.Graph, c *model.Component) []*model.Facet {
 	if c == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Kind is a kind of source.
+// Kind is the kind of source that a package comes from.
 type Kind uint8
 
 // The kinds of sources.
@@ -26,22 +26,25 @@ type Ref struct {
 	Kind Kind
 	// Location is the name of a built-in package, a folder with slashes, or the address of a git repository.
 	Location string
-	Dir      string // the folder in the repository; "" for its top
-	Tag      string // of the repository, or the version of a built-in package
+	// Dir is the folder of the package in the repository. It is empty for the root.
+	Dir string
+	// Tag is the git tag, or the requested version of a built-in package.
+	Tag string
 }
 
 var (
 	builtinRef = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9_-]*)(?:@([^/:]+))?$`)
-	// remote matches the addresses of git-fetch(1), GIT URLS: those with a scheme, and the short form for SSH.
+	// remoteAddress matches the addresses in the section GIT URLS of git-fetch(1): URLs with a scheme, and the short
+	// form for SSH.
 	remote = regexp.MustCompile(`^(?:[a-z+]+://|[\w.-]+@[\w.-]+:)`)
-	// localRepository matches the paths that are not folders of packages.
+	// localRepository matches a local path that refers to a git repository rather than to the folder of a package.
 	localRepository = regexp.MustCompile(`\.git(?:@|//)|@(?:[\w-]+/)?v\d+\.\d+\.\d+$`)
-	// tagName is stricter than git-check-ref-format(1).
+	// tagName matches the accepted tag names. It is stricter than git-check-ref-format(1).
 	tagName    = regexp.MustCompile(`^\w[\w./+-]*$`)
 	tagVersion = regexp.MustCompile(`\d+\.\d+\.\d+$`)
 )
 
-// ParseRef parses NAME, FOLDER or REPOSITORY[//FOLDER]@TAG. A bare name always means the program.
+// ParseRef parses NAME, FOLDER or REPOSITORY[//FOLDER]@TAG. A bare name always refers to a built-in package.
 func ParseRef(text string) (Ref, error) {
 	if m := builtinRef.FindStringSubmatch(text); m != nil {
 		return Ref{Kind: FromProgram, Location: strings.ToLower(m[1]), Tag: m[2]}, nil
@@ -58,7 +61,7 @@ func ParseRef(text string) (Ref, error) {
 	return parseGit(text, len(head))
 }
 
-// parseGit parses the reference to a repository, whose first bytes are its scheme or its host.
+// parseGit parses a reference to a git repository. head is the length of the scheme or host at the start of text.
 func parseGit(text string, head int) (Ref, error) {
 	if u, err := url.Parse(text); err == nil && u.User != nil {
 		if _, ok := u.User.Password(); ok {
@@ -111,7 +114,7 @@ func (r Ref) String() string {
 	return text
 }
 
-// At returns the reference to another version in the same repository. Its tag has the same text before the numbers.
+// At returns a reference to version v in the same repository. The new tag keeps the prefix of the current tag.
 func (r Ref) At(v packages.Version) Ref {
 	if r.Kind == FromGit {
 		r.Tag = r.tagPrefix() + v.String()
@@ -119,6 +122,7 @@ func (r Ref) At(v packages.Version) Ref {
 	return r
 }
 
+// tagPrefix returns the part of the tag before the version number, or "v" if the tag does not end with a version.
 func (r Ref) tagPrefix() string {
 	if !tagVersion.MatchString(r.Tag) {
 		return "v"
@@ -137,7 +141,8 @@ func RefOf(l packages.Locked) (Ref, error) {
 // Remote reports whether the reference has the address of a repository, not a path.
 func (r Ref) Remote() bool { return r.Kind == FromGit && remote.MatchString(r.Location) }
 
-// From returns a reference whose relative path begins at the current folder as one that begins at dir.
+// From returns the reference with its relative path rewritten so that it starts at dir instead of the working
+// directory. Built-in, remote and absolute references are returned unchanged.
 func (r Ref) From(dir string) Ref {
 	if r.Kind == FromProgram || r.Remote() || filepath.IsAbs(r.Location) {
 		return r

@@ -17,22 +17,24 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Service is a package to add.
+// Service describes a package to add to an application.
 type Service struct {
-	// Ref is the package. A name may also be that of a facet. A relative path begins at the application.
+	// Ref names the package, or a facet that a package provides. A relative path is resolved against the application
+	// folder.
 	Ref catalogue.Ref
-	// For are the components that get a binding. If there are none, those get one that import the facet in vain.
+	// For lists the components that get a binding. If it is empty, a binding is added for each component that imports
+	// the facet but has no provider yet.
 	For []string
-	// On is the path of the machine for the server; "" for a new one.
+	// On is the path of an existing machine for the server. If it is empty, a new machine is added.
 	On string
-	// As is the name of a new machine, also if the application has such a server already.
+	// As is the name of a new machine. With As, a server is added there even if the application has one elsewhere.
 	As string
 }
 
-// copied are the folders of a package whose files become those of the application.
+// scriptFolders are the folders of a package whose files are copied into the application.
 var copied = []string{"commands", "scheduler", "rules.autonomic", "probes"}
 
-// Add adds a package with its server, unless the application has them, and a binding for each consumer.
+// Add adds a package and its server, unless the application already has them, and then a binding for each consumer.
 func (d *Draft) Add(ctx context.Context, s Service) error {
 	ref, facet := d.resolveFacet(s.Ref)
 	p, err := d.obtain(ctx, ref)
@@ -62,8 +64,9 @@ func (d *Draft) Add(ctx context.Context, s Service) error {
 	return d.bindAll(p, example, server, s.For, facet)
 }
 
-// resolveFacet returns the package for the name of a facet: one of the application that provides it, else the default.
-// facet is "" if the name is not that of a facet.
+// resolveFacet turns a reference that names a facet into a reference to a package that provides the facet. It prefers a
+// package of the application to the default provider. If ref names a package, it is returned unchanged and facet is
+// empty.
 func (d *Draft) resolveFacet(ref catalogue.Ref) (_ catalogue.Ref, facet string) {
 	if ref.Kind != catalogue.FromProgram || catalogue.Find(ref.Location) != nil ||
 		d.Model().Package(ref.Location) != nil {
@@ -87,8 +90,9 @@ func (d *Draft) resolveFacet(ref catalogue.Ref) (_ catalogue.Ref, facet string) 
 	return ref, facet
 }
 
-// server returns the path of the instance that holds bindings, or of the server if there are none. It adds the example
-// unless the application has such an instance.
+// ensureServer returns the path of the package's server: the parent of the bindings, or the first instance on the
+// machine of the example if the package has no bindings. If the application has no such instance, ensureServer first
+// adds the instances of the example and copies the package's scripts.
 func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Service) (string, error) {
 	inside := example.Machine + "/" + example.Instance(example.Machine).Children[0].Name
 	if example.Binding != "" {
@@ -131,7 +135,7 @@ func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Servic
 	return inside, nil
 }
 
-// instancesOf returns the paths of the instances of a component, and of those that extend it.
+// instancesOf returns the paths of the instances of a component and of the components that extend it.
 func (d *Draft) instancesOf(component string) (paths []string) {
 	g := d.graph()
 	super := g.Component(component)
@@ -144,12 +148,12 @@ func (d *Draft) instancesOf(component string) (paths []string) {
 	return paths
 }
 
-// moves maps the paths of an example to those in the application.
+// pathMapping maps the instance paths of an example to the corresponding paths in the application.
 type moves map[string]string
 
 var pathInText = regexp.MustCompile(`(?:/[\w.-]+)+`)
 
-// apply replaces the paths in a text. Of several that match, the longest counts.
+// rewrite returns text with the paths of the example replaced. If several entries match a path, the longest wins.
 func (m moves) apply(text string) string {
 	return pathInText.ReplaceAllStringFunc(text, func(found string) string {
 		for from := found; from != ""; from = model.Parent(from) {
@@ -161,6 +165,7 @@ func (m moves) apply(text string) string {
 	})
 }
 
+// componentsOn returns the components of the direct children of a machine, without duplicates.
 func componentsOn(machine *model.Instance) (names []string) {
 	for _, child := range machine.Children {
 		if !slices.Contains(names, child.Component) {
@@ -170,7 +175,7 @@ func componentsOn(machine *model.Instance) (names []string) {
 	return names
 }
 
-// addMachine adds the machine of an example.
+// addMachine adds the machine of an example to the application, together with its instances.
 func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) {
 	root := example.Instance(example.Machine)
 	name := d.freeName("", cmp.Or(s.As, root.Name))
@@ -221,7 +226,7 @@ func (d *Draft) addToMachine(example catalogue.Example, s Service) (moves, error
 
 	moved := moves{example.Machine: on}
 	for k, child := range root.Children {
-		name := root.Name // "server" would say nothing among others
+		name := root.Name // the name "server" would be meaningless among other instances
 		if k > 0 {
 			name += "-" + child.Name
 		}
@@ -243,7 +248,7 @@ func (d *Draft) addToMachine(example catalogue.Example, s Service) (moves, error
 	return moved, d.mergeData(on, machine, root)
 }
 
-// mergeData gives a machine the ports and volumes of that of an example.
+// mergeData adds the ports and volumes of the example's machine to the machine at the path on.
 func (d *Draft) mergeData(on string, machine, example *model.Instance) error {
 	for _, key := range slices.Sorted(maps.Keys(example.Data)) {
 		added := items(example.Data[key])
@@ -274,8 +279,8 @@ func (d *Draft) mergeData(on string, machine, example *model.Instance) error {
 	return nil
 }
 
-// copyScripts copies the commands, jobs, rules and probes of a package. For a second server, the name of its machine
-// is added to those of files, commands and jobs.
+// copyScripts copies the commands, jobs, rules and probes of a package into the application. For a second server, it
+// appends the name of the server's machine to the names of the files, commands and jobs.
 func (d *Draft) copyScripts(p *catalogue.Package, moved moves) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(p.Files)), func(name string) bool {
 		return !slices.Contains(copied, path.Dir(name))
@@ -297,4 +302,5 @@ func (d *Draft) copyScripts(p *catalogue.Package, moved moves) {
 	}
 }
 
+// stemOf returns the base name of a file without its extension.
 func stemOf(file string) string { return strings.TrimSuffix(path.Base(file), path.Ext(file)) }

@@ -18,46 +18,51 @@ import (
 // AppPackage is the package that runs the lines of a Procfile.
 const AppPackage = "app"
 
-// Lines of a Procfile with a meaning.
+// webProcess and releaseProcess are the process names that have a special meaning in a Procfile.
 const (
 	web     = detect.WebProcess
 	release = detect.ReleaseProcess
 )
 
-// backendFacet is what a balancer imports.
+// backendFacet is the facet that a load balancer imports from the web processes.
 const backendFacet = "http-backend"
 
-// NoBalancer is the value of App.Balancer for none.
+// NoBalancer is the value of App.Balancer that requests no load balancer.
 const NoBalancer = "none"
 
-// App is a program to add.
+// App describes a user's program that AddApp adds to an application.
 type App struct {
-	// Name is that of its component; "" for one after the application.
+	// Name is the name of the program's component. If it is empty, it is derived from the name of the application.
 	Name string
-	// Source is its folder, relative to the application; "" to look for it.
+	// Source is the program's folder, relative to the application. If it is empty, AddApp searches for it.
 	Source string
-	// Form is "" for the one that it has, or else for one that works.
+	// Form says how the program is deployed. If it is empty, the program keeps its current form, or AddApp chooses one
+	// that works.
 	Form Form
-	// Start and Program are detect.Choices.Start and App; "" for those of the last time.
+	// Start and Program are passed on as detect.Choices.Start and detect.Choices.App. If one is empty, its value from
+	// the previous AddApp is used.
 	Start, Program string
-	// Needs are facets or packages that it gets a binding of. For nil, a new image gets what its drivers suggest.
+	// Needs lists the facets or packages for which the program gets a binding. If it is nil, a new image gets the
+	// services that the program's drivers suggest.
 	Needs []catalogue.Ref
-	// Packages are Debian packages besides those that its files suggest.
+	// Packages lists Debian packages to install in addition to those that the program's files suggest.
 	Packages []string
-	// Count is the number of web processes; 0 for one.
+	// Count is the number of web processes. Zero means one.
 	Count int
-	// Cron has the times of the processes that are scheduled tasks.
+	// Cron maps the name of each process that is a scheduled task to its cron expression.
 	Cron map[string]string
-	// Balancer is the package in front of the web processes; "" for one that the application has, else haproxy.
+	// Balancer is the package of the load balancer in front of the web processes. If it is empty, the application's
+	// existing balancer is used, or else haproxy.
 	Balancer string
-	// Port is the port of the host for the balancer, or a range; "" for the one that it has, or the usual range.
+	// Port is the host port, or range of ports, at which the balancer is published. If it is empty, the balancer keeps
+	// its current port or gets the default range.
 	Port string
-	// On is the path of a machine for all processes; "" for new ones.
+	// On is the path of an existing machine for all processes. If it is empty, new machines are added.
 	On string
 }
 
-// AddApp adds a component for each process of a program, with instances, services and a balancer. For an application
-// that is there already, it adds what is missing, and removes the processes whose lines are gone.
+// AddApp adds a component for each process of a program, together with instances, services and a load balancer. If the
+// program was added before, AddApp adds what is missing and removes the processes that are no longer in its Procfile.
 func (d *Draft) AddApp(ctx context.Context, a App) error {
 	named := a.Name != ""
 
@@ -114,7 +119,7 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 	return err
 }
 
-// obtainFor copies the package that the form of a program needs.
+// ensureFormPackage copies the package that the program's form needs into the application.
 func (d *Draft) obtainFor(ctx context.Context, p *program) error {
 	name := AppPackage
 	if p.Form == ImageForm {
@@ -125,6 +130,8 @@ func (d *Draft) obtainFor(ctx context.Context, p *program) error {
 	return err
 }
 
+// resolveAppName sets a.Name to its default if it is empty, and then validates the name and the number of web
+// processes.
 func (d *Draft) nameApp(a *App) error {
 	g := d.graph()
 	a.Name = cmp.Or(a.Name, camel(d.Model().App.Descriptor.Name))
@@ -140,7 +147,7 @@ func (d *Draft) nameApp(a *App) error {
 	return nil
 }
 
-// Sources returns the source folders of the programs that AddApp has added, by their components.
+// Sources returns the source folder of each program that AddApp has added, keyed by the program's component.
 func (d *Draft) Sources() map[string]string {
 	all := map[string]string{}
 	for _, c := range d.graph().Components() {
@@ -154,7 +161,9 @@ func (d *Draft) Sources() map[string]string {
 	return all
 }
 
-// checkSource keeps a second application from taking the place of the first by mistake.
+// checkSource prevents a program from accidentally replacing another program of the same name that has a different
+// source folder. If the user chose the name explicitly, which named says, the replacement only needs confirmation.
+// checkSource also adds a note if the source is inside the folder of another program.
 func (d *Draft) checkSource(p *program, named bool) error {
 	sources := d.Sources()
 	for _, dir := range sources { // any order: the note is the same
@@ -176,9 +185,11 @@ func (d *Draft) checkSource(p *program, named bool) error {
 	return nil
 }
 
+// programTemplate declares the base component that all processes of a program extend.
 const programText = "# What the processes of %s have in common.\n%[1]s {\n\t%s: %s;\n}\n"
 
-// declareApp declares the components that are missing, and returns their processes. It writes the recipes of all.
+// declareApp declares the missing components of a program, and writes the recipes of all its components. It returns the
+// names of the processes that it has declared.
 func (d *Draft) declareApp(p *program) (added []string, err error) {
 	if d.graph().Component(p.Name) == nil {
 		property, value := p.Form.basis()
@@ -224,7 +235,8 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 	return added, err
 }
 
-// role returns the facet of the component of a process, and the end of its exports.
+// facetAndExports returns the facet for the component of a process, and the text to append to its exports. Both may be
+// empty.
 func (p *program) role(process string) (facet, exports string) {
 	switch {
 	case p.Form == ImageForm && process == web:
@@ -240,7 +252,7 @@ func (p *program) role(process string) (facet, exports string) {
 	return "app-worker", ""
 }
 
-// awaitRelease lets the processes that were there before a release job wait for it too.
+// addReleaseImports makes the existing processes of a program import its new release job, so that they wait for it too.
 func (d *Draft) awaitRelease(p *program) error {
 	job := p.component(release)
 	for _, line := range p.processes {
@@ -258,8 +270,8 @@ func (d *Draft) awaitRelease(p *program) error {
 	return nil
 }
 
-// addServices binds the services that the user named. Without any, a new image gets those that its drivers suggest, and
-// other programs a hint.
+// addServices adds a binding for each service that the user named. If the user named none, a new image gets the
+// services that its drivers suggest, and any other program only gets a hint.
 func (d *Draft) addServices(ctx context.Context, p *program) error {
 	needs := p.Needs
 	if needs == nil && p.description != nil {
@@ -296,7 +308,8 @@ func (d *Draft) importsFrom(component string, p *catalogue.Package) bool {
 	})
 }
 
-// addBalancer adds a balancer, unless a component of the application imports the web processes already.
+// addBalancer adds the load balancer package with the given name. With an empty name it adds haproxy, unless the
+// application already has a balancer. With NoBalancer it does nothing.
 func (d *Draft) addBalancer(ctx context.Context, name string) error {
 	if name == NoBalancer {
 		return nil
@@ -314,14 +327,14 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 	}
 
 	if !slices.ContainsFunc(d.graph().Components(), d.balances) {
-		// A type of the application with the same name hides that of the package.
+		// This also happens if a type of the application hides the package's type of the same name.
 		return cmp.Or(d.verify(), i18n.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer))
 	}
 
 	return nil
 }
 
-// addRepair writes a rule that replaces lost machines, unless a rule repairs already.
+// ensureRepairRule adds a rule that replaces lost machines, unless a script already uses @repair.
 func (d *Draft) addRepair() {
 	if slices.ContainsFunc(d.Model().App.Scripts,
 		func(s model.Script) bool { return strings.Contains(s.Text, "@repair") }) {

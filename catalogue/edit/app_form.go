@@ -23,7 +23,7 @@ const (
 	ImageForm Form = "image"
 )
 
-// basis returns the property that the common component of the processes has in a form.
+// baseProperty returns the property that the base component of a program's processes has in this form.
 func (f Form) basis() (property, value string) {
 	if f == ImageForm {
 		return "installer", "script"
@@ -31,7 +31,7 @@ func (f Form) basis() (property, value string) {
 	return "extends", "App"
 }
 
-// formOf returns the form of a component that AddApp has declared; "" for any other.
+// formOf returns the form of a component that AddApp has declared, or "" for any other component.
 func (d *Draft) formOf(name string) Form {
 	switch c := d.graph().Component(name); {
 	case c != nil && c.Extends.Name == "App":
@@ -42,17 +42,19 @@ func (d *Draft) formOf(name string) Form {
 	return ""
 }
 
-// library matches the Debian packages of the libraries of a language, by the naming policies of its maintainers, and
-// those of a compiler. Any other line of an Aptfile leaves the dependencies of a program missing.
+// libraryPackage matches the Debian packages of language libraries, following their maintainers' naming policies, and
+// the packages of a compiler. Other entries of an Aptfile do not provide a program's dependencies.
 var library = regexp.MustCompile(`^(python3|node|ruby|php[\d.]*)-|^lib.*-(java|perl)$|` +
 	`^(golang|rails|gunicorn|uvicorn|celery)`)
 
-// supplied reports whether the user provides the dependencies of a program in the source form.
+// userSuppliesDependencies reports whether the user provides the dependencies of a program in the source form, through
+// extra packages, a build script, or libraries in the Aptfile.
 func (p *program) supplied() bool {
 	return len(p.Packages) > 0 || p.buildScript() != "" || slices.ContainsFunc(p.aptPackages(), library.MatchString)
 }
 
-// lacksDependencies reports whether the source of a program does not run with the Debian packages that it suggests.
+// lacksDependencies reports whether the program needs more than the Debian packages that its files and commands
+// suggest.
 func (p *program) lacksDependencies() bool {
 	if p.description == nil || !p.description.Installs {
 		return false
@@ -63,14 +65,15 @@ func (p *program) lacksDependencies() bool {
 		return true
 	}
 
-	// Debian has the programs of the Procfile, such as gunicorn. So only the imports of Python's code count.
+	// Debian has packages for the commands of the Procfile, such as gunicorn, so only the imports in the Python code
+	// matter.
 	code := slices.DeleteFunc(slices.Clone(p.project.Files), func(name string) bool { return path.Ext(name) != ".py" })
 	alone, err := detect.Describe(all.Languages(), detect.NewProject(p.fsys, code, detect.Choices{Start: "true"}))
 	return err == nil && alone.Installs
 }
 
-// chooseForm returns the form that the user chose or that the application has. Otherwise it is the source form where
-// that works, because it runs on hosts too.
+// chooseForm returns the form that the user chose, or else the form that the program already has. For a new program it
+// prefers the source form wherever that works, because the source form also runs on plain hosts.
 func (p *program) chooseForm() Form {
 	switch {
 	case p.Form != "" || p.previous != "":
@@ -88,7 +91,7 @@ func (p *program) chooseForm() Form {
 	return SourceForm
 }
 
-// checkForm refuses the options that the form of a program lacks.
+// checkForm returns an error if the form is unknown, or if an option was given that the form does not support.
 func (p *program) checkForm() error {
 	switch {
 	case p.Form != SourceForm && p.Form != ImageForm:
@@ -104,7 +107,7 @@ func (p *program) checkForm() error {
 	return nil
 }
 
-// noteForm says what the form of a program means, and how to get the other one.
+// noteForm adds a note that explains the limits of the program's form, and how to switch to the other form.
 func (d *Draft) noteForm(p *program) {
 	switch {
 	case p.Form == ImageForm && p.previous != ImageForm:
@@ -125,8 +128,9 @@ func (d *Draft) noteForm(p *program) {
 	}
 }
 
-// leaveForm removes the processes of an application that gets another form. The program keeps their number and their
-// schedules, and the application its bindings.
+// switchForm removes the processes of a program whose form changes, and updates its base component. It stores the
+// number of web processes and the schedules in p, so that they are recreated. The bindings are kept. If the form is
+// unchanged, switchForm does nothing.
 func (d *Draft) leaveForm(p *program) error {
 	if p.previous == "" || p.previous == p.Form {
 		return nil

@@ -22,25 +22,27 @@ import (
 
 const generatedFormat = 1
 
-// generated is what AddApp last generated for an image. It tells the user's edits from changes of the program. Texts
-// are kept as lines, so that version control shows small differences.
+// generatedImage records the files that AddApp last generated for an image. It is used to distinguish the user's edits
+// from changes to the program. Texts are stored as lines, so that version control shows small diffs.
 type generated struct {
 	Format int `json:"format"`
-	// Source, Start and Program are those of App.
+	// Source, Start and Program are copied from App.
 	Source     string   `json:"source"`
 	Start      string   `json:"start,omitempty"`
 	Program    string   `json:"app,omitempty"`
 	Dockerfile []string `json:"dockerfile,omitempty"`
-	// LabDotenv is set for new images. The environments of earlier ones go on reading .env.
+	// LabDotenv restricts .env to the lab. It is set for new images, while older images continue to read .env in
+	// environments too.
 	LabDotenv bool `json:"labDotenv,omitempty"`
-	// Recipes are by process. They lack the variables of its services, which Bound has.
+	// Recipes holds the recipe of each process, without the variables of its services. Bound holds those variables.
 	Recipes map[string][]string `json:"recipes"`
 	Bound   map[string][]string `json:"bound,omitempty"`
-	// Services has the variables that each service would get, so that another one is added without reading the program.
+	// Services holds the variables that the program reads for each possible service, so that a service can be added
+	// without analysing the program again.
 	Services map[detect.Service]map[string]string `json:"services"`
 }
 
-// generatedFile returns the name of the file that has the generated of an application.
+// generatedFile returns the path of the file that stores the generatedImage of a program.
 func generatedFile(app string) string { return path.Join("graph", app, ".generated.json") }
 
 func recipeOf(component string) string { return path.Join("graph", component, load.RecipeFile) }
@@ -59,6 +61,7 @@ func joined(lines []string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
+// readGenerated reads the record of what AddApp last generated for a program.
 func readGenerated(fsys fs.FS, app string) (g generated, err error) {
 	file := generatedFile(app)
 	data, err := fs.ReadFile(fsys, file)
@@ -78,7 +81,7 @@ func readGenerated(fsys fs.FS, app string) (g generated, err error) {
 	return g, nil
 }
 
-// texts returns the generated files of an application by their names.
+// generatedTexts returns the text of the Dockerfile and of each recipe in g, keyed by file name.
 func (d *Draft) texts(app string, g generated) map[string]string {
 	texts := map[string]string{dockerfileOf(app): joined(g.Dockerfile)}
 	for process, recipe := range g.Recipes { // any order: each has its own name
@@ -87,8 +90,9 @@ func (d *Draft) texts(app string, g generated) map[string]string {
 	return texts
 }
 
-// update brings the files of an image from what was generated last to what is generated now, with the variables of its
-// present services. The user's edits stay.
+// mergeGenerated updates the files of an image with a three-way merge of the previously generated files, the files in
+// the draft, and the newly generated files. The user's edits are kept. The recipes get the variables of the services
+// that are currently bound, and the new record is saved.
 func (d *Draft) update(app string, now generated) error {
 	last, err := readGenerated(d.files, app)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -137,7 +141,8 @@ func (d *Draft) update(app string, now generated) error {
 	return nil
 }
 
-// bound returns the lines that give each process the services that it imports.
+// serviceVariableLines returns, for each process, the recipe lines that set the variables of the services that the
+// process imports.
 func (d *Draft) bound(app string, g generated) map[string][]string {
 	all := map[string][]string{}
 	for process := range g.Recipes { // any order: each has its own entry
@@ -163,7 +168,8 @@ func (d *Draft) bound(app string, g generated) map[string][]string {
 	return all
 }
 
-// serviceOf returns the service that answers an import of a component; "" for another import.
+// serviceOf returns the kind of service that satisfies an import of a component, or "" if the import is not for a known
+// service.
 func (d *Draft) serviceOf(c *model.Component, i model.Import) detect.Service {
 	usual, err := detect.ServiceNamed(i.Prefix)
 	if err != nil {
@@ -173,7 +179,7 @@ func (d *Draft) serviceOf(c *model.Component, i model.Import) detect.Service {
 	for _, at := range (binder{Draft: d, prefixes: []string{i.Prefix}}).providers(c) {
 		provider := d.graph().Component(model.Find(d.Model().App.Instances, at).Component)
 		if p := d.Model().PackageOf(provider.File); p != nil {
-			s, _ := detect.ServiceNamed(p.Name) // "" for a package of the user
+			s, _ := detect.ServiceNamed(p.Name) // empty for a user's own package
 			return cmp.Or(s, usual)
 		}
 	}
@@ -181,7 +187,8 @@ func (d *Draft) serviceOf(c *model.Component, i model.Import) detect.Service {
 	return usual
 }
 
-// updateImages gives the images of AddApp the variables of the services that have come, and takes those that are gone.
+// updateImages updates every image that AddApp generated: it adds the variables of newly bound services, and removes
+// the variables of services that are no longer bound.
 func (d *Draft) updateImages() error {
 	for _, c := range d.graph().Components() {
 		if d.formOf(c.Name) != ImageForm {
@@ -201,8 +208,8 @@ func (d *Draft) updateImages() error {
 	return nil
 }
 
-// Outdated returns why an image that AddApp added to the model in a folder no longer matches its program, with the fix;
-// "" if all do.
+// Outdated checks whether the images that AddApp added to the model in dir still match their programs. It returns a
+// message for the first image that does not, with the command that fixes it, or "" if all match.
 func Outdated(ctx context.Context, dir string) i18n.Text {
 	files, _ := fs.Glob(os.DirFS(dir), generatedFile("*")) // the pattern is valid
 	if len(files) == 0 {
@@ -211,7 +218,7 @@ func Outdated(ctx context.Context, dir string) i18n.Text {
 
 	d, err := read(dir)
 	if err != nil {
-		return "" // check reports the mistakes of a model
+		return "" // errors in the model are reported by roboconf check
 	}
 
 	for _, file := range files {

@@ -30,7 +30,8 @@ import (
 // dockerfileOf returns the name of the generated Dockerfile of an application.
 func dockerfileOf(app string) string { return path.Join("graph", app, "Dockerfile") }
 
-// convert computes the Dockerfile and the recipes of a program as roboconf init does, and adapts them.
+// generateImage computes the Dockerfile and the recipes of a program as roboconf init does, adapts them to the
+// application, and stores them in p.generated. It also replaces p.processes with the processes of the image.
 func (d *Draft) convert(ctx context.Context, p *program) error {
 	described, err := p.forImage()
 	if err != nil {
@@ -67,7 +68,7 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 		Services:   p.services(),
 	}
 
-	last, err := readGenerated(d.files, p.Name) // update reports a damaged file
+	last, err := readGenerated(d.files, p.Name) // mergeGenerated reports a damaged file
 	p.generated.LabDotenv = err != nil || last.LabDotenv
 
 	p.processes = nil
@@ -84,7 +85,9 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 	return nil
 }
 
-// forImage returns the description that an image is made from. It has no services, because AddApp binds them itself.
+// describeForImage returns the description from which the image is generated. The description lists no services,
+// because AddApp binds them itself. describeForImage also records the secret variables in p.secrets and adds warnings
+// to p.project. If the program has its own Dockerfile, it first replaces p.project and p.description.
 func (p *program) forImage() (*compose.Program, error) {
 	_, noStart := errors.AsType[*detect.NoStartError](p.failure)
 	switch {
@@ -124,7 +127,8 @@ func (p *program) forImage() (*compose.Program, error) {
 
 	for _, name := range slices.Sorted(maps.Keys(own.Env)) {
 		if strings.HasPrefix(own.Env[name], detect.Secret) {
-			// Each instance gets its own random value, so all take that of the release, which has only one.
+			// Each instance would get its own random value, so all processes import the value from the release job,
+			// which has only one instance.
 			p.secrets = append(p.secrets, name)
 			own.Release = cmp.Or(own.Release, "true")
 		}
@@ -133,7 +137,8 @@ func (p *program) forImage() (*compose.Program, error) {
 	return &compose.Program{Description: &own, Project: p.project, Dockerfile: p.dockerfile}, nil
 }
 
-// services returns the variables that the program reads for each built-in package.
+// serviceVariables returns, for each built-in service, the environment variables from which the program reads its
+// connection settings.
 func (p *program) services() map[detect.Service]map[string]string {
 	variables := map[detect.Service]map[string]string{}
 	for _, builtin := range catalogue.Builtin() {
@@ -144,8 +149,9 @@ func (p *program) services() map[detect.Service]map[string]string {
 	return variables
 }
 
-// adapt returns the recipe of a process with the paths and names of the application. It publishes no port, because that
-// is the part of the balancer.
+// adaptRecipe returns the generated recipe of a process, rewritten to use the paths and component names of the
+// application. The recipe publishes no port, because the load balancer does that. For the web process, adaptRecipe also
+// sets p.port.
 func (p *program) adapt(text string, s compose.Service, app *compose.Application) string {
 	dir, _ := filepath.Rel(p.root(), p.dir) // both are absolute
 	dir = strings.ReplaceAll(filepath.ToSlash(dir), "$", "$$")
@@ -199,7 +205,8 @@ func withoutKeys(text string, keys ...string) string {
 	return text
 }
 
-// ownCommands returns a finding with the commands of add app in place of those of init.
+// rewriteInitHints returns a finding in which the suggested roboconf init commands are replaced by their roboconf add
+// app equivalents.
 func (p *program) ownCommands(text i18n.Text) i18n.Text {
 	pairs := []string{
 		", which is published", "", "run roboconf init --port NUMBER", "name that with EXPOSE",
@@ -266,7 +273,8 @@ func (d *Draft) writeImage(p *program) error {
 	return nil
 }
 
-// exportPort gives balancers the port that the recipe of the web process names now.
+// syncExportedPort updates the port that the web component exports to load balancers, so that it matches the port in
+// the recipe.
 func (d *Draft) exportPort(p *program) error {
 	c := d.graph().Component(p.component(web))
 
@@ -277,7 +285,7 @@ func (d *Draft) exportPort(p *program) error {
 
 	port, _, err := image.ParseWeb(spec.Values[image.KeyWeb])
 	at := slices.IndexFunc(c.Exports, named("port"))
-	if err != nil || at < 0 || !c.Exports[at].Value.Set { // the user has taken that over
+	if err != nil || at < 0 || !c.Exports[at].Value.Set { // the user manages the port
 		return nil
 	}
 

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// instantiateApp adds the instances of new processes but the release job, and the schedules of new tasks.
+// instantiateApp adds instances for the processes in added, except for the release job, and writes the schedules of the
+// new tasks.
 func (d *Draft) instantiateApp(p *program, added []string) error {
 	if slices.Contains(added, web) {
 		if err := d.instantiateWeb(p); err != nil {
@@ -54,6 +55,8 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 	return nil
 }
 
+// instantiateWeb adds the instances of the web process. If another program already uses the load balancer, the new
+// instances get a host name of their own.
 func (d *Draft) instantiateWeb(p *program) error {
 	machine, err := d.appMachine(p, web, p.Count)
 	if err != nil {
@@ -66,7 +69,7 @@ func (d *Draft) instantiateWeb(p *program) error {
 	}
 
 	text := instanceText(p.component(web), d.freeName(machine, web), count)
-	if p.Balancer != NoBalancer && d.hasBackends() { // a balancer would mix the requests of both
+	if p.Balancer != NoBalancer && d.hasBackends() { // otherwise the balancer would mix the requests of both programs
 		host := identifier(p.Name) + ".localhost"
 		text = strings.TrimSuffix(text, "}\n") + "\thost: " + host + ";\n}\n"
 		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s",
@@ -76,7 +79,7 @@ func (d *Draft) instantiateWeb(p *program) error {
 	return d.instantiate(machine, text)
 }
 
-// hasBackends reports whether the application has instances for a balancer.
+// hasBackends reports whether the application has instances to which a load balancer can send requests.
 func (d *Draft) hasBackends() bool {
 	f := d.graph().Facet(backendFacet)
 	return f != nil && slices.ContainsFunc(d.graph().Members(f), func(c *model.Component) bool {
@@ -84,8 +87,9 @@ func (d *Draft) hasBackends() bool {
 	})
 }
 
-// appMachine returns the path of the machine for a process, and adds it if it is missing. Of copies it returns the
-// first. In the source form, all but the web processes share one.
+// ensureProcessMachine returns the path of the machine for a process, and adds the machine if it is missing. If it adds
+// several replicas, it returns the path of the first. In the source form, all processes except the web process share
+// one machine.
 func (d *Draft) appMachine(p *program, process string, count int) (string, error) {
 	holds := p.Name
 	if p.Form == ImageForm {
@@ -122,7 +126,8 @@ func (d *Draft) appMachine(p *program, process string, count int) (string, error
 	return "", i18n.Errorf("the machine %s cannot be added: %w", name, d.verify())
 }
 
-// chosenMachine returns the path of App.On, and lets it hold a component.
+// prepareChosenMachine returns the path of the machine that App.On names, after allowing the given component as a child
+// of its type.
 func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
 	on, machine, err := d.machineAt(p.On)
 	if err != nil {
@@ -146,6 +151,7 @@ func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
 	return on, d.allow(g.Component(machine.Component), []string{holds})
 }
 
+// instanceText returns the source text of an instance block. It has a count property only if count is above one.
 func instanceText(component, name string, count int) string {
 	text := "instance of " + component + " {\n\tname: " + name + ";\n"
 	if count > 1 {
@@ -154,14 +160,16 @@ func instanceText(component, name string, count int) string {
 	return text + "}\n"
 }
 
-// taskFiles returns the name of the command of a task, its file, and the file of its schedule.
+// taskFiles returns the name of the command that runs a task, the path of the command's file, and the path of the
+// task's schedule.
 func taskFiles(app, process string) (command, script, job string) {
 	command = identifier(app + "-" + process)
 	return command, path.Join("commands", command+".commands"), path.Join("scheduler", command+".properties")
 }
 
-// schedule writes the command of a task and its job. The task has no instance in the files, because each up would run
-// that. An image gets a machine for each run, because a container has nothing to do without its program.
+// scheduleTask writes the command that runs a task, and the scheduler job that calls it. The task gets no instance in
+// the model, because every roboconf up would run that instance. In the image form, each run creates a machine, because
+// a container has nothing to do without its program.
 func (d *Draft) schedule(p *program, process string) error {
 	command, script, job := taskFiles(p.Name, process)
 	name := identifier(process)
@@ -192,6 +200,7 @@ func (d *Draft) schedule(p *program, process string) error {
 	return nil
 }
 
+// taskCommand is the template of the command that runs a task once. scheduleTask replaces PATH, CREATE and TASK.
 const taskCommand = `# Runs the task once. A run that failed has left its instance, with its output in roboconf logs.
 if exists PATH undeploy all PATH
 if exists PATH wait until PATH is not deployed for at most 1m

@@ -12,7 +12,7 @@ import (
 // balancerPort is the port on which the balancers of the catalogue listen.
 const balancerPort = 80
 
-// setPort publishes the balancer at a port of the host, or at the first free one of a range.
+// setBalancerPort publishes the load balancer at the given host port, or at the first free port of the given range.
 func (d *Draft) setPort(host string) error {
 	if _, _, ok := model.ParsePortRange(host); !ok {
 		return i18n.Errorf("%q is no port; write a number up to 65535, or a range such as 8080-8179", host)
@@ -42,7 +42,7 @@ func (d *Draft) setPort(host string) error {
 		"write data.machine.ports in the instance of the machine", host)
 }
 
-// withHostPort returns a published port with another port of the host.
+// withHostPort returns the port mapping item with its host port replaced by host.
 func withHostPort(item, host string) string {
 	parts := strings.Split(item, ":")
 	return strings.Join(slices.Concat(parts[:max(0, len(parts)-2)], []string{host, parts[len(parts)-1]}), ":")

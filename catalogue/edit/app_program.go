@@ -24,35 +24,39 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// program is an App with what its files say. Its Source is clean and has slashes, and its Form is set.
+// program is an App together with what was found in its source files. Its Source is a clean path with forward slashes,
+// and its Form is always set.
 type program struct {
 	App
-	// previous is the form that it had before; "" if it is new.
+	// previousForm is the form that the program had before this edit. It is empty for a new program.
 	previous Form
-	// tasks are its processes that have a schedule already.
+	// scheduledTasks lists the processes that already have a schedule.
 	tasks []string
-	// components are those that its processes have already.
+	// components maps each process that already has a component to the name of that component.
 	components map[string]string
-	// model and dir are the folders of the application and of the source, absolute and without links.
+	// modelDir and dir are the folders of the application and of the program's source. Both are absolute, with symbolic
+	// links resolved.
 	model, dir string
 	fsys       fs.FS
-	dockerfile string // its own one, as an absolute path; "" for none
+	// dockerfile is the absolute path of the program's own Dockerfile, or "" if it has none.
+	dockerfile string
 
 	project *detect.Project
-	// description is nil if no language recognises it, or after the failure.
+	// description is nil if no language recognises the program, or if the detection failed with detectErr.
 	description *detect.Description
 	failure     error
 	processes   []process
 
-	// These are for the image form: the processes without an instance, the port of the web process, the variables whose
-	// values are random, and the files to write.
+	// The following fields are only used for the image form. They hold the processes that get no instance, the port of
+	// the web process, the variables with random values, and the files to write.
 	manual    []string
 	port      uint16
 	secrets   []string
 	generated generated
-	debian    debian.Release // of its generated Dockerfile
+	debian    debian.Release // the base release of the generated Dockerfile
 }
 
+// component returns the name of the component that runs a process, or the name that a new component would get.
 func (p *program) component(process string) string {
 	return cmp.Or(p.components[process], p.Name+camel(process))
 }
@@ -77,13 +81,14 @@ func (p *program) text(name string) string {
 	return text
 }
 
-// place returns a line of the source as it is named from the application.
+// sourceLocation formats a location in the program's source, with a path that is relative to the application.
 func (p *program) place(at detect.SourceLine) string {
 	at.File = path.Join(p.Source, at.File)
 	return at.String()
 }
 
-// readProgram reads the source of an application, and chooses its form.
+// readProgram analyses the source of a program and chooses its form. For the image form it also computes the generated
+// files. For a new program it may add an ignore file to the draft.
 func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) {
 	p = &program{App: a, previous: d.formOf(a.Name), debian: d.debian()}
 	p.Cron = map[string]string{}
@@ -157,7 +162,8 @@ func (p *program) names() (names []string) {
 	return names
 }
 
-// describe recognises the language of a program.
+// detectLanguage lists the files of a program and detects its language. It sets p.project, p.description and
+// p.detectErr.
 func (d *Draft) describe(ctx context.Context, p *program) {
 	var without []string
 	if inner, err := filepath.Rel(p.dir, p.model); err == nil && inner != "." && filepath.IsLocal(inner) {
@@ -185,7 +191,8 @@ func (d *Draft) describe(ctx context.Context, p *program) {
 	}
 }
 
-// checkOptions refuses the options for processes that a program lacks.
+// checkOptions returns an error if a schedule is invalid, or if an option refers to a process that the program does not
+// have.
 func (p *program) checkOptions() error {
 	file := path.Join(p.Source, procfile)
 	tasks := slices.DeleteFunc(p.names(), func(name string) bool { return name == web || name == release })
@@ -206,7 +213,8 @@ func (p *program) checkOptions() error {
 	return nil
 }
 
-// findSource sets the folder of a program: the one that the user named, else the one that it has, else a usual one.
+// findSource sets the folder fields of p, and looks for the program's own Dockerfile. It uses the folder that the user
+// named, or else the program's current folder, or else the default from UsualSource.
 func (d *Draft) findSource(p *program) (err error) {
 	p.model, err = resolved(d.dir)
 	if err != nil {
@@ -226,7 +234,7 @@ func (d *Draft) findSource(p *program) (err error) {
 	info, err := os.Stat(from)
 	if err != nil {
 		return i18n.Errorf("there is no folder %s", from)
-	} else if !info.IsDir() { // such as its Procfile
+	} else if !info.IsDir() { // for example, the user named the Procfile
 		from = filepath.Dir(from)
 	}
 
@@ -253,8 +261,9 @@ func (d *Draft) findSource(p *program) (err error) {
 	return nil
 }
 
-// UsualSource returns the folder of the program of an application; "" if there is none. Beside a manifest, a folder src
-// is only a part of the program, unless it has the Procfile. A model of roboconf init has none.
+// UsualSource returns the default source folder of the application's program, "src" or ".", or "" if neither contains a
+// program. If the application folder has a manifest, src is only a part of that program, unless src contains the
+// Procfile. A model that roboconf init created has no default source.
 func (d *Draft) UsualSource() string {
 	in := func(dir string) fs.FS { return os.DirFS(filepath.Join(d.dir, dir)) }
 	for _, dir := range []string{"src", "."} {
@@ -275,7 +284,7 @@ func (d *Draft) UsualSource() string {
 	return ""
 }
 
-// root returns the folder at which the paths of images start.
+// projectRoot returns the folder to which the paths in image recipes are relative.
 func (p *program) root() string {
 	if filepath.Base(p.model) == image.ModelFolder {
 		return filepath.Dir(p.model)
@@ -283,8 +292,8 @@ func (p *program) root() string {
 	return p.model
 }
 
-// FindManifest returns the manifest of a language in a folder, or else its Procfile; "" if it has none. With weak,
-// source files such as app.py count in place of manifests.
+// FindManifest returns the name of a language manifest at the root of fsys, or else the name of the Procfile, or "" if
+// there is neither. If weak is true, it looks for source files such as app.py instead of manifests.
 func FindManifest(fsys fs.FS, weak bool) string {
 	if name := findManifest(fsys, weak); name != "" || !isFile(fsys, procfile) {
 		return name
@@ -292,10 +301,10 @@ func FindManifest(fsys fs.FS, weak bool) string {
 	return procfile
 }
 
-// findManifest is FindManifest without a Procfile for the lack of a manifest.
+// findLanguageManifest is like FindManifest, but does not fall back to the Procfile.
 func findManifest(fsys fs.FS, weak bool) string {
 	var p detect.Project
-	entries, _ := fs.ReadDir(fsys, ".") // a folder that cannot be read has none
+	entries, _ := fs.ReadDir(fsys, ".") // an unreadable folder counts as empty
 	for _, e := range entries {
 		if !e.IsDir() {
 			p.Files = append(p.Files, e.Name())
@@ -324,7 +333,7 @@ func resolved(dir string) (string, error) {
 	return filepath.EvalSymlinks(dir)
 }
 
-// below reports whether a path is a folder, or inside of it.
+// isWithin reports whether the path name is dir itself or is inside dir.
 func below(dir, name string) bool {
 	inner, err := filepath.Rel(dir, name)
 	return err == nil && filepath.IsLocal(inner)

@@ -10,13 +10,14 @@ import (
 // workMachine returns the path of the machine for the workers and tasks of an application in the source form.
 func workMachine(app string) string { return "/" + identifier(app) + "-work" }
 
-// balances reports whether a component is a balancer with instances.
+// isActiveBalancer reports whether a component is a load balancer that has at least one instance.
 func (d *Draft) balances(c *model.Component) bool {
 	return slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == backendFacet }) &&
 		len(d.instancesOf(c.Name)) > 0
 }
 
-// balancerMachine returns the single machine that Add has made for one of some balancers; nil if there is none.
+// balancerMachine returns the unreplicated machine that Add created for a load balancer whose component is accepted by
+// the filter, or nil if there is none.
 func (d *Draft) balancerMachine(among func(component string) bool) *model.Instance {
 	for _, machine := range d.Model().App.Instances {
 		for _, i := range machine.Children {
@@ -31,8 +32,9 @@ func (d *Draft) balancerMachine(among func(component string) bool) *model.Instan
 	return nil
 }
 
-// instantiateRelease adds the release job. In the source form it joins the workers, or else the balancer. A machine of
-// the web processes would not do, because count and replicate copy all that is on it.
+// instantiateRelease adds the instance of the release job. In the source form, the job shares the machine of the
+// workers, or else the machine of the load balancer. A machine of the web processes is not suitable, because count and
+// replicate copy everything on it.
 func (d *Draft) instantiateRelease(p *program) error {
 	machine, err := d.releaseMachine(p)
 	if err != nil {
@@ -41,6 +43,8 @@ func (d *Draft) instantiateRelease(p *program) error {
 	return d.instantiate(machine, instanceText(p.component(release), d.freeName(machine, release), 1))
 }
 
+// ensureReleaseMachine returns the path of the machine for the release job. It adds that machine, or allows the job on
+// the machine of the load balancer.
 func (d *Draft) releaseMachine(p *program) (string, error) {
 	shared := d.balancerMachine(func(string) bool { return true })
 	if shared == nil || p.Form == ImageForm || p.On != "" ||
@@ -50,7 +54,8 @@ func (d *Draft) releaseMachine(p *program) (string, error) {
 	return "/" + shared.Name, d.allow(d.graph().Component(shared.Component), []string{p.component(release)})
 }
 
-// moveReleases takes the release jobs off the machine of a balancer that leaves, so that its port becomes free.
+// moveReleases moves the release jobs off the machine of a load balancer that is being removed, so that the machine's
+// port becomes free.
 func (d *Draft) moveReleases(leaving []string) error {
 	from := d.balancerMachine(func(component string) bool { return slices.Contains(leaving, component) })
 	if from == nil {
@@ -76,6 +81,7 @@ func (d *Draft) moveReleases(leaving []string) error {
 	return nil
 }
 
+// moveRelease moves the release job at the path job from the load balancer's machine to the program's worker machine.
 func (d *Draft) moveRelease(p *program, from *model.Instance, job string) error {
 	text, err := refactor.Text(d.Model(), job)
 	if err == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// labDotenv gives the lab the variables of .env, and keeps the file from machines.
+// labDotenv is the recipe value that gives the lab the variables of .env, without sending the file to machines.
 const labDotenv = image.Lab + image.Optional + ".env"
 
 // writeSettings writes the source folder and the Debian packages into the recipe of an application.
@@ -41,13 +41,14 @@ func (d *Draft) writeSettings(p *program) {
 	d.setText(file, text)
 }
 
-// declaredPackages returns the Debian packages in the own recipe of a component.
+// declaredPackages returns the Debian packages that are listed in the component's own recipe.
 func (d *Draft) declaredPackages(component string) []string {
 	f := properties.Parse(d.text(recipeOf(component)))
 	return strings.Fields(strings.ReplaceAll(f.Value(load.KeyPackages), ",", " "))
 }
 
-// runtimes are the Debian packages for a source folder that has one of these files, or a command with this word.
+// runtimes lists the Debian packages that a program needs if its folder has one of the files, or if one of its commands
+// contains one of the words.
 var runtimes = []struct{ files, words, packages string }{
 	{"requirements.txt pyproject.toml manage.py", "python3", "python3"},
 	{"", "python", "python3 python-is-python3"},
@@ -84,7 +85,7 @@ func (p *program) runtimePackages() (list []string) {
 	return list
 }
 
-// packagesFor returns the Debian packages of the programs that some commands name.
+// packagesFor returns the Debian packages that provide the programs used in the given shell commands.
 func packagesFor(commands string) (list []string) {
 	used := strings.FieldsFunc(commands, func(r rune) bool { return strings.ContainsRune(" \t\n;&|()", r) })
 	for _, r := range runtimes {
@@ -103,7 +104,8 @@ func (p *program) aptPackages() (list []string) {
 	return list
 }
 
-// buildScript returns the text of the script that the package app runs at each deployment; "" if there is none.
+// buildScript returns the text of the script that the app package runs at each deployment, or "" if the program has
+// none.
 func (p *program) buildScript() string {
 	for _, name := range []string{"roboconf-build", "build"} {
 		info, err := fs.Stat(p.fsys, name)
@@ -119,13 +121,15 @@ func (p *program) buildScript() string {
 	return ""
 }
 
-// local are the patterns of files that belong to a developer's computer.
+// localFilePatterns match the files that should stay on the developer's computer.
 var local = []string{".env", ".venv/", "venv/", "node_modules/", "__pycache__/"}
 
+// localIgnores is the content of the ignore file that is created for a program.
 var localIgnores = "# Not sent to machines.\n" + strings.Join(local, "\n") + "\n"
 
-// ignoreLocal keeps local files from machines if the source has no rules for that. Otherwise it names those that
-// machines get, because they may be committed on purpose.
+// ignoreLocalFiles creates an ignore file that keeps local files off the machines, if the source has no ignore rules
+// and is not in a repository. Otherwise it only adds a note for each local file that machines will receive, because the
+// file may be committed on purpose.
 func (d *Draft) ignoreLocal(p *program) {
 	file := path.Join(p.Source, gitfiles.IgnoreFile)
 	_, noRepository := os.Lstat(filepath.Join(gitfiles.WorkTree(p.dir), ".git"))
@@ -135,7 +139,7 @@ func (d *Draft) ignoreLocal(p *program) {
 	}
 
 	for _, pattern := range local {
-		if pattern == ".env" { // its recipes get labDotenv
+		if pattern == ".env" { // the recipes handle it with labDotenv
 			continue
 		}
 

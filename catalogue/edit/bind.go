@@ -15,17 +15,18 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// binder gives consumers bindings on one server.
+// binder adds bindings to one server. A binding is a child instance of the server that gives its consumers access to
+// the server, such as an account with a database.
 type binder struct {
 	*Draft
 	example catalogue.Example
-	server  string // path
-	// prefixes are those that a binding publishes, the one for new imports first.
+	server  string // the instance path of the server
+	// prefixes are the variable prefixes that a binding publishes. New imports use the first one.
 	prefixes []string
 }
 
-// bindAll adds the bindings of consumers. facet is the one that they import if they have no import yet; "" for the
-// widest.
+// bindAll adds a binding for each consumer or, if none is given, for each component that lacks a provider. A consumer
+// without a matching import gets an import of facet, or of the most general facet if facet is empty.
 func (d *Draft) bindAll(
 	p *catalogue.Package, example catalogue.Example, server string, consumers []string, facet string,
 ) error {
@@ -68,7 +69,8 @@ func (d *Draft) bindAll(
 	return nil
 }
 
-// writtenImages returns the images among a component and its heirs, except those of packages and of updateImages.
+// handwrittenImages returns the components that run an image, among the given component and its subtypes. It leaves out
+// the components of packages and the images that updateImages maintains.
 func (d *Draft) writtenImages(component string) (names []string) {
 	for _, c := range d.graph().Components() {
 		isImage := d.Model().Images[c.Name] != nil
@@ -79,8 +81,8 @@ func (d *Draft) writtenImages(component string) (names []string) {
 	return names
 }
 
-// giveURL writes the URL of its binding into the recipe of an image, which gets no import otherwise. A value that is
-// there stays.
+// setURLVariable adds a variable with the URL of the binding to the recipe of an image, because an image does not
+// otherwise see its imports. An existing value is kept.
 func (b binder) giveURL(component, packageName string) {
 	imports := b.graph().Imports(b.graph().Component(component))
 	at := slices.IndexFunc(imports, func(i model.Import) bool {
@@ -107,7 +109,8 @@ func (b binder) giveURL(component, packageName string) {
 	}
 }
 
-// waiting returns the components of the application that import from such a binding, and have none.
+// unboundConsumers returns the application's own components that import one of the binder's prefixes but have no
+// provider for it.
 func (b binder) waiting() (names []string) {
 	for _, c := range b.graph().Components() {
 		if b.Model().PackageOf(c.File) == nil && b.importsAny(c.Imports) && len(b.providers(c)) == 0 {
@@ -117,6 +120,7 @@ func (b binder) waiting() (names []string) {
 	return names
 }
 
+// importsAny reports whether one of the imports is internal and uses one of the binder's prefixes.
 func (b binder) importsAny(imports []model.Import) bool {
 	return slices.ContainsFunc(imports, func(i model.Import) bool {
 		return !i.External &&
@@ -124,7 +128,8 @@ func (b binder) importsAny(imports []model.Import) bool {
 	})
 }
 
-// providers returns the paths of the instances that give a component the prefixes that it imports, or would import.
+// providers returns the paths of the instances that publish one of the binder's prefixes to a component. If the
+// component already imports some of these prefixes, only those count.
 func (b binder) providers(c *model.Component) (paths []string) {
 	g := b.graph()
 	prefixes := b.prefixes
@@ -150,18 +155,19 @@ func (b binder) providers(c *model.Component) (paths []string) {
 	return paths
 }
 
+// consumersOf returns the types that the "for" property of the instance at the path binding lists.
 func (d *Draft) consumersOf(binding string) []string {
 	return items(refactor.Property(d.Model(), binding, catalogue.KeyFor))
 }
 
-// isA reports whether a component is a type, extends it, or has it as a facet.
+// isA reports whether c is the component called name, extends that component, or has a facet called name.
 func isA(g *model.Graph, c *model.Component, name string) bool {
 	super := g.Component(name)
 	f := g.Facet(name)
 	return c == super || (super != nil && g.Extends(c, super)) || (f != nil && g.HasFacet(c, f))
 }
 
-// consumer returns the component that a user named.
+// findConsumer returns the software component with the given name. If there is none, the error suggests other names.
 func (d *Draft) consumer(name string) (*model.Component, error) {
 	g := d.graph()
 	if c := g.Component(name); c != nil && !g.IsMachine(c) {
@@ -178,7 +184,8 @@ func (d *Draft) consumer(name string) (*model.Component, error) {
 	return nil, i18n.Errorf("there is no software component %s%s", name, choices(name, known))
 }
 
-// bind gives a consumer a binding and the import for it, in place of a binding elsewhere.
+// bind adds a binding on the binder's server for the named component, together with the import that uses it. The
+// component's bindings on other servers are removed.
 func (b binder) bind(name string) error {
 	c, err := b.consumer(name)
 	if err != nil {
@@ -222,7 +229,8 @@ func (b binder) bind(name string) error {
 	return b.addImport(name)
 }
 
-// unbindSubs ends the own bindings of the components that extend a consumer, because they would have two.
+// unbindSubtypes removes the separate bindings of the components that extend c, because they would otherwise have two
+// bindings.
 func (b binder) unbindSubs(c *model.Component) error {
 	inherited := b.providers(c)
 	for _, sub := range b.graph().Subs(c) {
@@ -240,6 +248,7 @@ func (b binder) unbindSubs(c *model.Component) error {
 	return nil
 }
 
+// addImport makes the named component import the binder's first prefix, unless it already imports one of the prefixes.
 func (b binder) addImport(name string) error {
 	c := b.graph().Component(name)
 	if b.importsAny(b.graph().Imports(c)) {
@@ -248,7 +257,7 @@ func (b binder) addImport(name string) error {
 	return b.apply(refactor.AddEntry(b.Model(), c, "imports", b.prefixes[0]+".*"))
 }
 
-// unbind takes a consumer from the binding at a path, and deletes that if it was the only one.
+// unbind removes c from the consumers of the binding at path. It deletes the binding if c was its only consumer.
 func (b binder) unbind(path string, c *model.Component) error {
 	g := b.graph()
 

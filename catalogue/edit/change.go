@@ -18,20 +18,20 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// Change is the result of a draft.
+// Change is the set of file modifications that a finished Draft has computed. Write applies it to the disk.
 type Change struct {
 	// Files are sorted by name.
 	Files []File
 	// Notes summarise the change for its user. Cautions say what the user should confirm.
 	Notes, Cautions []i18n.Text
-	// Title says in a few words what an edit of a service has done. Subject is the path of its instance, and Code a
-	// file that was created for the code of the user. Each may be empty.
+	// Title is a short description of an edit to a service. Subject is the path of that service's instance, and Code is
+	// a file that was created for the user's code. Each may be empty.
 	Title         i18n.Text
 	Subject, Code string
 
 	dir      string
 	language diag.Language
-	// whole are the folders that come or go as a whole: packages.
+	// packageDirs are the folders of the packages that the change adds or removes entirely.
 	whole []string
 }
 
@@ -44,7 +44,7 @@ type File struct {
 	oldMode fs.FileMode
 }
 
-// Finish checks the application, and returns what has changed.
+// Finish updates the generated images, checks that the edits cause no new errors, and returns the resulting change.
 func (d *Draft) Finish() (*Change, error) {
 	if err := d.updateImages(); err != nil {
 		return nil, err
@@ -88,11 +88,11 @@ func (d *Draft) Finish() (*Change, error) {
 	return c, nil
 }
 
-// same reports whether two files are missing, or have one content.
+// sameContent reports whether two files are both missing, which nil stands for, or have the same content.
 func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
-// Translate puts the comments that the change adds, and the words of Diff, into a language. The files of packages stay
-// as they are, because the lock file has their checksums.
+// Translate translates the comments that the change adds to files, and selects the language of Diff. The files of
+// packages are not translated, because the lock file records their checksums.
 func (c *Change) Translate(lang diag.Language) {
 	c.language = lang
 	for i, f := range c.Files {
@@ -103,7 +103,8 @@ func (c *Change) Translate(lang diag.Language) {
 	c.Files = slices.DeleteFunc(c.Files, func(f File) bool { return same(f.Old, f.New) })
 }
 
-// Diff returns the change as a unified diff. A folder that comes or goes as a whole has one line instead.
+// Diff returns the change as a unified diff. A package folder that is added or removed entirely is summarised in one
+// line.
 func (c *Change) Diff() string {
 	var out strings.Builder
 	for rest := c.Files; len(rest) > 0; {
@@ -131,6 +132,7 @@ func (c *Change) Diff() string {
 
 func (f File) in(dir string) bool { return strings.HasPrefix(f.Name, dir+"/") }
 
+// writeDiff writes the unified diff of the file to out. Binary files and the generation record only get a summary line.
 func (f File) diff(out *strings.Builder, lang diag.Language) {
 	from := "a/" + f.Name
 	to := "b/" + f.Name
@@ -142,7 +144,7 @@ func (f File) diff(out *strings.Builder, lang diag.Language) {
 		to = "/dev/null"
 	}
 
-	if path.Base(f.Name) == path.Base(generatedFile("")) { // it repeats the other files
+	if path.Base(f.Name) == path.Base(generatedFile("")) { // its content duplicates the other files
 		out.WriteString(locale.In(lang, "Files %s and %s differ\n", from, to))
 		return
 	}

@@ -25,26 +25,29 @@ import (
 
 const descriptorFile = "descriptor/application.properties"
 
-// Draft is an application with changes that are not written yet. After an error it is of no more use.
+// Draft is an application with changes that are not written yet. A Draft must be discarded after one of its methods has
+// returned an error.
 type Draft struct {
 	dir   string // the folder of the model
 	files *files
 	lock  packages.Lock
-	// before and problems describe the application without the changes.
+	// original and originalProblems describe the application without the changes.
 	before   *load.Result
 	problems []diag.Problem
-	loaded   *load.Result // nil after a change
+	loaded   *load.Result // the cache of Model; every edit resets it to nil
 
+	// serviceMap caches the result of Services for the application serviceMapApp.
 	folded    *services.Map
-	foldedApp *model.Application // the one that folded is of
+	foldedApp *model.Application
 
 	notes, cautions []i18n.Text
-	// title, subject and code become those of the Change.
+	// title, subject and code are copied into the Change.
 	title         i18n.Text
 	subject, code string
 }
 
-// Open returns the draft of the application in a folder. It first undoes a change that a killed program left half done.
+// Open returns a draft of the application in dir. It first rolls back any change that a killed process left half
+// written.
 func Open(dir string) (*Draft, error) {
 	dir = filepath.Join(dir, filepath.FromSlash(load.Dir(os.DirFS(dir), load.Options{}, nil).Base))
 	if err := recoverFolder(dir); err != nil {
@@ -53,10 +56,10 @@ func Open(dir string) (*Draft, error) {
 	return read(dir)
 }
 
-// read returns the draft of the model in a folder. It writes nothing.
+// openReadOnly returns a draft of the model in dir. Unlike Open, it writes nothing.
 func read(dir string) (*Draft, error) { return OpenFS(dir, os.DirFS(dir)) }
 
-// OpenFS returns the draft of the model that is at the root of fsys, which stands for a folder. It writes nothing.
+// OpenFS returns a draft of the model at the root of fsys, which represents the folder dir. It writes nothing.
 func OpenFS(dir string, fsys fs.FS) (*Draft, error) {
 	d := &Draft{dir: dir, files: newFiles(fsys)}
 	d.before, d.problems = check.Dir(d.files, load.Options{})
@@ -96,24 +99,25 @@ func (d *Draft) Model() *load.Result {
 
 func (d *Draft) graph() *model.Graph { return d.Model().App.Graph }
 
-// note adds a line to the summary, once.
+// note adds a line to the summary of the change, unless the summary already has that line.
 func (d *Draft) note(format i18n.Text, args ...any) {
 	if line := i18n.Textf(format, args...); !slices.Contains(d.notes, line) {
 		d.notes = append(d.notes, line)
 	}
 }
 
-// caution adds something that the user must confirm.
+// caution adds a warning that the user must confirm before the change is written.
 func (d *Draft) caution(format i18n.Text, args ...any) {
 	d.cautions = append(d.cautions, i18n.Textf(format, args...))
 }
 
+// text returns the content of a file in the draft, or "" if the file does not exist.
 func (d *Draft) text(name string) string {
 	text, _, _ := textfile.Read(d.files, name) // a missing file has no text
 	return text
 }
 
-// setText writes a file. One that exists keeps its encoding and its permissions.
+// setText writes a file in the draft. An existing file keeps its encoding and its permissions.
 func (d *Draft) setText(name, text string) {
 	mode := fs.FileMode(0o644)
 	if info, err := d.files.Stat(name); err == nil {
@@ -126,7 +130,7 @@ func (d *Draft) setText(name, text string) {
 	d.loaded = nil
 }
 
-// create writes a file unless it exists.
+// createIfMissing writes a file in the draft unless it exists. It returns true if it has created the file.
 func (d *Draft) create(name, text string) bool {
 	missing := !d.files.exists(name)
 	if missing {
@@ -135,7 +139,8 @@ func (d *Draft) create(name, text string) bool {
 	return missing
 }
 
-// apply makes the edits of one file. It takes the results of the functions of package refactor.
+// apply applies edits that all belong to one file, and refuses to edit the files of packages. It accepts both results
+// of a function of package refactor, and returns err if that is not nil.
 func (d *Draft) apply(edits []source.Edit, err error) error {
 	if err != nil || len(edits) == 0 {
 		return err
@@ -151,12 +156,13 @@ func (d *Draft) apply(edits []source.Edit, err error) error {
 	return nil
 }
 
-// declare adds types at the end of the entry file of the graph.
+// declare appends formatted type declarations to the entry file of the graph.
 func (d *Draft) declare(format string, args ...any) error {
 	return d.apply(refactor.Append(d.Model(), d.Model().GraphFile, fmt.Sprintf(format, args...)), nil)
 }
 
-// instantiate adds the text of instances to a parent, or to the entry file if parent is "".
+// instantiate inserts the source text of instances under the instance at the path parent, or appends it to the entry
+// file of the instances if parent is "".
 func (d *Draft) instantiate(parent, text string) error {
 	if parent != "" {
 		return d.apply(refactor.Put(d.Model(), parent, text))
@@ -170,7 +176,7 @@ func (d *Draft) instantiate(parent, text string) error {
 	return d.apply(refactor.Append(d.Model(), file, text), nil)
 }
 
-// withKey returns the text of a properties file in which a key has a value.
+// withKey returns the text of a properties file with key set to value.
 func withKey(text, key, value string) string {
 	f := properties.Parse(text)
 	if e, there := f.Find(key); there {
@@ -181,7 +187,7 @@ func withKey(text, key, value string) string {
 	return text[:at] + line + text[at:]
 }
 
-// mistakes returns the severe findings that the changes cause.
+// newSevereProblems returns the severe problems that the application has with the changes, but did not have before.
 func (d *Draft) mistakes() []diag.Problem {
 	old := severe(d.problems)
 	return slices.DeleteFunc(severe(check.All(d.Model(), d.files)), func(p diag.Problem) bool {
@@ -191,7 +197,7 @@ func (d *Draft) mistakes() []diag.Problem {
 	})
 }
 
-// verify returns an error if the changes cause mistakes.
+// verify returns an error if the changes cause new severe problems.
 func (d *Draft) verify() error {
 	if found := d.mistakes(); len(found) > 0 {
 		return i18n.Errorf("nothing was written, because the application would have mistakes:\n%s", describe(found))
@@ -203,7 +209,7 @@ func severe(problems []diag.Problem) []diag.Problem {
 	return slices.DeleteFunc(slices.Clone(problems), func(p diag.Problem) bool { return p.Level() != diag.Severe })
 }
 
-// describe returns a line for each of the first findings.
+// formatProblems returns the first few problems as text, one per line.
 func describe(problems []diag.Problem) i18n.Text {
 	var lines []i18n.Text
 	for _, p := range problems[:min(len(problems), 6)] {

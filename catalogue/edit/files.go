@@ -14,11 +14,11 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// files is a folder with changes in memory.
+// overlayFS is a file system that shows the folder base with the writes and deletions that are kept in memory.
 type files struct {
 	base fs.FS
-	// listed are the files of base that the loader looks at. They are listed once, because a source folder can be
-	// large.
+	// listed holds the files of base that the loader looks at. They are listed only once, because a source folder can
+	// be large.
 	listed  []string
 	written fstest.MapFS
 	deleted map[string]bool
@@ -27,7 +27,7 @@ type files struct {
 func newFiles(base fs.FS) *files {
 	f := &files{base: base, written: fstest.MapFS{}, deleted: map[string]bool{}}
 
-	// the loader reports what it cannot read
+	// Errors are ignored here, because the loader reports the files that it cannot read.
 	_ = fs.WalkDir(base, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil || name == ".":
@@ -43,7 +43,7 @@ func newFiles(base fs.FS) *files {
 	return f
 }
 
-// List implements load.Lister.
+// List returns the paths of all files that are not hidden, with the pending changes applied. It implements load.Lister.
 func (f *files) List(string, string) []string {
 	all := slices.DeleteFunc(slices.Clone(f.listed), func(name string) bool {
 		return f.deleted[name] || f.written[name] != nil
@@ -57,6 +57,7 @@ func (f *files) List(string, string) []string {
 	return all
 }
 
+// Open opens a file, preferring the version in memory. A deleted file does not exist.
 func (f *files) Open(name string) (fs.File, error) {
 	if f.written[name] != nil {
 		return f.written.Open(name)
@@ -73,7 +74,7 @@ func (f *files) Open(name string) (fs.File, error) {
 	return file, err
 }
 
-// Stat does not open the file, because that would wait at a named pipe.
+// Stat returns information about a file without opening it, because opening a named pipe would block.
 func (f *files) Stat(name string) (fs.FileInfo, error) {
 	info, err := fs.Stat(f.base, name)
 	if f.written[name] != nil || f.deleted[name] || errors.Is(err, fs.ErrNotExist) {
@@ -82,6 +83,7 @@ func (f *files) Stat(name string) (fs.FileInfo, error) {
 	return info, err
 }
 
+// ReadDir returns the entries of a folder with the pending changes applied, sorted by name.
 func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
 	old, err := fs.ReadDir(f.base, dir)
 	list, missing := f.written.ReadDir(dir)
@@ -111,7 +113,7 @@ func (f *files) remove(name string) {
 	f.deleted[name] = true
 }
 
-// removeAll removes the files below a folder, hidden ones too.
+// removeAll removes all files below a folder, including hidden ones.
 func (f *files) removeAll(dir string) {
 	_ = fs.WalkDir(f, dir, func(name string, d fs.DirEntry, err error) error { // a missing folder has none
 		if err == nil && !d.IsDir() {

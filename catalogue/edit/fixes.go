@@ -5,7 +5,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// SetKey gives a value to a key of a properties file that is in no package.
+// SetKey sets a key in a properties file, or removes the key if value is empty. It fails for a file of a package.
 func (d *Draft) SetKey(file, key, value string) error {
 	if err := d.Model().Editable(file); err != nil {
 		return err
@@ -14,7 +14,7 @@ func (d *Draft) SetKey(file, key, value string) error {
 	return nil
 }
 
-// SetProperty gives a value to a property of an instance.
+// SetProperty sets a property of the instance at path.
 func (d *Draft) SetProperty(path, name, value string) error {
 	return d.apply(refactor.SetProperty(d.Model(), path, name, value))
 }

@@ -6,18 +6,19 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Entry is a package that an application has, or can get from the program.
+// Entry describes a package that an application has, or a built-in package that it could add.
 type Entry struct {
 	Name        string           `json:"name"`
 	Version     packages.Version `json:"version"`
 	Description i18n.Text        `json:"description,omitempty"`
 	Provides    []string         `json:"provides,omitempty"`
-	// Source is "" for a package that the application has without a line in the lock file.
+	// Source says where the package comes from. It is empty for a package of the application that is not in the lock
+	// file.
 	Source string `json:"source,omitempty"`
 	Commit string `json:"commit,omitempty"`
 	Added  bool   `json:"added"`
 	Edited bool   `json:"edited,omitempty"`
-	// Newer is the version of the program, if that is higher.
+	// Newer is the version of the built-in package, if that is higher than the application's version.
 	Newer string `json:"newer,omitempty"`
 }
 
@@ -25,7 +26,7 @@ func entryOf(p *catalogue.Package) Entry {
 	return Entry{Name: p.Name, Version: p.Version, Description: p.Summary(), Provides: p.Provides(), Source: p.Source}
 }
 
-// List returns the packages of an application, then the other built-in ones. d may be nil.
+// List returns the packages of an application, followed by the built-in packages that it does not have. d may be nil.
 func List(d *Draft) (list []Entry) {
 	if d != nil {
 		for _, have := range d.Model().Packages {
@@ -42,9 +43,10 @@ func List(d *Draft) (list []Entry) {
 	return list
 }
 
+// installedEntry returns the entry for a package that the application has.
 func (d *Draft) entry(m packages.Manifest) Entry {
 	e := Entry{Name: m.Name, Version: m.Version, Description: i18n.Raw(m.Description)}
-	if p, err := d.Package(m.Name); err == nil { // check reports what is wrong with it
+	if p, err := d.Package(m.Name); err == nil { // roboconf check reports a broken package
 		e = entryOf(p)
 	}
 

@@ -17,13 +17,15 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// machineType returns a type of machines for components, and declares it if it is missing. Each service has its own,
-// because an image has the packages of everything that its type can hold.
+// ensureMachineType returns the name of a machine type that can host the given components, and declares the type if it
+// is missing. Each service has its own machine type, because a machine's image contains the Debian packages of
+// everything that its type can host.
 func (d *Draft) machineType(children []string) (string, error) {
 	return d.machineTypeOn(d.generalMachine, children)
 }
 
-// machineTypeOn is machineType with a choice of the type that a new one extends.
+// ensureMachineTypeWithBase is like ensureMachineType, but calls baseType to get the type that a new machine type
+// extends.
 func (d *Draft) machineTypeOn(general func() (string, error), children []string) (string, error) {
 	name := children[0] + "Machine"
 	if c := d.graph().Component(name); c != nil && d.graph().IsMachine(c) {
@@ -39,6 +41,7 @@ func (d *Draft) machineTypeOn(general func() (string, error), children []string)
 	return name, d.declare("%s {\n\textends: %s;\n\tchildren: %s;\n}\n", name, super, strings.Join(children, ", "))
 }
 
+// freeTypeName returns the requested name, or a variant of it if a component or a facet already has that name.
 func (d *Draft) freeType(request string) string {
 	return model.FreeName(request, func(name string) bool {
 		return d.graph().Component(name) != nil || d.graph().Facet(name) != nil
@@ -47,8 +50,9 @@ func (d *Draft) freeType(request string) string {
 
 const generalComment = "# What the machines of packages have in common."
 
-// generalMachine returns the machine type that new ones extend, so that they run where the others do: one that holds
-// nothing, else the only one. If none fits, it declares one for containers.
+// ensureBaseMachine returns the machine type that new machine types extend, so that new machines run on the same target
+// as the existing ones. It chooses a root machine type without children, or else the only root machine type. If no type
+// is suitable, it declares one for containers.
 func (d *Draft) generalMachine() (string, error) {
 	g := d.graph()
 	all := slices.DeleteFunc(g.Roots(), func(c *model.Component) bool {
@@ -63,8 +67,9 @@ func (d *Draft) generalMachine() (string, error) {
 	return d.declareGeneral("")
 }
 
-// plainMachine is generalMachine for the server of a package. That inherits no Debian packages of other software, so it
-// has the same image in every application. A target of hosts or a cloud is never copied: it describes one pool.
+// ensurePlainBaseMachine is like ensureBaseMachine, but for the server of a package. Such a server must not inherit the
+// Debian packages of other software, so that it has the same image in every application. A target for hosts or for a
+// cloud is never duplicated, because it describes a single pool of machines.
 func (d *Draft) plainMachine() (string, error) {
 	name, err := d.generalMachine()
 	if err != nil {
@@ -73,7 +78,7 @@ func (d *Draft) plainMachine() (string, error) {
 
 	g := d.graph()
 	target := d.targetOf(name)
-	files, _ := fs.Glob(d.files, path.Join("graph", name, "*.properties")) // names have no patterns
+	files, _ := fs.Glob(d.files, path.Join("graph", name, "*.properties")) // type names contain no wildcard characters
 	if d.isPlain(g.Component(name)) || len(files) > 1 || (len(files) == 1 && target["handler"] != "docker") {
 		return name, nil
 	}
@@ -94,12 +99,14 @@ func (d *Draft) plainMachine() (string, error) {
 	return d.declareGeneral(more)
 }
 
-// isPlain reports whether a machine type passes nothing on to the image of one that extends it.
+// isPlain reports whether a machine type adds nothing to the image of a type that extends it.
 func (d *Draft) isPlain(c *model.Component) bool {
 	g := d.graph()
 	return len(g.Children(c))+len(g.Imports(c)) == 0 && !d.special(c) && d.targetOf(c.Name)[model.DockerPackages] == ""
 }
 
+// targetOf returns the keys and values in the target.properties file of a machine type. The keys are normalised with
+// model.DockerName.
 func (d *Draft) targetOf(machine string) map[string]string {
 	values := map[string]string{}
 	for _, e := range properties.Parse(d.text(path.Join("graph", machine, "target.properties"))).Entries {
@@ -108,14 +115,16 @@ func (d *Draft) targetOf(machine string) map[string]string {
 	return values
 }
 
-// declareGeneral declares a type of containers whose target has further lines.
+// declareBaseMachine declares a base machine type for containers and returns its name. extraLines are appended to its
+// target file.
 func (d *Draft) declareGeneral(more string) (string, error) {
 	name := d.freeType("Machine")
 	d.create(path.Join("graph", name, "target.properties"), d.generalTarget(name)+more)
 	return name, d.declare(generalComment+"\n%s {\n\tinstaller: target;\n}\n", name)
 }
 
-// removeGeneral undoes declareGeneral, unless the type is used or has more than the usual target.
+// removeBaseMachine removes the type that declareBaseMachine added, unless the type is in use or its target differs
+// from the default.
 func (d *Draft) removeGeneral() error {
 	const target = "graph/Machine/target.properties"
 	c := d.graph().Component("Machine")
@@ -132,12 +141,14 @@ func (d *Draft) removeGeneral() error {
 	return err
 }
 
+// defaultTargetText returns the content of the target file for a new base machine type.
 func (d *Draft) generalTarget(name string) string {
 	id := model.TargetID(identifier(d.Model().App.Descriptor.Name + "-" + name))
 	return "id = " + id + "\nname = Containers\nhandler = docker\n" + d.debian().Line()
 }
 
-// debian returns the newest release that a type of machines names, so that an application keeps its release.
+// debianRelease returns the newest Debian release that any machine type names, so that new machines stay on the
+// application's release.
 func (d *Draft) debian() (r debian.Release) {
 	for _, c := range d.graph().Components() {
 		if d.graph().IsMachine(c) {
@@ -148,7 +159,8 @@ func (d *Draft) debian() (r debian.Release) {
 	return r
 }
 
-// special reports whether the target of a machine type has what other machines must not share.
+// hasExclusiveSettings reports whether the target of a machine type sets an image, ports or volumes, which other
+// machines must not share.
 func (d *Draft) special(c *model.Component) bool {
 	for _, e := range properties.Parse(d.text(path.Join("graph", c.Name, "target.properties"))).Entries {
 		if slices.Contains([]string{"docker.image", model.DockerPorts, model.DockerVolumes}, model.DockerName(e.Key)) {
@@ -158,7 +170,8 @@ func (d *Draft) special(c *model.Component) bool {
 	return false
 }
 
-// allow lets a component hold others.
+// allowChildren adds the given components to the children of parent in the graph, unless parent may already contain
+// them.
 func (d *Draft) allow(parent *model.Component, children []string) error {
 	for _, child := range children {
 		g := d.graph()
@@ -175,7 +188,8 @@ func (d *Draft) allow(parent *model.Component, children []string) error {
 	return nil
 }
 
-// machineAt returns the machine at a path that a user gave.
+// findMachine returns the normalised path and the instance of the machine that the user named. It rejects a machine
+// that is replicated with count.
 func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 	at = path.Join("/", at)
 	var machines []string
@@ -198,7 +212,8 @@ func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 	return at, i, nil
 }
 
-// choices returns the end of an error about an unknown name.
+// suggestNames returns a suffix for an error about an unknown name. The suffix suggests similar names, or lists the
+// known names if there are only a few. Otherwise it is empty.
 func choices(word string, known []string) i18n.Text {
 	if alike := near.Names(word, known); len(alike) > 0 {
 		return i18n.Textf("; did you mean %s?", i18n.Join(" or ", i18n.RawAll(alike)...))
@@ -211,7 +226,8 @@ func choices(word string, known []string) i18n.Text {
 	return i18n.Textf("; choose one of %s", strings.Join(known, ", "))
 }
 
-// freeName returns a name that no instance below a parent has, nor a block with a count.
+// freeName returns the requested name, or a variant of it, such that it collides with no instance under parent and with
+// no block that has a count.
 func (d *Draft) freeName(parent, request string) string {
 	siblings := d.Model().App.Instances
 	if parent != "" {
@@ -225,20 +241,21 @@ func (d *Draft) freeName(parent, request string) string {
 	})
 }
 
-// freePorts returns a list of published ports in which those of the host are not used by other machines, and
-// give way to other deployments.
+// assignFreePorts returns a comma-separated list of port mappings, with each fixed host port changed to one that no
+// other machine uses. That port becomes the start of a range, so that it does not conflict with other deployments
+// either.
 func (d *Draft) freePorts(list string) string {
 	used := map[uint16]bool{}
 	for _, i := range model.Walk(d.Model().App.Instances) {
 		for _, item := range items(model.WithDockerNames(i.Data)[model.DockerPorts]) {
-			p, _ := model.ParsePublishedPort(item) // check reports a wrong one
+			p, _ := model.ParsePublishedPort(item) // roboconf check reports an invalid port
 			used[p.Host] = true
 		}
 	}
 
 	for _, spec := range d.Model().Images { // any order: it is a set
 		for _, text := range spec.List(image.KeyPorts) {
-			published, _ := image.ParsePorts(text) // check reports a wrong one
+			published, _ := image.ParsePorts(text) // roboconf check reports an invalid port
 			for _, item := range published {
 				p, _ := model.ParsePublishedPort(item)
 				used[p.Host] = true
@@ -264,7 +281,7 @@ func (d *Draft) freePorts(list string) string {
 	return strings.Join(ports, ", ")
 }
 
-// items splits a list with commas.
+// splitList splits a comma-separated list, trims the items, and drops the empty ones.
 func items(list string) (all []string) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)
@@ -275,11 +292,12 @@ func items(list string) (all []string) {
 	return all
 }
 
-// identifier returns a name in lower case, with - in place of other characters than letters and digits.
+// kebabCase returns name in lower case, with its runs of letters and digits joined by hyphens.
 func identifier(name string) string {
 	return strings.Join(words(strings.ToLower(name)), "-")
 }
 
+// splitWords splits name at every character that is not an ASCII letter or digit.
 func words(name string) []string {
 	return strings.FieldsFunc(name, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9')

@@ -16,7 +16,7 @@ const procfile = packages.Procfile
 // process is a line of a Procfile.
 type process struct{ name, command string }
 
-// parseProcfile parses lines "NAME: COMMAND". file is its name in errors.
+// parseProcfile parses lines of the form "NAME: COMMAND". file is only used in error messages.
 func parseProcfile(file, text string) (list []process, err error) {
 	for _, e := range packages.ParseProcfile(text) {
 		if camel(e.Name) == "" {
@@ -42,7 +42,7 @@ func parseProcfile(file, text string) (list []process, err error) {
 	return list, nil
 }
 
-// camel returns a name as part of that of a component: SendMail for send-mail.
+// pascalCase converts a name for use in a component name, such as send-mail to SendMail.
 func camel(name string) string {
 	var out strings.Builder
 	for _, word := range words(name) {
@@ -51,7 +51,8 @@ func camel(name string) string {
 	return out.String()
 }
 
-// readProcfile returns the lines of the Procfile of a folder. dir is its name in errors.
+// readProcfile returns the processes in the Procfile at the root of fsys. dir is the name of that folder in error
+// messages.
 func readProcfile(fsys fs.FS, dir string) ([]process, error) {
 	file := path.Join(dir, procfile)
 
@@ -66,9 +67,10 @@ func readProcfile(fsys fs.FS, dir string) ([]process, error) {
 	return parseProcfile(file, text)
 }
 
-// misnamedProcfile returns an error if a folder has a file such as procfile.txt. dir is its name in the error.
+// checkProcfileSpelling returns an error if fsys has a misnamed Procfile, such as procfile.txt. dir is the name of the
+// folder in the error message.
 func misnamedProcfile(fsys fs.FS, dir string) error {
-	entries, _ := fs.ReadDir(fsys, ".") // a folder that cannot be read has none
+	entries, _ := fs.ReadDir(fsys, ".") // an unreadable folder counts as empty
 	for _, e := range entries {
 		if strings.EqualFold(stemOf(e.Name()), procfile) {
 			return i18n.Errorf("%s has a file %s; rename it to %s", dir, e.Name(), procfile)

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Remove removes a package with the instances of its components, and what Add wrote for them.
+// Remove removes a package, the instances of its components, and everything that Add wrote for them.
 func (d *Draft) Remove(name string) error {
 	p := d.Model().Package(name)
 	before := d.Model().App
@@ -61,14 +61,15 @@ func (d *Draft) Remove(name string) error {
 	d.setLock(d.lock.Without(name))
 	d.disableRolloutLines(before)
 
-	if len(d.Model().App.Instances) == 0 { // the graph keeps a type of machines
+	if len(d.Model().App.Instances) == 0 { // the graph must keep at least one machine type
 		return nil
 	}
 
 	return d.removeGeneral()
 }
 
-// processesOf returns the names of the processes that an application has now, with their components.
+// processesOf returns an iterator over the processes that the graph declares for a program. It yields the name and the
+// component of each process.
 func (d *Draft) processesOf(app string) iter.Seq2[string, string] {
 	components := d.graph().Components()
 	return func(yield func(process, component string) bool) {
@@ -80,7 +81,8 @@ func (d *Draft) processesOf(app string) iter.Seq2[string, string] {
 	}
 }
 
-// removeProcesses removes the components of an application whose lines are gone, and the workers that become tasks.
+// removeStaleProcesses removes the components of the processes that are no longer in the Procfile, and of the workers
+// that become scheduled tasks.
 func (d *Draft) removeProcesses(p *program) error {
 	for name, component := range d.processesOf(p.Name) {
 		switch {
@@ -100,7 +102,7 @@ func (d *Draft) removeProcesses(p *program) error {
 	return nil
 }
 
-// removeProcess removes the component of a process, with its schedule.
+// removeProcess removes the component of a process, together with its schedule and its image recipe.
 func (d *Draft) removeProcess(app, process, component string) error {
 	_, script, job := taskFiles(app, process)
 	if d.graph().Policy(component).Job && strings.Contains(d.text(script), component) {
@@ -124,6 +126,8 @@ func (d *Draft) removeProcess(app, process, component string) error {
 	return d.removeComponent(component)
 }
 
+// removeComponent removes a component together with its instances and the imports, children entries and rollout lines
+// that refer to it.
 func (d *Draft) removeComponent(name string) error {
 	defer d.disableRolloutLines(d.Model().App)
 	for _, remove := range []func([]string) error{d.removeImports, d.removeInstances, d.removeChildren} {
@@ -134,7 +138,8 @@ func (d *Draft) removeComponent(name string) error {
 	return d.apply(refactor.DeleteComponent(d.Model(), d.graph().Component(name)))
 }
 
-// removeImports takes from the components of the application the imports that only some leaving components answer.
+// removeImports removes the mandatory imports of the application's own components that only the components in removed
+// can satisfy.
 func (d *Draft) removeImports(leaving []string) error {
 	g := d.graph()
 	for _, c := range g.Components() {
@@ -167,7 +172,7 @@ func (d *Draft) removeImports(leaving []string) error {
 	return nil
 }
 
-// removeInstances deletes the instances of components, and the machines that Add made for them alone.
+// removeInstances deletes the instances of the given components, and the machines that Add created only for them.
 func (d *Draft) removeInstances(own []string) error {
 	isOwn := func(i *model.Instance) bool { return slices.Contains(own, i.Component) }
 	for {
@@ -177,7 +182,7 @@ func (d *Draft) removeInstances(own []string) error {
 				!slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !isOwn(c) })
 			goes := isOwn(i) || (alone && (madeFor(d.graph().Component(i.Component), own) || d.spare(path, i)))
 			if goes && (found == "" || !strings.HasPrefix(path, found+"/")) {
-				found = path // the last one, because only the last of several copies can be deleted
+				found = path // keep the last match, because only the last replica of a block can be deleted
 			}
 		}
 
@@ -193,28 +198,30 @@ func (d *Draft) removeInstances(own []string) error {
 	}
 }
 
-// spare reports whether AddApp made a machine for the processes on it, and no task runs there.
+// isSpareMachine reports whether AddApp created a machine for the processes on it, and no scheduled task runs there.
 func (d *Draft) spare(path string, machine *model.Instance) bool {
 	process := d.graph().Component(machine.Children[0].Component)
 	return process != nil && madeFor(d.graph().Component(machine.Component), []string{process.Extends.Name}) &&
 		!d.runsTasks(path)
 }
 
-// runsTasks reports whether a command names an instance on a machine.
+// runsTasks reports whether any script refers to an instance on the given machine.
 func (d *Draft) runsTasks(machine string) bool {
 	return slices.ContainsFunc(d.Model().App.Scripts, func(s model.Script) bool {
 		return strings.Contains(s.Text, machine+"/")
 	})
 }
 
-// madeFor reports whether a component only adds some of these children to the one that it extends.
+// onlyAddsChildren reports whether c extends another component and adds nothing to it except children from the given
+// list.
 func madeFor(c *model.Component, own []string) bool {
 	return c != nil && c.Extends.Name != "" && len(c.Children) > 0 &&
 		len(c.Exports)+len(c.Imports)+len(c.Facets) == 0 &&
 		!slices.ContainsFunc(c.Children, func(r model.Ref) bool { return !slices.Contains(own, r.Name) })
 }
 
-// removeChildren takes components from the children of those of the application.
+// removeChildren removes the given components from the children of the application's own components. It deletes an
+// unused machine type that existed only to host them.
 func (d *Draft) removeChildren(own []string) error {
 	for _, c := range d.graph().Components() {
 		var err error
@@ -235,7 +242,8 @@ func (d *Draft) removeChildren(own []string) error {
 	return nil
 }
 
-// copiedScripts returns the copies of the commands, jobs, rules and probes of a package, also for a second server.
+// copiedScripts returns the application's copies of the commands, jobs, rules and probes of the package in dir,
+// including the renamed copies for a second server.
 func (d *Draft) copiedScripts(dir string) (files []string) {
 	for _, name := range d.Model().All {
 		original, inside := strings.CutPrefix(name, dir+"/")

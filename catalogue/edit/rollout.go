@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 )
 
-// disableRolloutLines turns into comments the lines of rollout files that name something that a removal has taken from
-// an application: a type, its last instance, or an event.
+// disableRolloutLines comments out the lines of rollout files that refer to something that has been removed since
+// before: a type, the last instance of a type, or an event.
 func (d *Draft) disableRolloutLines(before *model.Application) {
 	now := d.Model().App
 	gone := rollout.Gone(before, now)
@@ -29,7 +29,7 @@ func (d *Draft) disableRolloutLines(before *model.Application) {
 	}
 }
 
-// raises reports whether a probe has a section for an event.
+// hasProbeFor reports whether a probe of the application has a section for the given event.
 func raises(app *model.Application, event string) bool {
 	return slices.ContainsFunc(app.Scripts, func(s model.Script) bool {
 		return strings.HasSuffix(s.Name, ".measures") &&

@@ -19,7 +19,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// designer makes one edit of the services of an application. After its first error, it changes nothing more.
+// serviceEditor performs one edit of the services of an application. It records its first error in err, and applies no
+// further source edits after that.
 type designer struct {
 	*Draft
 	err error
@@ -34,7 +35,7 @@ func (d *Draft) Services() *services.Map {
 	return d.folded
 }
 
-// service returns the service that a user named.
+// findService returns the service with the given name. If there is none, the error suggests other names.
 func (d *Draft) service(name string) (*services.Service, error) {
 	var known []string
 	for _, s := range d.Services().Services {
@@ -54,37 +55,41 @@ func (d *Draft) service(name string) (*services.Service, error) {
 	return nil, i18n.Errorf("there is no service %s%s", name, choices(name, known))
 }
 
-// Entitle says in a few words what was done, and to which instance; at may be "".
+// Entitle sets the title of the change, which briefly says what was done, and the path of the instance that it
+// concerns. The path at may be empty.
 func (d *Draft) Entitle(at string, format i18n.Text, args ...any) {
 	d.title = i18n.Textf(format, args...)
 	d.subject = at
 }
 
+// recordError stores err, unless an earlier error is already stored.
 func (x *designer) try(err error) { x.err = cmp.Or(x.err, err) }
 
+// refuse records an error that explains why the edit is not possible.
 func (x *designer) refuse(format i18n.Text, args ...any) { x.try(i18n.Errorf(format, args...)) }
 
+// applyEdits applies the result of a function of package refactor, unless an error has already been recorded.
 func (x *designer) edit(edits []source.Edit, err error) {
 	if x.err == nil {
 		x.err = x.apply(edits, err)
 	}
 }
 
-// enlist adds entries to a list of a component.
+// addEntries adds entries to a list property of a component, such as its imports.
 func (x *designer) enlist(component, list string, entries ...string) {
 	if x.err == nil && len(entries) > 0 {
 		x.edit(refactor.AddEntry(x.Model(), x.graph().Component(component), list, strings.Join(entries, ", ")))
 	}
 }
 
-// delist removes the entries of a list of a component that match a pattern.
+// removeEntries removes the entries that match the regular expression pattern from a list property of a component.
 func (x *designer) delist(component, list, pattern string) {
 	if c := x.graph().Component(component); c != nil {
 		x.edit(refactor.RemoveEntriesFunc(x.Model(), c, list, regexp.MustCompile(pattern).MatchString))
 	}
 }
 
-// setProperty sets a property of an instance, or removes it for "".
+// setProperty sets a property of the instance at the path at, or removes the property if value is empty.
 func (x *designer) setProperty(at, name, value string) {
 	if value == "" {
 		x.edit(refactor.RemoveProperty(x.Model(), at, name))
@@ -93,7 +98,7 @@ func (x *designer) setProperty(at, name, value string) {
 	}
 }
 
-// setKey sets a key of a properties file, or removes it for "".
+// setKey sets a key in a properties file, or removes the key if value is empty.
 func (d *Draft) setKey(file, key, value string) {
 	text := d.text(file)
 	value = strings.ReplaceAll(value, `\`, `\\`)
@@ -120,11 +125,12 @@ func (d *Draft) removeFiles(files ...string) {
 
 func (d *Draft) instance(at string) *model.Instance { return model.Find(d.Model().App.Instances, at) }
 
-// packageOf returns the package that declares a component; nil for one of the application.
+// packageOf returns the package that declares a component, or nil if the application itself declares it.
 func (d *Draft) packageOf(component string) *load.Package {
 	return d.Model().PackageOf(d.graph().Component(component).File)
 }
 
+// isSubtype reports whether component is super, extends super, or has super as a facet.
 func (d *Draft) is(component, super string) bool {
 	return isA(d.graph(), d.graph().Component(component), super)
 }
@@ -134,7 +140,7 @@ func (d *Draft) imports(component, prefix string) bool {
 		func(n bind.Need) bool { return n.Prefix == prefix })
 }
 
-// export returns a variable of a component.
+// findExport returns the variable with the given local name that a component exports.
 func (d *Draft) export(component, local string) (v model.Variable, ok bool) {
 	all := d.graph().Exports(d.graph().Component(component))
 	if at := slices.IndexFunc(all, func(v model.Variable) bool { return v.Name == component+"."+local }); at >= 0 {
@@ -143,27 +149,27 @@ func (d *Draft) export(component, local string) (v model.Variable, ok bool) {
 	return v, false
 }
 
-// runsProcfile reports whether the package app runs a component.
+// runsProcfile reports whether a component is a Procfile process that the app package runs.
 func (d *Draft) runsProcfile(component string) bool {
 	return d.Model().Package(AppPackage) != nil && d.is(component, "App")
 }
 
-// first returns the path of the first copy of a service.
+// firstReplicaPath returns the instance path of the first replica of a service.
 func first(s *services.Service) string { return s.Copies[0].Path }
 
-// alone reports whether a copy has its machine for itself.
+// hasOwnMachine reports whether a replica is the only instance on its machine.
 func (d *Draft) alone(c services.Copy) bool {
 	return c.Machine != "" && model.Parent(c.Path) == c.Machine && len(d.instance(c.Machine).Children) == 1
 }
 
-// links returns the imports by which a service uses another.
+// linksBetween returns the resolved imports through which the service from uses the service to.
 func (d *Draft) links(from, to *services.Service) []bind.Link {
 	return slices.DeleteFunc(bind.Links(d.Model().App), func(l bind.Link) bool {
 		return !owns(from, l.From) || !owns(to, l.To)
 	})
 }
 
-// owns reports whether an instance is a copy of a service, or a part of one.
+// ownsInstance reports whether the instance at the path at is a replica of s, or a part of such a replica.
 func owns(s *services.Service, at string) bool {
 	return slices.ContainsFunc(s.Copies, func(c services.Copy) bool {
 		return c.Path == at || slices.Contains(c.Parts, at)
@@ -183,7 +189,8 @@ func SameProgram(r *load.Result, a, b string) bool {
 	return a == b || (o != nil && p != nil && o.Source != "" && o.Source == p.Source)
 }
 
-// machineKey returns the list that a machine has for one of its keys, from its data or else from its target.
+// machineSetting returns the items of a list setting of a machine. It reads the data of the machine's instance first,
+// and falls back to the machine's target.
 func (d *Draft) machineKey(machine, key string) []string {
 	i := d.instance(machine)
 	if i == nil {
@@ -205,12 +212,12 @@ func (d *Draft) machineKey(machine, key string) []string {
 	return nil
 }
 
-// volumes returns the volumes into which a copy of a service may write.
+// writableVolumes returns the volumes to which a replica of a service can write.
 func (d *Draft) volumes(s *services.Service, c services.Copy) []string {
 	all := d.machineKey(c.Machine, model.DockerVolumes)
 	if spec := d.Model().Images[s.Component]; spec != nil {
 		for _, item := range spec.List(image.KeyVolumes) {
-			if v, _ := image.ParseVolume(item); !v.ReadOnly { // one with variables counts
+			if v, _ := image.ParseVolume(item); !v.ReadOnly { // a volume that contains variables counts as writable
 				all = append(all, item)
 			}
 		}
@@ -219,7 +226,7 @@ func (d *Draft) volumes(s *services.Service, c services.Copy) []string {
 	return all
 }
 
-// kindOf returns the database, cache or queue that a service is; "" for any other.
+// kindOf returns which database, cache or queue a service is, or "" if it is none of these.
 func (d *Draft) kindOf(s *services.Service) detect.Service {
 	name := strings.ToLower(s.Component)
 	if spec := d.Model().Images[s.Component]; spec != nil {
@@ -230,7 +237,7 @@ func (d *Draft) kindOf(s *services.Service) detect.Service {
 		return ""
 	}
 
-	kind, _ := detect.ServiceNamed(name) // "" for others
+	kind, _ := detect.ServiceNamed(name) // empty for an unknown name
 	return kind
 }
 

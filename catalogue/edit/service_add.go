@@ -19,30 +19,32 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// Own is a service of the user: an Image, the program in a Folder, or else only a Command.
+// Own describes one of the user's own services. The service runs an Image, the program in a Folder, or just a Command.
 type Own struct {
-	// Name is "" for one after its image, folder or command.
+	// Name is the name of the service. If it is empty, it is derived from the image, the folder or the command.
 	Name string
-	// Folder is relative to the project.
+	// Image, Folder and Command say what the service runs. Folder is relative to the project.
 	Image, Folder, Command string
-	// Port is the one that it listens on; 0 for none. The program in a Folder has its own.
+	// Port is the port on which the service listens, or 0 for none. The program in a Folder determines its own port.
 	Port uint16
-	// On is the path of its machine; "" for a new one.
+	// On is the path of an existing machine for the service. If it is empty, a new machine is added.
 	On string
-	// Needs are services of the application, or packages to add.
+	// Needs lists what the service uses: existing services of the application, or packages to add.
 	Needs []string
-	// Variables are those of an Image, as NAME=VALUE. Packages are Debian's, for a Command.
+	// Variables are the environment variables of an Image, as NAME=VALUE. Packages are the Debian packages for a
+	// Command.
 	Variables, Packages []string
 }
 
-// AddOwn adds a service with its component, recipe, machine and connections. The first web server gets the visitors.
+// AddOwn adds a service together with its component, recipe, machine and connections. The first web server of an
+// application is made reachable for HTTP clients.
 func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 	if strings.ContainsAny(o.Command+o.Image, "\r\n") || strings.TrimSpace(o.Command+o.Image+o.Folder) == "" {
 		return i18n.Errorf("a service needs a command, an image or a folder, on one line")
 	}
 
 	request := o.usualName()
-	if request == web && d.nameTaken(web) { // web2 would look like a copy
+	if request == web && d.nameTaken(web) { // web2 would look like a replica of web
 		request = "api"
 	}
 
@@ -89,6 +91,8 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 	return x.err
 }
 
+// defaultName derives a service name from the image, the folder or the script. It falls back to "site", "web" or
+// "worker".
 func (o Own) usualName() string {
 	name := identifier(stemOf(scriptOf(o.Command)))
 	switch {
@@ -112,14 +116,16 @@ func (o Own) usualName() string {
 	return "worker"
 }
 
-// project returns the folder of the project, relative to the model.
+// projectDir returns the folder of the project, relative to the model.
 func (d *Draft) project() string {
-	if dir, _ := filepath.Abs(d.dir); filepath.Base(dir) == image.ModelFolder { // the folder has been read
+	// this cannot fail, because the folder has been read
+	if dir, _ := filepath.Abs(d.dir); filepath.Base(dir) == image.ModelFolder {
 		return ".."
 	}
 	return "."
 }
 
+// addFolder adds the program in o.Folder as the given component, using AddApp.
 func (x *designer) addFolder(ctx context.Context, component string, o Own) {
 	a := App{Name: component, Source: o.Folder, Start: o.Command, On: o.On}
 	if !filepath.IsAbs(o.Folder) {
@@ -136,7 +142,8 @@ func (x *designer) addFolder(ctx context.Context, component string, o Own) {
 	x.try(x.AddApp(ctx, a))
 }
 
-// declareOwn declares the component of a service. basis is its first line, and exports precede its address.
+// declareOwn declares the component of one of the user's services. basis is the first property of the declaration. The
+// component exports the given variables, followed by its IP address and its port.
 func (x *designer) declareOwn(component, basis string, port uint16, exports ...string) {
 	exports = append(exports, "ip")
 	if port != 0 {
@@ -152,11 +159,13 @@ func (x *designer) declareOwn(component, basis string, port uint16, exports ...s
 
 var (
 	envName = regexp.MustCompile(`^\w[\w.-]*$`)
-	// literalDollars leaves only ${NAME} to the plan, which would also replace the end of a password like a$b.
+	// literalDollars escapes every $ except in ${NAME}. Otherwise the plan would also substitute the end of a password
+	// such as a$b.
 	literalDollars = strings.NewReplacer("${", "${", "$", "$$")
 )
 
-// needsShell reports whether a command is more than words. The parser of the plan drops all from ; & | < or > on.
+// needsShell reports whether a command uses shell syntax beyond plain words. The plan's parser drops everything from
+// the first ; & | < or > onwards.
 func needsShell(command string) bool {
 	_, isArray := image.Array(command)
 	p := shellwords.NewParser()
@@ -164,6 +173,7 @@ func needsShell(command string) bool {
 	return !isArray && (err != nil || p.Position >= 0)
 }
 
+// declareImage declares the component of a service that runs an existing image, and writes its recipe.
 func (x *designer) declareImage(component string, o Own) {
 	x.declareOwn(component, "installer: script", o.Port)
 	file := recipeOf(component)
@@ -192,11 +202,11 @@ func (x *designer) declareImage(component string, o Own) {
 	x.setKey(file, image.KeyRestart, image.RestartAlways)
 }
 
-// place adds the instance of a new component.
+// addInstance adds the instance of a new component, on the machine that o.On names or on a new machine.
 func (x *designer) place(component string, o Own) {
 	machine := "/" + x.freeName("", o.Name)
 	holds := []string{component}
-	if x.runsProcfile(component) { // all processes of a program have one type of machines
+	if x.runsProcfile(component) { // all processes of a program share one machine type
 		holds[0] = x.graph().Component(component).Extends.Name
 	}
 
@@ -226,7 +236,8 @@ func (x *designer) place(component string, o Own) {
 	}
 }
 
-// receiveVisitors gives a web server an idle balancer, or else a port of the host if nothing has one.
+// exposeWebServer makes a new web server reachable, unless a load balancer already has backends. It puts the server
+// behind an idle load balancer, or else publishes it on the host if no other service has a published port.
 func (x *designer) receiveVisitors(s *services.Service) {
 	switch {
 	case !x.speaksHTTP(s) || x.hasBackends():
@@ -239,7 +250,8 @@ func (x *designer) receiveVisitors(s *services.Service) {
 	}
 }
 
-// need connects instances to a service, which is first added if the name is that of a package.
+// connectToDependency connects the services of the given instances to the named service. If no service has that name
+// but a built-in package does, it first adds that package.
 func (x *designer) need(ctx context.Context, instances []string, name string) {
 	to, err := x.service(name)
 	if ref, _ := x.resolveFacet(catalogue.Ref{Location: name}); err != nil && catalogue.Find(ref.Location) != nil {
@@ -264,7 +276,8 @@ func (x *designer) need(ctx context.Context, instances []string, name string) {
 	}
 }
 
-// addServer returns the server of a package, and adds it if it is missing.
+// addServer returns the service that is the server of a package, and first adds the package and the server if they are
+// missing.
 func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, error) {
 	p, err := d.obtain(ctx, s.Ref)
 	if err != nil {
@@ -287,7 +300,8 @@ func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, er
 	return d.Services().At(at), nil
 }
 
-// AddPackage adds the server of a package, and connects it to services. on is Service.On.
+// AddPackage adds the server of a package, and connects the services in users to it. on has the same meaning as
+// Service.On.
 func (d *Draft) AddPackage(ctx context.Context, name, on string, users []string) error {
 	var instances []string
 	for _, user := range users {
@@ -315,7 +329,8 @@ func (d *Draft) AddPackage(ctx context.Context, name, on string, users []string)
 	return x.err
 }
 
-// UpgradeService upgrades the package that runs a service. Each effect of that is a caution.
+// UpgradeService upgrades the package that runs a service. Every effect of the upgrade is reported as a caution, which
+// the user must confirm.
 func (d *Draft) UpgradeService(ctx context.Context, name string) error {
 	s, err := d.service(name)
 	if err != nil {

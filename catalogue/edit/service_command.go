@@ -22,8 +22,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// declareCommand declares a service that runs a command in the program of the application: in its image, or in its
-// source. Without a program, the folder of the application becomes one.
+// declareCommand declares a service that runs a command within the application's program, either in its image or in its
+// source folder. If the application has no program yet, the application folder becomes one.
 func (x *designer) declareCommand(ctx context.Context, component string, o Own) {
 	if like := x.builtFor(scriptOf(o.Command)); like != nil {
 		x.declareLike(component, like, o)
@@ -45,7 +45,7 @@ func (x *designer) declareCommand(ctx context.Context, component string, o Own) 
 
 	if fs.ValidPath(dir) {
 		program = x.declareProcess(ctx, component, program, dir, o)
-	} else { // nothing is written outside of the model, so it has no line in a Procfile
+	} else { // nothing is written outside the model, so the command gets no line in a Procfile
 		program = component
 		x.declareOwn(component, "installer: script", o.Port)
 		x.setSource(component, dir)
@@ -70,7 +70,8 @@ func (d *Draft) inProject(name string) bool {
 	return isFile(os.DirFS(filepath.Join(d.dir, d.project())), name)
 }
 
-// builtFor returns a component whose image is built from the project, preferably from a folder with a script.
+// findBuiltComponent returns a component whose image is built from the project, or nil if there is none. It prefers a
+// component whose build folder contains script, and then one that is not a job.
 func (d *Draft) builtFor(script string) (found *model.Component) {
 	best := 0
 	for _, c := range d.graph().Components() {
@@ -100,7 +101,8 @@ func (d *Draft) builtFor(script string) (found *model.Component) {
 var sharedKey = regexp.MustCompile(
 	`^(build|env|file|watch)|^(image|platform|user|workdir|volumes|variable-files|localhost|start-after)$`)
 
-// declareLike declares a service with the image, the variables and the connections of another.
+// declareLike declares a service that has the same image, variables and connections as the component like, but runs its
+// own command.
 func (x *designer) declareLike(component string, like *model.Component, o Own) {
 	if len(o.Packages) > 0 {
 		x.refuse("it runs in the image of %s, which gets Debian packages from its Dockerfile", like.Name)
@@ -137,7 +139,7 @@ func (x *designer) declareLike(component string, like *model.Component, o Own) {
 	x.setKey(file, image.KeyCommand, command)
 	x.setKey(file, image.KeyHealth, image.NoHealth)
 
-	if o.Port != 0 { // the check of the image is for its own command
+	if o.Port != 0 { // the image's health check only applies to the image's own command
 		x.setKey(file, image.KeyEnv+"PORT", fmt.Sprint(o.Port))
 		x.setKey(file, image.KeyWeb, fmt.Sprint(o.Port))
 	}
@@ -148,8 +150,8 @@ func (x *designer) declareLike(component string, like *model.Component, o Own) {
 	x.startCode(path.Join(x.project(), spec.Values[image.KeyBuild]), o)
 }
 
-// declareProcess adds a line to the Procfile of a program, and its component. It returns the program, which is new if
-// it was "".
+// declareProcess adds a line to the Procfile of a program, and declares the component for that process. If program is
+// empty, it first declares a new program. It returns the name of the program's component.
 func (x *designer) declareProcess(ctx context.Context, component, program, dir string, o Own) string {
 	if program == "" {
 		_, err := x.obtain(ctx, catalogue.Ref{Location: AppPackage})
@@ -189,16 +191,19 @@ func (x *designer) declareProcess(ctx context.Context, component, program, dir s
 	return program
 }
 
+// setSource sets dir as the source folder in the recipe of a component. Machines receive the files that git would
+// track, and only the lab reads .env.
 func (d *Draft) setSource(component, dir string) {
 	d.setKey(recipeOf(component), load.KeySource, dir)
 	d.setKey(recipeOf(component), load.KeySourceFiles, load.GitFiles)
 	d.setKey(recipeOf(component), image.KeyEnvFiles, labDotenv)
 }
 
+// interpreterCommand matches a command that runs a script with an interpreter, and captures the path of the script.
 var interpreted = regexp.MustCompile(
 	`^(?:python3?|node|ruby|php|perl|bash|sh)(?: +-\w)* +(?:\./)?((?:[\w-]+/)*[\w-]+\.(?:py|[cm]?js|rb|php|pl|sh))(?: |$)`)
 
-// scriptOf returns the file that a command gives to an interpreter; "" for other commands.
+// scriptOf returns the script that a command passes to an interpreter, or "" for any other command.
 func scriptOf(command string) string {
 	if m := interpreted.FindStringSubmatch(command); m != nil {
 		return m[1]
@@ -206,7 +211,8 @@ func scriptOf(command string) string {
 	return ""
 }
 
-// startCode creates the script of a command in a folder if it is missing.
+// createStarterScript creates the script of o.Command in dir with starter code, unless the script exists. If dir is
+// outside the model, it only adds a caution.
 func (d *Draft) startCode(dir string, o Own) {
 	script := scriptOf(o.Command)
 	file := path.Join(dir, script)
@@ -226,7 +232,8 @@ func (d *Draft) startCode(dir string, o Own) {
 	}
 }
 
-// starters are the first texts of scripts, by their extension. Others begin empty.
+// starterScripts holds the initial code of new scripts, keyed by file extension. Scripts with other extensions start
+// empty.
 var starters = map[string]struct{ web, worker string }{
 	".py": {`import os
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

@@ -17,8 +17,8 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// Connect lets a service use another. If only the other direction is possible, as from a database to a program, it
-// takes that one.
+// Connect makes one service use another. If only the opposite direction is possible, such as when fromName is a
+// database and toName is a program, it swaps the two.
 func (d *Draft) Connect(fromName, toName string) error {
 	from, to, err := d.pair(fromName, toName)
 	if err != nil {
@@ -38,6 +38,7 @@ func (d *Draft) Connect(fromName, toName string) error {
 	return x.err
 }
 
+// findServicePair returns the two named services, or an error if one is unknown or both are the same.
 func (d *Draft) pair(fromName, toName string) (from, to *services.Service, err error) {
 	if from, err = d.service(fromName); err == nil {
 		to, err = d.service(toName)
@@ -50,6 +51,8 @@ func (d *Draft) pair(fromName, toName string) (from, to *services.Service, err e
 	return from, to, err
 }
 
+// connect makes the service from use the service to, unless it already does. Depending on the two services, it adds a
+// backend to a load balancer, a binding, or an import of the address.
 func (x *designer) connect(from, to *services.Service) {
 	switch owner := x.packageOf(to.Component); {
 	case x.err != nil || len(x.links(from, x.Services().At(first(to)))) > 0:
@@ -71,7 +74,7 @@ func (x *designer) connect(from, to *services.Service) {
 	}
 }
 
-// giveBinding gives a service an account on the server of a package.
+// connectWithBinding gives the service from an account on the package server to.
 func (x *designer) giveBinding(from, to *services.Service, example catalogue.Example) {
 	g := x.graph()
 	kind := x.kindOf(to)
@@ -101,7 +104,7 @@ func (x *designer) giveBinding(from, to *services.Service, example catalogue.Exa
 
 	if notes := x.notes; x.err == nil {
 		x.err = binder{x.Draft, example, first(to), []string{prefix}}.bind(from.Component)
-		x.notes = notes // gets says it
+		x.notes = notes // drop the notes of bind, because noteConnection reports the result
 	}
 
 	if _, ok := x.export(binding.Name, "url"); !ok || (kind == "" && x.runsProcfile(from.Component)) {
@@ -113,7 +116,8 @@ func (x *designer) giveBinding(from, to *services.Service, example catalogue.Exa
 	x.gets(from, variable, to)
 }
 
-// checkUnambiguous refuses a second server for the same variable, or for the same import.
+// checkUnambiguous records an error if the service from already uses another server for the same URL variable, or for
+// one of the given import prefixes.
 func (x *designer) checkUnambiguous(from, to *services.Service, prefixes []string) {
 	for _, l := range bind.Links(x.Model().App) {
 		other := x.Services().At(l.To)
@@ -129,8 +133,9 @@ func (x *designer) checkUnambiguous(from, to *services.Service, prefixes []strin
 	}
 }
 
-// shareBinding adds a service to the consumers of a binding: that of its program, or else any of a cache or a queue,
-// because services talk through those.
+// shareBinding adds the service from to the consumers of an existing binding, if a suitable one exists. It prefers a
+// binding that another process of the same program uses. For a cache or a queue any binding is suitable, because
+// services communicate through those.
 func (x *designer) shareBinding(from, to *services.Service, binding string) {
 	found := ""
 	for _, i := range x.instance(first(to)).Children {
@@ -151,14 +156,16 @@ func (x *designer) shareBinding(from, to *services.Service, binding string) {
 	}
 }
 
-// isGenerated reports whether updateImages gives a component the variables of its services.
+// isGenerated reports whether a component is a process of a generated image, whose service variables updateImages
+// maintains.
 func (d *Draft) isGenerated(component string) bool {
 	c := d.graph().Component(component)
 	_, isProcess := packages.ProcessOf(c)
 	return isProcess && d.formOf(c.Extends.Name) == ImageForm
 }
 
-// giveAddress lets a service import the address of another.
+// connectWithAddress makes the service from import the address of the service to, and gives it a variable with that
+// address. If to is a job, from only waits for it.
 func (x *designer) giveAddress(from, to *services.Service) {
 	x.checkUnambiguous(from, to, nil)
 
@@ -179,7 +186,8 @@ func (x *designer) giveAddress(from, to *services.Service) {
 	}
 
 	variable, value := x.addressOf(from, to)
-	if x.runsProcfile(from.Component) && x.packageOf(to.Component) == nil { // it sets imported names in capitals
+	// the app package turns upper-case imports into environment variables
+	if x.runsProcfile(from.Component) && x.packageOf(to.Component) == nil {
 		if _, ok := x.export(to.Component, variable); !ok {
 			x.enlist(to.Component, "exports", variable+" = "+importTag.ReplaceAllString(value, "$$($2)"))
 		}
@@ -195,7 +203,8 @@ func (x *designer) giveAddress(from, to *services.Service) {
 	}
 }
 
-// waitsFor reports whether a service only starts after another.
+// waitsFor reports whether the service from can only start after the service to, directly or indirectly. It marks the
+// services that it visits in seen.
 func (d *Draft) waitsFor(from, to string, seen map[string]bool) bool {
 	seen[from] = true
 	return from == to || slices.ContainsFunc(d.Services().Dependencies, func(n services.Dependency) bool {
@@ -203,19 +212,21 @@ func (d *Draft) waitsFor(from, to string, seen map[string]bool) bool {
 	})
 }
 
+// noteConnection sets the title of the change, and adds a note, saying in which variable one service finds the other.
 func (x *designer) gets(from *services.Service, variable string, to *services.Service) {
 	x.Entitle(first(from), "%s finds %s in %s", from.Name, to.Name, variable)
 	x.note("%s", x.title)
 }
 
-// addressOf returns the variable in which a service finds another, and its value with tags.
+// addressOf returns the name and the value of the environment variable in which the service from finds the service to.
+// The value may contain template tags for imported variables.
 func (d *Draft) addressOf(from, to *services.Service) (variable, value string) {
 	host := tag(to.Component, "ip")
 	port := tag(to.Component, "port")
 
 	spec, fromImage := d.Model().Images[to.Component], d.Model().Images[from.Component] != nil
 	if spec != nil {
-		if aliases := spec.List(image.KeyAliases); fromImage && len(aliases) > 0 { // it stands for all copies
+		if aliases := spec.List(image.KeyAliases); fromImage && len(aliases) > 0 { // the alias resolves to all replicas
 			host = aliases[0]
 		}
 
@@ -234,17 +245,21 @@ func (d *Draft) addressOf(from, to *services.Service) (variable, value string) {
 	return variableOf(to.Name, "ADDRESS"), host + ":" + port
 }
 
+// variableName returns an environment variable name for a service, such as MY_DB_URL for my-db and URL.
 func variableOf(service, suffix string) string {
 	return strings.ToUpper(strings.Join(append(words(service), suffix), "_"))
 }
 
-// tag returns how the recipe of an image names a variable of its first import with a prefix.
+// templateTag returns the tag with which an image recipe refers to a variable of the first instance that is imported
+// with the given prefix.
 func tag(prefix, name string) string { return "{{" + recipe.Mangle(prefix) + "_0_" + name + "}}" }
 
+// importTag matches a result of templateTag. It captures the full variable name and the local name.
 var importTag = regexp.MustCompile(`\{\{(\w+_0_(\w+))\}\}`)
 
-// setVariable gives a service a variable whose value has tags, and returns its name. Scripts only get the imports
-// themselves, so for those it returns their names.
+// setVariable gives a service an environment variable whose value contains template tags, and returns the variable's
+// name. A service that is run by scripts only receives the imports themselves. In that case setVariable changes
+// nothing, and returns value with the names of the imports in place of the tags.
 func (x *designer) setVariable(s *services.Service, name, value string) string {
 	if spec := x.Model().Images[s.Component]; spec != nil {
 		if before := spec.Values[image.KeyEnv+name]; before != "" && before != value {

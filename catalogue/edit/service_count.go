@@ -15,11 +15,12 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// maxCopies limits SetCount, which writes a block for each copy.
+// maxReplicas is the highest count that SetCount scales up to, because it writes a block for each replica.
 const maxCopies = 99
 
-// SetCount gives a service a number of copies, each on a machine of its own. Those that stay keep their paths, and so
-// their machines and volumes. A balancer takes over the port that a single copy has published.
+// SetCount sets the number of replicas of a service. Each new replica gets a machine of its own. The remaining replicas
+// keep their paths, and therefore their machines and volumes. If a single replica has published a port, a load balancer
+// takes over that port.
 func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	s, err := d.service(name)
 	switch {
@@ -61,7 +62,8 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	return x.err
 }
 
-// checkCopyable refuses a second copy that cannot work, and cautions against one that may not.
+// checkReplicable records an error if a second replica of the service cannot work, and adds a caution if it might not
+// work.
 func (x *designer) checkCopyable(s *services.Service) {
 	switch volumes := x.volumes(s, s.Copies[0]); {
 	case s.Job:
@@ -77,7 +79,8 @@ func (x *designer) checkCopyable(s *services.Service) {
 	}
 }
 
-// balance puts a service behind a balancer if it has a port of the host, and returns the name of that balancer.
+// putBehindBalancer moves a service that publishes a host port behind a load balancer, which it adds if necessary. It
+// returns the name of the balancer, or "" if none is needed or an error was recorded.
 func (x *designer) balance(ctx context.Context, s *services.Service) string {
 	ports := slices.DeleteFunc(x.published(s), func(item string) bool {
 		p, err := parsePort(item)
@@ -113,6 +116,8 @@ func (x *designer) balance(ctx context.Context, s *services.Service) string {
 	return x.balancer().Name
 }
 
+// addReplica adds one replica of a service on a new machine. It increases the count of the last machine where possible,
+// and otherwise copies the instance.
 func (x *designer) addCopy(s *services.Service) {
 	last := s.Copies[len(s.Copies)-1]
 	machine := x.instance(last.Machine)
@@ -124,7 +129,7 @@ func (x *designer) addCopy(s *services.Service) {
 	if !x.alone(last) {
 		stem = identifier(s.Component)
 	} else if machine.Count > 1 && !taken(stem+next) && len(next) == len(strconv.Itoa(machine.Count)) {
-		x.setProperty(last.Machine, "count", next) // one more digit would change all names (MOD-100)
+		x.setProperty(last.Machine, "count", next) // an additional digit would have changed all names (MOD-100)
 		return
 	}
 
@@ -136,14 +141,15 @@ func (x *designer) addCopy(s *services.Service) {
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(machine.Data)) {
-		// Other data may name one host, or one address.
+		// Only the Docker settings are copied, because other data may name a specific host or address.
 		if k := model.DockerName(key); k != model.DockerPorts && strings.HasPrefix(k, "docker.") {
 			x.setProperty(parent+"/"+name, "data."+key, machine.Data[key])
 		}
 	}
 }
 
-// copyApart adds a machine with one of the instances of another.
+// copyToNewMachine adds a machine at the path to, and copies only the replica c onto it, without the other instances of
+// its current machine.
 func (x *designer) copyApart(c services.Copy, to string) {
 	at := c.Path
 	text, err := refactor.Text(x.Model(), at)
@@ -161,6 +167,7 @@ func (x *designer) copyApart(c services.Copy, to string) {
 	}
 }
 
+// removeReplica deletes a replica, together with its machine if nothing else runs there.
 func (x *designer) removeCopy(s *services.Service, c services.Copy) {
 	x.cautionData(s, c)
 	at := c.Path
@@ -171,7 +178,8 @@ func (x *designer) removeCopy(s *services.Service, c services.Copy) {
 	x.edit(refactor.Delete(x.Model(), at))
 }
 
-// cautionData says what becomes of the data of a copy that is removed. It refuses one that carries another service.
+// checkReplicaRemoval adds cautions about what happens to the data of a replica that is removed. It records an error if
+// another service runs inside the replica.
 func (x *designer) cautionData(s *services.Service, c services.Copy) {
 	for below := range model.Walk(x.instance(c.Path).Children) {
 		if !owns(s, c.Path+below) {

@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// Delete removes a service with all that is only there for it. The code of the user stays.
+// Delete removes a service and everything that exists only for it. The user's code is kept.
 func (d *Draft) Delete(name string) error {
 	s, err := d.service(name)
 	if err != nil {
@@ -80,10 +80,11 @@ func (d *Draft) Delete(name string) error {
 	return x.err
 }
 
+// deleteInstances deletes all replicas of a service, and the machines that nothing else needs.
 func (x *designer) deleteInstances(s *services.Service) {
 	for _, c := range slices.Backward(s.Copies) {
 		at := c.Path
-		if x.instance(at) == nil { // it had the block of another copy
+		if x.instance(at) == nil { // it was deleted with the block that it shared with another replica
 			continue
 		}
 
@@ -95,7 +96,8 @@ func (x *designer) deleteInstances(s *services.Service) {
 	}
 }
 
-// tasksOf returns the jobs of the same program that only commands create.
+// tasksOf returns the components of the tasks in the same program as component. A task is a job without instances,
+// which only commands create.
 func (d *Draft) tasksOf(component string) (tasks []string) {
 	for _, other := range d.processesOf(d.graph().Component(component).Extends.Name) {
 		if d.graph().Policy(other).Job && len(d.instancesOf(other)) == 0 {
@@ -105,7 +107,8 @@ func (d *Draft) tasksOf(component string) (tasks []string) {
 	return tasks
 }
 
-// returnPort gives the port of the last balancer to the service that had its requests.
+// returnBalancerPort detaches the backends after the last load balancer was deleted. The first backend with a single
+// replica and a known port takes over the balancer's host port.
 func (x *designer) returnPort(ports []string) {
 	for _, s := range x.Services().Services {
 		if !x.is(s.Component, backendFacet) || x.packageOf(s.Component) != nil {
@@ -125,7 +128,8 @@ func (x *designer) returnPort(ports []string) {
 	}
 }
 
-// deleteComponent removes a component without instances and heirs, then the one that it extends.
+// deleteComponent removes a component that has no instances and no subtypes, and then does the same for the component
+// that it extends. For a component of a package, it removes the package if that is unused.
 func (x *designer) deleteComponent(name string) {
 	c := x.graph().Component(name)
 	if x.err != nil || c == nil || len(x.instancesOf(name))+len(x.graph().Subs(c)) > 0 {
@@ -156,7 +160,8 @@ func (x *designer) deleteComponent(name string) {
 	x.deleteComponent(c.Extends.Name)
 }
 
-// deletePackage removes a package unless something uses one of its types.
+// deletePackage removes a package unless something still uses one of its types. It then does the same for the packages
+// that it required.
 func (x *designer) deletePackage(name string) {
 	r := x.Model()
 	g := x.graph()
@@ -193,7 +198,8 @@ func (x *designer) deletePackage(name string) {
 	}
 }
 
-// deleteRecipe removes the folder of a component, unless that has more than settings.
+// deleteRecipe removes the recipe folder of a component, unless the folder contains more than settings and generated
+// files.
 func (x *designer) deleteRecipe(component string) {
 	dir := path.Dir(recipeOf(component))
 	own := []string{recipeOf(component)}
@@ -204,7 +210,7 @@ func (x *designer) deleteRecipe(component string) {
 		}
 	}
 
-	entries, _ := x.files.ReadDir(dir) // a missing folder has none
+	entries, _ := x.files.ReadDir(dir) // a missing folder counts as empty
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !slices.Contains(own, dir+"/"+e.Name()) }) {
 		x.caution("the folder %s stays, because it has your files", dir)
 		return
@@ -213,7 +219,8 @@ func (x *designer) deleteRecipe(component string) {
 	x.removeFiles(own...)
 }
 
-// deleteProcess removes the line of a component from its Procfile, and its first code if nobody has changed that.
+// deleteProcess removes the line of a component from its Procfile. It also deletes the component's starter script if
+// the user has not changed it.
 func (x *designer) deleteProcess(c *model.Component) {
 	if spec := x.Model().Images[c.Name]; spec != nil && spec.Values[image.KeyBuild] != "" {
 		others := ""
@@ -251,7 +258,8 @@ func (x *designer) deleteProcess(c *model.Component) {
 	}
 }
 
-// deleteStarter removes the script of a command if it is as startCode wrote it, and other commands do not name it.
+// deleteStarter removes the script of a command if it is still as createStarterScript wrote it, and otherCommands does
+// not mention it.
 func (x *designer) deleteStarter(dir, command, others string) {
 	script := scriptOf(command)
 	file := path.Join(dir, script)
@@ -263,7 +271,7 @@ func (x *designer) deleteStarter(dir, command, others string) {
 	}
 }
 
-// deleteExternalExports takes from the descriptor the variables whose last exporter is gone.
+// deleteExternalExports removes from the descriptor the exported variables that no component provides any more.
 func (x *designer) deleteExternalExports(before *model.Application) {
 	var kept []string
 	for _, e := range before.Descriptor.Exports {
@@ -279,7 +287,8 @@ func (x *designer) deleteExternalExports(before *model.Application) {
 	}
 }
 
-// deleteBrokenScripts removes the commands that name what is gone, then the rules and jobs that run those.
+// deleteBrokenScripts removes the commands that refer to something deleted, and then the rules and jobs that run those
+// commands.
 func (x *designer) deleteBrokenScripts() {
 	for again := true; again; {
 		again = false
@@ -294,8 +303,8 @@ func (x *designer) deleteBrokenScripts() {
 	}
 }
 
-// deleteLeftovers removes the type of generalMachine and the file of instances if they have become empty, and the rule
-// of AddRepairRule with the last machine. What the user has edited stays.
+// deleteLeftovers removes the base machine type if it is unused, the instances file if it is empty, and the rule of
+// AddRepairRule if no machine is left. Anything that the user has edited is kept.
 func (x *designer) deleteLeftovers() {
 	if len(x.Model().App.Instances) == 0 && x.text(repairFile) == repairRule {
 		x.removeFiles(repairFile)
@@ -310,5 +319,6 @@ func (x *designer) deleteLeftovers() {
 	}
 }
 
-// inFrench makes generated texts comparable, in whichever language they were written.
+// inFrench translates a generated text into French, so that two texts can be compared regardless of the language in
+// which they were written.
 func inFrench(text string) string { return locale.File(diag.French, text) }

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// Disconnect ends the use of a service by another.
+// Disconnect stops the service fromName from using the service toName.
 func (d *Draft) Disconnect(fromName, toName string) error {
 	from, to, err := d.pair(fromName, toName)
 	if err != nil {
@@ -42,7 +42,8 @@ func (d *Draft) Disconnect(fromName, toName string) error {
 	return x.err
 }
 
-// disconnect removes the imports that lead only to one service, with their variables and bindings.
+// disconnect removes the imports of the service from that only the service to satisfies, together with their variables
+// and bindings.
 func (x *designer) disconnect(from, to *services.Service) {
 	all := bind.Links(x.Model().App)
 	for _, l := range x.links(from, to) {
@@ -61,7 +62,8 @@ func (x *designer) disconnect(from, to *services.Service) {
 	x.dropAddresses(to.Component)
 }
 
-// dropImports takes a prefix from a component. If it inherits that, the other heirs get imports of their own.
+// dropImports removes the imports with the given prefix from a component. If the component inherits them, they are
+// removed from the supertype, and its other subtypes get their own copies.
 func (x *designer) dropImports(component, prefix string) {
 	line := x.graph().Supers(x.graph().Component(component))
 	inLine := func(name string) bool {
@@ -85,6 +87,7 @@ func (x *designer) dropImports(component, prefix string) {
 	}
 }
 
+// importText formats an import as it is written in a graph file.
 func importText(i model.Import) string {
 	text := i.Full()
 	if i.External {
@@ -98,7 +101,8 @@ func importText(i model.Import) string {
 	return text
 }
 
-// dropVariables removes from the recipe of a component what names a prefix, and the variables that have an address.
+// dropVariables removes from the recipe of a component every reference to the given import prefix, and the environment
+// variables whose value is address.
 func (x *designer) dropVariables(component, prefix, address string) {
 	mention := `\{\s*` + recipe.Mangle(prefix) + `_\d+_`
 	spec := x.Model().Images[component]
@@ -124,7 +128,8 @@ func (x *designer) dropVariables(component, prefix, address string) {
 	}
 }
 
-// dropAddresses removes the exports of giveAddress that nothing imports any more.
+// dropAddressExports removes the exports that connectWithAddress added to a component, once nothing imports from that
+// component.
 func (x *designer) dropAddresses(component string) {
 	if !slices.ContainsFunc(x.graph().Components(), func(c *model.Component) bool {
 		return x.imports(c.Name, component)
@@ -133,7 +138,8 @@ func (x *designer) dropAddresses(component string) {
 	}
 }
 
-// leaveBinding takes a component from the consumers of an instance. A binding without a consumer is removed.
+// leaveBinding removes a component from the consumers of the instance at the path at. A binding of a package that
+// nothing uses any more is deleted.
 func (x *designer) leaveBinding(at, component string) {
 	consumers := x.consumersOf(at)
 	if len(consumers) == 0 {

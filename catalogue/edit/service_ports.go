@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// UsualPort is the port of a new web process.
+// UsualPort is the default port of a new web process.
 const UsualPort = 8000
 
 // variableInPort matches ${NAME:-default} and the like in the port of an image.
@@ -25,19 +25,19 @@ func parsePort(item string) (model.PublishedPort, error) {
 	return model.ParsePublishedPort(variableInPort.ReplaceAllString(item, "$1"))
 }
 
-// published returns the ports of the host that lead to the first copy of a service.
+// publishedPorts returns the port mappings through which the host reaches the first replica of a service.
 func (d *Draft) published(s *services.Service) []string {
 	if spec := d.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyPorts] != "" {
 		return spec.List(image.KeyPorts)
 	}
 
 	return slices.DeleteFunc(d.machineKey(s.Copies[0].Machine, model.DockerPorts), func(item string) bool {
-		p, _ := parsePort(item) // check reports a wrong one
+		p, _ := parsePort(item) // roboconf check reports an invalid port
 		return !d.alone(s.Copies[0]) && p.Machine != d.exportedPort(s)
 	})
 }
 
-// publish replaces the ports that published returns.
+// setPublishedPorts replaces the port mappings that publishedPorts returns for a service.
 func (x *designer) publish(s *services.Service, ports ...string) {
 	machine, before := s.Copies[0].Machine, x.published(s)
 	all := x.machineKey(machine, model.DockerPorts)
@@ -58,7 +58,7 @@ func (x *designer) publish(s *services.Service, ports ...string) {
 	}
 }
 
-// exportedPort returns the variable port of a service; 0 if that is no number.
+// exportedPort returns the value of the variable "port" that a service exports, or 0 if it is missing or not a number.
 func (d *Draft) exportedPort(s *services.Service) (port uint16) {
 	for _, v := range model.EffectiveExports(d.graph(), first(s), d.instance(first(s)), "") {
 		if n, _, ok := model.ParsePortRange(v.Value.Text); ok && v.Name == s.Component+".port" {
@@ -68,7 +68,8 @@ func (d *Draft) exportedPort(s *services.Service) (port uint16) {
 	return port
 }
 
-// portOf returns the port on which a service listens; 0 if it is not known, or chosen at its start.
+// portOf returns the port on which a service listens, or 0 if the port is unknown or is only chosen when the service
+// starts.
 func (d *Draft) portOf(s *services.Service) uint16 {
 	port := d.exportedPort(s)
 	if spec := d.Model().Images[s.Component]; spec != nil && port == 0 {
@@ -76,7 +77,7 @@ func (d *Draft) portOf(s *services.Service) uint16 {
 	}
 
 	for _, item := range d.published(s) {
-		p, _ := parsePort(item) // check reports a wrong one
+		p, _ := parsePort(item) // roboconf check reports an invalid port
 		port = cmp.Or(port, p.Machine)
 	}
 
@@ -91,7 +92,7 @@ func (d *Draft) speaksHTTP(s *services.Service) bool {
 		(port != 0 && d.runsProcfile(s.Component)) || port == 80 || port == 3000 || port == 5000 || port/1000 == 8
 }
 
-// balancer returns the first service that imports web processes; nil if there is none.
+// balancer returns the first service that is a load balancer, or nil if there is none.
 func (d *Draft) balancer() *services.Service {
 	for _, s := range d.Services().Services {
 		if d.graph().Component(s.Component) != nil && d.imports(s.Component, backendFacet) {
@@ -101,7 +102,8 @@ func (d *Draft) balancer() *services.Service {
 	return nil
 }
 
-// exportAddress lets a service export its address, and its port if that is known. It reports whether it has one.
+// exportAddress makes a service export its IP address and, if it is known, its port. It returns true if the service
+// exports a port afterwards.
 func (x *designer) exportAddress(s *services.Service) (hasPort bool) {
 	if _, ok := x.export(s.Component, "ip"); !ok {
 		x.enlist(s.Component, "exports", "ip")
@@ -116,8 +118,8 @@ func (x *designer) exportAddress(s *services.Service) (hasPort bool) {
 	return hasPort
 }
 
-// serve lets a balancer send requests to a service. The first such service gets all of them, and leaves its port to the
-// balancer. Any other gets those for a host name.
+// addBackend makes a load balancer send requests to a service. The first backend gets all requests, and hands its
+// published port over to the balancer. Each further backend only gets the requests for its own host name.
 func (x *designer) serve(balancer, s *services.Service) {
 	if x.kindOf(s) != "" || s.Job || x.packageOf(s.Component) != nil || !x.exportAddress(s) {
 		x.refuse("%s has no port for HTTP, so %s cannot send it requests", s.Name, balancer.Name)
@@ -164,13 +166,15 @@ func (x *designer) serve(balancer, s *services.Service) {
 	}
 }
 
+// addBackendFacet gives a service the facet that load balancers import. If withHost is true, it also assigns a host
+// name to each replica.
 func (x *designer) becomeBackend(balancer, s *services.Service, withHost bool) {
 	facet := backendFacet
 	if x.runsProcfile(s.Component) {
 		facet = webFacet
 	}
 
-	// Without its published port, nothing else would tell when an image is ready.
+	// Once its port is no longer published, only the web key tells the agent when an image is ready.
 	if spec := x.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyWeb] == "" && x.portOf(s) != 0 {
 		x.setKey(spec.File, image.KeyWeb, fmt.Sprint(x.portOf(s)))
 	}
@@ -189,10 +193,11 @@ func (x *designer) becomeBackend(balancer, s *services.Service, withHost bool) {
 	x.Entitle(first(s), "%s sends the requests for %s to %s", balancer.Name, host, s.Name)
 }
 
-// webFacet is the backendFacet of the package app.
+// webFacet is the app package's equivalent of backendFacet.
 const webFacet = "app-web"
 
-// stopServing takes a service from the balancers.
+// removeBackend removes the backend facet and the host name from a service, so that load balancers no longer send it
+// requests.
 func (x *designer) stopServing(s *services.Service) {
 	x.delist(s.Component, "facets", "^("+backendFacet+"|"+webFacet+")$")
 

@@ -19,7 +19,7 @@ import (
 
 var serviceName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*([-_][A-Za-z0-9]+)*$`)
 
-// CheckName returns why a new service cannot have a name.
+// CheckName returns an error if name is invalid for a new service, or is already in use.
 func CheckName(app *model.Application, name string) error {
 	if !serviceName.MatchString(name) || len(name) > 40 {
 		return i18n.Errorf("%q cannot be the name of a service: write up to 40 letters, digits and -, such as web",
@@ -35,7 +35,7 @@ func CheckName(app *model.Application, name string) error {
 
 func capitalised(name string) string { return strings.ToUpper(name[:1]) + name[1:] }
 
-// componentFor returns the name of the component of a new service.
+// componentFor validates the name of a new service, and returns the name of its component.
 func (d *Draft) componentFor(name string) (string, error) {
 	if err := CheckName(d.Model().App, name); err != nil {
 		return "", err
@@ -45,14 +45,14 @@ func (d *Draft) componentFor(name string) (string, error) {
 
 func (d *Draft) nameTaken(name string) bool { return nameTaken(d.graph(), d.Services(), name) }
 
-// nameTaken reports whether a name is that of a service or a component, or a keyword of graphs.
+// nameTaken reports whether name belongs to a service or a component, or is a keyword of the graph language.
 func nameTaken(g *model.Graph, all *services.Map, name string) bool {
 	return all.Named(name) != nil || strings.EqualFold(name, "import") || strings.EqualFold(name, "facet") ||
 		slices.ContainsFunc(g.Components(), func(c *model.Component) bool { return strings.EqualFold(c.Name, name) })
 }
 
-// Rename gives a service another name. Volumes and generated secrets belong to paths, so a service that may have some
-// keeps the names of its instances. Variables and host names stay, because code knows them.
+// Rename renames a service. Volumes and generated secrets are tied to instance paths, so a service that may have any
+// keeps the names of its instances. Variables and host names are not renamed, because the user's code refers to them.
 func (d *Draft) Rename(name, to string) error {
 	s, err := d.service(name)
 	if err != nil {
@@ -72,7 +72,7 @@ func (d *Draft) Rename(name, to string) error {
 	index := slices.IndexFunc(d.Services().Services, func(o services.Service) bool { return o.Name == name })
 
 	keepsMachine, keepsInstance := d.boundToPath(s)
-	if len(d.instancesOf(s.Component)) == len(s.Copies) { // no other service has it
+	if len(d.instancesOf(s.Component)) == len(s.Copies) { // no other service uses this component
 		x.renameInImages(s.Component, component)
 		x.rename(names.Component, s.Component, component)
 		if kind := s.Component + "Machine"; !keepsMachine && d.graph().Component(kind) != nil {
@@ -102,7 +102,8 @@ func (d *Draft) Rename(name, to string) error {
 	return x.err
 }
 
-// boundToPath reports whether a service may have data that belong to the path of its machine, or to its own.
+// boundToPath reports whether a service may have data that are tied to the path of its machine, and whether it may have
+// data that are tied to its own path.
 func (d *Draft) boundToPath(s *services.Service) (machine, instance bool) {
 	isImage := d.Model().Images[s.Component] != nil // it may declare volumes itself
 	data := d.kindOf(s) != "" ||
@@ -113,7 +114,7 @@ func (d *Draft) boundToPath(s *services.Service) (machine, instance bool) {
 	return isImage || data || secrets, (data && !isImage) || secrets
 }
 
-// renameInstance renames an instance that is called after its service, with or without a number.
+// renameInstance renames the instance at the path at if it is named after its service, with or without a number.
 func (x *designer) renameInstance(at, from, to string) {
 	number, called := strings.CutPrefix(refactor.Property(x.Model(), at, "name"), from)
 	if called && strings.Trim(number, "0123456789") == "" && !refactor.Taken(x.Model(), model.Parent(at), to+number) {
@@ -121,7 +122,7 @@ func (x *designer) renameInstance(at, from, to string) {
 	}
 }
 
-// renameInImages replaces the name of a component in the keys of images.
+// renameInImages replaces the name of a component in the recipes of all images.
 func (x *designer) renameInImages(from, to string) {
 	tags := regexp.MustCompile(`(\{\{\s*)` + recipe.Mangle(from) + `(_\d+_|_size)`)
 	for _, spec := range x.Model().Images { // any order: each has its own file
@@ -153,7 +154,8 @@ func (x *designer) rename(kind names.Kind, from, to string) {
 	}
 }
 
-// Apply makes the edits of a change, creates its files, and then makes its moves.
+// Apply applies a source change to the draft. It makes the edits first, then creates the new files, and finally moves
+// files.
 func (d *Draft) Apply(c source.Change) error {
 	byFile := map[string][]source.Edit{}
 	for _, e := range c.Edits {

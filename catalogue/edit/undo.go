@@ -2,7 +2,7 @@ package edit
 
 import "slices"
 
-// Reversed returns the change that undoes this one. Its Write fails if one of the files was edited in between.
+// Reversed returns the change that undoes c. Writing it fails if one of the files has been edited since c was written.
 func (c *Change) Reversed() *Change {
 	back := &Change{dir: c.dir, whole: c.whole}
 	for _, f := range c.Files {
@@ -11,7 +11,8 @@ func (c *Change) Reversed() *Change {
 	return back
 }
 
-// Folder returns the package that comes or goes as a whole with a file; "" if there is none.
+// Folder returns the folder of the package that contains f if the change adds or removes that whole package, and ""
+// otherwise.
 func (c *Change) Folder(f File) string {
 	if at := slices.IndexFunc(c.whole, f.in); at >= 0 {
 		return c.whole[at]

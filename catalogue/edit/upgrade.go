@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Upgrade replaces packages by other versions. The name of a package stands for the newest compatible version at its
-// source; no reference at all means each package.
+// Upgrade replaces packages with other versions. A bare package name means the newest compatible version at the
+// package's source. If refs is empty, all packages are upgraded.
 func (d *Draft) Upgrade(ctx context.Context, refs []catalogue.Ref) error {
 	if len(refs) == 0 {
 		for _, l := range d.lock {
@@ -48,6 +48,7 @@ func (d *Draft) Upgrade(ctx context.Context, refs []catalogue.Ref) error {
 	return nil
 }
 
+// findLocked returns the lock file entry of the named package. If there is none, the error suggests other names.
 func (d *Draft) locked(name string) (packages.Locked, error) {
 	l, ok := d.lock.Find(name)
 	if ok {
@@ -62,6 +63,8 @@ func (d *Draft) locked(name string) (packages.Locked, error) {
 	return l, i18n.Errorf("%s has no package %s%s", packages.LockFile, name, choices(name, names))
 }
 
+// upgradePackage installs the version of one package that ref names. Unless the user chose the version explicitly, it
+// skips an older or incompatible version with a note.
 func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
 	chosen := ref.Kind != catalogue.FromProgram || ref.Tag != ""
 
@@ -95,7 +98,8 @@ func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
 	return d.install(ctx, p)
 }
 
-// newest returns the source of a package that a user named, with or without a version.
+// resolveUpgradeRef turns a package name, with or without a version, into a reference to the package's locked source.
+// Without a version, it picks the newest compatible one.
 func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref, error) {
 	l, err := d.locked(named.Location)
 	if err != nil {
@@ -118,7 +122,7 @@ func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref,
 	return ref.At(v), err
 }
 
-// Restore replaces the files of a package by those that the lock file names.
+// Restore discards the user's edits to a package by fetching the version in the lock file again.
 func (d *Draft) Restore(ctx context.Context, name string) error {
 	l, err := d.locked(name)
 	if err != nil || !d.Edited(l) {
@@ -143,7 +147,7 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 	}
 
 	if p.Sum != l.Sum {
-		return d.install(ctx, p) // it has the error for that
+		return d.install(ctx, p) // install returns the error about the changed checksum
 	}
 
 	d.copyPackage(p)
@@ -151,7 +155,7 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 	return nil
 }
 
-// noteVariables names the variables of packaged types that come, go or get another default.
+// noteVariables adds a note for each variable of a packaged type that is added, is removed, or gets a new default.
 func (d *Draft) noteVariables() {
 	before := packagedVariables(d.before)
 	after := packagedVariables(d.Model())
@@ -170,6 +174,7 @@ func (d *Draft) noteVariables() {
 	}
 }
 
+// packagedVariables returns the default values of all variables that the types of packages export, keyed by full name.
 func packagedVariables(r *load.Result) map[string]model.Value {
 	all := map[string]model.Value{}
 	add := func(file, owner string, list []model.Variable) {
@@ -191,7 +196,7 @@ func packagedVariables(r *load.Result) map[string]model.Value {
 	return all
 }
 
-// changed reports whether the draft has another content for a file.
+// isChanged reports whether a file has different content in the draft than on disk.
 func (d *Draft) changed(name string) bool {
 	if d.files.written[name] == nil && !d.files.deleted[name] {
 		return false
@@ -202,7 +207,7 @@ func (d *Draft) changed(name string) bool {
 	return !same(before, after)
 }
 
-// noteOverridden names the files of the application that hide a packaged file which changes.
+// noteOverridden adds a note for each file of the application that overrides a package file which has changed.
 func (d *Draft) noteOverridden() {
 	r := d.Model()
 	for _, component := range slices.Sorted(maps.Keys(r.Overlays)) {
@@ -218,7 +223,7 @@ func (d *Draft) noteOverridden() {
 	}
 }
 
-// noteRestarts names the instances whose recipe or values change.
+// noteRestarts adds a note that lists the instances whose recipe or variables change.
 func (d *Draft) noteRestarts() {
 	var paths []string
 	known := map[string]bool{}
@@ -237,6 +242,7 @@ func (d *Draft) noteRestarts() {
 	}
 }
 
+// isComponentChanged reports whether the draft changes the recipe files or the exported values of a component.
 func (d *Draft) outdated(component string) bool {
 	values := func(r *load.Result) (list []string) {
 		for _, v := range r.App.Graph.Exports(r.App.Graph.Component(component)) {

@@ -13,6 +13,8 @@ import (
 // Lock returns the lines of the lock file.
 func (d *Draft) Lock() packages.Lock { return d.lock }
 
+// setLock replaces the lock file, or deletes it if lock is empty. It creates or deletes the .gitattributes file of the
+// packages with it.
 func (d *Draft) setLock(lock packages.Lock) {
 	attributes := path.Join(packages.Dir, ".gitattributes")
 	d.lock = lock
@@ -24,7 +26,7 @@ func (d *Draft) setLock(lock packages.Lock) {
 		return
 	}
 
-	// gitattributes(5)
+	// See gitattributes(5).
 	d.create(attributes, "# Git must not change line ends here, because packages.lock has checksums.\n* -text\n")
 	d.setText(packages.LockFile, lock.String())
 }
@@ -50,13 +52,13 @@ func (d *Draft) Package(name string) (*catalogue.Package, error) {
 	return p, nil
 }
 
-// Edited reports whether the files of a package differ from those that the lock file names.
+// Edited reports whether the files of a package no longer match the checksum in the lock file.
 func (d *Draft) Edited(l packages.Locked) bool {
 	sum, err := packages.Sum(d.files, path.Join(packages.Dir, l.Name))
 	return err != nil || sum != l.Sum
 }
 
-// obtain returns the package of a reference, and copies it into the application if it is not there.
+// ensurePackage returns the package that ref names, and first installs it if the application does not have it.
 func (d *Draft) obtain(ctx context.Context, ref catalogue.Ref) (*catalogue.Package, error) {
 	if ref.Kind == catalogue.FromProgram && ref.Tag == "" && d.Model().Package(ref.Location) != nil {
 		return d.Package(ref.Location)
@@ -79,7 +81,7 @@ func (d *Draft) obtain(ctx context.Context, ref catalogue.Ref) (*catalogue.Packa
 	return p, d.checkRequirements()
 }
 
-// install copies a package and what it requires into the application, in place of other versions.
+// install copies a package and its requirements into the application, replacing other versions.
 func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
 	l, locked := d.lock.Find(p.Name)
 	dir := path.Join(packages.Dir, p.Name)
@@ -112,6 +114,7 @@ func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
 	return nil
 }
 
+// copyPackage replaces the folder of a package with the files of p, and updates the lock file.
 func (d *Draft) copyPackage(p *catalogue.Package) {
 	dir := path.Join(packages.Dir, p.Name)
 	d.files.removeAll(dir)
@@ -122,8 +125,8 @@ func (d *Draft) copyPackage(p *catalogue.Package) {
 	d.setLock(d.lock.With(p.Locked()))
 }
 
-// require is a step of minimal version selection: a version that is there stays if it is high enough. Otherwise the
-// required one takes its place.
+// installRequirement performs one step of minimal version selection. An installed version is kept if it is high enough,
+// and is otherwise replaced by the required version.
 func (d *Draft) require(ctx context.Context, by *catalogue.Package, need packages.Requirement) error {
 	if have := d.Model().Package(need.Name); have != nil &&
 		(have.Version.Major != need.Minimum.Major || have.Version.Satisfies(need.Minimum)) {
@@ -150,8 +153,8 @@ func (d *Draft) require(ctx context.Context, by *catalogue.Package, need package
 	return d.install(ctx, p)
 }
 
-// sourceOf returns where a required package comes from. A locked one keeps its source, so that no other package can
-// replace it.
+// sourceOf returns the reference from which a required package is fetched. A locked package keeps its source, so that
+// no other package can replace it.
 func (d *Draft) sourceOf(need packages.Requirement) (catalogue.Ref, error) {
 	if l, locked := d.lock.Find(need.Name); locked {
 		ref, err := catalogue.RefOf(l)
@@ -170,7 +173,8 @@ func (d *Draft) sourceOf(need packages.Requirement) (catalogue.Ref, error) {
 	return ref, err
 }
 
-// checkRequirements reports a package that needs another version than the application has, with both origins.
+// checkRequirements returns an error if a package requires a version that the application does not have. The error
+// names the sources of both packages.
 func (d *Draft) checkRequirements() error {
 	for _, p := range d.Model().Packages {
 		for _, need := range p.Requires {
@@ -184,7 +188,7 @@ func (d *Draft) checkRequirements() error {
 	return nil
 }
 
-// origin returns the name of a package with its version and its source.
+// describePackage returns the name of a package with its version and its source.
 func (d *Draft) origin(name string) string {
 	text := name + " " + d.Model().Package(name).Version.String()
 	if l, locked := d.lock.Find(name); locked {
@@ -193,7 +197,8 @@ func (d *Draft) origin(name string) string {
 	return text
 }
 
-// requiredBy names a package other than but that requires one; "" if there is none.
+// requiredByClause returns a clause for an error message that names a package which requires the package name. The
+// package except is ignored. The result is empty if no other package requires it.
 func (d *Draft) requiredBy(name, but string) i18n.Text {
 	for _, p := range d.Model().Packages {
 		for _, need := range p.Requires {

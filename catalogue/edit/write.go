@@ -18,21 +18,24 @@ import (
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
-// A change first writes its new files and copies of the old ones into the folder staging, then a journal that lists
-// them. Then it renames the new files to their places, and deletes the journal. With a journal, everything is undone.
+// A change first writes its new files, and backups of the old ones, into the staging folder, followed by a journal that
+// lists them. It then renames the new files into place and deletes the journal. If a journal is found later, the change
+// was interrupted and is rolled back.
 const (
 	staging     = ".roboconf-change"
 	journalFile = "journal.json"
 )
 
-// step is an entry of the journal. Its files in the folder staging are named after its position.
+// journalEntry describes one file of a change. The file's copies in the staging folder are named after the index of the
+// entry.
 type step struct {
 	Name    string `json:"name"`
 	Existed bool   `json:"existed,omitempty"`
-	// Sum is the checksum of the new content; "" for a deleted file.
+	// Sum is the checksum of the new content. It is empty for a deleted file.
 	Sum string `json:"sum,omitempty"`
 }
 
+// sumOf returns the SHA-256 checksum of data in hexadecimal, or "" if data is nil.
 func sumOf(data []byte) string {
 	if data == nil {
 		return ""
@@ -40,7 +43,7 @@ func sumOf(data []byte) string {
 	return fmt.Sprintf("%x", sha256.Sum256(data))
 }
 
-// content returns the bytes of a file; nil if it is missing.
+// readFileOrNil returns the content of a file. The result is nil only if the file does not exist.
 func content(fsys fs.FS, name string) ([]byte, error) {
 	data, err := fs.ReadFile(fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -55,6 +58,7 @@ type transaction struct {
 	lock *filelock.File
 }
 
+// beginTransaction creates the staging folder in dir and locks it. It fails if another process holds the lock.
 func begin(dir string) (transaction, error) {
 	t := transaction{dir: dir}
 	if err := os.MkdirAll(t.staged(""), 0o777); err != nil {
@@ -73,7 +77,7 @@ func begin(dir string) (transaction, error) {
 func (t transaction) path(name string) string   { return filepath.Join(t.dir, filepath.FromSlash(name)) }
 func (t transaction) staged(name string) string { return filepath.Join(t.dir, staging, name) }
 
-// end undoes what the journal lists, if there is one, and removes the folder staging.
+// close rolls back the files in the journal if one still exists, removes the staging folder, and releases the lock.
 func (t transaction) end() error {
 	defer t.lock.Close()
 
@@ -93,7 +97,8 @@ func (t transaction) end() error {
 	return os.RemoveAll(t.staged(""))
 }
 
-// undo restores a file if it has its new content. One that was edited since stays.
+// undo restores the file of journal entry i if it still has the new content. A file that has been edited since is left
+// alone.
 func (t transaction) undo(i int, s step) error {
 	now, err := content(os.DirFS(t.dir), s.Name) // it refuses names that leave the folder
 	switch {
@@ -109,6 +114,7 @@ func (t transaction) undo(i int, s step) error {
 	return t.remove(s.Name)
 }
 
+// moveIntoPlace renames a staged file to name in the application, following a symbolic link at the destination.
 func (t transaction) move(staged, name string) error {
 	to := t.path(name)
 	if target, err := filepath.EvalSymlinks(to); err == nil {
@@ -122,13 +128,14 @@ func (t transaction) move(staged, name string) error {
 	return os.Rename(t.staged(staged), to)
 }
 
+// remove deletes a file, and the folders that become empty as a result.
 func (t transaction) remove(name string) error {
 	err := os.Remove(t.path(name))
 	t.prune(name)
 	return err
 }
 
-// prune removes the empty folders above a file, but not those that a new application has.
+// removeEmptyParents removes the empty folders above a file, except for the standard folders of a new application.
 func (t transaction) prune(name string) {
 	kept := []string{".", "commands", "rules.autonomic", "probes", "instances"}
 	for dir := path.Dir(name); !slices.Contains(kept, dir); dir = path.Dir(dir) {
@@ -136,7 +143,7 @@ func (t transaction) prune(name string) {
 	}
 }
 
-// recoverFolder undoes the change of a program that was killed.
+// recoverFolder rolls back a change that a killed process left unfinished in dir.
 func recoverFolder(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, staging)); err != nil {
 		return nil
@@ -150,7 +157,7 @@ func recoverFolder(dir string) error {
 	return t.end()
 }
 
-// Write writes all files. After an error, or if ctx ends, the folder is as it was.
+// Write writes all files of the change. If it fails or ctx is cancelled, the folder is restored to its previous state.
 func (c *Change) Write(ctx context.Context) (err error) {
 	if len(c.Files) == 0 {
 		return nil
@@ -165,6 +172,8 @@ func (c *Change) Write(ctx context.Context) (err error) {
 	return c.write(ctx, t)
 }
 
+// write stages all files, writes the journal, moves the files into place, and commits the change by deleting the
+// journal.
 func (c *Change) write(ctx context.Context, t transaction) error {
 	steps := make([]step, len(c.Files))
 	for i, f := range c.Files {
@@ -194,7 +203,8 @@ func (c *Change) write(ctx context.Context, t transaction) error {
 	return os.Remove(t.staged(journalFile))
 }
 
-// stage writes the old and the new content of a file. Only the old one is synced, because it cannot be made again.
+// stage writes the old and the new content of a file into the staging folder. It fails if the file has changed since
+// the draft was read. The content of an added file is not synced to disk, because it can be generated again.
 func (t transaction) stage(i int, f File) error {
 	now, err := content(os.DirFS(t.dir), f.Name)
 	if err != nil {

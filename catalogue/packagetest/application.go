@@ -27,7 +27,7 @@ import (
 	"github.com/roboconf/workbench/simulator"
 )
 
-// Files of a package, and where they are in the application.
+// These are the test files of a package, and the files of the temporary application into which they are merged.
 const (
 	testsGraph     = "tests/graph/main.graph"
 	testsInstances = "tests/test.instances"
@@ -36,21 +36,23 @@ const (
 	descriptorFile = "descriptor/application.properties"
 )
 
-// The two types that extend Consumer, and their machine.
+// writerType and intruderType are the two types that extend Consumer. consumerMachine is the path of their machine.
 const (
 	writer    = "Writer"
 	intruder  = "Intruder"
 	consumers = "/consumers"
 )
 
-// application is the temporary application for a package.
+// application is the temporary application in which a package is tested.
 type application struct {
 	p         *catalogue.Package
 	example   catalogue.Example
 	root, dir string // the temporary folder, and the application in it
-	token     string
-	versions  int // how many versions of the package were written
-	// withJobs has one instance of each consumer. The files have none, because each step adds its own.
+	// token is the random value that the writer stores in the service and later reads back.
+	token    string
+	versions int // how many versions of the package were written
+	// withJobs is the model with one instance of each consumer. The files have no such instances, because each step
+	// adds its own.
 	withJobs *model.Application
 }
 
@@ -66,7 +68,7 @@ func newApplication(p *catalogue.Package, root string) *application {
 
 func (a *application) hasTests() bool { return a.p.Files[testsGraph] != nil }
 
-// consumerTypes returns the types that run the job.
+// consumerTypes returns the types that run the package's test job.
 func (a *application) consumerTypes() []string {
 	if a.example.Binding == "" {
 		return []string{writer}
@@ -80,7 +82,8 @@ func (a *application) hasVolume() bool {
 		model.WithDockerNames(a.example.Instance(a.example.Machine).Data)[model.DockerVolumes] != ""
 }
 
-// check writes the application, and returns its findings.
+// createAndCheck writes the application to disk and checks it. It returns the warnings as text, or an error for severe
+// problems.
 func (a *application) check(ctx context.Context) (string, error) {
 	if err := scaffold.Empty(a.dir); err != nil {
 		return "", err
@@ -99,11 +102,12 @@ func (a *application) check(ctx context.Context) (string, error) {
 	}
 
 	if a.example.Binding != "" {
-		if _, err := a.findings(); err != nil { // they say more than the refusal of a change
+		if _, err := a.findings(); err != nil { // the problems are more informative than the error of a rejected change
 			return "", err
 		}
 
-		ref := catalogue.Ref{Kind: catalogue.FromProgram, Location: a.p.Name} // the one that the application has
+		// refers to the copy that the application already has
+		ref := catalogue.Ref{Kind: catalogue.FromProgram, Location: a.p.Name}
 		add := func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref, For: a.consumerTypes()}) }
 		if err := a.change(ctx, add); err != nil {
 			return "", err
@@ -121,13 +125,15 @@ func (a *application) addPackage(ctx context.Context) error {
 	return a.change(ctx, func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref}) })
 }
 
-// publish writes a version of the package to a folder of its own, so that its source is read only once.
+// writeVersion writes a version of the package to a new folder and returns a reference to it, so that the original
+// source is read only once.
 func (a *application) publish(files fstest.MapFS) (catalogue.Ref, error) {
 	a.versions++
 	dir := filepath.Join(a.root, fmt.Sprint("version-", a.versions))
 	return catalogue.Ref{Kind: catalogue.FromFolder, Location: filepath.ToSlash(dir)}, os.CopyFS(dir, files)
 }
 
+// applyChange opens a draft of the application, lets do edit it, and writes the result.
 func (a *application) change(ctx context.Context, do func(*edit.Draft) error) error {
 	d, err := edit.Open(a.dir)
 	if err != nil {
@@ -146,8 +152,8 @@ func (a *application) change(ctx context.Context, do func(*edit.Draft) error) er
 	return c.Write(ctx)
 }
 
-// addTests adds the folder tests, the consumers and their machine. The text of the tests comes first in each entry
-// file, so that findings have the right lines.
+// addTests adds the package's tests folder, the consumers and their machine to the application. The text of the tests
+// comes first in each entry file, so that problems are reported with the right line numbers.
 func (a *application) addTests() error {
 	graph := a.p.Text(testsGraph)
 	if !a.hasTests() {
@@ -184,11 +190,13 @@ func (a *application) addTests() error {
 	return err
 }
 
+// machineTypeText returns the declaration of a machine type that can host the given children.
 func machineType(name string, children ...string) string {
 	return fmt.Sprintf("\n%s {\n\textends: VM;\n\tchildren: %s;\n}\n", name, strings.Join(children, ", "))
 }
 
-// testComponents returns the components that test.instances puts on machines, and those of the tests without a parent.
+// testComponents returns the components that test.instances puts on machines, and the components of the tests that have
+// no parent.
 func (a *application) testComponents() []string {
 	var names []string
 	r := a.load()
@@ -208,7 +216,8 @@ func (a *application) testComponents() []string {
 	return slices.Compact(names)
 }
 
-// checkWithJobs checks the application with an instance of each consumer, then takes those out again.
+// checkWithJobs checks the application with a temporary instance of each consumer, and stores that model in a.withJobs.
+// On success, it removes the instances from the files again.
 func (a *application) checkWithJobs() (string, error) {
 	without := a.read(instancesFile)
 
@@ -233,10 +242,10 @@ func (a *application) checkWithJobs() (string, error) {
 	return text, a.write(instancesFile, without)
 }
 
-// findings returns the warnings about the package, or an error with all severe findings.
+// checkModel returns the warnings about the package as text, or an error that lists the severe problems.
 func (a *application) findings() (string, error) {
 	_, problems := check.Dir(os.DirFS(a.dir), load.Options{})
-	var severe, consequences, warnings []string // consequences are in the lines that the test has written
+	var severe, consequences, warnings []string // consequences are problems in the generated lines
 	for _, p := range problems {
 		var own bool
 		p.Place.File, own = a.origin(p.Place.File, p.Range.Start.Line)
@@ -262,7 +271,8 @@ func (a *application) findings() (string, error) {
 	return "", nil
 }
 
-// origin returns the file of the package that a line of the application comes from; file if there is none.
+// packageFileOf returns the file of the package from which a line of the application comes. If the line was generated,
+// it returns file unchanged and false.
 func (a *application) origin(file string, line int) (_ string, own bool) {
 	if name, ok := strings.CutPrefix(file, path.Join(packages.Dir, a.p.Name)+"/"); ok {
 		return name, true
@@ -299,7 +309,7 @@ func (a *application) simulate(context.Context) (string, error) {
 	return "", f
 }
 
-// useFreePorts publishes each port as a free one of the loopback address, so that no test depends on the host.
+// useFreePorts publishes each port at a free port of the loopback address, so that no test depends on the host.
 func (a *application) useFreePorts() error {
 	r := a.load()
 	var edits []source.Edit
@@ -328,7 +338,7 @@ func (a *application) useFreePorts() error {
 	return a.edit(edits, nil)
 }
 
-// leaveLab makes recipes behave as in an environment.
+// disableLabMode makes the recipes behave as they do in an environment rather than in the lab.
 func (a *application) leaveLab() error {
 	const target = "graph/VM/target.properties"
 	return a.write(target, a.read(target)+"docker.option.env.ROBOCONF_LAB = false\n")
@@ -339,7 +349,7 @@ func (a *application) load() *load.Result {
 	return load.Dir(fsys, check.Loading(fsys, load.Options{}), nil)
 }
 
-// edit changes the file of the instances. It takes the results of the functions of package refactor.
+// editInstances applies edits to the instances file. It accepts both results of a function of package refactor.
 func (a *application) edit(edits []source.Edit, err error) error {
 	if err != nil {
 		return err

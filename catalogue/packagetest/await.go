@@ -16,9 +16,11 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// patience limits each wait. It is above the time limit of a recipe, whose failure says more.
+// waitTimeout limits each wait. It is longer than the timeout of a recipe, because the failure of the recipe is more
+// informative.
 const patience = 20 * time.Minute
 
+// errReached stops a watch once the awaited state is reached.
 var errReached = errors.New("reached")
 
 // recipeFailure is the failure of a recipe or of a service.
@@ -30,7 +32,7 @@ type recipeFailure struct {
 
 func (f *recipeFailure) Unwrap() error { return &f.failure }
 
-// start requests an operation, and waits until everything is started.
+// operateUntilStarted requests an operation, and waits until all instances are started.
 func (r *run) start(ctx context.Context, op manager.Op) error {
 	if err := r.Operate(ctx, op); err != nil {
 		return err
@@ -38,7 +40,7 @@ func (r *run) start(ctx context.Context, op manager.Op) error {
 	return r.await(ctx, r.AwaitStarted)
 }
 
-// reach requests an operation, and waits until done holds for each instance.
+// operateUntil requests an operation, and waits until done returns true for every instance.
 func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status) bool) error {
 	if err := r.Operate(ctx, op); err != nil {
 		return err
@@ -59,8 +61,8 @@ func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status
 	})
 }
 
-// await calls wait, and ends it at the first failure of software. Further tries would hide a recipe that fails at
-// times.
+// await calls wait with a timeout, and aborts it at the first failure of a software instance. Waiting for retries would
+// hide a recipe that fails intermittently.
 func (r *run) await(ctx context.Context, wait func(context.Context) error) error {
 	within, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -82,8 +84,8 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 	cancel()
 
 	failed, ok := errors.AsType[*recipeFailure](<-watched)
-	if !ok { // the watch may be behind
-		v, _ := r.View(ctx) // without it, the result of wait counts
+	if !ok { // the watch may not have seen the latest state
+		v, _ := r.View(ctx) // if this fails, the result of wait decides
 		failed, ok = errors.AsType[*recipeFailure](r.newFailure(v))
 	}
 
@@ -98,7 +100,8 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 	return err
 }
 
-// newFailure returns the first failure of software that no step has seen.
+// takeNewFailure returns the first failure of a software instance that has not been reported yet, and marks it as
+// reported. It returns nil if there is none.
 func (r *run) newFailure(v api.View) error {
 	for _, st := range v.App.Statuses {
 		f := st.Failure
@@ -108,7 +111,7 @@ func (r *run) newFailure(v api.View) error {
 
 		r.reported[st.Path] = f.Time
 		if st.Job && strings.HasPrefix(st.Path, consumers+"/") {
-			r.reported[st.Path] = f.Time.Add(patience) // its further tries are no news
+			r.reported[st.Path] = f.Time.Add(patience) // do not report the retries of this job
 		}
 
 		text := st.Path + ": " + f.String()
@@ -124,7 +127,8 @@ func (r *run) newFailure(v api.View) error {
 
 // lastOutput returns the last lines that the failed recipe has printed.
 func (r *run) lastOutput(ctx context.Context, f *recipeFailure) []string {
-	lines, _ := client.Get(ctx, r.Client, api.GetOutput, api.OutputQuery{Path: f.path, Op: f.Operation}) // a help only
+	// the output is optional
+	lines, _ := client.Get(ctx, r.Client, api.GetOutput, api.OutputQuery{Path: f.path, Op: f.Operation})
 	if last := f.Cause.Output; last != "" &&
 		!slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, last) }) {
 		lines = append(lines, last)
@@ -132,7 +136,7 @@ func (r *run) lastOutput(ctx context.Context, f *recipeFailure) []string {
 	return lines
 }
 
-// stuck returns an error with the reasons of the instances that are not started.
+// stuckError returns an error that says why each instance that is not started is blocked.
 func (r *run) stuck(ctx context.Context) error {
 	st, err := r.Status(ctx)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// The values of the variable step of a job.
+// These are the values of the variable "step", which tells a test job what to do.
 const (
 	stepWrite   = "write"
 	stepRead    = "read"
@@ -26,26 +26,28 @@ const (
 // notApplicable is the exit code of a job whose step does not apply, as for the test harness of Automake.
 const notApplicable = 77
 
-// run is the part of a test that needs containers.
+// containerRun is the part of a test that runs in containers.
 type run struct {
 	Deployment
 	app  *application
 	keep bool
 
-	jobs     int                  // how many have run
-	written  bool                 // the token is stored
-	reported map[string]time.Time // the last failure of each instance that a step has seen
+	jobs     int                  // the number of test jobs that have run
+	written  bool                 // whether the writer has stored the token
+	reported map[string]time.Time // the time of the latest reported failure of each instance
 	plans    []api.Plan
 	events   eventLog
 }
 
-// inContainers runs the steps that need machines, then removes those.
+// runInContainers runs the steps that need machines. It then removes the machines, unless Options.Keep preserves them
+// after a failure.
 func (t *test) inContainers(ctx context.Context) error {
 	if err := errors.Join(t.app.useFreePorts(), t.app.leaveLab()); err != nil {
 		return err
 	}
 
-	always, disconnect := context.WithCancel(context.WithoutCancel(ctx)) // the removal follows an interruption too
+	// the machines must also be removed after an interruption
+	always, disconnect := context.WithCancel(context.WithoutCancel(ctx))
 	defer disconnect()
 
 	d, err := t.Connect(always, t.app.dir)
@@ -91,6 +93,7 @@ func (r *run) steps() []step {
 	}
 }
 
+// deploy is the step that deploys and starts the whole application.
 func (r *run) deploy(ctx context.Context) (string, error) {
 	if err := r.apply(ctx); err != nil {
 		return "", err
@@ -99,7 +102,7 @@ func (r *run) deploy(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%d instances are started", len(st.Instances)), err
 }
 
-// apply brings the deployment to the state of its files, with everything started.
+// apply brings the deployment in line with its files, and waits until everything is started.
 func (r *run) apply(ctx context.Context) error {
 	q := api.ApplyRequest{PlanQuery: api.PlanQuery{Restart: true}, Started: true}
 	p, err := client.Get(ctx, r.Client, api.GetPlan, q.PlanQuery)
@@ -119,12 +122,14 @@ func (r *run) apply(ctx context.Context) error {
 	})
 }
 
+// writeToken is the step in which a consumer stores the token in the service.
 func (r *run) write(ctx context.Context) (string, error) {
 	err := r.job(ctx, writer, stepWrite)
 	r.written = err == nil
 	return "a consumer can use it", err
 }
 
+// checkIsolation is the step that verifies that a second consumer cannot read the writer's data.
 func (r *run) intrude(ctx context.Context) (string, error) {
 	switch {
 	case r.app.example.Binding == "":
@@ -135,7 +140,7 @@ func (r *run) intrude(ctx context.Context) (string, error) {
 	return "another consumer cannot read those data", r.job(ctx, intruder, stepIntrude)
 }
 
-// thenRead returns a step that looks for the token after a change.
+// thenReadToken returns a step that runs change, and then checks that the token is still there.
 func (r *run) thenRead(change func(context.Context) error) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		if err := change(ctx); err != nil {
@@ -145,7 +150,8 @@ func (r *run) thenRead(change func(context.Context) error) func(context.Context)
 	}
 }
 
-// read looks for the token. Without a volume no data have to last, so the job only writes again.
+// readToken checks that the writer can read its token. Without a volume, the data need not survive, so the job only
+// writes the token again.
 func (r *run) read(ctx context.Context) (string, error) {
 	step := stepRead
 	seen := "the data are still there"
@@ -169,6 +175,7 @@ func (r *run) read(ctx context.Context) (string, error) {
 	return seen, err
 }
 
+// restart stops all software and starts it again.
 func (r *run) restart(ctx context.Context) error {
 	if err := r.reach(ctx, manager.StopAll{}, func(st manager.Status) bool {
 		return st.Machine || st.State == lifecycle.DeployedStopped
@@ -178,6 +185,7 @@ func (r *run) restart(ctx context.Context) error {
 	return r.start(ctx, manager.DeployAndStart{})
 }
 
+// upgrade deploys a new version of the package in which every recipe has a harmless change.
 func (r *run) upgrade(ctx context.Context) error {
 	if err := r.app.upgrade(ctx, changedRecipes(r.app.p)); err != nil {
 		return err
@@ -185,7 +193,7 @@ func (r *run) upgrade(ctx context.Context) error {
 	return r.apply(ctx)
 }
 
-// loseMachine destroys the machine of the example without any recipe, and replaces it as @repair does.
+// loseMachine destroys the machine of the example without running any recipe, and replaces it as @repair does.
 func (r *run) loseMachine(ctx context.Context) error {
 	machine := r.app.example.Machine
 	if machine == "" {
@@ -204,7 +212,8 @@ func (r *run) loseMachine(ctx context.Context) error {
 	return r.start(ctx, manager.DeployAndStart{Path: machine})
 }
 
-// undeploy undeploys the software, children first, because the recipe of a parent would stand for theirs (LC-23).
+// undeploy undeploys all software. Children go first, because undeploying a parent would skip the recipes of its
+// children (LC-23).
 func (r *run) undeploy(ctx context.Context) error {
 	v, err := r.View(ctx)
 	for i := len(v.App.Statuses) - 1; i >= 0 && err == nil; i-- {
@@ -215,10 +224,12 @@ func (r *run) undeploy(ctx context.Context) error {
 	return err
 }
 
+// undeployed returns a condition for operateUntil that waits for the instance at path to be undeployed.
 func undeployed(path string) func(manager.Status) bool {
 	return func(st manager.Status) bool { return st.Path != path || st.State == lifecycle.NotDeployed }
 }
 
+// undeployCleanly is the step that undeploys all software and verifies that no process is left on the machines.
 func (r *run) undeployCleanly(ctx context.Context) (string, error) {
 	if err := r.undeploy(ctx); err != nil {
 		return "", err
@@ -232,7 +243,7 @@ func (r *run) undeployCleanly(ctx context.Context) (string, error) {
 	return "no process is left", err
 }
 
-// repeat deploys and undeploys the software again, with each script run twice.
+// checkIdempotence is the step that deploys and undeploys the software again, running each script twice.
 func (r *run) repeat(ctx context.Context) (string, error) {
 	files, count := repeatedScripts(r.app.p)
 	if err := r.app.upgrade(ctx, files); err != nil {
@@ -255,7 +266,7 @@ func (r *run) repeat(ctx context.Context) (string, error) {
 	return seen, r.undeploy(ctx)
 }
 
-// job runs one step of the job as a new instance, which it then removes.
+// runJob runs one step of the test job as a new instance of consumer, and then removes that instance.
 func (r *run) job(ctx context.Context, consumer, step string) error {
 	if !r.app.hasTests() {
 		return skip("the package has no " + testsGraph)

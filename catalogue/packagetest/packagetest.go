@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// Outcome is how a step has ended.
+// Outcome says whether a step succeeded, failed or was skipped.
 type Outcome string
 
 // The outcomes.
@@ -27,7 +27,7 @@ const (
 type Result struct {
 	Step    string
 	Outcome Outcome
-	// Text says what was seen, why the step failed, or why it was skipped.
+	// Text says what was verified, why the step failed, or why it was skipped.
 	Text string
 	// Lines are findings, or the last output of the recipe that failed.
 	Lines    []string
@@ -43,11 +43,12 @@ type Deployment struct {
 
 // Options say how a package is tested.
 type Options struct {
-	// Connect returns the deployment for the application in a folder. If it is nil, the test ends after the simulation.
+	// Connect returns the deployment for the application in a folder. If it is nil, the test stops after the
+	// simulation.
 	Connect func(ctx context.Context, dir string) (Deployment, error)
-	// Keep ends the test at its first failure, and leaves the application and its machines as they are then.
+	// Keep stops the test at its first failure, and leaves the application and its machines in place for inspection.
 	Keep bool
-	// Report gets the result of each step.
+	// Report is called with the result of each step.
 	Report func(Result)
 }
 
@@ -59,20 +60,20 @@ type Summary struct {
 	Deployed bool
 }
 
-// step is one part of a test. Its function returns what it has seen.
+// step is one part of a test. Its run function returns a description of what it has verified.
 type step struct {
 	name string
 	run  func(context.Context) (string, error)
-	// always is set if it also runs after a failure that is not harmless.
+	// always is set if the step also runs after a failure that blocks the other steps.
 	always bool
 }
 
-// harmless is the error of a step after which the next ones can run.
+// nonFatalError is the failure of a step after which the following steps can still run.
 type harmless struct{ error }
 
 func (h harmless) Unwrap() error { return h.error }
 
-// skip is the error of a step that does not apply.
+// skipError is returned by a step that does not apply. Its text is the reason.
 type skip string
 
 func (s skip) Error() string { return string(s) }
@@ -90,10 +91,11 @@ type test struct {
 	Options
 	Summary
 	app     *application
-	blocked bool // a step has failed that others need
+	blocked bool // a step has failed on which the following steps depend
 }
 
-// Run tests a package, then removes all that it has created, also when ctx ends. A mistake of the package is no error.
+// Run tests a package, and then removes everything that it has created, even if ctx is cancelled. A defect in the
+// package is reported in the Summary, not as an error.
 func Run(ctx context.Context, p *catalogue.Package, o Options) (_ Summary, err error) {
 	root, err := os.MkdirTemp("", "roboconf-test-*")
 	if err != nil {
@@ -128,9 +130,11 @@ func WriteApplication(ctx context.Context, p *catalogue.Package, root string) (d
 	return a.dir, nil
 }
 
+// shouldKeep reports whether a step has failed and Options.Keep asks to preserve the application.
 func (t *test) keeps() bool { return t.Keep && len(t.Failed) > 0 }
 
-// steps runs steps in order, and reports each one.
+// runSteps runs steps in order and reports the result of each. After a blocking failure, the remaining steps are
+// reported as skipped.
 func (t *test) steps(ctx context.Context, steps ...step) {
 	for _, s := range steps {
 		if ctx.Err() != nil {
@@ -163,7 +167,8 @@ func (t *test) steps(ctx context.Context, steps ...step) {
 	}
 }
 
-// resultOf returns the result of a step. The further lines of a text go to Result.Lines.
+// resultOf converts the return values of a step into a Result. The first line of the text becomes Result.Text, and the
+// others go to Result.Lines.
 func resultOf(text string, err error) Result {
 	r := Result{Outcome: OK}
 	if err != nil {

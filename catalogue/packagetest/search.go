@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/feed"
 )
 
-// Scripts for machines. Each prints a line for what it finds.
+// These scripts run on the machines. Each prints one line for every item that it finds.
 var (
 	//go:embed processes.sh
 	listProcesses string
@@ -30,7 +30,8 @@ var (
 // masked is what an agent writes in place of a secret (PL-72).
 const masked = "********"
 
-// onMachines runs a script on each machine, and returns the lines that it prints, after the path of the machine.
+// runOnMachines runs a script on each machine, and returns the lines that it prints, each prefixed with the path of the
+// machine.
 func (r *run) onMachines(ctx context.Context, script, input string) (lines []string, err error) {
 	v, err := r.View(ctx)
 	if err != nil {
@@ -61,7 +62,7 @@ func (r *run) onMachines(ctx context.Context, script, input string) (lines []str
 	return lines, nil
 }
 
-// passwords returns the generated passwords by a name for users, or a reason to skip the step.
+// passwords returns the generated passwords, keyed by a readable name. It returns a skipError if there are none.
 func (r *run) passwords(ctx context.Context) (map[string]string, error) {
 	list, err := client.Get(ctx, r.Client, api.GetGenerated, api.None{})
 	all := map[string]string{}
@@ -78,7 +79,8 @@ func (r *run) passwords(ctx context.Context) (map[string]string, error) {
 	return all, err
 }
 
-// searchMachines looks for passwords in the logs of machines, and where each account can read them.
+// searchMachines is the step that looks for passwords in the logs of the machines, and in places that every account can
+// read.
 func (r *run) searchMachines(ctx context.Context) (string, error) {
 	passwords, err := r.passwords(ctx)
 	if err != nil {
@@ -93,8 +95,8 @@ func (r *run) searchMachines(ctx context.Context) (string, error) {
 	return "no password is in arguments, readable files or logs", err
 }
 
-// searchLogs looks for passwords in all that the manager tells and stores. Agents mask the passwords that they know,
-// so a mask in the output shows a recipe that prints one.
+// searchLogs is the step that looks for passwords in everything that the manager reports and stores. Agents mask the
+// passwords that they know, so a mask in the output reveals a recipe that prints a password.
 func (r *run) searchLogs(ctx context.Context) (string, error) {
 	passwords, err := r.passwords(ctx)
 	if err != nil {
@@ -134,12 +136,12 @@ func (r *run) searchLogs(ctx context.Context) (string, error) {
 	return "no password is in output, events, plans or the state", nil
 }
 
-// printsPassword reports whether a line has a mask. A longer row of stars is the decoration of a program.
+// printsPassword reports whether a line contains a masked password. A longer row of asterisks is only decoration.
 func printsPassword(line string) bool {
 	return slices.Contains(strings.FieldsFunc(line, func(r rune) bool { return r != '*' }), masked)
 }
 
-// records returns the answers of the manager and the files of the deployment, by a name for users.
+// collectRecords returns the responses of the manager and the files of the deployment, keyed by a readable name.
 func (r *run) records(ctx context.Context) (map[string][]byte, error) {
 	status, err1 := r.Status(ctx)
 	view, err2 := r.View(ctx)
@@ -167,7 +169,7 @@ func (r *run) records(ctx context.Context) (map[string][]byte, error) {
 			texts["the file "+name], err = fs.ReadFile(fsys, name)
 		}
 
-		if errors.Is(err, fs.ErrNotExist) { // the manager goes on
+		if errors.Is(err, fs.ErrNotExist) { // the manager is still running, and may have removed the file
 			return nil
 		}
 
@@ -175,14 +177,15 @@ func (r *run) records(ctx context.Context) (map[string][]byte, error) {
 	})
 }
 
-// eventLog keeps the events of a deployment, of which traces are made.
+// eventLog collects the events of a deployment, from which traces are made.
 type eventLog struct {
 	mu     sync.Mutex
 	events []feed.Event
 }
 
+// follow appends the manager's events to the log until the event stream is closed.
 func (l *eventLog) follow(ctx context.Context, c *client.Client) {
-	_ = c.Events(ctx, api.EventQuery{Each: true}, func(e feed.Event) error { // they end with the manager
+	_ = c.Events(ctx, api.EventQuery{Each: true}, func(e feed.Event) error { // the stream closes when the manager exits
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.events = append(l.events, e)

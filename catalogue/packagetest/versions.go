@@ -34,8 +34,8 @@ func (a *application) upgrade(ctx context.Context, files fstest.MapFS) error {
 	return a.change(ctx, func(d *edit.Draft) error { return d.Upgrade(ctx, []catalogue.Ref{ref}) })
 }
 
-// changedRecipes returns the files of a package with a change in each recipe and each installer that does nothing. An
-// upgrade to them stops each instance, runs its deploy recipe, and starts it.
+// changedRecipes returns the files of a package with a harmless change in each recipe and each installer. An upgrade to
+// these files stops each instance, runs its deploy recipe, and starts it again.
 func changedRecipes(p *catalogue.Package) fstest.MapFS {
 	files := maps.Clone(p.Files)
 	for name, f := range p.Files { // any order: equal names get equal content
@@ -53,18 +53,18 @@ func changedRecipes(p *catalogue.Package) fstest.MapFS {
 // operationScript matches the script of an operation (PL-30).
 var operationScript = regexp.MustCompile(`^graph/[^/]+/scripts/(deploy|start|update|stop|undeploy)(\.[^/]*)?$`)
 
-// oncePrefix begins the name that a script has beside the one that repeats it.
+// oncePrefix is prepended to the name of an original script when runTwiceScript takes its place.
 const oncePrefix = "once-"
 
-// twice is a script that runs another one of its folder twice.
+// runTwiceScript is a script that runs the original script in its folder twice.
 const twice = `#!/bin/sh
 script=${0%%/*}/%s
 "$script" || exit
 "$script" || { code=$?; echo %s fails when it runs a second time >&2; exit $code; }
 `
 
-// repeatedScripts returns the files of a package in which the script of each operation runs twice in a row, as it may
-// after the end of an agent (PL-74). count is the number of those scripts.
+// repeatedScripts returns the files of a package in which the script of each operation runs twice in a row, as can
+// happen after an agent has exited (PL-74). count is the number of those scripts.
 func repeatedScripts(p *catalogue.Package) (files fstest.MapFS, count int) {
 	files = changedRecipes(p)
 	for name, f := range p.Files { // any order: each has its own name
