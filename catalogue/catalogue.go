@@ -21,7 +21,7 @@ import (
 var embedded embed.FS
 
 // defaultProviders are the built-in packages that are chosen for a facet when several packages provide it.
-var preferred = []string{"postgresql", "redis", "haproxy"}
+var defaultProviders = []string{"postgresql", "redis", "haproxy"}
 
 // Builtin returns the packages that are embedded in the roboconf binary, sorted by name. Callers must not change them.
 var Builtin = sync.OnceValue(func() (list []*Package) {
@@ -57,7 +57,7 @@ func Providers(facet string) (list []*Package) {
 	for _, p := range Builtin() {
 		switch {
 		case !slices.Contains(p.Provides(), facet):
-		case slices.Contains(preferred, p.Name):
+		case slices.Contains(defaultProviders, p.Name):
 			list = slices.Insert(list, 0, p)
 		default:
 			list = append(list, p)

@@ -21,7 +21,7 @@ func TestServiceFacetsAreThoseOfTheProgram(t *testing.T) {
 	}
 
 	for _, facet := range provided {
-		if !slices.Contains(packages.ServiceFacets, facet) && Find("base").graph().App.Graph.Facet(facet) != nil &&
+		if !slices.Contains(packages.ServiceFacets, facet) && Find("base").loadGraph().App.Graph.Facet(facet) != nil &&
 			facet != "http-backend" && facet != "metrics" {
 			t.Errorf("packages.ServiceFacets lacks %s", facet)
 		}

@@ -20,7 +20,7 @@ var frenchPages embed.FS
 
 // frenchPage returns the package's own French page. If it has none, frenchPage falls back to the page of the built-in
 // package with the same name, provided that part returns the same English text for both packages.
-func (p *Package) french(part func(*Package) string) string {
+func (p *Package) frenchPage(part func(*Package) string) string {
 	page := p.Text(frenchPageFile)
 	if builtin := Find(p.Name); page == "" && builtin != nil && part(builtin) == part(p) {
 		data, _ := frenchPages.ReadFile("french/" + p.Name + ".md") // a test reads them all
@@ -31,7 +31,7 @@ func (p *Package) french(part func(*Package) string) string {
 
 // Summary returns the description of the package in English and, if available, in French.
 func (p *Package) Summary() i18n.Text {
-	title, _, _ := strings.Cut(p.french(func(p *Package) string { return p.Description }), "\n")
+	title, _, _ := strings.Cut(p.frenchPage(func(p *Package) string { return p.Description }), "\n")
 	_, french, _ := strings.Cut(title, ":")
 	return i18n.Bilingual(i18n.Raw(p.Description), i18n.Raw(strings.TrimSpace(french)))
 }
@@ -40,5 +40,5 @@ func (p *Package) Summary() i18n.Text {
 // page, it returns the description.
 func (p *Package) Page() i18n.Text {
 	english := func(p *Package) string { return cmp.Or(p.Text(packages.PageFile), p.Description+"\n") }
-	return i18n.Bilingual(i18n.Raw(english(p)), i18n.Raw(p.french(english)))
+	return i18n.Bilingual(i18n.Raw(english(p)), i18n.Raw(p.frenchPage(english)))
 }

@@ -85,7 +85,7 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 		return nil, i18n.Errorf("the tag %s has no folder %s", ref.Tag, ref.Dir)
 	}
 
-	files, err := g.files(ctx, string(tree))
+	files, err := g.readBlobs(ctx, string(tree))
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 	}
 
 	if named := tagVersion.FindString(ref.Tag); named != "" && named != p.Version.String() {
-		return nil, otherVersion{ref.Tag, p.Manifest}
+		return nil, versionMismatchError{ref.Tag, p.Manifest}
 	}
 
 	p.Commit = string(bytes.TrimSpace(commit))
@@ -105,16 +105,16 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 
 // versionMismatchError is returned for a tag whose version number differs from the version of the package, as happens
 // in a repository with several packages.
-type otherVersion struct {
-	tag string
-	has packages.Manifest
+type versionMismatchError struct {
+	tag      string
+	manifest packages.Manifest
 }
 
-func (e otherVersion) Error() string { return e.Words().String() }
+func (e versionMismatchError) Error() string { return e.Words().String() }
 
 // Words returns the error message as a translatable text.
-func (e otherVersion) Words() i18n.Text {
-	return i18n.Textf("the tag %s has version %s of %s", e.tag, e.has.Version, e.has.Name)
+func (e versionMismatchError) Words() i18n.Text {
+	return i18n.Textf("the tag %s has version %s of %s", e.tag, e.manifest.Version, e.manifest.Name)
 }
 
 // blob is a file of a commit.
@@ -161,7 +161,7 @@ func parseTree(tree string) (list []blob, err error) {
 
 // readBlobs returns the contents of the files in tree, which is the output of git-ls-tree(1). It relies on
 // git-cat-file(1) printing a header line before each file and a newline after it.
-func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
+func (g git) readBlobs(ctx context.Context, tree string) (fstest.MapFS, error) {
 	list, err := parseTree(tree)
 	if err != nil {
 		return nil, err
@@ -215,7 +215,7 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 	slices.SortFunc(newer, packages.Version.Compare)
 	for _, v := range slices.Backward(newer) {
 		_, err := fetchGit(ctx, ref.At(v), dir)
-		if _, ok := errors.AsType[otherVersion](err); !ok {
+		if _, ok := errors.AsType[versionMismatchError](err); !ok {
 			return ref.At(v), skipped, nil // Fetch reports any other error
 		}
 		skipped = append(skipped, err)

@@ -166,14 +166,14 @@ func (p *Package) checkFile(name string) error {
 	return nil
 }
 
-func (p *Package) graph() *load.Result {
+func (p *Package) loadGraph() *load.Result {
 	fsys, _ := fs.Sub(p.Files, path.Dir(packages.GraphFile)) // the name is valid
 	return load.Graph(fsys, path.Base(packages.GraphFile), load.Options{})
 }
 
 // checkGraph returns an error if the graph imports a file from outside the package, or declares a machine type.
 func (p *Package) checkGraph() error {
-	r := p.graph()
+	r := p.loadGraph()
 	for _, i := range r.Imports() {
 		if !fs.ValidPath(path.Clean(i.Location)) {
 			return i18n.Errorf("graph/%s imports %s, a path that leaves the package", i.Place.File, i.Location)
@@ -196,12 +196,12 @@ func (p *Package) Provides() (facets []string) {
 		return nil
 	}
 
-	own := p.graph().App.Graph
+	own := p.loadGraph().App.Graph
 	components := own.Components()
 
 	all := own.Facets()
 	if base := Find("base"); base != nil {
-		all = slices.Concat(all, base.graph().App.Graph.Facets())
+		all = slices.Concat(all, base.loadGraph().App.Graph.Facets())
 	}
 
 	g := model.NewGraph(components, all)

@@ -36,7 +36,7 @@ var (
 	builtinRef = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9_-]*)(?:@([^/:]+))?$`)
 	// remoteAddress matches the addresses in the section GIT URLS of git-fetch(1): URLs with a scheme, and the short
 	// form for SSH.
-	remote = regexp.MustCompile(`^(?:[a-z+]+://|[\w.-]+@[\w.-]+:)`)
+	remoteAddress = regexp.MustCompile(`^(?:[a-z+]+://|[\w.-]+@[\w.-]+:)`)
 	// localRepository matches a local path that refers to a git repository rather than to the folder of a package.
 	localRepository = regexp.MustCompile(`\.git(?:@|//)|@(?:[\w-]+/)?v\d+\.\d+\.\d+$`)
 	// tagName matches the accepted tag names. It is stricter than git-check-ref-format(1).
@@ -50,7 +50,7 @@ func ParseRef(text string) (Ref, error) {
 		return Ref{Kind: FromProgram, Location: strings.ToLower(m[1]), Tag: m[2]}, nil
 	}
 
-	head := remote.FindString(text)
+	head := remoteAddress.FindString(text)
 	if head == "" && !localRepository.MatchString(text) {
 		if text == "" {
 			return Ref{}, i18n.Errorf("name a package, such as postgresql")
@@ -139,7 +139,7 @@ func RefOf(l packages.Locked) (Ref, error) {
 }
 
 // Remote reports whether the reference has the address of a repository, not a path.
-func (r Ref) Remote() bool { return r.Kind == FromGit && remote.MatchString(r.Location) }
+func (r Ref) Remote() bool { return r.Kind == FromGit && remoteAddress.MatchString(r.Location) }
 
 // From returns the reference with its relative path rewritten so that it starts at dir instead of the working
 // directory. Built-in, remote and absolute references are returned unchanged.

@@ -32,12 +32,12 @@ type Service struct {
 }
 
 // scriptFolders are the folders of a package whose files are copied into the application.
-var copied = []string{"commands", "scheduler", "rules.autonomic", "probes"}
+var scriptFolders = []string{"commands", "scheduler", "rules.autonomic", "probes"}
 
 // Add adds a package and its server, unless the application already has them, and then a binding for each consumer.
 func (d *Draft) Add(ctx context.Context, s Service) error {
 	ref, facet := d.resolveFacet(s.Ref)
-	p, err := d.obtain(ctx, ref)
+	p, err := d.ensurePackage(ctx, ref)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (d *Draft) Add(ctx context.Context, s Service) error {
 		return nil
 	}
 
-	server, err := d.server(p, example, s)
+	server, err := d.ensureServer(p, example, s)
 	if err != nil || example.Binding == "" {
 		return err
 	}
@@ -93,7 +93,7 @@ func (d *Draft) resolveFacet(ref catalogue.Ref) (_ catalogue.Ref, facet string) 
 // ensureServer returns the path of the package's server: the parent of the bindings, or the first instance on the
 // machine of the example if the package has no bindings. If the application has no such instance, ensureServer first
 // adds the instances of the example and copies the package's scripts.
-func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Service) (string, error) {
+func (d *Draft) ensureServer(p *catalogue.Package, example catalogue.Example, s Service) (string, error) {
 	inside := example.Machine + "/" + example.Instance(example.Machine).Children[0].Name
 	if example.Binding != "" {
 		inside = model.Parent(example.Binding)
@@ -129,7 +129,7 @@ func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Servic
 	}
 
 	d.copyScripts(p, moved)
-	inside = moved.apply(inside)
+	inside = moved.rewrite(inside)
 	d.note("%s %s runs at %s", p.Name, p.Version, inside)
 
 	return inside, nil
@@ -149,12 +149,12 @@ func (d *Draft) instancesOf(component string) (paths []string) {
 }
 
 // pathMapping maps the instance paths of an example to the corresponding paths in the application.
-type moves map[string]string
+type pathMapping map[string]string
 
 var pathInText = regexp.MustCompile(`(?:/[\w.-]+)+`)
 
 // rewrite returns text with the paths of the example replaced. If several entries match a path, the longest wins.
-func (m moves) apply(text string) string {
+func (m pathMapping) rewrite(text string) string {
 	return pathInText.ReplaceAllStringFunc(text, func(found string) string {
 		for from := found; from != ""; from = model.Parent(from) {
 			if to, ok := m[from]; ok {
@@ -176,7 +176,7 @@ func componentsOn(machine *model.Instance) (names []string) {
 }
 
 // addMachine adds the machine of an example to the application, together with its instances.
-func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) {
+func (d *Draft) addMachine(example catalogue.Example, s Service) (pathMapping, error) {
 	root := example.Instance(example.Machine)
 	name := d.freeName("", cmp.Or(s.As, root.Name))
 	if s.As != "" && (name != s.As || !model.IsID(name)) {
@@ -184,7 +184,7 @@ func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) 
 			s.As)
 	}
 
-	component, err := d.machineTypeOn(d.plainMachine, componentsOn(root))
+	component, err := d.ensureMachineTypeWithBase(d.ensurePlainBaseMachine, componentsOn(root))
 	if err != nil {
 		return nil, err
 	}
@@ -196,12 +196,13 @@ func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) 
 
 	for _, key := range slices.Sorted(maps.Keys(root.Data)) {
 		if model.DockerName(key) == model.DockerPorts {
-			more, _ := refactor.SetProperty(example.Result, example.Machine, "data."+key, d.freePorts(root.Data[key]))
+			more, _ := refactor.SetProperty(example.Result,
+				example.Machine, "data."+key, d.assignFreePorts(root.Data[key]))
 			edits = append(edits, more...)
 		}
 	}
 
-	moved := moves{example.Machine: "/" + name}
+	moved := pathMapping{example.Machine: "/" + name}
 
 	example = example.With(edits)
 	text, err := refactor.Text(example.Result, example.Machine)
@@ -213,18 +214,18 @@ func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) 
 }
 
 // addToMachine adds the instances of an example to a machine of the application, with their ports and volumes.
-func (d *Draft) addToMachine(example catalogue.Example, s Service) (moves, error) {
-	on, machine, err := d.machineAt(s.On)
+func (d *Draft) addToMachine(example catalogue.Example, s Service) (pathMapping, error) {
+	on, machine, err := d.findMachine(s.On)
 	if err != nil {
 		return nil, err
 	}
 
 	root := example.Instance(example.Machine)
-	if err := d.allow(d.graph().Component(machine.Component), componentsOn(root)); err != nil {
+	if err := d.allowChildren(d.graph().Component(machine.Component), componentsOn(root)); err != nil {
 		return nil, err
 	}
 
-	moved := moves{example.Machine: on}
+	moved := pathMapping{example.Machine: on}
 	for k, child := range root.Children {
 		name := root.Name // the name "server" would be meaningless among other instances
 		if k > 0 {
@@ -251,10 +252,10 @@ func (d *Draft) addToMachine(example catalogue.Example, s Service) (moves, error
 // mergeData adds the ports and volumes of the example's machine to the machine at the path on.
 func (d *Draft) mergeData(on string, machine, example *model.Instance) error {
 	for _, key := range slices.Sorted(maps.Keys(example.Data)) {
-		added := items(example.Data[key])
+		added := splitList(example.Data[key])
 		switch model.DockerName(key) {
 		case model.DockerPorts:
-			added = items(d.freePorts(example.Data[key]))
+			added = splitList(d.assignFreePorts(example.Data[key]))
 		case model.DockerVolumes:
 			for i := range added {
 				added[i] = example.Name + "-" + added[i]
@@ -267,7 +268,7 @@ func (d *Draft) mergeData(on string, machine, example *model.Instance) error {
 			key = model.DockerName(key)
 		}
 
-		value := strings.Join(append(items(machine.Data[key]), added...), ", ")
+		value := strings.Join(append(splitList(machine.Data[key]), added...), ", ")
 		if err := d.apply(refactor.SetProperty(d.Model(), on, "data."+key, value)); err != nil {
 			return err
 		}
@@ -281,12 +282,12 @@ func (d *Draft) mergeData(on string, machine, example *model.Instance) error {
 
 // copyScripts copies the commands, jobs, rules and probes of a package into the application. For a second server, it
 // appends the name of the server's machine to the names of the files, commands and jobs.
-func (d *Draft) copyScripts(p *catalogue.Package, moved moves) {
+func (d *Draft) copyScripts(p *catalogue.Package, moved pathMapping) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(p.Files)), func(name string) bool {
-		return !slices.Contains(copied, path.Dir(name))
+		return !slices.Contains(scriptFolders, path.Dir(name))
 	})
 	var renames []string
-	suffix := "-" + identifier(moved[p.Example().Machine])
+	suffix := "-" + kebabCase(moved[p.Example().Machine])
 	for _, name := range names {
 		if stem := stemOf(name); path.Dir(name) != "probes" && d.files.exists(name) {
 			renames = append(renames, stem, stem+suffix)
@@ -296,7 +297,7 @@ func (d *Draft) copyScripts(p *catalogue.Package, moved moves) {
 	rename := strings.NewReplacer(renames...)
 	for _, name := range names {
 		to := path.Join(path.Dir(name), rename.Replace(path.Base(name)))
-		if d.create(to, rename.Replace(moved.apply(p.Text(name)))) && path.Dir(name) == "commands" {
+		if d.createIfMissing(to, rename.Replace(moved.rewrite(p.Text(name)))) && path.Dir(name) == "commands" {
 			d.note("new command: roboconf run %s", stemOf(to))
 		}
 	}

@@ -199,7 +199,7 @@ func FuzzParseProcfile(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		list, err := parseProcfile(procfile, text)
 		for _, p := range list {
-			if err != nil || camel(p.name) == "" || p.command == "" {
+			if err != nil || pascalCase(p.name) == "" || p.command == "" {
 				t.Errorf("%+v, %v", p, err)
 			}
 		}

@@ -20,8 +20,8 @@ const AppPackage = "app"
 
 // webProcess and releaseProcess are the process names that have a special meaning in a Procfile.
 const (
-	web     = detect.WebProcess
-	release = detect.ReleaseProcess
+	webProcess     = detect.WebProcess
+	releaseProcess = detect.ReleaseProcess
 )
 
 // backendFacet is the facet that a load balancer imports from the web processes.
@@ -66,7 +66,7 @@ type App struct {
 func (d *Draft) AddApp(ctx context.Context, a App) error {
 	named := a.Name != ""
 
-	if err := d.nameApp(&a); err != nil {
+	if err := d.resolveAppName(&a); err != nil {
 		return err
 	}
 
@@ -75,17 +75,17 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 		err = d.checkSource(p, named)
 	}
 	if err == nil {
-		err = d.leaveForm(p)
+		err = d.switchForm(p)
 	}
 	if err == nil {
 		err = p.checkOptions()
 	}
 	if err == nil {
-		err = d.obtainFor(ctx, p)
+		err = d.ensureFormPackage(ctx, p)
 	}
 
 	if err == nil {
-		err = d.removeProcesses(p)
+		err = d.removeStaleProcesses(p)
 	}
 
 	if err != nil {
@@ -99,20 +99,20 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 	if err == nil {
 		err = d.addServices(ctx, p)
 	}
-	if err == nil && (slices.Contains(added, web) || a.Balancer != "") {
+	if err == nil && (slices.Contains(added, webProcess) || a.Balancer != "") {
 		err = d.addBalancer(ctx, a.Balancer)
 	}
 	if err == nil && a.Port != "" {
-		err = d.setPort(a.Port)
+		err = d.setBalancerPort(a.Port)
 	}
 
-	if err == nil && slices.Contains(added, release) {
+	if err == nil && slices.Contains(added, releaseProcess) {
 		err = d.instantiateRelease(p)
 	}
 
-	d.addRepair()
+	d.ensureRepairRule()
 
-	if d.create(model.RolloutFile, rollout.Starter) {
+	if d.createIfMissing(model.RolloutFile, rollout.Starter) {
 		d.note("with %s, a changed recipe of any component is now rolled out in place", model.RolloutFile)
 	}
 
@@ -120,21 +120,21 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 }
 
 // ensureFormPackage copies the package that the program's form needs into the application.
-func (d *Draft) obtainFor(ctx context.Context, p *program) error {
+func (d *Draft) ensureFormPackage(ctx context.Context, p *program) error {
 	name := AppPackage
 	if p.Form == ImageForm {
 		name = "base"
 	}
 
-	_, err := d.obtain(ctx, catalogue.Ref{Location: name})
+	_, err := d.ensurePackage(ctx, catalogue.Ref{Location: name})
 	return err
 }
 
 // resolveAppName sets a.Name to its default if it is empty, and then validates the name and the number of web
 // processes.
-func (d *Draft) nameApp(a *App) error {
+func (d *Draft) resolveAppName(a *App) error {
 	g := d.graph()
-	a.Name = cmp.Or(a.Name, camel(d.Model().App.Descriptor.Name))
+	a.Name = cmp.Or(a.Name, pascalCase(d.Model().App.Descriptor.Name))
 	switch c := g.Component(a.Name); {
 	case !model.IsTypeName(a.Name):
 		return i18n.Errorf("%q cannot be the name of a component: write letters, digits, _ and -, such as Shop", a.Name)
@@ -167,7 +167,7 @@ func (d *Draft) Sources() map[string]string {
 func (d *Draft) checkSource(p *program, named bool) error {
 	sources := d.Sources()
 	for _, dir := range sources { // any order: the note is the same
-		if sources[p.Name] == "" && dir != p.Source && below(dir, p.Source) {
+		if sources[p.Name] == "" && dir != p.Source && isWithin(dir, p.Source) {
 			d.note("another application has the source folder %q, so a change in %s restarts it too; "+
 				"move that one to its own folder", dir, p.Source)
 		}
@@ -186,14 +186,14 @@ func (d *Draft) checkSource(p *program, named bool) error {
 }
 
 // programTemplate declares the base component that all processes of a program extend.
-const programText = "# What the processes of %s have in common.\n%[1]s {\n\t%s: %s;\n}\n"
+const programTemplate = "# What the processes of %s have in common.\n%[1]s {\n\t%s: %s;\n}\n"
 
 // declareApp declares the missing components of a program, and writes the recipes of all its components. It returns the
 // names of the processes that it has declared.
 func (d *Draft) declareApp(p *program) (added []string, err error) {
 	if d.graph().Component(p.Name) == nil {
-		property, value := p.Form.basis()
-		err = d.declare(programText, p.Name, property, value)
+		property, value := p.Form.baseProperty()
+		err = d.declare(programTemplate, p.Name, property, value)
 	}
 
 	for _, line := range p.processes {
@@ -203,15 +203,15 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 			continue
 		}
 
-		facet, exports := p.role(line.name)
+		facet, exports := p.facetAndExports(line.name)
 		if facet != "" {
 			text = "\tfacets: " + facet + ";\n"
 		}
 
-		if p.has(release) && line.name != release {
-			text += "\timports: " + p.component(release) + ".process;\n"
+		if p.hasProcess(releaseProcess) && line.name != releaseProcess {
+			text += "\timports: " + p.component(releaseProcess) + ".process;\n"
 		}
-		if line.name == web && p.Form == SourceForm && p.stateless() {
+		if line.name == webProcess && p.Form == SourceForm && p.looksStateless() {
 			text += statelessLines
 		}
 
@@ -220,8 +220,8 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 			name, p.Name, text, line.name, exports)
 	}
 
-	if err == nil && slices.Contains(added, release) {
-		err = d.awaitRelease(p)
+	if err == nil && slices.Contains(added, releaseProcess) {
+		err = d.addReleaseImports(p)
 	}
 
 	switch {
@@ -237,15 +237,15 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 
 // facetAndExports returns the facet for the component of a process, and the text to append to its exports. Both may be
 // empty.
-func (p *program) role(process string) (facet, exports string) {
+func (p *program) facetAndExports(process string) (facet, exports string) {
 	switch {
-	case p.Form == ImageForm && process == web:
+	case p.Form == ImageForm && process == webProcess:
 		return backendFacet, fmt.Sprintf(", port = %d", p.port)
 	case p.Form == ImageForm:
 		return "", ""
-	case process == web:
+	case process == webProcess:
 		return webFacet, ""
-	case process == release || p.Cron[process] != "":
+	case process == releaseProcess || p.Cron[process] != "":
 		return "app-job", ""
 	}
 
@@ -253,12 +253,12 @@ func (p *program) role(process string) (facet, exports string) {
 }
 
 // addReleaseImports makes the existing processes of a program import its new release job, so that they wait for it too.
-func (d *Draft) awaitRelease(p *program) error {
-	job := p.component(release)
+func (d *Draft) addReleaseImports(p *program) error {
+	job := p.component(releaseProcess)
 	for _, line := range p.processes {
 		c := d.graph().Component(p.component(line.name))
 		waits := slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == job })
-		if line.name == release || waits {
+		if line.name == releaseProcess || waits {
 			continue
 		}
 
@@ -280,14 +280,14 @@ func (d *Draft) addServices(ctx context.Context, p *program) error {
 			switch found := catalogue.Find(name); {
 			case found == nil:
 				d.note("%s: %s needs %s, which has no package; roboconf init runs its image",
-					p.place(n.At), n.Driver, name)
+					p.sourceLocation(n.At), n.Driver, name)
 			case d.importsFrom(p.Name, found):
-			case p.Form == ImageForm && p.previous == "":
+			case p.Form == ImageForm && p.previousForm == "":
 				needs = append(needs, catalogue.Ref{Location: name})
-				d.note("%s: %s suggests %s; --needs none leaves it out", p.place(n.At), n.Driver, name)
+				d.note("%s: %s suggests %s; --needs none leaves it out", p.sourceLocation(n.At), n.Driver, name)
 			default:
 				d.note("%s: %s suggests %s; to add it: roboconf add %[3]s --for %s",
-					p.place(n.At), n.Driver, name, p.Name)
+					p.sourceLocation(n.At), n.Driver, name, p.Name)
 			}
 		}
 	}
@@ -315,7 +315,7 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 		return nil
 	}
 
-	if name != "" || !slices.ContainsFunc(d.graph().Components(), d.balances) {
+	if name != "" || !slices.ContainsFunc(d.graph().Components(), d.isActiveBalancer) {
 		ref, err := catalogue.ParseRef(cmp.Or(name, "haproxy"))
 		if err == nil {
 			err = d.Add(ctx, Service{Ref: ref})
@@ -326,7 +326,7 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 		}
 	}
 
-	if !slices.ContainsFunc(d.graph().Components(), d.balances) {
+	if !slices.ContainsFunc(d.graph().Components(), d.isActiveBalancer) {
 		// This also happens if a type of the application hides the package's type of the same name.
 		return cmp.Or(d.verify(), i18n.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer))
 	}
@@ -335,7 +335,7 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 }
 
 // ensureRepairRule adds a rule that replaces lost machines, unless a script already uses @repair.
-func (d *Draft) addRepair() {
+func (d *Draft) ensureRepairRule() {
 	if slices.ContainsFunc(d.Model().App.Scripts,
 		func(s model.Script) bool { return strings.Contains(s.Text, "@repair") }) {
 		return

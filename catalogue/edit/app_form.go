@@ -24,7 +24,7 @@ const (
 )
 
 // baseProperty returns the property that the base component of a program's processes has in this form.
-func (f Form) basis() (property, value string) {
+func (f Form) baseProperty() (property, value string) {
 	if f == ImageForm {
 		return "installer", "script"
 	}
@@ -44,13 +44,14 @@ func (d *Draft) formOf(name string) Form {
 
 // libraryPackage matches the Debian packages of language libraries, following their maintainers' naming policies, and
 // the packages of a compiler. Other entries of an Aptfile do not provide a program's dependencies.
-var library = regexp.MustCompile(`^(python3|node|ruby|php[\d.]*)-|^lib.*-(java|perl)$|` +
+var libraryPackage = regexp.MustCompile(`^(python3|node|ruby|php[\d.]*)-|^lib.*-(java|perl)$|` +
 	`^(golang|rails|gunicorn|uvicorn|celery)`)
 
 // userSuppliesDependencies reports whether the user provides the dependencies of a program in the source form, through
 // extra packages, a build script, or libraries in the Aptfile.
-func (p *program) supplied() bool {
-	return len(p.Packages) > 0 || p.buildScript() != "" || slices.ContainsFunc(p.aptPackages(), library.MatchString)
+func (p *program) userSuppliesDependencies() bool {
+	return len(p.Packages) > 0 || p.buildScript() != "" ||
+		slices.ContainsFunc(p.aptPackages(), libraryPackage.MatchString)
 }
 
 // lacksDependencies reports whether the program needs more than the Debian packages that its files and commands
@@ -61,7 +62,7 @@ func (p *program) lacksDependencies() bool {
 	}
 
 	unknown := func(line process) bool { return len(packagesFor(line.command)) == 0 }
-	if findManifest(p.fsys, false) != "" || slices.ContainsFunc(p.processes, unknown) {
+	if findLanguageManifest(p.fsys, false) != "" || slices.ContainsFunc(p.processes, unknown) {
 		return true
 	}
 
@@ -76,15 +77,15 @@ func (p *program) lacksDependencies() bool {
 // prefers the source form wherever that works, because the source form also runs on plain hosts.
 func (p *program) chooseForm() Form {
 	switch {
-	case p.Form != "" || p.previous != "":
-		return cmp.Or(p.Form, p.previous)
+	case p.Form != "" || p.previousForm != "":
+		return cmp.Or(p.Form, p.previousForm)
 	case len(p.Packages) > 0:
 		return SourceForm
 	case !p.hasFile(procfile) || p.Start != "" || p.Program != "":
 		return ImageForm
-	case p.supplied():
+	case p.userSuppliesDependencies():
 		return SourceForm
-	case p.lacksDependencies() || p.failure != nil || (p.dockerfile != "" && len(p.runtimePackages()) == 0):
+	case p.lacksDependencies() || p.detectErr != nil || (p.dockerfile != "" && len(p.runtimePackages()) == 0):
 		return ImageForm
 	}
 
@@ -110,16 +111,16 @@ func (p *program) checkForm() error {
 // noteForm adds a note that explains the limits of the program's form, and how to switch to the other form.
 func (d *Draft) noteForm(p *program) {
 	switch {
-	case p.Form == ImageForm && p.previous != ImageForm:
+	case p.Form == ImageForm && p.previousForm != ImageForm:
 		d.note("%s is built as an image, so it needs containers. For hosts and clouds, "+
 			"name its libraries in an Aptfile, and run: roboconf add app %[1]s --form source", p.Name)
-	case p.Form == SourceForm && p.lacksDependencies() && !p.supplied() &&
+	case p.Form == SourceForm && p.lacksDependencies() && !p.userSuppliesDependencies() &&
 		!slices.ContainsFunc(d.declaredPackages(p.Name), func(name string) bool {
-			return !slices.Contains(p.runtimePackages(), name) && library.MatchString(name)
+			return !slices.Contains(p.runtimePackages(), name) && libraryPackage.MatchString(name)
 		}):
 		d.note("nothing installs what %s needs: name Debian packages with --packages, or build an image with: "+
 			"roboconf add app %s --form image", path.Join(p.Source, p.project.Manifest), p.Name)
-	case p.Form == SourceForm && p.previous != SourceForm:
+	case p.Form == SourceForm && p.previousForm != SourceForm:
 		file := p.project.First(".python-version", ".nvmrc", ".node-version", ".ruby-version", "runtime.txt")
 		if file != "" {
 			d.note("%s is not followed, because the machines get Debian's version; --form image follows it",
@@ -131,21 +132,21 @@ func (d *Draft) noteForm(p *program) {
 // switchForm removes the processes of a program whose form changes, and updates its base component. It stores the
 // number of web processes and the schedules in p, so that they are recreated. The bindings are kept. If the form is
 // unchanged, switchForm does nothing.
-func (d *Draft) leaveForm(p *program) error {
-	if p.previous == "" || p.previous == p.Form {
+func (d *Draft) switchForm(p *program) error {
+	if p.previousForm == "" || p.previousForm == p.Form {
 		return nil
 	}
 
 	d.caution("%s gets the form %s: its processes and their machines are written anew, without your edits and "+
 		"without the files that they have written", p.Name, p.Form)
 
-	if p.has(web) {
-		p.Count = cmp.Or(p.Count, len(d.instancesOf(p.component(web))))
+	if p.hasProcess(webProcess) {
+		p.Count = cmp.Or(p.Count, len(d.instancesOf(p.component(webProcess))))
 	}
 
 	for name, component := range d.processesOf(p.Name) {
 		_, _, job := taskFiles(p.Name, name)
-		if times := properties.Parse(d.text(job)).Value("cron"); times != "" && p.has(name) {
+		if times := properties.Parse(d.text(job)).Value("cron"); times != "" && p.hasProcess(name) {
 			p.Cron[name] = cmp.Or(p.Cron[name], times)
 		}
 
@@ -164,9 +165,9 @@ func (d *Draft) leaveForm(p *program) error {
 		return err
 	}
 
-	property, value := p.Form.basis()
+	property, value := p.Form.baseProperty()
 	err := d.apply(refactor.AddEntry(d.Model(), d.graph().Component(p.Name), property, value))
-	property, value = p.previous.basis()
+	property, value = p.previousForm.baseProperty()
 	if err == nil {
 		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(p.Name), property, []string{value}))
 	}

@@ -24,7 +24,7 @@ const generatedFormat = 1
 
 // generatedImage records the files that AddApp last generated for an image. It is used to distinguish the user's edits
 // from changes to the program. Texts are stored as lines, so that version control shows small diffs.
-type generated struct {
+type generatedImage struct {
 	Format int `json:"format"`
 	// Source, Start and Program are copied from App.
 	Source     string   `json:"source"`
@@ -47,14 +47,14 @@ func generatedFile(app string) string { return path.Join("graph", app, ".generat
 
 func recipeOf(component string) string { return path.Join("graph", component, load.RecipeFile) }
 
-func lines(text string) []string {
+func splitLines(text string) []string {
 	if text == "" {
 		return nil
 	}
 	return strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 }
 
-func joined(lines []string) string {
+func joinLines(lines []string) string {
 	if len(lines) == 0 {
 		return ""
 	}
@@ -62,7 +62,7 @@ func joined(lines []string) string {
 }
 
 // readGenerated reads the record of what AddApp last generated for a program.
-func readGenerated(fsys fs.FS, app string) (g generated, err error) {
+func readGenerated(fsys fs.FS, app string) (g generatedImage, err error) {
 	file := generatedFile(app)
 	data, err := fs.ReadFile(fsys, file)
 	if err != nil {
@@ -82,10 +82,10 @@ func readGenerated(fsys fs.FS, app string) (g generated, err error) {
 }
 
 // generatedTexts returns the text of the Dockerfile and of each recipe in g, keyed by file name.
-func (d *Draft) texts(app string, g generated) map[string]string {
-	texts := map[string]string{dockerfileOf(app): joined(g.Dockerfile)}
+func (d *Draft) generatedTexts(app string, g generatedImage) map[string]string {
+	texts := map[string]string{dockerfileOf(app): joinLines(g.Dockerfile)}
 	for process, recipe := range g.Recipes { // any order: each has its own name
-		texts[recipeOf(d.processComponent(app, process))] = joined(slices.Concat(recipe, g.Bound[process]))
+		texts[recipeOf(d.processComponent(app, process))] = joinLines(slices.Concat(recipe, g.Bound[process]))
 	}
 	return texts
 }
@@ -93,17 +93,17 @@ func (d *Draft) texts(app string, g generated) map[string]string {
 // mergeGenerated updates the files of an image with a three-way merge of the previously generated files, the files in
 // the draft, and the newly generated files. The user's edits are kept. The recipes get the variables of the services
 // that are currently bound, and the new record is saved.
-func (d *Draft) update(app string, now generated) error {
+func (d *Draft) mergeGenerated(app string, current generatedImage) error {
 	last, err := readGenerated(d.files, app)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 
-	now.Bound = d.bound(app, now)
+	current.Bound = d.serviceVariableLines(app, current)
 
-	before := d.texts(app, last)
-	after := d.texts(app, now)
-	for process := range now.Recipes { // any order: each has its own name
+	before := d.generatedTexts(app, last)
+	after := d.generatedTexts(app, current)
+	for process := range current.Recipes { // any order: each has its own name
 		name := recipeOf(d.processComponent(app, process))
 		if d.graph().Component(d.processComponent(app, process)) == nil { // the user has removed or renamed it
 			after[name] = before[name]
@@ -132,7 +132,7 @@ func (d *Draft) update(app string, now generated) error {
 	e := json.NewEncoder(&data)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
-	_ = e.Encode(now) // it has only texts and numbers
+	_ = e.Encode(current) // it has only texts and numbers
 
 	if strings.ReplaceAll(d.text(generatedFile(app)), "\r\n", "\n") != data.String() {
 		d.setText(generatedFile(app), data.String())
@@ -143,7 +143,7 @@ func (d *Draft) update(app string, now generated) error {
 
 // serviceVariableLines returns, for each process, the recipe lines that set the variables of the services that the
 // process imports.
-func (d *Draft) bound(app string, g generated) map[string][]string {
+func (d *Draft) serviceVariableLines(app string, g generatedImage) map[string][]string {
 	all := map[string][]string{}
 	for process := range g.Recipes { // any order: each has its own entry
 		c := d.graph().Component(d.processComponent(app, process))
@@ -197,7 +197,7 @@ func (d *Draft) updateImages() error {
 
 		g, err := readGenerated(d.files, c.Name)
 		if err == nil {
-			err = d.update(c.Name, g)
+			err = d.mergeGenerated(c.Name, g)
 		}
 
 		if err != nil {
@@ -216,7 +216,7 @@ func Outdated(ctx context.Context, dir string) i18n.Text {
 		return ""
 	}
 
-	d, err := read(dir)
+	d, err := openReadOnly(dir)
 	if err != nil {
 		return "" // errors in the model are reported by roboconf check
 	}
@@ -233,9 +233,9 @@ func Outdated(ctx context.Context, dir string) i18n.Text {
 			return i18n.Textf("the files of %s cannot be read now (%v)", app, err)
 		}
 
-		p.generated.Bound = d.bound(app, p.generated)
+		p.generated.Bound = d.serviceVariableLines(app, p.generated)
 
-		if len(merge.Changed(d.texts(app, last), d.texts(app, p.generated))) > 0 {
+		if len(merge.Changed(d.generatedTexts(app, last), d.generatedTexts(app, p.generated))) > 0 {
 			return i18n.Textf("the model no longer matches the files of %s; "+
 				"update it with: roboconf add app %[1]s", app)
 		}

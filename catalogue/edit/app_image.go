@@ -32,15 +32,15 @@ func dockerfileOf(app string) string { return path.Join("graph", app, "Dockerfil
 
 // generateImage computes the Dockerfile and the recipes of a program as roboconf init does, adapts them to the
 // application, and stores them in p.generated. It also replaces p.processes with the processes of the image.
-func (d *Draft) convert(ctx context.Context, p *program) error {
-	described, err := p.forImage()
+func (d *Draft) generateImage(ctx context.Context, p *program) error {
+	described, err := p.describeForImage()
 	if err != nil {
 		return err
 	}
 
 	from := compose.Source{
 		Root:     p.dir,
-		Model:    filepath.Join(p.model, "graph", p.Name),
+		Model:    filepath.Join(p.modelDir, "graph", p.Name),
 		Describe: func(string) (*compose.Program, error) { return described, nil },
 	}
 
@@ -58,14 +58,14 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 		texts[f.Name] = f.Text
 	}
 
-	p.generated = generated{
+	p.generated = generatedImage{
 		Format:     generatedFormat,
 		Source:     p.Source,
 		Start:      p.Start,
 		Program:    p.Program,
-		Dockerfile: lines(texts["Dockerfile"]),
+		Dockerfile: splitLines(texts["Dockerfile"]),
 		Recipes:    map[string][]string{},
-		Services:   p.services(),
+		Services:   p.serviceVariables(),
 	}
 
 	last, err := readGenerated(d.files, p.Name) // mergeGenerated reports a damaged file
@@ -75,12 +75,12 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 	for _, s := range app.Services {
 		p.processes = append(p.processes, process{name: s.Name})
 		if s.Copies == 0 {
-			p.manual = append(p.manual, s.Name)
+			p.manualProcesses = append(p.manualProcesses, s.Name)
 		}
-		p.generated.Recipes[s.Name] = lines(p.adapt(texts[recipeOf(s.Component)], s, app))
+		p.generated.Recipes[s.Name] = splitLines(p.adaptRecipe(texts[recipeOf(s.Component)], s, app))
 	}
 
-	d.note("%s: %s", cmp.Or(app.Language, path.Join(p.Source, app.Sources[0])), strings.Join(p.names(), ", "))
+	d.note("%s: %s", cmp.Or(app.Language, path.Join(p.Source, app.Sources[0])), strings.Join(p.processNames(), ", "))
 	d.noteFindings(p, app)
 	return nil
 }
@@ -88,8 +88,8 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 // describeForImage returns the description from which the image is generated. The description lists no services,
 // because AddApp binds them itself. describeForImage also records the secret variables in p.secrets and adds warnings
 // to p.project. If the program has its own Dockerfile, it first replaces p.project and p.description.
-func (p *program) forImage() (*compose.Program, error) {
-	_, noStart := errors.AsType[*detect.NoStartError](p.failure)
+func (p *program) describeForImage() (*compose.Program, error) {
+	_, noStart := errors.AsType[*detect.NoStartError](p.detectErr)
 	switch {
 	case p.dockerfile != "" && p.Start+p.Program != "":
 		return nil, i18n.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself",
@@ -98,9 +98,9 @@ func (p *program) forImage() (*compose.Program, error) {
 		p.project = detect.NewProject(p.fsys, p.project.Files, detect.Choices{})
 		p.description = detect.Services(all.Languages(), p.project)
 	case noStart:
-		return nil, i18n.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.failure)
-	case p.failure != nil:
-		return nil, i18n.Errorf("build an image of %s: %s", p.dir, p.ownCommands(i18n.FromError(p.failure)))
+		return nil, i18n.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.detectErr)
+	case p.detectErr != nil:
+		return nil, i18n.Errorf("build an image of %s: %s", p.dir, p.rewriteInitHints(i18n.FromError(p.detectErr)))
 	case p.description == nil && p.processes == nil:
 		return nil, i18n.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
 	case p.description == nil:
@@ -139,7 +139,7 @@ func (p *program) forImage() (*compose.Program, error) {
 
 // serviceVariables returns, for each built-in service, the environment variables from which the program reads its
 // connection settings.
-func (p *program) services() map[detect.Service]map[string]string {
+func (p *program) serviceVariables() map[detect.Service]map[string]string {
 	variables := map[detect.Service]map[string]string{}
 	for _, builtin := range catalogue.Builtin() {
 		if s, err := detect.ServiceNamed(builtin.Name); err == nil {
@@ -152,8 +152,8 @@ func (p *program) services() map[detect.Service]map[string]string {
 // adaptRecipe returns the generated recipe of a process, rewritten to use the paths and component names of the
 // application. The recipe publishes no port, because the load balancer does that. For the web process, adaptRecipe also
 // sets p.port.
-func (p *program) adapt(text string, s compose.Service, app *compose.Application) string {
-	dir, _ := filepath.Rel(p.root(), p.dir) // both are absolute
+func (p *program) adaptRecipe(text string, s compose.Service, app *compose.Application) string {
+	dir, _ := filepath.Rel(p.projectRoot(), p.dir) // both are absolute
 	dir = strings.ReplaceAll(filepath.ToSlash(dir), "$", "$$")
 	text = withKey(withoutKeys(text, image.KeyPorts, image.KeyAliases, image.KeyHostname), image.KeyBuild, dir)
 
@@ -163,23 +163,23 @@ func (p *program) adapt(text string, s compose.Service, app *compose.Application
 	}
 
 	text = withKey(text, image.KeyEnvFiles, prefixes+path.Join(dir, ".env"))
-	if p.dockerfile != "" && p.root() == p.model && below(p.model, p.dir) {
+	if p.dockerfile != "" && p.projectRoot() == p.modelDir && isWithin(p.modelDir, p.dir) {
 		text = withKey(text, image.KeyBuildFiles, image.FilesProject)
 	}
 
 	var volumes []string
 	for _, v := range p.description.Volumes() {
-		volumes = append(volumes, identifier(p.Name)+"-"+v.Name+":"+v.Dir)
+		volumes = append(volumes, kebabCase(p.Name)+"-"+v.Name+":"+v.Dir)
 	}
 
 	if volumes != nil {
 		text = withKey(text, image.KeyVolumes, strings.Join(volumes, ", "))
 	}
-	if p.Cron[s.Name] != "" || slices.Contains(p.tasks, s.Name) {
+	if p.Cron[s.Name] != "" || slices.Contains(p.scheduledTasks, s.Name) {
 		text = withKey(withoutKeys(text, load.KeyRestart), load.KeyJob, "true")
 	}
 
-	if s.Name == web && len(s.Ports) > 0 {
+	if s.Name == webProcess && len(s.Ports) > 0 {
 		items, _ := image.ParsePorts(s.Ports[0]) // the conversion has checked it
 		published, _ := model.ParsePublishedPort(items[0])
 		p.port = published.Machine
@@ -207,7 +207,7 @@ func withoutKeys(text string, keys ...string) string {
 
 // rewriteInitHints returns a finding in which the suggested roboconf init commands are replaced by their roboconf add
 // app equivalents.
-func (p *program) ownCommands(text i18n.Text) i18n.Text {
+func (p *program) rewriteInitHints(text i18n.Text) i18n.Text {
 	pairs := []string{
 		", which is published", "", "run roboconf init --port NUMBER", "name that with EXPOSE",
 		", qui est publié", "", "lancez roboconf init --port NUMÉRO", "indiquez-le avec EXPOSE",
@@ -227,24 +227,24 @@ func (d *Draft) noteFindings(p *program, app *compose.Application) {
 		switch {
 		case n.Fate == compose.Kept || n.Fate == compose.Idle || n.Key != "":
 		case n.At.File == "":
-			d.note("%s", p.ownCommands(n.Reason()))
+			d.note("%s", p.rewriteInitHints(n.Reason()))
 		default:
-			d.note("%s: %s", p.place(detect.SourceLine(n.At)), p.ownCommands(n.Reason()))
+			d.note("%s: %s", p.sourceLocation(detect.SourceLine(n.At)), p.rewriteInitHints(n.Reason()))
 		}
 	}
 
-	if !below(gitfiles.WorkTree(p.root()), p.dir) {
+	if !isWithin(gitfiles.WorkTree(p.projectRoot()), p.dir) {
 		d.note("%s is outside of the project, so the first run needs: roboconf up --trust", p.Source)
 	}
 }
 
 // writeImage writes the Dockerfile and the recipes of a program, and lets its processes share their secrets.
 func (d *Draft) writeImage(p *program) error {
-	if err := d.update(p.Name, p.generated); err != nil {
+	if err := d.mergeGenerated(p.Name, p.generated); err != nil {
 		return err
 	}
 
-	if err := d.exportPort(p); err != nil {
+	if err := d.syncExportedPort(p); err != nil {
 		return err
 	}
 
@@ -252,12 +252,12 @@ func (d *Draft) writeImage(p *program) error {
 		for _, line := range p.processes {
 			c := d.graph().Component(p.component(line.name))
 			property := "imports"
-			entry := p.component(release) + "." + secret
+			entry := p.component(releaseProcess) + "." + secret
 			has := slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Full() == entry })
-			if line.name == release {
+			if line.name == releaseProcess {
 				property = "exports"
 				entry = "random[secret] " + secret
-				has = slices.ContainsFunc(c.Exports, named(secret))
+				has = slices.ContainsFunc(c.Exports, hasLocalName(secret))
 			}
 
 			if has {
@@ -275,16 +275,16 @@ func (d *Draft) writeImage(p *program) error {
 
 // syncExportedPort updates the port that the web component exports to load balancers, so that it matches the port in
 // the recipe.
-func (d *Draft) exportPort(p *program) error {
-	c := d.graph().Component(p.component(web))
+func (d *Draft) syncExportedPort(p *program) error {
+	c := d.graph().Component(p.component(webProcess))
 
-	spec := d.Model().Images[p.component(web)]
+	spec := d.Model().Images[p.component(webProcess)]
 	if spec == nil {
 		return nil
 	}
 
 	port, _, err := image.ParseWeb(spec.Values[image.KeyWeb])
-	at := slices.IndexFunc(c.Exports, named("port"))
+	at := slices.IndexFunc(c.Exports, hasLocalName("port"))
 	if err != nil || at < 0 || !c.Exports[at].Value.Set { // the user manages the port
 		return nil
 	}
@@ -292,7 +292,7 @@ func (d *Draft) exportPort(p *program) error {
 	return d.apply([]source.Edit{{Place: c.Place(c.Exports[at].ValueSpan), With: strconv.Itoa(int(port))}}, nil)
 }
 
-// named returns a function that reports whether a variable has a local name.
-func named(local string) func(model.Variable) bool {
+// hasLocalName returns a function that reports whether a variable has a local name.
+func hasLocalName(local string) func(model.Variable) bool {
 	return func(v model.Variable) bool { return strings.HasSuffix("."+v.Name, "."+local) }
 }

@@ -15,11 +15,11 @@ import (
 // instantiateApp adds instances for the processes in added, except for the release job, and writes the schedules of the
 // new tasks.
 func (d *Draft) instantiateApp(p *program, added []string) error {
-	if slices.Contains(added, web) {
+	if slices.Contains(added, webProcess) {
 		if err := d.instantiateWeb(p); err != nil {
 			return err
 		}
-	} else if have := len(d.instancesOf(p.component(web))); p.Count > 0 && p.Count != have {
+	} else if have := len(d.instancesOf(p.component(webProcess))); p.Count > 0 && p.Count != have {
 		return i18n.Errorf("%s has %d web processes already; change count: in its instances file", p.Name, have)
 	}
 
@@ -33,17 +33,17 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 		var err error
 		switch {
 		case p.Cron[name] != "":
-			err = d.schedule(p, name)
-		case slices.Contains(p.manual, name):
-			_, err = d.machineType([]string{p.component(name)})
+			err = d.scheduleTask(p, name)
+		case slices.Contains(p.manualProcesses, name):
+			_, err = d.ensureMachineType([]string{p.component(name)})
 		case image.IsInteractive(name):
 			line := p.processes[slices.IndexFunc(p.processes, func(line process) bool { return line.name == name })]
 			d.note("%s has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
-				name, web, line.command)
-		case name != web && name != release:
+				name, webProcess, line.command)
+		case name != webProcess && name != releaseProcess:
 			var machine string
-			if machine, err = d.appMachine(p, name, 1); err == nil {
-				err = d.instantiate(machine, instanceText(p.component(name), d.freeName(machine, identifier(name)), 1))
+			if machine, err = d.ensureProcessMachine(p, name, 1); err == nil {
+				err = d.instantiate(machine, instanceText(p.component(name), d.freeName(machine, kebabCase(name)), 1))
 			}
 		}
 
@@ -58,7 +58,7 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 // instantiateWeb adds the instances of the web process. If another program already uses the load balancer, the new
 // instances get a host name of their own.
 func (d *Draft) instantiateWeb(p *program) error {
-	machine, err := d.appMachine(p, web, p.Count)
+	machine, err := d.ensureProcessMachine(p, webProcess, p.Count)
 	if err != nil {
 		return err
 	}
@@ -68,9 +68,9 @@ func (d *Draft) instantiateWeb(p *program) error {
 		count = p.Count
 	}
 
-	text := instanceText(p.component(web), d.freeName(machine, web), count)
+	text := instanceText(p.component(webProcess), d.freeName(machine, webProcess), count)
 	if p.Balancer != NoBalancer && d.hasBackends() { // otherwise the balancer would mix the requests of both programs
-		host := identifier(p.Name) + ".localhost"
+		host := kebabCase(p.Name) + ".localhost"
 		text = strings.TrimSuffix(text, "}\n") + "\thost: " + host + ";\n}\n"
 		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s",
 			p.Name, host)
@@ -90,24 +90,24 @@ func (d *Draft) hasBackends() bool {
 // ensureProcessMachine returns the path of the machine for a process, and adds the machine if it is missing. If it adds
 // several replicas, it returns the path of the first. In the source form, all processes except the web process share
 // one machine.
-func (d *Draft) appMachine(p *program, process string, count int) (string, error) {
-	holds := p.Name
+func (d *Draft) ensureProcessMachine(p *program, process string, count int) (string, error) {
+	hosted := p.Name
 	if p.Form == ImageForm {
-		holds = p.component(process)
-	} else if process != web {
+		hosted = p.component(process)
+	} else if process != webProcess {
 		process = "work"
 	}
 
 	if p.On != "" {
-		return d.chosenMachine(p, holds)
+		return d.prepareChosenMachine(p, hosted)
 	}
 
-	component, err := d.machineType([]string{holds})
+	component, err := d.ensureMachineType([]string{hosted})
 	if err != nil {
 		return "", err
 	}
 
-	name := identifier(p.Name + "-" + process)
+	name := kebabCase(p.Name + "-" + process)
 	if i := model.Find(d.Model().App.Instances, "/"+name); i != nil && i.Component == component {
 		return "/" + name, nil
 	}
@@ -128,8 +128,8 @@ func (d *Draft) appMachine(p *program, process string, count int) (string, error
 
 // prepareChosenMachine returns the path of the machine that App.On names, after allowing the given component as a child
 // of its type.
-func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
-	on, machine, err := d.machineAt(p.On)
+func (d *Draft) prepareChosenMachine(p *program, component string) (string, error) {
+	on, machine, err := d.findMachine(p.On)
 	if err != nil {
 		return "", err
 	}
@@ -148,7 +148,7 @@ func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
 			"leave out --on or --count, or use --form source")
 	}
 
-	return on, d.allow(g.Component(machine.Component), []string{holds})
+	return on, d.allowChildren(g.Component(machine.Component), []string{component})
 }
 
 // instanceText returns the source text of an instance block. It has a count property only if count is above one.
@@ -163,19 +163,19 @@ func instanceText(component, name string, count int) string {
 // taskFiles returns the name of the command that runs a task, the path of the command's file, and the path of the
 // task's schedule.
 func taskFiles(app, process string) (command, script, job string) {
-	command = identifier(app + "-" + process)
+	command = kebabCase(app + "-" + process)
 	return command, path.Join("commands", command+".commands"), path.Join("scheduler", command+".properties")
 }
 
 // scheduleTask writes the command that runs a task, and the scheduler job that calls it. The task gets no instance in
 // the model, because every roboconf up would run that instance. In the image form, each run creates a machine, because
 // a container has nothing to do without its program.
-func (d *Draft) schedule(p *program, process string) error {
+func (d *Draft) scheduleTask(p *program, process string) error {
 	command, script, job := taskFiles(p.Name, process)
-	name := identifier(process)
+	name := kebabCase(process)
 	var machine, created, create string
 	if p.Form == ImageForm {
-		component, err := d.machineType([]string{p.component(process)})
+		component, err := d.ensureMachineType([]string{p.component(process)})
 		if err != nil {
 			return err
 		}
@@ -184,7 +184,7 @@ func (d *Draft) schedule(p *program, process string) error {
 		create = "create " + component + " as " + machine[1:] + "\n"
 	} else {
 		var err error
-		if machine, err = d.appMachine(p, process, 1); err != nil {
+		if machine, err = d.ensureProcessMachine(p, process, 1); err != nil {
 			return err
 		}
 		name = d.freeName(machine, name)
@@ -193,8 +193,9 @@ func (d *Draft) schedule(p *program, process string) error {
 
 	create += "create " + p.component(process) + " as " + name + " under " + machine
 	parts := strings.NewReplacer("PATH", created, "CREATE", create, "TASK", machine+"/"+name)
-	d.create(script, parts.Replace(taskCommand))
-	d.create(job, fmt.Sprintf("job-name = %[1]s\ncommand-file-name = %[1]s\ncron = %[2]s\n", command, p.Cron[process]))
+	d.createIfMissing(script, parts.Replace(taskCommand))
+	d.createIfMissing(job,
+		fmt.Sprintf("job-name = %[1]s\ncommand-file-name = %[1]s\ncron = %[2]s\n", command, p.Cron[process]))
 	d.note("%s runs at %s, and with: roboconf run %s", process, p.Cron[process], command)
 
 	return nil

@@ -13,7 +13,7 @@ import (
 const balancerPort = 80
 
 // setBalancerPort publishes the load balancer at the given host port, or at the first free port of the given range.
-func (d *Draft) setPort(host string) error {
+func (d *Draft) setBalancerPort(host string) error {
 	if _, _, ok := model.ParsePortRange(host); !ok {
 		return i18n.Errorf("%q is no port; write a number up to 65535, or a range such as 8080-8179", host)
 	}
@@ -21,13 +21,13 @@ func (d *Draft) setPort(host string) error {
 	for path, machine := range model.Walk(d.Model().App.Instances) {
 		if !slices.ContainsFunc(machine.Children, func(i *model.Instance) bool {
 			c := d.graph().Component(i.Component)
-			return c != nil && d.balances(c)
+			return c != nil && d.isActiveBalancer(c)
 		}) {
 			continue
 		}
 
 		for _, key := range []string{"machine.ports", model.DockerPorts} {
-			ports := items(machine.Data[key])
+			ports := splitList(machine.Data[key])
 			for k, item := range ports {
 				p, err := model.ParsePublishedPort(item)
 				if err == nil && (p.Machine == balancerPort || len(ports) == 1) {

@@ -29,60 +29,60 @@ import (
 type program struct {
 	App
 	// previousForm is the form that the program had before this edit. It is empty for a new program.
-	previous Form
+	previousForm Form
 	// scheduledTasks lists the processes that already have a schedule.
-	tasks []string
+	scheduledTasks []string
 	// components maps each process that already has a component to the name of that component.
 	components map[string]string
 	// modelDir and dir are the folders of the application and of the program's source. Both are absolute, with symbolic
 	// links resolved.
-	model, dir string
-	fsys       fs.FS
+	modelDir, dir string
+	fsys          fs.FS
 	// dockerfile is the absolute path of the program's own Dockerfile, or "" if it has none.
 	dockerfile string
 
 	project *detect.Project
 	// description is nil if no language recognises the program, or if the detection failed with detectErr.
 	description *detect.Description
-	failure     error
+	detectErr   error
 	processes   []process
 
 	// The following fields are only used for the image form. They hold the processes that get no instance, the port of
 	// the web process, the variables with random values, and the files to write.
-	manual    []string
-	port      uint16
-	secrets   []string
-	generated generated
-	debian    debian.Release // the base release of the generated Dockerfile
+	manualProcesses []string
+	port            uint16
+	secrets         []string
+	generated       generatedImage
+	debian          debian.Release // the base release of the generated Dockerfile
 }
 
 // component returns the name of the component that runs a process, or the name that a new component would get.
 func (p *program) component(process string) string {
-	return cmp.Or(p.components[process], p.Name+camel(process))
+	return cmp.Or(p.components[process], p.Name+pascalCase(process))
 }
 
 // processComponent returns the component that runs a process of an application, or the name that it would get.
 func (d *Draft) processComponent(app, process string) string {
-	usual := app + camel(process)
+	usual := app + pascalCase(process)
 	if d.graph().Component(usual) != nil {
 		return usual
 	}
 	return cmp.Or(maps.Collect(d.processesOf(app))[process], usual)
 }
 
-func (p *program) has(name string) bool {
+func (p *program) hasProcess(name string) bool {
 	return slices.ContainsFunc(p.processes, func(line process) bool { return line.name == name })
 }
 
 func (p *program) hasFile(name string) bool { return isFile(p.fsys, name) }
 
-func (p *program) text(name string) string {
+func (p *program) readText(name string) string {
 	text, _, _ := textfile.Read(p.fsys, name) // a missing file has no text
 	return text
 }
 
 // sourceLocation formats a location in the program's source, with a path that is relative to the application.
-func (p *program) place(at detect.SourceLine) string {
+func (p *program) sourceLocation(at detect.SourceLine) string {
 	at.File = path.Join(p.Source, at.File)
 	return at.String()
 }
@@ -90,7 +90,7 @@ func (p *program) place(at detect.SourceLine) string {
 // readProgram analyses the source of a program and chooses its form. For the image form it also computes the generated
 // files. For a new program it may add an ignore file to the draft.
 func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) {
-	p = &program{App: a, previous: d.formOf(a.Name), debian: d.debian()}
+	p = &program{App: a, previousForm: d.formOf(a.Name), debian: d.debianRelease()}
 	p.Cron = map[string]string{}
 
 	p.components = map[string]string{}
@@ -98,7 +98,7 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 	for name, component := range d.processesOf(p.Name) {
 		p.components[name] = d.processComponent(p.Name, name)
 		if _, script, _ := taskFiles(p.Name, name); strings.Contains(d.text(script), component) {
-			p.tasks = append(p.tasks, name)
+			p.scheduledTasks = append(p.scheduledTasks, name)
 		}
 	}
 
@@ -106,27 +106,27 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 		return nil, err
 	}
 
-	if p.previous == ImageForm && p.Form != SourceForm {
+	if p.previousForm == ImageForm && p.Form != SourceForm {
 		last, err := readGenerated(d.files, p.Name)
 		if err != nil {
 			return nil, err
 		}
 		p.Start = cmp.Or(p.Start, last.Start)
 		p.Program = cmp.Or(p.Program, last.Program)
-		p.debian = detect.DebianOf(joined(last.Dockerfile))
+		p.debian = detect.DebianOf(joinLines(last.Dockerfile))
 	}
 
 	if p.hasFile(procfile) {
 		p.processes, err = readProcfile(p.fsys, p.Source)
 	} else {
-		err = misnamedProcfile(p.fsys, p.Source)
+		err = checkProcfileSpelling(p.fsys, p.Source)
 	}
 
 	if err != nil {
 		return nil, err
 	}
 
-	d.describe(ctx, p)
+	d.detectLanguage(ctx, p)
 	p.Form = p.chooseForm()
 
 	if err := p.checkForm(); err != nil {
@@ -135,11 +135,11 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 
 	switch {
 	case p.Form == ImageForm:
-		err = d.convert(ctx, p)
+		err = d.generateImage(ctx, p)
 	case p.processes == nil:
 		err = i18n.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
 	default:
-		d.note("%s: %s", path.Join(p.Source, procfile), strings.Join(p.names(), ", "))
+		d.note("%s: %s", path.Join(p.Source, procfile), strings.Join(p.processNames(), ", "))
 	}
 
 	if err != nil {
@@ -148,14 +148,14 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 
 	d.noteForm(p)
 
-	if p.previous == "" && (p.Form == SourceForm || p.dockerfile == "") {
-		d.ignoreLocal(p)
+	if p.previousForm == "" && (p.Form == SourceForm || p.dockerfile == "") {
+		d.ignoreLocalFiles(p)
 	}
 
 	return p, nil
 }
 
-func (p *program) names() (names []string) {
+func (p *program) processNames() (names []string) {
 	for _, line := range p.processes {
 		names = append(names, line.name)
 	}
@@ -164,16 +164,16 @@ func (p *program) names() (names []string) {
 
 // detectLanguage lists the files of a program and detects its language. It sets p.project, p.description and
 // p.detectErr.
-func (d *Draft) describe(ctx context.Context, p *program) {
+func (d *Draft) detectLanguage(ctx context.Context, p *program) {
 	var without []string
-	if inner, err := filepath.Rel(p.dir, p.model); err == nil && inner != "." && filepath.IsLocal(inner) {
+	if inner, err := filepath.Rel(p.dir, p.modelDir); err == nil && inner != "." && filepath.IsLocal(inner) {
 		without = append(without, filepath.ToSlash(inner))
 	}
 
 	files, err := gitfiles.Query{Dir: p.dir, Without: without}.Files(ctx)
 	var names []string
 	for _, f := range files {
-		if p.dir != p.model || !d.before.Owns(f.Name) {
+		if p.dir != p.modelDir || !d.original.Owns(f.Name) {
 			names = append(names, f.Name)
 		}
 	}
@@ -187,7 +187,7 @@ func (d *Draft) describe(ctx context.Context, p *program) {
 		p.description = nil
 	}
 	if !errors.Is(err, detect.ErrNoProgram) {
-		p.failure = err
+		p.detectErr = err
 	}
 }
 
@@ -195,10 +195,13 @@ func (d *Draft) describe(ctx context.Context, p *program) {
 // have.
 func (p *program) checkOptions() error {
 	file := path.Join(p.Source, procfile)
-	tasks := slices.DeleteFunc(p.names(), func(name string) bool { return name == web || name == release })
+	tasks := slices.DeleteFunc(p.processNames(), func(name string) bool {
+		return name == webProcess || name == releaseProcess
+	})
 	for _, name := range slices.Sorted(maps.Keys(p.Cron)) {
 		if !slices.Contains(tasks, name) {
-			return i18n.Errorf("%s has no task %s that could run at certain times%s", file, name, choices(name, tasks))
+			return i18n.Errorf("%s has no task %s that could run at certain times%s",
+				file, name, suggestNames(name, tasks))
 		}
 
 		if _, err := cron.Parse(p.Cron[name], ""); err != nil {
@@ -206,7 +209,7 @@ func (p *program) checkOptions() error {
 		}
 	}
 
-	if p.Count > 1 && !p.has(web) {
+	if p.Count > 1 && !p.hasProcess(webProcess) {
 		return i18n.Errorf("the count is that of web processes, and %s has no line web", file)
 	}
 
@@ -216,7 +219,7 @@ func (p *program) checkOptions() error {
 // findSource sets the folder fields of p, and looks for the program's own Dockerfile. It uses the folder that the user
 // named, or else the program's current folder, or else the default from UsualSource.
 func (d *Draft) findSource(p *program) (err error) {
-	p.model, err = resolved(d.dir)
+	p.modelDir, err = realPath(d.dir)
 	if err != nil {
 		return err
 	}
@@ -228,7 +231,7 @@ func (d *Draft) findSource(p *program) (err error) {
 	}
 
 	if !filepath.IsAbs(from) {
-		from = filepath.Join(p.model, from)
+		from = filepath.Join(p.modelDir, from)
 	}
 
 	info, err := os.Stat(from)
@@ -238,12 +241,12 @@ func (d *Draft) findSource(p *program) (err error) {
 		from = filepath.Dir(from)
 	}
 
-	p.dir, err = resolved(from)
+	p.dir, err = realPath(from)
 	if err != nil {
 		return err
 	}
 
-	inside, err := filepath.Rel(p.model, p.dir)
+	inside, err := filepath.Rel(p.modelDir, p.dir)
 	if err != nil {
 		return err
 	}
@@ -274,7 +277,7 @@ func (d *Draft) UsualSource() string {
 
 	for _, weak := range []bool{false, true} {
 		for _, dir := range []string{".", "src"} {
-			found := cmp.Or(compose.FindDockerfile(filepath.Join(d.dir, dir)), findManifest(in(dir), weak))
+			found := cmp.Or(compose.FindDockerfile(filepath.Join(d.dir, dir)), findLanguageManifest(in(dir), weak))
 			if found != "" && filepath.Base(d.dir) != image.ModelFolder {
 				return dir
 			}
@@ -285,24 +288,24 @@ func (d *Draft) UsualSource() string {
 }
 
 // projectRoot returns the folder to which the paths in image recipes are relative.
-func (p *program) root() string {
-	if filepath.Base(p.model) == image.ModelFolder {
-		return filepath.Dir(p.model)
+func (p *program) projectRoot() string {
+	if filepath.Base(p.modelDir) == image.ModelFolder {
+		return filepath.Dir(p.modelDir)
 	}
-	return p.model
+	return p.modelDir
 }
 
 // FindManifest returns the name of a language manifest at the root of fsys, or else the name of the Procfile, or "" if
 // there is neither. If weak is true, it looks for source files such as app.py instead of manifests.
 func FindManifest(fsys fs.FS, weak bool) string {
-	if name := findManifest(fsys, weak); name != "" || !isFile(fsys, procfile) {
+	if name := findLanguageManifest(fsys, weak); name != "" || !isFile(fsys, procfile) {
 		return name
 	}
 	return procfile
 }
 
 // findLanguageManifest is like FindManifest, but does not fall back to the Procfile.
-func findManifest(fsys fs.FS, weak bool) string {
+func findLanguageManifest(fsys fs.FS, weak bool) string {
 	var p detect.Project
 	entries, _ := fs.ReadDir(fsys, ".") // an unreadable folder counts as empty
 	for _, e := range entries {
@@ -325,7 +328,7 @@ func isFile(fsys fs.FS, name string) bool {
 	return err == nil && !info.IsDir()
 }
 
-func resolved(dir string) (string, error) {
+func realPath(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err
@@ -334,7 +337,7 @@ func resolved(dir string) (string, error) {
 }
 
 // isWithin reports whether the path name is dir itself or is inside dir.
-func below(dir, name string) bool {
+func isWithin(dir, name string) bool {
 	inner, err := filepath.Rel(dir, name)
 	return err == nil && filepath.IsLocal(inner)
 }

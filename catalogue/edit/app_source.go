@@ -23,7 +23,7 @@ const labDotenv = image.Lab + image.Optional + ".env"
 func (d *Draft) writeSettings(p *program) {
 	file := recipeOf(p.Name)
 	text := withKey(d.text(file), load.KeySource, p.Source)
-	if p.previous != SourceForm {
+	if p.previousForm != SourceForm {
 		text = withKey(text, load.KeySourceFiles, load.GitFiles)
 		text = withKey(text, image.KeyEnvFiles, labDotenv)
 	} else if p.hasFile(".env") && properties.Parse(text).Value(image.KeyEnvFiles) == "" {
@@ -77,7 +77,7 @@ func (p *program) runtimePackages() (list []string) {
 		}
 	}
 
-	if list == nil && p.previous != SourceForm && p.description != nil { // a script may call the runtime
+	if list == nil && p.previousForm != SourceForm && p.description != nil { // a script may call the runtime
 		fallback := p.description.Stages[0].Fallback
 		return fallback[:min(1, len(fallback))]
 	}
@@ -98,7 +98,7 @@ func packagesFor(commands string) (list []string) {
 
 // aptPackages returns the packages of the Aptfile.
 func (p *program) aptPackages() (list []string) {
-	for _, e := range packages.ParseAptfile(textfile.Plain(p.text(packages.Aptfile))) {
+	for _, e := range packages.ParseAptfile(textfile.Plain(p.readText(packages.Aptfile))) {
 		list = append(list, e.Name)
 	}
 	return list
@@ -113,7 +113,7 @@ func (p *program) buildScript() string {
 			continue
 		}
 
-		if text := p.text(name); info.Mode()&0o111 != 0 || strings.HasPrefix(text, "#!") {
+		if text := p.readText(name); info.Mode()&0o111 != 0 || strings.HasPrefix(text, "#!") {
 			return text
 		}
 	}
@@ -122,23 +122,23 @@ func (p *program) buildScript() string {
 }
 
 // localFilePatterns match the files that should stay on the developer's computer.
-var local = []string{".env", ".venv/", "venv/", "node_modules/", "__pycache__/"}
+var localFilePatterns = []string{".env", ".venv/", "venv/", "node_modules/", "__pycache__/"}
 
 // localIgnores is the content of the ignore file that is created for a program.
-var localIgnores = "# Not sent to machines.\n" + strings.Join(local, "\n") + "\n"
+var localIgnores = "# Not sent to machines.\n" + strings.Join(localFilePatterns, "\n") + "\n"
 
 // ignoreLocalFiles creates an ignore file that keeps local files off the machines, if the source has no ignore rules
 // and is not in a repository. Otherwise it only adds a note for each local file that machines will receive, because the
 // file may be committed on purpose.
-func (d *Draft) ignoreLocal(p *program) {
+func (d *Draft) ignoreLocalFiles(p *program) {
 	file := path.Join(p.Source, gitfiles.IgnoreFile)
 	_, noRepository := os.Lstat(filepath.Join(gitfiles.WorkTree(p.dir), ".git"))
 	if fs.ValidPath(file) && !p.hasFile(".gitignore") && noRepository != nil &&
-		d.create(file, localIgnores) {
+		d.createIfMissing(file, localIgnores) {
 		return
 	}
 
-	for _, pattern := range local {
+	for _, pattern := range localFilePatterns {
 		if pattern == ".env" { // the recipes handle it with labDotenv
 			continue
 		}

@@ -69,7 +69,7 @@ func TestTheSourceFormIsChosenWhereItWorks(t *testing.T) {
 				p.contains(said, "needs containers", "--form source")
 				p.lacks("packages/app")
 				if _, problems := check.Dir(os.DirFS(p.dir), load.Options{}); len(problems) > 0 {
-					t.Error(describe(problems))
+					t.Error(formatProblems(problems))
 				}
 				return
 			}

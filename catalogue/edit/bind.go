@@ -48,7 +48,7 @@ func (d *Draft) bindAll(
 	b.prefixes = append(b.prefixes, c.Name)
 
 	if len(consumers) == 0 {
-		consumers = b.waiting()
+		consumers = b.unboundConsumers()
 		if len(consumers) == 0 {
 			d.note("to give a component a binding there: roboconf add %s --for COMPONENT", p.Name)
 		}
@@ -59,9 +59,9 @@ func (d *Draft) bindAll(
 			return err
 		}
 
-		if _, ok := d.export(c.Name, "url"); ok {
-			for _, component := range d.writtenImages(name) {
-				b.giveURL(component, p.Name)
+		if _, ok := d.findExport(c.Name, "url"); ok {
+			for _, component := range d.handwrittenImages(name) {
+				b.setURLVariable(component, p.Name)
 			}
 		}
 	}
@@ -71,10 +71,10 @@ func (d *Draft) bindAll(
 
 // handwrittenImages returns the components that run an image, among the given component and its subtypes. It leaves out
 // the components of packages and the images that updateImages maintains.
-func (d *Draft) writtenImages(component string) (names []string) {
+func (d *Draft) handwrittenImages(component string) (names []string) {
 	for _, c := range d.graph().Components() {
 		isImage := d.Model().Images[c.Name] != nil
-		if isImage && d.is(c.Name, component) && d.packageOf(c.Name) == nil && !d.isGenerated(c.Name) {
+		if isImage && d.isSubtype(c.Name, component) && d.packageOf(c.Name) == nil && !d.isGenerated(c.Name) {
 			names = append(names, c.Name)
 		}
 	}
@@ -83,7 +83,7 @@ func (d *Draft) writtenImages(component string) (names []string) {
 
 // setURLVariable adds a variable with the URL of the binding to the recipe of an image, because an image does not
 // otherwise see its imports. An existing value is kept.
-func (b binder) giveURL(component, packageName string) {
+func (b binder) setURLVariable(component, packageName string) {
 	imports := b.graph().Imports(b.graph().Component(component))
 	at := slices.IndexFunc(imports, func(i model.Import) bool {
 		return b.importsAny([]model.Import{i}) && (i.Full() == i.Prefix+".*" || i.Full() == i.Prefix+".url")
@@ -93,7 +93,7 @@ func (b binder) giveURL(component, packageName string) {
 	}
 
 	prefix := imports[at].Prefix
-	variable := variableOf(packageName, "URL")
+	variable := variableName(packageName, "URL")
 	if kind, err := detect.ServiceNamed(packageName); err == nil {
 		variable = kind.URLVariable()
 	}
@@ -101,17 +101,17 @@ func (b binder) giveURL(component, packageName string) {
 	spec := b.Model().Images[component]
 	key := image.KeyEnv + variable
 	if value := spec.Values[key]; value == "" {
-		b.setKey(spec.File, key, tag(prefix, "url"))
+		b.setKey(spec.File, key, templateTag(prefix, "url"))
 		b.note("%s finds %s in %s", component, packageName, variable)
 	} else if !strings.Contains(value, recipe.Mangle(prefix)+"_0_") {
 		b.note("%s keeps its own %s; for the new server, set it to %s in %s",
-			component, variable, tag(prefix, "url"), spec.File)
+			component, variable, templateTag(prefix, "url"), spec.File)
 	}
 }
 
 // unboundConsumers returns the application's own components that import one of the binder's prefixes but have no
 // provider for it.
-func (b binder) waiting() (names []string) {
+func (b binder) unboundConsumers() (names []string) {
 	for _, c := range b.graph().Components() {
 		if b.Model().PackageOf(c.File) == nil && b.importsAny(c.Imports) && len(b.providers(c)) == 0 {
 			names = append(names, c.Name)
@@ -157,7 +157,7 @@ func (b binder) providers(c *model.Component) (paths []string) {
 
 // consumersOf returns the types that the "for" property of the instance at the path binding lists.
 func (d *Draft) consumersOf(binding string) []string {
-	return items(refactor.Property(d.Model(), binding, catalogue.KeyFor))
+	return splitList(refactor.Property(d.Model(), binding, catalogue.KeyFor))
 }
 
 // isA reports whether c is the component called name, extends that component, or has a facet called name.
@@ -168,7 +168,7 @@ func isA(g *model.Graph, c *model.Component, name string) bool {
 }
 
 // findConsumer returns the software component with the given name. If there is none, the error suggests other names.
-func (d *Draft) consumer(name string) (*model.Component, error) {
+func (d *Draft) findConsumer(name string) (*model.Component, error) {
 	g := d.graph()
 	if c := g.Component(name); c != nil && !g.IsMachine(c) {
 		return c, nil
@@ -181,18 +181,18 @@ func (d *Draft) consumer(name string) (*model.Component, error) {
 		}
 	}
 
-	return nil, i18n.Errorf("there is no software component %s%s", name, choices(name, known))
+	return nil, i18n.Errorf("there is no software component %s%s", name, suggestNames(name, known))
 }
 
 // bind adds a binding on the binder's server for the named component, together with the import that uses it. The
 // component's bindings on other servers are removed.
 func (b binder) bind(name string) error {
-	c, err := b.consumer(name)
+	c, err := b.findConsumer(name)
 	if err != nil {
 		return err
 	}
 
-	if err := b.unbindSubs(c); err != nil {
+	if err := b.unbindSubtypes(c); err != nil {
 		return err
 	}
 
@@ -208,7 +208,7 @@ func (b binder) bind(name string) error {
 	}
 
 	i := b.example.Instance(b.example.Binding)
-	instance := b.freeName(b.server, identifier(name))
+	instance := b.freeName(b.server, kebabCase(name))
 
 	edits, err := refactor.SetProperty(b.example.Result, b.example.Binding, catalogue.KeyFor, name)
 	if err != nil {
@@ -231,7 +231,7 @@ func (b binder) bind(name string) error {
 
 // unbindSubtypes removes the separate bindings of the components that extend c, because they would otherwise have two
 // bindings.
-func (b binder) unbindSubs(c *model.Component) error {
+func (b binder) unbindSubtypes(c *model.Component) error {
 	inherited := b.providers(c)
 	for _, sub := range b.graph().Subs(c) {
 		for _, path := range b.providers(b.graph().Component(sub.Name)) {

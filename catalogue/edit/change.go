@@ -32,7 +32,7 @@ type Change struct {
 	dir      string
 	language diag.Language
 	// packageDirs are the folders of the packages that the change adds or removes entirely.
-	whole []string
+	packageDirs []string
 }
 
 // File is a file that changes. Old is nil for a new file, and New for a deleted one.
@@ -55,9 +55,9 @@ func (d *Draft) Finish() (*Change, error) {
 	}
 
 	c := &Change{Notes: d.notes, Cautions: d.cautions, Title: d.title, Subject: d.subject, Code: d.code, dir: d.dir}
-	for _, p := range slices.Concat(d.before.Packages, d.Model().Packages) {
-		if d.before.Package(p.Name) == nil || d.Model().Package(p.Name) == nil {
-			c.whole = append(c.whole, p.Dir)
+	for _, p := range slices.Concat(d.original.Packages, d.Model().Packages) {
+		if d.original.Package(p.Name) == nil || d.Model().Package(p.Name) == nil {
+			c.packageDirs = append(c.packageDirs, p.Dir)
 		}
 	}
 
@@ -66,7 +66,7 @@ func (d *Draft) Finish() (*Change, error) {
 	for _, name := range names {
 		f := File{Name: name}
 		var err error
-		f.Old, err = content(d.files.base, name)
+		f.Old, err = readFileOrNil(d.files.base, name)
 		if err != nil {
 			return nil, err
 		}
@@ -80,7 +80,7 @@ func (d *Draft) Finish() (*Change, error) {
 			f.Mode = w.Mode
 		}
 
-		if !same(f.Old, f.New) {
+		if !sameContent(f.Old, f.New) {
 			c.Files = append(c.Files, f)
 		}
 	}
@@ -89,7 +89,7 @@ func (d *Draft) Finish() (*Change, error) {
 }
 
 // sameContent reports whether two files are both missing, which nil stands for, or have the same content.
-func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+func sameContent(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
 // Translate translates the comments that the change adds to files, and selects the language of Diff. The files of
 // packages are not translated, because the lock file records their checksums.
@@ -100,7 +100,7 @@ func (c *Change) Translate(lang diag.Language) {
 			c.Files[i].New = []byte(locale.Additions(lang, string(f.Old), string(f.New)))
 		}
 	}
-	c.Files = slices.DeleteFunc(c.Files, func(f File) bool { return same(f.Old, f.New) })
+	c.Files = slices.DeleteFunc(c.Files, func(f File) bool { return sameContent(f.Old, f.New) })
 }
 
 // Diff returns the change as a unified diff. A package folder that is added or removed entirely is summarised in one
@@ -109,10 +109,10 @@ func (c *Change) Diff() string {
 	var out strings.Builder
 	for rest := c.Files; len(rest) > 0; {
 		n := 1
-		if at := slices.IndexFunc(c.whole, rest[0].in); at < 0 {
-			rest[0].diff(&out, c.language)
+		if at := slices.IndexFunc(c.packageDirs, rest[0].isInDir); at < 0 {
+			rest[0].writeDiff(&out, c.language)
 		} else {
-			for n < len(rest) && rest[n].in(c.whole[at]) {
+			for n < len(rest) && rest[n].isInDir(c.packageDirs[at]) {
 				n++
 			}
 
@@ -121,7 +121,7 @@ func (c *Change) Diff() string {
 				sign = "---"
 			}
 
-			out.WriteString(locale.In(c.language, "%s %s/: %d files\n", sign, c.whole[at], n))
+			out.WriteString(locale.In(c.language, "%s %s/: %d files\n", sign, c.packageDirs[at], n))
 		}
 
 		rest = rest[n:]
@@ -130,10 +130,10 @@ func (c *Change) Diff() string {
 	return out.String()
 }
 
-func (f File) in(dir string) bool { return strings.HasPrefix(f.Name, dir+"/") }
+func (f File) isInDir(dir string) bool { return strings.HasPrefix(f.Name, dir+"/") }
 
 // writeDiff writes the unified diff of the file to out. Binary files and the generation record only get a summary line.
-func (f File) diff(out *strings.Builder, lang diag.Language) {
+func (f File) writeDiff(out *strings.Builder, lang diag.Language) {
 	from := "a/" + f.Name
 	to := "b/" + f.Name
 

@@ -29,16 +29,16 @@ const descriptorFile = "descriptor/application.properties"
 // returned an error.
 type Draft struct {
 	dir   string // the folder of the model
-	files *files
+	files *overlayFS
 	lock  packages.Lock
 	// original and originalProblems describe the application without the changes.
-	before   *load.Result
-	problems []diag.Problem
-	loaded   *load.Result // the cache of Model; every edit resets it to nil
+	original         *load.Result
+	originalProblems []diag.Problem
+	loaded           *load.Result // the cache of Model; every edit resets it to nil
 
 	// serviceMap caches the result of Services for the application serviceMapApp.
-	folded    *services.Map
-	foldedApp *model.Application
+	serviceMap    *services.Map
+	serviceMapApp *model.Application
 
 	notes, cautions []i18n.Text
 	// title, subject and code are copied into the Change.
@@ -53,25 +53,26 @@ func Open(dir string) (*Draft, error) {
 	if err := recoverFolder(dir); err != nil {
 		return nil, err
 	}
-	return read(dir)
+	return openReadOnly(dir)
 }
 
 // openReadOnly returns a draft of the model in dir. Unlike Open, it writes nothing.
-func read(dir string) (*Draft, error) { return OpenFS(dir, os.DirFS(dir)) }
+func openReadOnly(dir string) (*Draft, error) { return OpenFS(dir, os.DirFS(dir)) }
 
 // OpenFS returns a draft of the model at the root of fsys, which represents the folder dir. It writes nothing.
 func OpenFS(dir string, fsys fs.FS) (*Draft, error) {
-	d := &Draft{dir: dir, files: newFiles(fsys)}
-	d.before, d.problems = check.Dir(d.files, load.Options{})
-	if d.before.Recipe || !d.before.HasGraph {
+	d := &Draft{dir: dir, files: newOverlayFS(fsys)}
+	d.original, d.originalProblems = check.Dir(d.files, load.Options{})
+	if d.original.Recipe || !d.original.HasGraph {
 		if FindManifest(d.files, false) != "" {
 			return nil, i18n.Errorf("%s is a project without a model; run there: roboconf init", dir)
 		}
 		return nil, i18n.Errorf("%s is no application; create one with: roboconf new NAME", dir)
 	}
 
-	if d.before.Broken || d.before.Unsettled {
-		return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))
+	if d.original.Broken || d.original.Unsettled {
+		return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s",
+			formatProblems(severeProblems(d.originalProblems)))
 	}
 
 	text, _, err := textfile.Read(d.files, packages.LockFile)
@@ -131,7 +132,7 @@ func (d *Draft) setText(name, text string) {
 }
 
 // createIfMissing writes a file in the draft unless it exists. It returns true if it has created the file.
-func (d *Draft) create(name, text string) bool {
+func (d *Draft) createIfMissing(name, text string) bool {
 	missing := !d.files.exists(name)
 	if missing {
 		d.setText(name, text)
@@ -188,9 +189,9 @@ func withKey(text, key, value string) string {
 }
 
 // newSevereProblems returns the severe problems that the application has with the changes, but did not have before.
-func (d *Draft) mistakes() []diag.Problem {
-	old := severe(d.problems)
-	return slices.DeleteFunc(severe(check.All(d.Model(), d.files)), func(p diag.Problem) bool {
+func (d *Draft) newSevereProblems() []diag.Problem {
+	old := severeProblems(d.originalProblems)
+	return slices.DeleteFunc(severeProblems(check.All(d.Model(), d.files)), func(p diag.Problem) bool {
 		return slices.ContainsFunc(old, func(o diag.Problem) bool {
 			return o.Code == p.Code && o.On == p.On && o.Place.File == p.Place.File
 		})
@@ -199,18 +200,19 @@ func (d *Draft) mistakes() []diag.Problem {
 
 // verify returns an error if the changes cause new severe problems.
 func (d *Draft) verify() error {
-	if found := d.mistakes(); len(found) > 0 {
-		return i18n.Errorf("nothing was written, because the application would have mistakes:\n%s", describe(found))
+	if found := d.newSevereProblems(); len(found) > 0 {
+		return i18n.Errorf("nothing was written, because the application would have mistakes:\n%s",
+			formatProblems(found))
 	}
 	return nil
 }
 
-func severe(problems []diag.Problem) []diag.Problem {
+func severeProblems(problems []diag.Problem) []diag.Problem {
 	return slices.DeleteFunc(slices.Clone(problems), func(p diag.Problem) bool { return p.Level() != diag.Severe })
 }
 
 // formatProblems returns the first few problems as text, one per line.
-func describe(problems []diag.Problem) i18n.Text {
+func formatProblems(problems []diag.Problem) i18n.Text {
 	var lines []i18n.Text
 	for _, p := range problems[:min(len(problems), 6)] {
 		lines = append(lines, i18n.Textf("  %s:%d: %s", p.Place.File, p.Range.Start.Line, diag.Translatable(p.Message)))

@@ -114,7 +114,7 @@ func (p project) change(do func(*Draft) error) string {
 	_, problems := check.Dir(os.DirFS(p.dir), load.Options{})
 	for _, problem := range problems {
 		if problem.Level() != diag.Hint && problem.Code != diag.PEmptyFile {
-			p.Errorf("%s %s", problem.Code, describe([]diag.Problem{problem}))
+			p.Errorf("%s %s", problem.Code, formatProblems([]diag.Problem{problem}))
 		}
 	}
 

@@ -15,7 +15,7 @@ import (
 )
 
 // overlayFS is a file system that shows the folder base with the writes and deletions that are kept in memory.
-type files struct {
+type overlayFS struct {
 	base fs.FS
 	// listed holds the files of base that the loader looks at. They are listed only once, because a source folder can
 	// be large.
@@ -24,8 +24,8 @@ type files struct {
 	deleted map[string]bool
 }
 
-func newFiles(base fs.FS) *files {
-	f := &files{base: base, written: fstest.MapFS{}, deleted: map[string]bool{}}
+func newOverlayFS(base fs.FS) *overlayFS {
+	f := &overlayFS{base: base, written: fstest.MapFS{}, deleted: map[string]bool{}}
 
 	// Errors are ignored here, because the loader reports the files that it cannot read.
 	_ = fs.WalkDir(base, ".", func(name string, d fs.DirEntry, err error) error {
@@ -44,7 +44,7 @@ func newFiles(base fs.FS) *files {
 }
 
 // List returns the paths of all files that are not hidden, with the pending changes applied. It implements load.Lister.
-func (f *files) List(string, string) []string {
+func (f *overlayFS) List(string, string) []string {
 	all := slices.DeleteFunc(slices.Clone(f.listed), func(name string) bool {
 		return f.deleted[name] || f.written[name] != nil
 	})
@@ -58,7 +58,7 @@ func (f *files) List(string, string) []string {
 }
 
 // Open opens a file, preferring the version in memory. A deleted file does not exist.
-func (f *files) Open(name string) (fs.File, error) {
+func (f *overlayFS) Open(name string) (fs.File, error) {
 	if f.written[name] != nil {
 		return f.written.Open(name)
 	}
@@ -75,7 +75,7 @@ func (f *files) Open(name string) (fs.File, error) {
 }
 
 // Stat returns information about a file without opening it, because opening a named pipe would block.
-func (f *files) Stat(name string) (fs.FileInfo, error) {
+func (f *overlayFS) Stat(name string) (fs.FileInfo, error) {
 	info, err := fs.Stat(f.base, name)
 	if f.written[name] != nil || f.deleted[name] || errors.Is(err, fs.ErrNotExist) {
 		return f.written.Stat(name)
@@ -84,7 +84,7 @@ func (f *files) Stat(name string) (fs.FileInfo, error) {
 }
 
 // ReadDir returns the entries of a folder with the pending changes applied, sorted by name.
-func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
+func (f *overlayFS) ReadDir(dir string) ([]fs.DirEntry, error) {
 	old, err := fs.ReadDir(f.base, dir)
 	list, missing := f.written.ReadDir(dir)
 	if err != nil && missing != nil {
@@ -103,18 +103,18 @@ func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
 	return list, nil
 }
 
-func (f *files) write(name string, data []byte, mode fs.FileMode) {
+func (f *overlayFS) write(name string, data []byte, mode fs.FileMode) {
 	f.written[name] = &fstest.MapFile{Data: data, Mode: mode}
 	delete(f.deleted, name)
 }
 
-func (f *files) remove(name string) {
+func (f *overlayFS) remove(name string) {
 	delete(f.written, name)
 	f.deleted[name] = true
 }
 
 // removeAll removes all files below a folder, including hidden ones.
-func (f *files) removeAll(dir string) {
+func (f *overlayFS) removeAll(dir string) {
 	_ = fs.WalkDir(f, dir, func(name string, d fs.DirEntry, err error) error { // a missing folder has none
 		if err == nil && !d.IsDir() {
 			f.remove(name)
@@ -123,13 +123,13 @@ func (f *files) removeAll(dir string) {
 	})
 }
 
-func (f *files) exists(name string) bool {
+func (f *overlayFS) exists(name string) bool {
 	_, err := f.Stat(name)
 	return err == nil
 }
 
 // move renames a file, or the files of a folder.
-func (f *files) move(m source.Move) error {
+func (f *overlayFS) move(m source.Move) error {
 	return fs.WalkDir(f, m.From, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err

@@ -26,7 +26,7 @@ const (
 
 // AddRepairRule adds the rule "repair", which replaces lost machines.
 func (d *Draft) AddRepairRule() error {
-	if !d.create(repairFile, repairRule) {
+	if !d.createIfMissing(repairFile, repairRule) {
 		return i18n.Errorf("%s exists already", repairFile)
 	}
 	return nil

@@ -30,7 +30,7 @@ func entryOf(p *catalogue.Package) Entry {
 func List(d *Draft) (list []Entry) {
 	if d != nil {
 		for _, have := range d.Model().Packages {
-			list = append(list, d.entry(have.Manifest))
+			list = append(list, d.installedEntry(have.Manifest))
 		}
 	}
 
@@ -44,7 +44,7 @@ func List(d *Draft) (list []Entry) {
 }
 
 // installedEntry returns the entry for a package that the application has.
-func (d *Draft) entry(m packages.Manifest) Entry {
+func (d *Draft) installedEntry(m packages.Manifest) Entry {
 	e := Entry{Name: m.Name, Version: m.Version, Description: i18n.Raw(m.Description)}
 	if p, err := d.Package(m.Name); err == nil { // roboconf check reports a broken package
 		e = entryOf(p)

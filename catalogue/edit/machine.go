@@ -20,58 +20,58 @@ import (
 // ensureMachineType returns the name of a machine type that can host the given components, and declares the type if it
 // is missing. Each service has its own machine type, because a machine's image contains the Debian packages of
 // everything that its type can host.
-func (d *Draft) machineType(children []string) (string, error) {
-	return d.machineTypeOn(d.generalMachine, children)
+func (d *Draft) ensureMachineType(children []string) (string, error) {
+	return d.ensureMachineTypeWithBase(d.ensureBaseMachine, children)
 }
 
 // ensureMachineTypeWithBase is like ensureMachineType, but calls baseType to get the type that a new machine type
 // extends.
-func (d *Draft) machineTypeOn(general func() (string, error), children []string) (string, error) {
+func (d *Draft) ensureMachineTypeWithBase(baseType func() (string, error), children []string) (string, error) {
 	name := children[0] + "Machine"
 	if c := d.graph().Component(name); c != nil && d.graph().IsMachine(c) {
-		return name, d.allow(c, children)
+		return name, d.allowChildren(c, children)
 	}
 
-	super, err := general()
+	super, err := baseType()
 	if err != nil {
 		return "", err
 	}
 
-	name = d.freeType(name)
+	name = d.freeTypeName(name)
 	return name, d.declare("%s {\n\textends: %s;\n\tchildren: %s;\n}\n", name, super, strings.Join(children, ", "))
 }
 
 // freeTypeName returns the requested name, or a variant of it if a component or a facet already has that name.
-func (d *Draft) freeType(request string) string {
+func (d *Draft) freeTypeName(request string) string {
 	return model.FreeName(request, func(name string) bool {
 		return d.graph().Component(name) != nil || d.graph().Facet(name) != nil
 	})
 }
 
-const generalComment = "# What the machines of packages have in common."
+const baseMachineComment = "# What the machines of packages have in common."
 
 // ensureBaseMachine returns the machine type that new machine types extend, so that new machines run on the same target
 // as the existing ones. It chooses a root machine type without children, or else the only root machine type. If no type
 // is suitable, it declares one for containers.
-func (d *Draft) generalMachine() (string, error) {
+func (d *Draft) ensureBaseMachine() (string, error) {
 	g := d.graph()
 	all := slices.DeleteFunc(g.Roots(), func(c *model.Component) bool {
 		return !g.IsMachine(c) || c.Extends.Name != ""
 	})
 	for _, c := range all {
-		if (len(all) == 1 || len(g.Children(c)) == 0) && len(g.Imports(c)) == 0 && !d.special(c) {
+		if (len(all) == 1 || len(g.Children(c)) == 0) && len(g.Imports(c)) == 0 && !d.hasExclusiveSettings(c) {
 			return c.Name, nil
 		}
 	}
 
-	return d.declareGeneral("")
+	return d.declareBaseMachine("")
 }
 
 // ensurePlainBaseMachine is like ensureBaseMachine, but for the server of a package. Such a server must not inherit the
 // Debian packages of other software, so that it has the same image in every application. A target for hosts or for a
 // cloud is never duplicated, because it describes a single pool of machines.
-func (d *Draft) plainMachine() (string, error) {
-	name, err := d.generalMachine()
+func (d *Draft) ensurePlainBaseMachine() (string, error) {
+	name, err := d.ensureBaseMachine()
 	if err != nil {
 		return "", err
 	}
@@ -96,13 +96,14 @@ func (d *Draft) plainMachine() (string, error) {
 		}
 	}
 
-	return d.declareGeneral(more)
+	return d.declareBaseMachine(more)
 }
 
 // isPlain reports whether a machine type adds nothing to the image of a type that extends it.
 func (d *Draft) isPlain(c *model.Component) bool {
 	g := d.graph()
-	return len(g.Children(c))+len(g.Imports(c)) == 0 && !d.special(c) && d.targetOf(c.Name)[model.DockerPackages] == ""
+	return len(g.Children(c))+len(g.Imports(c)) == 0 &&
+		!d.hasExclusiveSettings(c) && d.targetOf(c.Name)[model.DockerPackages] == ""
 }
 
 // targetOf returns the keys and values in the target.properties file of a machine type. The keys are normalised with
@@ -117,19 +118,19 @@ func (d *Draft) targetOf(machine string) map[string]string {
 
 // declareBaseMachine declares a base machine type for containers and returns its name. extraLines are appended to its
 // target file.
-func (d *Draft) declareGeneral(more string) (string, error) {
-	name := d.freeType("Machine")
-	d.create(path.Join("graph", name, "target.properties"), d.generalTarget(name)+more)
-	return name, d.declare(generalComment+"\n%s {\n\tinstaller: target;\n}\n", name)
+func (d *Draft) declareBaseMachine(extraLines string) (string, error) {
+	name := d.freeTypeName("Machine")
+	d.createIfMissing(path.Join("graph", name, "target.properties"), d.defaultTargetText(name)+extraLines)
+	return name, d.declare(baseMachineComment+"\n%s {\n\tinstaller: target;\n}\n", name)
 }
 
 // removeBaseMachine removes the type that declareBaseMachine added, unless the type is in use or its target differs
 // from the default.
-func (d *Draft) removeGeneral() error {
+func (d *Draft) removeBaseMachine() error {
 	const target = "graph/Machine/target.properties"
 	c := d.graph().Component("Machine")
-	if c == nil || !strings.Contains(inFrench(d.text(c.File)), inFrench(generalComment)) ||
-		d.text(target) != d.generalTarget(c.Name) ||
+	if c == nil || !strings.Contains(inFrench(d.text(c.File)), inFrench(baseMachineComment)) ||
+		d.text(target) != d.defaultTargetText(c.Name) ||
 		len(d.graph().Subs(c))+len(c.Children)+len(d.instancesOf(c.Name)) > 0 {
 		return nil
 	}
@@ -142,14 +143,14 @@ func (d *Draft) removeGeneral() error {
 }
 
 // defaultTargetText returns the content of the target file for a new base machine type.
-func (d *Draft) generalTarget(name string) string {
-	id := model.TargetID(identifier(d.Model().App.Descriptor.Name + "-" + name))
-	return "id = " + id + "\nname = Containers\nhandler = docker\n" + d.debian().Line()
+func (d *Draft) defaultTargetText(name string) string {
+	id := model.TargetID(kebabCase(d.Model().App.Descriptor.Name + "-" + name))
+	return "id = " + id + "\nname = Containers\nhandler = docker\n" + d.debianRelease().Line()
 }
 
 // debianRelease returns the newest Debian release that any machine type names, so that new machines stay on the
 // application's release.
-func (d *Draft) debian() (r debian.Release) {
+func (d *Draft) debianRelease() (r debian.Release) {
 	for _, c := range d.graph().Components() {
 		if d.graph().IsMachine(c) {
 			target := properties.Parse(d.text(path.Join("graph", c.Name, "target.properties")))
@@ -161,7 +162,7 @@ func (d *Draft) debian() (r debian.Release) {
 
 // hasExclusiveSettings reports whether the target of a machine type sets an image, ports or volumes, which other
 // machines must not share.
-func (d *Draft) special(c *model.Component) bool {
+func (d *Draft) hasExclusiveSettings(c *model.Component) bool {
 	for _, e := range properties.Parse(d.text(path.Join("graph", c.Name, "target.properties"))).Entries {
 		if slices.Contains([]string{"docker.image", model.DockerPorts, model.DockerVolumes}, model.DockerName(e.Key)) {
 			return true
@@ -172,7 +173,7 @@ func (d *Draft) special(c *model.Component) bool {
 
 // allowChildren adds the given components to the children of parent in the graph, unless parent may already contain
 // them.
-func (d *Draft) allow(parent *model.Component, children []string) error {
+func (d *Draft) allowChildren(parent *model.Component, children []string) error {
 	for _, child := range children {
 		g := d.graph()
 		parent = g.Component(parent.Name)
@@ -190,7 +191,7 @@ func (d *Draft) allow(parent *model.Component, children []string) error {
 
 // findMachine returns the normalised path and the instance of the machine that the user named. It rejects a machine
 // that is replicated with count.
-func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
+func (d *Draft) findMachine(at string) (string, *model.Instance, error) {
 	at = path.Join("/", at)
 	var machines []string
 	for path, i := range model.Walk(d.Model().App.Instances) {
@@ -200,7 +201,7 @@ func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 	}
 
 	if !slices.Contains(machines, at) {
-		return "", nil, i18n.Errorf("there is no machine %s%s", at, choices(at, machines))
+		return "", nil, i18n.Errorf("there is no machine %s%s", at, suggestNames(at, machines))
 	}
 
 	i := model.Find(d.Model().App.Instances, at)
@@ -214,7 +215,7 @@ func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 
 // suggestNames returns a suffix for an error about an unknown name. The suffix suggests similar names, or lists the
 // known names if there are only a few. Otherwise it is empty.
-func choices(word string, known []string) i18n.Text {
+func suggestNames(word string, known []string) i18n.Text {
 	if alike := near.Names(word, known); len(alike) > 0 {
 		return i18n.Textf("; did you mean %s?", i18n.Join(" or ", i18n.RawAll(alike)...))
 	}
@@ -244,10 +245,10 @@ func (d *Draft) freeName(parent, request string) string {
 // assignFreePorts returns a comma-separated list of port mappings, with each fixed host port changed to one that no
 // other machine uses. That port becomes the start of a range, so that it does not conflict with other deployments
 // either.
-func (d *Draft) freePorts(list string) string {
+func (d *Draft) assignFreePorts(list string) string {
 	used := map[uint16]bool{}
 	for _, i := range model.Walk(d.Model().App.Instances) {
-		for _, item := range items(model.WithDockerNames(i.Data)[model.DockerPorts]) {
+		for _, item := range splitList(model.WithDockerNames(i.Data)[model.DockerPorts]) {
 			p, _ := model.ParsePublishedPort(item) // roboconf check reports an invalid port
 			used[p.Host] = true
 		}
@@ -263,7 +264,7 @@ func (d *Draft) freePorts(list string) string {
 		}
 	}
 
-	ports := items(list)
+	ports := splitList(list)
 	for k, item := range ports {
 		p, _ := model.ParsePublishedPort(item)
 		host := p.Host
@@ -282,7 +283,7 @@ func (d *Draft) freePorts(list string) string {
 }
 
 // splitList splits a comma-separated list, trims the items, and drops the empty ones.
-func items(list string) (all []string) {
+func splitList(list string) (all []string) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)
 		if item != "" {
@@ -293,12 +294,12 @@ func items(list string) (all []string) {
 }
 
 // kebabCase returns name in lower case, with its runs of letters and digits joined by hyphens.
-func identifier(name string) string {
-	return strings.Join(words(strings.ToLower(name)), "-")
+func kebabCase(name string) string {
+	return strings.Join(splitWords(strings.ToLower(name)), "-")
 }
 
 // splitWords splits name at every character that is not an ASCII letter or digit.
-func words(name string) []string {
+func splitWords(name string) []string {
 	return strings.FieldsFunc(name, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9')
 	})

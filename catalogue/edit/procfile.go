@@ -19,16 +19,17 @@ type process struct{ name, command string }
 // parseProcfile parses lines of the form "NAME: COMMAND". file is only used in error messages.
 func parseProcfile(file, text string) (list []process, err error) {
 	for _, e := range packages.ParseProcfile(text) {
-		if camel(e.Name) == "" {
+		if pascalCase(e.Name) == "" {
 			return nil, i18n.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py",
 				file, e.Line)
 		}
 
-		if slices.ContainsFunc(list, func(p process) bool { return strings.EqualFold(camel(p.name), camel(e.Name)) }) {
+		if slices.ContainsFunc(list,
+			func(p process) bool { return strings.EqualFold(pascalCase(p.name), pascalCase(e.Name)) }) {
 			return nil, i18n.Errorf("%s:%d: the process %s is there already", file, e.Line, e.Name)
 		}
 
-		if lower := strings.ToLower(e.Name); e.Name != lower && (lower == web || lower == release) {
+		if lower := strings.ToLower(e.Name); e.Name != lower && (lower == webProcess || lower == releaseProcess) {
 			return nil, i18n.Errorf("%s:%d: write %s in small letters", file, e.Line, e.Name)
 		}
 
@@ -43,9 +44,9 @@ func parseProcfile(file, text string) (list []process, err error) {
 }
 
 // pascalCase converts a name for use in a component name, such as send-mail to SendMail.
-func camel(name string) string {
+func pascalCase(name string) string {
 	var out strings.Builder
-	for _, word := range words(name) {
+	for _, word := range splitWords(name) {
 		out.WriteString(strings.ToUpper(word[:1]) + word[1:])
 	}
 	return out.String()
@@ -69,7 +70,7 @@ func readProcfile(fsys fs.FS, dir string) ([]process, error) {
 
 // checkProcfileSpelling returns an error if fsys has a misnamed Procfile, such as procfile.txt. dir is the name of the
 // folder in the error message.
-func misnamedProcfile(fsys fs.FS, dir string) error {
+func checkProcfileSpelling(fsys fs.FS, dir string) error {
 	entries, _ := fs.ReadDir(fsys, ".") // an unreadable folder counts as empty
 	for _, e := range entries {
 		if strings.EqualFold(stemOf(e.Name()), procfile) {

@@ -18,11 +18,11 @@ func (d *Draft) Remove(name string) error {
 	p := d.Model().Package(name)
 	before := d.Model().App
 
-	if _, err := d.locked(name); err != nil {
+	if _, err := d.findLocked(name); err != nil {
 		return err
 	}
 
-	if by := d.requiredBy(name, name); by != "" {
+	if by := d.requiredByClause(name, name); by != "" {
 		return i18n.Errorf("the application needs %s%s; remove that one first", name, by)
 	}
 
@@ -65,7 +65,7 @@ func (d *Draft) Remove(name string) error {
 		return nil
 	}
 
-	return d.removeGeneral()
+	return d.removeBaseMachine()
 }
 
 // processesOf returns an iterator over the processes that the graph declares for a program. It yields the name and the
@@ -83,10 +83,10 @@ func (d *Draft) processesOf(app string) iter.Seq2[string, string] {
 
 // removeStaleProcesses removes the components of the processes that are no longer in the Procfile, and of the workers
 // that become scheduled tasks.
-func (d *Draft) removeProcesses(p *program) error {
+func (d *Draft) removeStaleProcesses(p *program) error {
 	for name, component := range d.processesOf(p.Name) {
 		switch {
-		case !p.has(name):
+		case !p.hasProcess(name):
 			d.caution("the Procfile has no line %s any more, so %s is removed", name, component)
 		case p.Cron[name] != "" && !d.graph().Policy(component).Job:
 			d.caution("the worker %s is replaced by a task", component)
@@ -140,10 +140,10 @@ func (d *Draft) removeComponent(name string) error {
 
 // removeImports removes the mandatory imports of the application's own components that only the components in removed
 // can satisfy.
-func (d *Draft) removeImports(leaving []string) error {
+func (d *Draft) removeImports(removed []string) error {
 	g := d.graph()
 	for _, c := range g.Components() {
-		if d.Model().PackageOf(c.File) != nil || slices.Contains(leaving, c.Name) {
+		if d.Model().PackageOf(c.File) != nil || slices.Contains(removed, c.Name) {
 			continue
 		}
 
@@ -151,15 +151,15 @@ func (d *Draft) removeImports(leaving []string) error {
 			publishers := slices.DeleteFunc(slices.Clone(g.Components()), func(p *model.Component) bool {
 				return i.External || i.Optional || !bind.Publishes(g, p, i.Prefix)
 			})
-			stays := func(p *model.Component) bool { return !slices.Contains(leaving, p.Name) }
+			stays := func(p *model.Component) bool { return !slices.Contains(removed, p.Name) }
 			if len(publishers) == 0 || slices.ContainsFunc(publishers, stays) {
 				continue
 			}
 
 			d.caution("%s does not import %s any more", c.Name, i.Full())
 
-			for _, name := range d.writtenImages(c.Name) {
-				(&designer{Draft: d}).dropVariables(name, i.Prefix, tag(i.Prefix, "url"))
+			for _, name := range d.handwrittenImages(c.Name) {
+				(&serviceEditor{Draft: d}).dropVariables(name, i.Prefix, templateTag(i.Prefix, "url"))
 			}
 
 			if err := d.apply(refactor.RemoveEntries(d.Model(),
@@ -173,14 +173,15 @@ func (d *Draft) removeImports(leaving []string) error {
 }
 
 // removeInstances deletes the instances of the given components, and the machines that Add created only for them.
-func (d *Draft) removeInstances(own []string) error {
-	isOwn := func(i *model.Instance) bool { return slices.Contains(own, i.Component) }
+func (d *Draft) removeInstances(components []string) error {
+	isOwn := func(i *model.Instance) bool { return slices.Contains(components, i.Component) }
 	for {
 		found := ""
 		for path, i := range model.Walk(d.Model().App.Instances) {
 			alone := len(i.Children) > 0 &&
 				!slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !isOwn(c) })
-			goes := isOwn(i) || (alone && (madeFor(d.graph().Component(i.Component), own) || d.spare(path, i)))
+			goes := isOwn(i) || (alone &&
+				(onlyAddsChildren(d.graph().Component(i.Component), components) || d.isSpareMachine(path, i)))
 			if goes && (found == "" || !strings.HasPrefix(path, found+"/")) {
 				found = path // keep the last match, because only the last replica of a block can be deleted
 			}
@@ -199,9 +200,9 @@ func (d *Draft) removeInstances(own []string) error {
 }
 
 // isSpareMachine reports whether AddApp created a machine for the processes on it, and no scheduled task runs there.
-func (d *Draft) spare(path string, machine *model.Instance) bool {
+func (d *Draft) isSpareMachine(path string, machine *model.Instance) bool {
 	process := d.graph().Component(machine.Children[0].Component)
-	return process != nil && madeFor(d.graph().Component(machine.Component), []string{process.Extends.Name}) &&
+	return process != nil && onlyAddsChildren(d.graph().Component(machine.Component), []string{process.Extends.Name}) &&
 		!d.runsTasks(path)
 }
 
@@ -214,24 +215,25 @@ func (d *Draft) runsTasks(machine string) bool {
 
 // onlyAddsChildren reports whether c extends another component and adds nothing to it except children from the given
 // list.
-func madeFor(c *model.Component, own []string) bool {
+func onlyAddsChildren(c *model.Component, children []string) bool {
 	return c != nil && c.Extends.Name != "" && len(c.Children) > 0 &&
 		len(c.Exports)+len(c.Imports)+len(c.Facets) == 0 &&
-		!slices.ContainsFunc(c.Children, func(r model.Ref) bool { return !slices.Contains(own, r.Name) })
+		!slices.ContainsFunc(c.Children, func(r model.Ref) bool { return !slices.Contains(children, r.Name) })
 }
 
 // removeChildren removes the given components from the children of the application's own components. It deletes an
 // unused machine type that existed only to host them.
-func (d *Draft) removeChildren(own []string) error {
+func (d *Draft) removeChildren(components []string) error {
 	for _, c := range d.graph().Components() {
 		var err error
 		c = d.graph().Component(c.Name)
 		switch {
 		case d.Model().PackageOf(c.File) != nil:
-		case madeFor(c, own) && len(d.instancesOf(c.Name)) == 0 && !d.files.exists(path.Join("graph", c.Name)):
+		case onlyAddsChildren(c, components) && len(d.instancesOf(c.Name)) == 0 &&
+			!d.files.exists(path.Join("graph", c.Name)):
 			err = d.apply(refactor.DeleteComponent(d.Model(), c))
 		default:
-			err = d.apply(refactor.RemoveEntries(d.Model(), c, "children", own))
+			err = d.apply(refactor.RemoveEntries(d.Model(), c, "children", components))
 		}
 
 		if err != nil {
@@ -247,14 +249,14 @@ func (d *Draft) removeChildren(own []string) error {
 func (d *Draft) copiedScripts(dir string) (files []string) {
 	for _, name := range d.Model().All {
 		original, inside := strings.CutPrefix(name, dir+"/")
-		if !inside || !slices.Contains(copied, path.Dir(original)) {
+		if !inside || !slices.Contains(scriptFolders, path.Dir(original)) {
 			continue
 		}
 
 		files = append(files, original)
 		ext := path.Ext(original)
 		for _, i := range d.Model().App.Instances {
-			files = append(files, strings.TrimSuffix(original, ext)+"-"+identifier(i.Name)+ext)
+			files = append(files, strings.TrimSuffix(original, ext)+"-"+kebabCase(i.Name)+ext)
 		}
 	}
 

@@ -17,7 +17,7 @@ func (d *Draft) disableRolloutLines(before *model.Application) {
 	gone := rollout.Gone(before, now)
 	for _, file := range config.Rollouts(d.files, d.Model().Base) {
 		text, lines := rollout.Disable(file, d.text(file), func(l rollout.Line) bool {
-			return gone(l) || (l.Event != "" && raises(before, l.Event) && !raises(now, l.Event))
+			return gone(l) || (l.Event != "" && hasProbeFor(before, l.Event) && !hasProbeFor(now, l.Event))
 		})
 		for _, l := range lines {
 			d.caution("%s becomes a comment, because it names something that is removed", l.Cite())
@@ -30,7 +30,7 @@ func (d *Draft) disableRolloutLines(before *model.Application) {
 }
 
 // hasProbeFor reports whether a probe of the application has a section for the given event.
-func raises(app *model.Application, event string) bool {
+func hasProbeFor(app *model.Application, event string) bool {
 	return slices.ContainsFunc(app.Scripts, func(s model.Script) bool {
 		return strings.HasSuffix(s.Name, ".measures") &&
 			slices.ContainsFunc(probe.Rows(s.Text), func(r probe.Row) bool { return r.Name.Text == event })

@@ -21,22 +21,22 @@ import (
 
 // serviceEditor performs one edit of the services of an application. It records its first error in err, and applies no
 // further source edits after that.
-type designer struct {
+type serviceEditor struct {
 	*Draft
 	err error
 }
 
 // Services returns the services of the application with the changes so far.
 func (d *Draft) Services() *services.Map {
-	if app := d.Model().App; d.foldedApp != app {
-		d.foldedApp = app
-		d.folded = services.Of(app)
+	if app := d.Model().App; d.serviceMapApp != app {
+		d.serviceMapApp = app
+		d.serviceMap = services.Of(app)
 	}
-	return d.folded
+	return d.serviceMap
 }
 
 // findService returns the service with the given name. If there is none, the error suggests other names.
-func (d *Draft) service(name string) (*services.Service, error) {
+func (d *Draft) findService(name string) (*services.Service, error) {
 	var known []string
 	for _, s := range d.Services().Services {
 		known = append(known, s.Name)
@@ -44,7 +44,8 @@ func (d *Draft) service(name string) (*services.Service, error) {
 
 	for _, i := range model.Walk(d.Model().App.Instances) {
 		if d.graph().Component(i.Component) == nil {
-			return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))
+			return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s",
+				formatProblems(severeProblems(d.originalProblems)))
 		}
 	}
 
@@ -52,7 +53,7 @@ func (d *Draft) service(name string) (*services.Service, error) {
 		return s, nil
 	}
 
-	return nil, i18n.Errorf("there is no service %s%s", name, choices(name, known))
+	return nil, i18n.Errorf("there is no service %s%s", name, suggestNames(name, known))
 }
 
 // Entitle sets the title of the change, which briefly says what was done, and the path of the instance that it
@@ -63,38 +64,40 @@ func (d *Draft) Entitle(at string, format i18n.Text, args ...any) {
 }
 
 // recordError stores err, unless an earlier error is already stored.
-func (x *designer) try(err error) { x.err = cmp.Or(x.err, err) }
+func (ed *serviceEditor) recordError(err error) { ed.err = cmp.Or(ed.err, err) }
 
 // refuse records an error that explains why the edit is not possible.
-func (x *designer) refuse(format i18n.Text, args ...any) { x.try(i18n.Errorf(format, args...)) }
+func (ed *serviceEditor) refuse(format i18n.Text, args ...any) {
+	ed.recordError(i18n.Errorf(format, args...))
+}
 
 // applyEdits applies the result of a function of package refactor, unless an error has already been recorded.
-func (x *designer) edit(edits []source.Edit, err error) {
-	if x.err == nil {
-		x.err = x.apply(edits, err)
+func (ed *serviceEditor) applyEdits(edits []source.Edit, err error) {
+	if ed.err == nil {
+		ed.err = ed.apply(edits, err)
 	}
 }
 
 // addEntries adds entries to a list property of a component, such as its imports.
-func (x *designer) enlist(component, list string, entries ...string) {
-	if x.err == nil && len(entries) > 0 {
-		x.edit(refactor.AddEntry(x.Model(), x.graph().Component(component), list, strings.Join(entries, ", ")))
+func (ed *serviceEditor) addEntries(component, list string, entries ...string) {
+	if ed.err == nil && len(entries) > 0 {
+		ed.applyEdits(refactor.AddEntry(ed.Model(), ed.graph().Component(component), list, strings.Join(entries, ", ")))
 	}
 }
 
 // removeEntries removes the entries that match the regular expression pattern from a list property of a component.
-func (x *designer) delist(component, list, pattern string) {
-	if c := x.graph().Component(component); c != nil {
-		x.edit(refactor.RemoveEntriesFunc(x.Model(), c, list, regexp.MustCompile(pattern).MatchString))
+func (ed *serviceEditor) removeEntries(component, list, pattern string) {
+	if c := ed.graph().Component(component); c != nil {
+		ed.applyEdits(refactor.RemoveEntriesFunc(ed.Model(), c, list, regexp.MustCompile(pattern).MatchString))
 	}
 }
 
 // setProperty sets a property of the instance at the path at, or removes the property if value is empty.
-func (x *designer) setProperty(at, name, value string) {
+func (ed *serviceEditor) setProperty(at, name, value string) {
 	if value == "" {
-		x.edit(refactor.RemoveProperty(x.Model(), at, name))
+		ed.applyEdits(refactor.RemoveProperty(ed.Model(), at, name))
 	} else {
-		x.edit(refactor.SetProperty(x.Model(), at, name, value))
+		ed.applyEdits(refactor.SetProperty(ed.Model(), at, name, value))
 	}
 }
 
@@ -114,7 +117,7 @@ func (d *Draft) setKey(file, key, value string) {
 	d.setText(file, text)
 }
 
-func (d *Draft) key(file, key string) string { return properties.Parse(d.text(file)).Value(key) }
+func (d *Draft) keyValue(file, key string) string { return properties.Parse(d.text(file)).Value(key) }
 
 func (d *Draft) removeFiles(files ...string) {
 	for _, file := range files {
@@ -131,17 +134,17 @@ func (d *Draft) packageOf(component string) *load.Package {
 }
 
 // isSubtype reports whether component is super, extends super, or has super as a facet.
-func (d *Draft) is(component, super string) bool {
+func (d *Draft) isSubtype(component, super string) bool {
 	return isA(d.graph(), d.graph().Component(component), super)
 }
 
-func (d *Draft) imports(component, prefix string) bool {
+func (d *Draft) importsPrefix(component, prefix string) bool {
 	return slices.ContainsFunc(bind.Needs(d.graph(), d.graph().Component(component)),
 		func(n bind.Need) bool { return n.Prefix == prefix })
 }
 
 // findExport returns the variable with the given local name that a component exports.
-func (d *Draft) export(component, local string) (v model.Variable, ok bool) {
+func (d *Draft) findExport(component, local string) (v model.Variable, ok bool) {
 	all := d.graph().Exports(d.graph().Component(component))
 	if at := slices.IndexFunc(all, func(v model.Variable) bool { return v.Name == component+"."+local }); at >= 0 {
 		return all[at], true
@@ -151,26 +154,26 @@ func (d *Draft) export(component, local string) (v model.Variable, ok bool) {
 
 // runsProcfile reports whether a component is a Procfile process that the app package runs.
 func (d *Draft) runsProcfile(component string) bool {
-	return d.Model().Package(AppPackage) != nil && d.is(component, "App")
+	return d.Model().Package(AppPackage) != nil && d.isSubtype(component, "App")
 }
 
 // firstReplicaPath returns the instance path of the first replica of a service.
-func first(s *services.Service) string { return s.Copies[0].Path }
+func firstReplicaPath(s *services.Service) string { return s.Copies[0].Path }
 
 // hasOwnMachine reports whether a replica is the only instance on its machine.
-func (d *Draft) alone(c services.Copy) bool {
+func (d *Draft) hasOwnMachine(c services.Copy) bool {
 	return c.Machine != "" && model.Parent(c.Path) == c.Machine && len(d.instance(c.Machine).Children) == 1
 }
 
 // linksBetween returns the resolved imports through which the service from uses the service to.
-func (d *Draft) links(from, to *services.Service) []bind.Link {
+func (d *Draft) linksBetween(from, to *services.Service) []bind.Link {
 	return slices.DeleteFunc(bind.Links(d.Model().App), func(l bind.Link) bool {
-		return !owns(from, l.From) || !owns(to, l.To)
+		return !ownsInstance(from, l.From) || !ownsInstance(to, l.To)
 	})
 }
 
 // ownsInstance reports whether the instance at the path at is a replica of s, or a part of such a replica.
-func owns(s *services.Service, at string) bool {
+func ownsInstance(s *services.Service, at string) bool {
 	return slices.ContainsFunc(s.Copies, func(c services.Copy) bool {
 		return c.Path == at || slices.Contains(c.Parts, at)
 	})
@@ -191,20 +194,20 @@ func SameProgram(r *load.Result, a, b string) bool {
 
 // machineSetting returns the items of a list setting of a machine. It reads the data of the machine's instance first,
 // and falls back to the machine's target.
-func (d *Draft) machineKey(machine, key string) []string {
+func (d *Draft) machineSetting(machine, key string) []string {
 	i := d.instance(machine)
 	if i == nil {
 		return nil
 	}
 
 	if value, ok := model.WithDockerNames(i.Data)[key]; ok {
-		return items(value)
+		return splitList(value)
 	}
 
 	for _, folder := range d.Model().RecipeFolders(d.graph().Component(i.Component)) {
 		for _, e := range properties.Parse(d.text(path.Join(folder, "target.properties"))).Entries {
 			if model.DockerName(e.Key) == key {
-				return items(e.Value)
+				return splitList(e.Value)
 			}
 		}
 	}
@@ -213,8 +216,8 @@ func (d *Draft) machineKey(machine, key string) []string {
 }
 
 // writableVolumes returns the volumes to which a replica of a service can write.
-func (d *Draft) volumes(s *services.Service, c services.Copy) []string {
-	all := d.machineKey(c.Machine, model.DockerVolumes)
+func (d *Draft) writableVolumes(s *services.Service, c services.Copy) []string {
+	all := d.machineSetting(c.Machine, model.DockerVolumes)
 	if spec := d.Model().Images[s.Component]; spec != nil {
 		for _, item := range spec.List(image.KeyVolumes) {
 			if v, _ := image.ParseVolume(item); !v.ReadOnly { // a volume that contains variables counts as writable

@@ -43,8 +43,8 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 		return i18n.Errorf("a service needs a command, an image or a folder, on one line")
 	}
 
-	request := o.usualName()
-	if request == web && d.nameTaken(web) { // web2 would look like a replica of web
+	request := o.defaultName()
+	if request == webProcess && d.nameTaken(webProcess) { // web2 would look like a replica of web
 		request = "api"
 	}
 
@@ -57,29 +57,29 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 		return err
 	}
 
-	x := &designer{Draft: d}
+	ed := &serviceEditor{Draft: d}
 	switch {
 	case o.Folder != "":
-		x.addFolder(ctx, component, o)
+		ed.addFolder(ctx, component, o)
 	case o.Image != "":
-		x.declareImage(component, o)
+		ed.declareImage(component, o)
 	default:
-		x.declareCommand(ctx, component, o)
+		ed.declareCommand(ctx, component, o)
 	}
 
-	if x.err == nil && o.Folder == "" {
-		x.place(component, o)
+	if ed.err == nil && o.Folder == "" {
+		ed.addInstance(component, o)
 	}
 
 	added := d.instancesOf(component)
-	if x.err != nil || len(added) == 0 {
-		return x.err
+	if ed.err != nil || len(added) == 0 {
+		return ed.err
 	}
 
-	x.receiveVisitors(d.Services().At(added[0]))
+	ed.exposeWebServer(d.Services().At(added[0]))
 
 	for _, need := range o.Needs {
-		x.need(ctx, added, need)
+		ed.connectToDependency(ctx, added, need)
 	}
 
 	d.Entitle(added[0], "added %s", o.Name)
@@ -88,18 +88,18 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 		d.Entitle(added[0], "added %s, with its code in %s", o.Name, d.code)
 	}
 
-	return x.err
+	return ed.err
 }
 
 // defaultName derives a service name from the image, the folder or the script. It falls back to "site", "web" or
 // "worker".
-func (o Own) usualName() string {
-	name := identifier(stemOf(scriptOf(o.Command)))
+func (o Own) defaultName() string {
+	name := kebabCase(stemOf(scriptOf(o.Command)))
 	switch {
 	case o.Image != "":
-		name = identifier(imageName(o.Image))
+		name = kebabCase(imageName(o.Image))
 	case o.Folder != "":
-		name = identifier(filepath.Base(o.Folder))
+		name = kebabCase(filepath.Base(o.Folder))
 	case slices.Contains([]string{"main", "index", "server", "manage"}, name):
 		name = ""
 	}
@@ -110,14 +110,14 @@ func (o Own) usualName() string {
 	case o.Folder != "":
 		return "site"
 	case o.Port != 0:
-		return web
+		return webProcess
 	}
 
 	return "worker"
 }
 
 // projectDir returns the folder of the project, relative to the model.
-func (d *Draft) project() string {
+func (d *Draft) projectDir() string {
 	// this cannot fail, because the folder has been read
 	if dir, _ := filepath.Abs(d.dir); filepath.Base(dir) == image.ModelFolder {
 		return ".."
@@ -126,35 +126,35 @@ func (d *Draft) project() string {
 }
 
 // addFolder adds the program in o.Folder as the given component, using AddApp.
-func (x *designer) addFolder(ctx context.Context, component string, o Own) {
+func (ed *serviceEditor) addFolder(ctx context.Context, component string, o Own) {
 	a := App{Name: component, Source: o.Folder, Start: o.Command, On: o.On}
 	if !filepath.IsAbs(o.Folder) {
-		a.Source = filepath.Join(x.project(), o.Folder)
+		a.Source = filepath.Join(ed.projectDir(), o.Folder)
 	}
 
 	if len(o.Needs) > 0 {
 		a.Needs = []catalogue.Ref{}
 	}
-	if x.graph().Component("HAProxy") != nil && x.balancer() == nil {
+	if ed.graph().Component("HAProxy") != nil && ed.balancer() == nil {
 		a.Balancer = string(compose.Nginx)
 	}
 
-	x.try(x.AddApp(ctx, a))
+	ed.recordError(ed.AddApp(ctx, a))
 }
 
 // declareOwn declares the component of one of the user's services. basis is the first property of the declaration. The
 // component exports the given variables, followed by its IP address and its port.
-func (x *designer) declareOwn(component, basis string, port uint16, exports ...string) {
+func (ed *serviceEditor) declareOwn(component, basis string, port uint16, exports ...string) {
 	exports = append(exports, "ip")
 	if port != 0 {
 		exports = append(exports, fmt.Sprint("port = ", port))
 	}
 
-	if x.files.exists(recipeOf(component)) {
-		x.refuse("%s exists; choose another name, or move it away", recipeOf(component))
+	if ed.files.exists(recipeOf(component)) {
+		ed.refuse("%s exists; choose another name, or move it away", recipeOf(component))
 	}
 
-	x.try(x.declare("%s {\n\t%s;\n\texports: %s;\n}\n", component, basis, strings.Join(exports, ", ")))
+	ed.recordError(ed.declare("%s {\n\t%s;\n\texports: %s;\n}\n", component, basis, strings.Join(exports, ", ")))
 }
 
 var (
@@ -174,104 +174,106 @@ func needsShell(command string) bool {
 }
 
 // declareImage declares the component of a service that runs an existing image, and writes its recipe.
-func (x *designer) declareImage(component string, o Own) {
-	x.declareOwn(component, "installer: script", o.Port)
+func (ed *serviceEditor) declareImage(component string, o Own) {
+	ed.declareOwn(component, "installer: script", o.Port)
 	file := recipeOf(component)
 
 	if strings.ContainsAny(o.Image, " \t") {
-		x.refuse("%q is no image; write its name, such as nginx:alpine", o.Image)
+		ed.refuse("%q is no image; write its name, such as nginx:alpine", o.Image)
 	}
 
-	x.setKey(file, image.KeyImage, o.Image)
+	ed.setKey(file, image.KeyImage, o.Image)
 
 	if needsShell(o.Command) {
-		x.refuse("no shell reads the command of an image; close its quotes, or write: sh -c '...'")
+		ed.refuse("no shell reads the command of an image; close its quotes, or write: sh -c '...'")
 	}
 
-	x.setKey(file, image.KeyCommand, cmp.Or(literalDollars.Replace(o.Command), compose.DurableCommand(o.Image)))
+	ed.setKey(file, image.KeyCommand, cmp.Or(literalDollars.Replace(o.Command), compose.DurableCommand(o.Image)))
 
 	for _, v := range o.Variables {
 		name, value, _ := strings.Cut(v, "=")
-		x.setKey(file, image.KeyEnv+name, literalDollars.Replace(value))
+		ed.setKey(file, image.KeyEnv+name, literalDollars.Replace(value))
 		if !envName.MatchString(name) || value == "" {
-			x.refuse("%q is no variable; write NAME=VALUE", v)
+			ed.refuse("%q is no variable; write NAME=VALUE", v)
 		}
 	}
 
-	x.setKey(file, image.KeyAliases, identifier(o.Name))
-	x.setKey(file, image.KeyRestart, image.RestartAlways)
+	ed.setKey(file, image.KeyAliases, kebabCase(o.Name))
+	ed.setKey(file, image.KeyRestart, image.RestartAlways)
 }
 
 // addInstance adds the instance of a new component, on the machine that o.On names or on a new machine.
-func (x *designer) place(component string, o Own) {
-	machine := "/" + x.freeName("", o.Name)
+func (ed *serviceEditor) addInstance(component string, o Own) {
+	machine := "/" + ed.freeName("", o.Name)
 	holds := []string{component}
-	if x.runsProcfile(component) { // all processes of a program share one machine type
-		holds[0] = x.graph().Component(component).Extends.Name
+	if ed.runsProcfile(component) { // all processes of a program share one machine type
+		holds[0] = ed.graph().Component(component).Extends.Name
 	}
 
 	if o.On == "" {
-		kind, err := x.machineType(holds)
-		x.try(err)
-		x.try(x.instantiate("", instanceText(kind, machine[1:], 1)))
-	} else if at, i, err := x.machineAt(o.On); err != nil {
-		x.try(err)
+		kind, err := ed.ensureMachineType(holds)
+		ed.recordError(err)
+		ed.recordError(ed.instantiate("", instanceText(kind, machine[1:], 1)))
+	} else if at, i, err := ed.findMachine(o.On); err != nil {
+		ed.recordError(err)
 	} else {
 		for _, other := range i.Children {
-			if images := x.Model().Images; images[component] != nil || images[other.Component] != nil {
-				x.refuse("an image needs a machine of its own, and %s has %s", at, other.Name)
+			if images := ed.Model().Images; images[component] != nil || images[other.Component] != nil {
+				ed.refuse("an image needs a machine of its own, and %s has %s", at, other.Name)
 			}
 		}
 		machine = at
-		x.try(x.allow(x.graph().Component(i.Component), holds))
+		ed.recordError(ed.allowChildren(ed.graph().Component(i.Component), holds))
 	}
 
-	if x.err == nil {
-		x.err = x.instantiate(machine, instanceText(component, x.freeName(machine, o.Name), 1))
-		x.note("%s runs on the machine %s", o.Name, machine)
+	if ed.err == nil {
+		ed.err = ed.instantiate(machine, instanceText(component, ed.freeName(machine, o.Name), 1))
+		ed.note("%s runs on the machine %s", o.Name, machine)
 	}
 
 	if o.Port != 0 {
-		x.note("it has to listen on 0.0.0.0, port %d", o.Port)
+		ed.note("it has to listen on 0.0.0.0, port %d", o.Port)
 	}
 }
 
 // exposeWebServer makes a new web server reachable, unless a load balancer already has backends. It puts the server
 // behind an idle load balancer, or else publishes it on the host if no other service has a published port.
-func (x *designer) receiveVisitors(s *services.Service) {
+func (ed *serviceEditor) exposeWebServer(s *services.Service) {
 	switch {
-	case !x.speaksHTTP(s) || x.hasBackends():
-	case x.balancer() != nil:
-		x.serve(x.balancer(), s)
-		x.note("%s", x.title)
-	case !slices.ContainsFunc(x.Services().Services, func(o services.Service) bool { return len(x.published(&o)) > 0 }):
-		x.publish(s, x.freePorts(fmt.Sprint(UsualPort, ":", x.portOf(s))))
-		x.note("visitors reach it at the first free port from %d", UsualPort)
+	case !ed.speaksHTTP(s) || ed.hasBackends():
+	case ed.balancer() != nil:
+		ed.addBackend(ed.balancer(), s)
+		ed.note("%s", ed.title)
+	case !slices.ContainsFunc(ed.Services().Services, func(o services.Service) bool {
+		return len(ed.publishedPorts(&o)) > 0
+	}):
+		ed.setPublishedPorts(s, ed.assignFreePorts(fmt.Sprint(UsualPort, ":", ed.portOf(s))))
+		ed.note("visitors reach it at the first free port from %d", UsualPort)
 	}
 }
 
 // connectToDependency connects the services of the given instances to the named service. If no service has that name
 // but a built-in package does, it first adds that package.
-func (x *designer) need(ctx context.Context, instances []string, name string) {
-	to, err := x.service(name)
-	if ref, _ := x.resolveFacet(catalogue.Ref{Location: name}); err != nil && catalogue.Find(ref.Location) != nil {
-		to, err = x.addServer(ctx, Service{Ref: ref})
+func (ed *serviceEditor) connectToDependency(ctx context.Context, instances []string, name string) {
+	to, err := ed.findService(name)
+	if ref, _ := ed.resolveFacet(catalogue.Ref{Location: name}); err != nil && catalogue.Find(ref.Location) != nil {
+		to, err = ed.addServer(ctx, Service{Ref: ref})
 	}
 
-	x.try(err)
+	ed.recordError(err)
 
-	if x.err != nil {
+	if ed.err != nil {
 		return
 	}
 
 	for _, at := range instances {
-		switch from := x.Services().At(at); {
-		case owns(to, at):
-			x.refuse("choose another service than %s itself", name)
-		case x.imports(to.Component, backendFacet):
-			x.connect(to, from)
+		switch from := ed.Services().At(at); {
+		case ownsInstance(to, at):
+			ed.refuse("choose another service than %s itself", name)
+		case ed.importsPrefix(to.Component, backendFacet):
+			ed.connect(to, from)
 		default:
-			x.connect(from, to)
+			ed.connect(from, to)
 		}
 	}
 }
@@ -279,7 +281,7 @@ func (x *designer) need(ctx context.Context, instances []string, name string) {
 // addServer returns the service that is the server of a package, and first adds the package and the server if they are
 // missing.
 func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, error) {
-	p, err := d.obtain(ctx, s.Ref)
+	p, err := d.ensurePackage(ctx, s.Ref)
 	if err != nil {
 		return nil, err
 	}
@@ -287,7 +289,7 @@ func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, er
 		return nil, i18n.Errorf("%s has no server for a machine; see: roboconf packages show %[1]s", p.Name)
 	}
 
-	at, err := d.server(p, p.Example(), s)
+	at, err := d.ensureServer(p, p.Example(), s)
 	if err != nil {
 		return nil, err
 	}
@@ -305,11 +307,11 @@ func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, er
 func (d *Draft) AddPackage(ctx context.Context, name, on string, users []string) error {
 	var instances []string
 	for _, user := range users {
-		s, err := d.service(user)
+		s, err := d.findService(user)
 		if err != nil {
 			return err
 		}
-		instances = append(instances, first(s))
+		instances = append(instances, firstReplicaPath(s))
 	}
 
 	server, err := d.addServer(ctx, Service{Ref: catalogue.Ref{Location: name}, On: on})
@@ -317,22 +319,22 @@ func (d *Draft) AddPackage(ctx context.Context, name, on string, users []string)
 		return err
 	}
 
-	x := &designer{Draft: d}
-	x.need(ctx, instances, server.Name)
+	ed := &serviceEditor{Draft: d}
+	ed.connectToDependency(ctx, instances, server.Name)
 
 	if d.title == "" {
-		d.Entitle(first(server), "added %s", server.Name)
+		d.Entitle(firstReplicaPath(server), "added %s", server.Name)
 	} else {
-		d.Entitle(first(server), "added %s: %s", server.Name, d.title)
+		d.Entitle(firstReplicaPath(server), "added %s: %s", server.Name, d.title)
 	}
 
-	return x.err
+	return ed.err
 }
 
 // UpgradeService upgrades the package that runs a service. Every effect of the upgrade is reported as a caution, which
 // the user must confirm.
 func (d *Draft) UpgradeService(ctx context.Context, name string) error {
-	s, err := d.service(name)
+	s, err := d.findService(name)
 	if err != nil {
 		return err
 	}
@@ -342,7 +344,7 @@ func (d *Draft) UpgradeService(ctx context.Context, name string) error {
 			err := d.Upgrade(ctx, []catalogue.Ref{{Location: p.Name}})
 			d.cautions = append(d.cautions, d.notes...)
 			d.notes = nil
-			d.Entitle(first(s), "upgraded the package %s", p.Name)
+			d.Entitle(firstReplicaPath(s), "upgraded the package %s", p.Name)
 			return err
 		}
 	}

@@ -24,55 +24,55 @@ import (
 
 // declareCommand declares a service that runs a command within the application's program, either in its image or in its
 // source folder. If the application has no program yet, the application folder becomes one.
-func (x *designer) declareCommand(ctx context.Context, component string, o Own) {
-	if like := x.builtFor(scriptOf(o.Command)); like != nil {
-		x.declareLike(component, like, o)
+func (ed *serviceEditor) declareCommand(ctx context.Context, component string, o Own) {
+	if like := ed.findBuiltComponent(scriptOf(o.Command)); like != nil {
+		ed.declareLike(component, like, o)
 		return
 	}
 
 	program := ""
 	dir := "."
-	for _, c := range slices.Backward(x.graph().Components()) {
-		if from := x.Sources()[c.Name]; x.formOf(c.Name) == SourceForm && from != "" {
+	for _, c := range slices.Backward(ed.graph().Components()) {
+		if from := ed.Sources()[c.Name]; ed.formOf(c.Name) == SourceForm && from != "" {
 			program = c.Name
 			dir = from
 		}
 	}
 
-	if script := scriptOf(o.Command); program == "" && x.inProject(script) {
-		dir = x.project()
+	if script := scriptOf(o.Command); program == "" && ed.inProject(script) {
+		dir = ed.projectDir()
 	}
 
 	if fs.ValidPath(dir) {
-		program = x.declareProcess(ctx, component, program, dir, o)
+		program = ed.declareProcess(ctx, component, program, dir, o)
 	} else { // nothing is written outside the model, so the command gets no line in a Procfile
 		program = component
-		x.declareOwn(component, "installer: script", o.Port)
-		x.setSource(component, dir)
+		ed.declareOwn(component, "installer: script", o.Port)
+		ed.setSource(component, dir)
 		if o.Port != 0 {
 			o.Command = `export PORT="$port"; ` + o.Command
 		}
-		x.setKey(recipeOf(component), load.KeyRun, o.Command)
+		ed.setKey(recipeOf(component), load.KeyRun, o.Command)
 	}
 
-	have := x.declaredPackages(program)
+	have := ed.declaredPackages(program)
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(have, packagesFor(o.Command), o.Packages))))
 	if len(all) > len(have) {
-		x.setKey(recipeOf(program), load.KeyPackages, strings.Join(all, ", "))
+		ed.setKey(recipeOf(program), load.KeyPackages, strings.Join(all, ", "))
 	}
 	if len(all) > 0 {
-		x.note("it gets the Debian packages %s", strings.Join(all, ", "))
+		ed.note("it gets the Debian packages %s", strings.Join(all, ", "))
 	}
 }
 
 // inProject reports whether the project has a file.
 func (d *Draft) inProject(name string) bool {
-	return isFile(os.DirFS(filepath.Join(d.dir, d.project())), name)
+	return isFile(os.DirFS(filepath.Join(d.dir, d.projectDir())), name)
 }
 
 // findBuiltComponent returns a component whose image is built from the project, or nil if there is none. It prefers a
 // component whose build folder contains script, and then one that is not a job.
-func (d *Draft) builtFor(script string) (found *model.Component) {
+func (d *Draft) findBuiltComponent(script string) (found *model.Component) {
 	best := 0
 	for _, c := range d.graph().Components() {
 		spec := d.Model().Images[c.Name]
@@ -103,76 +103,76 @@ var sharedKey = regexp.MustCompile(
 
 // declareLike declares a service that has the same image, variables and connections as the component like, but runs its
 // own command.
-func (x *designer) declareLike(component string, like *model.Component, o Own) {
+func (ed *serviceEditor) declareLike(component string, like *model.Component, o Own) {
 	if len(o.Packages) > 0 {
-		x.refuse("it runs in the image of %s, which gets Debian packages from its Dockerfile", like.Name)
+		ed.refuse("it runs in the image of %s, which gets Debian packages from its Dockerfile", like.Name)
 	}
 
 	basis := "installer: script"
-	spec := x.Model().Images[like.Name]
+	spec := ed.Model().Images[like.Name]
 	file := recipeOf(component)
 
 	if like.Extends.Name != "" {
 		basis = "extends: " + like.Extends.Name
 	}
 
-	x.declareOwn(component, basis, o.Port)
+	ed.declareOwn(component, basis, o.Port)
 
 	for _, i := range like.Imports {
-		x.enlist(component, "imports", importText(i))
+		ed.addEntries(component, "imports", importText(i))
 	}
 
-	for at := range model.Walk(x.Model().App.Instances) {
-		if consumers := x.consumersOf(at); slices.Contains(consumers, like.Name) {
-			x.setProperty(at, catalogue.KeyFor, strings.Join(append(consumers, component), ", "))
+	for at := range model.Walk(ed.Model().App.Instances) {
+		if consumers := ed.consumersOf(at); slices.Contains(consumers, like.Name) {
+			ed.setProperty(at, catalogue.KeyFor, strings.Join(append(consumers, component), ", "))
 		}
 	}
 
 	others := slices.DeleteFunc(slices.Collect(maps.Keys(spec.Values)), sharedKey.MatchString)
-	x.setText(file, withoutKeys(x.text(spec.File), append(others, image.KeyEnv+"PORT")...))
+	ed.setText(file, withoutKeys(ed.text(spec.File), append(others, image.KeyEnv+"PORT")...))
 
 	command := o.Command
 	if strings.ContainsAny(command, "$;&|<>*=`#~(") {
 		command = "sh -c '" + strings.NewReplacer("'", `'"'"'`, "$", "$$").Replace(command) + "'"
 	}
 
-	x.setKey(file, image.KeyCommand, command)
-	x.setKey(file, image.KeyHealth, image.NoHealth)
+	ed.setKey(file, image.KeyCommand, command)
+	ed.setKey(file, image.KeyHealth, image.NoHealth)
 
 	if o.Port != 0 { // the image's health check only applies to the image's own command
-		x.setKey(file, image.KeyEnv+"PORT", fmt.Sprint(o.Port))
-		x.setKey(file, image.KeyWeb, fmt.Sprint(o.Port))
+		ed.setKey(file, image.KeyEnv+"PORT", fmt.Sprint(o.Port))
+		ed.setKey(file, image.KeyWeb, fmt.Sprint(o.Port))
 	}
 
-	x.setKey(file, image.KeyAliases, identifier(o.Name))
-	x.setKey(file, image.KeyRestart, image.RestartAlways)
-	x.note("it has the image, the variables and the connections of %s", like.Name)
-	x.startCode(path.Join(x.project(), spec.Values[image.KeyBuild]), o)
+	ed.setKey(file, image.KeyAliases, kebabCase(o.Name))
+	ed.setKey(file, image.KeyRestart, image.RestartAlways)
+	ed.note("it has the image, the variables and the connections of %s", like.Name)
+	ed.createStarterScript(path.Join(ed.projectDir(), spec.Values[image.KeyBuild]), o)
 }
 
 // declareProcess adds a line to the Procfile of a program, and declares the component for that process. If program is
 // empty, it first declares a new program. It returns the name of the program's component.
-func (x *designer) declareProcess(ctx context.Context, component, program, dir string, o Own) string {
+func (ed *serviceEditor) declareProcess(ctx context.Context, component, program, dir string, o Own) string {
 	if program == "" {
-		_, err := x.obtain(ctx, catalogue.Ref{Location: AppPackage})
-		x.try(err)
+		_, err := ed.ensurePackage(ctx, catalogue.Ref{Location: AppPackage})
+		ed.recordError(err)
 
-		request := camel(x.Model().App.Descriptor.Name)
+		request := pascalCase(ed.Model().App.Descriptor.Name)
 		if !model.IsTypeName(request) {
 			request = compose.ProgramComponent
 		}
 
-		program = model.FreeName(request, func(name string) bool { return x.nameTaken(name) || name == component })
-		x.try(x.declare(programText, program, "extends", "App"))
-		x.setSource(program, dir)
+		program = model.FreeName(request, func(name string) bool { return ed.nameTaken(name) || name == component })
+		ed.recordError(ed.declare(programTemplate, program, "extends", "App"))
+		ed.setSource(program, dir)
 
-		if !x.inProject(".gitignore") {
-			x.create(path.Join(dir, gitfiles.IgnoreFile), localIgnores)
+		if !ed.inProject(".gitignore") {
+			ed.createIfMissing(path.Join(dir, gitfiles.IgnoreFile), localIgnores)
 		}
 	}
 
 	file := path.Join(dir, procfile)
-	text := x.text(file)
+	text := ed.text(file)
 	process := model.FreeName(strings.ToLower(o.Name), func(name string) bool {
 		return slices.ContainsFunc(packages.ParseProcfile(text), func(e packages.Entry) bool { return e.Name == name })
 	})
@@ -180,14 +180,14 @@ func (x *designer) declareProcess(ctx context.Context, component, program, dir s
 		text += source.LineEnd(text)
 	}
 
-	x.setText(file, text+process+": "+o.Command+source.LineEnd(text))
-	x.declareOwn(component, "extends: "+program, o.Port, "process = "+process)
+	ed.setText(file, text+process+": "+o.Command+source.LineEnd(text))
+	ed.declareOwn(component, "extends: "+program, o.Port, "process = "+process)
 
-	if job := x.processComponent(program, release); x.graph().Policy(job).Job {
-		x.enlist(component, "imports", job+".process")
+	if job := ed.processComponent(program, releaseProcess); ed.graph().Policy(job).Job {
+		ed.addEntries(component, "imports", job+".process")
 	}
 
-	x.startCode(dir, o)
+	ed.createStarterScript(dir, o)
 	return program
 }
 
@@ -200,12 +200,12 @@ func (d *Draft) setSource(component, dir string) {
 }
 
 // interpreterCommand matches a command that runs a script with an interpreter, and captures the path of the script.
-var interpreted = regexp.MustCompile(
+var interpreterCommand = regexp.MustCompile(
 	`^(?:python3?|node|ruby|php|perl|bash|sh)(?: +-\w)* +(?:\./)?((?:[\w-]+/)*[\w-]+\.(?:py|[cm]?js|rb|php|pl|sh))(?: |$)`)
 
 // scriptOf returns the script that a command passes to an interpreter, or "" for any other command.
 func scriptOf(command string) string {
-	if m := interpreted.FindStringSubmatch(command); m != nil {
+	if m := interpreterCommand.FindStringSubmatch(command); m != nil {
 		return m[1]
 	}
 	return ""
@@ -213,20 +213,20 @@ func scriptOf(command string) string {
 
 // createStarterScript creates the script of o.Command in dir with starter code, unless the script exists. If dir is
 // outside the model, it only adds a caution.
-func (d *Draft) startCode(dir string, o Own) {
+func (d *Draft) createStarterScript(dir string, o Own) {
 	script := scriptOf(o.Command)
 	file := path.Join(dir, script)
 
-	text := starters[path.Ext(script)].worker
+	text := starterScripts[path.Ext(script)].worker
 	if o.Port != 0 {
-		text = starters[path.Ext(script)].web
+		text = starterScripts[path.Ext(script)].web
 	}
 
 	switch {
 	case script == "" || isFile(os.DirFS(filepath.Join(d.dir, dir)), script):
 	case !fs.ValidPath(file):
 		d.caution("the project has no file %s yet", script)
-	case d.create(file, text):
+	case d.createIfMissing(file, text):
 		d.code = file
 		d.note("%s will be created for your code", file)
 	}
@@ -234,7 +234,7 @@ func (d *Draft) startCode(dir string, o Own) {
 
 // starterScripts holds the initial code of new scripts, keyed by file extension. Scripts with other extensions start
 // empty.
-var starters = map[string]struct{ web, worker string }{
+var starterScripts = map[string]struct{ web, worker string }{
 	".py": {`import os
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 

@@ -26,41 +26,41 @@ func parsePort(item string) (model.PublishedPort, error) {
 }
 
 // publishedPorts returns the port mappings through which the host reaches the first replica of a service.
-func (d *Draft) published(s *services.Service) []string {
+func (d *Draft) publishedPorts(s *services.Service) []string {
 	if spec := d.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyPorts] != "" {
 		return spec.List(image.KeyPorts)
 	}
 
-	return slices.DeleteFunc(d.machineKey(s.Copies[0].Machine, model.DockerPorts), func(item string) bool {
+	return slices.DeleteFunc(d.machineSetting(s.Copies[0].Machine, model.DockerPorts), func(item string) bool {
 		p, _ := parsePort(item) // roboconf check reports an invalid port
-		return !d.alone(s.Copies[0]) && p.Machine != d.exportedPort(s)
+		return !d.hasOwnMachine(s.Copies[0]) && p.Machine != d.exportedPort(s)
 	})
 }
 
 // setPublishedPorts replaces the port mappings that publishedPorts returns for a service.
-func (x *designer) publish(s *services.Service, ports ...string) {
-	machine, before := s.Copies[0].Machine, x.published(s)
-	all := x.machineKey(machine, model.DockerPorts)
-	if spec := x.Model().Images[s.Component]; spec != nil && (all == nil || spec.Values[image.KeyPorts] != "") {
-		x.setKey(spec.File, image.KeyPorts, strings.Join(ports, ", "))
+func (ed *serviceEditor) setPublishedPorts(s *services.Service, ports ...string) {
+	machine, before := s.Copies[0].Machine, ed.publishedPorts(s)
+	all := ed.machineSetting(machine, model.DockerPorts)
+	if spec := ed.Model().Images[s.Component]; spec != nil && (all == nil || spec.Values[image.KeyPorts] != "") {
+		ed.setKey(spec.File, image.KeyPorts, strings.Join(ports, ", "))
 		return
 	}
 
 	key := "data.machine.ports"
-	if refactor.Property(x.Model(), machine, "data."+model.DockerPorts) != "" {
+	if refactor.Property(ed.Model(), machine, "data."+model.DockerPorts) != "" {
 		key = "data." + model.DockerPorts
 	}
 
 	all = append(slices.DeleteFunc(all, func(item string) bool { return slices.Contains(before, item) }), ports...)
-	x.setProperty(machine, key, strings.Join(all, ", "))
-	if len(all) == 0 && len(x.published(s)) > 0 {
-		x.refuse("the target of %s publishes its port; move machine.ports into that instance first", machine)
+	ed.setProperty(machine, key, strings.Join(all, ", "))
+	if len(all) == 0 && len(ed.publishedPorts(s)) > 0 {
+		ed.refuse("the target of %s publishes its port; move machine.ports into that instance first", machine)
 	}
 }
 
 // exportedPort returns the value of the variable "port" that a service exports, or 0 if it is missing or not a number.
 func (d *Draft) exportedPort(s *services.Service) (port uint16) {
-	for _, v := range model.EffectiveExports(d.graph(), first(s), d.instance(first(s)), "") {
+	for _, v := range model.EffectiveExports(d.graph(), firstReplicaPath(s), d.instance(firstReplicaPath(s)), "") {
 		if n, _, ok := model.ParsePortRange(v.Value.Text); ok && v.Name == s.Component+".port" {
 			port = n
 		}
@@ -76,7 +76,7 @@ func (d *Draft) portOf(s *services.Service) uint16 {
 		port, _, _ = image.ParseWeb(spec.Values[image.KeyWeb]) // 0 without that key
 	}
 
-	for _, item := range d.published(s) {
+	for _, item := range d.publishedPorts(s) {
 		p, _ := parsePort(item) // roboconf check reports an invalid port
 		port = cmp.Or(port, p.Machine)
 	}
@@ -88,14 +88,14 @@ func (d *Draft) portOf(s *services.Service) uint16 {
 func (d *Draft) speaksHTTP(s *services.Service) bool {
 	port := d.portOf(s)
 	spec := d.Model().Images[s.Component]
-	return d.is(s.Component, backendFacet) || (spec != nil && spec.Values[image.KeyWeb] != "") ||
+	return d.isSubtype(s.Component, backendFacet) || (spec != nil && spec.Values[image.KeyWeb] != "") ||
 		(port != 0 && d.runsProcfile(s.Component)) || port == 80 || port == 3000 || port == 5000 || port/1000 == 8
 }
 
 // balancer returns the first service that is a load balancer, or nil if there is none.
 func (d *Draft) balancer() *services.Service {
 	for _, s := range d.Services().Services {
-		if d.graph().Component(s.Component) != nil && d.imports(s.Component, backendFacet) {
+		if d.graph().Component(s.Component) != nil && d.importsPrefix(s.Component, backendFacet) {
 			return &s
 		}
 	}
@@ -104,14 +104,14 @@ func (d *Draft) balancer() *services.Service {
 
 // exportAddress makes a service export its IP address and, if it is known, its port. It returns true if the service
 // exports a port afterwards.
-func (x *designer) exportAddress(s *services.Service) (hasPort bool) {
-	if _, ok := x.export(s.Component, "ip"); !ok {
-		x.enlist(s.Component, "exports", "ip")
+func (ed *serviceEditor) exportAddress(s *services.Service) (hasPort bool) {
+	if _, ok := ed.findExport(s.Component, "ip"); !ok {
+		ed.addEntries(s.Component, "exports", "ip")
 	}
 
-	_, hasPort = x.export(s.Component, "port")
-	if !hasPort && x.portOf(s) != 0 {
-		x.enlist(s.Component, "exports", fmt.Sprint("port = ", x.portOf(s)))
+	_, hasPort = ed.findExport(s.Component, "port")
+	if !hasPort && ed.portOf(s) != 0 {
+		ed.addEntries(s.Component, "exports", fmt.Sprint("port = ", ed.portOf(s)))
 		return true
 	}
 
@@ -120,26 +120,26 @@ func (x *designer) exportAddress(s *services.Service) (hasPort bool) {
 
 // addBackend makes a load balancer send requests to a service. The first backend gets all requests, and hands its
 // published port over to the balancer. Each further backend only gets the requests for its own host name.
-func (x *designer) serve(balancer, s *services.Service) {
-	if x.kindOf(s) != "" || s.Job || x.packageOf(s.Component) != nil || !x.exportAddress(s) {
-		x.refuse("%s has no port for HTTP, so %s cannot send it requests", s.Name, balancer.Name)
+func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
+	if ed.kindOf(s) != "" || s.Job || ed.packageOf(s.Component) != nil || !ed.exportAddress(s) {
+		ed.refuse("%s has no port for HTTP, so %s cannot send it requests", s.Name, balancer.Name)
 		return
 	}
 
-	if !x.speaksHTTP(s) {
-		x.caution("%s only passes HTTP on, and it is not known whether %s speaks that", balancer.Name, s.Name)
+	if !ed.speaksHTTP(s) {
+		ed.caution("%s only passes HTTP on, and it is not known whether %s speaks that", balancer.Name, s.Name)
 	}
 
-	x.Entitle(first(s), "%s sends requests to %s", balancer.Name, s.Name)
-	port := x.portOf(s)
-	ports := x.published(s)
+	ed.Entitle(firstReplicaPath(s), "%s sends requests to %s", balancer.Name, s.Name)
+	port := ed.portOf(s)
+	ports := ed.publishedPorts(s)
 
-	shared := x.hasBackends()
-	if !x.is(s.Component, backendFacet) {
-		x.becomeBackend(balancer, s, shared)
+	shared := ed.hasBackends()
+	if !ed.isSubtype(s.Component, backendFacet) {
+		ed.addBackendFacet(balancer, s, shared)
 	}
 
-	inner := strconv.Itoa(int(cmp.Or(x.exportedPort(balancer), balancerPort)))
+	inner := strconv.Itoa(int(cmp.Or(ed.exportedPort(balancer), balancerPort)))
 
 	at := slices.IndexFunc(ports, func(item string) bool {
 		p, _ := parsePort(item)
@@ -149,48 +149,48 @@ func (x *designer) serve(balancer, s *services.Service) {
 	if at >= 0 {
 		item := variableInPort.ReplaceAllString(ports[at], "$1")
 		if item != ports[at] {
-			x.caution("the port %s no longer follows its variable", ports[at])
+			ed.caution("the port %s no longer follows its variable", ports[at])
 		}
 
-		x.publish(s, slices.Delete(ports, at, at+1)...)
+		ed.setPublishedPorts(s, slices.Delete(ports, at, at+1)...)
 
 		if shared {
-			x.caution("%s gives up the port %s, and is reached through %s: %s", s.Name, item, balancer.Name, x.title)
+			ed.caution("%s gives up the port %s, and is reached through %s: %s", s.Name, item, balancer.Name, ed.title)
 		} else if p, _ := parsePort(item); p.Host != 0 {
-			x.publish(balancer, item[:strings.LastIndexByte(item, ':')+1]+inner)
+			ed.setPublishedPorts(balancer, item[:strings.LastIndexByte(item, ':')+1]+inner)
 		}
 	}
 
-	if len(x.published(balancer)) == 0 && len(balancer.Copies) == 1 {
-		x.publish(balancer, x.freePorts("8080:"+inner))
+	if len(ed.publishedPorts(balancer)) == 0 && len(balancer.Copies) == 1 {
+		ed.setPublishedPorts(balancer, ed.assignFreePorts("8080:"+inner))
 	}
 }
 
 // addBackendFacet gives a service the facet that load balancers import. If withHost is true, it also assigns a host
 // name to each replica.
-func (x *designer) becomeBackend(balancer, s *services.Service, withHost bool) {
+func (ed *serviceEditor) addBackendFacet(balancer, s *services.Service, withHost bool) {
 	facet := backendFacet
-	if x.runsProcfile(s.Component) {
+	if ed.runsProcfile(s.Component) {
 		facet = webFacet
 	}
 
 	// Once its port is no longer published, only the web key tells the agent when an image is ready.
-	if spec := x.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyWeb] == "" && x.portOf(s) != 0 {
-		x.setKey(spec.File, image.KeyWeb, fmt.Sprint(x.portOf(s)))
+	if spec := ed.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyWeb] == "" && ed.portOf(s) != 0 {
+		ed.setKey(spec.File, image.KeyWeb, fmt.Sprint(ed.portOf(s)))
 	}
 
-	x.enlist(s.Component, "facets", facet)
+	ed.addEntries(s.Component, "facets", facet)
 
 	if !withHost {
 		return
 	}
 
-	host := identifier(s.Name) + ".localhost"
+	host := kebabCase(s.Name) + ".localhost"
 	for _, c := range s.Copies {
-		x.setProperty(c.Path, "host", host)
+		ed.setProperty(c.Path, "host", host)
 	}
 
-	x.Entitle(first(s), "%s sends the requests for %s to %s", balancer.Name, host, s.Name)
+	ed.Entitle(firstReplicaPath(s), "%s sends the requests for %s to %s", balancer.Name, host, s.Name)
 }
 
 // webFacet is the app package's equivalent of backendFacet.
@@ -198,18 +198,18 @@ const webFacet = "app-web"
 
 // removeBackend removes the backend facet and the host name from a service, so that load balancers no longer send it
 // requests.
-func (x *designer) stopServing(s *services.Service) {
-	x.delist(s.Component, "facets", "^("+backendFacet+"|"+webFacet+")$")
+func (ed *serviceEditor) removeBackend(s *services.Service) {
+	ed.removeEntries(s.Component, "facets", "^("+backendFacet+"|"+webFacet+")$")
 
-	if x.is(s.Component, backendFacet) {
-		x.refuse("%s inherits the facet %s; remove it where it is declared", s.Name, backendFacet)
+	if ed.isSubtype(s.Component, backendFacet) {
+		ed.refuse("%s inherits the facet %s; remove it where it is declared", s.Name, backendFacet)
 	}
 
 	for _, c := range s.Copies {
-		x.setProperty(c.Path, "host", "")
+		ed.setProperty(c.Path, "host", "")
 	}
 
-	if !x.exportAddress(s) {
-		x.enlist(s.Component, "exports", fmt.Sprint("port = ", UsualPort))
+	if !ed.exportAddress(s) {
+		ed.addEntries(s.Component, "exports", fmt.Sprint("port = ", UsualPort))
 	}
 }

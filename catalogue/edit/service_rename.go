@@ -54,7 +54,7 @@ func nameTaken(g *model.Graph, all *services.Map, name string) bool {
 // Rename renames a service. Volumes and generated secrets are tied to instance paths, so a service that may have any
 // keeps the names of its instances. Variables and host names are not renamed, because the user's code refers to them.
 func (d *Draft) Rename(name, to string) error {
-	s, err := d.service(name)
+	s, err := d.findService(name)
 	if err != nil {
 		return err
 	}
@@ -68,38 +68,38 @@ func (d *Draft) Rename(name, to string) error {
 		return err
 	}
 
-	x := &designer{Draft: d}
+	ed := &serviceEditor{Draft: d}
 	index := slices.IndexFunc(d.Services().Services, func(o services.Service) bool { return o.Name == name })
 
 	keepsMachine, keepsInstance := d.boundToPath(s)
 	if len(d.instancesOf(s.Component)) == len(s.Copies) { // no other service uses this component
-		x.renameInImages(s.Component, component)
-		x.rename(names.Component, s.Component, component)
+		ed.renameInImages(s.Component, component)
+		ed.rename(names.Component, s.Component, component)
 		if kind := s.Component + "Machine"; !keepsMachine && d.graph().Component(kind) != nil {
-			x.rename(names.Component, kind, d.freeType(component+"Machine"))
+			ed.rename(names.Component, kind, d.freeTypeName(component+"Machine"))
 		}
 	}
 
 	for _, c := range s.Copies {
-		alone := x.instance(c.Path) != nil && d.alone(c)
+		alone := ed.instance(c.Path) != nil && d.hasOwnMachine(c)
 
 		if !keepsInstance {
-			x.renameInstance(c.Path, name, to)
+			ed.renameInstance(c.Path, name, to)
 		}
 		if alone && !keepsMachine {
-			x.renameInstance(c.Machine, name, to)
+			ed.renameInstance(c.Machine, name, to)
 		}
 	}
 
 	all := d.Services().Services
 	if index >= len(all) || !strings.EqualFold(all[index].Name, to) {
-		x.refuse("%s has its name from %s, whose data depend on that path; rename that instance instead",
-			name, first(s))
-	} else if d.Entitle(first(&all[index]), "renamed %s to %s", name, to); keepsMachine {
+		ed.refuse("%s has its name from %s, whose data depend on that path; rename that instance instead",
+			name, firstReplicaPath(s))
+	} else if d.Entitle(firstReplicaPath(&all[index]), "renamed %s to %s", name, to); keepsMachine {
 		d.title = i18n.Textf("%s; the machine stays %s, in case it has data", d.title, s.Copies[0].Machine)
 	}
 
-	return x.err
+	return ed.err
 }
 
 // boundToPath reports whether a service may have data that are tied to the path of its machine, and whether it may have
@@ -107,7 +107,9 @@ func (d *Draft) Rename(name, to string) error {
 func (d *Draft) boundToPath(s *services.Service) (machine, instance bool) {
 	isImage := d.Model().Images[s.Component] != nil // it may declare volumes itself
 	data := d.kindOf(s) != "" ||
-		slices.ContainsFunc(s.Copies, func(c services.Copy) bool { return len(d.volumes(s, c))+len(c.Parts) > 0 })
+		slices.ContainsFunc(s.Copies, func(c services.Copy) bool {
+			return len(d.writableVolumes(s, c))+len(c.Parts) > 0
+		})
 	secrets := slices.ContainsFunc(d.graph().Exports(d.graph().Component(s.Component)),
 		func(v model.Variable) bool { return v.Random && !v.RandomPort() })
 
@@ -115,42 +117,42 @@ func (d *Draft) boundToPath(s *services.Service) (machine, instance bool) {
 }
 
 // renameInstance renames the instance at the path at if it is named after its service, with or without a number.
-func (x *designer) renameInstance(at, from, to string) {
-	number, called := strings.CutPrefix(refactor.Property(x.Model(), at, "name"), from)
-	if called && strings.Trim(number, "0123456789") == "" && !refactor.Taken(x.Model(), model.Parent(at), to+number) {
-		x.rename(names.Instance, at, to+number)
+func (ed *serviceEditor) renameInstance(at, from, to string) {
+	number, called := strings.CutPrefix(refactor.Property(ed.Model(), at, "name"), from)
+	if called && strings.Trim(number, "0123456789") == "" && !refactor.Taken(ed.Model(), model.Parent(at), to+number) {
+		ed.rename(names.Instance, at, to+number)
 	}
 }
 
 // renameInImages replaces the name of a component in the recipes of all images.
-func (x *designer) renameInImages(from, to string) {
+func (ed *serviceEditor) renameInImages(from, to string) {
 	tags := regexp.MustCompile(`(\{\{\s*)` + recipe.Mangle(from) + `(_\d+_|_size)`)
-	for _, spec := range x.Model().Images { // any order: each has its own file
-		if text := x.text(spec.File); tags.MatchString(text) {
-			x.setText(spec.File, tags.ReplaceAllString(text, "${1}"+recipe.Mangle(to)+"${2}"))
+	for _, spec := range ed.Model().Images { // any order: each has its own file
+		if text := ed.text(spec.File); tags.MatchString(text) {
+			ed.setText(spec.File, tags.ReplaceAllString(text, "${1}"+recipe.Mangle(to)+"${2}"))
 		}
 
 		for key, value := range spec.Values { // any order: each has its own line
 			list := image.Items(value)
 			if at := slices.Index(list, from); at >= 0 && (key == image.KeyStartAfter || key == image.KeyBuildAfter) {
 				list[at] = to
-				x.setKey(spec.File, key, strings.Join(list, ", "))
+				ed.setKey(spec.File, key, strings.Join(list, ", "))
 			} else if strings.HasPrefix(key, image.KeyBuildContext) && value == image.FromComponent+from {
-				x.setKey(spec.File, key, image.FromComponent+to)
+				ed.setKey(spec.File, key, image.FromComponent+to)
 			}
 		}
 	}
 }
 
 // rename changes a name in all files, as the editor does.
-func (x *designer) rename(kind names.Kind, from, to string) {
-	snap := langquery.Snapshot{Result: x.Model(), FS: x.files}
+func (ed *serviceEditor) rename(kind names.Kind, from, to string) {
+	snap := langquery.Snapshot{Result: ed.Model(), FS: ed.files}
 	r, err := refactor.RenameName(snap, names.Name{Kind: kind, Text: from}, to)
 	r.Edits = append(r.Edits, r.Recipes...)
-	x.try(err)
+	ed.recordError(err)
 
-	if x.err == nil {
-		x.err = x.Apply(r.Change)
+	if ed.err == nil {
+		ed.err = ed.Apply(r.Change)
 	}
 }
 
@@ -169,7 +171,7 @@ func (d *Draft) Apply(c source.Change) error {
 	}
 
 	for _, f := range c.Files {
-		if d.create(f.Name, f.Text) && f.Executable {
+		if d.createIfMissing(f.Name, f.Text) && f.Executable {
 			d.files.written[f.Name].Mode = 0o755
 		}
 	}

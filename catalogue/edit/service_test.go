@@ -277,7 +277,7 @@ func draftOf(t *testing.T, start string) *Draft {
 		p.dir = filepath.Join("..", "..", "samples", start)
 	}
 
-	d, err := read(p.dir)
+	d, err := openReadOnly(p.dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ var usesDisk = regexp.MustCompile(`(?i)sqlite|upload|multer|shelve|\bdbm\b|tinyd
 	`open\w*\(.*["']([wax]b?\+?|[wa]t|r\+b?|>>?)["']`)
 
 // looksStateless reports whether the program's code shows no sign of storing data on disk.
-func (p *program) stateless() bool {
+func (p *program) looksStateless() bool {
 	return p.description != nil && len(p.description.Data) == 0 && p.project.Search(usesDisk) == nil &&
 		!slices.ContainsFunc(p.project.Commands(), usesDisk.MatchString)
 }

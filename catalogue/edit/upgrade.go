@@ -26,7 +26,7 @@ func (d *Draft) Upgrade(ctx context.Context, refs []catalogue.Ref) error {
 	before := d.lock
 
 	for _, ref := range refs {
-		if err := d.upgrade(ctx, ref); err != nil {
+		if err := d.upgradePackage(ctx, ref); err != nil {
 			return err
 		}
 	}
@@ -49,7 +49,7 @@ func (d *Draft) Upgrade(ctx context.Context, refs []catalogue.Ref) error {
 }
 
 // findLocked returns the lock file entry of the named package. If there is none, the error suggests other names.
-func (d *Draft) locked(name string) (packages.Locked, error) {
+func (d *Draft) findLocked(name string) (packages.Locked, error) {
 	l, ok := d.lock.Find(name)
 	if ok {
 		return l, nil
@@ -60,17 +60,17 @@ func (d *Draft) locked(name string) (packages.Locked, error) {
 		names = append(names, l.Name)
 	}
 
-	return l, i18n.Errorf("%s has no package %s%s", packages.LockFile, name, choices(name, names))
+	return l, i18n.Errorf("%s has no package %s%s", packages.LockFile, name, suggestNames(name, names))
 }
 
 // upgradePackage installs the version of one package that ref names. Unless the user chose the version explicitly, it
 // skips an older or incompatible version with a note.
-func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
+func (d *Draft) upgradePackage(ctx context.Context, ref catalogue.Ref) error {
 	chosen := ref.Kind != catalogue.FromProgram || ref.Tag != ""
 
 	if ref.Kind == catalogue.FromProgram {
 		var err error
-		if ref, err = d.newest(ctx, ref); err != nil {
+		if ref, err = d.resolveUpgradeRef(ctx, ref); err != nil {
 			return err
 		}
 	}
@@ -80,7 +80,7 @@ func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
 		return err
 	}
 
-	l, err := d.locked(p.Name)
+	l, err := d.findLocked(p.Name)
 	switch {
 	case err != nil:
 		return err
@@ -100,8 +100,8 @@ func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
 
 // resolveUpgradeRef turns a package name, with or without a version, into a reference to the package's locked source.
 // Without a version, it picks the newest compatible one.
-func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref, error) {
-	l, err := d.locked(named.Location)
+func (d *Draft) resolveUpgradeRef(ctx context.Context, named catalogue.Ref) (catalogue.Ref, error) {
+	l, err := d.findLocked(named.Location)
 	if err != nil {
 		return named, err
 	}
@@ -124,7 +124,7 @@ func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref,
 
 // Restore discards the user's edits to a package by fetching the version in the lock file again.
 func (d *Draft) Restore(ctx context.Context, name string) error {
-	l, err := d.locked(name)
+	l, err := d.findLocked(name)
 	if err != nil || !d.Edited(l) {
 		return err
 	}
@@ -157,7 +157,7 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 
 // noteVariables adds a note for each variable of a packaged type that is added, is removed, or gets a new default.
 func (d *Draft) noteVariables() {
-	before := packagedVariables(d.before)
+	before := packagedVariables(d.original)
 	after := packagedVariables(d.Model())
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		if now, there := after[name]; !there {
@@ -197,14 +197,14 @@ func packagedVariables(r *load.Result) map[string]model.Value {
 }
 
 // isChanged reports whether a file has different content in the draft than on disk.
-func (d *Draft) changed(name string) bool {
+func (d *Draft) isChanged(name string) bool {
 	if d.files.written[name] == nil && !d.files.deleted[name] {
 		return false
 	}
 
-	before, _ := content(d.files.base, name) // Finish reports a file that cannot be read
-	after, _ := content(d.files, name)
-	return !same(before, after)
+	before, _ := readFileOrNil(d.files.base, name) // Finish reports a file that cannot be read
+	after, _ := readFileOrNil(d.files, name)
+	return !sameContent(before, after)
 }
 
 // noteOverridden adds a note for each file of the application that overrides a package file which has changed.
@@ -215,7 +215,7 @@ func (d *Draft) noteOverridden() {
 			own := r.RecipePath(component, file)
 			for _, folder := range r.Overlays[component].Folders {
 				if theirs := path.Join(folder, file); file != load.RecipeFile &&
-					r.PackageOf(own) == nil && d.changed(theirs) {
+					r.PackageOf(own) == nil && d.isChanged(theirs) {
 					d.note("your %s hides %s, which changes: compare them", own, theirs)
 				}
 			}
@@ -229,7 +229,7 @@ func (d *Draft) noteRestarts() {
 	known := map[string]bool{}
 	for path, i := range model.Walk(d.Model().App.Instances) {
 		if _, done := known[i.Component]; !done {
-			known[i.Component] = d.outdated(i.Component)
+			known[i.Component] = d.isComponentChanged(i.Component)
 		}
 
 		if known[i.Component] {
@@ -243,7 +243,7 @@ func (d *Draft) noteRestarts() {
 }
 
 // isComponentChanged reports whether the draft changes the recipe files or the exported values of a component.
-func (d *Draft) outdated(component string) bool {
+func (d *Draft) isComponentChanged(component string) bool {
 	values := func(r *load.Result) (list []string) {
 		for _, v := range r.App.Graph.Exports(r.App.Graph.Component(component)) {
 			list = append(list, v.Name, v.Value.Text)
@@ -251,18 +251,18 @@ func (d *Draft) outdated(component string) bool {
 		return list
 	}
 
-	for _, r := range []*load.Result{d.before, d.Model()} {
+	for _, r := range []*load.Result{d.original, d.Model()} {
 		o := r.Overlays[component]
 		if o == nil {
 			continue
 		}
 
-		if slices.ContainsFunc(o.Settings, d.changed) || d.changed(o.Installer) ||
+		if slices.ContainsFunc(o.Settings, d.isChanged) || d.isChanged(o.Installer) ||
 			slices.ContainsFunc(r.Resources[component],
-				func(file string) bool { return d.changed(r.RecipePath(component, file)) }) {
+				func(file string) bool { return d.isChanged(r.RecipePath(component, file)) }) {
 			return true
 		}
 	}
 
-	return !slices.Equal(values(d.before), values(d.Model()))
+	return !slices.Equal(values(d.original), values(d.Model()))
 }

@@ -27,7 +27,8 @@ func (d *Draft) setLock(lock packages.Lock) {
 	}
 
 	// See gitattributes(5).
-	d.create(attributes, "# Git must not change line ends here, because packages.lock has checksums.\n* -text\n")
+	d.createIfMissing(attributes,
+		"# Git must not change line ends here, because packages.lock has checksums.\n* -text\n")
 	d.setText(packages.LockFile, lock.String())
 }
 
@@ -59,7 +60,7 @@ func (d *Draft) Edited(l packages.Locked) bool {
 }
 
 // ensurePackage returns the package that ref names, and first installs it if the application does not have it.
-func (d *Draft) obtain(ctx context.Context, ref catalogue.Ref) (*catalogue.Package, error) {
+func (d *Draft) ensurePackage(ctx context.Context, ref catalogue.Ref) (*catalogue.Package, error) {
 	if ref.Kind == catalogue.FromProgram && ref.Tag == "" && d.Model().Package(ref.Location) != nil {
 		return d.Package(ref.Location)
 	}
@@ -106,7 +107,7 @@ func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
 	d.copyPackage(p)
 
 	for _, need := range p.Requires {
-		if err := d.require(ctx, p, need); err != nil {
+		if err := d.installRequirement(ctx, p, need); err != nil {
 			return err
 		}
 	}
@@ -127,7 +128,7 @@ func (d *Draft) copyPackage(p *catalogue.Package) {
 
 // installRequirement performs one step of minimal version selection. An installed version is kept if it is high enough,
 // and is otherwise replaced by the required version.
-func (d *Draft) require(ctx context.Context, by *catalogue.Package, need packages.Requirement) error {
+func (d *Draft) installRequirement(ctx context.Context, by *catalogue.Package, need packages.Requirement) error {
 	if have := d.Model().Package(need.Name); have != nil &&
 		(have.Version.Major != need.Minimum.Major || have.Version.Satisfies(need.Minimum)) {
 		return nil // checkRequirements reports another major version
@@ -180,7 +181,8 @@ func (d *Draft) checkRequirements() error {
 		for _, need := range p.Requires {
 			if have := d.Model().Package(need.Name); have != nil && !have.Version.Satisfies(need.Minimum) {
 				return i18n.Errorf("%s requires %s %s, but the application would have %s%s; it can have only one version",
-					d.origin(p.Name), need.Name, need.Minimum, d.origin(need.Name), d.requiredBy(need.Name, p.Name))
+					d.describePackage(p.Name), need.Name, need.Minimum,
+					d.describePackage(need.Name), d.requiredByClause(need.Name, p.Name))
 			}
 		}
 	}
@@ -189,7 +191,7 @@ func (d *Draft) checkRequirements() error {
 }
 
 // describePackage returns the name of a package with its version and its source.
-func (d *Draft) origin(name string) string {
+func (d *Draft) describePackage(name string) string {
 	text := name + " " + d.Model().Package(name).Version.String()
 	if l, locked := d.lock.Find(name); locked {
 		text += " (" + l.Source + ")"
@@ -199,11 +201,11 @@ func (d *Draft) origin(name string) string {
 
 // requiredByClause returns a clause for an error message that names a package which requires the package name. The
 // package except is ignored. The result is empty if no other package requires it.
-func (d *Draft) requiredBy(name, but string) i18n.Text {
+func (d *Draft) requiredByClause(name, except string) i18n.Text {
 	for _, p := range d.Model().Packages {
 		for _, need := range p.Requires {
-			if need.Name == name && p.Name != but {
-				return i18n.Textf(", which %s requires", d.origin(p.Name))
+			if need.Name == name && p.Name != except {
+				return i18n.Textf(", which %s requires", d.describePackage(p.Name))
 			}
 		}
 	}

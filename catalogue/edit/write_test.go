@@ -61,7 +61,7 @@ func TestTheChangeOfAKilledProgramIsUndone(t *testing.T) {
 	c := pendingChange(p)
 	before := p.files()
 	for steps := range 2 * len(c.Files) {
-		tx, err := begin(p.dir)
+		tx, err := beginTransaction(p.dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -38,14 +38,14 @@ const (
 
 // writerType and intruderType are the two types that extend Consumer. consumerMachine is the path of their machine.
 const (
-	writer    = "Writer"
-	intruder  = "Intruder"
-	consumers = "/consumers"
+	writerType      = "Writer"
+	intruderType    = "Intruder"
+	consumerMachine = "/consumers"
 )
 
 // application is the temporary application in which a package is tested.
 type application struct {
-	p         *catalogue.Package
+	pkg       *catalogue.Package
 	example   catalogue.Example
 	root, dir string // the temporary folder, and the application in it
 	// token is the random value that the writer stores in the service and later reads back.
@@ -58,7 +58,7 @@ type application struct {
 
 func newApplication(p *catalogue.Package, root string) *application {
 	return &application{
-		p:       p,
+		pkg:     p,
 		example: p.Example(),
 		root:    root,
 		dir:     filepath.Join(root, "test-"+p.Name),
@@ -66,14 +66,14 @@ func newApplication(p *catalogue.Package, root string) *application {
 	}
 }
 
-func (a *application) hasTests() bool { return a.p.Files[testsGraph] != nil }
+func (a *application) hasTests() bool { return a.pkg.Files[testsGraph] != nil }
 
 // consumerTypes returns the types that run the package's test job.
 func (a *application) consumerTypes() []string {
 	if a.example.Binding == "" {
-		return []string{writer}
+		return []string{writerType}
 	}
-	return []string{writer, intruder}
+	return []string{writerType, intruderType}
 }
 
 // hasVolume reports whether the machine of the example has a volume.
@@ -84,7 +84,7 @@ func (a *application) hasVolume() bool {
 
 // createAndCheck writes the application to disk and checks it. It returns the warnings as text, or an error for severe
 // problems.
-func (a *application) check(ctx context.Context) (string, error) {
+func (a *application) createAndCheck(ctx context.Context) (string, error) {
 	if err := scaffold.Empty(a.dir); err != nil {
 		return "", err
 	}
@@ -102,14 +102,15 @@ func (a *application) check(ctx context.Context) (string, error) {
 	}
 
 	if a.example.Binding != "" {
-		if _, err := a.findings(); err != nil { // the problems are more informative than the error of a rejected change
+		// the problems are more informative than the error of a rejected change
+		if _, err := a.checkModel(); err != nil {
 			return "", err
 		}
 
 		// refers to the copy that the application already has
-		ref := catalogue.Ref{Kind: catalogue.FromProgram, Location: a.p.Name}
+		ref := catalogue.Ref{Kind: catalogue.FromProgram, Location: a.pkg.Name}
 		add := func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref, For: a.consumerTypes()}) }
-		if err := a.change(ctx, add); err != nil {
+		if err := a.applyChange(ctx, add); err != nil {
 			return "", err
 		}
 	}
@@ -118,23 +119,23 @@ func (a *application) check(ctx context.Context) (string, error) {
 }
 
 func (a *application) addPackage(ctx context.Context) error {
-	ref, err := a.publish(a.p.Files)
+	ref, err := a.writeVersion(a.pkg.Files)
 	if err != nil {
 		return err
 	}
-	return a.change(ctx, func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref}) })
+	return a.applyChange(ctx, func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref}) })
 }
 
 // writeVersion writes a version of the package to a new folder and returns a reference to it, so that the original
 // source is read only once.
-func (a *application) publish(files fstest.MapFS) (catalogue.Ref, error) {
+func (a *application) writeVersion(files fstest.MapFS) (catalogue.Ref, error) {
 	a.versions++
 	dir := filepath.Join(a.root, fmt.Sprint("version-", a.versions))
 	return catalogue.Ref{Kind: catalogue.FromFolder, Location: filepath.ToSlash(dir)}, os.CopyFS(dir, files)
 }
 
 // applyChange opens a draft of the application, lets do edit it, and writes the result.
-func (a *application) change(ctx context.Context, do func(*edit.Draft) error) error {
+func (a *application) applyChange(ctx context.Context, do func(*edit.Draft) error) error {
 	d, err := edit.Open(a.dir)
 	if err != nil {
 		return err
@@ -155,7 +156,7 @@ func (a *application) change(ctx context.Context, do func(*edit.Draft) error) er
 // addTests adds the package's tests folder, the consumers and their machine to the application. The text of the tests
 // comes first in each entry file, so that problems are reported with the right line numbers.
 func (a *application) addTests() error {
-	graph := a.p.Text(testsGraph)
+	graph := a.pkg.Text(testsGraph)
 	if !a.hasTests() {
 		graph = catalogue.ConsumerType + " {\n\tinstaller: logger;\n}\n"
 	}
@@ -163,12 +164,12 @@ func (a *application) addTests() error {
 	graph += "\n" + a.read(graphFile)
 	for _, name := range a.consumerTypes() {
 		graph += fmt.Sprintf("\n%s {\n\textends: %s;\n\texports: step = write, token = %s, other = %s;\n}\n",
-			name, catalogue.ConsumerType, a.token, strings.ToLower(writer))
+			name, catalogue.ConsumerType, a.token, strings.ToLower(writerType))
 	}
 
-	graph += machineType("ConsumerMachine", catalogue.ConsumerType)
-	instances := a.p.Text(testsInstances) + "\n" + a.read(instancesFile) +
-		"\ninstance of ConsumerMachine {\n\tname: " + path.Base(consumers) + ";\n}\n"
+	graph += machineTypeText("ConsumerMachine", catalogue.ConsumerType)
+	instances := a.pkg.Text(testsInstances) + "\n" + a.read(instancesFile) +
+		"\ninstance of ConsumerMachine {\n\tname: " + path.Base(consumerMachine) + ";\n}\n"
 
 	descriptor := a.read(descriptorFile)
 	if !strings.Contains(descriptor, load.KeyInstanceEntry) {
@@ -177,21 +178,21 @@ func (a *application) addTests() error {
 
 	err := errors.Join(a.write(graphFile, graph),
 		a.write(instancesFile, instances), a.write(descriptorFile, descriptor))
-	for name, f := range a.p.Files { // any order: each has its own name
+	for name, f := range a.pkg.Files { // any order: each has its own name
 		if err == nil && name != testsGraph && strings.HasPrefix(name, path.Dir(testsGraph)+"/") {
 			err = a.writeFile(strings.TrimPrefix(name, "tests/"), f.Data, f.Mode)
 		}
 	}
 
 	if children := a.testComponents(); err == nil && len(children) > 0 {
-		err = a.write(graphFile, graph+machineType(catalogue.MachineType, children...))
+		err = a.write(graphFile, graph+machineTypeText(catalogue.MachineType, children...))
 	}
 
 	return err
 }
 
 // machineTypeText returns the declaration of a machine type that can host the given children.
-func machineType(name string, children ...string) string {
+func machineTypeText(name string, children ...string) string {
 	return fmt.Sprintf("\n%s {\n\textends: VM;\n\tchildren: %s;\n}\n", name, strings.Join(children, ", "))
 }
 
@@ -206,7 +207,7 @@ func (a *application) testComponents() []string {
 		}
 	}
 
-	for _, machine := range catalogue.ParseExample(a.p.Text(testsInstances)).App.Instances {
+	for _, machine := range catalogue.ParseExample(a.pkg.Text(testsInstances)).App.Instances {
 		for _, child := range machine.Children {
 			names = append(names, child.Component)
 		}
@@ -222,19 +223,19 @@ func (a *application) checkWithJobs() (string, error) {
 	without := a.read(instancesFile)
 
 	for _, name := range a.consumerTypes() {
-		if err := a.edit(refactor.Add(a.load(), consumers, name, strings.ToLower(name))); err != nil {
-			_, severe := a.findings()
+		if err := a.editInstances(refactor.Add(a.load(), consumerMachine, name, strings.ToLower(name))); err != nil {
+			_, severe := a.checkModel()
 			return "", errors.Join(severe, err)
 		}
 	}
 
-	text, err := a.findings()
+	text, err := a.checkModel()
 	if err != nil {
 		return "", err
 	}
 
 	a.withJobs = a.load().App
-	if a.hasTests() && !a.withJobs.Graph.Policy(writer).Job {
+	if a.hasTests() && !a.withJobs.Graph.Policy(writerType).Job {
 		return "", fmt.Errorf("%s is no job: write job = true in tests/graph/%[1]s/%s",
 			catalogue.ConsumerType, load.RecipeFile)
 	}
@@ -243,12 +244,12 @@ func (a *application) checkWithJobs() (string, error) {
 }
 
 // checkModel returns the warnings about the package as text, or an error that lists the severe problems.
-func (a *application) findings() (string, error) {
+func (a *application) checkModel() (string, error) {
 	_, problems := check.Dir(os.DirFS(a.dir), load.Options{})
 	var severe, consequences, warnings []string // consequences are problems in the generated lines
 	for _, p := range problems {
 		var own bool
-		p.Place.File, own = a.origin(p.Place.File, p.Range.Start.Line)
+		p.Place.File, own = a.packageFileOf(p.Place.File, p.Range.Start.Line)
 		switch {
 		case p.Level() == diag.Severe && own:
 			severe = append(severe, p.String())
@@ -273,8 +274,8 @@ func (a *application) findings() (string, error) {
 
 // packageFileOf returns the file of the package from which a line of the application comes. If the line was generated,
 // it returns file unchanged and false.
-func (a *application) origin(file string, line int) (_ string, own bool) {
-	if name, ok := strings.CutPrefix(file, path.Join(packages.Dir, a.p.Name)+"/"); ok {
+func (a *application) packageFileOf(file string, line int) (_ string, own bool) {
+	if name, ok := strings.CutPrefix(file, path.Join(packages.Dir, a.pkg.Name)+"/"); ok {
 		return name, true
 	}
 
@@ -283,7 +284,7 @@ func (a *application) origin(file string, line int) (_ string, own bool) {
 		name = testsInstances
 	}
 
-	if a.p.Files[name] != nil && line <= strings.Count(a.p.Text(name), "\n")+1 {
+	if a.pkg.Files[name] != nil && line <= strings.Count(a.pkg.Text(name), "\n")+1 {
 		return name, true
 	}
 
@@ -335,11 +336,11 @@ func (a *application) useFreePorts() error {
 		}
 	}
 
-	return a.edit(edits, nil)
+	return a.editInstances(edits, nil)
 }
 
 // disableLabMode makes the recipes behave as they do in an environment rather than in the lab.
-func (a *application) leaveLab() error {
+func (a *application) disableLabMode() error {
 	const target = "graph/VM/target.properties"
 	return a.write(target, a.read(target)+"docker.option.env.ROBOCONF_LAB = false\n")
 }
@@ -350,7 +351,7 @@ func (a *application) load() *load.Result {
 }
 
 // editInstances applies edits to the instances file. It accepts both results of a function of package refactor.
-func (a *application) edit(edits []source.Edit, err error) error {
+func (a *application) editInstances(edits []source.Edit, err error) error {
 	if err != nil {
 		return err
 	}

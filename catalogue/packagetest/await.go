@@ -18,7 +18,7 @@ import (
 
 // waitTimeout limits each wait. It is longer than the timeout of a recipe, because the failure of the recipe is more
 // informative.
-const patience = 20 * time.Minute
+const waitTimeout = 20 * time.Minute
 
 // errReached stops a watch once the awaited state is reached.
 var errReached = errors.New("reached")
@@ -33,7 +33,7 @@ type recipeFailure struct {
 func (f *recipeFailure) Unwrap() error { return &f.failure }
 
 // operateUntilStarted requests an operation, and waits until all instances are started.
-func (r *run) start(ctx context.Context, op manager.Op) error {
+func (r *containerRun) operateUntilStarted(ctx context.Context, op manager.Op) error {
 	if err := r.Operate(ctx, op); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (r *run) start(ctx context.Context, op manager.Op) error {
 }
 
 // operateUntil requests an operation, and waits until done returns true for every instance.
-func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status) bool) error {
+func (r *containerRun) operateUntil(ctx context.Context, op manager.Op, done func(manager.Status) bool) error {
 	if err := r.Operate(ctx, op); err != nil {
 		return err
 	}
@@ -63,8 +63,8 @@ func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status
 
 // await calls wait with a timeout, and aborts it at the first failure of a software instance. Waiting for retries would
 // hide a recipe that fails intermittently.
-func (r *run) await(ctx context.Context, wait func(context.Context) error) error {
-	within, cancel := context.WithTimeout(ctx, patience)
+func (r *containerRun) await(ctx context.Context, wait func(context.Context) error) error {
+	within, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 
 	watched := make(chan error)
@@ -72,7 +72,7 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 		// A cancelled watch returns the error of its context, even if it has just seen a failure.
 		var seen error
 		_ = r.Watch(within, func(v api.View) error {
-			seen = r.newFailure(v)
+			seen = r.takeNewFailure(v)
 			return seen
 		})
 
@@ -86,7 +86,7 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 	failed, ok := errors.AsType[*recipeFailure](<-watched)
 	if !ok { // the watch may not have seen the latest state
 		v, _ := r.View(ctx) // if this fails, the result of wait decides
-		failed, ok = errors.AsType[*recipeFailure](r.newFailure(v))
+		failed, ok = errors.AsType[*recipeFailure](r.takeNewFailure(v))
 	}
 
 	switch {
@@ -94,7 +94,7 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 		failed.lines = r.lastOutput(ctx, failed)
 		return failed
 	case errors.Is(err, api.ErrStuck), errors.Is(err, context.DeadlineExceeded):
-		return r.stuck(ctx)
+		return r.stuckError(ctx)
 	}
 
 	return err
@@ -102,7 +102,7 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 
 // takeNewFailure returns the first failure of a software instance that has not been reported yet, and marks it as
 // reported. It returns nil if there is none.
-func (r *run) newFailure(v api.View) error {
+func (r *containerRun) takeNewFailure(v api.View) error {
 	for _, st := range v.App.Statuses {
 		f := st.Failure
 		if f == nil || st.Machine || !f.Time.After(r.reported[st.Path]) {
@@ -110,8 +110,8 @@ func (r *run) newFailure(v api.View) error {
 		}
 
 		r.reported[st.Path] = f.Time
-		if st.Job && strings.HasPrefix(st.Path, consumers+"/") {
-			r.reported[st.Path] = f.Time.Add(patience) // do not report the retries of this job
+		if st.Job && strings.HasPrefix(st.Path, consumerMachine+"/") {
+			r.reported[st.Path] = f.Time.Add(waitTimeout) // do not report the retries of this job
 		}
 
 		text := st.Path + ": " + f.String()
@@ -126,7 +126,7 @@ func (r *run) newFailure(v api.View) error {
 }
 
 // lastOutput returns the last lines that the failed recipe has printed.
-func (r *run) lastOutput(ctx context.Context, f *recipeFailure) []string {
+func (r *containerRun) lastOutput(ctx context.Context, f *recipeFailure) []string {
 	// the output is optional
 	lines, _ := client.Get(ctx, r.Client, api.GetOutput, api.OutputQuery{Path: f.path, Op: f.Operation})
 	if last := f.Cause.Output; last != "" &&
@@ -137,7 +137,7 @@ func (r *run) lastOutput(ctx context.Context, f *recipeFailure) []string {
 }
 
 // stuckError returns an error that says why each instance that is not started is blocked.
-func (r *run) stuck(ctx context.Context) error {
+func (r *containerRun) stuckError(ctx context.Context) error {
 	st, err := r.Status(ctx)
 	if err != nil {
 		return err

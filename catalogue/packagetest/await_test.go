@@ -22,7 +22,7 @@ func TestFailureSeenByACancelledWatch(t *testing.T) {
 	f := &lifecycle.Failure{Operation: "start", Time: time.Now()}
 	f.Cause.Output = "the note is lost"
 
-	view := api.View{App: api.App{Statuses: []manager.Status{{Path: consumers + "/read-4", Failure: f}}}}
+	view := api.View{App: api.App{Statuses: []manager.Status{{Path: consumerMachine + "/read-4", Failure: f}}}}
 	state := view.Since(api.View{})
 	update, err := json.Marshal(api.Update{State: &state})
 	if err != nil {
@@ -47,7 +47,10 @@ func TestFailureSeenByACancelledWatch(t *testing.T) {
 		return cmp.Or(ctx.Err(), err)
 	}
 
-	r := &run{Deployment: Deployment{Client: &client.Client{Transport: transport}}, reported: map[string]time.Time{}}
+	r := &containerRun{
+		Deployment: Deployment{Client: &client.Client{Transport: transport}},
+		reported:   map[string]time.Time{},
+	}
 	err = r.await(t.Context(), func(context.Context) error {
 		<-seen
 		return api.ErrStuck

@@ -27,7 +27,7 @@ const (
 const notApplicable = 77
 
 // containerRun is the part of a test that runs in containers.
-type run struct {
+type containerRun struct {
 	Deployment
 	app  *application
 	keep bool
@@ -41,33 +41,33 @@ type run struct {
 
 // runInContainers runs the steps that need machines. It then removes the machines, unless Options.Keep preserves them
 // after a failure.
-func (t *test) inContainers(ctx context.Context) error {
-	if err := errors.Join(t.app.useFreePorts(), t.app.leaveLab()); err != nil {
+func (t *test) runInContainers(ctx context.Context) error {
+	if err := errors.Join(t.app.useFreePorts(), t.app.disableLabMode()); err != nil {
 		return err
 	}
 
 	// the machines must also be removed after an interruption
-	always, disconnect := context.WithCancel(context.WithoutCancel(ctx))
+	cleanupCtx, disconnect := context.WithCancel(context.WithoutCancel(ctx))
 	defer disconnect()
 
-	d, err := t.Connect(always, t.app.dir)
+	d, err := t.Connect(cleanupCtx, t.app.dir)
 	if err != nil {
 		return err
 	}
 
-	r := &run{Deployment: d, app: t.app, keep: t.Keep, reported: map[string]time.Time{}}
+	r := &containerRun{Deployment: d, app: t.app, keep: t.Keep, reported: map[string]time.Time{}}
 	q := api.ManagerRequest{Choices: api.Choices{Recipes: api.Run, Machines: "containers"}}
-	if _, err = r.Manage(always, q, func(t i18n.Text) { ignore(t.String()) }); err == nil {
-		go r.events.follow(always, r.Client)
-		t.steps(ctx, r.steps()...)
+	if _, err = r.Manage(cleanupCtx, q, func(t i18n.Text) { ignore(t.String()) }); err == nil {
+		go r.events.follow(cleanupCtx, r.Client)
+		t.runSteps(ctx, r.steps()...)
 	}
 
-	t.Deployed = t.keeps()
+	t.Deployed = t.shouldKeep()
 	if t.Deployed {
 		return err
 	}
 
-	_, left := r.Remove(always, api.RemovalRequest{Volumes: true}, func(t i18n.Text) { ignore(t.String()) })
+	_, left := r.Remove(cleanupCtx, api.RemovalRequest{Volumes: true}, func(t i18n.Text) { ignore(t.String()) })
 	t.Deployed = left != nil && !errors.Is(left, api.ErrNoDeployment)
 	if t.Deployed {
 		return errors.Join(err, fmt.Errorf("remove the machines: %w", left))
@@ -78,23 +78,23 @@ func (t *test) inContainers(ctx context.Context) error {
 
 func ignore(string) {}
 
-func (r *run) steps() []step {
+func (r *containerRun) steps() []step {
 	return []step{
 		{name: "deploy", run: r.deploy},
-		{name: stepWrite, run: r.write},
-		{name: stepIntrude, run: r.intrude},
+		{name: stepWrite, run: r.writeToken},
+		{name: stepIntrude, run: r.checkIsolation},
 		{name: "machines", run: r.searchMachines},
-		{name: "restart", run: r.thenRead(r.restart)},
-		{name: "upgrade", run: r.thenRead(r.upgrade)},
-		{name: "loss", run: r.thenRead(r.loseMachine)},
+		{name: "restart", run: r.thenReadToken(r.restart)},
+		{name: "upgrade", run: r.thenReadToken(r.upgrade)},
+		{name: "loss", run: r.thenReadToken(r.loseMachine)},
 		{name: "undeploy", run: r.undeployCleanly},
-		{name: "repeat", run: r.repeat},
+		{name: "repeat", run: r.checkIdempotence},
 		{name: "logs", run: r.searchLogs, always: true},
 	}
 }
 
 // deploy is the step that deploys and starts the whole application.
-func (r *run) deploy(ctx context.Context) (string, error) {
+func (r *containerRun) deploy(ctx context.Context) (string, error) {
 	if err := r.apply(ctx); err != nil {
 		return "", err
 	}
@@ -103,7 +103,7 @@ func (r *run) deploy(ctx context.Context) (string, error) {
 }
 
 // apply brings the deployment in line with its files, and waits until everything is started.
-func (r *run) apply(ctx context.Context) error {
+func (r *containerRun) apply(ctx context.Context) error {
 	q := api.ApplyRequest{PlanQuery: api.PlanQuery{Restart: true}, Started: true}
 	p, err := client.Get(ctx, r.Client, api.GetPlan, q.PlanQuery)
 	if err != nil {
@@ -123,36 +123,36 @@ func (r *run) apply(ctx context.Context) error {
 }
 
 // writeToken is the step in which a consumer stores the token in the service.
-func (r *run) write(ctx context.Context) (string, error) {
-	err := r.job(ctx, writer, stepWrite)
+func (r *containerRun) writeToken(ctx context.Context) (string, error) {
+	err := r.runJob(ctx, writerType, stepWrite)
 	r.written = err == nil
 	return "a consumer can use it", err
 }
 
 // checkIsolation is the step that verifies that a second consumer cannot read the writer's data.
-func (r *run) intrude(ctx context.Context) (string, error) {
+func (r *containerRun) checkIsolation(ctx context.Context) (string, error) {
 	switch {
 	case r.app.example.Binding == "":
-		return "", skip("the package has no bindings")
+		return "", skipError("the package has no bindings")
 	case !r.written:
-		return "", skip("nothing was written")
+		return "", skipError("nothing was written")
 	}
-	return "another consumer cannot read those data", r.job(ctx, intruder, stepIntrude)
+	return "another consumer cannot read those data", r.runJob(ctx, intruderType, stepIntrude)
 }
 
 // thenReadToken returns a step that runs change, and then checks that the token is still there.
-func (r *run) thenRead(change func(context.Context) error) func(context.Context) (string, error) {
+func (r *containerRun) thenReadToken(change func(context.Context) error) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		if err := change(ctx); err != nil {
 			return "", err
 		}
-		return r.read(ctx)
+		return r.readToken(ctx)
 	}
 }
 
 // readToken checks that the writer can read its token. Without a volume, the data need not survive, so the job only
 // writes the token again.
-func (r *run) read(ctx context.Context) (string, error) {
+func (r *containerRun) readToken(ctx context.Context) (string, error) {
 	step := stepRead
 	seen := "the data are still there"
 	switch {
@@ -163,41 +163,41 @@ func (r *run) read(ctx context.Context) (string, error) {
 		seen = "a consumer can still use it"
 	}
 
-	err := r.job(ctx, writer, step)
-	if reason, ok := errors.AsType[skip](err); ok {
+	err := r.runJob(ctx, writerType, step)
+	if reason, ok := errors.AsType[skipError](err); ok {
 		return fmt.Sprintf("everything is started again; no %s: %s", step, reason), nil
 	}
 
-	if _, lost := errors.AsType[harmless](err); lost && step == stepRead && !r.keep {
-		r.written = r.job(ctx, writer, stepWrite) == nil // so that the next step fails only for its own reason
+	if _, lost := errors.AsType[nonFatalError](err); lost && step == stepRead && !r.keep {
+		r.written = r.runJob(ctx, writerType, stepWrite) == nil // so that the next step fails only for its own reason
 	}
 
 	return seen, err
 }
 
 // restart stops all software and starts it again.
-func (r *run) restart(ctx context.Context) error {
-	if err := r.reach(ctx, manager.StopAll{}, func(st manager.Status) bool {
+func (r *containerRun) restart(ctx context.Context) error {
+	if err := r.operateUntil(ctx, manager.StopAll{}, func(st manager.Status) bool {
 		return st.Machine || st.State == lifecycle.DeployedStopped
 	}); err != nil {
 		return err
 	}
-	return r.start(ctx, manager.DeployAndStart{})
+	return r.operateUntilStarted(ctx, manager.DeployAndStart{})
 }
 
 // upgrade deploys a new version of the package in which every recipe has a harmless change.
-func (r *run) upgrade(ctx context.Context) error {
-	if err := r.app.upgrade(ctx, changedRecipes(r.app.p)); err != nil {
+func (r *containerRun) upgrade(ctx context.Context) error {
+	if err := r.app.upgrade(ctx, changedRecipes(r.app.pkg)); err != nil {
 		return err
 	}
 	return r.apply(ctx)
 }
 
 // loseMachine destroys the machine of the example without running any recipe, and replaces it as @repair does.
-func (r *run) loseMachine(ctx context.Context) error {
+func (r *containerRun) loseMachine(ctx context.Context) error {
 	machine := r.app.example.Machine
 	if machine == "" {
-		return skip("the package has no machine")
+		return skipError("the package has no machine")
 	}
 
 	lose := api.FaultRequest{Fault: fault.Destroy{Machine: machine}.Fault()}
@@ -205,20 +205,20 @@ func (r *run) loseMachine(ctx context.Context) error {
 		return err
 	}
 
-	if err := r.reach(ctx, manager.UndeployAll{Path: machine, Now: true}, undeployed(machine)); err != nil {
+	if err := r.operateUntil(ctx, manager.UndeployAll{Path: machine, Now: true}, undeployed(machine)); err != nil {
 		return err
 	}
 
-	return r.start(ctx, manager.DeployAndStart{Path: machine})
+	return r.operateUntilStarted(ctx, manager.DeployAndStart{Path: machine})
 }
 
 // undeploy undeploys all software. Children go first, because undeploying a parent would skip the recipes of its
 // children (LC-23).
-func (r *run) undeploy(ctx context.Context) error {
+func (r *containerRun) undeploy(ctx context.Context) error {
 	v, err := r.View(ctx)
 	for i := len(v.App.Statuses) - 1; i >= 0 && err == nil; i-- {
 		if st := v.App.Statuses[i]; !st.Machine {
-			err = r.reach(ctx, manager.Request{Path: st.Path, State: lifecycle.NotDeployed}, undeployed(st.Path))
+			err = r.operateUntil(ctx, manager.Request{Path: st.Path, State: lifecycle.NotDeployed}, undeployed(st.Path))
 		}
 	}
 	return err
@@ -230,22 +230,22 @@ func undeployed(path string) func(manager.Status) bool {
 }
 
 // undeployCleanly is the step that undeploys all software and verifies that no process is left on the machines.
-func (r *run) undeployCleanly(ctx context.Context) (string, error) {
+func (r *containerRun) undeployCleanly(ctx context.Context) (string, error) {
 	if err := r.undeploy(ctx); err != nil {
 		return "", err
 	}
 
-	left, err := r.onMachines(ctx, listProcesses, "")
+	left, err := r.runOnMachines(ctx, listProcesses, "")
 	if err == nil && len(left) > 0 {
-		err = harmless{&failure{"processes are left", left}}
+		err = nonFatalError{&failure{"processes are left", left}}
 	}
 
 	return "no process is left", err
 }
 
 // checkIdempotence is the step that deploys and undeploys the software again, running each script twice.
-func (r *run) repeat(ctx context.Context) (string, error) {
-	files, count := repeatedScripts(r.app.p)
+func (r *containerRun) checkIdempotence(ctx context.Context) (string, error) {
+	files, count := repeatedScripts(r.app.pkg)
 	if err := r.app.upgrade(ctx, files); err != nil {
 		return "", err
 	}
@@ -254,7 +254,7 @@ func (r *run) repeat(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	seen, err := r.read(ctx)
+	seen, err := r.readToken(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -267,9 +267,9 @@ func (r *run) repeat(ctx context.Context) (string, error) {
 }
 
 // runJob runs one step of the test job as a new instance of consumer, and then removes that instance.
-func (r *run) job(ctx context.Context, consumer, step string) error {
+func (r *containerRun) runJob(ctx context.Context, consumer, step string) error {
 	if !r.app.hasTests() {
-		return skip("the package has no " + testsGraph)
+		return skipError("the package has no " + testsGraph)
 	}
 
 	r.jobs++
@@ -279,31 +279,34 @@ func (r *run) job(ctx context.Context, consumer, step string) error {
 		Overrides: []model.Override{{Name: consumer + ".step", Value: step}},
 	}
 
-	path := consumers + "/" + i.Name
+	path := consumerMachine + "/" + i.Name
 
-	if err := r.Operate(ctx, manager.Add{Parent: consumers, Instance: i}); err != nil {
+	if err := r.Operate(ctx, manager.Add{Parent: consumerMachine, Instance: i}); err != nil {
 		return err
 	}
 
-	result := r.start(ctx, manager.Request{Path: path, State: lifecycle.DeployedStarted})
+	result := r.operateUntilStarted(ctx, manager.Request{Path: path, State: lifecycle.DeployedStarted})
 	f, ok := errors.AsType[*recipeFailure](result)
 	switch {
 	case ok && f.path == path && f.ExitCode == notApplicable:
-		result = skip(strings.TrimSpace(f.Cause.Output))
+		result = skipError(strings.TrimSpace(f.Cause.Output))
 	case ok && f.path == path:
 		f.text = step + " failed: " + f.Message
-		if result = (harmless{result}); r.keep {
+		if result = (nonFatalError{result}); r.keep {
 			return result
 		}
 	case result != nil:
 		return result
 	}
 
-	if err := r.reach(ctx, manager.Request{Path: path, State: lifecycle.NotDeployed}, undeployed(path)); err != nil {
+	if err := r.operateUntil(ctx, manager.Request{
+		Path:  path,
+		State: lifecycle.NotDeployed,
+	}, undeployed(path)); err != nil {
 		return err
 	}
 
-	if err := r.reach(ctx, manager.Remove{Path: path},
+	if err := r.operateUntil(ctx, manager.Remove{Path: path},
 		func(st manager.Status) bool { return st.Path != path }); err != nil {
 		return err
 	}

@@ -69,14 +69,14 @@ type step struct {
 }
 
 // nonFatalError is the failure of a step after which the following steps can still run.
-type harmless struct{ error }
+type nonFatalError struct{ error }
 
-func (h harmless) Unwrap() error { return h.error }
+func (h nonFatalError) Unwrap() error { return h.error }
 
 // skipError is returned by a step that does not apply. Its text is the reason.
-type skip string
+type skipError string
 
-func (s skip) Error() string { return string(s) }
+func (s skipError) Error() string { return string(s) }
 
 // failure is an error with lines of output.
 type failure struct {
@@ -103,12 +103,12 @@ func Run(ctx context.Context, p *catalogue.Package, o Options) (_ Summary, err e
 	}
 
 	t := &test{Options: o, app: newApplication(p, root)}
-	t.steps(ctx, step{name: "check", run: t.app.check}, step{name: "simulate", run: t.app.simulate})
+	t.runSteps(ctx, step{name: "check", run: t.app.createAndCheck}, step{name: "simulate", run: t.app.simulate})
 	if o.Connect != nil && !t.blocked && ctx.Err() == nil {
-		err = t.inContainers(ctx)
+		err = t.runInContainers(ctx)
 	}
 
-	if t.keeps() || t.Deployed { // roboconf down needs the folder to find the volumes
+	if t.shouldKeep() || t.Deployed { // roboconf down needs the folder to find the volumes
 		t.Kept = t.app.dir
 	} else {
 		err = errors.Join(err, os.RemoveAll(root))
@@ -124,24 +124,24 @@ func Run(ctx context.Context, p *catalogue.Package, o Options) (_ Summary, err e
 // WriteApplication writes the application that tests a package into a folder of root, and returns that folder.
 func WriteApplication(ctx context.Context, p *catalogue.Package, root string) (dir string, err error) {
 	a := newApplication(p, root)
-	if _, err := a.check(ctx); err != nil {
+	if _, err := a.createAndCheck(ctx); err != nil {
 		return "", fmt.Errorf("write the application for %s: %w", p.Name, err)
 	}
 	return a.dir, nil
 }
 
 // shouldKeep reports whether a step has failed and Options.Keep asks to preserve the application.
-func (t *test) keeps() bool { return t.Keep && len(t.Failed) > 0 }
+func (t *test) shouldKeep() bool { return t.Keep && len(t.Failed) > 0 }
 
 // runSteps runs steps in order and reports the result of each. After a blocking failure, the remaining steps are
 // reported as skipped.
-func (t *test) steps(ctx context.Context, steps ...step) {
+func (t *test) runSteps(ctx context.Context, steps ...step) {
 	for _, s := range steps {
 		if ctx.Err() != nil {
 			return
 		}
 
-		if (t.blocked && !s.always) || t.keeps() {
+		if (t.blocked && !s.always) || t.shouldKeep() {
 			t.Report(Result{Step: s.name, Outcome: Skipped, Text: t.Failed[len(t.Failed)-1] + " failed"})
 			continue
 		}
@@ -158,7 +158,7 @@ func (t *test) steps(ctx context.Context, steps ...step) {
 		r.Duration = time.Since(begun)
 
 		if r.Outcome == Failed {
-			_, goesOn := errors.AsType[harmless](err)
+			_, goesOn := errors.AsType[nonFatalError](err)
 			t.Failed = append(t.Failed, s.name)
 			t.blocked = t.blocked || !goesOn
 		}
@@ -176,7 +176,7 @@ func resultOf(text string, err error) Result {
 		r.Outcome = Failed
 	}
 
-	if _, ok := errors.AsType[skip](err); ok {
+	if _, ok := errors.AsType[skipError](err); ok {
 		r.Outcome = Skipped
 	}
 

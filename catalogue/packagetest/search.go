@@ -32,7 +32,7 @@ const masked = "********"
 
 // runOnMachines runs a script on each machine, and returns the lines that it prints, each prefixed with the path of the
 // machine.
-func (r *run) onMachines(ctx context.Context, script, input string) (lines []string, err error) {
+func (r *containerRun) runOnMachines(ctx context.Context, script, input string) (lines []string, err error) {
 	v, err := r.View(ctx)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (r *run) onMachines(ctx context.Context, script, input string) (lines []str
 }
 
 // passwords returns the generated passwords, keyed by a readable name. It returns a skipError if there are none.
-func (r *run) passwords(ctx context.Context) (map[string]string, error) {
+func (r *containerRun) passwords(ctx context.Context) (map[string]string, error) {
 	list, err := client.Get(ctx, r.Client, api.GetGenerated, api.None{})
 	all := map[string]string{}
 	for _, s := range list {
@@ -73,7 +73,7 @@ func (r *run) passwords(ctx context.Context) (map[string]string, error) {
 	}
 
 	if err == nil && len(all) == 0 {
-		err = skip("no password was generated")
+		err = skipError("no password was generated")
 	}
 
 	return all, err
@@ -81,15 +81,15 @@ func (r *run) passwords(ctx context.Context) (map[string]string, error) {
 
 // searchMachines is the step that looks for passwords in the logs of the machines, and in places that every account can
 // read.
-func (r *run) searchMachines(ctx context.Context) (string, error) {
+func (r *containerRun) searchMachines(ctx context.Context) (string, error) {
 	passwords, err := r.passwords(ctx)
 	if err != nil {
 		return "", err
 	}
 
-	found, err := r.onMachines(ctx, findPasswords, strings.Join(slices.Collect(maps.Values(passwords)), "\n")+"\n")
+	found, err := r.runOnMachines(ctx, findPasswords, strings.Join(slices.Collect(maps.Values(passwords)), "\n")+"\n")
 	if err == nil && len(found) > 0 {
-		err = harmless{&failure{"a password is in a log, or each account can read it", found}}
+		err = nonFatalError{&failure{"a password is in a log, or each account can read it", found}}
 	}
 
 	return "no password is in arguments, readable files or logs", err
@@ -97,7 +97,7 @@ func (r *run) searchMachines(ctx context.Context) (string, error) {
 
 // searchLogs is the step that looks for passwords in everything that the manager reports and stores. Agents mask the
 // passwords that they know, so a mask in the output reveals a recipe that prints a password.
-func (r *run) searchLogs(ctx context.Context) (string, error) {
+func (r *containerRun) searchLogs(ctx context.Context) (string, error) {
 	passwords, err := r.passwords(ctx)
 	if err != nil {
 		return "", err
@@ -115,7 +115,7 @@ func (r *run) searchLogs(ctx context.Context) (string, error) {
 		}
 	}
 
-	texts, err := r.records(ctx)
+	texts, err := r.collectRecords(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -142,7 +142,7 @@ func printsPassword(line string) bool {
 }
 
 // collectRecords returns the responses of the manager and the files of the deployment, keyed by a readable name.
-func (r *run) records(ctx context.Context) (map[string][]byte, error) {
+func (r *containerRun) collectRecords(ctx context.Context) (map[string][]byte, error) {
 	status, err1 := r.Status(ctx)
 	view, err2 := r.View(ctx)
 	history, err3 := client.List(ctx, r.Client, api.GetHistory, api.HistoryQuery{})

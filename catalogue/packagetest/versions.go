@@ -19,19 +19,19 @@ import (
 
 // upgrade replaces the package of the application by the next version, which has the given files.
 func (a *application) upgrade(ctx context.Context, files fstest.MapFS) error {
-	next := a.p.Version
+	next := a.pkg.Version
 	next.Patch += a.versions
-	text := a.p.Text(packages.ManifestFile)
+	text := a.pkg.Text(packages.ManifestFile)
 	e, _ := properties.Parse(text).Find("version") // the package was read
 
 	text = text[:e.ValueSpan.Start] + next.String() + text[e.ValueSpan.End:]
 	files[packages.ManifestFile] = &fstest.MapFile{Data: []byte(text)}
-	ref, err := a.publish(files)
+	ref, err := a.writeVersion(files)
 	if err != nil {
 		return err
 	}
 
-	return a.change(ctx, func(d *edit.Draft) error { return d.Upgrade(ctx, []catalogue.Ref{ref}) })
+	return a.applyChange(ctx, func(d *edit.Draft) error { return d.Upgrade(ctx, []catalogue.Ref{ref}) })
 }
 
 // changedRecipes returns the files of a package with a harmless change in each recipe and each installer. An upgrade to
@@ -57,7 +57,7 @@ var operationScript = regexp.MustCompile(`^graph/[^/]+/scripts/(deploy|start|upd
 const oncePrefix = "once-"
 
 // runTwiceScript is a script that runs the original script in its folder twice.
-const twice = `#!/bin/sh
+const runTwiceScript = `#!/bin/sh
 script=${0%%/*}/%s
 "$script" || exit
 "$script" || { code=$?; echo %s fails when it runs a second time >&2; exit $code; }
@@ -74,7 +74,7 @@ func repeatedScripts(p *catalogue.Package) (files fstest.MapFS, count int) {
 
 		once := oncePrefix + path.Base(name)
 		files[path.Join(path.Dir(name), once)] = f
-		script := fmt.Sprintf(twice, shellword.Join(once), shellword.Join(path.Base(name)))
+		script := fmt.Sprintf(runTwiceScript, shellword.Join(once), shellword.Join(path.Base(name)))
 		files[name] = &fstest.MapFile{Data: []byte(script), Mode: 0o755}
 		count++
 	}
