@@ -23,19 +23,23 @@ type Check struct {
 	Line string
 	form *form
 	args []string
-	once bool // it stays true, see Exercise.Reach
+	// once is set for a line that begins with "once". Such a check stays met after it has been true; see
+	// Exercise.Reach.
+	once bool
 }
 
-// form is the syntax of a check. Words in capitals are placeholders.
+// checkForm defines one kind of check: its syntax, its description and how it is evaluated. The words in capitals in
+// pattern are placeholders.
 type form struct {
 	pattern string
-	// means describes the check; each %s is a placeholder, in the order of the pattern.
+	// description describes the check to the student. Each %s stands for a placeholder, in the order of the pattern.
 	means i18n.Text
+	// evaluate reports whether the check is met. args holds the values of the placeholders.
 	holds func(n Now, args []string) bool
 	needs evidence
 }
 
-// evidence is what a check looks at.
+// evidence is the kind of information that a check needs in order to be evaluated.
 type evidence uint8
 
 const (
@@ -48,7 +52,7 @@ const (
 // Form documents the syntax of a check.
 type Form struct{ Pattern, Meaning string }
 
-// Forms returns all kinds of checks.
+// Forms returns the syntax and the English meaning of all kinds of checks.
 func Forms() []Form {
 	var out []Form
 	for _, f := range forms() {
@@ -64,7 +68,7 @@ func Forms() []Form {
 	return out
 }
 
-// forms returns all kinds of checks: first those of the model, then those of the run.
+// allCheckForms returns all kinds of checks: first the checks of the model, and then the checks of a run.
 func forms() []form {
 	return slices.Concat([]form{
 		{"component NAME", "there is a component %s", isComponent, onlyFiles},
@@ -91,6 +95,7 @@ func forms() []form {
 	}, runForms(), realForms())
 }
 
+// runForms returns the kinds of checks that need a run, either simulated or real.
 func runForms() []form {
 	return []form{
 		{"all started", "everything is started", allStarted, anyRun},
@@ -112,7 +117,7 @@ func runForms() []form {
 // isHole reports whether a word of a pattern is a placeholder.
 func isHole(word string) bool { return strings.ToUpper(word) == word }
 
-// ParseCheck parses a line. Names with spaces must be quoted.
+// ParseCheck parses a line that states a check. Names with spaces must be quoted.
 func ParseCheck(line string) (Check, error) {
 	words, err := split(line)
 	if err != nil {
@@ -120,7 +125,8 @@ func ParseCheck(line string) (Check, error) {
 	}
 
 	c, err := parseWords(line, words)
-	if err != nil && len(words) > 1 && words[0] == "once" { // a component may have that name
+	// the first attempt allows for a component that is named "once"
+	if err != nil && len(words) > 1 && words[0] == "once" {
 		c, err = parseWords(line, words[1:])
 		c.once = true
 	}
@@ -128,6 +134,7 @@ func ParseCheck(line string) (Check, error) {
 	return c, err
 }
 
+// parseWords returns the check of the first form that the words match.
 func parseWords(line string, words []string) (Check, error) {
 	var problem error
 	for _, f := range forms() {
@@ -148,7 +155,8 @@ func parseWords(line string, words []string) (Check, error) {
 	return Check{}, unknown(line, words)
 }
 
-// unknown returns an error with similar forms.
+// unknownCheckError returns the error for a line that matches no form. It suggests a similar keyword, or lists all
+// forms.
 func unknown(line string, words []string) error {
 	var keywords, patterns []string
 	for _, f := range forms() {
@@ -169,7 +177,7 @@ func unknown(line string, words []string) error {
 	return i18n.Errorf("%q is not a check: use one of %s", line, strings.Join(patterns, "; "))
 }
 
-// split splits a line into words, and respects quotes.
+// splitQuoted splits a line into words. Text in double quotes counts as one word.
 func split(line string) (words []string, err error) {
 	for i, part := range strings.Split(line, `"`) {
 		if i%2 == 1 {
@@ -186,7 +194,8 @@ func split(line string) (words []string, err error) {
 	return words, nil
 }
 
-// match returns the arguments for the placeholders; none if the line has another form.
+// match returns the words that fill the placeholders of the form. If the words do not have this form, it returns nil
+// and errors.ErrUnsupported. If only an argument is invalid, it returns both the arguments and an error.
 func (f form) match(words []string) (args []string, err error) {
 	pattern := strings.Fields(f.pattern)
 	if last := len(pattern) - 1; pattern[last] == "FAULT" && len(words) > len(pattern) {
@@ -218,7 +227,7 @@ func (f form) match(words []string) (args []string, err error) {
 	return args, err
 }
 
-// fits checks the type of an argument.
+// validateArgument returns an error if word is not a valid value for the given placeholder.
 func fits(hole, word string) error {
 	switch hole {
 	case "N":
@@ -250,7 +259,7 @@ func fits(hole, word string) error {
 	return nil
 }
 
-// stateOf parses the name of a state, with hyphens for spaces.
+// parseState parses the name of a lifecycle state, written with hyphens instead of spaces.
 func stateOf(word string) (lifecycle.State, error) {
 	var words []string
 	for _, s := range lifecycle.States() {
@@ -264,7 +273,7 @@ func stateOf(word string) (lifecycle.State, error) {
 	return 0, i18n.Errorf("%q is not a state: use one of %s", word, strings.Join(words, ", "))
 }
 
-// In describes the check in a language.
+// In returns the description of the check in the given language.
 func (c Check) In(lang diag.Language) string {
 	var args []any
 	for i, hole := range c.holes() {
@@ -286,7 +295,7 @@ func (c Check) In(lang diag.Language) string {
 // Running reports whether the check needs a run.
 func (c Check) Running() bool { return c.form.needs >= anyRun }
 
-// Holds reports whether the application meets the check.
+// Holds reports whether the check is met in the state n. It is false if n lacks the information that the check needs.
 func (c Check) Holds(n Now) bool {
 	switch needs := c.form.needs; {
 	case c.once && slices.Contains(n.Reached, c.Line):
@@ -300,7 +309,7 @@ func (c Check) Holds(n Now) bool {
 	return c.form.holds(n, c.args)
 }
 
-// Reach returns Now.Reached with the lines "once" that have become true.
+// Reach returns n.Reached, extended by the "once" checks that are met now.
 func (e *Exercise) Reach(n Now) []string {
 	reached := slices.Clip(n.Reached)
 	for _, c := range e.conditions() {
@@ -311,12 +320,12 @@ func (e *Exercise) Reach(n Now) []string {
 	return reached
 }
 
-// NeedsWeakPoints reports whether a condition looks at Now.Weak.
+// NeedsWeakPoints reports whether any check of the exercise or of its steps needs Now.Weak.
 func (e *Exercise) NeedsWeakPoints() bool {
 	return slices.ContainsFunc(e.conditions(), func(c Check) bool { return c.form.needs == weakPoints })
 }
 
-// holes returns the placeholders, in the order of the arguments.
+// placeholders returns the placeholders of the check's form, in the order of the arguments.
 func (c Check) holes() []string {
 	return slices.DeleteFunc(strings.Fields(c.form.pattern), func(w string) bool { return !isHole(w) })
 }
@@ -324,7 +333,7 @@ func (c Check) holes() []string {
 // component returns a component by name.
 func (n Now) component(name string) *model.Component { return n.Model.App.Graph.Component(name) }
 
-// faultOf returns a fault as a trace has it.
+// faultText returns the description that a trace uses for the fault in line.
 func faultOf(line string) i18n.Text {
 	f, err := fault.Read(line)
 	if err != nil {

@@ -28,11 +28,12 @@ type Exercise struct {
 	Texts map[diag.Language]Text
 	// Checks are the conditions that must all be met at the same time.
 	Checks []Check
-	// Steps tell which items of the task are done, in order; nil if that is not known.
+	// Steps are the conditions that show which items of the task are done, in order. It is nil if the exercise defines
+	// none.
 	Steps []Step
-	// Cues are the panes that the items of the task speak of, in order.
+	// Cues are the panes that the items of the task refer to, in order.
 	Cues []Cue
-	// Page is the path of the page that is requested from a real run; "" for its first page.
+	// Page is the path of the web page that is requested from a real run. It is empty for the home page.
 	Page string
 	// Start is the initial project. Solution is the complete solved project.
 	Start, Solution Project
@@ -40,18 +41,19 @@ type Exercise struct {
 	Changed []string
 	// Added are the built-in packages that the solution adds.
 	Added []string
-	// Release is set if the solution is applied to the running start. Story begins with that rollout.
+	// Release is set if the solution is rolled out over the running initial project. Story then begins with that
+	// rollout.
 	Release bool
 	// Engine is set if the exercise runs containers, so that it needs Docker or Podman.
 	Engine bool
-	// Story contains the steps of the solution in a run; nil if none are needed.
+	// Story contains the steps that the solution performs in a run. It is nil if none are needed.
 	Story *scenario.Story
 }
 
 // Text is the text of an exercise in one language, in Markdown except for the title.
 type Text struct {
 	Title, Body string
-	// Hints are the hints, each with more help than the one before.
+	// Hints are the hints, each of which gives more help than the previous one.
 	Hints [Hints]string
 	// After is shown when the exercise is solved.
 	After string
@@ -60,7 +62,7 @@ type Text struct {
 // Hints is the number of hints of each exercise.
 const Hints = 3
 
-// In returns the text in a language.
+// In returns the text of the exercise in the given language.
 func (e *Exercise) In(lang diag.Language) Text { return e.Texts[lang] }
 
 // Course is a list of exercises.
@@ -70,7 +72,8 @@ type Course struct {
 	Exercises []*Exercise
 }
 
-// Find returns the index of an exercise by name, by number from 1, or by words of its name; -1 if there is none.
+// Find returns the index of the exercise that word identifies, or -1 if there is none. word can be the full name, the
+// name without its number, or the number, starting at 1.
 func (c *Course) Find(word string) int {
 	for i, e := range c.Exercises {
 		number, words, _ := strings.Cut(e.Name, "-")
@@ -98,11 +101,11 @@ func readOwn() (*Course, error) {
 	return Read("", folder)
 }
 
-// definition is the name of the file that defines an exercise.
+// definitionFile is the name of the file that defines an exercise.
 const definition = "exercise"
 
-// Read reads a folder with one exercise, or with several, sorted by name. The returned error joins an *Error for each
-// mistake.
+// Read reads a folder that contains one exercise, or one subfolder per exercise, sorted by name. The returned error
+// joins an *Error for each mistake.
 func Read(name string, folder fs.FS) (*Course, error) {
 	c := &Course{Name: name}
 

@@ -15,10 +15,10 @@ import (
 // Desk stores the user's work on exercises: a folder for each exercise, and a copy of the work before the last reset.
 type Desk struct {
 	Root     string        // the parent folder
-	Language diag.Language // of the comments in new folders
+	Language diag.Language // the language of the comments in new folders
 }
 
-// before is the suffix of the folder with the work before the last reset.
+// backupSuffix is the suffix of the folder that holds the work from before the last reset.
 const before = "~"
 
 // Dir returns the folder of an exercise, which may not exist.
@@ -47,7 +47,7 @@ func (d Desk) Reset(e *Exercise) (string, error) {
 	return dir, d.lay(e)
 }
 
-// ErrNotReset is the error of Back before the first Reset.
+// ErrNotReset is returned by Back if the exercise has never been reset.
 var ErrNotReset = i18n.Errorf("there is nothing to bring back: you have not begun again yet")
 
 // WasReset reports whether Reset has made a copy.
@@ -56,7 +56,7 @@ func (d Desk) WasReset(e *Exercise) bool {
 	return err == nil
 }
 
-// Back swaps the work with the copy that Reset made.
+// Back swaps the current work with the copy that Reset made, deletes the notes, and returns the folder of the exercise.
 func (d Desk) Back(e *Exercise) (string, error) {
 	dir := d.Dir(e)
 
@@ -83,8 +83,9 @@ func (d Desk) Back(e *Exercise) (string, error) {
 	return dir, nil
 }
 
-// mark returns the path of the file that marks a solved exercise. Its content is the version of the format, or
-// nothing if an earlier program wrote it. An exercise counts as solved if the file exists, in any version.
+// solvedMarkerPath returns the path of the file that marks an exercise as solved. The file contains the version of its
+// format, or is empty if an older version of roboconf wrote it. The exercise counts as solved if the file exists,
+// whatever its content.
 func (d Desk) mark(e *Exercise) string { return d.Dir(e) + ".solved" }
 
 // Solved reports whether the exercise was ever solved.
@@ -107,7 +108,7 @@ func (d Desk) Solve(e *Exercise) error {
 	return nil
 }
 
-// lay creates the folder of an exercise.
+// createFolder creates the folder of an exercise with its initial files.
 func (d Desk) lay(e *Exercise) error {
 	if err := os.MkdirAll(d.Root, 0o755); err != nil {
 		return i18n.Errorf("create the folder of the exercises: %w", err)
@@ -115,7 +116,7 @@ func (d Desk) lay(e *Exercise) error {
 	return Lay(d.Dir(e), translated(e.Start, d.Language))
 }
 
-// Lay creates a folder with files atomically.
+// Lay atomically creates the folder dir with the given files. It fails if dir already exists.
 func Lay(dir string, files Project) error {
 	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("create %s: it already exists", dir)
@@ -142,7 +143,7 @@ func Lay(dir string, files Project) error {
 	return nil
 }
 
-// write writes files into a folder, and rejects names outside of it. Scripts are executable.
+// writeFiles writes files into dir, and rejects names that lead outside of it. Scripts are made executable.
 func write(dir string, files Project) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

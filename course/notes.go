@@ -9,9 +9,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Notes are what is kept of an unfinished exercise besides its files. Beginning again drops them.
+// Notes are the saved state of an unfinished exercise, apart from its files. A reset deletes them.
 type Notes struct {
-	Reached []string `json:"reached,omitempty"` // see Now
+	Reached []string `json:"reached,omitempty"` // see Now.Reached
 	Skipped bool     `json:"skipped,omitempty"`
 }
 
@@ -24,7 +24,8 @@ const notesFormat = 1
 
 func (d Desk) notes(e *Exercise) string { return d.Dir(e) + ".notes" }
 
-// Notes returns the notes of an exercise. Damaged ones count as none, because doing the steps again restores them.
+// Notes returns the notes of an exercise. A damaged file counts as empty, because repeating the steps restores the
+// notes.
 func (d Desk) Notes(e *Exercise) (Notes, error) {
 	data, err := os.ReadFile(d.notes(e))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -41,7 +42,8 @@ func (d Desk) Notes(e *Exercise) (Notes, error) {
 	return stored.Notes, nil
 }
 
-// Note stores the notes of an exercise that was opened. It does not replace those of a newer program.
+// Note stores the notes of an exercise that has been opened. It refuses to overwrite notes that a newer version of
+// roboconf wrote.
 func (d Desk) Note(e *Exercise, n Notes) error {
 	data, _ := json.Marshal(storedNotes{notesFormat, n}) // plain values
 	_, err := d.Notes(e)
@@ -56,7 +58,7 @@ func (d Desk) Note(e *Exercise, n Notes) error {
 	return nil
 }
 
-// Label returns what a list says of an exercise; "" for nothing.
+// Label returns the status that a list shows next to the exercise, or "" if there is nothing to show.
 func (e *Exercise) Label(solved, skipped, noEngine bool) i18n.Text {
 	switch {
 	case solved:

@@ -16,30 +16,31 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
-// Now is the state of the application that checks are evaluated on.
+// Now is the current state of the application, against which checks are evaluated.
 type Now struct {
 	Model    *load.Result
 	Problems []diag.Problem
 	Run      *Run         // nil if nothing runs
-	Weak     *weak.Report // of these files in a lab; nil while that is not known
-	Reached  []string     // the lines "once" that have been true
+	Weak     *weak.Report // the weak points of these files in a lab; nil while they are unknown
+	Reached  []string     // the lines of the "once" checks that have been met
 }
 
-// Run is the state of a run.
+// Run is the state of a simulated or real run of the application.
 type Run struct {
 	Statuses []manager.Status
 	Rollout  manager.RolloutStatus
 	Rules    []manager.RuleStatus
 	Trace    *trace.Trace
-	Len      int   // number of relevant entries of the trace
-	Behind   bool  // the text has changed since the run got it, so the run does not prove anything about the text
-	Real     *Real // nil unless real recipes run in containers or in an environment
+	Len      int // number of relevant entries of the trace
+	// Behind is set if the files have changed since the run loaded them, so that the run proves nothing about them.
+	Behind bool
+	Real   *Real // nil unless real recipes run in containers or in an environment
 }
 
 func isComponent(n Now, a []string) bool { return n.component(a[0]) != nil }
 func isFacet(n Now, a []string) bool     { return n.Model.App.Graph.Facet(a[0]) != nil }
 
-// is reports whether a component is of a type, extends it, or has it as a facet.
+// hasType reports whether the component called name is the type kind, extends it, or has it as a facet.
 func (n Now) is(name, kind string) bool {
 	g := n.Model.App.Graph
 	c := g.Component(name)
@@ -48,15 +49,17 @@ func (n Now) is(name, kind string) bool {
 	return c != nil && ((super != nil && g.Extends(c, super)) || (facet != nil && g.HasFacet(c, facet)))
 }
 
+// checkIsSubtype reports whether the component a[0] extends the type a[1] or has it as a facet.
 func isKind(n Now, a []string) bool { return a[0] != a[1] && n.is(a[0], a[1]) }
 
+// checkMayContain reports whether the component a[0] can contain the component a[1].
 func mayHold(n Now, a []string) bool {
 	parent := n.component(a[0])
 	child := n.component(a[1])
 	return parent != nil && child != nil && n.Model.App.Graph.MayContain(parent, child)
 }
 
-// exports accepts the local name of a variable, or its full name.
+// checkExports reports whether the component a[0] exports the variable a[1], which may be a local name or a full name.
 func exports(n Now, a []string) bool {
 	c := n.component(a[0])
 	return c != nil && slices.ContainsFunc(n.Model.App.Graph.Exports(c), func(v model.Variable) bool {
@@ -65,7 +68,8 @@ func exports(n Now, a []string) bool {
 	})
 }
 
-// importing returns the import of a component that includes a variable; "MySQL.*" includes all variables.
+// findImport returns the import of a component that covers a variable. A wildcard such as "MySQL.*" covers all
+// variables with that prefix.
 func (n Now) importing(name, variable string) (found model.Import, ok bool) {
 	c := n.component(name)
 	if c == nil {
@@ -81,17 +85,20 @@ func (n Now) importing(name, variable string) (found model.Import, ok bool) {
 	return found, false
 }
 
+// checkImports reports whether the component a[0] imports the variable a[1].
 func imports(n Now, a []string) bool {
 	_, ok := n.importing(a[0], a[1])
 	return ok
 }
 
+// checkRequires reports whether the component a[0] has a mandatory import of the variable a[1].
 func needs(n Now, a []string) bool {
 	i, ok := n.importing(a[0], a[1])
 	return ok && !i.Optional
 }
 
-// ownsBinding requires that a component may import from exactly one instance of a type, whose "for" names only it.
+// checkOwnBinding reports whether the component a[0] may import from exactly one instance of the type a[1], and is the
+// only consumer that this instance names in "for".
 func ownsBinding(n Now, a []string) bool {
 	g := n.Model.App.Graph
 	offered := slices.DeleteFunc(n.of(a[1]), func(p string) bool {
@@ -102,12 +109,13 @@ func ownsBinding(n Now, a []string) bool {
 
 func isInstance(n Now, a []string) bool { return model.Find(n.Model.App.Instances, a[0]) != nil }
 
+// checkInstanceOf reports whether the instance at the path a[0] has the type a[1].
 func isOf(n Now, a []string) bool {
 	i := model.Find(n.Model.App.Instances, a[0])
 	return i != nil && n.is(i.Component, a[1])
 }
 
-// of returns the paths of all instances of a type.
+// instancesOf returns the paths of all instances of a type.
 func (n Now) of(kind string) (paths []string) {
 	for p, i := range model.Walk(n.Model.App.Instances) {
 		if n.is(i.Component, kind) {
@@ -117,6 +125,7 @@ func (n Now) of(kind string) (paths []string) {
 	return paths
 }
 
+// checkRunsOn reports whether the type a[0] has instances, and each of them is below an instance of the type a[1].
 func below(n Now, a []string) bool {
 	upper := n.of(a[1])
 	lower := n.of(a[0])
@@ -125,11 +134,13 @@ func below(n Now, a []string) bool {
 	})
 }
 
+// checkMinInstances reports whether there are at least a[0] instances of the type a[1].
 func atLeast(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[0])
 	return len(n.of(a[1])) >= want
 }
 
+// checkMinMachines reports whether the instances of the type a[0] are spread over at least a[1] machines.
 func onMachines(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[1])
 	machines := map[string]bool{}
@@ -143,7 +154,8 @@ func onMachines(n Now, a []string) bool {
 func adds(n Now, a []string) bool    { return n.grows(a[0], a[1]) > 0 }
 func removes(n Now, a []string) bool { return n.grows(a[0], a[1]) < 0 }
 
-// grows returns how many instances of a type a command adds; negative if it removes some, 0 if it has errors.
+// instanceDelta returns the number of instances of a type that the named command adds. The result is negative if the
+// command removes instances, and 0 if it is missing or has errors.
 func (n Now) grows(name, kind string) int {
 	file := n.Model.Files[path.Join(n.Model.Base, "commands", name+".commands")]
 	if file == nil {
@@ -183,6 +195,7 @@ func allStarted(n Now, _ []string) bool {
 	})
 }
 
+// checkInState reports whether the instance at the path a[0] is in the state a[1].
 func isIn(n Now, a []string) bool {
 	want, _ := stateOf(a[1])
 	return slices.ContainsFunc(n.Run.Statuses, func(s manager.Status) bool { return s.Path == a[0] && s.State == want })
@@ -197,6 +210,7 @@ func (r *Run) entries(yield func(trace.Entry) bool) {
 	}
 }
 
+// checkWasInState reports whether the instance at the path a[0] has entered the state a[1] at some point in the run.
 func wasIn(n Now, a []string) bool {
 	want, _ := stateOf(a[1])
 	for e := range n.Run.entries {
@@ -207,6 +221,7 @@ func wasIn(n Now, a []string) bool {
 	return false
 }
 
+// checkFaultInjected reports whether the fault a[0] has been injected during the run.
 func happened(n Now, a []string) bool {
 	for e := range n.Run.entries {
 		if e.Kind == trace.Fault && e.Words == faultOf(a[0]) {
@@ -216,7 +231,8 @@ func happened(n Now, a []string) bool {
 	return false
 }
 
-// survived requires that the instance was started during a fault, and never left this state since.
+// checkSurvived reports whether the instance at the path a[0] was started when a fault occurred, and has stayed started
+// since.
 func survived(n Now, a []string) bool {
 	started := false
 	broken := false
@@ -235,7 +251,8 @@ func survived(n Now, a []string) bool {
 	return broken && started
 }
 
-// recovered requires that the instance was started, then not started, then started again.
+// checkRecovered reports whether the instance at the path a[0] was started, then left that state, and is now started
+// again.
 func recovered(n Now, a []string) bool {
 	started := false
 	lost := false
@@ -250,7 +267,8 @@ func recovered(n Now, a []string) bool {
 	return started && lost
 }
 
-// ruleRan requires that a rule ran the command without an error. A rule that only observes runs nothing.
+// checkRuleRan reports whether a rule has run the command a[0] without an error. A rule that only observes runs
+// nothing.
 func ruleRan(n Now, a []string) bool {
 	for e := range n.Run.entries {
 		if !e.Problem && e.Run.Command == a[0] && e.Run.Origin == manager.FromRule.String() {
@@ -264,7 +282,7 @@ func ruleAccepted(n Now, a []string) bool {
 	return slices.ContainsFunc(n.Run.Rules, func(r manager.RuleStatus) bool { return r.Name == a[0] && r.Accepted })
 }
 
-// lost requires that so many machines were in the state PROBLEM at the same time.
+// checkMachinesLost reports whether at least a[0] machines were in the state PROBLEM at the same time.
 func lost(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[0])
 	silent := map[string]bool{}
@@ -283,9 +301,11 @@ func lost(n Now, a []string) bool {
 	return false
 }
 
+// checkMinStarted reports whether at least a[0] instances of the type a[1] are started, on parents that are started
+// too.
 func started(n Now, a []string) bool {
 	missing, _ := strconv.Atoi(a[0])
-	var silent []string // what is on a lost machine keeps its last state
+	var silent []string // the instances on a lost machine keep their last state
 	for _, s := range n.Run.Statuses {
 		switch {
 		case s.State != lifecycle.DeployedStarted || s.Unknown:
@@ -299,7 +319,8 @@ func started(n Now, a []string) bool {
 	return missing <= 0
 }
 
-// replaced requires that a machine did not answer, was created again without having come back, and is started.
+// checkMachineReplaced reports whether a machine stopped responding, was recreated without having come back, and is now
+// started.
 func replaced(n Now, _ []string) bool {
 	silent := map[string]bool{}
 	created := map[string]bool{}
@@ -320,7 +341,8 @@ func replaced(n Now, _ []string) bool {
 	})
 }
 
-// noWeakPoint requires that the service exists, and that no loss of one of its processes or machines does harm.
+// checkNoWeakPoint reports whether the service a[0] exists, and the application tolerates the loss of any one of its
+// processes or machines.
 func noWeakPoint(n Now, a []string) (exists bool) {
 	for _, l := range n.Weak.Losses {
 		if l.Kind != weak.Server && slices.Contains(l.Services, a[0]) {

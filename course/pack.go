@@ -44,15 +44,18 @@ func Open(path string) (*Course, error) {
 	return Read(name, files)
 }
 
-// The comment of a packed file contains the version of its format. Files of earlier programs have no comment.
+// The zip comment of a packed course is formatPrefix followed by formatVersion. Files from older versions of roboconf
+// have no comment.
 const (
 	family  = "roboconf exercises "
 	version = "1"
 )
 
-// public is a folder without what lies beside exercises: hidden entries such as .git and .env, and kits.
+// publicFS hides the top-level entries of a course folder that must not be packed: kits, and hidden entries such as
+// .git and .env.
 type public struct{ fs.FS }
 
+// ReadDir lists a folder without the hidden entries.
 func (p public) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(p.FS, name)
 	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
@@ -60,7 +63,7 @@ func (p public) ReadDir(name string) ([]fs.DirEntry, error) {
 	}), err
 }
 
-// Pack writes the files of a folder to one file. The output is reproducible.
+// Pack writes the files of a folder to a zip archive. The output is reproducible.
 func Pack(to io.Writer, folder fs.FS) error {
 	files, err := gather("", public{folder})
 	if err != nil {
@@ -133,7 +136,7 @@ func Unpack(packed []byte) (Project, error) {
 	return files, nil
 }
 
-// unzip reads one file, up to a maximum size.
+// unzip returns the content of one file, and fails if it has more than limit bytes.
 func unzip(f *zip.File, limit int64) (string, error) {
 	r, err := f.Open()
 	if err != nil {

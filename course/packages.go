@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// vendor copies a built-in package and those that it requires into a project, as roboconf add does.
+// vendorPackage copies a built-in package and its requirements into a project, as roboconf add does.
 func vendor(into Project, name string) error {
 	p, err := catalogue.Fetch(context.Background(), catalogue.Ref{Kind: catalogue.FromProgram, Location: name}, "")
 	if err != nil {

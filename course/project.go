@@ -10,10 +10,11 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// Practice is the name of the environment that an exercise can have on the engine of the student.
+// Practice is the name of the environment that an exercise can define on the student's container engine.
 const Practice = "practice"
 
-// inModel returns the name of a file of the model in a project. In the shape of roboconf init, that has its own folder.
+// modelPath returns the path within a project of a file of the model. In a project that roboconf init created, the
+// model is in a subfolder.
 func inModel(p Project, name string) string {
 	const folder, descriptor = "roboconf", "descriptor/application.properties"
 	if p[descriptor] == "" && p[folder+"/"+descriptor] != "" {
@@ -28,8 +29,8 @@ func Model(p Project) fs.FS {
 	return files
 }
 
-// translated returns a project with our comments in a language. Packages stay, because they have checksums, and so do
-// the sources of images, because a kit has those images.
+// translateComments returns a copy of a project with its comments translated into lang. Packages are not translated,
+// because they have checksums. Neither are the sources of images, because a kit contains those images.
 func translated(p Project, lang diag.Language) Project {
 	edited := regexp.MustCompile(`^(roboconf/)?(README.md|graph/[^/]+(/[^/]+)?|` +
 		`(descriptor|instances|commands|rules.autonomic|probes|scenarios|\.roboconf)/[^/]+)$`)
@@ -44,7 +45,7 @@ func translated(p Project, lang diag.Language) Project {
 	return out
 }
 
-// addPractice adds the settings of roboconf env add --on docker, except for files that the project has.
+// addPracticeEnvironment adds to p the files that roboconf env add --on docker would write, unless p already has them.
 func addPractice(p Project) {
 	add := func(name, text string) {
 		name = inModel(p, name)

@@ -28,8 +28,8 @@ func (e *Exercise) Open(n Now) (open []Check) {
 	return open
 }
 
-// Prove checks the exercise with several seeds: the start must not be solved, and the solution must be. The error
-// describes what the author must change. It starts no container, see Untried.
+// Prove verifies that the initial project does not pass the checks, and that the solution passes them with several
+// simulation seeds. The error describes what the author must change. Prove starts no container; see Untried.
 func (e *Exercise) Prove(lang diag.Language) error {
 	var problems mistakes
 	now, _ := e.try(e.Start, nil, 0)
@@ -62,7 +62,7 @@ func (e *Exercise) Prove(lang diag.Language) error {
 	return problems.err()
 }
 
-// canTry reports whether Prove evaluates a check.
+// canProve reports whether Prove can evaluate a check without a real run.
 func (e *Exercise) canTry(c Check) bool {
 	return !e.Engine || !c.Running() || (c.form.needs == anyRun && e.Story != nil)
 }
@@ -77,7 +77,8 @@ func (e *Exercise) Untried() (lines []string) {
 	return lines
 }
 
-// canRun checks what the files tell of a real run: the solution has no error, and has what the conditions name.
+// checkRunnable verifies what can be known about a real run from the files alone: the solution has no errors, and has
+// every component, service and environment that the checks name.
 func (e *Exercise) canRun(n Now, lang diag.Language) error {
 	var problems mistakes
 
@@ -105,7 +106,7 @@ func (e *Exercise) canRun(n Now, lang diag.Language) error {
 	return problems.err()
 }
 
-// firstError returns the first severe finding as the end of a sentence; "" if there is none.
+// firstError returns the first severe problem as a suffix for a message, or "" if there is none.
 func firstError(n Now, lang diag.Language) i18n.Text {
 	for _, p := range n.Problems {
 		if p.Level() == diag.Severe {
@@ -115,7 +116,8 @@ func firstError(n Now, lang diag.Language) i18n.Text {
 	return ""
 }
 
-// explainUnmet explains why the solution does not meet a check, if there is another cause.
+// explainUnmet returns a suffix for a message that says why the solution fails a check: an error in its files, or a
+// missing story. It returns "" if neither applies.
 func (e *Exercise) explainUnmet(c Check, n Now, lang diag.Language) i18n.Text {
 	if first := firstError(n, lang); first != "" {
 		return first
@@ -128,7 +130,8 @@ func (e *Exercise) explainUnmet(c Check, n Now, lang diag.Language) i18n.Text {
 	return ""
 }
 
-// try loads a project, and simulates it if there is a story. It returns the failed expectations of the story.
+// evaluateProject loads a project, analyses its weak points if a check needs them, and simulates the story if there is
+// one. It returns the resulting state, and the failures of the analysis or of the story.
 func (e *Exercise) try(p Project, story *scenario.Story, seed uint64) (now Now, failed []i18n.Text) {
 	result, problems := check.Dir(Model(p), load.Options{})
 	now = Now{Model: result, Problems: problems}
@@ -163,7 +166,8 @@ func (e *Exercise) try(p Project, story *scenario.Story, seed uint64) (now Now, 
 	return now, failed
 }
 
-// Shown returns the solution as text: the changed files, then the steps in the run.
+// Shown returns the solution as text for the student: the added packages, the changed files, and then the steps of the
+// run.
 func (e *Exercise) Shown(lang diag.Language) string {
 	var b strings.Builder
 	for _, name := range e.Added {

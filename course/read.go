@@ -25,7 +25,7 @@ type Error struct {
 // Error returns file:line and the message.
 func (e *Error) Error() string { return e.Words().String() }
 
-// Words is Error as a text that can be translated.
+// Words returns the error message as a translatable text.
 func (e *Error) Words() i18n.Text {
 	if e.Line == 0 {
 		return i18n.Textf("%s: %s", e.File, e.Message)
@@ -33,7 +33,7 @@ func (e *Error) Words() i18n.Text {
 	return i18n.Textf("%s:%d: %s", e.File, e.Line, e.Message)
 }
 
-// mistakes collects errors, so that the author sees all of them at once.
+// errorList collects errors, so that the author sees all of them at once.
 type mistakes []error
 
 func (m *mistakes) join(err error) {
@@ -54,19 +54,20 @@ var languages = []struct {
 	file string
 }{{diag.English, "en.md"}, {diag.French, "fr.md"}}
 
-// reader reads one exercise.
+// exerciseReader reads the folder of one exercise, and collects the mistakes in it.
 type reader struct {
 	mistakes
 	before []*Exercise // earlier exercises of the course
 	folder fs.FS
-	place  string // prefix of the names of files in errors
+	place  string // the prefix of file names in errors
 	*Exercise
 
-	packages []string // those that the start gets
-	practice bool     // it also gets the practice destination
+	packages []string // the packages to add to the initial project
+	practice bool     // whether the initial project gets the practice environment
 }
 
-// readExercise reads a folder. The exercise is never nil; invalid parts are left out.
+// readExercise reads the folder of an exercise. The returned exercise is never nil, but lacks the parts that are
+// invalid.
 func readExercise(place, name string, folder fs.FS, before []*Exercise) (*Exercise, error) {
 	r := &reader{
 		before:   before,
@@ -96,7 +97,8 @@ func readExercise(place, name string, folder fs.FS, before []*Exercise) (*Exerci
 	return r.Exercise, r.err()
 }
 
-// text reads a required file; what describes its purpose.
+// readRequired returns the text of a required file. If the file cannot be read, it records an error that mentions
+// purpose, and returns false.
 func (r *reader) text(file string, what i18n.Text) (string, bool) {
 	text, _, err := textfile.Read(r.folder, file)
 	if err != nil {
@@ -112,7 +114,8 @@ const (
 	afterHeading = "## Solved"
 )
 
-// words splits a text at its headings.
+// parseText splits the Markdown text of an exercise into its title, task, hints and closing text, and records any
+// mistakes.
 func (r *reader) words(file, text string) (t Text) {
 	into := &t.Body
 	hints := 0
@@ -162,7 +165,7 @@ func (r *reader) words(file, text string) (t Text) {
 	return t
 }
 
-// define reads the checks and the initial project.
+// parseDefinition parses the definition file, which states the checks, the steps and the initial project.
 func (r *reader) define(text string) {
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
@@ -184,7 +187,7 @@ func (r *reader) define(text string) {
 
 const needsEngine = "needs an engine"
 
-// line reads one line of the definition.
+// parseLine parses one line of the definition into the exercise.
 func (r *reader) line(line string) (err error) {
 	var rest string
 	begins := func(prefix string) (does bool) {
@@ -239,7 +242,7 @@ func (r *reader) line(line string) (err error) {
 	return err
 }
 
-// base returns the solution of an earlier exercise, or a sample.
+// baseProject returns the project that a "from" line names: the solution of an earlier exercise, or a sample.
 func (r *reader) base(name string) (Project, error) {
 	for _, e := range r.before {
 		if e.Name == name {
@@ -255,8 +258,8 @@ func (r *reader) base(name string) (Project, error) {
 	return gather("", s.FS)
 }
 
-// projects reads the folders start and solution. The files of start replace those of the base, and the files of
-// solution replace those of start.
+// readProjects reads the folders start and solution. The files in start override the base project, and the files in
+// solution override the initial project.
 func (r *reader) projects() {
 	if r.Start == nil {
 		r.Start = Project{}
@@ -291,7 +294,8 @@ func (r *reader) projects() {
 	}
 
 	for _, name := range r.Added {
-		_ = vendor(r.Solution, name) // define has reported an unknown package, and check reports a wrong lock file
+		// parseDefinition has reported an unknown package, and check reports a bad lock file
+		_ = vendor(r.Solution, name)
 	}
 
 	if len(r.Start) == 0 {
@@ -300,14 +304,14 @@ func (r *reader) projects() {
 	}
 }
 
-// completeStart adds the files that lines of the definition stand for.
+// completeStart adds the packages and the practice environment that the definition requests to the initial project.
 func (r *reader) completeStart() {
 	if len(r.Start) == 0 {
 		return
 	}
 
 	for _, name := range r.packages {
-		_ = vendor(r.Start, name) // as for those of the solution
+		_ = vendor(r.Start, name) // errors are reported elsewhere, as for the solution
 	}
 
 	if r.practice {
@@ -321,7 +325,7 @@ const (
 	maxBytes = 16 << 20
 )
 
-// gather reads all files of a folder; place is the prefix of their names in errors.
+// readAllFiles reads all files below a folder. errorPrefix is put before their names in errors.
 func gather(place string, folder fs.FS) (Project, error) {
 	files := Project{}
 	bytes := 0

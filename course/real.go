@@ -8,17 +8,18 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Real is what was observed of a run on real machines.
+// Real holds the observations of a run on real machines.
 type Real struct {
 	Environment string // "" for a lab of containers
 	Settled     bool   // everything is started and up to date with its imports, without a fault or a rollout
 	Page        Page
 	Releases    []Release // the oldest first
-	Reloaded    bool      // a saved file has reached the running containers
+	Reloaded    bool      // a saved file has been copied into the running containers
 	Losses      []Loss    // the oldest first
 }
 
-// Page is the answer to the last request for the page of an exercise. The zero value is no request.
+// Page is the response to the latest request for the web page of an exercise. The zero value means that no request was
+// made.
 type Page struct {
 	Text    string
 	Failure i18n.Text
@@ -27,20 +28,22 @@ type Page struct {
 // Release is a release of a deployment.
 type Release struct {
 	Number  int
-	Returns int  // the release whose files it returns to; 0 for none
-	Good    bool // every instance ran it
+	Returns int  // for a rollback, the release that it restores; otherwise 0
+	Good    bool // every instance has run this release
 }
 
-// Loss is the loss of a real machine, during which requests were sent.
+// Loss records the loss of a real machine, and the requests that were sent in the meantime.
 type Loss struct {
 	Services         []string
 	Requests, Failed int
 	Lasting          bool // the last request failed
 }
 
-// outage reports whether more requests failed than the few that the machine was answering, which no copy can save.
+// isOutage reports whether the last request failed, or more requests failed than the few that the machine was handling.
+// No replica can save those few.
 func (l Loss) outage() bool { return l.Lasting || l.Failed > max(1, l.Requests/10) }
 
+// realForms returns the kinds of checks that need a run on real machines.
 func realForms() []form {
 	return []form{
 		{"runs in a lab", "it runs in containers", inLab, realRun},
@@ -55,17 +58,19 @@ func realForms() []form {
 	}
 }
 
+// checkRunsInLab reports whether the current files are running in a lab, and have settled.
 func inLab(n Now, _ []string) bool {
 	return n.Run.Real.Environment == "" && n.Run.Real.Settled && !n.Run.Behind
 }
 
-// inEnvironment accepts a run that differs from the text, as it does after a rollback.
+// checkRunsInEnvironment reports whether the application has settled in an environment, which must be a[0] if that is
+// given. The run may differ from the files, as it does after a rollback.
 func inEnvironment(n Now, a []string) bool {
 	r := n.Run.Real
 	return r.Settled && r.Environment != "" && (len(a) == 0 || r.Environment == a[0])
 }
 
-// pageContains ignores case, and the kind and number of blanks.
+// checkPageContains reports whether the page contains the text a[0]. It ignores case and differences in white space.
 func pageContains(n Now, a []string) bool {
 	fold := func(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
 	page := n.Run.Real.Page
@@ -74,7 +79,8 @@ func pageContains(n Now, a []string) bool {
 
 func reloaded(n Now, _ []string) bool { return n.Run.Real.Reloaded }
 
-// lossNoticed returns the check of the last loss of a service.
+// lossCheck returns a check that is met if requests were sent during the latest loss of the service a[0], and that loss
+// caused an outage exactly if wantOutage is set.
 func lossNoticed(want bool) func(Now, []string) bool {
 	return func(n Now, a []string) bool {
 		for _, l := range slices.Backward(n.Run.Real.Losses) {
@@ -86,7 +92,7 @@ func lossNoticed(want bool) func(Now, []string) bool {
 	}
 }
 
-// releasesRan does not count rollbacks.
+// checkReleasesRan reports whether at least a[0] releases have run successfully. Rollbacks are not counted.
 func releasesRan(n Now, a []string) bool {
 	missing, _ := strconv.Atoi(a[0])
 	for _, r := range n.Run.Real.Releases {
@@ -97,7 +103,8 @@ func releasesRan(n Now, a []string) bool {
 	return missing <= 0
 }
 
-// rolledBack requires that the current release is a return, and has replaced one that ran. An abort is not enough.
+// checkRolledBack reports whether the current release is a successful rollback that replaced a release which had run.
+// An aborted release is not enough.
 func rolledBack(n Now, _ []string) bool {
 	all := n.Run.Real.Releases
 	if len(all) == 0 || !n.Run.Real.Settled {

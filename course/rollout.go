@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// hasLine returns the check that the rollout file has a line of a kind for a type.
+// rolloutLineCheck returns a check that is met if the rollout file has a line of the given kind for the type a[0].
 func hasLine(kind rollout.Kind) func(Now, []string) bool {
 	return func(n Now, a []string) bool {
 		return slices.ContainsFunc(rollout.Of(n.Model.App.Scripts), func(l rollout.Line) bool {
@@ -26,6 +26,7 @@ func hasLine(kind rollout.Kind) func(Now, []string) bool {
 	}
 }
 
+// checkRolloutKeeps reports whether the rollout file keeps at least a[0] instances of the type a[1] in service.
 func keeps(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[0])
 	return slices.ContainsFunc(rollout.Of(n.Model.App.Scripts), func(l rollout.Line) bool {
@@ -35,7 +36,7 @@ func keeps(n Now, a []string) bool {
 
 func atGate(n Now, _ []string) bool { return n.Run.Rollout.Open() && n.Run.Rollout.Stage != "" }
 
-// promoted requires that the last rollout is done, and was promoted before its end.
+// checkPromoted reports whether the latest rollout is done, and was promoted before it finished.
 func promoted(n Now, _ []string) bool {
 	if n.Run.Rollout.State != manager.RolloutDone {
 		return false
@@ -60,8 +61,8 @@ func promoted(n Now, _ []string) bool {
 	return false
 }
 
-// world returns the simulation in which the story of the solution begins, or why there is none. For a release, the
-// start is deployed and the rollout of the solution has begun.
+// newSimulation returns the simulation in which the story of the solution begins, or nil and the reasons why there is
+// none. For a release, the initial project is already deployed and the rollout of the solution has begun.
 func (e *Exercise) world(solution *model.Application, seed uint64) (w *simulator.World, failed []i18n.Text) {
 	o := simulator.Options{Seed: seed}
 

@@ -8,9 +8,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Step tells when the user has done a part of the task. The items of the list in the task are numbered from 1.
+// Step is a condition that shows that the student has done a part of the task. The items of the task's list are
+// numbered from 1.
 type Step struct {
-	// Item is the last item that is done once one of the checks has been true.
+	// Item is the last item that counts as done once one of the checks in Any has been met.
 	Item int
 	Any  []Check
 }
@@ -20,7 +21,7 @@ func (s Step) Holds(n Now) bool {
 	return slices.ContainsFunc(s.Any, func(c Check) bool { return c.Holds(n) })
 }
 
-// Cue names the pane that an item of the task speaks of.
+// Cue names the pane that an item of the task refers to.
 type Cue struct {
 	Item int
 	Pane string
@@ -31,7 +32,8 @@ func Panes() []string {
 	return strings.Fields("editor files instances inspector topology problems weak timeline rules logs promote commands")
 }
 
-// Shows returns the panes of the items to do once so many steps are done.
+// Shows returns the panes that the student needs for the next items of the task, when the given number of steps is
+// done.
 func (e *Exercise) Shows(steps int) (panes []string) {
 	first := 1
 	if steps > 0 {
@@ -47,7 +49,7 @@ func (e *Exercise) Shows(steps int) (panes []string) {
 	return panes
 }
 
-// conditions returns the checks of the exercise and of its steps.
+// allChecks returns the checks of the exercise and of its steps.
 func (e *Exercise) conditions() []Check {
 	all := slices.Clone(e.Checks)
 	for _, s := range e.Steps {
@@ -56,7 +58,8 @@ func (e *Exercise) conditions() []Check {
 	return all
 }
 
-// step reads the rest of a line such as "step 2: all started". Lines with the same number are alternatives.
+// parseStep parses the text after "step" in a line such as "step 2: all started", and adds the step. Lines with the
+// same number are alternatives.
 func (r *reader) step(text string) error {
 	number, condition, _ := strings.Cut(text, ":")
 	item, err := r.item(number, text)
@@ -79,7 +82,7 @@ func (r *reader) step(text string) error {
 	return nil
 }
 
-// shows reads the rest of a line such as "step 2 shows timeline".
+// parseCue parses the text after "step" in a line such as "step 2 shows timeline", and adds the cue.
 func (r *reader) shows(text string) error {
 	number, pane, _ := strings.Cut(text, " shows ")
 	item, err := r.item(number, text)
@@ -96,7 +99,8 @@ func (r *reader) shows(text string) error {
 	return nil
 }
 
-// item reads the number in the rest of a line "step".
+// parseItemNumber parses the number of a "step" line, and verifies that the task has that item in every language. text
+// is only used in the error.
 func (r *reader) item(number, text string) (int, error) {
 	item, err := strconv.Atoi(strings.TrimSpace(number))
 	if err != nil || item < 1 {
@@ -112,7 +116,7 @@ func (r *reader) item(number, text string) (int, error) {
 	return item, nil
 }
 
-// items returns the number of list items in the task.
+// countItems returns the number of list items in the task.
 func (t Text) items() (n int) {
 	code := false
 	for line := range strings.Lines(t.Body) {

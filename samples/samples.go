@@ -14,12 +14,12 @@ var files embed.FS
 
 // Sample is a complete application.
 type Sample struct {
-	Name  string    // its folder
-	Title i18n.Text // for users
+	Name  string    // the name of its folder
+	Title i18n.Text // the description that users see
 	FS    fs.FS     // the application's folder
 }
 
-// All returns the samples, the first one for beginners.
+// All returns the samples. The first one is the sample for beginners.
 func All() []Sample {
 	return []Sample{
 		sample("lamp", "A guest book in three tiers: HAProxy, Tomcats, MariaDB"),

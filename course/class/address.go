@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Interface is an IPv4 address of the trainer's host.
+// Interface is a network interface of the trainer's host, with one of its IPv4 addresses.
 type Interface struct {
 	Name    string
 	Address netip.Addr
@@ -18,11 +18,12 @@ type Interface struct {
 
 func (i Interface) String() string { return i.Name + " " + i.Address.String() }
 
-// virtualNames begin the names that container engines, hypervisors and VPNs give to their interfaces.
+// virtualPrefixes lists the name prefixes of the interfaces that container engines, hypervisors and VPNs create.
 const virtualNames = "docker br- veth podman cni flannel cali virbr lxc lxd incus vboxnet vmnet bridge " +
 	"tun tap utun wg tailscale zt"
 
-// Candidates returns the interfaces on which students may reach the trainer, the most likely one first.
+// Candidates returns the interfaces on which students may be able to reach the trainer. The most likely one comes
+// first.
 func Candidates(all []Interface) []Interface {
 	list := slices.DeleteFunc(slices.Clone(all), func(i Interface) bool {
 		begins := func(prefix string) bool { return strings.HasPrefix(i.Name, prefix) }
@@ -32,7 +33,8 @@ func Candidates(all []Interface) []Interface {
 	return list
 }
 
-// rank puts private networks first, because a class should not be open to the internet without need.
+// rank returns the sort key of a candidate; lower is better. Private networks come first, because a class should not be
+// exposed to the internet unnecessarily.
 func (i Interface) rank() int {
 	a := i.Address
 	return slices.Index([]bool{
@@ -40,8 +42,8 @@ func (i Interface) rank() int {
 	}, true)
 }
 
-// ChooseAddress returns the address to listen on: the wanted one, which may be the name of an interface, else that of
-// the last time if the host still has it, else the first candidate.
+// ChooseAddress returns the address to listen on. If wanted is set, it must be an address or an interface name of this
+// host. Otherwise ChooseAddress returns the previous address if the host still has it, or else the first candidate.
 func ChooseAddress(all []Interface, wanted string, last netip.Addr) (netip.Addr, error) {
 	for _, i := range all {
 		if wanted == i.Name || wanted == i.Address.String() || (wanted == "" && i.Address == last) {
@@ -60,7 +62,7 @@ func ChooseAddress(all []Interface, wanted string, last netip.Addr) (netip.Addr,
 	}
 }
 
-// ListInterfaces returns the names and addresses in one line.
+// ListInterfaces formats the names and addresses of interfaces as one line.
 func ListInterfaces(list []Interface) string {
 	var names []string
 	for _, i := range list {

@@ -1,4 +1,4 @@
-// Package class decides what a trainer knows of the progress of students.
+// Package class holds the state of a class, in which students report their progress to a trainer.
 package class
 
 import (
@@ -11,9 +11,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Code is all that a student needs to join a class.
+// Code is the join code of a class, which contains everything that a student needs to connect.
 //
-// It is written in digits of 5 bits, of which the last two are a check. The length is the version of the format:
+// It is written in digits of 5 bits, of which the last two are check digits. The length identifies the format:
 //
 //	12 digits: 2 bits for the first byte of the address, 24 for the others, 3 for the port, 21 for the secret
 //	16 digits: a bit that is 0, 32 bits for the address, 16 for the port, 21 for the secret
@@ -22,7 +22,8 @@ type Code struct {
 	Secret  uint32         // below 1<<SecretBits
 }
 
-// A short code needs one of ShortPorts ports from FirstPort on.
+// A code is only short if its port is one of the ShortPorts ports that start at FirstPort. SecretBits is the size of
+// the secret.
 const (
 	FirstPort  = 17460
 	ShortPorts = 1 << portBits
@@ -38,17 +39,20 @@ const (
 // usualNetworks are the first bytes of the addresses that have a short code.
 var usualNetworks = []byte{10, 127, 172, 192}
 
+// lookAlikes replaces the letters that are not in the alphabet by the digits that they resemble.
 var lookAlikes = strings.NewReplacer("O", "0", "I", "1", "L", "1", "U", "V")
 
-// bits is a queue with one element for each bit.
+// bitQueue is a first-in, first-out queue of bits, stored one per element.
 type bits []byte
 
+// put appends the n lowest bits of value, most significant bit first.
 func (b *bits) put(value uint32, n int) {
 	for n--; n >= 0; n-- {
 		*b = append(*b, byte(value>>n&1))
 	}
 }
 
+// take removes the first n bits and returns them as a number.
 func (b *bits) take(n int) (value uint32) {
 	for _, bit := range (*b)[:n] {
 		value = value<<1 | uint32(bit)
@@ -57,7 +61,8 @@ func (b *bits) take(n int) (value uint32) {
 	return value
 }
 
-// checkDigits returns a plain and a weighted sum in GF(32). Together they reveal any one or two wrong digits.
+// checkDigits returns a plain sum and a weighted sum of the values in GF(32). Together they detect any one or two wrong
+// digits.
 func checkDigits(values []byte) []byte {
 	const modulus = 0b100101
 	sum := byte(0)
@@ -73,7 +78,7 @@ func checkDigits(values []byte) []byte {
 	return []byte{sum, weighted}
 }
 
-// String returns the code in groups of four digits; "" for the zero value.
+// String returns the code in groups of four digits, or "" for the zero value.
 func (c Code) String() string {
 	if !c.Address.Addr().Is4() {
 		return ""
@@ -115,7 +120,7 @@ func (c Code) String() string {
 
 var errMistyped = i18n.Errorf("the code has a typing mistake; compare it with that of the trainer")
 
-// ParseCode reads a code. It ignores case, blanks and dashes, and takes O for 0, I and L for 1, U for V.
+// ParseCode parses a join code. It ignores case, white space and dashes, and reads O as 0, I and L as 1, and U as V.
 func ParseCode(text string) (Code, error) {
 	var values []byte
 	for _, r := range lookAlikes.Replace(strings.ToUpper(text)) {
@@ -172,10 +177,10 @@ func isHost(a netip.Addr) bool {
 	return a.IsGlobalUnicast() || a.IsLoopback() || a.IsLinkLocalUnicast()
 }
 
-// MarshalText implements encoding.TextMarshaler.
+// MarshalText encodes the code as String formats it.
 func (c Code) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
-// UnmarshalText implements encoding.TextUnmarshaler.
+// UnmarshalText decodes a code with ParseCode.
 func (c *Code) UnmarshalText(text []byte) (err error) {
 	*c, err = ParseCode(string(text))
 	return err

@@ -8,14 +8,14 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// MaxName is the most characters of a name.
+// MaxName is the maximum number of characters in a student's name.
 const MaxName = 40
 
-// printable keeps the visible characters of a text, with single blanks between its words. So it drops controls, changes
-// of direction, and piles of accents.
+// sanitizeText returns only the visible characters of text, with single spaces between words. It drops control
+// characters, changes of writing direction, and excessive combining marks.
 func printable(text string) string {
 	const maxMarks = 3
-	marks := maxMarks // a mark at the start would join what is before the text
+	marks := maxMarks // a leading mark would combine with whatever precedes the text
 	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
 		switch {
 		case unicode.IsSpace(r):
@@ -36,7 +36,8 @@ func printable(text string) string {
 	}, text)), " ")
 }
 
-// ParseName returns the name of a student without what a terminal would interpret or hide.
+// ParseName returns a student's name without the characters that a terminal would interpret or hide. It fails if the
+// name is too long, or has no letter or digit.
 func ParseName(text string) (string, error) {
 	name := printable(text)
 	visible := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }

@@ -8,20 +8,21 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Disclosure says what a Request contains.
+// Disclosure tells the student which data a Request sends to the trainer.
 const Disclosure i18n.Text = "The trainer gets your name and your progress: exercises, step, time on it, number of " +
 	"hints. Your files and what you type are not sent."
 
-// forgetAfter ends a membership without replies, so that a laptop does not call that address in every later network.
+// forgetAfter is the time without replies after which a membership expires, so that a laptop does not keep contacting
+// the address in every later network.
 const forgetAfter = 14 * 24 * time.Hour
 
-// Record is the state of a student in one course. All terminals of the student share it.
+// Record is the stored state of a student in one course. All terminals of the student share it.
 type Record struct {
 	Version int `json:"version"`
 	Membership
 	Results []Result      `json:"results,omitempty"`
 	At      Position      `json:"at,omitzero"`
-	Spent   time.Duration `json:"spent,omitempty"` // on that step, until Ticked
+	Spent   time.Duration `json:"spent,omitempty"` // the time spent on the step At, counted until Ticked
 	Ticked  time.Time     `json:"ticked,omitzero"`
 }
 
@@ -29,21 +30,23 @@ type Record struct {
 type Membership struct {
 	Key  string `json:"key,omitempty"` // random, and never sent
 	Name string `json:"name,omitempty"`
-	Code Code   `json:"code,omitzero"` // zero outside of a class
-	// Reply is the last one; zero before the first. Heard is its time, or that of joining.
+	Code Code   `json:"code,omitzero"` // zero if the student is not in a class
+	// Reply is the trainer's latest reply, and is zero before the first one. Heard is the time of that reply, or else
+	// the time of joining.
 	Reply  Reply     `json:"reply,omitzero"`
 	Heard  time.Time `json:"heard,omitzero"`
 	Silent bool      `json:"silent,omitempty"` // the last request got no reply
 }
 
-// Joined reports whether the student sends progress.
+// Joined reports whether the student is in a class, and therefore sends progress.
 func (m Membership) Joined() bool { return m.Code != Code{} }
 
-// Leave ends the membership. The name stays as a proposal.
+// Leave clears the membership. The name is kept as the default for the next class.
 func (m *Membership) Leave() { *m = Membership{Key: m.Key, Name: m.Name} }
 
-// Hear applies a reply; the zero value stands for none. A refusal ends the membership, except that a member outwaits
-// another class at the same address.
+// Hear updates the membership with the trainer's reply. A zero Reply means that the trainer did not answer. A refusal
+// cancels the membership, with one exception: for an accepted member, WrongCode counts as no answer, because another
+// class may be using the same address for a while.
 func (m *Membership) Hear(now time.Time, r Reply) {
 	m.Silent = r == (Reply{}) || (r.Verdict == WrongCode && m.Reply.Verdict == Accepted)
 	if m.Silent {
@@ -58,7 +61,7 @@ func (m *Membership) Hear(now time.Time, r Reply) {
 	}
 }
 
-// Words describes the membership.
+// Words returns a message that describes the state of the membership to the student.
 func (m Membership) Words() i18n.Text {
 	switch {
 	case m.Silent && m.Code.Address.Addr().IsLoopback():
@@ -92,8 +95,9 @@ func (m Membership) Words() i18n.Text {
 	return "the trainer has another version of roboconf; use the same one"
 }
 
-// Tick counts the time on the step. A long gap does not count, because then the workbench was closed, the host was
-// asleep, or its clock was set.
+// Tick adds the time since the previous call to the time spent on the current step. A long gap is not counted, because
+// it means that the workbench was closed, the host was asleep, or its clock was changed. Tick also cancels a membership
+// that has had no reply for forgetAfter.
 func (r *Record) Tick(now time.Time) {
 	if gap := now.Sub(r.Ticked); gap > 0 && gap <= AwayAfter {
 		r.Spent += gap
@@ -106,7 +110,8 @@ func (r *Record) Tick(now time.Time) {
 	}
 }
 
-// Note adds a result. A solution and used hints stay when an exercise begins again.
+// Note stores the result of an exercise. The solved flag and the number of hints used are kept when the student
+// restarts the exercise.
 func (r *Record) Note(result Result) {
 	old := resultOf(r.Results, result.Exercise)
 	result.Solved = result.Solved || old.Solved
@@ -118,7 +123,7 @@ func (r *Record) Note(result Result) {
 	}
 }
 
-// Move sets the step that the student works on.
+// Move sets the step that the student is working on, and resets the time spent if the step has changed.
 func (r *Record) Move(to Position) {
 	to.Step = min(to.Step, maxCount)
 	to.Steps = min(to.Steps, maxCount)
@@ -128,13 +133,14 @@ func (r *Record) Move(to Position) {
 	}
 }
 
-// Farewell returns the request that takes the student off the table. Each class gets a token of its own.
+// Farewell returns the request that removes the student from the class. The student has a different token in each
+// class.
 func (m Membership) Farewell() Request {
 	token := digest(fmt.Sprint(m.Key, m.Code.Secret))
 	return Request{Version: Version, Kind: Leave, Secret: m.Code.Secret, Token: token}
 }
 
-// Request returns the next request of a member.
+// Request returns the next request to send: a Join until the trainer has accepted the student, and a Report after that.
 func (r Record) Request(exercises []string) Request {
 	q := r.Farewell()
 	q.Kind = Join

@@ -11,22 +11,22 @@ import (
 // Format is the version of a stored Room and of a stored Record.
 const Format = 1
 
-// Room is the state of the trainer. The IDs and the labels of its students are unique. Methods never change a list in
-// place, so a copy is a snapshot.
+// Room is the trainer's state of a class. The IDs and the labels of its students are unique. Methods never modify a
+// slice in place, so a copy of a Room is a snapshot.
 type Room struct {
 	Version   int       `json:"version"`
 	Code      Code      `json:"code,omitzero"`
-	Course    string    `json:"course"` // "" for the built-in one
+	Course    string    `json:"course"` // empty for the built-in course
 	Exercises []string  `json:"exercises"`
 	Students  []Student `json:"students"`
 }
 
-// Student is the last report of a student.
+// Student is what the trainer knows about one student, as of the latest report.
 type Student struct {
 	ID    string    `json:"id"` // the digest of the token
 	Name  string    `json:"name"`
 	Label string    `json:"label"` // the name, with a number if another student had it first
-	Seen  time.Time `json:"seen"`  // by the clock of the trainer
+	Seen  time.Time `json:"seen"`  // the time of the latest report, by the trainer's clock
 	Progress
 }
 
@@ -34,7 +34,7 @@ func digest(text string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:tokenLength]
 }
 
-// Receive applies a request.
+// Receive validates a student's request, updates the room if the request is accepted, and returns the reply.
 func (r *Room) Receive(now time.Time, q Request) Reply {
 	reply := Reply{Version: Version, Verdict: Accepted}
 	id := digest(q.Token)
@@ -84,8 +84,8 @@ func (r *Room) Receive(now time.Time, q Request) Reply {
 	return reply
 }
 
-// teaches reports whether results are of this course, or of an edition of it that shares most exercises. The name of a
-// course does not tell, because it is that of a file.
+// isSameCourse reports whether results belong to this course, or to an edition of it that shares most exercises. The
+// name of a course cannot be used for this, because it is only a file name.
 func (r *Room) teaches(results []Result) bool {
 	shared := 0
 	for _, result := range results {
@@ -96,7 +96,8 @@ func (r *Room) teaches(results []Result) bool {
 	return 2*shared > min(len(results), len(r.Exercises))
 }
 
-// known returns the progress in the exercises of the trainer, so that no text of a student is kept but the name.
+// keepKnownExercises returns p restricted to the room's exercises, so that the name is the only text from a student
+// that is stored.
 func (r *Room) known(p Progress) (kept Progress) {
 	for _, e := range r.Exercises {
 		if result := resultOf(p.Results, e); result != (Result{Exercise: e}) {
@@ -112,6 +113,7 @@ func (r *Room) known(p Progress) (kept Progress) {
 	return kept
 }
 
+// freeLabel returns name, with a number appended if another student already has that label.
 func (r *Room) freeLabel(id, name string) string {
 	label := name
 	taken := func(s Student) bool { return s.ID != id && strings.EqualFold(s.Label, label) }

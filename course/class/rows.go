@@ -10,37 +10,37 @@ import (
 // StuckAfter is the time on one step after which a student counts as stuck.
 const StuckAfter = 5 * time.Minute
 
-// State is what a student does.
+// State says what a student is currently doing.
 type State string
 
 // The states.
 const (
 	Working  State = "working"
 	Stuck    State = "stuck"
-	Idle     State = "idle"     // no exercise is open, or one that is solved or skipped
+	Idle     State = "idle"     // no exercise is open, or the open one is solved or skipped
 	Finished State = "finished" // all exercises are solved or skipped
 	Away     State = "away"
 )
 
-// Row is a student as the trainer sees one at some moment.
+// Row is the line of one student in the trainer's table, at a given moment.
 type Row struct {
 	ID, Name string
 	State    State
-	Results  []Result // of each exercise of the room
-	Number   int      // of the open exercise, from 1; 0 for none
+	Results  []Result // one result for each exercise of the room
+	Number   int      // the number of the open exercise, starting at 1, or 0 for none
 	At       Position
-	// For is the time on the step, or for Away the time since the last report.
+	// For is the time spent on the current step. In the state Away, it is the time since the last report.
 	For           time.Duration
-	Solved, Hints int // in all exercises
+	Solved, Hints int // totals over all exercises
 }
 
-// Busy reports whether the student works on a step.
+// Busy reports whether the student is working on a step.
 func (r Row) Busy() bool { return r.State == Working || r.State == Stuck }
 
-// Order is an order of rows. Equal ones are ordered by name.
+// Order is a sort order for rows. Rows that compare equal are sorted by name.
 type Order int
 
-// The orders. Orders is their number.
+// These are the sort orders. Orders is the number of orders.
 const (
 	ByTime Order = iota // longest on one step first, absent students last
 	ByName
@@ -63,7 +63,7 @@ func (o Order) key(r Row) int64 {
 	return 1
 }
 
-// Rows returns the table of the class.
+// Rows returns the trainer's table at the time now, with one row per student, sorted in the order o.
 func (r Room) Rows(now time.Time, o Order) (rows []Row) {
 	for _, s := range r.Students {
 		rows = append(rows, r.row(now, s))

@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// A student opens a TCP connection, sends a Request as one line of JSON, and reads a Reply in the same form. A request
-// has the whole progress, so the next one makes up for any that was lost. It has no time of day, because clocks differ.
+// A student opens a TCP connection, sends a Request as one line of JSON, and reads a Reply in the same form. Each
+// request contains the complete progress, so the next one makes up for any that was lost. Requests contain no time of
+// day, because clocks differ.
 
-// Version is that of requests and replies.
+// Version is the protocol version of requests and replies.
 const Version = 1
 
 // The limits of a class.
@@ -20,12 +21,12 @@ const (
 	MaxStudents  = 200
 	MaxExercises = 200
 	MaxMessage   = 64 << 10 // bytes
-	maxCount     = 99       // of steps, and of the hints of an exercise
+	maxCount     = 99       // the maximum number of steps, and of hints, in an exercise
 	maxSeconds   = 99 * 3600
 	tokenLength  = 32
 )
 
-// A student reports at each Heartbeat, and is away after a silence of AwayAfter.
+// A student reports once per Heartbeat, and counts as away after no report has arrived for AwayAfter.
 const (
 	Heartbeat = 5 * time.Second
 	AwayAfter = 4 * Heartbeat
@@ -49,20 +50,21 @@ type Result struct {
 	Hints    int    `json:"hints,omitempty"`
 }
 
-// Position is the step that a student works on; the zero value before the first exercise.
+// Position is the step that a student is working on. It is the zero value before the first exercise.
 type Position struct {
 	Exercise string `json:"exercise"`
 	Step     int    `json:"step"`
 	Steps    int    `json:"steps"`
 }
 
-// Progress is all that a trainer learns of the work of a student.
+// Progress is everything that a trainer learns about the work of a student.
 type Progress struct {
 	Results []Result `json:"results,omitempty"`
 	At      Position `json:"at,omitzero"`
-	Seconds int      `json:"seconds,omitempty"` // spent on that step
+	Seconds int      `json:"seconds,omitempty"` // the time spent on the step At
 }
 
+// resultOf returns the result for an exercise, or an empty result for it if there is none.
 func resultOf(results []Result, exercise string) Result {
 	for _, r := range results {
 		if r.Exercise == exercise {
@@ -72,6 +74,7 @@ func resultOf(results []Result, exercise string) Result {
 	return Result{Exercise: exercise}
 }
 
+// isWithinLimits reports whether all numbers in the progress are within the limits of a class.
 func (p Progress) valid() bool {
 	within := func(n, limit int) bool { return n >= 0 && n <= limit }
 	return len(p.Results) <= MaxExercises && within(p.Seconds, maxSeconds) &&
@@ -79,17 +82,17 @@ func (p Progress) valid() bool {
 		!slices.ContainsFunc(p.Results, func(r Result) bool { return !within(r.Hints, maxCount) })
 }
 
-// Request is the message of a student. It has a result for each exercise of the student's course.
+// Request is the message that a student sends. It has a result for each exercise of the student's course.
 type Request struct {
 	Version int    `json:"version"`
 	Kind    Kind   `json:"kind"`
 	Secret  uint32 `json:"secret"`
-	Token   string `json:"token"` // proves whose row it is
+	Token   string `json:"token"` // identifies and authenticates the student
 	Name    string `json:"name,omitempty"`
 	Progress
 }
 
-// Verdict is the decision about a request.
+// Verdict is the trainer's decision about a request.
 type Verdict string
 
 // The verdicts.
@@ -103,15 +106,15 @@ const (
 	Invalid      Verdict = "invalid"
 )
 
-// Reply is the message of the trainer. It says nothing of other students.
+// Reply is the trainer's answer to a Request. It reveals nothing about other students.
 type Reply struct {
 	Version int     `json:"version"`
 	Verdict Verdict `json:"verdict"`
-	Label   string  `json:"label,omitempty"`  // the name in the table
-	Course  string  `json:"course,omitempty"` // with OtherCourse; "" for the built-in one
+	Label   string  `json:"label,omitempty"`  // the student's name in the trainer's table
+	Course  string  `json:"course,omitempty"` // set with OtherCourse; empty for the built-in course
 }
 
-// readMessage reads a line. Of a message in another version, it returns only that version.
+// readMessage reads one line of JSON. If the message has another protocol version, it only returns that version.
 func readMessage[T any](from io.Reader) (message T, version int, err error) {
 	line, err := bufio.NewReader(io.LimitReader(from, MaxMessage)).ReadBytes('\n')
 	if err != nil {
@@ -126,18 +129,18 @@ func readMessage[T any](from io.Reader) (message T, version int, err error) {
 	return message, head.Version, err
 }
 
-// ReadRequest reads a request, which Room.Receive checks.
+// ReadRequest reads a request without validating it. Room.Receive validates it.
 func ReadRequest(from io.Reader) (Request, error) {
 	q, _, err := readMessage[Request](from)
 	return q, err
 }
 
-// ReadReply reads a reply, and makes its texts fit for a terminal.
+// ReadReply reads a reply, and makes its texts safe to print in a terminal.
 func ReadReply(from io.Reader) (Reply, error) {
 	r, version, err := readMessage[Reply](from)
 	if version > Version {
 		r.Verdict = OtherVersion
-	} else if err == nil && r.Verdict == "" { // another program has the port
+	} else if err == nil && r.Verdict == "" { // another program is listening on the port
 		err = io.ErrUnexpectedEOF
 	}
 

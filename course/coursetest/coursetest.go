@@ -1,4 +1,4 @@
-// Package coursetest solves exercises by the keys that their texts name.
+// Package coursetest derives the keystrokes that solve an exercise from the text of the exercise.
 package coursetest
 
 import (
@@ -17,12 +17,12 @@ type Kind uint8
 
 // The kinds.
 const (
-	Press Kind = iota // a key in the notation of Bubble Tea
+	Press Kind = iota // press a key, in the notation of Bubble Tea
 	Type
-	Open  // a file, with ^O
-	Paste // in place of the text of the open file
-	Wait  // until the run has done what was asked
-	See   // a text on the screen
+	Open  // open a file with ^O
+	Paste // replace the text of the open file
+	Wait  // wait until the run has done what was asked
+	See   // expect a text on the screen
 )
 
 // Instruction is one thing that a student does.
@@ -31,12 +31,13 @@ type Instruction struct {
 	Text string
 }
 
-// named matches a key, something in backquotes, or the word "wait".
+// instructionPattern matches a key, a text in backquotes, or the word "wait".
 var named = regexp.MustCompile("(Shift\\+|Maj\\+)?F[0-9]+|\\^[A-Z]|Enter|Entrée|↓|([Tt]ype |[Tt]apez )?`[^`]+`|" +
 	"[Ww]ait|[Aa]ttendez")
 
-// Solution returns the instructions of the last hint, or of the task if that hint has none. They begin with F5 or ^K.
-// A file of the solution is written when they name it, and otherwise first, unless the keys write it.
+// Solution returns the instructions in the last hint, or in the task if that hint has none. The instructions start at
+// the first F5 or ^K in the text. A file of the solution is written at the point where the text names it. Unless the
+// exercise is a release, needs an engine or adds packages, all changed files are also written first.
 func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 	var words []string
 	for _, text := range []string{e.In(lang).Body, e.In(lang).Hints[course.Hints-1]} {
@@ -70,6 +71,7 @@ func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 	return all
 }
 
+// instructionOf converts a match of instructionPattern into instructions. A quoted name results in none.
 func instructionOf(word string) []Instruction {
 	verb, quoted, isQuoted := strings.Cut(strings.TrimSuffix(word, "`"), "`")
 	switch {
@@ -94,8 +96,8 @@ func press(keys ...string) (all []Instruction) {
 	return all
 }
 
-// Mistakes returns what French students get wrong at the beginning of an exercise, and how they undo it: they ask for
-// the solution, run a graph with errors, and simulate what needs containers.
+// Mistakes returns instructions that make the typical first mistakes of French students, and then undo them: asking for
+// the solution, running a graph with errors, and simulating an exercise that needs containers.
 func Mistakes(e *course.Exercise) []Instruction {
 	see := func(text string) []Instruction { return []Instruction{{See, text}} }
 	all := slices.Concat(

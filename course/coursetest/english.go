@@ -17,8 +17,9 @@ var (
 	rowMarks   = regexp.MustCompile(`^[^\pL]+|[^\pL]+$`)
 )
 
-// FrenchOnly returns a check of the screens of an exercise. It reports each English phrase once. The code of the files
-// and of the text passes, also where a pane has wrapped or cut it; comments do not.
+// FrenchOnly returns a function that fails the test if a screen of the exercise contains English. It reports each
+// English phrase once. Code from the exercise's files and text is allowed, even if a pane has wrapped or truncated it,
+// but comments are not.
 func FrenchOnly(t testing.TB, e *course.Exercise) func(screen string) {
 	t.Helper()
 

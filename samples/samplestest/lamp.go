@@ -15,8 +15,9 @@ import (
 //go:embed testdata/two-rules
 var twoRules embed.FS
 
-// TwoRuleLamp returns the lamp with historical rules instead of its scale rule. Its probe raises busy above 200
-// sessions and idle below 20. The rules add-app and remove-app then run the commands of the same names.
+// TwoRuleLamp returns the lamp sample with two rules in the historical style instead of its scale rule. Its probe
+// raises "busy" above 200 sessions and "idle" below 20. The rules add-app and remove-app then run the commands of the
+// same names.
 func TwoRuleLamp(t testing.TB) fs.FS {
 	t.Helper()
 
@@ -35,7 +36,7 @@ func TwoRuleLamp(t testing.TB) fs.FS {
 	return files
 }
 
-// copyFiles copies all files but those of the skipped folders.
+// copyFiles copies all files, except for those in the skipped folders.
 func copyFiles(to fstest.MapFS, from fs.FS, skipped ...string) error {
 	return fs.WalkDir(from, ".", func(name string, d fs.DirEntry, err error) error {
 		if slices.Contains(skipped, name) {

@@ -21,28 +21,30 @@ import (
 
 const (
 	replyTimeout = 3 * time.Second
-	lastTimeout  = 300 * time.Millisecond // for the report at the end of the program
+	lastTimeout  = 300 * time.Millisecond // for the report when the program exits
 	lockTimeout  = 2 * time.Second
 )
 
 // Options configure a Client.
 type Options struct {
-	File      string // of the class.Record
+	File      string // the file that stores the class.Record
 	Exercises []string
-	Earlier   []class.Result // what was done before this program started
-	Name      string         // is proposed to a student who has never joined
+	Earlier   []class.Result // the results from before this program started
+	Name      string         // the default name of a student who has never joined
 	Dial      func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Client is the link of one terminal to a class. Any goroutine may use it. Only Join and Leave wait for the trainer.
+// Client connects one terminal of a student to a class. It is safe for concurrent use. Only Join and Leave wait for the
+// trainer.
 type Client struct {
 	o       Options
 	changed chan struct{}
 	sending sync.Mutex // held from reading the record until the reply is stored
 
-	mu      sync.Mutex // never held during I/O
+	mu sync.Mutex // never held during I/O
+	// the results that are not stored yet
 	results []class.Result
-	at      class.Position // belongs to the last of results, which are not stored yet
+	at      class.Position // the position that came with the last of results
 	member  class.Membership
 	err     error
 }
@@ -58,6 +60,7 @@ func (c *Client) read() (class.Record, error) {
 	return jsonfile.Read[class.Record](c.o.File, class.Format)
 }
 
+// cacheMembership stores the membership of r, and err, for Membership to return.
 func (c *Client) publish(r class.Record, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,14 +69,14 @@ func (c *Client) publish(r class.Record, err error) {
 	c.member.Name = cmp.Or(r.Name, c.o.Name)
 }
 
-// Membership returns the last known membership, or why its file cannot be used.
+// Membership returns the last known membership, and an error if its file could not be read or written.
 func (c *Client) Membership() (class.Membership, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.member, c.err
 }
 
-// Note takes a change of the progress, and returns at once.
+// Note queues a change of the student's progress for the next report, and returns immediately.
 func (c *Client) Note(r class.Result, at class.Position) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,13 +90,15 @@ func (c *Client) Note(r class.Result, at class.Position) {
 	}
 }
 
+// pendingProgress returns the progress that Note has queued and that is not stored yet.
 func (c *Client) unstored() ([]class.Result, class.Position) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.results, c.at
 }
 
-// Start reports in the background, at each change and each heartbeat. stop stores and sends the last changes.
+// Start sends reports in the background, after each change and at each heartbeat. The returned function stops that, and
+// then stores and sends the remaining changes.
 func (c *Client) Start(ctx context.Context) (stop func()) {
 	running, cancel := context.WithCancel(ctx)
 	var done sync.WaitGroup
@@ -120,6 +125,8 @@ func (c *Client) Start(ctx context.Context) (stop func()) {
 	}
 }
 
+// report stores the pending progress. If the student is in a class, it also sends the progress to the trainer and
+// stores the reply.
 func (c *Client) report(ctx context.Context) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
@@ -136,7 +143,7 @@ func (c *Client) report(ctx context.Context) {
 		}
 
 		r, err = c.update(func(r *class.Record) {
-			if r.Code == sent.Code && r.Heard.Equal(sent.Heard) { // otherwise another terminal knows better
+			if r.Code == sent.Code && r.Heard.Equal(sent.Heard) { // otherwise another terminal has newer information
 				r.Hear(time.Now(), reply)
 			}
 		})
@@ -145,7 +152,8 @@ func (c *Client) report(ctx context.Context) {
 	c.publish(r, err)
 }
 
-// update changes the stored record, after it has added the progress of this terminal.
+// updateRecord locks and reads the stored record, adds this terminal's pending progress, calls change, and writes the
+// record back.
 func (c *Client) update(change func(*class.Record)) (class.Record, error) {
 	lock, err := c.lock()
 	if err != nil {
@@ -186,6 +194,7 @@ func (c *Client) update(change func(*class.Record)) (class.Record, error) {
 	return r, nil
 }
 
+// lockRecord acquires the lock of the record file, waiting up to lockTimeout for it.
 func (c *Client) lock() (*filelock.File, error) {
 	if err := os.MkdirAll(filepath.Dir(c.o.File), 0o755); err != nil {
 		return nil, err
@@ -199,7 +208,7 @@ func (c *Client) lock() (*filelock.File, error) {
 	}
 }
 
-// exchange returns the reply to a request; the zero value if no trainer answers.
+// exchange sends a request to the trainer and returns the reply. It returns the zero Reply if no trainer answers.
 func (c *Client) exchange(ctx context.Context, code class.Code, q class.Request) (none class.Reply) {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
@@ -209,7 +218,7 @@ func (c *Client) exchange(ctx context.Context, code class.Code, q class.Request)
 		return none
 	}
 
-	context.AfterFunc(ctx, func() { _ = conn.Close() }) // the reply is read, or late
+	context.AfterFunc(ctx, func() { _ = conn.Close() }) // the reply has been read, or is too late
 
 	if json.NewEncoder(conn).Encode(q) != nil {
 		return none
@@ -223,8 +232,8 @@ func (c *Client) exchange(ctx context.Context, code class.Code, q class.Request)
 	return reply
 }
 
-// Join joins a class. A refusal is an error, and keeps the earlier membership. If the trainer does not answer, the
-// membership is Silent, and later reports try again.
+// Join joins a class. If the trainer refuses, Join returns an error and keeps the previous membership. If the trainer
+// does not answer, the membership is marked Silent, and later reports try again.
 func (c *Client) Join(ctx context.Context, code class.Code, name string) error {
 	name, err := class.ParseName(name)
 	if err != nil {
@@ -253,7 +262,8 @@ func (c *Client) Join(ctx context.Context, code class.Code, name string) error {
 	return err
 }
 
-// Leave stops the reports of all terminals, and asks the trainer to drop the row. It returns what has happened.
+// Leave stops the reports of all terminals, and asks the trainer to remove the student's row. It returns a message that
+// tells the student the outcome.
 func (c *Client) Leave(ctx context.Context) (i18n.Text, error) {
 	c.sending.Lock()
 	defer c.sending.Unlock()

@@ -11,12 +11,12 @@ import (
 	"github.com/roboconf/workbench/course/class"
 )
 
-// Interfaces returns the IPv4 addresses of the connected interfaces of this host. It sends nothing.
+// Interfaces returns the IPv4 addresses of the connected interfaces of this host. It sends no network traffic.
 func Interfaces() (list []class.Interface) {
-	all, _ := net.Interfaces()                  // class.ChooseAddress reports that there is none
+	all, _ := net.Interfaces()                  // class.ChooseAddress reports an empty list
 	routes, _ := os.ReadFile("/proc/net/route") // only on Linux; a line begins with interface and destination
 	for _, i := range all {
-		addresses, _ := i.Addrs() // it has just gone
+		addresses, _ := i.Addrs() // this only fails if the interface has just disappeared
 		for _, a := range addresses {
 			if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is4() && i.Flags&net.FlagRunning != 0 {
 				list = append(list, class.Interface{
@@ -32,7 +32,8 @@ func Interfaces() (list []class.Interface) {
 	return list
 }
 
-// bridgesContainers reports whether an interface is a bridge of Linux with only containers on it, whatever its name.
+// bridgesContainers reports whether an interface, regardless of its name, is a Linux bridge to which only containers
+// are attached.
 func bridgesContainers(name string) bool {
 	ports, err := os.ReadDir(filepath.Join("/sys/class/net", name, "brif"))
 	return err == nil && !slices.ContainsFunc(ports, func(p os.DirEntry) bool {

@@ -32,21 +32,22 @@ const (
 
 // Options configure a Server.
 type Options struct {
-	File      string // of the class.Room
+	File      string // the file that stores the class.Room
 	Course    string
 	Exercises []string
-	// New begins a class with another code. The former file gets the suffix ".previous".
+	// New starts a new class with a different code. The previous file is kept with the suffix ".previous".
 	New bool
-	// Address is an address or a name of Interfaces. Without it or Port, those of the last time stay.
+	// Address is the address or the name of one of Interfaces. If Address or Port is not set, the value from the
+	// previous session is used.
 	Address    string
 	Port       uint16
 	Interfaces []class.Interface
 	Listen     func(network, address string) (net.Listener, error)
 }
 
-// Server is an open class. Any goroutine may use it.
+// Server is the trainer's side of an open class. It is safe for concurrent use.
 type Server struct {
-	// Moved is set if the class has another code than the last time, because its address has changed.
+	// Moved is set if the code of the class differs from the previous session, because the address has changed.
 	Moved bool
 
 	file    string
@@ -58,14 +59,16 @@ type Server struct {
 	room    class.Room
 	dirty   bool
 	saveErr error
-	open    map[string]int // connections by host
+	open    map[string]int // the number of open connections of each host
 	total   int
 }
 
-// Read returns a stored class; the zero value if there is none. The file of an open class is at most a second old.
+// Read returns the class that is stored in file, or the zero Room if there is none. The file of an open class is at
+// most a second out of date.
 func Read(file string) (class.Room, error) { return jsonfile.Read[class.Room](file, class.Format) }
 
-// Open continues or begins a class, and answers students until Close.
+// Open locks the file of a class, resumes or creates the class, and answers students in the background until Close is
+// called.
 func Open(o Options) (*Server, error) {
 	if len(o.Exercises) > class.MaxExercises {
 		return nil, i18n.Errorf("a class has at most %d exercises; split the course", class.MaxExercises)
@@ -99,7 +102,7 @@ func Open(o Options) (*Server, error) {
 	return s, nil
 }
 
-// begin listens, and stores the room with its code.
+// loadAndListen loads or creates the room, opens the listener, and stores the room with its code.
 func (s *Server) begin(o Options) (l net.Listener, err error) {
 	var room class.Room
 	if !o.New {
@@ -139,6 +142,8 @@ func (s *Server) begin(o Options) (l net.Listener, err error) {
 	return l, nil
 }
 
+// listen opens a listener on the chosen address. It uses the port of the options, or else the previous port, or else
+// the first free port that gives a short code.
 func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, err error) {
 	address, err := class.ChooseAddress(o.Interfaces, o.Address, last.Addr())
 	if err != nil {
@@ -172,7 +177,7 @@ func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, 
 	return nil, at, err
 }
 
-// save stores a room, and makes it the present one if that succeeds. The caller holds mu.
+// save writes room to the file, and makes it the current room if that succeeds. The caller must hold mu.
 func (s *Server) save(room class.Room) error {
 	if err := jsonfile.Write(s.file, room); err != nil {
 		s.saveErr = i18n.Errorf("save the class: %w", err)
@@ -186,6 +191,7 @@ func (s *Server) save(room class.Room) error {
 	return s.saveErr
 }
 
+// flush saves the room if it has unsaved changes.
 func (s *Server) flush() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,21 +203,23 @@ func (s *Server) flush() error {
 	return s.save(s.room)
 }
 
+// saveLoop calls flush every saveInterval until ctx is cancelled.
 func (s *Server) keepSaved(ctx context.Context) {
 	for retry.Sleep(ctx, saveInterval) == nil {
 		_ = s.flush() // Room reports it
 	}
 }
 
+// acceptLoop accepts connections until ctx is cancelled, and closes those that exceed the limits without answering.
 func (s *Server) accept(ctx context.Context, l net.Listener) {
 	for ctx.Err() == nil {
 		conn, err := l.Accept()
 		if err != nil {
-			time.Sleep(20 * time.Millisecond) // descriptors may become free
+			time.Sleep(20 * time.Millisecond) // file descriptors may become available again
 			continue
 		}
 
-		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // an address of TCP has a port
+		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // a TCP address always has a port
 		admitted := s.count(host, 1)
 		s.running.Go(func() {
 			defer s.count(host, -1)
@@ -223,7 +231,8 @@ func (s *Server) accept(ctx context.Context, l net.Listener) {
 	}
 }
 
-// count changes the number of connections, and reports whether it is within the limits.
+// countConnection adds change to the number of open connections of a host. It returns true if the new numbers are
+// within the limits.
 func (s *Server) count(host string, change int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -237,7 +246,7 @@ func (s *Server) count(host string, change int) bool {
 	return s.total <= maxConnections && s.open[host] <= maxOfOneHost
 }
 
-// answer serves one request. Without a reply, the student tries again.
+// handleConnection serves one request. On an error it sends no reply, and the student tries again later.
 func (s *Server) answer(ctx context.Context, conn net.Conn) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -254,7 +263,8 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) {
 	}
 }
 
-// receive stores who joins or leaves before the reply. Reports can wait, because they are repeated.
+// receive applies a request to the room. If a student joins or leaves, the room is saved before the reply is sent.
+// Reports are saved later, because students repeat them.
 func (s *Server) receive(q class.Request) (class.Reply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -270,14 +280,15 @@ func (s *Server) receive(q class.Request) (class.Reply, error) {
 	return reply, nil
 }
 
-// Room returns a snapshot, which is valid even with the error of the last save.
+// Room returns a snapshot of the class, and the error of the last save. The snapshot is valid even if there is an
+// error.
 func (s *Server) Room() (class.Room, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.room, s.saveErr
 }
 
-// Remove removes a student.
+// Remove removes a student and saves the class.
 func (s *Server) Remove(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
