@@ -15,7 +15,7 @@ import (
 )
 
 //go:embed all:exercises
-var own embed.FS
+var embeddedExercises embed.FS
 
 // Project contains the files of an application by name. It is also a file system.
 type Project = page.Folder
@@ -86,15 +86,15 @@ func (c *Course) Find(word string) int {
 
 // Own returns the built-in course.
 func Own() *Course {
-	c, err := readOwn()
+	c, err := readBuiltinCourse()
 	if err != nil {
 		panic("course: " + err.Error()) // a test reads it, so this cannot fail
 	}
 	return c
 }
 
-func readOwn() (*Course, error) {
-	folder, err := fs.Sub(own, "exercises")
+func readBuiltinCourse() (*Course, error) {
+	folder, err := fs.Sub(embeddedExercises, "exercises")
 	if err != nil {
 		return nil, err
 	}
@@ -102,14 +102,14 @@ func readOwn() (*Course, error) {
 }
 
 // definitionFile is the name of the file that defines an exercise.
-const definition = "exercise"
+const definitionFile = "exercise"
 
 // Read reads a folder that contains one exercise, or one subfolder per exercise, sorted by name. The returned error
 // joins an *Error for each mistake.
 func Read(name string, folder fs.FS) (*Course, error) {
 	c := &Course{Name: name}
 
-	if _, err := fs.Stat(folder, definition); err == nil {
+	if _, err := fs.Stat(folder, definitionFile); err == nil {
 		e, err := readExercise("", path.Base(name), folder, nil)
 		c.Exercises = []*Exercise{e}
 		return c, err
@@ -120,9 +120,9 @@ func Read(name string, folder fs.FS) (*Course, error) {
 		return nil, i18n.Errorf("find exercises: %w", err)
 	}
 
-	var problems mistakes
+	var problems errorList
 	for _, entry := range entries {
-		if _, err := fs.Stat(folder, entry.Name()+"/"+definition); err != nil || !entry.IsDir() {
+		if _, err := fs.Stat(folder, entry.Name()+"/"+definitionFile); err != nil || !entry.IsDir() {
 			continue
 		}
 
@@ -132,13 +132,13 @@ func Read(name string, folder fs.FS) (*Course, error) {
 		}
 
 		e, err := readExercise(entry.Name()+"/", entry.Name(), below, c.Exercises)
-		problems.join(err)
+		problems.addError(err)
 		c.Exercises = append(c.Exercises, e)
 	}
 
 	if len(c.Exercises) == 0 {
 		return nil, i18n.Errorf("no exercise found: the folder of an exercise contains a file %q",
-			definition)
+			definitionFile)
 	}
 
 	return c, problems.err()

@@ -12,7 +12,7 @@ import (
 func each(t *testing.T, do func(t *testing.T, e *Exercise)) {
 	t.Helper()
 
-	c, err := readOwn()
+	c, err := readBuiltinCourse()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ type Desk struct {
 }
 
 // backupSuffix is the suffix of the folder that holds the work from before the last reset.
-const before = "~"
+const backupSuffix = "~"
 
 // Dir returns the folder of an exercise, which may not exist.
 func (d Desk) Dir(e *Exercise) string { return filepath.Join(d.Root, e.Name) }
@@ -30,21 +30,21 @@ func (d Desk) Open(e *Exercise) (string, error) {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return dir, err
 	}
-	return dir, d.lay(e)
+	return dir, d.createFolder(e)
 }
 
 // Reset restores the initial files, and keeps a copy of the work.
 func (d Desk) Reset(e *Exercise) (string, error) {
 	dir := d.Dir(e)
-	if err := errors.Join(os.RemoveAll(dir+before), os.RemoveAll(d.notes(e))); err != nil {
+	if err := errors.Join(os.RemoveAll(dir+backupSuffix), os.RemoveAll(d.notesPath(e))); err != nil {
 		return "", i18n.Errorf("restart the exercise: %w", err)
 	}
 
-	if err := os.Rename(dir, dir+before); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Rename(dir, dir+backupSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", i18n.Errorf("save your work: %w", err)
 	}
 
-	return dir, d.lay(e)
+	return dir, d.createFolder(e)
 }
 
 // ErrNotReset is returned by Back if the exercise has never been reset.
@@ -52,7 +52,7 @@ var ErrNotReset = i18n.Errorf("there is nothing to bring back: you have not begu
 
 // WasReset reports whether Reset has made a copy.
 func (d Desk) WasReset(e *Exercise) bool {
-	_, err := os.Stat(d.Dir(e) + before)
+	_, err := os.Stat(d.Dir(e) + backupSuffix)
 	return err == nil
 }
 
@@ -64,16 +64,16 @@ func (d Desk) Back(e *Exercise) (string, error) {
 		return "", ErrNotReset
 	}
 
-	now := dir + before + before
-	err := os.RemoveAll(d.notes(e))
+	swapDir := dir + backupSuffix + backupSuffix
+	err := os.RemoveAll(d.notesPath(e))
 	if err == nil {
-		err = os.Rename(dir, now)
+		err = os.Rename(dir, swapDir)
 	}
 	if err == nil {
-		err = os.Rename(dir+before, dir)
+		err = os.Rename(dir+backupSuffix, dir)
 	}
 	if err == nil {
-		err = os.Rename(now, dir+before)
+		err = os.Rename(swapDir, dir+backupSuffix)
 	}
 
 	if err != nil {
@@ -86,11 +86,11 @@ func (d Desk) Back(e *Exercise) (string, error) {
 // solvedMarkerPath returns the path of the file that marks an exercise as solved. The file contains the version of its
 // format, or is empty if an older version of roboconf wrote it. The exercise counts as solved if the file exists,
 // whatever its content.
-func (d Desk) mark(e *Exercise) string { return d.Dir(e) + ".solved" }
+func (d Desk) solvedMarkerPath(e *Exercise) string { return d.Dir(e) + ".solved" }
 
 // Solved reports whether the exercise was ever solved.
 func (d Desk) Solved(e *Exercise) bool {
-	_, err := os.Stat(d.mark(e))
+	_, err := os.Stat(d.solvedMarkerPath(e))
 	return err == nil
 }
 
@@ -98,7 +98,7 @@ func (d Desk) Solved(e *Exercise) bool {
 func (d Desk) Solve(e *Exercise) error {
 	err := os.MkdirAll(d.Root, 0o755)
 	if err == nil {
-		err = os.WriteFile(d.mark(e), []byte("1\n"), 0o644)
+		err = os.WriteFile(d.solvedMarkerPath(e), []byte("1\n"), 0o644)
 	}
 
 	if err != nil {
@@ -109,11 +109,11 @@ func (d Desk) Solve(e *Exercise) error {
 }
 
 // createFolder creates the folder of an exercise with its initial files.
-func (d Desk) lay(e *Exercise) error {
+func (d Desk) createFolder(e *Exercise) error {
 	if err := os.MkdirAll(d.Root, 0o755); err != nil {
 		return i18n.Errorf("create the folder of the exercises: %w", err)
 	}
-	return Lay(d.Dir(e), translated(e.Start, d.Language))
+	return Lay(d.Dir(e), translateComments(e.Start, d.Language))
 }
 
 // Lay atomically creates the folder dir with the given files. It fails if dir already exists.
@@ -128,7 +128,7 @@ func Lay(dir string, files Project) error {
 	}
 	defer os.RemoveAll(tmp) // after the rename it no longer exists
 
-	if err = write(tmp, files); err == nil {
+	if err = writeFiles(tmp, files); err == nil {
 		err = os.Chmod(tmp, 0o755)
 	}
 
@@ -144,7 +144,7 @@ func Lay(dir string, files Project) error {
 }
 
 // writeFiles writes files into dir, and rejects names that lead outside of it. Scripts are made executable.
-func write(dir string, files Project) error {
+func writeFiles(dir string, files Project) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err

@@ -22,19 +22,19 @@ type storedNotes struct {
 
 const notesFormat = 1
 
-func (d Desk) notes(e *Exercise) string { return d.Dir(e) + ".notes" }
+func (d Desk) notesPath(e *Exercise) string { return d.Dir(e) + ".notes" }
 
 // Notes returns the notes of an exercise. A damaged file counts as empty, because repeating the steps restores the
 // notes.
 func (d Desk) Notes(e *Exercise) (Notes, error) {
-	data, err := os.ReadFile(d.notes(e))
+	data, err := os.ReadFile(d.notesPath(e))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Notes{}, err
 	}
 
 	var stored storedNotes
 	if err := json.Unmarshal(data, &stored); stored.Format > notesFormat {
-		return Notes{}, i18n.Errorf("a newer roboconf has written %s: use that one, or begin again", d.notes(e))
+		return Notes{}, i18n.Errorf("a newer roboconf has written %s: use that one, or begin again", d.notesPath(e))
 	} else if err != nil {
 		return Notes{}, nil
 	}
@@ -48,7 +48,7 @@ func (d Desk) Note(e *Exercise, n Notes) error {
 	data, _ := json.Marshal(storedNotes{notesFormat, n}) // plain values
 	_, err := d.Notes(e)
 	if err == nil {
-		err = os.WriteFile(d.notes(e), data, 0o644)
+		err = os.WriteFile(d.notesPath(e), data, 0o644)
 	}
 
 	if err != nil {

@@ -37,11 +37,11 @@ type Run struct {
 	Real   *Real // nil unless real recipes run in containers or in an environment
 }
 
-func isComponent(n Now, a []string) bool { return n.component(a[0]) != nil }
-func isFacet(n Now, a []string) bool     { return n.Model.App.Graph.Facet(a[0]) != nil }
+func checkComponentExists(n Now, a []string) bool { return n.component(a[0]) != nil }
+func checkFacetExists(n Now, a []string) bool     { return n.Model.App.Graph.Facet(a[0]) != nil }
 
 // hasType reports whether the component called name is the type kind, extends it, or has it as a facet.
-func (n Now) is(name, kind string) bool {
+func (n Now) hasType(name, kind string) bool {
 	g := n.Model.App.Graph
 	c := g.Component(name)
 	super := g.Component(kind)
@@ -50,17 +50,17 @@ func (n Now) is(name, kind string) bool {
 }
 
 // checkIsSubtype reports whether the component a[0] extends the type a[1] or has it as a facet.
-func isKind(n Now, a []string) bool { return a[0] != a[1] && n.is(a[0], a[1]) }
+func checkIsSubtype(n Now, a []string) bool { return a[0] != a[1] && n.hasType(a[0], a[1]) }
 
 // checkMayContain reports whether the component a[0] can contain the component a[1].
-func mayHold(n Now, a []string) bool {
+func checkMayContain(n Now, a []string) bool {
 	parent := n.component(a[0])
 	child := n.component(a[1])
 	return parent != nil && child != nil && n.Model.App.Graph.MayContain(parent, child)
 }
 
 // checkExports reports whether the component a[0] exports the variable a[1], which may be a local name or a full name.
-func exports(n Now, a []string) bool {
+func checkExports(n Now, a []string) bool {
 	c := n.component(a[0])
 	return c != nil && slices.ContainsFunc(n.Model.App.Graph.Exports(c), func(v model.Variable) bool {
 		_, local := model.SplitName(v.Name)
@@ -70,7 +70,7 @@ func exports(n Now, a []string) bool {
 
 // findImport returns the import of a component that covers a variable. A wildcard such as "MySQL.*" covers all
 // variables with that prefix.
-func (n Now) importing(name, variable string) (found model.Import, ok bool) {
+func (n Now) findImport(name, variable string) (found model.Import, ok bool) {
 	c := n.component(name)
 	if c == nil {
 		return found, false
@@ -86,39 +86,41 @@ func (n Now) importing(name, variable string) (found model.Import, ok bool) {
 }
 
 // checkImports reports whether the component a[0] imports the variable a[1].
-func imports(n Now, a []string) bool {
-	_, ok := n.importing(a[0], a[1])
+func checkImports(n Now, a []string) bool {
+	_, ok := n.findImport(a[0], a[1])
 	return ok
 }
 
 // checkRequires reports whether the component a[0] has a mandatory import of the variable a[1].
-func needs(n Now, a []string) bool {
-	i, ok := n.importing(a[0], a[1])
+func checkRequires(n Now, a []string) bool {
+	i, ok := n.findImport(a[0], a[1])
 	return ok && !i.Optional
 }
 
 // checkOwnBinding reports whether the component a[0] may import from exactly one instance of the type a[1], and is the
 // only consumer that this instance names in "for".
-func ownsBinding(n Now, a []string) bool {
+func checkOwnBinding(n Now, a []string) bool {
 	g := n.Model.App.Graph
-	offered := slices.DeleteFunc(n.of(a[1]), func(p string) bool {
+	offered := slices.DeleteFunc(n.instancesOf(a[1]), func(p string) bool {
 		return !model.MayImport(g, a[0], model.Find(n.Model.App.Instances, p))
 	})
 	return len(offered) == 1 && slices.Equal(model.Consumers(g, model.Find(n.Model.App.Instances, offered[0])), a[:1])
 }
 
-func isInstance(n Now, a []string) bool { return model.Find(n.Model.App.Instances, a[0]) != nil }
+func checkInstanceExists(n Now, a []string) bool {
+	return model.Find(n.Model.App.Instances, a[0]) != nil
+}
 
 // checkInstanceOf reports whether the instance at the path a[0] has the type a[1].
-func isOf(n Now, a []string) bool {
+func checkInstanceOf(n Now, a []string) bool {
 	i := model.Find(n.Model.App.Instances, a[0])
-	return i != nil && n.is(i.Component, a[1])
+	return i != nil && n.hasType(i.Component, a[1])
 }
 
 // instancesOf returns the paths of all instances of a type.
-func (n Now) of(kind string) (paths []string) {
+func (n Now) instancesOf(kind string) (paths []string) {
 	for p, i := range model.Walk(n.Model.App.Instances) {
-		if n.is(i.Component, kind) {
+		if n.hasType(i.Component, kind) {
 			paths = append(paths, p)
 		}
 	}
@@ -126,37 +128,37 @@ func (n Now) of(kind string) (paths []string) {
 }
 
 // checkRunsOn reports whether the type a[0] has instances, and each of them is below an instance of the type a[1].
-func below(n Now, a []string) bool {
-	upper := n.of(a[1])
-	lower := n.of(a[0])
+func checkRunsOn(n Now, a []string) bool {
+	upper := n.instancesOf(a[1])
+	lower := n.instancesOf(a[0])
 	return len(lower) > 0 && !slices.ContainsFunc(lower, func(p string) bool {
 		return !slices.ContainsFunc(upper, func(above string) bool { return strings.HasPrefix(p, above+"/") })
 	})
 }
 
 // checkMinInstances reports whether there are at least a[0] instances of the type a[1].
-func atLeast(n Now, a []string) bool {
+func checkMinInstances(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[0])
-	return len(n.of(a[1])) >= want
+	return len(n.instancesOf(a[1])) >= want
 }
 
 // checkMinMachines reports whether the instances of the type a[0] are spread over at least a[1] machines.
-func onMachines(n Now, a []string) bool {
+func checkMinMachines(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[1])
 	machines := map[string]bool{}
-	for _, p := range n.of(a[0]) {
+	for _, p := range n.instancesOf(a[0]) {
 		machines[model.Scoped(n.Model.App.Graph, n.Model.App.Instances, p)] = true
 	}
 
 	return len(machines) >= want
 }
 
-func adds(n Now, a []string) bool    { return n.grows(a[0], a[1]) > 0 }
-func removes(n Now, a []string) bool { return n.grows(a[0], a[1]) < 0 }
+func checkCommandAdds(n Now, a []string) bool    { return n.instanceDelta(a[0], a[1]) > 0 }
+func checkCommandRemoves(n Now, a []string) bool { return n.instanceDelta(a[0], a[1]) < 0 }
 
 // instanceDelta returns the number of instances of a type that the named command adds. The result is negative if the
 // command removes instances, and 0 if it is missing or has errors.
-func (n Now) grows(name, kind string) int {
+func (n Now) instanceDelta(name, kind string) int {
 	file := n.Model.Files[path.Join(n.Model.Base, "commands", name+".commands")]
 	if file == nil {
 		return 0
@@ -165,39 +167,39 @@ func (n Now) grows(name, kind string) int {
 	app := n.Model.App
 	c := command.Context{Graph: app.Graph, Instances: command.Of(app.Instances), Commands: []string{name}}
 	f := command.Parse(file.Name, name, file.Text+"\n\n") // Before omits the last line, so add an empty one
-	if severe(command.Run(f, c).Problems) {
+	if hasSevereProblem(command.Run(f, c).Problems) {
 		return 0
 	}
 
 	grown := 0
 	for _, component := range command.Before(f, c, len(f.Text())).Instances {
-		if n.is(component, kind) {
+		if n.hasType(component, kind) {
 			grown++
 		}
 	}
 
-	return grown - len(n.of(kind))
+	return grown - len(n.instancesOf(kind))
 }
 
-func severe(problems []diag.Problem) bool {
+func hasSevereProblem(problems []diag.Problem) bool {
 	return slices.ContainsFunc(problems, func(p diag.Problem) bool { return p.Level() == diag.Severe })
 }
 
-func noErrors(n Now, _ []string) bool { return !severe(n.Problems) }
+func checkNoErrors(n Now, _ []string) bool { return !hasSevereProblem(n.Problems) }
 
-func noFindings(n Now, _ []string) bool {
+func checkNoFindings(n Now, _ []string) bool {
 	return !slices.ContainsFunc(n.Problems, func(p diag.Problem) bool { return p.Level() != diag.Hint })
 }
 
-func allStarted(n Now, _ []string) bool {
+func checkAllStarted(n Now, _ []string) bool {
 	return len(n.Run.Statuses) > 0 && !slices.ContainsFunc(n.Run.Statuses, func(s manager.Status) bool {
 		return s.State != lifecycle.DeployedStarted
 	})
 }
 
 // checkInState reports whether the instance at the path a[0] is in the state a[1].
-func isIn(n Now, a []string) bool {
-	want, _ := stateOf(a[1])
+func checkInState(n Now, a []string) bool {
+	want, _ := parseState(a[1])
 	return slices.ContainsFunc(n.Run.Statuses, func(s manager.Status) bool { return s.Path == a[0] && s.State == want })
 }
 
@@ -211,8 +213,8 @@ func (r *Run) entries(yield func(trace.Entry) bool) {
 }
 
 // checkWasInState reports whether the instance at the path a[0] has entered the state a[1] at some point in the run.
-func wasIn(n Now, a []string) bool {
-	want, _ := stateOf(a[1])
+func checkWasInState(n Now, a []string) bool {
+	want, _ := parseState(a[1])
 	for e := range n.Run.entries {
 		if e.Kind == trace.State && e.Path == a[0] && e.To == want.String() {
 			return true
@@ -222,9 +224,9 @@ func wasIn(n Now, a []string) bool {
 }
 
 // checkFaultInjected reports whether the fault a[0] has been injected during the run.
-func happened(n Now, a []string) bool {
+func checkFaultInjected(n Now, a []string) bool {
 	for e := range n.Run.entries {
-		if e.Kind == trace.Fault && e.Words == faultOf(a[0]) {
+		if e.Kind == trace.Fault && e.Words == faultText(a[0]) {
 			return true
 		}
 	}
@@ -233,7 +235,7 @@ func happened(n Now, a []string) bool {
 
 // checkSurvived reports whether the instance at the path a[0] was started when a fault occurred, and has stayed started
 // since.
-func survived(n Now, a []string) bool {
+func checkSurvived(n Now, a []string) bool {
 	started := false
 	broken := false
 	for e := range n.Run.entries {
@@ -253,7 +255,7 @@ func survived(n Now, a []string) bool {
 
 // checkRecovered reports whether the instance at the path a[0] was started, then left that state, and is now started
 // again.
-func recovered(n Now, a []string) bool {
+func checkRecovered(n Now, a []string) bool {
 	started := false
 	lost := false
 	for e := range n.Run.entries {
@@ -269,7 +271,7 @@ func recovered(n Now, a []string) bool {
 
 // checkRuleRan reports whether a rule has run the command a[0] without an error. A rule that only observes runs
 // nothing.
-func ruleRan(n Now, a []string) bool {
+func checkRuleRan(n Now, a []string) bool {
 	for e := range n.Run.entries {
 		if !e.Problem && e.Run.Command == a[0] && e.Run.Origin == manager.FromRule.String() {
 			return true
@@ -278,12 +280,12 @@ func ruleRan(n Now, a []string) bool {
 	return false
 }
 
-func ruleAccepted(n Now, a []string) bool {
+func checkRuleAccepted(n Now, a []string) bool {
 	return slices.ContainsFunc(n.Run.Rules, func(r manager.RuleStatus) bool { return r.Name == a[0] && r.Accepted })
 }
 
 // checkMachinesLost reports whether at least a[0] machines were in the state PROBLEM at the same time.
-func lost(n Now, a []string) bool {
+func checkMachinesLost(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[0])
 	silent := map[string]bool{}
 	for e := range n.Run.entries {
@@ -303,7 +305,7 @@ func lost(n Now, a []string) bool {
 
 // checkMinStarted reports whether at least a[0] instances of the type a[1] are started, on parents that are started
 // too.
-func started(n Now, a []string) bool {
+func checkMinStarted(n Now, a []string) bool {
 	missing, _ := strconv.Atoi(a[0])
 	var silent []string // the instances on a lost machine keep their last state
 	for _, s := range n.Run.Statuses {
@@ -311,7 +313,7 @@ func started(n Now, a []string) bool {
 		case s.State != lifecycle.DeployedStarted || s.Unknown:
 			silent = append(silent, s.Path)
 		case slices.ContainsFunc(silent, func(parent string) bool { return model.Within(s.Path, parent) }):
-		case n.is(s.Component, a[1]):
+		case n.hasType(s.Component, a[1]):
 			missing--
 		}
 	}
@@ -321,7 +323,7 @@ func started(n Now, a []string) bool {
 
 // checkMachineReplaced reports whether a machine stopped responding, was recreated without having come back, and is now
 // started.
-func replaced(n Now, _ []string) bool {
+func checkMachineReplaced(n Now, _ []string) bool {
 	silent := map[string]bool{}
 	created := map[string]bool{}
 	for e := range n.Run.entries {
@@ -343,7 +345,7 @@ func replaced(n Now, _ []string) bool {
 
 // checkNoWeakPoint reports whether the service a[0] exists, and the application tolerates the loss of any one of its
 // processes or machines.
-func noWeakPoint(n Now, a []string) (exists bool) {
+func checkNoWeakPoint(n Now, a []string) (exists bool) {
 	for _, l := range n.Weak.Losses {
 		if l.Kind != weak.Server && slices.Contains(l.Services, a[0]) {
 			if l.Weak() {

@@ -47,16 +47,16 @@ func Open(path string) (*Course, error) {
 // The zip comment of a packed course is formatPrefix followed by formatVersion. Files from older versions of roboconf
 // have no comment.
 const (
-	family  = "roboconf exercises "
-	version = "1"
+	formatPrefix  = "roboconf exercises "
+	formatVersion = "1"
 )
 
 // publicFS hides the top-level entries of a course folder that must not be packed: kits, and hidden entries such as
 // .git and .env.
-type public struct{ fs.FS }
+type publicFS struct{ fs.FS }
 
 // ReadDir lists a folder without the hidden entries.
-func (p public) ReadDir(name string) ([]fs.DirEntry, error) {
+func (p publicFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(p.FS, name)
 	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
 		return name == "." && (e.Name()[0] == '.' || (!e.IsDir() && strings.HasSuffix(e.Name(), ".kit")))
@@ -65,13 +65,13 @@ func (p public) ReadDir(name string) ([]fs.DirEntry, error) {
 
 // Pack writes the files of a folder to a zip archive. The output is reproducible.
 func Pack(to io.Writer, folder fs.FS) error {
-	files, err := gather("", public{folder})
+	files, err := readAllFiles("", publicFS{folder})
 	if err != nil {
 		return err
 	}
 
 	z := zip.NewWriter(to)
-	if err := z.SetComment(family + version); err != nil {
+	if err := z.SetComment(formatPrefix + formatVersion); err != nil {
 		return err
 	}
 
@@ -104,9 +104,9 @@ func Unpack(packed []byte) (Project, error) {
 		return nil, err
 	}
 
-	if number, headed := strings.CutPrefix(z.Comment, family); headed && number != version {
+	if number, headed := strings.CutPrefix(z.Comment, formatPrefix); headed && number != formatVersion {
 		return nil, i18n.Errorf("the format of the exercises is %q, this version reads %s: use a newer roboconf",
-			number, version)
+			number, formatVersion)
 	}
 
 	files := Project{}

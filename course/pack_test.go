@@ -14,7 +14,7 @@ import (
 
 // Unpacking a packed course returns the same course. Packing the same files returns the same bytes.
 func TestPackAndUnpack(t *testing.T) {
-	folder, err := fs.Sub(own, "exercises")
+	folder, err := fs.Sub(embeddedExercises, "exercises")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,9 +54,9 @@ func TestPackAndUnpack(t *testing.T) {
 // A packed file without a version is accepted, and one with a newer version is rejected with its number.
 func TestFormatsOfPacks(t *testing.T) {
 	for comment, want := range map[string]string{
-		"":               "",
-		family + version: "",
-		family + "2":     `format of the exercises is "2"`,
+		"":                           "",
+		formatPrefix + formatVersion: "",
+		formatPrefix + "2":           `format of the exercises is "2"`,
 	} {
 		var b bytes.Buffer
 		z := zip.NewWriter(&b)

@@ -9,13 +9,13 @@ import (
 )
 
 // vendorPackage copies a built-in package and its requirements into a project, as roboconf add does.
-func vendor(into Project, name string) error {
+func vendorPackage(into Project, name string) error {
 	p, err := catalogue.Fetch(context.Background(), catalogue.Ref{Kind: catalogue.FromProgram, Location: name}, "")
 	if err != nil {
 		return err
 	}
 
-	lockFile := inModel(into, packages.LockFile)
+	lockFile := modelPath(into, packages.LockFile)
 	lock, err := packages.ParseLock(into[lockFile])
 	if _, there := lock.Find(name); there || err != nil {
 		return err
@@ -23,11 +23,11 @@ func vendor(into Project, name string) error {
 
 	into[lockFile] = lock.With(p.Locked()).String()
 	for file, f := range p.Files { // any order: each has its own name
-		into[path.Join(inModel(into, packages.Dir), name, file)] = string(f.Data)
+		into[path.Join(modelPath(into, packages.Dir), name, file)] = string(f.Data)
 	}
 
 	for _, need := range p.Requires {
-		if err := vendor(into, need.Name); err != nil {
+		if err := vendorPackage(into, need.Name); err != nil {
 			return err
 		}
 	}

@@ -16,7 +16,7 @@ type Progress struct {
 // ProgressAfter returns the progress when the given number of e.Steps is done. The result counts the items of the task,
 // as students do, rather than the entries of e.Steps.
 func (e *Exercise) ProgressAfter(steps int) Progress {
-	p := Progress{Exercise: e.Name, Step: 1, Steps: max(e.In(languages[0].lang).items(), 1)}
+	p := Progress{Exercise: e.Name, Step: 1, Steps: max(e.In(languages[0].lang).countItems(), 1)}
 	if steps > 0 {
 		p.Step = min(e.Steps[steps-1].Item+1, p.Steps)
 	}

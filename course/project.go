@@ -15,7 +15,7 @@ const Practice = "practice"
 
 // modelPath returns the path within a project of a file of the model. In a project that roboconf init created, the
 // model is in a subfolder.
-func inModel(p Project, name string) string {
+func modelPath(p Project, name string) string {
 	const folder, descriptor = "roboconf", "descriptor/application.properties"
 	if p[descriptor] == "" && p[folder+"/"+descriptor] != "" {
 		return path.Join(folder, name)
@@ -25,13 +25,13 @@ func inModel(p Project, name string) string {
 
 // Model returns the files of the model of a project.
 func Model(p Project) fs.FS {
-	files, _ := fs.Sub(p, inModel(p, ".")) // both folders have valid names
+	files, _ := fs.Sub(p, modelPath(p, ".")) // both folders have valid names
 	return files
 }
 
 // translateComments returns a copy of a project with its comments translated into lang. Packages are not translated,
 // because they have checksums. Neither are the sources of images, because a kit contains those images.
-func translated(p Project, lang diag.Language) Project {
+func translateComments(p Project, lang diag.Language) Project {
 	edited := regexp.MustCompile(`^(roboconf/)?(README.md|graph/[^/]+(/[^/]+)?|` +
 		`(descriptor|instances|commands|rules.autonomic|probes|scenarios|\.roboconf)/[^/]+)$`)
 	out := Project{}
@@ -46,9 +46,9 @@ func translated(p Project, lang diag.Language) Project {
 }
 
 // addPracticeEnvironment adds to p the files that roboconf env add --on docker would write, unless p already has them.
-func addPractice(p Project) {
+func addPracticeEnvironment(p Project) {
 	add := func(name, text string) {
-		name = inModel(p, name)
+		name = modelPath(p, name)
 		if p[name] == "" {
 			p[name] = text
 		}

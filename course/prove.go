@@ -31,27 +31,27 @@ func (e *Exercise) Open(n Now) (open []Check) {
 // Prove verifies that the initial project does not pass the checks, and that the solution passes them with several
 // simulation seeds. The error describes what the author must change. Prove starts no container; see Untried.
 func (e *Exercise) Prove(lang diag.Language) error {
-	var problems mistakes
-	now, _ := e.try(e.Start, nil, 0)
+	var problems errorList
+	now, _ := e.evaluateProject(e.Start, nil, 0)
 	if len(e.Checks) > 0 && len(e.Open(now)) == 0 {
-		problems.add(e.Name+"/"+definition, 0, "the start already passes all checks")
+		problems.add(e.Name+"/"+definitionFile, 0, "the start already passes all checks")
 	}
 
 	for seed := range uint64(3) {
-		now, failed := e.try(e.Solution, e.Story, seed)
+		now, failed := e.evaluateProject(e.Solution, e.Story, seed)
 		for _, f := range failed {
 			problems.add(e.Name+"/solution.story", 0, "%s", f)
 		}
 
 		for _, c := range e.Open(now) {
-			if e.canTry(c) {
+			if e.canProve(c) {
 				problems.add(e.Name+"/solution", 0, "the solution does not pass %q%s",
 					c.Line, e.explainUnmet(c, now, lang))
 			}
 		}
 
 		if e.Engine {
-			problems.join(e.canRun(now, lang))
+			problems.addError(e.checkRunnable(now, lang))
 		}
 
 		if len(problems) > 0 {
@@ -63,14 +63,14 @@ func (e *Exercise) Prove(lang diag.Language) error {
 }
 
 // canProve reports whether Prove can evaluate a check without a real run.
-func (e *Exercise) canTry(c Check) bool {
-	return !e.Engine || !c.Running() || (c.form.needs == anyRun && e.Story != nil)
+func (e *Exercise) canProve(c Check) bool {
+	return !e.Engine || !c.Running() || (c.form.needs == needsAnyRun && e.Story != nil)
 }
 
 // Untried returns the lines of the checks that Prove does not evaluate, because only a real run can meet them.
 func (e *Exercise) Untried() (lines []string) {
 	for _, c := range e.Checks {
-		if !e.canTry(c) {
+		if !e.canProve(c) {
 			lines = append(lines, c.Line)
 		}
 	}
@@ -79,8 +79,8 @@ func (e *Exercise) Untried() (lines []string) {
 
 // checkRunnable verifies what can be known about a real run from the files alone: the solution has no errors, and has
 // every component, service and environment that the checks name.
-func (e *Exercise) canRun(n Now, lang diag.Language) error {
-	var problems mistakes
+func (e *Exercise) checkRunnable(n Now, lang diag.Language) error {
+	var problems errorList
 
 	if first := firstError(n, lang); first != "" {
 		problems.add(e.Name+"/solution", 0, "the solution cannot run%s", first)
@@ -88,17 +88,17 @@ func (e *Exercise) canRun(n Now, lang diag.Language) error {
 	}
 
 	has := map[string]func(string) bool{
-		"NAME":    func(name string) bool { return n.component(name) != nil || isFacet(n, []string{name}) },
+		"NAME":    func(name string) bool { return n.component(name) != nil || checkFacetExists(n, []string{name}) },
 		"SERVICE": func(name string) bool { return services.Of(n.Model.App).Named(name) != nil },
 		"ENVIRONMENT": func(name string) bool {
 			return slices.Contains(config.Names(Model(e.Solution), config.Environments), name)
 		},
 	}
 
-	for _, c := range e.conditions() {
-		for i, hole := range c.holes() {
-			if known := has[hole]; known != nil && c.Running() && !known(c.args[i]) {
-				problems.add(e.Name+"/"+definition, 0, "%q names %s, which the solution lacks", c.Line, c.args[i])
+	for _, c := range e.allChecks() {
+		for i, placeholder := range c.placeholders() {
+			if known := has[placeholder]; known != nil && c.Running() && !known(c.args[i]) {
+				problems.add(e.Name+"/"+definitionFile, 0, "%q names %s, which the solution lacks", c.Line, c.args[i])
 			}
 		}
 	}
@@ -132,10 +132,10 @@ func (e *Exercise) explainUnmet(c Check, n Now, lang diag.Language) i18n.Text {
 
 // evaluateProject loads a project, analyses its weak points if a check needs them, and simulates the story if there is
 // one. It returns the resulting state, and the failures of the analysis or of the story.
-func (e *Exercise) try(p Project, story *scenario.Story, seed uint64) (now Now, failed []i18n.Text) {
+func (e *Exercise) evaluateProject(p Project, story *scenario.Story, seed uint64) (now Now, failed []i18n.Text) {
 	result, problems := check.Dir(Model(p), load.Options{})
 	now = Now{Model: result, Problems: problems}
-	if e.NeedsWeakPoints() && !severe(problems) {
+	if e.NeedsWeakPoints() && !hasSevereProblem(problems) {
 		subject, err := weak.Read(Model(p), result, weak.Options{Seed: seed})
 		if err == nil {
 			now.Weak, err = subject.Analyze(context.Background())
@@ -146,11 +146,11 @@ func (e *Exercise) try(p Project, story *scenario.Story, seed uint64) (now Now, 
 		}
 	}
 
-	if story == nil || severe(problems) {
+	if story == nil || hasSevereProblem(problems) {
 		return now, nil
 	}
 
-	w, failed := e.world(result.App, seed)
+	w, failed := e.newSimulation(result.App, seed)
 	if w == nil {
 		return now, failed
 	}

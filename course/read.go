@@ -34,19 +34,19 @@ func (e *Error) Words() i18n.Text {
 }
 
 // errorList collects errors, so that the author sees all of them at once.
-type mistakes []error
+type errorList []error
 
-func (m *mistakes) join(err error) {
+func (m *errorList) addError(err error) {
 	if err != nil {
 		*m = append(*m, err)
 	}
 }
 
-func (m *mistakes) add(file string, line int, format i18n.Text, args ...any) {
+func (m *errorList) add(file string, line int, format i18n.Text, args ...any) {
 	*m = append(*m, &Error{file, line, i18n.Textf(format, args...)})
 }
 
-func (m mistakes) err() error { return errors.Join(m...) }
+func (m errorList) err() error { return errors.Join(m...) }
 
 // languages are the languages of each exercise, with the names of their files.
 var languages = []struct {
@@ -55,11 +55,11 @@ var languages = []struct {
 }{{diag.English, "en.md"}, {diag.French, "fr.md"}}
 
 // exerciseReader reads the folder of one exercise, and collects the mistakes in it.
-type reader struct {
-	mistakes
-	before []*Exercise // earlier exercises of the course
-	folder fs.FS
-	place  string // the prefix of file names in errors
+type exerciseReader struct {
+	errorList
+	earlier     []*Exercise // earlier exercises of the course
+	folder      fs.FS
+	errorPrefix string // the prefix of file names in errors
 	*Exercise
 
 	packages []string // the packages to add to the initial project
@@ -68,30 +68,30 @@ type reader struct {
 
 // readExercise reads the folder of an exercise. The returned exercise is never nil, but lacks the parts that are
 // invalid.
-func readExercise(place, name string, folder fs.FS, before []*Exercise) (*Exercise, error) {
-	r := &reader{
-		before:   before,
-		folder:   folder,
-		place:    place,
-		Exercise: &Exercise{Name: name, Texts: map[diag.Language]Text{}},
+func readExercise(errorPrefix, name string, folder fs.FS, earlier []*Exercise) (*Exercise, error) {
+	r := &exerciseReader{
+		earlier:     earlier,
+		folder:      folder,
+		errorPrefix: errorPrefix,
+		Exercise:    &Exercise{Name: name, Texts: map[diag.Language]Text{}},
 	}
 
 	for _, l := range languages {
-		if text, ok := r.text(l.file, "the text in this language"); ok {
-			r.Texts[l.lang] = r.words(l.file, text)
+		if text, ok := r.readRequired(l.file, "the text in this language"); ok {
+			r.Texts[l.lang] = r.parseText(l.file, text)
 		}
 	}
 
-	if text, ok := r.text(definition, "the checks, one per line"); ok {
-		r.define(text)
+	if text, ok := r.readRequired(definitionFile, "the checks, one per line"); ok {
+		r.parseDefinition(text)
 	}
 
-	r.projects()
+	r.readProjects()
 
 	if text, _, err := textfile.Read(folder, "solution.story"); err == nil {
 		var problem error
-		r.Story, problem = scenario.Parse(place+"solution.story", text)
-		r.join(problem)
+		r.Story, problem = scenario.Parse(errorPrefix+"solution.story", text)
+		r.addError(problem)
 	}
 
 	return r.Exercise, r.err()
@@ -99,10 +99,10 @@ func readExercise(place, name string, folder fs.FS, before []*Exercise) (*Exerci
 
 // readRequired returns the text of a required file. If the file cannot be read, it records an error that mentions
 // purpose, and returns false.
-func (r *reader) text(file string, what i18n.Text) (string, bool) {
+func (r *exerciseReader) readRequired(file string, purpose i18n.Text) (string, bool) {
 	text, _, err := textfile.Read(r.folder, file)
 	if err != nil {
-		r.add(r.place+file, 0, "this file is missing, or cannot be read: %s", what)
+		r.add(r.errorPrefix+file, 0, "this file is missing, or cannot be read: %s", purpose)
 		return "", false
 	}
 	return strings.ReplaceAll(strings.TrimPrefix(text, "\uFEFF"), "\r\n", "\n"), true
@@ -116,7 +116,7 @@ const (
 
 // parseText splits the Markdown text of an exercise into its title, task, hints and closing text, and records any
 // mistakes.
-func (r *reader) words(file, text string) (t Text) {
+func (r *exerciseReader) parseText(file, text string) (t Text) {
 	into := &t.Body
 	hints := 0
 	after := false
@@ -125,29 +125,31 @@ func (r *reader) words(file, text string) (t Text) {
 		case i == 0 && strings.HasPrefix(line, "# "):
 			t.Title = strings.TrimSpace(line[2:])
 		case i == 0:
-			r.add(r.place+file, 1, "begin with the title: # What is a component?")
+			r.add(r.errorPrefix+file, 1, "begin with the title: # What is a component?")
 		case line == hintHeading && hints < Hints:
 			into = &t.Hints[hints]
 			hints++
 		case line == hintHeading:
-			r.add(r.place+file, i+1, "too many hints: write %d, each with more help than the one before", Hints)
+			r.add(r.errorPrefix+file, i+1, "too many hints: write %d, each with more help than the one before", Hints)
 		case line == afterHeading:
 			into = &t.After
 			after = true
 		case strings.HasPrefix(line, "## "):
-			r.add(r.place+file, i+1, "the only headings are %q and %q, in every language", hintHeading, afterHeading)
+			r.add(r.errorPrefix+file, i+1, "the only headings are %q and %q, in every language",
+				hintHeading, afterHeading)
 		default:
 			*into += line + "\n"
 		}
 	}
 
 	if hints < Hints {
-		r.add(r.place+file, 0, "there are %d hints instead of %d: begin each with %q, from a small tip to almost the "+
-			"solution", hints, Hints, hintHeading)
+		r.add(r.errorPrefix+file,
+			0, "there are %d hints instead of %d: begin each with %q, from a small tip to almost the "+
+				"solution", hints, Hints, hintHeading)
 	}
 
 	if !after {
-		r.add(r.place+file, 0, "add a last part with the heading %q: it is shown when the exercise is solved",
+		r.add(r.errorPrefix+file, 0, "add a last part with the heading %q: it is shown when the exercise is solved",
 			afterHeading)
 	}
 
@@ -159,36 +161,37 @@ func (r *reader) words(file, text string) (t Text) {
 	}
 
 	if t.Body == "" {
-		r.add(r.place+file, 0, "describe the task below the title")
+		r.add(r.errorPrefix+file, 0, "describe the task below the title")
 	}
 
 	return t
 }
 
 // parseDefinition parses the definition file, which states the checks, the steps and the initial project.
-func (r *reader) define(text string) {
+func (r *exerciseReader) parseDefinition(text string) {
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
-		if err := r.line(strings.TrimSpace(line)); err != nil {
-			r.add(r.place+definition, i+1, "%v", err)
+		if err := r.parseLine(strings.TrimSpace(line)); err != nil {
+			r.add(r.errorPrefix+definitionFile, i+1, "%v", err)
 		}
 	}
 
 	if len(r.Checks) == 0 {
-		r.add(r.place+definition, 0, "there are no checks: add at least one, one per line")
+		r.add(r.errorPrefix+definitionFile, 0, "there are no checks: add at least one, one per line")
 	}
 
-	for _, c := range r.conditions() {
-		if c.form.needs == realRun && !r.Engine {
-			r.add(r.place+definition, 0, "%q is never true in a simulation: add the line %q", c.Line, needsEngine)
+	for _, c := range r.allChecks() {
+		if c.form.needs == needsRealRun && !r.Engine {
+			r.add(r.errorPrefix+definitionFile, 0, "%q is never true in a simulation: add the line %q",
+				c.Line, needsEngineLine)
 		}
 	}
 }
 
-const needsEngine = "needs an engine"
+const needsEngineLine = "needs an engine"
 
 // parseLine parses one line of the definition into the exercise.
-func (r *reader) line(line string) (err error) {
+func (r *exerciseReader) parseLine(line string) (err error) {
 	var rest string
 	begins := func(prefix string) (does bool) {
 		rest, does = strings.CutPrefix(line, prefix+" ")
@@ -200,15 +203,15 @@ func (r *reader) line(line string) (err error) {
 	case line == "":
 
 	case begins("step") && strings.Contains(rest, ":"):
-		return r.step(rest)
+		return r.parseStep(rest)
 
 	case begins("step") && strings.Contains(rest, " shows "):
-		return r.shows(rest)
+		return r.parseCue(rest)
 
 	case line == "solution is a release":
 		r.Release = true
 
-	case line == needsEngine:
+	case line == needsEngineLine:
 		r.Engine = true
 
 	case line == "has a practice destination":
@@ -223,14 +226,14 @@ func (r *reader) line(line string) (err error) {
 
 	case begins("start adds"):
 		r.packages = append(r.packages, rest)
-		return vendor(Project{}, rest)
+		return vendorPackage(Project{}, rest)
 
 	case begins("solution adds"):
 		r.Added = append(r.Added, rest)
-		return vendor(Project{}, rest)
+		return vendorPackage(Project{}, rest)
 
 	case begins("from"):
-		r.Start, err = r.base(rest)
+		r.Start, err = r.baseProject(rest)
 
 	default:
 		var c Check
@@ -243,8 +246,8 @@ func (r *reader) line(line string) (err error) {
 }
 
 // baseProject returns the project that a "from" line names: the solution of an earlier exercise, or a sample.
-func (r *reader) base(name string) (Project, error) {
-	for _, e := range r.before {
+func (r *exerciseReader) baseProject(name string) (Project, error) {
+	for _, e := range r.earlier {
 		if e.Name == name {
 			return maps.Clone(e.Solution), nil
 		}
@@ -255,12 +258,12 @@ func (r *reader) base(name string) (Project, error) {
 		return nil, i18n.Errorf("no previous exercise has this name, and %w", err)
 	}
 
-	return gather("", s.FS)
+	return readAllFiles("", s.FS)
 }
 
 // readProjects reads the folders start and solution. The files in start override the base project, and the files in
 // solution override the initial project.
-func (r *reader) projects() {
+func (r *exerciseReader) readProjects() {
 	if r.Start == nil {
 		r.Start = Project{}
 	}
@@ -273,7 +276,7 @@ func (r *reader) projects() {
 
 		folder, err := fs.Sub(r.folder, name)
 		if err != nil {
-			r.join(err)
+			r.addError(err)
 			continue
 		}
 
@@ -281,8 +284,8 @@ func (r *reader) projects() {
 			continue // both folders are optional
 		}
 
-		files, err := gather(r.place+name+"/", folder)
-		r.join(err)
+		files, err := readAllFiles(r.errorPrefix+name+"/", folder)
+		r.addError(err)
 
 		if name == "start" {
 			maps.Copy(r.Start, files)
@@ -295,27 +298,28 @@ func (r *reader) projects() {
 
 	for _, name := range r.Added {
 		// parseDefinition has reported an unknown package, and check reports a bad lock file
-		_ = vendor(r.Solution, name)
+		_ = vendorPackage(r.Solution, name)
 	}
 
 	if len(r.Start) == 0 {
-		r.add(r.place+"start", 0, "the project is missing: put an application there, or write \"from lamp\" in %s",
-			definition)
+		r.add(r.errorPrefix+"start", 0,
+			"the project is missing: put an application there, or write \"from lamp\" in %s",
+			definitionFile)
 	}
 }
 
 // completeStart adds the packages and the practice environment that the definition requests to the initial project.
-func (r *reader) completeStart() {
+func (r *exerciseReader) completeStart() {
 	if len(r.Start) == 0 {
 		return
 	}
 
 	for _, name := range r.packages {
-		_ = vendor(r.Start, name) // errors are reported elsewhere, as for the solution
+		_ = vendorPackage(r.Start, name) // errors are reported elsewhere, as for the solution
 	}
 
 	if r.practice {
-		addPractice(r.Start)
+		addPracticeEnvironment(r.Start)
 	}
 }
 
@@ -326,7 +330,7 @@ const (
 )
 
 // readAllFiles reads all files below a folder. errorPrefix is put before their names in errors.
-func gather(place string, folder fs.FS) (Project, error) {
+func readAllFiles(errorPrefix string, folder fs.FS) (Project, error) {
 	files := Project{}
 	bytes := 0
 	err := fs.WalkDir(folder, ".", func(name string, d fs.DirEntry, err error) error {
@@ -334,7 +338,7 @@ func gather(place string, folder fs.FS) (Project, error) {
 			return err
 		}
 		if !d.Type().IsRegular() {
-			return &Error{place + name, 0, "this is not a regular file: replace it by the file itself"}
+			return &Error{errorPrefix + name, 0, "this is not a regular file: replace it by the file itself"}
 		}
 
 		text, err := fs.ReadFile(folder, name)
@@ -346,7 +350,8 @@ func gather(place string, folder fs.FS) (Project, error) {
 		bytes += len(text)
 		if bytes > maxBytes || len(files) > maxFiles {
 			return &Error{
-				place + name, 0, i18n.Textf("an exercise has at most %d files and %d MiB", maxFiles, maxBytes>>20),
+				errorPrefix + name,
+				0, i18n.Textf("an exercise has at most %d files and %d MiB", maxFiles, maxBytes>>20),
 			}
 		}
 

@@ -41,51 +41,51 @@ type Loss struct {
 
 // isOutage reports whether the last request failed, or more requests failed than the few that the machine was handling.
 // No replica can save those few.
-func (l Loss) outage() bool { return l.Lasting || l.Failed > max(1, l.Requests/10) }
+func (l Loss) isOutage() bool { return l.Lasting || l.Failed > max(1, l.Requests/10) }
 
 // realForms returns the kinds of checks that need a run on real machines.
-func realForms() []form {
-	return []form{
-		{"runs in a lab", "it runs in containers", inLab, realRun},
-		{"runs in an environment", "it runs in an environment", inEnvironment, realRun},
-		{"runs in ENVIRONMENT", "it runs in %s", inEnvironment, realRun},
-		{"page contains TEXT", "the page contains %s", pageContains, realRun},
-		{"save reloaded", "a save has reached the lab", reloaded, realRun},
-		{"loss of SERVICE noticed", "requests failed without a machine of %s", lossNoticed(true), realRun},
-		{"loss of SERVICE survived", "the page survived the loss of a machine of %s", lossNoticed(false), realRun},
-		{"N releases ran", "%s releases have run", releasesRan, realRun},
-		{"rolled back", "an earlier release is back", rolledBack, realRun},
+func realForms() []checkForm {
+	return []checkForm{
+		{"runs in a lab", "it runs in containers", checkRunsInLab, needsRealRun},
+		{"runs in an environment", "it runs in an environment", checkRunsInEnvironment, needsRealRun},
+		{"runs in ENVIRONMENT", "it runs in %s", checkRunsInEnvironment, needsRealRun},
+		{"page contains TEXT", "the page contains %s", checkPageContains, needsRealRun},
+		{"save reloaded", "a save has reached the lab", checkSaveReloaded, needsRealRun},
+		{"loss of SERVICE noticed", "requests failed without a machine of %s", lossCheck(true), needsRealRun},
+		{"loss of SERVICE survived", "the page survived the loss of a machine of %s", lossCheck(false), needsRealRun},
+		{"N releases ran", "%s releases have run", checkReleasesRan, needsRealRun},
+		{"rolled back", "an earlier release is back", checkRolledBack, needsRealRun},
 	}
 }
 
 // checkRunsInLab reports whether the current files are running in a lab, and have settled.
-func inLab(n Now, _ []string) bool {
+func checkRunsInLab(n Now, _ []string) bool {
 	return n.Run.Real.Environment == "" && n.Run.Real.Settled && !n.Run.Behind
 }
 
 // checkRunsInEnvironment reports whether the application has settled in an environment, which must be a[0] if that is
 // given. The run may differ from the files, as it does after a rollback.
-func inEnvironment(n Now, a []string) bool {
+func checkRunsInEnvironment(n Now, a []string) bool {
 	r := n.Run.Real
 	return r.Settled && r.Environment != "" && (len(a) == 0 || r.Environment == a[0])
 }
 
 // checkPageContains reports whether the page contains the text a[0]. It ignores case and differences in white space.
-func pageContains(n Now, a []string) bool {
+func checkPageContains(n Now, a []string) bool {
 	fold := func(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
 	page := n.Run.Real.Page
 	return page.Failure == "" && strings.Contains(fold(page.Text), fold(a[0]))
 }
 
-func reloaded(n Now, _ []string) bool { return n.Run.Real.Reloaded }
+func checkSaveReloaded(n Now, _ []string) bool { return n.Run.Real.Reloaded }
 
 // lossCheck returns a check that is met if requests were sent during the latest loss of the service a[0], and that loss
 // caused an outage exactly if wantOutage is set.
-func lossNoticed(want bool) func(Now, []string) bool {
+func lossCheck(wantOutage bool) func(Now, []string) bool {
 	return func(n Now, a []string) bool {
 		for _, l := range slices.Backward(n.Run.Real.Losses) {
 			if slices.Contains(l.Services, a[0]) {
-				return l.Requests > 0 && l.outage() == want
+				return l.Requests > 0 && l.isOutage() == wantOutage
 			}
 		}
 		return false
@@ -93,7 +93,7 @@ func lossNoticed(want bool) func(Now, []string) bool {
 }
 
 // checkReleasesRan reports whether at least a[0] releases have run successfully. Rollbacks are not counted.
-func releasesRan(n Now, a []string) bool {
+func checkReleasesRan(n Now, a []string) bool {
 	missing, _ := strconv.Atoi(a[0])
 	for _, r := range n.Run.Real.Releases {
 		if r.Good && r.Returns == 0 {
@@ -105,7 +105,7 @@ func releasesRan(n Now, a []string) bool {
 
 // checkRolledBack reports whether the current release is a successful rollback that replaced a release which had run.
 // An aborted release is not enough.
-func rolledBack(n Now, _ []string) bool {
+func checkRolledBack(n Now, _ []string) bool {
 	all := n.Run.Real.Releases
 	if len(all) == 0 || !n.Run.Real.Settled {
 		return false

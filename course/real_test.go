@@ -75,11 +75,11 @@ func TestRepairAndSecondCopy(t *testing.T) {
 	c := Own()
 	repair := c.Exercises[c.Find("repair")]
 	weak := c.Exercises[c.Find("weak-point")]
-	if now, _ := repair.try(repair.Solution, repair.Story, 1); !parsed(t, "machine replaced").Holds(now) {
+	if now, _ := repair.evaluateProject(repair.Solution, repair.Story, 1); !parsed(t, "machine replaced").Holds(now) {
 		t.Error("no machine was replaced")
 	}
 
-	if now, _ := weak.try(weak.Start, nil, 1); parsed(t, "web is no weak point").Holds(now) {
+	if now, _ := weak.evaluateProject(weak.Start, nil, 1); parsed(t, "web is no weak point").Holds(now) {
 		t.Error("one copy is no weak point")
 	}
 
@@ -106,7 +106,7 @@ func TestOnceLastsUntilAReset(t *testing.T) {
 		t.Errorf("after a reset: %v, %v", solved(), err)
 	}
 
-	if err := os.WriteFile(d.notes(e), []byte(`{"format":2}`), 0o600); err != nil || d.Note(e, Notes{}) == nil {
+	if err := os.WriteFile(d.notesPath(e), []byte(`{"format":2}`), 0o600); err != nil || d.Note(e, Notes{}) == nil {
 		t.Errorf("newer notes were replaced; %v", err)
 	}
 }
@@ -129,7 +129,7 @@ func TestCommentsAreFrenchForFrenchStudents(t *testing.T) {
 		for _, p := range []Project{e.Start, e.Solution} {
 			for name, text := range p {
 				if edited.MatchString(name) && !foreign.MatchString(name) {
-					text = translated(Project{name: text}, diag.French)[name]
+					text = translateComments(Project{name: text}, diag.French)[name]
 					if found := english.Find(t, strings.Join(comment.FindAllString(text, -1), "\n")); found != nil {
 						t.Errorf("%s: %q", name, found)
 					}

@@ -18,26 +18,28 @@ import (
 )
 
 // rolloutLineCheck returns a check that is met if the rollout file has a line of the given kind for the type a[0].
-func hasLine(kind rollout.Kind) func(Now, []string) bool {
+func rolloutLineCheck(kind rollout.Kind) func(Now, []string) bool {
 	return func(n Now, a []string) bool {
 		return slices.ContainsFunc(rollout.Of(n.Model.App.Scripts), func(l rollout.Line) bool {
-			return l.Kind == kind && n.is(a[0], l.Subject.Type)
+			return l.Kind == kind && n.hasType(a[0], l.Subject.Type)
 		})
 	}
 }
 
 // checkRolloutKeeps reports whether the rollout file keeps at least a[0] instances of the type a[1] in service.
-func keeps(n Now, a []string) bool {
+func checkRolloutKeeps(n Now, a []string) bool {
 	want, _ := strconv.Atoi(a[0])
 	return slices.ContainsFunc(rollout.Of(n.Model.App.Scripts), func(l rollout.Line) bool {
-		return l.Kind == rollout.AtLeast && l.Subject.Type == a[1] && l.Amount.Ceil(len(n.of(a[1]))) >= want
+		return l.Kind == rollout.AtLeast && l.Subject.Type == a[1] && l.Amount.Ceil(len(n.instancesOf(a[1]))) >= want
 	})
 }
 
-func atGate(n Now, _ []string) bool { return n.Run.Rollout.Open() && n.Run.Rollout.Stage != "" }
+func checkRolloutAtGate(n Now, _ []string) bool {
+	return n.Run.Rollout.Open() && n.Run.Rollout.Stage != ""
+}
 
 // checkPromoted reports whether the latest rollout is done, and was promoted before it finished.
-func promoted(n Now, _ []string) bool {
+func checkPromoted(n Now, _ []string) bool {
 	if n.Run.Rollout.State != manager.RolloutDone {
 		return false
 	}
@@ -63,7 +65,7 @@ func promoted(n Now, _ []string) bool {
 
 // newSimulation returns the simulation in which the story of the solution begins, or nil and the reasons why there is
 // none. For a release, the initial project is already deployed and the rollout of the solution has begun.
-func (e *Exercise) world(solution *model.Application, seed uint64) (w *simulator.World, failed []i18n.Text) {
+func (e *Exercise) newSimulation(solution *model.Application, seed uint64) (w *simulator.World, failed []i18n.Text) {
 	o := simulator.Options{Seed: seed}
 
 	if !e.Release {
@@ -71,7 +73,7 @@ func (e *Exercise) world(solution *model.Application, seed uint64) (w *simulator
 	}
 
 	start, problems := check.Dir(Model(e.Start), load.Options{})
-	if severe(problems) {
+	if hasSevereProblem(problems) {
 		return nil, []i18n.Text{"the start has errors, so it cannot run before the release"}
 	}
 

@@ -50,7 +50,7 @@ func (e *Exercise) Shows(steps int) (panes []string) {
 }
 
 // allChecks returns the checks of the exercise and of its steps.
-func (e *Exercise) conditions() []Check {
+func (e *Exercise) allChecks() []Check {
 	all := slices.Clone(e.Checks)
 	for _, s := range e.Steps {
 		all = append(all, s.Any...)
@@ -60,9 +60,9 @@ func (e *Exercise) conditions() []Check {
 
 // parseStep parses the text after "step" in a line such as "step 2: all started", and adds the step. Lines with the
 // same number are alternatives.
-func (r *reader) step(text string) error {
+func (r *exerciseReader) parseStep(text string) error {
 	number, condition, _ := strings.Cut(text, ":")
-	item, err := r.item(number, text)
+	item, err := r.parseItemNumber(number, text)
 	if err != nil {
 		return err
 	}
@@ -83,9 +83,9 @@ func (r *reader) step(text string) error {
 }
 
 // parseCue parses the text after "step" in a line such as "step 2 shows timeline", and adds the cue.
-func (r *reader) shows(text string) error {
+func (r *exerciseReader) parseCue(text string) error {
 	number, pane, _ := strings.Cut(text, " shows ")
-	item, err := r.item(number, text)
+	item, err := r.parseItemNumber(number, text)
 	if err != nil {
 		return err
 	}
@@ -101,14 +101,14 @@ func (r *reader) shows(text string) error {
 
 // parseItemNumber parses the number of a "step" line, and verifies that the task has that item in every language. text
 // is only used in the error.
-func (r *reader) item(number, text string) (int, error) {
+func (r *exerciseReader) parseItemNumber(number, text string) (int, error) {
 	item, err := strconv.Atoi(strings.TrimSpace(number))
 	if err != nil || item < 1 {
 		return 0, i18n.Errorf("%q is not a step: write one such as %q", "step "+text, "step 2: all started")
 	}
 
 	for _, l := range languages {
-		if t, read := r.Texts[l.lang]; read && item > t.items() {
+		if t, read := r.Texts[l.lang]; read && item > t.countItems() {
 			return 0, i18n.Errorf("the list of the task in %s has no item %d", l.file, item)
 		}
 	}
@@ -117,7 +117,7 @@ func (r *reader) item(number, text string) (int, error) {
 }
 
 // countItems returns the number of list items in the task.
-func (t Text) items() (n int) {
+func (t Text) countItems() (n int) {
 	code := false
 	for line := range strings.Lines(t.Body) {
 		code = code != strings.HasPrefix(line, "```")

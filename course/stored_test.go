@@ -26,7 +26,7 @@ func TestStoredElasticExerciseCanBeSolved(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if now, failed := e.try(stored, story, 1); len(failed)+len(e.Open(now)) > 0 {
+		if now, failed := e.evaluateProject(stored, story, 1); len(failed)+len(e.Open(now)) > 0 {
 			t.Errorf("%s: failed %q, open %v", accept, failed, e.Open(now))
 		}
 	}

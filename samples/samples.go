@@ -22,13 +22,13 @@ type Sample struct {
 // All returns the samples. The first one is the sample for beginners.
 func All() []Sample {
 	return []Sample{
-		sample("lamp", "A guest book in three tiers: HAProxy, Tomcats, MariaDB"),
-		sample("openpaas", "A portal to log in to: HAProxy, Node.js, Redis, LDAP"),
-		sample("hello", "The smallest application: one server on one machine"),
-		sample("iot", "Devices that come and go, an MQTT broker, a collector"),
-		sample("stream", "Words counted by a master and its workers, in the manner of Storm"),
-		sample("replicas", "A store that elects its leader: an etcd cluster"),
-		sample("storm", "Apache Storm counts words: ZooKeeper, Nimbus, supervisors"),
+		newSample("lamp", "A guest book in three tiers: HAProxy, Tomcats, MariaDB"),
+		newSample("openpaas", "A portal to log in to: HAProxy, Node.js, Redis, LDAP"),
+		newSample("hello", "The smallest application: one server on one machine"),
+		newSample("iot", "Devices that come and go, an MQTT broker, a collector"),
+		newSample("stream", "Words counted by a master and its workers, in the manner of Storm"),
+		newSample("replicas", "A store that elects its leader: an etcd cluster"),
+		newSample("storm", "Apache Storm counts words: ZooKeeper, Nimbus, supervisors"),
 	}
 }
 
@@ -45,7 +45,7 @@ func Find(name string) (Sample, error) {
 	return Sample{}, i18n.Errorf("unknown sample %q: use one of %s", name, strings.Join(names, ", "))
 }
 
-func sample(name string, title i18n.Text) Sample {
+func newSample(name string, title i18n.Text) Sample {
 	dir, err := fs.Sub(files, name)
 	if err != nil {
 		panic("samples: " + err.Error()) // the names above are valid paths

@@ -19,7 +19,7 @@ type Interface struct {
 func (i Interface) String() string { return i.Name + " " + i.Address.String() }
 
 // virtualPrefixes lists the name prefixes of the interfaces that container engines, hypervisors and VPNs create.
-const virtualNames = "docker br- veth podman cni flannel cali virbr lxc lxd incus vboxnet vmnet bridge " +
+const virtualPrefixes = "docker br- veth podman cni flannel cali virbr lxc lxd incus vboxnet vmnet bridge " +
 	"tun tap utun wg tailscale zt"
 
 // Candidates returns the interfaces on which students may be able to reach the trainer. The most likely one comes
@@ -27,7 +27,7 @@ const virtualNames = "docker br- veth podman cni flannel cali virbr lxc lxd incu
 func Candidates(all []Interface) []Interface {
 	list := slices.DeleteFunc(slices.Clone(all), func(i Interface) bool {
 		begins := func(prefix string) bool { return strings.HasPrefix(i.Name, prefix) }
-		return i.Virtual || slices.ContainsFunc(strings.Fields(virtualNames), begins)
+		return i.Virtual || slices.ContainsFunc(strings.Fields(virtualPrefixes), begins)
 	})
 	slices.SortStableFunc(list, func(a, b Interface) int { return a.rank() - b.rank() })
 	return list
@@ -44,9 +44,9 @@ func (i Interface) rank() int {
 
 // ChooseAddress returns the address to listen on. If wanted is set, it must be an address or an interface name of this
 // host. Otherwise ChooseAddress returns the previous address if the host still has it, or else the first candidate.
-func ChooseAddress(all []Interface, wanted string, last netip.Addr) (netip.Addr, error) {
+func ChooseAddress(all []Interface, wanted string, previous netip.Addr) (netip.Addr, error) {
 	for _, i := range all {
-		if wanted == i.Name || wanted == i.Address.String() || (wanted == "" && i.Address == last) {
+		if wanted == i.Name || wanted == i.Address.String() || (wanted == "" && i.Address == previous) {
 			return i.Address, nil
 		}
 	}

@@ -33,7 +33,7 @@ const (
 const (
 	portBits, digitBits     = 3, 5
 	shortLength, longLength = 12, 16
-	digits                  = "0123456789ABCDEFGHJKMNPQRSTVWXYZ" // Crockford's base 32
+	alphabet                = "0123456789ABCDEFGHJKMNPQRSTVWXYZ" // Crockford's base 32
 )
 
 // usualNetworks are the first bytes of the addresses that have a short code.
@@ -43,17 +43,17 @@ var usualNetworks = []byte{10, 127, 172, 192}
 var lookAlikes = strings.NewReplacer("O", "0", "I", "1", "L", "1", "U", "V")
 
 // bitQueue is a first-in, first-out queue of bits, stored one per element.
-type bits []byte
+type bitQueue []byte
 
 // put appends the n lowest bits of value, most significant bit first.
-func (b *bits) put(value uint32, n int) {
+func (b *bitQueue) put(value uint32, n int) {
 	for n--; n >= 0; n-- {
 		*b = append(*b, byte(value>>n&1))
 	}
 }
 
 // take removes the first n bits and returns them as a number.
-func (b *bits) take(n int) (value uint32) {
+func (b *bitQueue) take(n int) (value uint32) {
 	for _, bit := range (*b)[:n] {
 		value = value<<1 | uint32(bit)
 	}
@@ -84,7 +84,7 @@ func (c Code) String() string {
 		return ""
 	}
 
-	var b bits
+	var b bitQueue
 	ip := c.Address.Addr().As4()
 	port := uint32(c.Address.Port())
 	width := 16
@@ -112,7 +112,7 @@ func (c Code) String() string {
 		if i > 0 && i%4 == 0 {
 			text = append(text, '-')
 		}
-		text = append(text, digits[v])
+		text = append(text, alphabet[v])
 	}
 
 	return string(text)
@@ -124,7 +124,7 @@ var errMistyped = i18n.Errorf("the code has a typing mistake; compare it with th
 func ParseCode(text string) (Code, error) {
 	var values []byte
 	for _, r := range lookAlikes.Replace(strings.ToUpper(text)) {
-		if v := strings.IndexRune(digits, r); v >= 0 {
+		if v := strings.IndexRune(alphabet, r); v >= 0 {
 			values = append(values, byte(v))
 		} else if !unicode.In(r, unicode.White_Space, unicode.Dash) {
 			return Code{}, errMistyped
@@ -142,7 +142,7 @@ func ParseCode(text string) (Code, error) {
 		return Code{}, errMistyped
 	}
 
-	var b bits
+	var b bitQueue
 	for _, v := range values {
 		b.put(uint32(v), digitBits)
 	}
@@ -166,14 +166,14 @@ func ParseCode(text string) (Code, error) {
 	ip[3] = byte(b.take(8))
 
 	c := Code{netip.AddrPortFrom(netip.AddrFrom4(ip), uint16(first+b.take(width))), b.take(SecretBits)}
-	if !isHost(c.Address.Addr()) || c.Address.Port() == 0 {
+	if !isHostAddress(c.Address.Addr()) || c.Address.Port() == 0 {
 		return Code{}, errMistyped
 	}
 
 	return c, nil
 }
 
-func isHost(a netip.Addr) bool {
+func isHostAddress(a netip.Addr) bool {
 	return a.IsGlobalUnicast() || a.IsLoopback() || a.IsLinkLocalUnicast()
 }
 

@@ -30,8 +30,8 @@ func TestAnyTwoWrongDigitsAreRefused(t *testing.T) {
 		for j := range i {
 			for n := range 32 * 32 {
 				typed := []byte(right)
-				typed[i] = digits[n/32]
-				typed[j] = digits[n%32]
+				typed[i] = alphabet[n/32]
+				typed[j] = alphabet[n%32]
 				if _, err := ParseCode(string(typed)); err == nil && string(typed) != right {
 					t.Fatalf("%s passes for %s", typed, right)
 				}

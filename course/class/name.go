@@ -13,7 +13,7 @@ const MaxName = 40
 
 // sanitizeText returns only the visible characters of text, with single spaces between words. It drops control
 // characters, changes of writing direction, and excessive combining marks.
-func printable(text string) string {
+func sanitizeText(text string) string {
 	const maxMarks = 3
 	marks := maxMarks // a leading mark would combine with whatever precedes the text
 	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
@@ -39,7 +39,7 @@ func printable(text string) string {
 // ParseName returns a student's name without the characters that a terminal would interpret or hide. It fails if the
 // name is too long, or has no letter or digit.
 func ParseName(text string) (string, error) {
-	name := printable(text)
+	name := sanitizeText(text)
 	visible := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 	if !strings.ContainsFunc(name, visible) || utf8.RuneCountInString(name) > MaxName {
 		return "", i18n.Errorf("a name needs a letter or a digit, and has at most %d characters", MaxName)

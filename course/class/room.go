@@ -50,10 +50,10 @@ func (r *Room) Receive(now time.Time, q Request) Reply {
 	case q.Kind == Leave:
 		r.Remove(id)
 
-	case q.Kind != Join && q.Kind != Report, err != nil, len(q.Token) != tokenLength, !q.valid():
+	case q.Kind != Join && q.Kind != Report, err != nil, len(q.Token) != tokenLength, !q.isWithinLimits():
 		reply.Verdict = Invalid
 
-	case !r.teaches(q.Results):
+	case !r.isSameCourse(q.Results):
 		reply.Verdict = OtherCourse
 		reply.Course = r.Course
 
@@ -77,7 +77,7 @@ func (r *Room) Receive(now time.Time, q Request) Reply {
 		}
 
 		s.Seen = now
-		s.Progress = r.known(q.Progress)
+		s.Progress = r.keepKnownExercises(q.Progress)
 		reply.Label = s.Label
 	}
 
@@ -86,7 +86,7 @@ func (r *Room) Receive(now time.Time, q Request) Reply {
 
 // isSameCourse reports whether results belong to this course, or to an edition of it that shares most exercises. The
 // name of a course cannot be used for this, because it is only a file name.
-func (r *Room) teaches(results []Result) bool {
+func (r *Room) isSameCourse(results []Result) bool {
 	shared := 0
 	for _, result := range results {
 		if slices.Contains(r.Exercises, result.Exercise) {
@@ -98,7 +98,7 @@ func (r *Room) teaches(results []Result) bool {
 
 // keepKnownExercises returns p restricted to the room's exercises, so that the name is the only text from a student
 // that is stored.
-func (r *Room) known(p Progress) (kept Progress) {
+func (r *Room) keepKnownExercises(p Progress) (kept Progress) {
 	for _, e := range r.Exercises {
 		if result := resultOf(p.Results, e); result != (Result{Exercise: e}) {
 			kept.Results = append(kept.Results, result)

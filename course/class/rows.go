@@ -48,7 +48,7 @@ const (
 	Orders
 )
 
-func (o Order) key(r Row) int64 {
+func (o Order) sortKey(r Row) int64 {
 	switch {
 	case o == BySolved:
 		return int64(r.Solved)
@@ -66,17 +66,18 @@ func (o Order) key(r Row) int64 {
 // Rows returns the trainer's table at the time now, with one row per student, sorted in the order o.
 func (r Room) Rows(now time.Time, o Order) (rows []Row) {
 	for _, s := range r.Students {
-		rows = append(rows, r.row(now, s))
+		rows = append(rows, r.studentRow(now, s))
 	}
 	slices.SortFunc(rows, func(a, b Row) int {
-		return cmp.Or(cmp.Compare(o.key(a), o.key(b)), cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)))
+		return cmp.Or(cmp.Compare(o.sortKey(a), o.sortKey(b)),
+			cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)))
 	})
 	return rows
 }
 
-func (r Room) row(now time.Time, s Student) Row {
+func (r Room) studentRow(now time.Time, s Student) Row {
 	silence := now.Sub(s.Seen)
-	row := Row{ID: s.ID, Name: printable(s.Label), For: time.Duration(s.Seconds)*time.Second + max(silence, 0)}
+	row := Row{ID: s.ID, Name: sanitizeText(s.Label), For: time.Duration(s.Seconds)*time.Second + max(silence, 0)}
 	finished := true
 	busy := false
 	for i, e := range r.Exercises {

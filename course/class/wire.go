@@ -75,7 +75,7 @@ func resultOf(results []Result, exercise string) Result {
 }
 
 // isWithinLimits reports whether all numbers in the progress are within the limits of a class.
-func (p Progress) valid() bool {
+func (p Progress) isWithinLimits() bool {
 	within := func(n, limit int) bool { return n >= 0 && n <= limit }
 	return len(p.Results) <= MaxExercises && within(p.Seconds, maxSeconds) &&
 		within(p.At.Steps, maxCount) && within(p.At.Step, p.At.Steps) &&
@@ -144,7 +144,7 @@ func ReadReply(from io.Reader) (Reply, error) {
 		err = io.ErrUnexpectedEOF
 	}
 
-	r.Label = printable(fmt.Sprintf("%.60s", r.Label))
-	r.Course = printable(fmt.Sprintf("%.60s", r.Course))
+	r.Label = sanitizeText(fmt.Sprintf("%.60s", r.Label))
+	r.Course = sanitizeText(fmt.Sprintf("%.60s", r.Course))
 	return r, err
 }

@@ -32,7 +32,7 @@ type Instruction struct {
 }
 
 // instructionPattern matches a key, a text in backquotes, or the word "wait".
-var named = regexp.MustCompile("(Shift\\+|Maj\\+)?F[0-9]+|\\^[A-Z]|Enter|Entrée|↓|([Tt]ype |[Tt]apez )?`[^`]+`|" +
+var instructionPattern = regexp.MustCompile("(Shift\\+|Maj\\+)?F[0-9]+|\\^[A-Z]|Enter|Entrée|↓|([Tt]ype |[Tt]apez )?`[^`]+`|" +
 	"[Ww]ait|[Aa]ttendez")
 
 // Solution returns the instructions in the last hint, or in the task if that hint has none. The instructions start at
@@ -42,7 +42,7 @@ func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 	var words []string
 	for _, text := range []string{e.In(lang).Body, e.In(lang).Hints[course.Hints-1]} {
 		if at := regexp.MustCompile(`F5,|\^K`).FindStringIndex(text); at != nil {
-			words = named.FindAllString(text[at[0]:], -1)
+			words = instructionPattern.FindAllString(text[at[0]:], -1)
 		}
 	}
 

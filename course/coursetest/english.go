@@ -12,9 +12,9 @@ import (
 )
 
 var (
-	quotedCode = regexp.MustCompile("(?s)```.*?```|`[^`]+`")
-	comment    = regexp.MustCompile(`(?m)#.*$`)
-	rowMarks   = regexp.MustCompile(`^[^\pL]+|[^\pL]+$`)
+	quotedCode            = regexp.MustCompile("(?s)```.*?```|`[^`]+`")
+	commentPattern        = regexp.MustCompile(`(?m)#.*$`)
+	surroundingNonLetters = regexp.MustCompile(`^[^\pL]+|[^\pL]+$`)
 )
 
 // FrenchOnly returns a function that fails the test if a screen of the exercise contains English. It reports each
@@ -31,7 +31,7 @@ func FrenchOnly(t testing.TB, e *course.Exercise) func(screen string) {
 	for _, p := range []course.Project{e.Start, e.Solution} {
 		for name, code := range p {
 			if !strings.Contains(name, "packages/") && !strings.HasSuffix(name, ".md") {
-				parts = append(parts, comment.ReplaceAllString(code, ""))
+				parts = append(parts, commentPattern.ReplaceAllString(code, ""))
 			}
 		}
 	}
@@ -45,7 +45,8 @@ func FrenchOnly(t testing.TB, e *course.Exercise) func(screen string) {
 		before := len(reported)
 
 		for _, phrase := range english.Find(t, screen, code...) {
-			if !strings.Contains(known, rowMarks.ReplaceAllString(phrase, "")) && !slices.Contains(reported, phrase) {
+			if !strings.Contains(known, surroundingNonLetters.ReplaceAllString(phrase, "")) &&
+				!slices.Contains(reported, phrase) {
 				reported = append(reported, phrase)
 			}
 		}

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	replyTimeout = 3 * time.Second
-	lastTimeout  = 300 * time.Millisecond // for the report when the program exits
-	lockTimeout  = 2 * time.Second
+	replyTimeout       = 3 * time.Second
+	finalReportTimeout = 300 * time.Millisecond // for the report when the program exits
+	lockTimeout        = 2 * time.Second
 )
 
 // Options configure a Client.
@@ -37,36 +37,36 @@ type Options struct {
 // Client connects one terminal of a student to a class. It is safe for concurrent use. Only Join and Leave wait for the
 // trainer.
 type Client struct {
-	o       Options
+	opts    Options
 	changed chan struct{}
 	sending sync.Mutex // held from reading the record until the reply is stored
 
 	mu sync.Mutex // never held during I/O
 	// the results that are not stored yet
-	results []class.Result
-	at      class.Position // the position that came with the last of results
-	member  class.Membership
-	err     error
+	results  []class.Result
+	position class.Position // the position that came with the last of results
+	member   class.Membership
+	err      error
 }
 
 // New returns a client. It sends nothing yet.
 func New(o Options) *Client {
-	c := &Client{o: o, changed: make(chan struct{}, 1)}
-	c.publish(c.read())
+	c := &Client{opts: o, changed: make(chan struct{}, 1)}
+	c.cacheMembership(c.readRecord())
 	return c
 }
 
-func (c *Client) read() (class.Record, error) {
-	return jsonfile.Read[class.Record](c.o.File, class.Format)
+func (c *Client) readRecord() (class.Record, error) {
+	return jsonfile.Read[class.Record](c.opts.File, class.Format)
 }
 
 // cacheMembership stores the membership of r, and err, for Membership to return.
-func (c *Client) publish(r class.Record, err error) {
+func (c *Client) cacheMembership(r class.Record, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.member = r.Membership
 	c.err = err
-	c.member.Name = cmp.Or(r.Name, c.o.Name)
+	c.member.Name = cmp.Or(r.Name, c.opts.Name)
 }
 
 // Membership returns the last known membership, and an error if its file could not be read or written.
@@ -82,7 +82,7 @@ func (c *Client) Note(r class.Result, at class.Position) {
 	defer c.mu.Unlock()
 
 	c.results = append(c.results, r)
-	c.at = at
+	c.position = at
 
 	select {
 	case c.changed <- struct{}{}:
@@ -91,10 +91,10 @@ func (c *Client) Note(r class.Result, at class.Position) {
 }
 
 // pendingProgress returns the progress that Note has queued and that is not stored yet.
-func (c *Client) unstored() ([]class.Result, class.Position) {
+func (c *Client) pendingProgress() ([]class.Result, class.Position) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.results, c.at
+	return c.results, c.position
 }
 
 // Start sends reports in the background, after each change and at each heartbeat. The returned function stops that, and
@@ -119,7 +119,7 @@ func (c *Client) Start(ctx context.Context) (stop func()) {
 	return func() {
 		cancel()
 		done.Wait()
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastTimeout)
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalReportTimeout)
 		defer cancel()
 		c.report(last)
 	}
@@ -131,37 +131,37 @@ func (c *Client) report(ctx context.Context) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
 
-	r, err := c.read()
-	if results, _ := c.unstored(); len(results) > 0 || r.Joined() {
-		r, err = c.update(func(*class.Record) {})
+	r, err := c.readRecord()
+	if results, _ := c.pendingProgress(); len(results) > 0 || r.Joined() {
+		r, err = c.updateRecord(func(*class.Record) {})
 	}
 
 	if sent := r.Membership; err == nil && sent.Joined() {
-		reply := c.exchange(ctx, sent.Code, r.Request(c.o.Exercises))
+		reply := c.exchange(ctx, sent.Code, r.Request(c.opts.Exercises))
 		if reply == (class.Reply{}) && ctx.Err() != nil {
 			return
 		}
 
-		r, err = c.update(func(r *class.Record) {
+		r, err = c.updateRecord(func(r *class.Record) {
 			if r.Code == sent.Code && r.Heard.Equal(sent.Heard) { // otherwise another terminal has newer information
 				r.Hear(time.Now(), reply)
 			}
 		})
 	}
 
-	c.publish(r, err)
+	c.cacheMembership(r, err)
 }
 
 // updateRecord locks and reads the stored record, adds this terminal's pending progress, calls change, and writes the
 // record back.
-func (c *Client) update(change func(*class.Record)) (class.Record, error) {
-	lock, err := c.lock()
+func (c *Client) updateRecord(change func(*class.Record)) (class.Record, error) {
+	lock, err := c.lockRecord()
 	if err != nil {
 		return class.Record{}, i18n.Errorf("save your progress: %w", err)
 	}
 	defer lock.Close()
 
-	r, err := c.read()
+	r, err := c.readRecord()
 	if err != nil {
 		return class.Record{}, err
 	}
@@ -170,11 +170,11 @@ func (c *Client) update(change func(*class.Record)) (class.Record, error) {
 	r.Key = cmp.Or(r.Key, rand.Text())
 	r.Tick(time.Now())
 
-	for _, result := range c.o.Earlier {
+	for _, result := range c.opts.Earlier {
 		r.Note(result)
 	}
 
-	results, at := c.unstored()
+	results, at := c.pendingProgress()
 	for _, result := range results {
 		r.Note(result)
 		r.Move(at)
@@ -182,26 +182,26 @@ func (c *Client) update(change func(*class.Record)) (class.Record, error) {
 
 	change(&r)
 
-	if err := jsonfile.Write(c.o.File, r); err != nil {
+	if err := jsonfile.Write(c.opts.File, r); err != nil {
 		return r, i18n.Errorf("save your progress: %w", err)
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.o.Earlier = nil
+	c.opts.Earlier = nil
 	c.results = c.results[len(results):]
 	return r, nil
 }
 
 // lockRecord acquires the lock of the record file, waiting up to lockTimeout for it.
-func (c *Client) lock() (*filelock.File, error) {
-	if err := os.MkdirAll(filepath.Dir(c.o.File), 0o755); err != nil {
+func (c *Client) lockRecord() (*filelock.File, error) {
+	if err := os.MkdirAll(filepath.Dir(c.opts.File), 0o755); err != nil {
 		return nil, err
 	}
 
 	for begun := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		lock, err := filelock.Open(c.o.File + ".lock")
+		lock, err := filelock.Open(c.opts.File + ".lock")
 		if !errors.Is(err, filelock.ErrLocked) || time.Since(begun) > lockTimeout {
 			return lock, err
 		}
@@ -213,7 +213,7 @@ func (c *Client) exchange(ctx context.Context, code class.Code, q class.Request)
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 
-	conn, err := c.o.Dial(ctx, "tcp4", code.Address.String())
+	conn, err := c.opts.Dial(ctx, "tcp4", code.Address.String())
 	if err != nil {
 		return none
 	}
@@ -243,13 +243,13 @@ func (c *Client) Join(ctx context.Context, code class.Code, name string) error {
 	c.sending.Lock()
 	defer c.sending.Unlock()
 
-	next, err := c.update(func(*class.Record) {})
+	next, err := c.updateRecord(func(*class.Record) {})
 	if err != nil {
 		return err
 	}
 
 	next.Membership = class.Membership{Key: next.Key, Name: name, Code: code, Heard: time.Now()}
-	next.Hear(time.Now(), c.exchange(ctx, code, next.Request(c.o.Exercises)))
+	next.Hear(time.Now(), c.exchange(ctx, code, next.Request(c.opts.Exercises)))
 
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -257,8 +257,8 @@ func (c *Client) Join(ctx context.Context, code class.Code, name string) error {
 		return i18n.Errorf(next.Words())
 	}
 
-	next, err = c.update(func(r *class.Record) { r.Membership = next.Membership })
-	c.publish(next, err)
+	next, err = c.updateRecord(func(r *class.Record) { r.Membership = next.Membership })
+	c.cacheMembership(next, err)
 	return err
 }
 
@@ -269,12 +269,12 @@ func (c *Client) Leave(ctx context.Context) (i18n.Text, error) {
 	defer c.sending.Unlock()
 
 	var old class.Membership
-	r, err := c.update(func(r *class.Record) {
+	r, err := c.updateRecord(func(r *class.Record) {
 		old = r.Membership
 		r.Leave()
 	})
 
-	c.publish(r, err)
+	c.cacheMembership(r, err)
 
 	switch {
 	case err != nil || !old.Joined():

@@ -182,7 +182,7 @@ func TestEverythingCatchesUp(t *testing.T) {
 		step(ann, "b", 2, 1)
 		quit()
 
-		if time.Since(begun) > lastTimeout {
+		if time.Since(begun) > finalReportTimeout {
 			s.Error("the student has waited for", time.Since(begun))
 		}
 

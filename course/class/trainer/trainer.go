@@ -27,7 +27,7 @@ const (
 	requestTimeout = 3 * time.Second
 	saveInterval   = time.Second
 	// Open connections are limited for each host too, so that one host cannot keep the others out.
-	maxConnections, maxOfOneHost = 512, 64
+	maxConnections, maxConnectionsPerHost = 512, 64
 )
 
 // Options configure a Server.
@@ -55,12 +55,12 @@ type Server struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	mu      sync.Mutex
-	room    class.Room
-	dirty   bool
-	saveErr error
-	open    map[string]int // the number of open connections of each host
-	total   int
+	mu                sync.Mutex
+	room              class.Room
+	dirty             bool
+	saveErr           error
+	connectionsByHost map[string]int // the number of open connections of each host
+	connections       int
 }
 
 // Read returns the class that is stored in file, or the zero Room if there is none. The file of an open class is at
@@ -85,8 +85,8 @@ func Open(o Options) (*Server, error) {
 		return nil, err
 	}
 
-	s := &Server{file: o.File, lock: lock, open: map[string]int{}}
-	l, err := s.begin(o)
+	s := &Server{file: o.File, lock: lock, connectionsByHost: map[string]int{}}
+	l, err := s.loadAndListen(o)
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
@@ -97,13 +97,13 @@ func Open(o Options) (*Server, error) {
 		_ = l.Close() // it has nothing to flush
 	}
 
-	s.running.Go(func() { s.accept(ctx, l) })
-	s.running.Go(func() { s.keepSaved(ctx) })
+	s.running.Go(func() { s.acceptLoop(ctx, l) })
+	s.running.Go(func() { s.saveLoop(ctx) })
 	return s, nil
 }
 
 // loadAndListen loads or creates the room, opens the listener, and stores the room with its code.
-func (s *Server) begin(o Options) (l net.Listener, err error) {
+func (s *Server) loadAndListen(o Options) (l net.Listener, err error) {
 	var room class.Room
 	if !o.New {
 		if room, err = Read(o.File); err != nil {
@@ -111,19 +111,19 @@ func (s *Server) begin(o Options) (l net.Listener, err error) {
 		}
 	}
 
-	last := room.Code.Address
-	if !last.IsValid() {
+	previous := room.Code.Address
+	if !previous.IsValid() {
 		var random [4]byte
 		_, _ = rand.Read(random[:]) // it never fails
 		room.Code.Secret = binary.BigEndian.Uint32(random[:]) % (1 << class.SecretBits)
 	}
 
-	l, room.Code.Address, err = listen(o, last)
+	l, room.Code.Address, err = listen(o, previous)
 	if err != nil {
 		return nil, err
 	}
 
-	s.Moved = last.IsValid() && last != room.Code.Address
+	s.Moved = previous.IsValid() && previous != room.Code.Address
 	room.Version = class.Format
 	room.Course = o.Course
 	room.Exercises = o.Exercises
@@ -144,8 +144,8 @@ func (s *Server) begin(o Options) (l net.Listener, err error) {
 
 // listen opens a listener on the chosen address. It uses the port of the options, or else the previous port, or else
 // the first free port that gives a short code.
-func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, err error) {
-	address, err := class.ChooseAddress(o.Interfaces, o.Address, last.Addr())
+func listen(o Options, previous netip.AddrPort) (l net.Listener, at netip.AddrPort, err error) {
+	address, err := class.ChooseAddress(o.Interfaces, o.Address, previous.Addr())
 	if err != nil {
 		return nil, at, err
 	}
@@ -155,8 +155,8 @@ func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, 
 	if o.Port != 0 {
 		first = o.Port
 		count = 1
-	} else if last.IsValid() {
-		first = last.Port()
+	} else if previous.IsValid() {
+		first = previous.Port()
 		count = 1
 	}
 
@@ -204,14 +204,14 @@ func (s *Server) flush() error {
 }
 
 // saveLoop calls flush every saveInterval until ctx is cancelled.
-func (s *Server) keepSaved(ctx context.Context) {
+func (s *Server) saveLoop(ctx context.Context) {
 	for retry.Sleep(ctx, saveInterval) == nil {
 		_ = s.flush() // Room reports it
 	}
 }
 
 // acceptLoop accepts connections until ctx is cancelled, and closes those that exceed the limits without answering.
-func (s *Server) accept(ctx context.Context, l net.Listener) {
+func (s *Server) acceptLoop(ctx context.Context, l net.Listener) {
 	for ctx.Err() == nil {
 		conn, err := l.Accept()
 		if err != nil {
@@ -220,12 +220,12 @@ func (s *Server) accept(ctx context.Context, l net.Listener) {
 		}
 
 		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // a TCP address always has a port
-		admitted := s.count(host, 1)
+		admitted := s.countConnection(host, 1)
 		s.running.Go(func() {
-			defer s.count(host, -1)
+			defer s.countConnection(host, -1)
 			defer conn.Close()
 			if admitted {
-				s.answer(ctx, conn)
+				s.handleConnection(ctx, conn)
 			}
 		})
 	}
@@ -233,21 +233,21 @@ func (s *Server) accept(ctx context.Context, l net.Listener) {
 
 // countConnection adds change to the number of open connections of a host. It returns true if the new numbers are
 // within the limits.
-func (s *Server) count(host string, change int) bool {
+func (s *Server) countConnection(host string, change int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.total += change
-	s.open[host] += change
-	if s.open[host] == 0 {
-		delete(s.open, host)
+	s.connections += change
+	s.connectionsByHost[host] += change
+	if s.connectionsByHost[host] == 0 {
+		delete(s.connectionsByHost, host)
 	}
 
-	return s.total <= maxConnections && s.open[host] <= maxOfOneHost
+	return s.connections <= maxConnections && s.connectionsByHost[host] <= maxConnectionsPerHost
 }
 
 // handleConnection serves one request. On an error it sends no reply, and the student tries again later.
-func (s *Server) answer(ctx context.Context, conn net.Conn) {
+func (s *Server) handleConnection(ctx context.Context, conn net.Conn) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
