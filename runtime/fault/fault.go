@@ -7,59 +7,63 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Fault is a fault or its end. A machine is named by the path of its scoped instance. A link is the connection between
-// the agent of a machine and the broker.
+// Fault injects or removes a fault. Machines are identified by the path of their scoped instance. A link is the
+// connection between the agent of a machine and the broker.
 type Fault interface{ Fault() string }
 
 // The faults.
 type (
-	// Stop ends an agent in the regular way: it announces its end (LC-105). The machine stays.
+	// Stop shuts an agent down gracefully, so that it announces its exit (LC-105). The machine keeps running.
 	Stop struct{ Machine string }
-	// Kill ends an agent at once. The machine stays, and so does its boot id.
+	// Kill terminates an agent immediately. The machine keeps running with the same boot id.
 	Kill struct{ Machine string }
-	// Crash stops a machine; its disk stays. Its target cannot report whether it runs. With the path of a service, it
-	// kills that process only.
+	// Crash stops a machine but keeps its disk. The machine's target cannot report whether it is running. If Machine is
+	// the path of a service, Crash only kills that process.
 	Crash struct{ Machine string }
-	// Destroy removes a machine with its disk, from outside. It cannot be restored, and its target knows this (LC-96).
+	// Destroy deletes a machine and its disk without the manager's involvement. The machine cannot be restored, and its
+	// target knows that (LC-96).
 	Destroy struct{ Machine string }
-	// Evict ends a machine in order, as the drain of a node does. It comes back with an empty disk and a new address.
+	// Evict shuts a machine down gracefully, as draining a node does. The machine comes back with an empty disk and a
+	// new address.
 	Evict struct{ Machine string }
-	// Wipe is Evict without a warning.
+	// Wipe is like Evict, but the machine gets no warning.
 	Wipe struct{ Machine string }
-	// Split is Wipe, but the former copy of the machine lives on without a link. Heal brings it back.
+	// Split is like Wipe, but the previous copy of the machine keeps running without a link. Heal reconnects that copy.
 	Split struct{ Machine string }
-	// Pause suspends everything on a machine, as if it had no processor time.
+	// Pause suspends everything on a machine, as if it got no CPU time.
 	Pause struct{ Machine string }
 	// Drop loses messages on a link with a probability from 0 to 1. The sender sends them again (MS-72).
 	Drop struct {
 		Machine string
 		Rate    float64
 	}
-	// Delay slows a link down in both directions. Each message takes By longer. If Most is greater, the delay is random
-	// between the two.
+	// Delay slows a link down in both directions. Each message is delayed by By or, if Most is greater, by a random
+	// time between By and Most.
 	Delay struct {
 		Machine  string
 		By, Most time.Duration
 	}
-	// Limit limits the rate of a link, in bytes per second and direction.
+	// Limit restricts the bandwidth of a link, in bytes per second in each direction.
 	Limit struct {
 		Machine string
 		Rate    int
 	}
-	// Duplicate delivers messages of a link twice with a probability.
+	// Duplicate delivers each message of a link twice, with the probability Rate.
 	Duplicate struct {
 		Machine string
 		Rate    float64
 	}
-	// Partition cuts a link. Nothing is lost, but all messages wait. "" cuts every link: the broker is unreachable.
+	// Partition cuts a link. No message is lost, but all messages wait. An empty Machine cuts every link, which makes
+	// the broker unreachable.
 	Partition struct{ Machine string }
-	// Reset breaks the connection of an agent, which may connect again at once. "" breaks all connections, like a
-	// restart of the broker.
+	// Reset breaks the connection of an agent, which may reconnect immediately. An empty Machine breaks all
+	// connections, like a restart of the broker.
 	Reset struct{ Machine string }
-	// Heal ends all faults of a machine and of the machines that run on it: its link works again, and it resumes or
-	// restarts. "" ends all faults, including those of the broker and of recipes. Destroyed machines are not restored.
+	// Heal removes all faults of a machine and of the machines that run on it. The link works again, and the machine
+	// resumes or restarts. An empty Machine removes all faults, including the faults of the broker and of recipes.
+	// Destroyed machines are not restored.
 	Heal struct{ Machine string }
-	// StopBroker stops the broker. Its queues stay on its disk (MS-70). All clients notice at once.
+	// StopBroker stops the broker. Its queues stay on its disk (MS-70). All clients notice immediately.
 	StopBroker struct{}
 	// StartBroker starts the stopped broker.
 	StartBroker struct{}
@@ -71,15 +75,15 @@ type (
 		Op    lifecycle.Operation
 		Times int
 	}
-	// Slow multiplies the duration of an instance's recipes by a factor of at least 1; 1 ends the fault. For a machine,
-	// it slows the processor.
+	// Slow multiplies the duration of an instance's recipes by a factor of at least 1. The factor 1 removes the fault.
+	// For a machine, it slows the CPU.
 	Slow struct {
 		Path   string
 		Factor float64
 	}
 )
 
-// Fault returns the line of a scenario that makes it happen.
+// Fault returns the scenario line that injects the fault. The methods below do the same for the other faults.
 func (f Stop) Fault() string          { return words(f) }
 func (f Kill) Fault() string          { return words(f) }
 func (f Crash) Fault() string         { return words(f) }

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// Table returns the table of faults.
+// Table returns the phrase table with which faults are parsed and formatted.
 var Table = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(kinds(),
 		phrase.Form{
@@ -99,7 +99,7 @@ var Table = sync.OnceValue(func() *phrase.Table {
 	)
 })
 
-// Read returns the fault of a line such as "kill /vm".
+// Read parses a line such as "kill /vm" into a fault.
 func Read(line string) (Fault, error) {
 	f, err := Table().Read(line)
 	if err != nil {
@@ -108,6 +108,7 @@ func Read(line string) (Fault, error) {
 	return f.(Fault), nil
 }
 
+// formatLine returns the scenario line of a fault, or the name of its type if the table has no form for it.
 func words(f Fault) string {
 	text, known := Table().Write(f)
 	if !known {
@@ -116,6 +117,7 @@ func words(f Fault) string {
 	return text
 }
 
+// argumentKinds returns the kinds of arguments that fault lines can have.
 func kinds() phrase.Kinds {
 	return operation.Kinds.With(phrase.Kinds{
 		"times": phrase.Number(1, 1_000_000),

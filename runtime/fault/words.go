@@ -6,10 +6,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Words returns a fault for users. In English it is the line that Read accepts.
+// Words returns a translatable description of a fault. Its English form is the line that Read accepts.
 func Words(f Fault) i18n.Text { return cmp.Or(Table().Text(f), i18n.Raw(f.Fault())) }
 
-// LineWords is Words for the line of a scenario that injects a fault. Its English is the line itself.
+// LineWords is like Words, but takes the scenario line that injects the fault. The English form of the result is that
+// line, unchanged.
 func LineWords(line string) i18n.Text {
 	f, err := Read(line)
 	if err != nil {

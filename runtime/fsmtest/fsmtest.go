@@ -27,28 +27,29 @@ const App = "app"
 // Harness is a manager with the agents of the machines that it created.
 type Harness struct {
 	Manager *manager.Manager
-	Agents  map[string]*agent.Agent // by application, space, path
+	Agents  map[string]*agent.Agent // keyed by Key
 	Now     time.Time
-	// Next chooses which of n queues delivers next; the first when nil.
+	// Next chooses which of the n queues delivers next. If it is nil, the first queue does.
 	Next func(n int) int
 	// Slow is the key of an agent whose connection is slow: each of its messages reaches the broker only when all
 	// queues are empty.
 	Slow string
-	// Recipe returns the result of a recipe; success when nil.
+	// Recipe returns the result of a recipe. If it is nil, all recipes succeed.
 	Recipe func(r agent.Run) agent.Ended
-	// Ready reports whether a service is ready as soon as it is started; nil means that all are. The test can Inject a
-	// ServiceChanged later.
+	// Ready reports whether a service is ready as soon as it is started. If it is nil, all services are. The test can
+	// Inject a ServiceChanged later.
 	Ready func(path string) bool
-	// Probes is what the checks of all instances have measured; nil for a value that raises no event.
+	// Probes is the result that the checks of all instances measure. If it is nil, they measure a value that raises no
+	// event.
 	Probes *agent.ProbesRead
 	// Hold keeps recipes running until the test calls End.
 	Hold bool
-	// Create, Setup and Terminate return why a machine cannot be created, set up or terminated; "" when it can. Nil
-	// means that it always can.
+	// Create, Setup and Terminate return the reason why a machine cannot be created, set up or terminated, or "" for
+	// success. A nil function always succeeds.
 	Create, Setup, Terminate func(path string) string
 	// Configure changes the configuration of an agent before it starts.
 	Configure func(c *agent.Config)
-	// Answers, Finished and Changes are the notices of the manager for users, in order.
+	// Answers, Finished and Changes collect the manager's notifications for users, in order.
 	Answers  []manager.Answer
 	Finished []manager.Finished
 	Changes  []manager.Changed
@@ -58,28 +59,30 @@ type Harness struct {
 	Sent []*message.Envelope
 	// Effects are the requests for machines: "create path", "terminate path", "query path".
 	Effects []string
-	// Duplicate is how often each message is delivered again.
+	// Duplicate is the number of extra times that each message is delivered.
 	Duplicate int
-	// Query returns whether a machine runs, when the manager asks. When nil, the manager gets no answer.
+	// Query answers the manager's question whether a machine is running. If it is nil, the manager gets no answer.
 	Query func(path string) manager.Running
-	// Took is called for each step of the manager. It returns the effects to execute; all of them when nil.
+	// Took is called after each step of the manager, and returns the effects to execute. If it is nil, all effects are
+	// executed.
 	Took func(ev fsm.Event, effects []fsm.Effect) []fsm.Effect
 	// Wrong lists violations found by the harness, such as a second machine for one instance.
 	Wrong []string
 
+	// queues holds the undelivered events for each pair of sender and receiver.
 	links   map[string][]event
-	binds   map[message.Target]map[string]bool // listeners
+	binds   map[message.Target]map[string]bool // the set of subscribers of each target
 	timers  map[string]time.Time               // by receiver and timer, separated by a line break
 	held    map[string]uint64                  // ID of the running recipe, by agent
 	heldOp  map[string]agent.Run
 	epochs  map[string]string         // by agent
-	written map[*agent.Journal]string // the epoch that wrote it
+	written map[*agent.Journal]string // the epoch of the agent that wrote each journal
 	boots   int
 	asked   int
 	// machines contains the generation of each existing machine, by application and path.
 	machines  map[string]int
-	published []fsm.Publish // Sent, with the targets
-	delayed   []fsm.Publish // what Slow has sent, and the broker has yet to get
+	published []fsm.Publish // the messages of Sent, with their targets
+	delayed   []fsm.Publish // the messages of the Slow agent that have not reached the broker yet
 }
 
 type event struct {
@@ -118,10 +121,10 @@ func New(t *model.Application) *Harness {
 	return b
 }
 
-// Do sends an operation to the manager, for the application of New. It returns the errors.
+// Do sends an operation for the application App to the manager, and returns the errors in its answer.
 func (b *Harness) Do(op manager.Op) []error { return b.DoIn(App, op) }
 
-// DoIn does the same for another application.
+// DoIn is like Do, but for the given application.
 func (b *Harness) DoIn(app string, op manager.Op) []error {
 	b.asked++
 	id := fmt.Sprintf("do-%d", b.asked)
@@ -135,7 +138,7 @@ func (b *Harness) DoIn(app string, op manager.Op) []error {
 	return nil // the manager was killed before it answered
 }
 
-// step applies an event to the manager.
+// stepManager applies an event to the manager, and executes the resulting effects.
 func (b *Harness) step(ev fsm.Event) {
 	effects := b.Manager.Step(b.Now, ev)
 	if b.Took != nil {
@@ -144,7 +147,7 @@ func (b *Harness) step(ev fsm.Event) {
 	b.apply(toManager, effects)
 }
 
-// KillManager replaces the manager by next. Events of targets and timers for the old manager are lost. If lose is
+// KillManager replaces the manager with next. Pending target events and timers of the old manager are lost. If lose is
 // true, its undelivered messages are lost too. The caller creates next and applies its recovery events.
 func (b *Harness) KillManager(next *manager.Manager, lose bool) {
 	b.Manager = next
@@ -160,7 +163,7 @@ func (b *Harness) KillManager(next *manager.Manager, lose bool) {
 // Machines returns the existing machines, sorted, as "app path".
 func (b *Harness) Machines() []string { return slices.Sorted(maps.Keys(b.machines)) }
 
-// Settle delivers messages until no queue contains any. Timers do not fire.
+// Settle delivers messages until all queues are empty. Timers do not fire.
 func (b *Harness) Settle() {
 	for n := 0; b.Move(); n++ {
 		if n > 1_000_000 {
@@ -169,7 +172,7 @@ func (b *Harness) Settle() {
 	}
 }
 
-// Move delivers one message; it returns false when there is none.
+// Move delivers one message. It returns false if there is none.
 func (b *Harness) Move() bool {
 	keys := slices.Sorted(maps.Keys(b.links))
 	if len(keys) == 0 && len(b.delayed) > 0 {
@@ -215,7 +218,7 @@ func (b *Harness) Advance(d time.Duration) {
 	}
 }
 
-// Tick lets time pass until the first timer has fired, for d at most. It reports whether one did.
+// Tick advances the clock until the next timer has fired, but at most by d. It returns true if a timer has fired.
 func (b *Harness) Tick(d time.Duration) bool {
 	key := b.due(b.Now.Add(d))
 	if key == "" {
@@ -231,6 +234,7 @@ func (b *Harness) Tick(d time.Duration) bool {
 	return true
 }
 
+// nextDueTimer returns the key of the earliest timer that expires at or before end, or "" if there is none.
 func (b *Harness) due(end time.Time) string {
 	best := ""
 	for _, key := range slices.Sorted(maps.Keys(b.timers)) {
@@ -241,7 +245,7 @@ func (b *Harness) due(end time.Time) string {
 	return best
 }
 
-// End ends the recipe that runs on a machine. It reports whether one ran.
+// End completes the held recipe of a machine with the result e. It returns false if no recipe was running.
 func (b *Harness) End(path string, e agent.Ended) bool {
 	key := Key(App, path)
 	id, ok := b.held[key]
@@ -260,7 +264,7 @@ func (b *Harness) End(path string, e agent.Ended) bool {
 	return true
 }
 
-// Running returns the recipe that runs on a machine, as "op path"; "" when none runs.
+// Running returns the recipe that is running on a machine as "op path", or "" if there is none.
 func (b *Harness) Running(path string) string {
 	if r, ok := b.heldOp[Key(App, path)]; ok && b.held[Key(App, path)] == r.ID {
 		return r.Op.String() + " " + r.View.Path
@@ -268,7 +272,7 @@ func (b *Harness) Running(path string) string {
 	return ""
 }
 
-// Kill ends an agent without a shutdown. It returns the journal for a new one.
+// Kill terminates an agent without a graceful shutdown. It returns the journal with which a new agent can be booted.
 func (b *Harness) Kill(path string) *agent.Journal {
 	key := Key(App, path)
 	j := b.Agents[key].Journal()
@@ -277,6 +281,7 @@ func (b *Harness) Kill(path string) *agent.Journal {
 	return j
 }
 
+// removeAgent removes an agent together with its held recipe and its timers.
 func (b *Harness) forget(key string) {
 	delete(b.Agents, key)
 	delete(b.held, key)
@@ -339,6 +344,7 @@ func (b *Harness) States() string {
 	return strings.Join(lines, "\n")
 }
 
+// applyEffects executes the effects of the manager or of the agent with the key from.
 func (b *Harness) apply(from string, effects []fsm.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -391,6 +397,7 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 	}
 }
 
+// applyManagerEffect executes an effect that only the manager produces: a notification, or a request to a target.
 func (b *Harness) applyManager(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.Answer:
@@ -422,7 +429,7 @@ func (b *Harness) applyManager(e fsm.Effect) {
 	}
 }
 
-// create creates a machine, once for each generation, because targets are idempotent.
+// createMachine creates a machine. It does so only once for each generation, because targets are idempotent.
 func (b *Harness) create(e manager.CreateMachine) {
 	b.Effects = append(b.Effects, "create "+e.Path)
 
@@ -482,6 +489,7 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 	})
 }
 
+// route records a published message, and queues it for each of its receivers.
 func (b *Harness) route(from string, p fsm.Publish) {
 	b.Sent = append(b.Sent, p.Msg)
 	b.published = append(b.published, p)
@@ -498,11 +506,13 @@ func (b *Harness) route(from string, p fsm.Publish) {
 	}
 }
 
+// enqueue appends an event to the queue from one party to another.
 func (b *Harness) later(from, to string, ev fsm.Event) {
 	key := from + " -> " + to
 	b.links[key] = append(b.links[key], event{to, ev})
 }
 
+// setTimer starts the timer of a party, or cancels it if the delay is negative.
 func (b *Harness) wait(from string, w fsm.Wait) {
 	key := from + "\n" + w.Timer
 	if w.After < 0 {
@@ -512,6 +522,7 @@ func (b *Harness) wait(from string, w fsm.Wait) {
 	b.timers[key] = b.Now.Add(w.After)
 }
 
+// runRecipe records a recipe and queues its result. With Hold, the recipe keeps running until End is called.
 func (b *Harness) run(from string, r agent.Run) {
 	b.Runs = append(b.Runs, r.Op.String()+" "+r.View.Path)
 
@@ -534,7 +545,7 @@ func (b *Harness) run(from string, r agent.Run) {
 	}
 }
 
-// ready reports to an agent that a service is ready, if it is.
+// notifyIfReady tells an agent that a service is ready, unless Ready says otherwise.
 func (b *Harness) ready(key string, v agent.View) {
 	if v.Policy.Service() && (b.Ready == nil || b.Ready(v.Path)) {
 		b.later(key, key, agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady})

@@ -52,7 +52,8 @@ func parseImport(w string) model.Import {
 	return model.Import{Prefix: prefix, Name: local, Optional: optional, External: external}
 }
 
-// Graph parses a graph from such texts. The names after "<" are the parents of a component.
+// Graph builds a graph from components in the short form that Component parses. The names after "<" are the parents of
+// a component.
 func Graph(texts ...string) *model.Graph {
 	var components []*model.Component
 	byName := map[string]*model.Component{}

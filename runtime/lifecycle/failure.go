@@ -15,14 +15,14 @@ type Failure struct {
 	Request   string // ID of the request, if any
 	ExitCode  int
 	Message   string
-	Text      i18n.Text   `json:",omitempty"` // the message as a value that can be translated
+	Text      i18n.Text   `json:",omitempty"` // the translatable form of Message
 	Kind      FailureKind `json:",omitempty"` // interrupted, cancelled, unplaced or refused; none for other failures
 
-	// A failed start is tried again (restart in recipe.properties).
+	// The following fields describe the retries of a failed start (see restart in recipe.properties).
 	Tries int       // number of failed starts in a row, including this one
 	Most  int       // maximum number of tries; 0 for no limit
 	Next  time.Time // time of the next try; zero for none
-	// Persistent means that a service has been failing for so long that callers should not wait for its next tries.
+	// Persistent means that a service has been failing for so long that callers should not wait for further retries.
 	Persistent bool `json:",omitempty"`
 
 	Cause Cause `json:",omitzero"`
@@ -33,13 +33,13 @@ type FailureKind string
 
 // The kinds of failures.
 const (
-	Interrupted FailureKind = "interrupted" // the agent ended during the operation
+	Interrupted FailureKind = "interrupted" // the agent exited during the operation
 	Cancelled   FailureKind = "cancelled"   // a user cancelled the recipe
-	Unplaced    FailureKind = "unplaced"    // the engine of a silent machine does not run it now
-	Refused     FailureKind = "refused"     // the manager has not passed a start on to the agent
+	Unplaced    FailureKind = "unplaced"    // the engine is not currently running the silent machine
+	Refused     FailureKind = "refused"     // the manager did not pass a start request on to the agent
 )
 
-// Operations of a target on a machine.
+// These values of Failure.Operation are the operations that a target performs on a machine.
 const (
 	CreateMachine    = "create machine"
 	ConfigureMachine = "configure machine"
@@ -54,39 +54,41 @@ var machineOperations = map[string]i18n.Text{
 	TerminateMachine: "terminate machine",
 }
 
-// Operations of the failures of a service that had been ready. One that never was has failed its start.
+// These values of Failure.Operation describe a service that fails after it has been ready. A service that was never
+// ready has a failed start instead.
 const (
-	Crashed = "run"   // its process ended
-	Unready = "ready" // its process runs, but does not pass its check
+	Crashed = "run"   // the process exited
+	Unready = "ready" // the process is running, but fails its check
 )
 
-// Finished is the operation of a Failure that is none: the program of an image has ended as expected. Its instance
-// stays started like a job. Only agents and the manager see it.
+// Finished is the Failure.Operation for a case that is not really a failure: the program of an image has exited as
+// expected. The instance stays started, like a job. Only agents and the manager see this value.
 const Finished = "finish"
 
-// Cause is what the output of a recipe or of a service tells about its failure.
+// Cause holds what the output of a recipe or of a service reveals about its failure.
 type Cause struct {
 	Output string `json:"output,omitempty"` // the last line that is not empty, with secrets masked
 	File   string `json:"file,omitempty"`   // relative to the folder of the recipe, such as "scripts/start.sh"
 	Line   int    `json:"line,omitempty"`   // from 1; 0 if it is not known
 }
 
-// Because returns a copy of the failure with a message.
+// Because returns a copy of the failure with reason as its message.
 func (f Failure) Because(reason i18n.Text) *Failure {
 	f.Message, f.Text = i18n.Split(reason)
 	return &f
 }
 
-// Reason returns the message.
+// Reason returns the message as a translatable text.
 func (f *Failure) Reason() i18n.Text { return i18n.Merge(f.Message, f.Text) }
 
-// OfMachine reports whether an operation of a target has failed.
+// OfMachine reports whether the failed operation was one that a target performs on a machine.
 func (f *Failure) OfMachine() bool { return machineOperations[f.Operation] != "" }
 
 // String returns Words in English.
 func (f *Failure) String() string { return f.Words().String() }
 
-// Words returns the operation and the reason, and the number of tries if no other one follows.
+// Words returns a translatable description with the operation and the reason. If no retry follows, it includes the
+// number of tries.
 func (f *Failure) Words() i18n.Text {
 	var text i18n.Text
 	switch f.Operation {
@@ -105,12 +107,13 @@ func (f *Failure) Words() i18n.Text {
 	return text
 }
 
-// operationWords does not translate the names of recipes.
+// operationWords returns the name of the failed operation. Machine operations are translated, but recipe names are not.
 func (f *Failure) operationWords() i18n.Text {
 	return cmp.Or(machineOperations[f.Operation], i18n.Raw(f.Operation))
 }
 
-// Output returns the line of its cause; "" if its message has that line.
+// Output returns the last line of output of the failed recipe or service, or "" if the message already contains that
+// line.
 func (f *Failure) Output() string {
 	if strings.Contains(f.Message, f.Cause.Output) {
 		return ""
@@ -121,8 +124,8 @@ func (f *Failure) Output() string {
 // Again returns Retry in English.
 func (f *Failure) Again(now time.Time) string { return f.Retry(now).String() }
 
-// Retry describes what follows a failed start: "next try in 10s, 2 of 5" or "tried 5 times"; "" when there is no
-// retry.
+// Retry describes the retries of a failed start, such as "next try in 10s, 2 of 5" or "tried 5 times". It returns "" if
+// there are no retries.
 func (f *Failure) Retry(now time.Time) i18n.Text {
 	switch {
 	case !f.Next.IsZero():
@@ -144,8 +147,8 @@ func (f *Failure) Retry(now time.Time) i18n.Text {
 	return ""
 }
 
-// Retried reports whether another try follows soon. After 8 failures or a persistent one, an instance with unlimited
-// retries counts as failed, so that callers do not wait for it forever.
+// Retried reports whether another try will follow soon. An instance with unlimited retries counts as failed after more
+// than 8 failures, or after a persistent failure, so that callers do not wait for it forever.
 func (f *Failure) Retried() bool {
 	const often = 8
 	return f != nil && !f.Next.IsZero() && (f.Most > 0 || (f.Tries <= often && !f.Persistent))

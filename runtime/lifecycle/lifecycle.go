@@ -73,7 +73,8 @@ func (s State) Word() string {
 	return s.Words().Translate(func(english string, _ []string) string { return english })
 }
 
-// Words returns a short name for users. As an argument of a text, a state gives this name and not that of String.
+// Words returns a short, translatable name for users. When a state is an argument of a text, this name is used instead
+// of the result of String.
 func (s State) Words() i18n.Text {
 	if int(s) < len(stateWords) {
 		return stateWords[s]
@@ -117,7 +118,7 @@ func (s State) Stable() bool {
 	return false
 }
 
-// Transitive reports whether an instance is in s only during an operation.
+// Transitive reports whether s is a transient state, in which an instance is only during an operation.
 func (s State) Transitive() bool { return !s.Stable() && s != Problem }
 
 // Requestable reports whether a user can request s (LC-2).
@@ -128,10 +129,10 @@ func (s State) Requestable() bool {
 // Deployed reports whether children can be deployed while the parent is in s (LC-20).
 func (s State) Deployed() bool { return s.Stable() && s != NotDeployed }
 
-// Waits reports whether an instance in s starts by itself as soon as it can.
+// Waits reports whether an instance in s starts automatically as soon as it can.
 func (s State) Waits() bool { return s == Unresolved || s == WaitingForAncestor }
 
-// Settled returns the state after a crash of the agent in state s (LC-104).
+// Settled returns the state that an instance in state s has after its agent has crashed (LC-104).
 func (s State) Settled() State {
 	switch s {
 	case Deploying:

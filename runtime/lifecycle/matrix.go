@@ -35,8 +35,8 @@ func (a Action) String() string {
 	return fmt.Sprintf("Action(%d)", uint8(a))
 }
 
-// matrix implements LC-10. The columns are NOT_DEPLOYED, DEPLOYED_STOPPED, DEPLOYED_STARTED. An empty row rejects
-// everything.
+// actionMatrix implements LC-10. The rows are the current states, and the columns are the requested states
+// NOT_DEPLOYED, DEPLOYED_STOPPED and DEPLOYED_STARTED. An empty row rejects every request.
 var matrix = [Problem + 1][3]Action{
 	NotDeployed:        {Noop, DoDeploy, DoDeployStart},
 	DeployedStopped:    {DoUndeploy, Noop, DoStart},
@@ -63,8 +63,8 @@ func Decide(current, requested State) Action {
 	return Reject
 }
 
-// moves are the allowed transitions of instances other than machines. Some of them happen because a parent changes.
-// Services and upgrades add others, see docs/reference/lifecycle.md.
+// transitions lists the allowed transitions of instances other than machines. Some of them happen because a parent
+// changes. Services and upgrades add others; see docs/reference/lifecycle.md.
 var moves = map[State][]State{
 	NotDeployed:        {Deploying},
 	Deploying:          {DeployedStopped, NotDeployed},
@@ -80,8 +80,8 @@ var moves = map[State][]State{
 // CanMove reports whether a transition is allowed for an instance that is not a machine.
 func CanMove(from, to State) bool { return slices.Contains(moves[from], to) }
 
-// machineMoves are the allowed transitions of machines. A failed operation returns to the previous state (LC-81.6,
-// LC-82.7).
+// machineTransitions lists the allowed transitions of machines. A failed operation returns to the previous state
+// (LC-81.6, LC-82.7).
 var machineMoves = map[State][]State{
 	NotDeployed:     {Deploying, DeployedStarted}, // directly to started: the manager found an agent that already runs
 	Deploying:       {NotDeployed, Problem, DeployedStarted, Undeploying},

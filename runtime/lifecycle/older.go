@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// InferKind gives a kind to a failure that was just read without one. Earlier versions had only these messages.
+// InferKind sets the kind of a failure that was read without one, based on its message. Earlier versions only stored
+// the message.
 func (f *Failure) InferKind() {
 	switch {
 	case f.Kind != "":
@@ -18,7 +19,7 @@ func (f *Failure) InferKind() {
 	}
 }
 
-// UnmarshalJSON reads a failure of any version.
+// UnmarshalJSON decodes a failure that any version has written, and infers its kind if that is missing.
 func (f *Failure) UnmarshalJSON(data []byte) error {
 	type fields Failure
 	err := json.Unmarshal(data, (*fields)(f))

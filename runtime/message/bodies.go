@@ -30,7 +30,7 @@ type Ancestor struct {
 	Exports         []model.Variable
 }
 
-// Messages of the manager to an agent.
+// Messages from the manager to an agent.
 type (
 	// ModelSet sends an agent its part of the model (LC-101).
 	ModelSet struct {
@@ -44,13 +44,13 @@ type (
 		Bindings        []Binding       // sorted by prefix
 		Scripts         []File
 		// KeepValues makes started instances keep their values until they stop (LC-63). Older managers, which restart
-		// nothing, do not set it. So the journal of an older agent is replayed as it was written.
+		// nothing, do not set it, so that the journal of an older agent is replayed as it was written.
 		KeepValues bool
-		// KeepVersions makes all deployed instances keep their values, imports and policy until they are upgraded, also
-		// while they are not started. Instances that are or become services always do.
+		// KeepVersions makes all deployed instances keep their values, imports and policy until they are upgraded, even
+		// while they are not started. Instances that are or become services always behave this way.
 		KeepVersions bool
-		// Coordinated turns on what SyncProtocol adds, such as restarts in turn. Only agents of that protocol get it,
-		// so the journal of an older agent is replayed as it was written.
+		// Coordinated enables the features of SyncProtocol, such as restarting services one at a time. Only agents that
+		// support that protocol get it, so that the journal of an older agent is replayed as it was written.
 		Coordinated bool
 	}
 	// Binding lists the applications that an external prefix can be imported from.
@@ -58,57 +58,60 @@ type (
 		Prefix string
 		Apps   []string // sorted
 	}
-	// InstanceAdd adds an instance with its children. Revision is that of the model after the change.
+	// InstanceAdd adds an instance with its children. Revision is the revision of the model after the change.
 	InstanceAdd struct {
 		Parent   string
 		Node     *model.Instance
 		Revision int
 	}
-	// InstanceRemove removes an instance. Revision is that of the model after the change.
+	// InstanceRemove removes an instance. Revision is the revision of the model after the change.
 	InstanceRemove struct {
 		Path     string
 		Revision int
 	}
-	// InstanceRequest requests a state (LC-10).
+	// InstanceRequest asks an agent to bring an instance into a state (LC-10).
 	InstanceRequest struct {
 		Path    string
 		Status  lifecycle.State
 		Files   []File
 		DryRun  bool
-		Timeout time.Duration // of each recipe; 0 for the default
-		// Version is that of Files and of the last model. An instance that is deployed by this request gets it.
+		Timeout time.Duration // the time limit of each recipe; 0 for the default
+		// Version identifies Files together with the latest model. An instance that this request deploys gets this
+		// version.
 		Version InstanceVersion
 		// Upgrade brings a deployed instance to Version before it is started, without emptying its directory. It stops
-		// nothing: an instance that runs is only upgraded by Copy or Reload. From is the version that the manager
-		// assumes, for an instance whose version the agent does not know.
+		// nothing, so a running instance is only upgraded by Copy or Reload. From is the version that the manager
+		// assumes, and is used if the agent does not know the version of the instance.
 		Upgrade bool
 		From    InstanceVersion
-		// KeepExports marks the stop of a job that runs again. Its exports stay published until that run has succeeded,
-		// or until another stop (LC-174).
+		// KeepExports marks the stop of a job that is about to run again. The job's exports stay published until that
+		// run has succeeded, or until another stop (LC-174).
 		KeepExports bool
-		// Skip makes a job started without running it, because it has succeeded before (LC-177).
+		// Skip marks a job as started without running it, because it has succeeded before (LC-177).
 		Skip bool
 	}
-	// InstanceDrain withdraws the exports of an instance and of those below it, which keep running. They are published
-	// again by Undo, or by the next start after a stop. A RequestResult follows the withdrawals.
+	// InstanceDrain withdraws the exports of an instance and of its descendants, which all keep running. The exports
+	// are published again by Undo, or by the next start after a stop. The agent sends a RequestResult after the
+	// withdrawals.
 	InstanceDrain struct {
 		Path string
 		Undo bool
 	}
-	// InstanceWeight makes an instance publish Weight for each of its exports with the local name "weight", until
-	// Reset. A started instance publishes again before the RequestResult (LC-161).
+	// InstanceWeight makes an instance publish Weight as the value of each export with the local name "weight", until a
+	// message with Reset arrives. A started instance publishes its exports again before the RequestResult (LC-161).
 	InstanceWeight struct {
 		Path   string
 		Weight int // from 0 to MaxWeight
 		Reset  bool
 	}
-	// ProbeQuery asks what the checks of an instance have measured for an event within a time. The RequestResult is
-	// Done if its condition does not hold, Failed if it holds, and Rejected if there is no value (LC-162).
+	// ProbeQuery asks what the checks of an instance have measured for an event within the given period. The outcome of
+	// the RequestResult is Done if the event's condition is false, Failed if it is true, and Rejected if there is no
+	// value (LC-162).
 	ProbeQuery struct {
 		Path, Event string
 		Within      time.Duration
 	}
-	// OperationCancel removes a queued request or kills the recipe of the current one (LC-132).
+	// OperationCancel removes a queued request, or kills the recipe of the request that is running (LC-132).
 	OperationCancel struct{ Request string }
 	// InstancesSend requests one InstanceChanged for each instance.
 	InstancesSend struct{}
@@ -122,18 +125,19 @@ type (
 	}
 	// Ping checks that an agent answers.
 	Ping struct{ Text, Nonce string }
-	// AgentReset makes an agent undeploy all instances and delete its state (LC-106). If Epoch is set, only the
-	// process with that epoch obeys. With Replaced it only stops them, because another agent has its machine.
+	// AgentReset makes an agent undeploy all instances and delete its state (LC-106). If Epoch is set, only the agent
+	// process with that epoch obeys. If Replaced is set, the agent only stops the instances, because another agent has
+	// taken over its machine.
 	AgentReset struct {
 		Reason, Epoch string
 		Replaced      bool
 	}
 )
 
-// MaxWeight is the largest weight of an instance, because the balancers of the catalogue accept no more.
+// MaxWeight is the largest weight of an instance, because the load balancers of the catalogue accept no higher value.
 const MaxWeight = 100
 
-// Messages of an agent to the manager.
+// Messages from an agent to the manager.
 type (
 	// AgentHeartbeat reports that an agent is alive (LC-91).
 	AgentHeartbeat struct {
@@ -163,10 +167,12 @@ type (
 		Problem  *lifecycle.Failure
 		StateSeq uint64
 		Why      Why
-		Outdated string // digest of the Values that it was started with, if the model has others (LC-63)
+		// the digest of the Values that the instance was started with, if the model has different ones (LC-63)
+		Outdated string
 		Version  InstanceVersion
-		Crashes  int // how often its service ended by itself since it was last requested to start
-		// NeedsRestart means that its process has former imports, and waits for an InstanceRestart.
+		Crashes  int // the number of unexpected exits of its service since the last start request
+		// NeedsRestart means that the instance's process is running with outdated imports, and is waiting for an
+		// InstanceRestart.
 		NeedsRestart bool
 	}
 	// InstanceRemoved confirms a removal.
@@ -180,7 +186,7 @@ type (
 		ExitCode    int
 		Took        time.Duration
 		Text        i18n.Text // see SetReason
-		Interrupted bool      // it failed because the agent ended meanwhile
+		Interrupted bool      // the request failed because the agent exited while handling it
 	}
 	// RecipeOutput contains output of a recipe.
 	RecipeOutput struct {
@@ -191,20 +197,20 @@ type (
 		Offset        int64
 		Text          string
 		Truncated     bool
-		Probe         bool // the text is about a probe of a started instance; no recipe printed it
+		Probe         bool // the text is about a probe of a started instance, and was not printed by a recipe
 		Service       bool // the process of a service printed the text
 	}
-	// Pong answers a Ping, with Busy when a recipe runs.
+	// Pong answers a Ping. Busy is set if a recipe is running.
 	Pong struct {
 		Text, Nonce string
 		Busy        *Busy
 	}
 )
 
-// SetReason sets the reason, in English and as a value.
+// SetReason stores the reason both in English and as a translatable text.
 func (r *RequestResult) SetReason(reason i18n.Text) { r.Reason, r.Text = i18n.Split(reason) }
 
-// Words returns the reason.
+// Words returns the reason as a translatable text.
 func (r RequestResult) Words() i18n.Text { return i18n.Merge(r.Reason, r.Text) }
 
 // Messages between agents.
@@ -217,7 +223,8 @@ type (
 		Seq               uint64
 		For               []string // the types that may import it, sorted; nil for all (MOD-117)
 	}
-	// ImportRemove withdraws them. Final ends the whole generation: later messages of it are ignored.
+	// ImportRemove withdraws the variables that an ImportAdd published. Final closes the whole generation, so that
+	// later messages of that generation are ignored.
 	ImportRemove struct {
 		App, Prefix, Path string
 		Gen               int
@@ -225,15 +232,15 @@ type (
 		Origin            string // FromAgent or FromManager
 		Final             bool
 	}
-	// ImportRequest requests the exporters of a prefix to publish again.
+	// ImportRequest asks the exporters of a prefix to publish their variables again.
 	ImportRequest struct{ App, Prefix string }
 )
 
-// The reasons of a goodbye (LC-105).
+// These are the values of AgentGoodbye.Reason (LC-105).
 const (
 	Shutdown = "shutdown"
 	Released = "released"
-	Ended    = "ended" // the machine ends with the agent, which has stopped its instances
+	Ended    = "ended" // the machine shuts down with the agent, which has stopped its instances
 )
 
 // Outcome is the result of a request.
@@ -248,6 +255,7 @@ const (
 	Cancelled Outcome = "cancelled"
 )
 
+// Type returns the name of the message type on the wire. The methods below do the same for the other bodies.
 func (*ModelSet) Type() string        { return "model.set" }
 func (*InstanceAdd) Type() string     { return "instance.add" }
 func (*InstanceRemove) Type() string  { return "instance.remove" }
@@ -271,8 +279,8 @@ func (*Pong) Type() string            { return "pong" }
 func (*ImportRemove) Type() string    { return "import.remove" }
 func (*ImportRequest) Type() string   { return "import.request" }
 
-// importAddFor is the type of an ImportAdd with For. Agents that do not know that field ignore the whole message, so
-// they never import what is meant for others.
+// importAddFor is the message type of an ImportAdd that has For. Agents that do not know that field ignore the whole
+// message, so they never import what is meant for other consumers.
 const importAddFor = "import.add-for"
 
 // Type returns "import.add", or "import.add-for" if only some types may import the variables.

@@ -4,14 +4,14 @@ import (
 	"time"
 )
 
-// More messages of the manager to an agent.
+// More messages from the manager to an agent.
 type (
 	// ProbesSet sends all probe files of an instance, and changed files for its next recipe.
 	ProbesSet struct {
 		Path  string
 		Files []File
-		// Version is set with changed files of a recipe. The instance has its Files now, Start and Config after its
-		// next start.
+		// Version is set if Files contains changed files of a recipe. The instance takes Version.Files immediately, and
+		// Version.Start and Version.Config at its next start.
 		Version InstanceVersion
 	}
 	// LogLevel changes the log level of an agent: error, warn, info, debug, trace or off.
@@ -27,8 +27,8 @@ type (
 		Settings map[string]string // as in user data
 		Deadline time.Time
 	}
-	// FilesFetch makes an agent get the contents of files that an instance is going to need. It writes none of them. A
-	// RequestResult follows.
+	// FilesFetch makes an agent download the contents of files that an instance is going to need, without writing them.
+	// The agent answers with a RequestResult.
 	FilesFetch struct {
 		Path  string
 		Files []File
@@ -42,12 +42,12 @@ type (
 	}
 )
 
-// More messages of an agent to the manager.
+// More messages from an agent to the manager.
 type (
 	// BlobWant requests the content of files by digest.
 	BlobWant struct {
 		Items []string
-		// Offset and Length select a part of each; Length 0 is all that follows.
+		// Offset and Length select a part of each file. A Length of 0 means up to the end.
 		Offset, Length int64
 	}
 	// LogsChunk is a piece of a log.
@@ -61,18 +61,18 @@ type (
 	// ProbeReport is the result of one run of a check. It precedes the ProbeEvent of that run, and may be lost.
 	ProbeReport struct {
 		Path     string
-		Check    int    // its position among the checks of the component
+		Check    int    // the position of the check among the checks of the component
 		Event    string // "" for a check that only measures
 		Quantity string
 		Value    string
-		Holds    bool          // its event is raised, and has not ended
+		Holds    bool          // the check's event is raised, and has not been cleared
 		Failure  string        // why there is no value; "" if there is one
 		Every    time.Duration // the time until the next run
 	}
 )
 
-// ParsedProbes follows the name of a component in the name of the probe file that agents read: a JSON list of
-// measure.Check.
+// ParsedProbes is appended to the name of a component to name the probe file that agents read. That file is a JSON list
+// of measure.Check.
 const ParsedProbes = ".measures.json"
 
 // The limits of a file transfer (MS-65).

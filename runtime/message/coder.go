@@ -11,7 +11,9 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// coder writes or reads the fields of messages. Reading checks their values; a writer is trusted.
+// coder writes or reads the fields of messages, so that one function describes both directions. In this package, to
+// "code" a field means to write or read it, depending on Reading. Values are validated when they are read, but not when
+// they are written.
 type coder struct{ jsoncodec.Coder }
 
 const (
@@ -20,11 +22,12 @@ const (
 	omitempty = jsoncodec.OmitEmpty
 )
 
+// codeList codes a JSON array, and calls each for every element.
 func list[T any](c *coder, name string, l *[]T, n jsoncodec.Need, each func(*T)) {
 	jsoncodec.List(&c.Coder, name, l, n, each)
 }
 
-// number codes an integer from 0 to 2^53, which every JSON parser reads exactly.
+// codeNumber codes an integer from 0 to 2^53, which every JSON parser reads exactly.
 func number[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
 	if !c.Reading {
 		jsoncodec.Int(&c.Coder, name, n, needed)
@@ -41,7 +44,7 @@ func number[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
 	*n = T(v)
 }
 
-// signed codes an integer of 32 bits.
+// signedInt codes a signed integer of 32 bits.
 func (c *coder) signed(name string, n *int) {
 	jsoncodec.Int(&c.Coder, name, n, optional)
 	if c.Reading && int(int32(*n)) != *n {
@@ -49,6 +52,7 @@ func (c *coder) signed(name string, n *int) {
 	}
 }
 
+// millis codes a duration as a number of milliseconds.
 func (c *coder) millis(name string, d *time.Duration) {
 	n := uint64(max(0, d.Milliseconds()))
 	c.Count(name, &n, optional)
@@ -67,6 +71,7 @@ func (c *coder) path(name string, s *string) {
 	}
 }
 
+// uuid codes a required message ID, which must have the form of a UUID.
 func (c *coder) id(name string, s *string) {
 	c.Text(name, s)
 	if c.Reading && !isID(*s) {
@@ -74,6 +79,7 @@ func (c *coder) id(name string, s *string) {
 	}
 }
 
+// oneOf codes a string that must be one of the given words.
 func (c *coder) oneOf(name string, s *string, words ...string) {
 	c.Text(name, s)
 	if c.Reading && !slices.Contains(words, *s) {
@@ -104,11 +110,12 @@ func (c *coder) version(name string, v *InstanceVersion) {
 	}
 }
 
-// maxSentence limits the bytes of the value of a text, and so the work of its receiver.
+// maxPackedTextBytes limits the size of a packed translatable text, and thereby the work of its receiver.
 const maxSentence = 2 << 10
 
-// sentence codes a text in English, and its value under the same name with "Text". A value that is too long or says
-// something else is left out, because the English is enough.
+// translatableText codes a text in English under name, and its translatable form under name plus "Text". The
+// translatable form is dropped if it is too long or does not match the English, because the English alone is
+// sufficient.
 func (c *coder) sentence(name string, english *string, value *i18n.Text) {
 	c.Opt(name, english)
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// Digest returns a digest of pairs of path and component, in any order. Manager and agent use it to compare their
-// models (LC-104).
+// Digest returns a digest of pairs of instance path and component, independent of their order. The manager and the
+// agents use it to compare their models (LC-104).
 func Digest(known [][2]string) string {
 	known = slices.Clone(known)
 	slices.SortFunc(known, func(x, y [2]string) int { return slices.Compare(x[:], y[:]) })

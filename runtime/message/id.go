@@ -11,7 +11,7 @@ import (
 type IDs struct {
 	head string // everything but the counter, in the form of a UUID of version 8
 	last uint64 // the number in the last ID made
-	made string // IDs made in advance, several in one allocation
+	made string // the unused IDs of the current batch, concatenated to save allocations
 }
 
 const (
@@ -19,7 +19,8 @@ const (
 	idBatch = 8
 )
 
-// NewIDs returns the generator of an epoch that continues after a number of IDs; 0 for a new process.
+// NewIDs returns the generator for an epoch. last is the number of IDs that were already used, which is 0 for a new
+// process.
 func NewIDs(epoch string, last uint64) IDs {
 	sum := sha256.Sum256([]byte(epoch))
 	sum[6] = 0x80 | sum[6]&0x0f
@@ -42,6 +43,7 @@ func (i *IDs) Next() string {
 // Given returns the number of IDs used so far, including those before NewIDs.
 func (i *IDs) Given() uint64 { return i.last - uint64(len(i.made)/idLen) }
 
+// generateBatch generates the next idBatch IDs.
 func (i *IDs) make() {
 	var b [idBatch * idLen]byte
 	for id := b[:]; len(id) > 0; id = id[idLen:] {

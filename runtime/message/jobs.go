@@ -1,7 +1,7 @@
 package message
 
-// JobsDone replaces the exports of the jobs that have succeeded. Instances keep or get them while these jobs publish
-// nothing (LC-176). It needs SyncProtocol.
+// JobsDone replaces the agent's list of the exports of jobs that have succeeded. Instances keep or receive these
+// exports while the jobs themselves publish nothing (LC-176). It requires SyncProtocol.
 type JobsDone struct{ Exports []Import }
 
 // Type returns "jobs.done".

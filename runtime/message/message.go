@@ -23,17 +23,17 @@ type From struct {
 	App   string `json:"app,omitempty"`
 	Scope string `json:"scope,omitempty"`
 	Epoch string `json:"epoch"`
-	Seq   uint64 `json:"seq"` // from 1, +1 for each message, counted for each epoch and destination
+	Seq   uint64 `json:"seq"` // starts at 1, and is counted separately for each epoch and destination
 }
 
-// NextEpoch returns the epoch of an agent process, which begins with the id of its journal. previous is the epoch in
-// that journal, "" for a new one. unique is used by no other process.
+// NextEpoch returns the epoch of a new agent process, which begins with the id of its journal. previous is the epoch
+// that is stored in that journal, or "" for a new journal. unique must not be used by any other process.
 func NextEpoch(previous, unique string) string {
 	return cmp.Or(DiskOf(previous), unique) + "~" + unique
 }
 
-// DiskOf returns the id of the journal in an epoch; "" for an agent of an earlier release. It tells apart two copies of
-// a machine, which have the same settings.
+// DiskOf returns the journal id that an epoch contains, or "" for an agent of an earlier release. The id distinguishes
+// two copies of a machine that have the same settings.
 func DiskOf(epoch string) string {
 	if disk, _, ok := strings.Cut(epoch, "~"); ok {
 		return disk
@@ -41,7 +41,7 @@ func DiskOf(epoch string) string {
 	return ""
 }
 
-// The senders.
+// These are the values of From.Kind.
 const (
 	FromManager = "manager"
 	FromAgent   = "agent"
@@ -59,7 +59,8 @@ type Envelope struct {
 	Trace   string // W3C traceparent
 	Expires time.Time
 	Body    Body
-	// Disk limits a message to the agent with that journal, see DiskOf; "" for any.
+	// Disk restricts a message to the agent with that journal id; see DiskOf. If it is empty, any agent may handle the
+	// message.
 	Disk string
 }
 

@@ -7,12 +7,13 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// InferInterrupted completes a result that was just read. Earlier agents said it only in their reason.
+// InferInterrupted sets Interrupted in a result that was just read from an earlier agent, which only reported the
+// interruption in its reason.
 func (r *RequestResult) InferInterrupted() {
 	r.Interrupted = r.Interrupted || (r.Text == "" && strings.HasPrefix(r.Reason, "interrupted"))
 }
 
-// readyNote returns the note of a ready service, which agents send in English.
+// readyNote turns the note of a ready service, which agents send in English, into a translatable text.
 func readyNote(note string) i18n.Text {
 	address, rest, _ := strings.Cut(strings.TrimPrefix(note, "listens on "), "; port ")
 	port, _ := strconv.Atoi(strings.TrimSuffix(rest, " is relayed to it")) // Merge keeps any other note

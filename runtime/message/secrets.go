@@ -6,14 +6,14 @@ import (
 	"fmt"
 )
 
-// The messages that bring secrets to an agent (MS-66). The state machines never see them, so no journal has them.
+// These messages deliver secrets to an agent (MS-66). The state machines never see them, so they appear in no journal.
 type (
-	// SecretWant asks the manager for the values of references.
+	// SecretWant asks the manager for the values of secret references.
 	SecretWant struct {
 		Key     []byte // see SecretKey.Public
 		Secrets []SecretID
 	}
-	// SecretGive answers a SecretWant, whose Corr it repeats.
+	// SecretGive answers a SecretWant, and has the same Corr.
 	SecretGive struct{ Secrets []SealedSecret }
 )
 
@@ -23,7 +23,7 @@ type SecretID struct {
 	Ref string // see model.SecretRef
 }
 
-// SealedSecret is an encrypted value, or the reason why the agent gets none.
+// SealedSecret holds the encrypted value of a secret, or the reason why the manager refuses to send it.
 type SealedSecret struct {
 	SecretID
 	Sealed  []byte
@@ -51,7 +51,8 @@ func (id *SecretID) walk(c *coder) {
 	c.Text("ref", &id.Ref)
 }
 
-// info binds an encrypted value to its secret. No field of a message contains a NUL.
+// hpkeInfo returns the HPKE context information that binds an encrypted value to its secret. NUL is a safe separator,
+// because no field of a message contains it.
 func (id *SecretID) info() []byte { return []byte(id.App + "\x00" + id.Ref) }
 
 // SecretKey is the key pair of one SecretWant. It exists only in the memory of the agent, because brokers write

@@ -13,19 +13,21 @@ type ExportVersion struct {
 	For               []string `json:",omitempty"` // see ImportAdd
 }
 
-// ImportsSync asks an agent for an ImportsSynced, as soon as its instances hold some versions of exports, or newer
-// ones, and their updates have ended.
+// ImportsSync asks an agent to send an ImportsSynced as soon as its instances have the given versions of exports, or
+// newer ones, and have finished their updates.
 type ImportsSync struct{ Versions []ExportVersion }
 
-// ImportsSynced answers an ImportsSync. Failed updates and needed restarts were reported before it.
+// ImportsSynced answers an ImportsSync. The agent reports failed updates and required restarts before it sends this
+// message.
 type ImportsSynced struct {
 	Request string          // ID of the message
-	Exports []ExportVersion // of all instances of the agent
+	Exports []ExportVersion // the exports of all instances of the agent
 	// Missing are the paths of the exporters whose versions did not arrive in time.
 	Missing []string
 }
 
-// InstanceRestart is a step of the restart that a service needs for changed imports. A RequestResult follows.
+// InstanceRestart requests one step of the restart that a service needs because its imports have changed. The agent
+// answers with a RequestResult.
 type InstanceRestart struct {
 	Path string
 	Step RestartStep
@@ -36,9 +38,9 @@ type RestartStep string
 
 // The steps of a restart.
 const (
-	RestartWait     RestartStep = "wait"     // its turn will come
-	RestartWithdraw RestartStep = "withdraw" // withdraw its exports, and those below it
-	RestartNow      RestartStep = "now"      // replace its process, then publish them again
+	RestartWait     RestartStep = "wait"     // wait, because the restart will be requested later
+	RestartWithdraw RestartStep = "withdraw" // withdraw the exports of the instance and of its descendants
+	RestartNow      RestartStep = "now"      // replace the process, then publish the exports again
 )
 
 func (*ImportsSync) Type() string     { return "imports.sync" }

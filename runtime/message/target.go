@@ -44,6 +44,7 @@ func Exporters(app, prefix string, external bool) Target {
 	return broadcast(ToExporters, app, prefix, external)
 }
 
+// broadcastTarget returns the target of the importers or exporters of a prefix. It drops app if the prefix is external.
 func broadcast(kind TargetKind, app, prefix string, external bool) Target {
 	if external {
 		app = ""
@@ -121,7 +122,7 @@ func (t Target) Queue(domain string) string {
 
 const digits = "0123456789ABCDEF"
 
-// enc percent-encodes every byte that could have a meaning in a name or a routing key.
+// escapeName percent-encodes every byte that could have a meaning in a name or a routing key.
 func enc(s string) string {
 	plain := true
 	for i := 0; i < len(s) && plain; i++ {
@@ -148,7 +149,7 @@ func isPlain(c byte) bool {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-'
 }
 
-// encPath joins the encoded names of a path with dots. Different paths have different results.
+// escapePath joins the escaped names of a path with dots. Different paths have different results.
 func encPath(path string) string {
 	names := strings.Split(strings.TrimPrefix(path, "/"), "/")
 	for i, name := range names {
@@ -157,8 +158,8 @@ func encPath(path string) string {
 	return strings.Join(names, ".")
 }
 
-// short limits a name to the length that brokers accept. enc never returns "~", so a shortened name cannot equal
-// another name.
+// shortenName limits a name to the length that brokers accept. escapeName never returns "~", so a shortened name cannot
+// equal another name.
 func short(name string) string {
 	const longest, kept = 200, 150
 	if len(name) <= longest {

@@ -3,25 +3,26 @@ package message
 // UsageProtocol is the first Protocol whose agents answer a UsageQuery.
 const UsageProtocol = 9
 
-// The messages with the figures that a user looks at. The state machines never see them, so no journal has them.
+// These messages carry the usage figures that a user is looking at. The state machines never see them, so they appear
+// in no journal.
 type (
 	// UsageQuery asks an agent to measure now.
 	UsageQuery struct{}
-	// UsageReport answers a UsageQuery, whose Corr it repeats. It leaves out what is not known.
+	// UsageReport answers a UsageQuery, and has the same Corr. Unknown figures are left out.
 	UsageReport struct {
 		Loads    []Load
 		Backends []BackendCount
 	}
 )
 
-// Load is what a machine or the processes of a service use.
+// Load is the CPU and memory usage of a machine, or of the processes of a service.
 type Load struct {
 	Path     string
-	MilliCPU int64 // 1000 is one processor
+	MilliCPU int64 // 1000 is one CPU
 	Memory   int64 // in bytes
 }
 
-// BackendCount is what a balancer has passed to an instance since it imports that.
+// BackendCount counts the requests that a load balancer has sent to an instance since it began to import that instance.
 type BackendCount struct {
 	Path             string
 	Requests, Errors int64

@@ -9,10 +9,11 @@ import (
 // Values are the variables that the model gives to the recipes of an instance, without addresses (LC-63).
 type Values struct {
 	Own     []model.Variable
-	Machine []model.Variable // those of its parent, if that is a machine
+	Machine []model.Variable // the variables of the parent, if that is a machine
 }
 
-// ValuesOf returns the values of the instance at a path, which is no root. find gives it and the instances above it.
+// ValuesOf returns the values of the instance at path, which must not be a root instance. find is used to look up the
+// instance and its ancestors.
 func ValuesOf(g *model.Graph, path string, find model.Finder) Values {
 	v := Values{Own: model.ResolvedExports(g, path, find(path), "", find)}
 	parent := find(model.Parent(path))
@@ -23,7 +24,7 @@ func ValuesOf(g *model.Graph, path string, find model.Finder) Values {
 	return v
 }
 
-// Digest returns a text that differs if a recipe would get other values. Addresses do not count.
+// Digest returns a string that changes whenever a recipe would get different values. Addresses are not included.
 func (v Values) Digest() string {
 	var pairs [][2]string
 	for level, vars := range [][]model.Variable{v.Own, v.Machine} {

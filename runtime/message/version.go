@@ -8,18 +8,18 @@ import (
 	"slices"
 )
 
-// Protocol is what agents of this release announce in heartbeats. Those that announce 0 know neither services nor
-// versions, and cannot drain. Those that announce 1 cannot run what packages need, such as external installers.
-// Those that announce 2 ignore InstanceWeight and ProbeQuery. Those that announce 3 send no ProbeReport.
-// For those that announce 4, see SourcesProtocol; for 5, SyncProtocol.
+// Protocol is the protocol version that agents of this release announce in their heartbeats. Agents with version 0 know
+// neither services nor versions, and cannot drain. Agents with version 1 cannot run what packages need, such as
+// external installers. Agents with version 2 ignore InstanceWeight and ProbeQuery. Agents with version 3 send no
+// ProbeReport. For the limits of version 4, see SourcesProtocol, and for version 5, see SyncProtocol.
 const Protocol = 9
 
 // ListenProtocol is the first Protocol whose agents tell the services of a host where to listen.
 const ListenProtocol = 8
 
-// InstanceVersion identifies what an instance runs. It has one digest for each part of a recipe, so that two versions
-// tell the least that an upgrade has to do. The manager computes it; agents only compare and report it. The zero value
-// is an unknown version.
+// InstanceVersion identifies what an instance runs. It has one digest for each part of a recipe, so that comparing two
+// versions yields the smallest sufficient upgrade. The manager computes it, and agents only compare and report it. The
+// zero value is an unknown version.
 type InstanceVersion struct {
 	Deploy  uint32 // packages, the user, and the files that a deploy recipe may read
 	Values  uint32 // the values that a deploy recipe got; 0 without such a recipe
@@ -30,7 +30,8 @@ type InstanceVersion struct {
 	Files   uint32 // all files; never 0
 }
 
-// Upgrade is what brings an instance from one version to another. Each one includes those before it.
+// Upgrade is the action that brings an instance from one version to another. Each upgrade includes the ones that are
+// declared before it.
 type Upgrade uint8
 
 // The upgrades.
@@ -61,7 +62,7 @@ func (u *Upgrade) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// To returns the upgrade from v to another version. It is UpToDate if one of them is unknown.
+// To returns the upgrade that leads from v to next. It is UpToDate if either version is unknown.
 func (v InstanceVersion) To(next InstanceVersion) Upgrade {
 	switch {
 	case v == next || v.IsZero() || next.IsZero():
@@ -79,8 +80,9 @@ func (v InstanceVersion) To(next InstanceVersion) Upgrade {
 	return Copy
 }
 
-// Interrupted returns the version of an instance whose upgrade has begun. It differs from every real version in the
-// parts that the upgrade changes, so that an upgrade to any version repeats them, also one back to v.
+// Interrupted returns the version of an instance whose upgrade u has begun but not finished. The result differs from
+// every real version in the parts that u changes, so that a later upgrade to any version, including v, repeats those
+// parts.
 func (v InstanceVersion) Interrupted(u Upgrade) InstanceVersion {
 	const broken = 1
 	switch u {
@@ -99,7 +101,7 @@ func (v InstanceVersion) Interrupted(u Upgrade) InstanceVersion {
 // IsZero reports whether the version is unknown.
 func (v InstanceVersion) IsZero() bool { return v == InstanceVersion{} }
 
-// Short returns seven digits for users; "" for an unknown version.
+// Short returns a seven-digit abbreviation for users, or "" for an unknown version.
 func (v InstanceVersion) Short() string {
 	if v.IsZero() {
 		return ""

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// Value returns the weight to publish. It is not set for a reset.
+// Value returns the weight to publish. For a reset, it returns an unset value.
 func (b *InstanceWeight) Value() model.Value {
 	if b.Reset {
 		return model.Value{}
@@ -15,7 +15,8 @@ func (b *InstanceWeight) Value() model.Value {
 	return model.Text(strconv.Itoa(b.Weight))
 }
 
-// WithWeight returns exports in which each one with the local name "weight" has a value, if that value is set.
+// WithWeight returns exports with the value of each variable with the local name "weight" replaced by weight. If weight
+// is unset, the exports are returned unchanged.
 func WithWeight(exports []model.Variable, weight model.Value) []model.Variable {
 	if !weight.Set {
 		return exports

@@ -8,12 +8,12 @@ import (
 // Why is the reason for a change of an instance, as data. Users see it on a timeline.
 type Why struct {
 	Kind   WhyKind
-	Prefix string // of the import, or the missing prefixes, separated by ", "
-	Path   string // of the other instance
+	Prefix string // the prefix of the import, or the missing prefixes separated by ", "
+	Path   string // the path of the other instance that is involved
 	Detail string // the operation, or the message of a failure
-	Then   string // what follows a failure: when the start is tried again
+	Then   string // after a failure, when the start is tried again
 
-	DetailText, ThenText i18n.Text `json:",omitempty"` // see i18n.Split
+	DetailText, ThenText i18n.Text `json:",omitempty"` // the translatable forms; see i18n.Split
 }
 
 // WhyKind is a kind of reason. "" means that no reason was given.
@@ -36,15 +36,15 @@ const (
 	WhyReboot        WhyKind = "reboot"         // the machine rebooted
 	WhyReset         WhyKind = "reset"          // the machine is recycled
 	WhyReport        WhyKind = "report"         // the manager requested the status
-	WhyCrashed       WhyKind = "crashed"        // its service ended by itself, as Detail says
+	WhyCrashed       WhyKind = "crashed"        // its service exited unexpectedly, as Detail says
 	WhyUnready       WhyKind = "unready"        // its service fails its check, as Detail says
 	WhyReady         WhyKind = "ready"          // its service passes its check; Detail may have a note
-	WhyFinished      WhyKind = "finished"       // the program of its image has ended with exit code 0
+	WhyFinished      WhyKind = "finished"       // the program of its image has exited with code 0
 	WhyUpgrade       WhyKind = "upgrade"        // it got another version, by the Upgrade in Detail
 	WhyRetry         WhyKind = "retry"          // a failed start is tried again
 	WhyNeedsRestart  WhyKind = "restart.needed" // only a restart applies its changed imports
 	WhyRestarting    WhyKind = "restarting"     // its process is being replaced for changed imports
-	WhyRestarted     WhyKind = "restarted"      // that has ended
+	WhyRestarted     WhyKind = "restarted"      // its process has been replaced
 	WhyDoneBefore    WhyKind = "done"           // the job is not run, because it has succeeded before
 )
 
@@ -54,7 +54,7 @@ func (w Why) String() string { return w.Words().String() }
 func (w Why) detail() i18n.Text { return i18n.Merge(w.Detail, w.DetailText) }
 func (w Why) then() i18n.Text   { return i18n.Merge(w.Then, w.ThenText) }
 
-// Words returns the reason as text; "" when there is none.
+// Words returns the reason as a translatable text, or "" if there is none.
 func (w Why) Words() i18n.Text {
 	switch w.Kind {
 	case WhyRequest:
@@ -87,6 +87,7 @@ func (w Why) Words() i18n.Text {
 	return w.rare()
 }
 
+// otherWords returns the text for the less common kinds, which Words does not handle itself.
 func (w Why) rare() i18n.Text {
 	switch w.Kind {
 	case WhyInterrupted:
@@ -125,7 +126,8 @@ func (w Why) rare() i18n.Text {
 	return i18n.Raw(string(w.Kind))
 }
 
-// succeeded returns constants for the usual recipes, because a large trace keeps millions of these texts.
+// succeededWords returns the text that says that a recipe has succeeded. It returns constants for the common recipes,
+// because a large trace keeps millions of these texts.
 func succeeded(recipe string) i18n.Text {
 	switch recipe {
 	case "deploy":
@@ -136,7 +138,7 @@ func succeeded(recipe string) i18n.Text {
 	return i18n.Textf("%s succeeded", recipe)
 }
 
-// FailedWords says that an operation has failed.
+// FailedWords returns the text that says that an operation has failed.
 func FailedWords(operation string) i18n.Text {
 	switch operation {
 	case lifecycle.Deploy.String():
@@ -154,7 +156,7 @@ func FailedWords(operation string) i18n.Text {
 	return i18n.Textf("%s failed", operation)
 }
 
-// Symptom returns how a service has crashed and what follows, or why it is not ready.
+// Symptom describes how a service has crashed and what happens next, or why it is not ready.
 func (w Why) Symptom() i18n.Text {
 	if w.Kind == WhyCrashed && w.Then != "" {
 		return i18n.Textf("%s, %s", w.detail(), w.then())

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 )
 
-// The values of Error.Reason. A dead letter has them as its label.
+// These are the values of Error.Reason. They are also used as the labels of dead letters.
 var (
 	ErrSize        = errors.New("size")    // larger than allowed (MS-50)
 	ErrSyntax      = errors.New("syntax")  // not the strict JSON of MS-51
@@ -20,7 +20,7 @@ var (
 // Error describes why a message was rejected.
 type Error struct {
 	Reason error  // one of the values above
-	Type   string // of the message, if it could be read
+	Type   string // the type of the message, if it could be read
 	Detail string
 }
 
@@ -35,13 +35,14 @@ func (e *Error) Error() string {
 // Unwrap returns the reason.
 func (e *Error) Unwrap() error { return e.Reason }
 
-// body is implemented by every body of this package. walk codes its fields.
+// codableBody is implemented by every body of this package. Its method codeFields writes or reads the fields of the
+// body, depending on the direction of the coder.
 type body interface {
 	Body
 	walk(c *coder)
 }
 
-// newBodies contains, for each type of message, a function that returns an empty body.
+// bodyConstructors maps each message type to a function that returns an empty body.
 var newBodies = byType(
 	empty[ModelSet], empty[InstanceAdd], empty[InstanceRemove],
 	empty[InstanceRequest], empty[OperationCancel], empty[InstancesSend],
@@ -66,6 +67,7 @@ func empty[T any, P interface {
 	return P(new(T))
 }
 
+// indexByType returns the given constructors keyed by their message type, with an extra entry for importAddFor.
 func byType(list ...func() body) map[string]func() body {
 	m := make(map[string]func() body, len(list))
 	for _, f := range list {
@@ -76,12 +78,12 @@ func byType(list ...func() body) map[string]func() body {
 	return m
 }
 
-// rules are those of every JSON text that is sent (MS-51).
+// jsonRules are the limits that apply to every JSON text that is sent (MS-51).
 var rules = jsoncodec.Rules{MaxDepth: MaxDepth}
 
 // Codec encodes and decodes envelopes. The zero value has the default size limit.
 type Codec struct {
-	MaxBytes int // of an envelope; 0 for the default; the maximum is HardMaxBytes
+	MaxBytes int // the size limit of an envelope; 0 for the default; at most HardMaxBytes
 }
 
 func (c Codec) limit() int {
@@ -129,7 +131,7 @@ func (c Codec) Encode(e *Envelope) ([]byte, error) {
 	return data, nil
 }
 
-// Decode decodes an envelope and checks all of it (MS-50 to MS-52).
+// Decode decodes an envelope and validates all of its content (MS-50 to MS-52).
 func (c Codec) Decode(data []byte) (*Envelope, error) {
 	if len(data) > c.limit() {
 		return nil, &Error{Reason: ErrSize, Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.limit())}
@@ -173,7 +175,7 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 	return e, nil
 }
 
-// walk codes everything except the body.
+// codeFields writes or reads all fields of the envelope except the body.
 func (e *Envelope) walk(c *coder) {
 	c.id("id", &e.ID)
 	c.Text("type", &e.Type)
@@ -215,7 +217,7 @@ func (f *From) walk(c *coder) {
 	}
 }
 
-// isType reports whether s matches ^[a-z]+(\.[a-z-]+)*$. Only ping and pong have no dot.
+// isValidTypeName reports whether s matches ^[a-z]+(\.[a-z-]+)*$. Only ping and pong have no dot.
 func isType(s string) bool {
 	for i, part := range strings.Split(s, ".") {
 		if part == "" || strings.Trim(part, "abcdefghijklmnopqrstuvwxyz-") != "" ||

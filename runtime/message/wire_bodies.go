@@ -90,6 +90,7 @@ func (b *AgentHeartbeat) walk(c *coder) {
 	c.busy(&b.Busy)
 }
 
+// busy codes the field "busy", which is null if no recipe is running.
 func (c *coder) busy(p **Busy) {
 	if !c.Reading && *p == nil {
 		c.Null("busy")
@@ -139,6 +140,7 @@ func (b *InstanceChanged) walk(c *coder) {
 	c.Flag("needsRestart", &b.NeedsRestart, omitempty)
 }
 
+// failure codes the fields of a lifecycle.Failure.
 func (c *coder) problem(f **lifecycle.Failure) {
 	p := jsoncodec.New(&c.Coder, f)
 	c.Time("time", &p.Time, required)
@@ -201,6 +203,7 @@ func (b *Pong) walk(c *coder) {
 	c.busy(&b.Busy)
 }
 
+// exporter codes the application, the prefix and the instance path that identify an exporter.
 func (c *coder) source(app, prefix, path *string) {
 	c.Text("app", app)
 	c.Text("prefix", prefix)

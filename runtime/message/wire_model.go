@@ -61,17 +61,18 @@ func (b *InstanceAdd) walk(c *coder) {
 	number(c, "revision", &b.Revision, optional)
 }
 
-// maxNested is the number of generations that are nested in the JSON text. Deeper instances are written in a list
-// beside the tree, because instances can be nested without limit, but messages only up to MaxDepth (MS-51).
+// maxNested is the number of levels of instances that are nested in the JSON text. Deeper instances are written in a
+// list beside the tree, because instances can be nested without limit, but messages only up to MaxDepth (MS-51).
 const maxNested = 12
 
-// below is an instance whose parent is written before it. The path of the parent begins with the name of the root.
+// deepInstance is an instance that is too deep to be nested, and is written in the list after its parent. The path of
+// the parent begins with the name of the root.
 type below struct {
 	parent string
 	node   *model.Instance
 }
 
-// tree codes a tree of instances, then a list of those that are too deep for it, parents first.
+// instanceTree codes a tree of instances, followed by a list of the instances that are too deep for it, parents first.
 func (c *coder) tree(name string, root **model.Instance) {
 	var rest []below
 	c.Object(name, required, func() { c.node(root, "", maxNested, &rest) })
@@ -93,8 +94,8 @@ func (c *coder) tree(name string, root **model.Instance) {
 	})
 }
 
-// node codes an instance with the given number of generations, without source positions. Writing appends deeper ones
-// to rest.
+// instanceNode codes an instance with the given number of levels, without source positions. When writing, it appends
+// deeper instances to rest.
 func (c *coder) node(p **model.Instance, parent string, generations int, rest *[]below) {
 	i := jsoncodec.New(&c.Coder, p)
 	c.Text("name", &i.Name)
@@ -219,6 +220,7 @@ func (c *coder) policies(set *map[string]model.Policy) {
 	})
 }
 
+// refs codes a list of type references as their names.
 func (c *coder) refs(name string, l *[]model.Ref) {
 	names := make([]string, 0, len(*l))
 	for _, r := range *l {
@@ -244,7 +246,7 @@ func (c *coder) exports(l *[]model.Variable) {
 	})
 }
 
-// vars codes variables as an object, with a text or null for each full name. Reading sorts them by name.
+// variables codes variables as an object, with a string or null for each full name. Reading sorts them by name.
 func (c *coder) vars(name string, l *[]model.Variable) {
 	c.Object(name, required, func() {
 		if c.Reading {

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 )
 
-// The log levels, from the least to the most output.
+// These are the log levels, from the least to the most verbose.
 const (
 	LevelOff   = "off"
 	LevelError = "error"
@@ -172,7 +172,7 @@ func (c *coder) chunk(offset, total *int64, data *[]byte) {
 // IsSHA256 reports whether s is a SHA-256 digest as used in messages: 64 lower-case hexadecimal digits.
 func IsSHA256(s string) bool { return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == "" }
 
-// BadName returns what is wrong with a file name in a message (MS-65, PL-22); "" when it is valid.
+// BadName returns what is wrong with a file name in a message (MS-65, PL-22), or "" if the name is valid.
 func BadName(name string) string {
 	switch {
 	case len(name) > 512:

@@ -4,7 +4,7 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// What users ask of commands and rules.
+// These operations control commands and rules.
 type (
 	// SetScripts replaces the commands, rules, jobs and probes of an application.
 	SetScripts struct{ Scripts []model.Script }
@@ -12,22 +12,22 @@ type (
 	RunCommand struct {
 		Command string
 		By      string            // the user
-		Given   map[string]string // its parameters
+		Given   map[string]string // the values of the command's parameters
 	}
 	// Raise reports an event as a probe would, so that users can try their rules.
 	Raise struct{ Event, Path, Value string }
-	// SetRule controls a rule, or all rules when Name is "". Freeze, Thaw, Hold and Release concern all rules.
+	// SetRule controls a rule, or all rules if Name is empty. Freeze, Thaw, Hold and Release always apply to all rules.
 	SetRule struct {
 		Name string
 		Do   RuleControl
 	}
 )
 
-// SetLimits limits the machines that rules create, of all applications together (AU-30).
+// SetLimits limits the number of machines that rules create, across all applications (AU-30).
 type SetLimits struct {
 	Limited  bool `json:"limited,omitempty"`
 	Machines int  `json:"machines"`
-	// Lenient lets a run of a rule finish that began below the limit.
+	// Lenient lets a run of a rule finish if it began below the limit.
 	Lenient bool `json:"lenient,omitempty"`
 }
 
@@ -36,27 +36,27 @@ type RuleControl uint8
 
 // The ways to control rules.
 const (
-	Accept   RuleControl = iota // it runs its commands
-	Observe                     // it only reports that it would run them; that is so for a new rule
+	Accept   RuleControl = iota // the rule runs its commands
+	Observe                     // the rule only reports that it would run them; the default for a new rule
 	Freeze                      // no rule runs
-	Thaw                        // they run again
+	Thaw                        // rules run again after Freeze
 	Continue                    // the answer to a rule that asks whether it may continue
 	Hold                        // a push begins: no rule adds, removes or repairs instances
-	Release                     // it has ended
+	Release                     // the push has finished, which cancels Hold
 )
 
 var controlNames = [...]string{"accept", "observe", "freeze", "thaw", "continue", "hold", "release"}
 
-// String returns the word of operations for a control.
+// String returns the word that stands for the control in the text of an operation.
 func (c RuleControl) String() string { return controlNames[c] }
 
-// SetJob suspends or resumes a job, or all jobs when Name is "". Runs that it misses meanwhile are not caught up.
+// SetJob suspends or resumes a job, or all jobs if Name is empty. Runs that are missed in the meantime are not made up.
 type SetJob struct {
-	Name    string // of the job, or of its file
+	Name    string // the name of the job, or of its file
 	Suspend bool
 }
 
-// Verb returns the word of operations for it.
+// Verb returns "suspend" or "resume", as in the text of the operation.
 func (op SetJob) Verb() string {
 	if op.Suspend {
 		return "suspend"
@@ -64,7 +64,8 @@ func (op SetJob) Verb() string {
 	return "resume"
 }
 
-// TestAlarm is a command without a file, and the kind of its Outside. It sends a message wherever alarms go.
+// TestAlarm is the name of a built-in command that sends a test message to every destination of alerts. It is also the
+// kind of the Outside effect that the command produces.
 const TestAlarm = "@test-alarm"
 
 func (SetLimits) op()  {}

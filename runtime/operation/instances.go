@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Op is an operation.
+// Op is an operation that a client asks the manager to perform.
 type Op interface{ op() }
 
 // The operations.
@@ -17,10 +17,10 @@ type (
 	// LoadTemplate registered it (MG-20, TG-13). Recipes are the files of the template.
 	Create struct {
 		Template    *model.Application
-		Description string // that of the template when ""
+		Description string // defaults to the description of the template
 		Recipes     []Recipe
 	}
-	// Delete removes an application of which nothing is deployed.
+	// Delete removes an application that has no deployed instances.
 	Delete struct{}
 	// Request requests a state of one instance (LC-2).
 	Request struct {
@@ -30,11 +30,11 @@ type (
 	// DeployAndStart requests DEPLOYED_STARTED for Path and everything below it, or for all instances when Path is ""
 	// (LC-65).
 	DeployAndStart struct{ Path string }
-	// StopAll stops everything but machines. Instances that import stop before those that they import from.
+	// StopAll stops everything except machines. Importers stop before the instances that they import from.
 	StopAll struct{ Path string }
-	// UndeployAll undeploys Path, or every root, in the same order. With Software the machines stay and only the
-	// software on them is undeployed. With Now nothing is drained, and machines are terminated without stopping their
-	// software, because that is done already or their agents are gone.
+	// UndeployAll undeploys the instance at Path, or every root instance, in the same order as StopAll. With Software,
+	// the machines stay and only the software on them is undeployed. With Now, nothing is drained, and machines are
+	// terminated without stopping their software, because it is already stopped or their agents are gone.
 	UndeployAll struct {
 		Path     string
 		Software bool
@@ -44,9 +44,10 @@ type (
 	Add struct {
 		Parent   string
 		Instance *model.Instance
-		SurgeOf  string // for a temporary root: the path of the one that it copies, whose target it gets
+		SurgeOf  string // for a temporary root, the path of the root that it copies and whose target it gets
 	}
-	// Remove deletes an instance. With Deferred the deletion waits until nothing of it is deployed.
+	// Remove deletes an instance. With Deferred, the deletion waits until the instance and its descendants are
+	// undeployed.
 	Remove struct {
 		Path     string
 		Deferred bool
@@ -60,7 +61,7 @@ type (
 	// SetGraph replaces the graph of an application after its files changed. Started instances keep their values
 	// until they stop (LC-63).
 	SetGraph struct{ Graph *model.Graph }
-	// Bind sets the applications whose exports have an external prefix; none removes the binding (MS-31).
+	// Bind sets the applications from which an external prefix is imported. An empty list removes the binding (MS-31).
 	Bind struct {
 		Prefix string
 		Apps   []string
@@ -70,10 +71,10 @@ type (
 	Cancel struct{ ID, Path string }
 )
 
-// Operations that bring other values to instances (LC-63).
+// These operations give instances new values (LC-63).
 type (
-	// SetValues replaces the values that an instance overrides. If it is started, it keeps the former ones until it
-	// stops. Random ports that lose their value are drawn by the next SetGraph.
+	// SetValues replaces the values that an instance overrides. A started instance keeps its previous values until it
+	// stops. Random ports that lose their value get a new one at the next SetGraph.
 	SetValues struct {
 		Path      string
 		Overrides []model.Override
@@ -81,16 +82,17 @@ type (
 		Data     map[string]string
 		WithData bool
 	}
-	// Restart stops an instance and the software on it, children first, then starts them again. It leaves out those
-	// that a user has stopped. Those that keep their version are upgraded in between. Status.Restarting is set until
-	// their agent has answered.
+	// Restart stops an instance and the software on it, children first, and then starts them again. It skips instances
+	// that a user has stopped. Instances that keep their version until an upgrade are upgraded in between.
+	// Status.Restarting is set until their agent has answered.
 	Restart struct{ Path string }
-	// Reload brings changed templates and synced files to a started instance that keeps its version, without a stop.
+	// Reload delivers changed templates and synced files to a started instance that keeps its version until an upgrade,
+	// without stopping it.
 	Reload struct{ Path string }
 )
 
-// Upgrade is an operation: it assigns an application to another version of its template (MG-16). It is the last step
-// of a plan, after the types, recipes and instances are those of that version.
+// Upgrade assigns an application to another version of its template (MG-16). It is the last step of a plan, after the
+// types, recipes and instances have been changed to that version.
 type Upgrade struct{ Template TemplateID }
 
 // Recipe lists the files of one component by digest, without content (PL-10 to PL-14). The probe files of the
@@ -102,8 +104,8 @@ type Recipe struct {
 
 // More operations.
 type (
-	// SetRecipes replaces the recipe files of all components. Later requests refer to the new files; changed files
-	// are sent at once (PL-13, MG-62).
+	// SetRecipes replaces the recipe files of all components. Later requests refer to the new files, and changed files
+	// are sent immediately (PL-13, MG-62).
 	SetRecipes struct{ Recipes []Recipe }
 	// Describe changes the description of an application (MG-21).
 	Describe struct{ Description string }
@@ -111,8 +113,8 @@ type (
 	// is used when a handler became available or the messaging changed (LC-112). Handler, when not "", limits it to
 	// one handler.
 	Recheck struct{ Handler string }
-	// Ping asks the agent of a machine to answer, or all agents that run when Path is "". Ponged follows, with the
-	// id of the operation if there is no Nonce.
+	// Ping asks the agent of a machine to answer, or all running agents if Path is empty. A Ponged notification
+	// follows, which carries the id of the operation if Nonce is empty.
 	Ping struct{ Path, Text, Nonce string }
 	// SetLogLevel changes the log level of agents.
 	SetLogLevel struct{ Path, Level, Logger string }

@@ -90,7 +90,8 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 	"target":   phrase.Several("TARGET", "", false, nil, func(op SetTarget) string { return op.ID }),
 })
 
-// writeParameters returns the text of parameters; "" if it would be read as other ones.
+// formatParameters returns the text form of a command's parameters, or "" if that text would be parsed as different
+// parameters.
 func writeParameters(given map[string]string) string {
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(given)) {

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Table returns the table of operations. Its values are operations of the manager.
+// Table returns the phrase table with which the manager's operations are parsed and formatted.
 var Table = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(Kinds, slices.Concat(forms(), formsOfAgents(), formsOfRollouts(), formsOfRules())...)
 })
@@ -226,7 +226,7 @@ func formsOfRules() []phrase.Form {
 	}
 }
 
-// Read returns the operation of a line such as "stop /vm/server".
+// Read parses a line such as "stop /vm/server" into an operation.
 func Read(line string) (Op, error) {
 	op, err := Table().Read(line)
 	if err != nil {
@@ -235,7 +235,7 @@ func Read(line string) (Op, error) {
 	return op.(Op), nil
 }
 
-// Words returns the line of an operation.
+// Words formats an operation as a line of text.
 func Words(op Op) string {
 	if text, known := Table().Write(op); known {
 		return text

@@ -10,67 +10,71 @@ import (
 
 // Operations on rollouts.
 type (
-	// Rollout executes the steps of a plan, and replaces a rollout that has not ended. It is stored, so it goes on
-	// without its client and after a restart of the manager.
+	// Rollout executes the steps of a plan, and replaces any unfinished rollout. It is stored, so it continues without
+	// its client and after a restart of the manager.
 	Rollout struct {
-		Release int // the number of the release that it brings; 0 for none
+		Release int // the number of the release that it deploys; 0 for none
 		Steps   []RolloutStep
-		Targets map[string]string // the ids of the targets of machine components, also of those that a step adds
+		Targets map[string]string // the target id of each machine component, including components that a step adds
 		// InPlace makes all instances keep their files, values and imports until their Restart, as services always do.
 		InPlace bool
-		OrBack  bool   // see RolloutStatus.Back
+		OrBack  bool   // roll back after a failure or a stall; see RolloutStatus.Back
 		Order   *Order // nil unless a search has ordered the steps
 	}
-	// PauseRollout lets the rollout begin no further step.
+	// PauseRollout stops the rollout from beginning further steps.
 	PauseRollout struct{}
 	// ContinueRollout continues a paused rollout, and repeats the step that failed.
 	ContinueRollout struct{}
-	// PromoteRollout passes the gate that the rollout waits at.
+	// PromoteRollout lets the rollout pass the gate at which it is waiting.
 	PromoteRollout struct{}
-	// AbortRollout drops the remaining steps, and asks for the former release.
+	// AbortRollout drops the remaining steps, and requests a rollback to the previous release.
 	AbortRollout struct{}
 )
 
-// Order is what a rollout needs to keep invariants. Rules go on beside such a rollout. It is immutable.
+// Order holds what a rollout needs in order to maintain invariants. Rules continue to run during such a rollout. An
+// Order is immutable.
 type Order struct {
 	Invariants []rollout.Line // without percentages
 	Changing   []string       // the components whose instances are old or new, sorted
 	Old        []string       // the paths of the instances that are upgraded or removed
-	Back       bool           // the old version is the one to get rid of, so nothing is deployed with it
+	Back       bool           // the rollout is a rollback, so nothing is deployed with the version that it replaces
 }
 
-// Operations that are only steps of a rollout with an Order.
+// These operations only occur as steps of a rollout that has an Order.
 type (
-	// StartAlone deploys and starts an instance without those below it. It keeps its version, unless Upgrade is set.
+	// StartAlone deploys and starts an instance without its descendants. The instance keeps its version unless Upgrade
+	// is set.
 	StartAlone struct {
 		Path    string
 		Upgrade bool
 	}
-	// Weigh replaces the exported weight of the old or the new instances of a type, also of later ones. Reset gives
-	// them their own. It has its effect when their importers have applied it.
+	// Weigh overrides the exported weight of the old or the new instances of a type, including instances that are added
+	// later. Reset restores their own weights. The step is complete when their importers have applied the weight.
 	Weigh struct {
 		Subject rollout.Subject
 		Weight  int
 		Reset   bool
 	}
-	// Watch is a gate. One of the events, or a failure of a new instance of the type, aborts the rollout meanwhile.
+	// Watch is a gate at which a rollout waits. While it waits, any of the Events, or a failure of a new instance of
+	// Type, aborts the rollout.
 	Watch struct {
 		Type, Stage string        // see RolloutStatus.Stage
-		For         time.Duration // 0 to wait for PromoteRollout, and abort for nothing
+		For         time.Duration // 0 waits for PromoteRollout, and never aborts
 		Events      []string
-		StageText   i18n.Text // Stage for translation; may be missing
+		StageText   i18n.Text // the translatable form of Stage; may be empty
 	}
 )
 
 // RolloutStep is a step of a rollout. Steps begin in their order.
 type RolloutStep struct {
 	Op    Op    // nil for none
-	After []int // numbers of the earlier steps that must have had their effect, from 1
-	// a DeployAndStart has its effect when everything is started and its importers have it; a stop, when done
+	After []int // the numbers of the earlier steps that must be complete, starting at 1
+	// Gate makes a DeployAndStart step complete only when everything is started and the importers have applied the
+	// exports. A stop is complete when it is done.
 	Gate bool
 	// NoReturn becomes RolloutStatus.NoReturn when the step begins.
 	NoReturn     string
-	NoReturnText i18n.Text // NoReturn for translation; may be missing
+	NoReturnText i18n.Text // the translatable form of NoReturn; may be empty
 }
 
 func (Rollout) op()         {}

@@ -20,22 +20,22 @@ type Target struct {
 	Creator    TemplateID // the template that contained it; zero when a user defined it
 }
 
-// Brought is a target that a template contains, in the folder of a machine component.
+// Brought is a target that comes with a template, in the folder of a machine component.
 type Brought struct {
 	Target
 	// Component is the component that the template associates with it; "" for none (TG-4).
 	Component string
 }
 
-// Operations on templates, targets and associations. They ignore the App of their Do, except Associate without a
-// Template.
+// These operations manage templates, targets and associations. They ignore the App of their Do, except for an Associate
+// without a Template.
 type (
-	// LoadTemplate registers a template. Its targets are defined, hinted and associated, either all or none (MG-11,
-	// TG-4, TG-5). It is refused if the template exists, unless Again is set, or if another template has the same
+	// LoadTemplate registers a template. Its targets are defined, hinted and associated atomically (MG-11, TG-4, TG-5).
+	// The operation is refused if the template exists and Again is not set, or if another template has the same
 	// external prefix (MG-10, MG-11).
 	LoadTemplate struct {
 		ID      TemplateID
-		Prefix  string // of its external exports; "" for none
+		Prefix  string // the prefix of its external exports; "" for none
 		Targets []Brought
 		Again   bool
 	}

@@ -6,5 +6,5 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Text returns an operation for users. In English it is the same as Words.
+// Text returns a translatable description of an operation. Its English form is the result of Words.
 func Text(op Op) i18n.Text { return cmp.Or(Table().Text(op), i18n.Raw(Words(op))) }

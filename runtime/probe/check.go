@@ -10,19 +10,20 @@ import (
 	"github.com/roboconf/workbench/model/measure"
 )
 
-// The values of checks that do not set their own (AU-4).
+// These are the defaults for checks that do not set their own interval or timeout (AU-4).
 const (
 	Every   = measure.DefaultEvery
 	Timeout = measure.DefaultTimeout
 )
 
-// Check is a check with everything that is needed to run it. Checks can be compared with ==.
+// Check is a measure.Check with its defaults filled in and its thresholds parsed. Checks can be compared with ==.
 type Check struct {
 	measure.Check
-	raise, clear value // the thresholds
+	raise, clear value // the thresholds that raise and clear the event
 }
 
-// New completes a check. every is the period of checks without their own, Every when 0.
+// New returns a Check with defaults filled in. every is the interval for a check that has none. If every is 0, the
+// constant Every is used.
 func New(of measure.Check, every time.Duration) Check {
 	c := Check{Check: of}
 	if c.Gauge {
@@ -44,12 +45,13 @@ func New(of measure.Check, every time.Duration) Check {
 	return c
 }
 
-// Threshold returns the number that the measured value is compared with, if it is one.
+// Threshold returns the number with which the measured value is compared. numeric is false if the check does not
+// compare with a number.
 func (c *Check) Threshold() (value float64, numeric bool) {
 	return c.raise.number, c.raise.numeric && c.Operator != ""
 }
 
-// value is a text, and a number if it is one.
+// scalar is a measured value or a threshold. It is a text, and also a number if the text can be parsed as one.
 type value struct {
 	text    string
 	number  float64
@@ -67,7 +69,8 @@ func parse(text string) value {
 	return value{text: text, number: n, numeric: true}
 }
 
-// compare applies an operator. Numbers have a size; texts are only equal or different (PRB-21).
+// compare applies a comparison operator. Numbers can be ordered, but texts can only be equal or different (PRB-21).
+// Without an operator, it reports whether the measured value is neither zero, empty nor "false".
 func compare(measured value, operator string, with value) bool {
 	equal := measured.text == with.text
 	if both := measured.numeric && with.numeric; both {
@@ -100,7 +103,8 @@ func compare(measured value, operator string, with value) bool {
 
 // Measurement is the result of one run of a check.
 type Measurement struct {
-	// Name is the measured quantity, such as sessions. Checks of other quantities ignore it. "" is that of the check.
+	// Name is the measured quantity, such as sessions. Checks of other quantities ignore the measurement. An empty Name
+	// matches any check.
 	Name string
 	// Info is the text that goes with the event.
 	Info  string
@@ -110,7 +114,7 @@ type Measurement struct {
 // Float returns the value of a measurement that is a number.
 func (m Measurement) Float() float64 { return m.value.number }
 
-// Number returns a measured number.
+// Number returns the measurement of a number.
 func Number(name string, n float64) Measurement {
 	if math.IsNaN(n) {
 		return Text(name, "NaN")
@@ -118,7 +122,7 @@ func Number(name string, n float64) Measurement {
 	return Measurement{Name: name, value: value{number: n, numeric: true}}
 }
 
-// Text returns a measured text, which may be a number.
+// Text returns the measurement of a text, without surrounding quotes. A text that is a number counts as that number.
 func Text(name, text string) Measurement {
 	text = strings.TrimSpace(text)
 	if len(text) > 1 && text[0] == '"' && text[len(text)-1] == '"' {
@@ -135,8 +139,9 @@ func (m Measurement) Value() string {
 	return m.value.text
 }
 
-// Foremost returns the one of several measurements that decides about the event: the greatest or the smallest number,
-// or the first that fulfils the condition. ok is false if there are none.
+// Foremost returns the measurement that decides whether the event is raised. For the operators > and <, that is the
+// greatest or the smallest number. Otherwise it is the first measurement that meets the condition, or else the first of
+// all. ok is false if all is empty.
 func (c *Check) Foremost(all []Measurement) (first Measurement, ok bool) {
 	for i, m := range all {
 		switch {

@@ -13,28 +13,32 @@ import (
 )
 
 // Monitor decides when the checks of the instances of a machine run, and what is reported about their results. The
-// caller has the clock and runs the checks. The zero value is ready to use.
+// caller supplies the time and runs the checks. The zero value is ready to use.
 type Monitor struct {
-	// Mask hides secrets in a text; nil if there are none. It gets whole texts, because it misses parts of secrets.
+	// Mask hides the secrets in a text, and is nil if there are none. It is called before texts are truncated, because
+	// it would miss a partial secret.
 	Mask func(string) string
 
-	list []monitored // by instance, then in the order of their file
+	list []monitored // grouped by instance, in the order of the probe file
 	last uint64
 }
 
+// monitoredCheck is the state of one check of one instance.
 type monitored struct {
 	id       uint64 // changes when the check starts anew; 0 while its instance is not started
 	instance string
 	Watch
-	next    time.Time
-	busy    bool // the last run has not returned
-	said    string
+	next time.Time
+	busy bool // the last run has not returned
+	// the state in the last note, without digits
+	said string
+	// the value in the last note
 	value   string
 	written time.Time
 	last    lastValue
 
-	position int       // among the checks of its instance
-	begun    time.Time // of the last run
+	position int       // the index among the checks of its instance
+	begun    time.Time // the start of the last run
 	report   Report    // the last one that was sent
 	reported time.Time
 }
@@ -44,7 +48,7 @@ type lastValue struct {
 	at      time.Time // zero for none
 	value   string
 	holds   bool
-	failure i18n.Text // of a later run
+	failure i18n.Text // the failure of a later run, if any
 }
 
 // Run is a check to run now.
@@ -55,7 +59,7 @@ type Run struct {
 	Check    Check
 }
 
-// Start sets the checks of a started instance. Those that have not changed continue.
+// Start sets the checks of a started instance. Checks that have not changed keep their state.
 func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 	var old []monitored
 	m.list = slices.DeleteFunc(m.list, func(w monitored) bool {
@@ -87,7 +91,8 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 	}
 }
 
-// Stop ends the checks of an instance. They keep what was raised on change until Start sets others.
+// Stop suspends the checks of an instance. An event that was raised on change stays raised until Start replaces its
+// check.
 func (m *Monitor) Stop(instance string) {
 	for i := range m.list {
 		if w := &m.list[i]; w.instance == instance {
@@ -97,7 +102,7 @@ func (m *Monitor) Stop(instance string) {
 	}
 }
 
-// Runs reports whether the check of a run is still the current one of a started instance.
+// Runs reports whether the check with the given run ID is still current, and its instance is still started.
 func (m *Monitor) Runs(id uint64) bool { return m.find(id) != nil }
 
 func (m *Monitor) find(id uint64) *monitored {
@@ -108,8 +113,8 @@ func (m *Monitor) find(id uint64) *monitored {
 	return &m.list[i]
 }
 
-// Due returns the checks to run now, and when to ask again; zero when there are no checks. A check whose last run has
-// not returned is left out.
+// Due returns the checks that must run now, and marks them as running. next is the time at which to call Due again, or
+// zero if there are no checks. A check whose previous run has not returned is skipped.
 func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
 	for i := range m.list {
 		w := &m.list[i]
@@ -138,46 +143,48 @@ func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
 	return runs, next
 }
 
-// Returned says that a run has returned, so that the next one can begin.
+// Returned records that a run has returned, so that the next run of the check can begin.
 func (m *Monitor) Returned(id uint64) {
 	if w := m.find(id); w != nil {
 		w.busy = false
 	}
 }
 
-// Result is what follows from a run.
+// Result says what the caller must do after a run: raise an event, log a note, or send a report.
 type Result struct {
 	Event  Event
 	Raised bool
-	// Note tells users about the check; "" if there is nothing new.
+	// Note is a log line about the check for users. It is empty if there is nothing new.
 	Note   string
 	Failed bool // the check itself failed
-	// Report is for the manager; nil if there is no result yet, or if a similar one was just sent.
+	// Report is to be sent to the manager. It is nil if there is no result yet, or if a similar report was just sent.
 	Report *Report
 }
 
 // Report is the result of a run, as the manager keeps it.
 type Report struct {
-	Check   int // its position among the checks of the instance
+	Check   int // the position of the check among the checks of the instance
 	Value   string
 	Holds   bool
 	Failure string
 	Every   time.Duration // the expected time until the next report
 }
 
-// reportInterval is the least time between two similar reports. It lets those of a check with "every 1s" pass.
+// reportInterval is the minimum time between two similar reports. It is short enough not to suppress the reports of a
+// check with "every 1s".
 const reportInterval = 900 * time.Millisecond
 
-// The limits of texts, in bytes.
+// These are the maximum sizes of the texts in a report, in bytes.
 const (
 	maxValue   = 80
 	maxFailure = 300
 )
 
-// noteInterval is how often a changed value is noted if nothing else changes.
+// noteInterval is the minimum time between two notes that differ only in the measured value.
 const noteInterval = 10 * time.Minute
 
-// Measured takes the measurements of a run, or its error.
+// Measured updates the check with the given ID with the measurements or the error of a run, and returns what the caller
+// must report.
 func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err error) (r Result) {
 	w := m.find(id)
 	if w == nil {
@@ -229,7 +236,8 @@ func (m *Monitor) masked(text string) string {
 	return m.Mask(text)
 }
 
-// newReport returns the report of a run; nil if it is too early for another one with this result.
+// newReport returns the report for a run, and remembers it as sent. It returns nil if a report with the same outcome
+// was sent less than reportInterval ago.
 func (w *monitored) newReport(now time.Time, value, failure string) *Report {
 	r := Report{
 		Check:   w.position,
@@ -253,7 +261,8 @@ func (w *monitored) newReport(now time.Time, value, failure string) *Report {
 	return &r
 }
 
-// note returns a line about a check if its state changed, or its value after some time.
+// nextNote returns a log line about a check, and remembers it as written. It returns "" unless the state has changed,
+// or the value has changed and noteInterval has passed.
 func (w *monitored) note(now time.Time, said, value string) string {
 	// Failures that differ only in numbers, such as a time, are the same state.
 	state := strings.Join(strings.FieldsFunc(said, unicode.IsDigit), "")
@@ -278,7 +287,7 @@ func (w *monitored) note(now time.Time, said, value string) string {
 	return text + said
 }
 
-// condition describes when an event is raised.
+// describeCondition returns a text that says when the event is raised.
 func condition(c measure.Condition) i18n.Text {
 	value := c.Value
 	if _, err := strconv.ParseFloat(value, 64); err != nil {
@@ -292,7 +301,7 @@ func condition(c measure.Condition) i18n.Text {
 	return i18n.Textf("raised if %s %s", c.Operator, value)
 }
 
-// describe says what a check has measured.
+// describeValue returns a text that says what the check has measured.
 func (c *Check) describe(value string) i18n.Text {
 	if value == "" {
 		return i18n.Textf("%s is empty", c.Name)
@@ -300,7 +309,7 @@ func (c *Check) describe(value string) i18n.Text {
 	return i18n.Textf("[[value]]%s is %s", c.Name, short(value, maxValue))
 }
 
-// short returns the beginning of the first line of a text.
+// truncate returns the first line of value, cut to limit bytes, with an ellipsis if anything was dropped.
 func short(value string, limit int) string {
 	line, _, more := strings.Cut(value, "\n")
 	if len(line) > limit {

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Reading is what checks know about an event.
+// Reading is the current state of an event according to the checks that raise it.
 type Reading struct {
 	Measured bool      // there is a recent value
 	Holds    bool      // the event is raised
@@ -23,8 +23,8 @@ func (w *Watch) Reading(value string) Reading {
 	return r
 }
 
-// Combine returns the reading that decides among those of the checks for an event: one that holds, else one with a
-// value, else the first.
+// Combine returns the decisive reading among the readings of all checks for an event. It prefers one whose event is
+// raised, then one that has a value, and otherwise returns the first.
 func Combine(event string, all []Reading) Reading {
 	first := Reading{Reason: i18n.Textf("it has no check for the event %s", event)}
 	for k, r := range all {
@@ -35,7 +35,7 @@ func Combine(event string, all []Reading) Reading {
 	return first
 }
 
-// Query returns what the checks of a started instance have measured for an event within a time (LC-162).
+// Query returns what the checks of a started instance have measured for an event during the period within (LC-162).
 func (m *Monitor) Query(now time.Time, instance, event string, within time.Duration) Reading {
 	var all []Reading
 	for i := range m.list {

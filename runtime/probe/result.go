@@ -11,23 +11,23 @@ import (
 // ErrTimeout is the error of a run that has reached its time limit.
 var ErrTimeout = errors.New("timeout")
 
-// timeoutExit is the exit code of a program that was ended at its time limit, as with timeout(1).
+// timeoutExit is the exit code of a program that was killed at its time limit, as with timeout(1).
 const timeoutExit = 124
 
-// NoRows returns the measurement of a query that found nothing. No condition holds for it.
+// NoRows returns the measurement of a query that found nothing. It meets no condition.
 func NoRows() Measurement { return Measurement{Info: "no rows", value: value{absent: true}} }
 
-// ComparesText reports whether the check compares with a text. Such a check also reads what a failed server or program
-// says, because health checks give their state together with an error.
+// ComparesText reports whether the check compares with a text rather than a number. Such a check also reads the output
+// of a server or program that has failed, because health checks report their state together with an error.
 func (c *Check) ComparesText() bool { return c.Operator != "" && !c.raise.numeric }
 
-// AcceptsTooLow reports whether a value that is too low cannot raise the event by mistake, such as a count over a part
-// of its period.
+// AcceptsTooLow reports whether the check can safely use a value that is too low, such as a count over only a part of
+// the interval, because that cannot raise the event by mistake.
 func (c *Check) AcceptsTooLow() bool {
 	return !c.Gauge && (c.Operator == "" || c.Operator[0] == '>' || (c.Operator == "!=" && c.raise.number == 0))
 }
 
-// usable reports whether the check can compare a value (PRB-30).
+// canCompare reports whether the check can compare a value (PRB-30).
 func (c *Check) usable(v value) bool {
 	switch {
 	case v.numeric || v.absent:
@@ -41,8 +41,8 @@ func (c *Check) usable(v value) bool {
 	return c.ComparesText() || !strings.EqualFold(v.text, "NaN")
 }
 
-// Select returns the measurement of a run that decides, or why the check has failed. Without both, the check needs
-// another run for its first value.
+// Select returns the decisive measurement of a run, or the reason why the check has failed. If ok is false and failure
+// is nil, the check needs another run to produce its first value.
 func (c *Check) Select(all []Measurement, err error) (m Measurement, ok bool, failure error) {
 	if errors.Is(err, ErrTimeout) {
 		return c.timedOut()
@@ -64,7 +64,8 @@ func (c *Check) Select(all []Measurement, err error) (m Measurement, ok bool, fa
 	return m, false, fmt.Errorf("%s is not a number: %s", c.Name, all[0].Value())
 }
 
-// timedOut returns what a timeout says about the quantity of a check (PRB-31).
+// timeoutMeasurement returns the measurement that a timeout implies for the quantity of the check, or an error if it
+// implies none (PRB-31).
 func (c *Check) timedOut() (m Measurement, ok bool, failure error) {
 	failure = fmt.Errorf("%w after %v", ErrTimeout, c.Timeout)
 

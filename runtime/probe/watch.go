@@ -6,21 +6,21 @@ import (
 	"github.com/roboconf/workbench/model/measure"
 )
 
-// Watch follows the measurements of one check on one instance. Its zero value with a check is ready to use.
+// Watch tracks the measurements of one check on one instance. It is ready to use once Check is set.
 type Watch struct {
 	Check Check
-	// Since is when the condition began to hold; zero while it does not.
+	// Since is the time at which the condition became true. It is zero while the condition is false.
 	Since time.Time
-	// Raised reports that the event was raised and its condition has not ended.
+	// Raised is set if the event has been raised and has not been cleared since.
 	Raised bool
 }
 
 // Event is what a measurement raises.
 type Event struct{ Name, Info, Value string }
 
-// Step applies a measurement. It returns the event that the measurement raises, if there is one: at each measurement
-// while the condition holds (AU-4), or only when it begins and ends, if the check asks for changes. A value that
-// cannot be compared counts as a failed check.
+// Step updates the watch with a measurement, and returns the event that the measurement raises, if any. The event is
+// raised at every measurement while the condition is true (AU-4) or, for a check with OnChange, only when the condition
+// becomes true or false. A value that cannot be compared counts as a failed check.
 func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 	if w.Check.Gauge || (m.Name != "" && m.Name != w.Check.Name) {
 		return e, false
@@ -59,8 +59,8 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 	return Event{Name: w.Check.Event, Info: m.Info, Value: m.Value()}, true
 }
 
-// holds reports whether the condition holds for a value. A raised event holds until the value passes the threshold that
-// clears it.
+// conditionMet reports whether the condition is true for a value. Once the event is raised, the condition stays true
+// until the value crosses the threshold that clears it.
 func (w *Watch) holds(v value) bool {
 	if v.absent {
 		return false
@@ -77,14 +77,14 @@ func (w *Watch) holds(v value) bool {
 	return !compare(v, w.Check.Clear.Operator, w.Check.clear)
 }
 
-// Pause is called when a check fails, or its instance stops. The condition must then be fulfilled anew, for its whole
-// time. An event that is raised on change lasts, because only a value can clear it.
+// Pause resets the watch when the check fails or its instance stops. The condition must then be true again for its
+// whole duration. An event that is raised on change stays raised, because only a measured value can clear it.
 func (w *Watch) Pause() {
 	w.Since = time.Time{}
 	w.Raised = w.Raised && w.Check.OnChange
 }
 
-// Use replaces the check after its file has changed. A different check starts without a state.
+// Use replaces the check after its file has changed. If the check is different, the state is reset.
 func (w *Watch) Use(c Check) {
 	if w.Check != c {
 		*w = Watch{Check: c}

@@ -5,12 +5,12 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Action is what a record of the history is about, for code that decides on it.
+// Action describes what a history record is about, in a form that programs can evaluate.
 type Action struct {
 	Verb   Verb            `json:"verb"`             // such as request, add or remove
-	Path   string          `json:"path,omitempty"`   // of the instance; none for all instances
-	Name   string          `json:"name,omitempty"`   // the new one, for rename
-	State  lifecycle.State `json:"state,omitzero"`   // the requested one; none for NOT_DEPLOYED
+	Path   string          `json:"path,omitempty"`   // the path of the instance; empty for all instances
+	Name   string          `json:"name,omitempty"`   // the new name, for rename
+	State  lifecycle.State `json:"state,omitzero"`   // the requested state; omitted for NOT_DEPLOYED
 	Reason i18n.Text       `json:"reason,omitempty"` // why a request is refused
 }
 

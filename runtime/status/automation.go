@@ -12,23 +12,23 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// Automation is what an application does by itself, for users. It is immutable.
+// Automation is the state of an application's rules, jobs, commands and probes. It is immutable.
 type Automation struct {
 	Scripts    []model.Script      `json:"scripts,omitempty"`
 	Frozen     bool                `json:"frozen,omitempty"` // no rule runs
 	Rules      []RuleStatus        `json:"rules,omitempty"`  // by name
 	Jobs       []JobStatus         `json:"jobs,omitempty"`
-	Runs       []CommandStatus     `json:"runs,omitempty"`   // those that run or wait for their turn
-	AlarmTexts []i18n.Text         `json:"alarms,omitempty"` // those whose cause lasts
+	Runs       []CommandStatus     `json:"runs,omitempty"`   // the commands that are running or queued
+	AlarmTexts []i18n.Text         `json:"alarms,omitempty"` // the alerts whose cause persists
 	Limits     operation.SetLimits `json:"limits,omitzero"`
 	Probes     []ProbeStatus       `json:"probes,omitempty"` // by component
 
 	Alarms []string `json:"-"` // AlarmTexts in English
-	// Unrepaired has the alarm of each component that is not repaired because most of its instances are sick.
+	// Unrepaired holds the alert for each component that is not repaired because most of its instances are unhealthy.
 	Unrepaired map[string]i18n.Text `json:"-"`
 }
 
-// AlarmWords returns the Alarms for users.
+// AlarmWords returns the alerts as translatable texts.
 func (a Automation) AlarmWords() []i18n.Text {
 	if a.AlarmTexts == nil {
 		return i18n.RawAll(a.Alarms)
@@ -36,12 +36,13 @@ func (a Automation) AlarmWords() []i18n.Text {
 	return a.AlarmTexts
 }
 
-// Acts reports whether a rule is accepted. Only then must a push hold the rules.
+// Acts reports whether any rule is accepted. Only then must a push pause the rules.
 func (a Automation) Acts() bool {
 	return slices.ContainsFunc(a.Rules, func(r RuleStatus) bool { return r.Accepted })
 }
 
-// Stored returns the view for a reader that hears no manager: no value is current, and no job has a next run.
+// Stored returns a copy without live values, for a reader that has no running manager. It has no current measurements,
+// and no job has a next run.
 func (a Automation) Stored() Automation {
 	a.Rules = slices.Clone(a.Rules)
 	a.Jobs = slices.Clone(a.Jobs)
@@ -73,30 +74,32 @@ type RuleStatus struct {
 	Commands []string `json:"commands"`
 	// Accepted is false while the rule only reports that it would run.
 	Accepted bool `json:"accepted,omitempty"`
-	// Last is when it ran, Event when its event was reported last; zero for never.
+	// Last is when the rule last ran, and Event is when its event was last reported. Zero means never.
 	Last  time.Time `json:"last,omitzero"`
 	Event time.Time `json:"event,omitzero"`
-	// Result is that of its last command; missing if none has ended.
+	// Result is the result of the rule's last command. It is missing if no command has finished.
 	Result Result `json:"result,omitzero"`
-	// HoldText is why it would not run now; "" if it would. Until is when that ends; zero if no time ends it.
+	// HoldText says why the rule would not run now, and is empty if it would. Until is when that restriction expires,
+	// or zero if it has no time limit.
 	HoldText i18n.Text `json:"hold,omitempty"`
 	Until    time.Time `json:"until,omitzero"`
-	// AskTexts are the questions that a user must answer before it continues, by instance; "" for the whole rule.
+	// AskTexts are the questions that a user must answer before the rule continues, keyed by instance. The empty key
+	// stands for the whole rule.
 	AskTexts map[string]i18n.Text `json:"asks,omitempty"`
 	// Scale is set for a rule that scales a component.
 	Scale *ScaleStatus `json:"scale,omitempty"`
 	// Observed says that the rule only observed at its last run, so that no command ran.
 	Observed bool `json:"observed,omitempty"`
 
-	// HoldText and AskTexts in English.
+	// Hold and Asks are HoldText and AskTexts in English.
 	Hold string            `json:"-"`
 	Asks map[string]string `json:"-"`
 }
 
-// HoldWords returns Hold for users.
+// HoldWords returns why the rule would not run now, as a translatable text.
 func (r RuleStatus) HoldWords() i18n.Text { return cmp.Or(r.HoldText, i18n.Raw(r.Hold)) }
 
-// AskWords returns one of Asks for users.
+// AskWords returns the question for an instance as a translatable text.
 func (r RuleStatus) AskWords(instance string) i18n.Text {
 	return cmp.Or(r.AskTexts[instance], i18n.Raw(r.Asks[instance]))
 }
@@ -142,13 +145,13 @@ func (r RuleStatus) NextWords(now time.Time, clock func(time.Time) string) (text
 	return texts
 }
 
-// ScaleStatus is what a rule that scales a component sees.
+// ScaleStatus is the state of a rule that scales a component.
 type ScaleStatus struct {
 	Component string   `json:"component"`
 	Quantity  string   `json:"quantity"`
 	Target    float64  `json:"target"`
 	Value     *float64 `json:"value,omitempty"` // the mean; missing if nothing is measured
-	Min       int      `json:"min"`             // at this time of day
+	Min       int      `json:"min"`             // the minimum at this time of day
 	Max       int      `json:"max"`
 	Serving   int      `json:"serving"`
 	Wanted    int      `json:"wanted"`
@@ -178,10 +181,10 @@ func (s ScaleStatus) SizeWords() i18n.Text {
 type JobStatus struct {
 	Name    string    `json:"name"`
 	Command string    `json:"command"`
-	Times   string    `json:"times"`         // the expression
+	Times   string    `json:"times"`         // the cron expression
 	Last    time.Time `json:"last,omitzero"` // zero for never
-	Next    time.Time `json:"next,omitzero"` // zero if it is disabled or over
+	Next    time.Time `json:"next,omitzero"` // zero if the job is disabled or has no further run
 	// Suspended is true after the operation "suspend jobs".
 	Suspended bool   `json:"suspended,omitempty"`
-	Result    Result `json:"result,omitzero"` // of its last run
+	Result    Result `json:"result,omitzero"` // the result of its last run
 }

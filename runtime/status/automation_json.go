@@ -7,21 +7,22 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Released fields are strings, so their texts have two forms. Reading JSON sets both.
+// These types are the status types without their JSON methods. Each text has both a string field and a translatable
+// field, because the string fields are part of a released API. Decoding JSON sets both.
 type (
 	automationJSON Automation
 	ruleJSON       RuleStatus
 	resultJSON     Result
 )
 
-// UnmarshalJSON implements json.Unmarshaler.
+// UnmarshalJSON decodes the status, and fills in the English Alarms.
 func (a *Automation) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, (*automationJSON)(a))
 	a.Alarms = i18n.Strings(a.AlarmTexts)
 	return err
 }
 
-// MarshalJSON implements json.Marshaler.
+// MarshalJSON encodes the status. It falls back to the English fields if the translatable ones are not set.
 func (r RuleStatus) MarshalJSON() ([]byte, error) {
 	r.HoldText = r.HoldWords()
 	if r.AskTexts == nil {
@@ -30,26 +31,26 @@ func (r RuleStatus) MarshalJSON() ([]byte, error) {
 	return marshal(ruleJSON(r))
 }
 
-// UnmarshalJSON implements json.Unmarshaler.
+// UnmarshalJSON decodes the status, and fills in the English fields.
 func (r *RuleStatus) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, (*ruleJSON)(r))
 	*r = r.Completed()
 	return err
 }
 
-// Completed returns the status with the English form of its texts.
+// Completed returns a copy of the status with the English fields filled in from the translatable ones.
 func (r RuleStatus) Completed() RuleStatus {
 	r.Hold, r.Asks = r.HoldText.String(), mapValues(r.AskTexts, i18n.Text.String)
 	return r
 }
 
-// MarshalJSON implements json.Marshaler.
+// MarshalJSON encodes the result. It falls back to Reason if ReasonText is not set.
 func (r Result) MarshalJSON() ([]byte, error) {
 	r.ReasonText = r.ReasonWords()
 	return marshal(resultJSON(r))
 }
 
-// UnmarshalJSON implements json.Unmarshaler.
+// UnmarshalJSON decodes the result, and fills in the English Reason.
 func (r *Result) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, (*resultJSON)(r))
 	r.Reason = r.ReasonText.String()
@@ -69,7 +70,7 @@ func mapValues[From, To any](from map[string]From, convert func(From) To) map[st
 	return to
 }
 
-// marshal leaves it to the encoder of the caller whether HTML is escaped.
+// marshalUnescaped encodes value without escaping HTML, which leaves that decision to the caller's encoder.
 func marshal(value any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)

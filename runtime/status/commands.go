@@ -24,18 +24,19 @@ var originNames = [...]string{"", "schedule", "user", "rule", "command"}
 // String returns the name of an origin.
 func (o Origin) String() string { return originNames[o] }
 
-// Caller returns the origin with the name of the rule, the job, the calling command or the user, which may be "".
+// Caller describes who ran a command. name is the name of the rule, the job, the calling command or the user, and may
+// be empty.
 func (o Origin) Caller(name string) i18n.Text {
 	words := [...]i18n.Text{"", "[[run by]]schedule", "[[run by]]user", "[[run by]]rule", "[[run by]]command"}
 	return i18n.Join(" ", words[o], i18n.Raw(name))
 }
 
-// Outcome is the result of one instruction.
+// Outcome is the result of one instruction of a command.
 type Outcome struct {
 	Line    int
 	Text    string
 	Skipped bool      // a variable had no value
-	Error   i18n.Text // "" when it was done
+	Error   i18n.Text // empty if the instruction succeeded
 }
 
 // String is Words in English.
@@ -52,35 +53,35 @@ func (o Outcome) Words() i18n.Text {
 	return i18n.Textf("line %d: %s", o.Line, o.Text)
 }
 
-// CommandStatus is a command that runs or waits for its turn.
+// CommandStatus describes a command that is running or queued.
 type CommandStatus struct {
 	ID      string    `json:"id"`
 	Command string    `json:"command"`
 	Origin  string    `json:"origin"`
 	By      string    `json:"by,omitempty"`
-	Started time.Time `json:"started,omitzero"` // zero while it waits for its turn
+	Started time.Time `json:"started,omitzero"` // zero while the command is queued
 	Line    string    `json:"line,omitempty"`   // the instruction that it executes
 }
 
-// Caller is Origin.Caller for the command.
+// Caller describes who ran the command, as Origin.Caller does.
 func (c CommandStatus) Caller() i18n.Text {
 	return Origin(max(slices.Index(originNames[:], c.Origin), 0)).Caller(c.By)
 }
 
-// RunBy says who runs the command.
+// RunBy returns the text "run by" followed by the caller.
 func (c CommandStatus) RunBy() i18n.Text { return i18n.Textf("run by %s", c.Caller()) }
 
-// CommandRun is what the history keeps of a command that has ended (AU-65).
+// CommandRun is what the history keeps of a finished command (AU-65).
 type CommandRun struct {
 	Command string        `json:"command"`
 	Origin  Origin        `json:"origin"`
 	By      string        `json:"by,omitempty"`
 	Took    time.Duration `json:"took,omitempty"`
 	Failed  bool          `json:"failed,omitempty"`
-	Skipped bool          `json:"skipped,omitempty"` // some of its instructions, or all
+	Skipped bool          `json:"skipped,omitempty"` // some or all of its instructions were skipped
 }
 
-// Result is how the last command of a rule or a job ended.
+// Result is the result of the last command of a rule or a job.
 type Result struct {
 	Command    string    `json:"command"`
 	At         time.Time `json:"at"`
@@ -89,7 +90,7 @@ type Result struct {
 	Reason     string    `json:"-"`                // ReasonText in English
 }
 
-// ReasonWords returns Reason for users.
+// ReasonWords returns the reason as a translatable text.
 func (r Result) ReasonWords() i18n.Text { return cmp.Or(r.ReasonText, i18n.Raw(r.Reason)) }
 
 // Ending is the kind of a Result.
@@ -101,5 +102,5 @@ const (
 	CommandFailed    Ending = "failed"
 	CommandSkipped   Ending = "skipped"
 	CommandCancelled Ending = "cancelled"
-	RepairPending    Ending = "pending" // a repair has made its requests, and its instances are not all started
+	RepairPending    Ending = "pending" // a repair has made its requests, but not all of its instances are started yet
 )

@@ -12,17 +12,18 @@ import (
 // rolloutJSON is RolloutStatus without its methods.
 type rolloutJSON RolloutStatus
 
-// MarshalJSON also writes a status that a program has filled with strings.
+// MarshalJSON encodes the status. It falls back to the English fields if the translatable ones are not set.
 func (r RolloutStatus) MarshalJSON() ([]byte, error) { return json.Marshal(rolloutJSON(r.withTexts())) }
 
-// UnmarshalJSON also reads the status of an older manager.
+// UnmarshalJSON decodes a status, including one from an older manager, and completes it.
 func (r *RolloutStatus) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, (*rolloutJSON)(r))
 	*r = r.Completed()
 	return err
 }
 
-// Completed returns a status that was read, with its texts in both forms and with a cause.
+// Completed returns a copy of a decoded status with both the English and the translatable texts filled in, and with a
+// cause inferred if it has none.
 func (r RolloutStatus) Completed() RolloutStatus {
 	r = r.withTexts()
 	r.Reason, r.Stage, r.NoReturn = r.ReasonText.String(), r.StageText.String(), r.NoReturnText.String()
@@ -34,6 +35,7 @@ func (r RolloutStatus) Completed() RolloutStatus {
 	return r
 }
 
+// withTexts returns a copy in which each missing translatable text is filled in from its English field.
 func (r RolloutStatus) withTexts() RolloutStatus {
 	r.ReasonText = cmp.Or(r.ReasonText, i18n.Raw(r.Reason))
 	r.StageText = cmp.Or(r.StageText, i18n.Raw(r.Stage))
@@ -46,7 +48,8 @@ func (r RolloutStatus) withTexts() RolloutStatus {
 	return r
 }
 
-// olderCause classifies the reason of a manager or a store that has no causes. These literals never change.
+// inferCause derives the cause from the reason text of an older manager or store, which has no causes. The literals in
+// it must never change.
 func olderCause(reason, stage string) RolloutCause {
 	if reason == "on request" {
 		return RolloutCause{Kind: CauseRequest}
@@ -66,7 +69,7 @@ func olderCause(reason, stage string) RolloutCause {
 	return RolloutCause{Kind: CauseUnknown}
 }
 
-// OlderAction returns the action of a record that an earlier version wrote, from its kind and its text.
+// OlderAction infers the action of a history record that an earlier version wrote from the record's kind and text.
 func OlderAction(kind, text string) Action {
 	switch {
 	case kind == "operation":

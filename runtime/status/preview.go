@@ -50,7 +50,7 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 	return list, nil
 }
 
-// Evaluate computes the variables of one of the Scripts of a context. It fails if that command cannot run.
+// Evaluate computes the variables of the named command in c.Scripts. It returns an error if that command cannot run.
 func Evaluate(name string, c command.Context) (result *command.Result, err error) {
 	f := c.Scripts[name]
 	if f == nil {
@@ -71,5 +71,5 @@ func Evaluate(name string, c command.Context) (result *command.Result, err error
 	return result, nil
 }
 
-// LineOf returns the number of the line of an offset, from 1.
+// LineOf returns the number of the line that contains an offset, starting at 1.
 func LineOf(f *command.File, offset int) int { return 1 + strings.Count(f.Text()[:offset], "\n") }

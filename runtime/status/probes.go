@@ -9,29 +9,29 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// ProbeStatus is what one check measures at the started instances of a component. Old results do not count.
+// ProbeStatus summarises what one check measures on the started instances of a component. Outdated results are ignored.
 type ProbeStatus struct {
 	Component string `json:"component"`
 	Event     string `json:"event,omitempty"` // missing for a check that only measures
 	Quantity  string `json:"quantity,omitempty"`
 
-	Instances int       `json:"instances"`         // how many have a recent result, good or failed
-	Holding   int       `json:"holding,omitempty"` // at how many of them the event holds
-	At        time.Time `json:"at,omitzero"`       // of the newest result
+	Instances int       `json:"instances"`         // the number of instances with a recent result, good or failed
+	Holding   int       `json:"holding,omitempty"` // the number of those instances for which the event is raised
+	At        time.Time `json:"at,omitzero"`       // the time of the newest result
 	Numbers   *Numbers  `json:"numbers,omitempty"` // missing if no result is a number
-	Text      string    `json:"text,omitempty"`    // a result that is no number
+	Text      string    `json:"text,omitempty"`    // a result that is not a number
 
-	Failing  int    `json:"failing,omitempty"`  // at how many instances the check fails
-	FailedAt string `json:"failedAt,omitempty"` // the one at which it has failed longest
-	Failure  string `json:"failure,omitempty"`  // why
-	Alarm    bool   `json:"alarm,omitempty"`    // that has lasted long enough for an alarm
+	Failing  int    `json:"failing,omitempty"`  // the number of instances on which the check fails
+	FailedAt string `json:"failedAt,omitempty"` // the instance on which it has been failing longest
+	Failure  string `json:"failure,omitempty"`  // the reason for that failure
+	Alarm    bool   `json:"alarm,omitempty"`    // the failure has lasted long enough for an alert
 
-	// History has the mean of each half minute of the last 30 minutes, the oldest first. Those without values are
-	// missing.
+	// History holds the mean for each half minute of the last 30 minutes, oldest first. Intervals without values are
+	// left out.
 	History []Point `json:"history,omitempty"`
 }
 
-// Numbers are the current values of the instances that have one.
+// Numbers summarises the current values of the instances that have a numeric result.
 type Numbers struct {
 	Count int     `json:"count"`
 	Mean  float64 `json:"mean"`
@@ -39,13 +39,13 @@ type Numbers struct {
 	Max   float64 `json:"max"`
 }
 
-// Point is the mean of the results of a check in the half minute from a time on.
+// Point is the mean of the results of a check during the half minute that starts at At.
 type Point struct {
 	At   time.Time `json:"at"`
 	Mean float64   `json:"mean"`
 }
 
-// The length of a Point, and of the History of a check.
+// These are the durations that one Point and the whole History of a check cover.
 const (
 	HistoryStep = 30 * time.Second
 	HistorySpan = 30 * time.Minute
@@ -54,7 +54,8 @@ const (
 // Name returns the name that the check has in its file.
 func (p ProbeStatus) Name() string { return cmp.Or(p.Event, p.Quantity) }
 
-// MeanWith returns a mean after its nth value. It divides first, because JSON has no form for an overflow.
+// MeanWith returns a running mean after adding v as its nth value. It divides before it adds, because JSON cannot
+// represent an overflow.
 func MeanWith(mean, v float64, n int) float64 { return mean + (v/float64(n) - mean/float64(n)) }
 
 // Figure formats a measured value with the digits that users need.
@@ -65,10 +66,10 @@ func Figure(v float64) string {
 	return strconv.FormatFloat(v, 'g', 3, 64)
 }
 
-// Code reports whether the check measures a status or an exit code, whose mean says nothing.
+// Code reports whether the check measures a status or an exit code, for which a mean is meaningless.
 func (p ProbeStatus) Code() bool { return p.Quantity == "status" || p.Quantity == "exit" }
 
-// Value returns the mean, the range of different codes, or a measured text; "" if there is none of them.
+// Value returns the mean, the range of different codes, or a measured text. It returns "" if there is no result.
 func (p ProbeStatus) Value() string {
 	if n := p.Numbers; n != nil && p.Code() && n.Min != n.Max {
 		return Figure(n.Min) + ".." + Figure(n.Max)
@@ -86,7 +87,7 @@ func (p ProbeStatus) Notes() []string {
 	return i18n.Strings(p.NotesWords())
 }
 
-// NotesWords says where the check fails or its event holds, or that it has no result.
+// NotesWords returns notes that say where the check fails or its event is raised, or that it has no result.
 func (p ProbeStatus) NotesWords() (texts []i18n.Text) {
 	if p.Instances == 0 {
 		return []i18n.Text{"no recent value"}
@@ -102,8 +103,9 @@ func (p ProbeStatus) NotesWords() (texts []i18n.Text) {
 	return texts
 }
 
-// Series returns the History as a number of means over equal times; NaN where nothing was measured. The last one is
-// that of now, or of the newest result while that counts. span is the time that they cover.
+// Series resamples the History into length means over equal intervals, with NaN where nothing was measured. The last
+// interval is the one that contains now, or the one of the newest result while that is still recent. span is the total
+// time that the intervals cover.
 func (p ProbeStatus) Series(length int, now time.Time) (means []float64, span time.Duration) {
 	if len(p.History) == 0 || length < 1 {
 		return nil, 0

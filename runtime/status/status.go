@@ -24,24 +24,28 @@ type Status struct {
 	MachineID string             `json:"machineId,omitempty"`
 	Gen       int                `json:"gen,omitempty"` // machines: generation at this path, see target.Key
 	// Running is since when the agent of a machine sends heartbeats without interruption; zero if that is not known.
-	Running    time.Time `json:"running,omitzero"`
-	Dying      bool      `json:"dying,omitempty"`      // it is removed once nothing of it is deployed
-	Job        bool      `json:"job,omitempty"`        // started means that its start recipe is done
-	Restarting bool      `json:"restarting,omitempty"` // its agent has not answered a Restart yet
+	Running time.Time `json:"running,omitzero"`
+	// the instance is removed once it and its descendants are undeployed
+	Dying      bool `json:"dying,omitempty"`
+	Job        bool `json:"job,omitempty"`        // for a job, started means that its start recipe has finished
+	Restarting bool `json:"restarting,omitempty"` // its agent has not answered a Restart yet
 	// Requested is the state of the last request that its agent has not answered; nil for none. Only Statuses sets it.
 	Requested *lifecycle.State `json:"requested,omitempty"`
-	// Replay is when that request is sent, if its machine has lost its disk again and again.
+	// Replay is when the pending request will be sent, if it is delayed because the machine has repeatedly lost its
+	// disk.
 	Replay time.Time `json:"replay,omitzero"`
-	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
+	// Outdated is the digest of the values that the instance runs with, if the model has different ones (LC-63); see
+	// message.Values.
 	Outdated string `json:"outdated,omitempty"`
-	// Version is what a deployed instance runs, and Upgrade what it needs to have the version and the values of the
-	// model.
+	// Version is the version that a deployed instance runs. Upgrade is the action that it needs in order to reach the
+	// version and the values of the model.
 	Version message.InstanceVersion `json:"version,omitzero"`
 	Upgrade message.Upgrade         `json:"upgrade,omitempty"`
-	// Service is set if the agent keeps a process running for it. Crashes counts how often that ended by itself.
+	// Service is set if the agent keeps a process running for the instance. Crashes is the number of unexpected exits
+	// of that process.
 	Service bool `json:"service,omitempty"`
 	Crashes int  `json:"crashes,omitempty"`
-	// Draining lists the importers that its stop waits for. Its exports are withdrawn.
+	// Draining lists the importers for which the stop of the instance is waiting. Its exports are already withdrawn.
 	Draining []string `json:"draining,omitempty"`
 	// CopyOf is the root instance that this one is a copy of.
 	CopyOf string `json:"copyOf,omitempty"`
@@ -53,9 +57,10 @@ type Status struct {
 	Weight *int `json:"weight,omitempty"`
 	// For lists the types that may import from it; nil for all.
 	For []string `json:"for,omitempty"`
-	// Protocol is message.Protocol of the agent of a machine.
+	// Protocol is the message.Protocol of a machine's agent.
 	Protocol int `json:"protocol,omitempty"`
-	// Unknown is set until this process has heard the agent of its machine. State is then the stored one.
+	// Unknown is set until this manager process has heard from the agent of the instance's machine. State is then the
+	// stored state.
 	Unknown bool `json:"unknown,omitempty"`
 	// SetupFailed is set for a machine in PROBLEM that lacks a volume or an address. A request to start it tries again.
 	SetupFailed bool `json:"setupFailed,omitempty"`
@@ -65,21 +70,23 @@ type Status struct {
 	UsesUnreachable []string `json:"usesUnreachable,omitempty"`
 }
 
-// UpdateFailed reports whether the instance runs, but could not apply the last change of its imports.
+// UpdateFailed reports whether the instance is running, but could not apply the last change of its imports.
 func (s Status) UpdateFailed() bool {
 	return s.State == lifecycle.DeployedStarted && s.Failure != nil && s.Failure.Operation == lifecycle.Update.String()
 }
 
-// Unreachable says that the agent of a machine sends no heartbeats. The software on the machine may still run.
+// Unreachable describes a machine whose agent has stopped sending heartbeats. The software on the machine may still be
+// running.
 type Unreachable struct {
-	Machine   string // path
+	Machine   string // the path of the machine
 	Since     time.Time
 	Why       string // "its agent missed 3 heartbeats"
 	Withdrawn bool   // the exports of the instance were withdrawn from importers
-	Restarts  bool   `json:",omitempty"` // see Config
+	Restarts  bool   `json:",omitempty"` // an engine restarts the machine; see manager.Config
 }
 
-// Returning is how long an agent may need to reconnect after the broker was away. Its retries are up to 36 s apart.
+// Returning is how long an agent may need to reconnect after the broker was unavailable. Its retries are up to 36 s
+// apart.
 const Returning = 40 * time.Second
 
 // Summary describes an application as a whole.
