@@ -84,23 +84,23 @@ type (
 )
 
 // Fault returns the scenario line that injects the fault. The methods below do the same for the other faults.
-func (f Stop) Fault() string          { return words(f) }
-func (f Kill) Fault() string          { return words(f) }
-func (f Crash) Fault() string         { return words(f) }
-func (f Destroy) Fault() string       { return words(f) }
-func (f Evict) Fault() string         { return words(f) }
-func (f Wipe) Fault() string          { return words(f) }
-func (f Split) Fault() string         { return words(f) }
-func (f Pause) Fault() string         { return words(f) }
-func (f Drop) Fault() string          { return words(f) }
-func (f Delay) Fault() string         { return words(f) }
-func (f Limit) Fault() string         { return words(f) }
-func (f Duplicate) Fault() string     { return words(f) }
-func (f Partition) Fault() string     { return words(f) }
-func (f Reset) Fault() string         { return words(f) }
-func (f Heal) Fault() string          { return words(f) }
-func (f StopBroker) Fault() string    { return words(f) }
-func (f StartBroker) Fault() string   { return words(f) }
-func (f RestartBroker) Fault() string { return words(f) }
-func (f Fail) Fault() string          { return words(f) }
-func (f Slow) Fault() string          { return words(f) }
+func (f Stop) Fault() string          { return formatLine(f) }
+func (f Kill) Fault() string          { return formatLine(f) }
+func (f Crash) Fault() string         { return formatLine(f) }
+func (f Destroy) Fault() string       { return formatLine(f) }
+func (f Evict) Fault() string         { return formatLine(f) }
+func (f Wipe) Fault() string          { return formatLine(f) }
+func (f Split) Fault() string         { return formatLine(f) }
+func (f Pause) Fault() string         { return formatLine(f) }
+func (f Drop) Fault() string          { return formatLine(f) }
+func (f Delay) Fault() string         { return formatLine(f) }
+func (f Limit) Fault() string         { return formatLine(f) }
+func (f Duplicate) Fault() string     { return formatLine(f) }
+func (f Partition) Fault() string     { return formatLine(f) }
+func (f Reset) Fault() string         { return formatLine(f) }
+func (f Heal) Fault() string          { return formatLine(f) }
+func (f StopBroker) Fault() string    { return formatLine(f) }
+func (f StartBroker) Fault() string   { return formatLine(f) }
+func (f RestartBroker) Fault() string { return formatLine(f) }
+func (f Fail) Fault() string          { return formatLine(f) }
+func (f Slow) Fault() string          { return formatLine(f) }

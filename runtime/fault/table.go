@@ -15,7 +15,7 @@ import (
 
 // Table returns the phrase table with which faults are parsed and formatted.
 var Table = sync.OnceValue(func() *phrase.Table {
-	return phrase.New(kinds(),
+	return phrase.New(argumentKinds(),
 		phrase.Form{
 			Text:  "halt {Machine}",
 			Value: Stop{},
@@ -109,7 +109,7 @@ func Read(line string) (Fault, error) {
 }
 
 // formatLine returns the scenario line of a fault, or the name of its type if the table has no form for it.
-func words(f Fault) string {
+func formatLine(f Fault) string {
 	text, known := Table().Write(f)
 	if !known {
 		return fmt.Sprintf("%T", f)
@@ -118,7 +118,7 @@ func words(f Fault) string {
 }
 
 // argumentKinds returns the kinds of arguments that fault lines can have.
-func kinds() phrase.Kinds {
+func argumentKinds() phrase.Kinds {
 	return operation.Kinds.With(phrase.Kinds{
 		"times": phrase.Number(1, 1_000_000),
 		"percent": phrase.Of("a rate is needed here, from 0% to 100%", func(text string) (float64, bool) {

@@ -18,7 +18,7 @@ func TestNewAddressesBeforeAnythingStarts(t *testing.T) {
 			journals[path] = b.Kill(path)
 		}
 
-		now := map[string]string{vmDB: address(vmTC), vmTC: address(vmLB), vmLB: address(vmDB)}
+		now := map[string]string{vmDB: fakeAddress(vmTC), vmTC: fakeAddress(vmLB), vmLB: fakeAddress(vmDB)}
 		b.Configure = func(c *agent.Config) { c.Address = now[c.Scope] }
 		b.Recipe = func(r agent.Run) agent.Ended {
 			for _, group := range r.View.Imports {

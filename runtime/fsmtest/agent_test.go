@@ -257,7 +257,7 @@ func TestSharedBindings(t *testing.T) {
 	b := New(app)
 	do(t, b, manager.DeployAndStart{})
 	do(t, b, stop("/vm/d1"))
-	listens := func(to message.Target, machine string) bool { return b.binds[to][Key(App, machine)] }
+	listens := func(to message.Target, machine string) bool { return b.subscribers[to][Key(App, machine)] }
 
 	requests := message.Exporters(App, "Db", false)
 	exports := message.Importers(App, "Db", false)

@@ -101,11 +101,11 @@ func TestUnboundWhileDead(t *testing.T) {
 	want(t, b, "ST ST")
 
 	j := b.Kill("/vm")
-	b.deliver(event{toManager, fsm.Lost{}})
+	b.deliver(queuedEvent{toManager, fsm.Lost{}})
 	do(t, b, manager.Bind{Prefix: "Shop"})
 	do(t, b, manager.Add{Parent: "/vm", Instance: &model.Instance{Name: "other", Component: "Other"}})
-	b.deliver(event{toManager, fsm.Connected{}})
-	b.links = map[string][]event{} // messages for the old process arrive after the first heartbeat
+	b.deliver(queuedEvent{toManager, fsm.Connected{}})
+	b.queues = map[string][]queuedEvent{} // messages for the old process arrive after the first heartbeat
 	b.Boot(App, "/vm", "boot-1", j)
 	b.Settle()
 	want(t, b, "ST U N")

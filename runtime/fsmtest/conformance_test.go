@@ -332,7 +332,7 @@ func TestGhosts(t *testing.T) {
 	b := lamp(t)
 	beat := func(epoch string) {
 		ids := message.NewIDs(fmt.Sprint(epoch, len(b.Sent)), 0)
-		b.deliver(event{toManager, fsm.Delivered{Msg: &message.Envelope{
+		b.deliver(queuedEvent{toManager, fsm.Delivered{Msg: &message.Envelope{
 			ID:     ids.Next(),
 			Domain: "default",
 			From:   message.From{Kind: message.FromAgent, App: App, Scope: vmDB, Epoch: epoch, Seq: 1},
@@ -493,7 +493,7 @@ func TestNobodySpeaks(t *testing.T) {
 	b := New(Lamp())
 	b.machines[Key(App, vmTC)] = 1 // it exists, but its agent does not run
 	do(t, b, manager.DeployAndStart{Path: vmTC})
-	b.step(manager.MachineConfigured{App: App, Path: vmTC, Gen: 1})
+	b.stepManager(manager.MachineConfigured{App: App, Path: vmTC, Gen: 1})
 	b.Advance(14 * time.Minute)
 	if got := b.State(vmTC); got != lifecycle.Deploying {
 		t.Errorf("while it may boot it is %s", got)

@@ -70,22 +70,22 @@ type Harness struct {
 	Wrong []string
 
 	// queues holds the undelivered events for each pair of sender and receiver.
-	links   map[string][]event
-	binds   map[message.Target]map[string]bool // the set of subscribers of each target
-	timers  map[string]time.Time               // by receiver and timer, separated by a line break
-	held    map[string]uint64                  // ID of the running recipe, by agent
-	heldOp  map[string]agent.Run
-	epochs  map[string]string         // by agent
-	written map[*agent.Journal]string // the epoch of the agent that wrote each journal
-	boots   int
-	asked   int
+	queues        map[string][]queuedEvent
+	subscribers   map[message.Target]map[string]bool // the set of subscribers of each target
+	timers        map[string]time.Time               // by receiver and timer, separated by a line break
+	heldRecipeIDs map[string]uint64                  // ID of the running recipe, by agent
+	heldRecipes   map[string]agent.Run
+	epochs        map[string]string         // by agent
+	journalEpochs map[*agent.Journal]string // the epoch of the agent that wrote each journal
+	boots         int
+	asked         int
 	// machines contains the generation of each existing machine, by application and path.
 	machines  map[string]int
 	published []fsm.Publish // the messages of Sent, with their targets
 	delayed   []fsm.Publish // the messages of the Slow agent that have not reached the broker yet
 }
 
-type event struct {
+type queuedEvent struct {
 	to string // "manager", or the key of an agent
 	ev fsm.Event
 }
@@ -98,21 +98,21 @@ func Key(app, path string) string { return app + " " + path }
 // New returns a harness with one application, nothing deployed.
 func New(t *model.Application) *Harness {
 	b := &Harness{
-		Manager:  manager.New(manager.Config{Epoch: "manager", CheckEvery: 5 * time.Second, Pretend: true}),
-		Agents:   map[string]*agent.Agent{},
-		Now:      time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
-		links:    map[string][]event{},
-		binds:    map[message.Target]map[string]bool{},
-		timers:   map[string]time.Time{},
-		held:     map[string]uint64{},
-		heldOp:   map[string]agent.Run{},
-		machines: map[string]int{},
-		epochs:   map[string]string{},
-		written:  map[*agent.Journal]string{},
+		Manager:       manager.New(manager.Config{Epoch: "manager", CheckEvery: 5 * time.Second, Pretend: true}),
+		Agents:        map[string]*agent.Agent{},
+		Now:           time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+		queues:        map[string][]queuedEvent{},
+		subscribers:   map[message.Target]map[string]bool{},
+		timers:        map[string]time.Time{},
+		heldRecipeIDs: map[string]uint64{},
+		heldRecipes:   map[string]agent.Run{},
+		machines:      map[string]int{},
+		epochs:        map[string]string{},
+		journalEpochs: map[*agent.Journal]string{},
 	}
 
-	b.apply(toManager, b.Manager.Start(b.Now))
-	b.step(fsm.Connected{})
+	b.applyEffects(toManager, b.Manager.Start(b.Now))
+	b.stepManager(fsm.Connected{})
 
 	if t != nil {
 		b.DoIn(App, manager.Create{Template: t})
@@ -128,7 +128,7 @@ func (b *Harness) Do(op manager.Op) []error { return b.DoIn(App, op) }
 func (b *Harness) DoIn(app string, op manager.Op) []error {
 	b.asked++
 	id := fmt.Sprintf("do-%d", b.asked)
-	b.step(manager.Do{ID: id, App: app, Op: op})
+	b.stepManager(manager.Do{ID: id, App: app, Op: op})
 	for _, a := range b.Answers {
 		if a.ID == id {
 			return a.Errors
@@ -139,23 +139,23 @@ func (b *Harness) DoIn(app string, op manager.Op) []error {
 }
 
 // stepManager applies an event to the manager, and executes the resulting effects.
-func (b *Harness) step(ev fsm.Event) {
+func (b *Harness) stepManager(ev fsm.Event) {
 	effects := b.Manager.Step(b.Now, ev)
 	if b.Took != nil {
 		effects = b.Took(ev, effects)
 	}
-	b.apply(toManager, effects)
+	b.applyEffects(toManager, effects)
 }
 
 // KillManager replaces the manager with next. Pending target events and timers of the old manager are lost. If lose is
 // true, its undelivered messages are lost too. The caller creates next and applies its recovery events.
 func (b *Harness) KillManager(next *manager.Manager, lose bool) {
 	b.Manager = next
-	delete(b.links, "target -> "+toManager)
+	delete(b.queues, "target -> "+toManager)
 	delete(b.timers, toManager+"\nflush")
-	for _, key := range slices.Sorted(maps.Keys(b.links)) {
+	for _, key := range slices.Sorted(maps.Keys(b.queues)) {
 		if lose && strings.HasPrefix(key, toManager+" -> ") {
-			delete(b.links, key)
+			delete(b.queues, key)
 		}
 	}
 }
@@ -174,7 +174,7 @@ func (b *Harness) Settle() {
 
 // Move delivers one message. It returns false if there is none.
 func (b *Harness) Move() bool {
-	keys := slices.Sorted(maps.Keys(b.links))
+	keys := slices.Sorted(maps.Keys(b.queues))
 	if len(keys) == 0 && len(b.delayed) > 0 {
 		b.route(b.Slow, b.delayed[0])
 		b.delayed = b.delayed[1:]
@@ -191,22 +191,22 @@ func (b *Harness) Move() bool {
 	}
 
 	key := keys[at]
-	e := b.links[key][0]
+	e := b.queues[key][0]
 
-	b.links[key] = b.links[key][1:]
-	if len(b.links[key]) == 0 {
-		delete(b.links, key)
+	b.queues[key] = b.queues[key][1:]
+	if len(b.queues[key]) == 0 {
+		delete(b.queues, key)
 	}
 
 	b.deliver(e)
 	return true
 }
 
-func (b *Harness) deliver(e event) {
+func (b *Harness) deliver(e queuedEvent) {
 	if e.to == toManager {
-		b.step(e.ev)
+		b.stepManager(e.ev)
 	} else if a := b.Agents[e.to]; a != nil {
-		b.apply(e.to, a.Step(b.Now, e.ev))
+		b.applyEffects(e.to, a.Step(b.Now, e.ev))
 	}
 }
 
@@ -220,7 +220,7 @@ func (b *Harness) Advance(d time.Duration) {
 
 // Tick advances the clock until the next timer has fired, but at most by d. It returns true if a timer has fired.
 func (b *Harness) Tick(d time.Duration) bool {
-	key := b.due(b.Now.Add(d))
+	key := b.nextDueTimer(b.Now.Add(d))
 	if key == "" {
 		b.Now = b.Now.Add(d)
 		return false
@@ -229,13 +229,13 @@ func (b *Harness) Tick(d time.Duration) bool {
 	b.Now = b.timers[key]
 	delete(b.timers, key)
 	listener, timer, _ := strings.Cut(key, "\n")
-	b.deliver(event{listener, fsm.Woken{Timer: timer}})
+	b.deliver(queuedEvent{listener, fsm.Woken{Timer: timer}})
 
 	return true
 }
 
 // nextDueTimer returns the key of the earliest timer that expires at or before end, or "" if there is none.
-func (b *Harness) due(end time.Time) string {
+func (b *Harness) nextDueTimer(end time.Time) string {
 	best := ""
 	for _, key := range slices.Sorted(maps.Keys(b.timers)) {
 		if at := b.timers[key]; !at.After(end) && (best == "" || at.Before(b.timers[best])) {
@@ -248,25 +248,25 @@ func (b *Harness) due(end time.Time) string {
 // End completes the held recipe of a machine with the result e. It returns false if no recipe was running.
 func (b *Harness) End(path string, e agent.Ended) bool {
 	key := Key(App, path)
-	id, ok := b.held[key]
+	id, ok := b.heldRecipeIDs[key]
 	if !ok {
 		return false
 	}
 
-	delete(b.held, key)
+	delete(b.heldRecipeIDs, key)
 	e.ID = id
 
-	if r := b.heldOp[key]; r.Op == lifecycle.Start && !e.Failed() {
-		b.ready(key, r.View)
+	if r := b.heldRecipes[key]; r.Op == lifecycle.Start && !e.Failed() {
+		b.notifyIfReady(key, r.View)
 	}
 
-	b.deliver(event{key, e})
+	b.deliver(queuedEvent{key, e})
 	return true
 }
 
 // Running returns the recipe that is running on a machine as "op path", or "" if there is none.
 func (b *Harness) Running(path string) string {
-	if r, ok := b.heldOp[Key(App, path)]; ok && b.held[Key(App, path)] == r.ID {
+	if r, ok := b.heldRecipes[Key(App, path)]; ok && b.heldRecipeIDs[Key(App, path)] == r.ID {
 		return r.Op.String() + " " + r.View.Path
 	}
 	return ""
@@ -276,15 +276,15 @@ func (b *Harness) Running(path string) string {
 func (b *Harness) Kill(path string) *agent.Journal {
 	key := Key(App, path)
 	j := b.Agents[key].Journal()
-	b.written[j] = b.epochs[key]
-	b.forget(key)
+	b.journalEpochs[j] = b.epochs[key]
+	b.removeAgent(key)
 	return j
 }
 
 // removeAgent removes an agent together with its held recipe and its timers.
-func (b *Harness) forget(key string) {
+func (b *Harness) removeAgent(key string) {
 	delete(b.Agents, key)
-	delete(b.held, key)
+	delete(b.heldRecipeIDs, key)
 	for _, k := range slices.Sorted(maps.Keys(b.timers)) {
 		if strings.HasPrefix(k, key+"\n") {
 			delete(b.timers, k)
@@ -298,7 +298,7 @@ func (b *Harness) Boot(app, path string, boot string, j *agent.Journal) {
 	c := agent.Config{
 		App:         app,
 		Scope:       path,
-		Address:     address(path),
+		Address:     fakeAddress(path),
 		Epoch:       fmt.Sprintf("epoch-%d", b.boots),
 		BootID:      boot,
 		Heartbeat:   5 * time.Second,
@@ -306,7 +306,7 @@ func (b *Harness) Boot(app, path string, boot string, j *agent.Journal) {
 	}
 
 	key := Key(app, path)
-	c.Epoch = message.NextEpoch(b.written[j], c.Epoch)
+	c.Epoch = message.NextEpoch(b.journalEpochs[j], c.Epoch)
 
 	if b.Configure != nil {
 		b.Configure(&c)
@@ -315,19 +315,19 @@ func (b *Harness) Boot(app, path string, boot string, j *agent.Journal) {
 	b.epochs[key] = c.Epoch
 	a := agent.New(c, j)
 	b.Agents[key] = a
-	b.apply(key, a.Start(b.Now))
-	b.apply(key, a.Step(b.Now, fsm.Connected{}))
+	b.applyEffects(key, a.Start(b.Now))
+	b.applyEffects(key, a.Step(b.Now, fsm.Connected{}))
 }
 
-func address(path string) string {
+func fakeAddress(path string) string {
 	return "10.0.0." + fmt.Sprint(len(path)) + strings.ReplaceAll(path, "/", ".")
 }
 
 // Inject delivers an event to an agent.
-func (b *Harness) Inject(path string, ev fsm.Event) { b.deliver(event{Key(App, path), ev}) }
+func (b *Harness) Inject(path string, ev fsm.Event) { b.deliver(queuedEvent{Key(App, path), ev}) }
 
 // InjectManager applies an event to the manager.
-func (b *Harness) InjectManager(ev fsm.Event) { b.step(ev) }
+func (b *Harness) InjectManager(ev fsm.Event) { b.stepManager(ev) }
 
 // State returns the state of an instance as known to the manager.
 func (b *Harness) State(path string) lifecycle.State {
@@ -345,7 +345,7 @@ func (b *Harness) States() string {
 }
 
 // applyEffects executes the effects of the manager or of the agent with the key from.
-func (b *Harness) apply(from string, effects []fsm.Effect) {
+func (b *Harness) applyEffects(from string, effects []fsm.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fsm.Publish:
@@ -356,23 +356,23 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 			}
 
 		case fsm.Bind:
-			if b.binds[e.To] == nil {
-				b.binds[e.To] = map[string]bool{}
+			if b.subscribers[e.To] == nil {
+				b.subscribers[e.To] = map[string]bool{}
 			}
-			b.binds[e.To][from] = true
+			b.subscribers[e.To][from] = true
 
 		case fsm.Unbind:
-			delete(b.binds[e.To], from)
+			delete(b.subscribers[e.To], from)
 
 		case fsm.Wait:
-			b.wait(from, e)
+			b.setTimer(from, e)
 
 		case agent.Run:
-			b.run(from, e)
+			b.runRecipe(from, e)
 
 		case agent.Cancel:
-			delete(b.held, from)
-			b.later(from, from, agent.Ended{ID: e.ID, ExitCode: -1, Error: "killed"})
+			delete(b.heldRecipeIDs, from)
+			b.enqueue(from, from, agent.Ended{ID: e.ID, ExitCode: -1, Error: "killed"})
 
 		case agent.ReadProbes:
 			read := agent.ProbesRead{Measured: true}
@@ -380,25 +380,25 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 				read = *b.Probes
 			}
 			read.ID = e.ID
-			b.later(from, from, read)
+			b.enqueue(from, from, read)
 
 		case agent.Adopt:
-			b.ready(from, e.View)
+			b.notifyIfReady(from, e.View)
 
 		case agent.Respawn:
-			b.ready(from, e.View)
+			b.notifyIfReady(from, e.View)
 
 		case agent.Exit:
-			b.forget(from)
+			b.removeAgent(from)
 
 		default:
-			b.applyManager(e)
+			b.applyManagerEffect(e)
 		}
 	}
 }
 
 // applyManagerEffect executes an effect that only the manager produces: a notification, or a request to a target.
-func (b *Harness) applyManager(e fsm.Effect) {
+func (b *Harness) applyManagerEffect(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.Answer:
 		b.Answers = append(b.Answers, e)
@@ -410,16 +410,16 @@ func (b *Harness) applyManager(e fsm.Effect) {
 		b.Changes = append(b.Changes, e)
 
 	case manager.CreateMachine:
-		b.create(e)
+		b.createMachine(e)
 
 	case manager.TerminateMachine:
-		b.terminate(e)
+		b.terminateMachine(e)
 
 	case manager.QueryMachine:
 		b.Effects = append(b.Effects, "query "+e.Path)
 
 		if b.Query != nil {
-			b.later("target", toManager, manager.MachineSeen{
+			b.enqueue("target", toManager, manager.MachineSeen{
 				App:     e.App,
 				Path:    e.Path,
 				Gen:     e.Gen,
@@ -430,7 +430,7 @@ func (b *Harness) applyManager(e fsm.Effect) {
 }
 
 // createMachine creates a machine. It does so only once for each generation, because targets are idempotent.
-func (b *Harness) create(e manager.CreateMachine) {
+func (b *Harness) createMachine(e manager.CreateMachine) {
 	b.Effects = append(b.Effects, "create "+e.Path)
 
 	key := Key(e.App, e.Path)
@@ -444,7 +444,7 @@ func (b *Harness) create(e manager.CreateMachine) {
 		reason = b.Create(e.Path)
 	}
 
-	b.later("target", toManager, manager.MachineCreated{
+	b.enqueue("target", toManager, manager.MachineCreated{
 		App:       e.App,
 		Path:      e.Path,
 		Gen:       e.Gen,
@@ -457,7 +457,7 @@ func (b *Harness) create(e manager.CreateMachine) {
 		if b.Setup != nil {
 			configured.Error = i18n.Raw(b.Setup(e.Path))
 		}
-		b.later("target", toManager, configured)
+		b.enqueue("target", toManager, configured)
 	}
 
 	if reason == "" && !there {
@@ -466,7 +466,7 @@ func (b *Harness) create(e manager.CreateMachine) {
 	}
 }
 
-func (b *Harness) terminate(e manager.TerminateMachine) {
+func (b *Harness) terminateMachine(e manager.TerminateMachine) {
 	b.Effects = append(b.Effects, "terminate "+e.Path)
 	reason := ""
 	if b.Terminate != nil {
@@ -475,13 +475,13 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 
 	if key := Key(e.App, e.Path); reason == "" && b.machines[key] == e.Gen {
 		delete(b.machines, key)
-		b.forget(key)
-		for _, listeners := range b.binds {
+		b.removeAgent(key)
+		for _, listeners := range b.subscribers {
 			delete(listeners, key)
 		}
 	}
 
-	b.later("target", toManager, manager.MachineTerminated{
+	b.enqueue("target", toManager, manager.MachineTerminated{
 		App:   e.App,
 		Path:  e.Path,
 		Gen:   e.Gen,
@@ -494,26 +494,26 @@ func (b *Harness) route(from string, p fsm.Publish) {
 	b.Sent = append(b.Sent, p.Msg)
 	b.published = append(b.published, p)
 
-	listeners := b.binds[p.To]
+	listeners := b.subscribers[p.To]
 	if p.To.Kind == message.ToAgent {
 		listeners = map[string]bool{Key(p.To.App, p.To.Path): true}
 	}
 
 	for _, to := range slices.Sorted(maps.Keys(listeners)) {
 		for range 1 + b.Duplicate {
-			b.later(from, to, fsm.Delivered{Msg: p.Msg})
+			b.enqueue(from, to, fsm.Delivered{Msg: p.Msg})
 		}
 	}
 }
 
 // enqueue appends an event to the queue from one party to another.
-func (b *Harness) later(from, to string, ev fsm.Event) {
+func (b *Harness) enqueue(from, to string, ev fsm.Event) {
 	key := from + " -> " + to
-	b.links[key] = append(b.links[key], event{to, ev})
+	b.queues[key] = append(b.queues[key], queuedEvent{to, ev})
 }
 
 // setTimer starts the timer of a party, or cancels it if the delay is negative.
-func (b *Harness) wait(from string, w fsm.Wait) {
+func (b *Harness) setTimer(from string, w fsm.Wait) {
 	key := from + "\n" + w.Timer
 	if w.After < 0 {
 		delete(b.timers, key)
@@ -523,12 +523,12 @@ func (b *Harness) wait(from string, w fsm.Wait) {
 }
 
 // runRecipe records a recipe and queues its result. With Hold, the recipe keeps running until End is called.
-func (b *Harness) run(from string, r agent.Run) {
+func (b *Harness) runRecipe(from string, r agent.Run) {
 	b.Runs = append(b.Runs, r.Op.String()+" "+r.View.Path)
 
 	if b.Hold {
-		b.held[from] = r.ID
-		b.heldOp[from] = r
+		b.heldRecipeIDs[from] = r.ID
+		b.heldRecipes[from] = r
 		return
 	}
 
@@ -538,16 +538,16 @@ func (b *Harness) run(from string, r agent.Run) {
 	}
 
 	ended.ID = r.ID
-	b.later(from, from, ended)
+	b.enqueue(from, from, ended)
 
 	if r.Op == lifecycle.Start && !ended.Failed() {
-		b.ready(from, r.View)
+		b.notifyIfReady(from, r.View)
 	}
 }
 
 // notifyIfReady tells an agent that a service is ready, unless Ready says otherwise.
-func (b *Harness) ready(key string, v agent.View) {
+func (b *Harness) notifyIfReady(key string, v agent.View) {
 	if v.Policy.Service() && (b.Ready == nil || b.Ready(v.Path)) {
-		b.later(key, key, agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady})
+		b.enqueue(key, key, agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady})
 	}
 }

@@ -159,7 +159,7 @@ func TestLampLoses(t *testing.T) {
 		t.Fatalf("LC-96: effects end with %v", b.Effects)
 	}
 
-	b.deliver(event{toManager, manager.MachineSeen{App: App, Path: vmDB, Gen: 1, Running: manager.NotRunning}})
+	b.deliver(queuedEvent{toManager, manager.MachineSeen{App: App, Path: vmDB, Gen: 1, Running: manager.NotRunning}})
 	b.Settle()
 	want(t, b, "N N ST U ST U")
 }

@@ -54,7 +54,7 @@ func TestView(t *testing.T) {
 
 	c := update.Change
 	if c == nil || c.Prefix != "Tomcat" || c.Path != "/tc-vm-2/tomcat" || c.Status != lifecycle.DeployedStarted ||
-		text(c.Vars) != "Tomcat.ip="+address("/tc-vm-2")+" Tomcat.portAJP=8009" {
+		text(c.Vars) != "Tomcat.ip="+fakeAddress("/tc-vm-2")+" Tomcat.portAJP=8009" {
 		t.Errorf("LC-25: the change is %+v", c)
 	}
 
@@ -114,7 +114,7 @@ func TestAddressFromAbove(t *testing.T) {
 	}
 
 	do(t, b, manager.DeployAndStart{})
-	if text(seen.Exports) != "Db.ip="+address("/vm") {
+	if text(seen.Exports) != "Db.ip="+fakeAddress("/vm") {
 		t.Errorf("%s", text(seen.Exports))
 	}
 }
@@ -368,7 +368,7 @@ func TestMachineExports(t *testing.T) {
 	}
 
 	slices.Sort(from)
-	expected := fmt.Sprintf("/a VM.ip=%s VM.zone=west, /b VM.ip=%s VM.zone=west", address("/a"), address("/b"))
+	expected := fmt.Sprintf("/a VM.ip=%s VM.zone=west, /b VM.ip=%s VM.zone=west", fakeAddress("/a"), fakeAddress("/b"))
 	if got := strings.Join(from, ", "); got != expected {
 		t.Errorf("%s", got)
 	}

@@ -21,7 +21,7 @@ func rebootOffline(t *testing.T, b *Harness, path string, passes time.Duration) 
 	c := agent.Config{
 		App:       App,
 		Scope:     path,
-		Address:   address(path),
+		Address:   fakeAddress(path),
 		Epoch:     "offline",
 		BootID:    "next",
 		Heartbeat: 5 * time.Second,
@@ -32,13 +32,13 @@ func rebootOffline(t *testing.T, b *Harness, path string, passes time.Duration) 
 	alone.Now = b.Now
 	alone.Agents[key] = a
 	alone.Recipe = b.Recipe
-	alone.apply(key, a.Start(b.Now))
+	alone.applyEffects(key, a.Start(b.Now))
 	alone.Advance(passes)
 	b.Runs = append(b.Runs, alone.Runs...)
 
 	return func() {
 		b.Agents[key] = a
-		b.apply(key, a.Start(b.Now))
+		b.applyEffects(key, a.Start(b.Now))
 
 		for _, p := range alone.published {
 			b.route(key, p)

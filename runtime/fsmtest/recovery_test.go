@@ -225,7 +225,7 @@ func TestMachineStillRuns(t *testing.T) {
 	b.Advance(16 * time.Second)
 
 	for _, r := range []manager.Running{manager.CannotTell, manager.IsRunning} {
-		b.deliver(event{toManager, manager.MachineSeen{App: App, Path: vmDB, Gen: 1, Running: r}})
+		b.deliver(queuedEvent{toManager, manager.MachineSeen{App: App, Path: vmDB, Gen: 1, Running: r}})
 		b.Settle()
 		want(t, b, "P ST ST ST ST ST")
 	}
@@ -242,7 +242,7 @@ func TestMachineFails(t *testing.T) {
 		t.Errorf("LC-81: %+v", s)
 	}
 
-	b.deliver(event{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 1, Error: "too late"}})
+	b.deliver(queuedEvent{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 1, Error: "too late"}})
 	if s, _ := b.Manager.Status(App, vmDB); s.Failure.Message != "no quota for /db-vm" {
 		t.Errorf("an earlier machine is still spoken of: %+v", s)
 	}
@@ -253,7 +253,7 @@ func TestMachineFails(t *testing.T) {
 		t.Fatal(errs)
 	}
 
-	b.deliver(event{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 2, Error: "no registry"}})
+	b.deliver(queuedEvent{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 2, Error: "no registry"}})
 	if s, _ := b.Manager.Status(App, vmDB); s.State != lifecycle.Deploying ||
 		s.Failure == nil || s.Failure.Message != "no registry" {
 		t.Errorf("what is tried again: %+v", s)

@@ -27,7 +27,7 @@ func wipe(b *Harness, path string) (previous *agent.Journal) {
 		previous = b.Kill(path)
 	}
 
-	delete(b.links, key+" -> "+key) // the ends of its recipes
+	delete(b.queues, key+" -> "+key) // the ends of its recipes
 	b.Configure = func(c *agent.Config) { c.Address = fmt.Sprint("10.1.0.", b.boots) }
 	b.Boot(App, path, "boot-1", nil)
 
@@ -218,7 +218,7 @@ func TestAgentEndsWithItsMachine(t *testing.T) {
 		t.Fatal("the agent still runs")
 	}
 	j := ending.Journal()
-	b.written[j] = epoch
+	b.journalEpochs[j] = epoch
 	b.Boot(App, vmDB, "boot-1", j)
 	b.Settle()
 	want(t, b, allStarted)

@@ -120,8 +120,8 @@ func (d *disk) replay() *manager.Manager {
 func (d *disk) rise() []fsm.Effect {
 	m := d.replay()
 	d.b.KillManager(m, d.lose)
-	d.b.step(m.Restored())
-	d.b.step(fsm.Connected{})
+	d.b.stepManager(m.Restored())
+	d.b.stepManager(fsm.Connected{})
 	return nil
 }
 
@@ -302,7 +302,7 @@ func rough(b *Harness, chance *rand.Rand, d *disk) {
 			}
 
 		case 10:
-			b.step([]fsm.Event{fsm.Lost{}, fsm.Connected{}}[chance.IntN(2)])
+			b.stepManager([]fsm.Event{fsm.Lost{}, fsm.Connected{}}[chance.IntN(2)])
 
 		case 11:
 			d.rise()
@@ -357,12 +357,12 @@ func TestABrokerThatIsAwayIsNoSilence(t *testing.T) {
 	b := New(Lamp())
 	b.Do(manager.DeployAndStart{})
 	b.Settle()
-	b.step(fsm.Lost{Reason: "gone"})
+	b.stepManager(fsm.Lost{Reason: "gone"})
 
 	journal := b.Kill(vmDB)
 	b.Kill(vmTC)
 	b.Advance(5 * time.Minute)
-	b.step(fsm.Connected{})
+	b.stepManager(fsm.Connected{})
 	b.Advance(35 * time.Second)
 	for _, path := range []string{vmDB, vmTC} {
 		if got := b.State(path); got != lifecycle.DeployedStarted {

@@ -48,14 +48,14 @@ func TestModelsNeedNoBroker(t *testing.T) {
 	template := Lamp()
 	b := New(template)
 	do(t, b, start(vmDB))
-	b.step(fsm.Lost{Reason: "gone"})
+	b.stepManager(fsm.Lost{Reason: "gone"})
 	do(t, b, manager.Add{Parent: vmDB, Instance: &model.Instance{Name: "second", Component: "MySQL"}})
 	do(t, b, manager.DeployAndStart{Path: vmDB})
 	if s := b.State(vmDB + "/second"); s != lifecycle.NotDeployed {
 		t.Errorf("without a broker it is %s", s)
 	}
 
-	b.step(fsm.Connected{})
+	b.stepManager(fsm.Connected{})
 	b.Settle()
 	b.Advance(20e9)
 	if s := b.State(vmDB + "/second"); s != lifecycle.DeployedStarted {

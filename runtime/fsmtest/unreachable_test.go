@@ -96,19 +96,19 @@ func TestUnreachableMachineWhoseExportsAreKept(t *testing.T) {
 func TestManagerThatWasAwayWithdrawsNothing(t *testing.T) {
 	for name, away := range map[string]func(b *Harness, d *disk){
 		"its broker": func(b *Harness, _ *disk) {
-			b.step(fsm.Lost{Reason: "gone"})
+			b.stepManager(fsm.Lost{Reason: "gone"})
 			b.Advance(time.Hour)
-			b.step(fsm.Connected{})
+			b.stepManager(fsm.Connected{})
 		},
 		"room at its broker": func(b *Harness, _ *disk) {
-			b.step(fsm.Blocked{Reason: "low on memory"})
+			b.stepManager(fsm.Blocked{Reason: "low on memory"})
 			b.Advance(time.Hour)
-			b.step(fsm.Blocked{})
+			b.stepManager(fsm.Blocked{})
 		},
 		"itself": func(b *Harness, d *disk) {
 			delete(b.timers, toManager+"\ncheck")
 			b.Now = b.Now.Add(time.Hour)
-			b.apply(toManager, d.replay().Start(b.Now))
+			b.applyEffects(toManager, d.replay().Start(b.Now))
 			d.rise()
 		},
 	} {
@@ -153,7 +153,7 @@ func TestHeartbeatsThatExpireBesideLateMessages(t *testing.T) {
 		for range 20 {
 			m := *b.Sent[at]
 			m.Time = b.Now.Add(-c.late)
-			b.step(fsm.Delivered{Msg: &m})
+			b.stepManager(fsm.Delivered{Msg: &m})
 			b.Advance(5 * time.Second)
 		}
 

@@ -37,7 +37,7 @@ func (a Action) String() string {
 
 // actionMatrix implements LC-10. The rows are the current states, and the columns are the requested states
 // NOT_DEPLOYED, DEPLOYED_STOPPED and DEPLOYED_STARTED. An empty row rejects every request.
-var matrix = [Problem + 1][3]Action{
+var actionMatrix = [Problem + 1][3]Action{
 	NotDeployed:        {Noop, DoDeploy, DoDeployStart},
 	DeployedStopped:    {DoUndeploy, Noop, DoStart},
 	Unresolved:         {DoUndeploy, DoUnarm, DoRetry},
@@ -53,11 +53,11 @@ func Decide(current, requested State) Action {
 
 	switch requested {
 	case NotDeployed:
-		return matrix[current][0]
+		return actionMatrix[current][0]
 	case DeployedStopped:
-		return matrix[current][1]
+		return actionMatrix[current][1]
 	case DeployedStarted:
-		return matrix[current][2]
+		return actionMatrix[current][2]
 	}
 
 	return Reject
@@ -65,7 +65,7 @@ func Decide(current, requested State) Action {
 
 // transitions lists the allowed transitions of instances other than machines. Some of them happen because a parent
 // changes. Services and upgrades add others; see docs/reference/lifecycle.md.
-var moves = map[State][]State{
+var transitions = map[State][]State{
 	NotDeployed:        {Deploying},
 	Deploying:          {DeployedStopped, NotDeployed},
 	DeployedStopped:    {WaitingForAncestor, Unresolved, Starting, Undeploying},
@@ -78,11 +78,11 @@ var moves = map[State][]State{
 }
 
 // CanMove reports whether a transition is allowed for an instance that is not a machine.
-func CanMove(from, to State) bool { return slices.Contains(moves[from], to) }
+func CanMove(from, to State) bool { return slices.Contains(transitions[from], to) }
 
 // machineTransitions lists the allowed transitions of machines. A failed operation returns to the previous state
 // (LC-81.6, LC-82.7).
-var machineMoves = map[State][]State{
+var machineTransitions = map[State][]State{
 	NotDeployed:     {Deploying, DeployedStarted}, // directly to started: the manager found an agent that already runs
 	Deploying:       {NotDeployed, Problem, DeployedStarted, Undeploying},
 	DeployedStarted: {Problem, Undeploying, NotDeployed},
@@ -91,4 +91,4 @@ var machineMoves = map[State][]State{
 }
 
 // CanMoveMachine reports whether a transition is allowed for a machine.
-func CanMoveMachine(from, to State) bool { return slices.Contains(machineMoves[from], to) }
+func CanMoveMachine(from, to State) bool { return slices.Contains(machineTransitions[from], to) }

@@ -23,12 +23,12 @@ const (
 )
 
 // codeList codes a JSON array, and calls each for every element.
-func list[T any](c *coder, name string, l *[]T, n jsoncodec.Need, each func(*T)) {
+func codeList[T any](c *coder, name string, l *[]T, n jsoncodec.Need, each func(*T)) {
 	jsoncodec.List(&c.Coder, name, l, n, each)
 }
 
 // codeNumber codes an integer from 0 to 2^53, which every JSON parser reads exactly.
-func number[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
+func codeNumber[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
 	if !c.Reading {
 		jsoncodec.Int(&c.Coder, name, n, needed)
 		return
@@ -45,7 +45,7 @@ func number[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
 }
 
 // signedInt codes a signed integer of 32 bits.
-func (c *coder) signed(name string, n *int) {
+func (c *coder) signedInt(name string, n *int) {
 	jsoncodec.Int(&c.Coder, name, n, optional)
 	if c.Reading && int(int32(*n)) != *n {
 		c.Fail(name, "%d is too large", *n)
@@ -72,7 +72,7 @@ func (c *coder) path(name string, s *string) {
 }
 
 // uuid codes a required message ID, which must have the form of a UUID.
-func (c *coder) id(name string, s *string) {
+func (c *coder) uuid(name string, s *string) {
 	c.Text(name, s)
 	if c.Reading && !isID(*s) {
 		c.Fail(name, "%q is not a UUID", *s)
@@ -111,22 +111,22 @@ func (c *coder) version(name string, v *InstanceVersion) {
 }
 
 // maxPackedTextBytes limits the size of a packed translatable text, and thereby the work of its receiver.
-const maxSentence = 2 << 10
+const maxPackedTextBytes = 2 << 10
 
 // translatableText codes a text in English under name, and its translatable form under name plus "Text". The
 // translatable form is dropped if it is too long or does not match the English, because the English alone is
 // sufficient.
-func (c *coder) sentence(name string, english *string, value *i18n.Text) {
+func (c *coder) translatableText(name string, english *string, value *i18n.Text) {
 	c.Opt(name, english)
 
 	packed := value.Pack()
-	if *english == "" || len(packed) > maxSentence || !utf8.ValidString(packed) {
+	if *english == "" || len(packed) > maxPackedTextBytes || !utf8.ValidString(packed) {
 		return
 	}
 
 	c.Opt(name+"Text", &packed)
 
-	if read := i18n.Unpack(packed); c.Reading && len(packed) <= maxSentence && read.String() == *english {
+	if read := i18n.Unpack(packed); c.Reading && len(packed) <= maxPackedTextBytes && read.String() == *english {
 		*value = read
 	}
 }

@@ -9,9 +9,9 @@ import (
 // IDs generates the message IDs of one process. Since state machines do not use random numbers, an ID consists of the
 // random epoch of the process and a counter. Use NewIDs to create it. A copy counts independently.
 type IDs struct {
-	head string // everything but the counter, in the form of a UUID of version 8
-	last uint64 // the number in the last ID made
-	made string // the unused IDs of the current batch, concatenated to save allocations
+	prefix string // everything but the counter, in the form of a UUID of version 8
+	last   uint64 // the number in the last ID made
+	batch  string // the unused IDs of the current batch, concatenated to save allocations
 }
 
 const (
@@ -26,37 +26,37 @@ func NewIDs(epoch string, last uint64) IDs {
 	sum[6] = 0x80 | sum[6]&0x0f
 	sum[8] = 0x80 | sum[8]&0x3f
 	h := hex.EncodeToString(sum[:10])
-	return IDs{head: fmt.Sprintf("%s-%s-%s-%s-", h[:8], h[8:12], h[12:16], h[16:20]), last: last}
+	return IDs{prefix: fmt.Sprintf("%s-%s-%s-%s-", h[:8], h[8:12], h[12:16], h[16:20]), last: last}
 }
 
 // Next returns the next ID. There are 2⁴⁸ of them.
 func (i *IDs) Next() string {
-	if i.made == "" {
-		i.make()
+	if i.batch == "" {
+		i.generateBatch()
 	}
 
-	id := i.made[:idLen]
-	i.made = i.made[idLen:]
+	id := i.batch[:idLen]
+	i.batch = i.batch[idLen:]
 	return id
 }
 
 // Given returns the number of IDs used so far, including those before NewIDs.
-func (i *IDs) Given() uint64 { return i.last - uint64(len(i.made)/idLen) }
+func (i *IDs) Given() uint64 { return i.last - uint64(len(i.batch)/idLen) }
 
 // generateBatch generates the next idBatch IDs.
-func (i *IDs) make() {
+func (i *IDs) generateBatch() {
 	var b [idBatch * idLen]byte
 	for id := b[:]; len(id) > 0; id = id[idLen:] {
 		i.last++
-		copy(id, i.head)
+		copy(id, i.prefix)
 		n := i.last
-		for at := idLen - 1; at >= len(i.head); at-- {
+		for at := idLen - 1; at >= len(i.prefix); at-- {
 			id[at] = "0123456789abcdef"[n&15]
 			n >>= 4
 		}
 	}
 
-	i.made = string(b[:])
+	i.batch = string(b[:])
 }
 
 // isID reports whether s has the form of a UUID.

@@ -7,9 +7,9 @@ type JobsDone struct{ Exports []Import }
 // Type returns "jobs.done".
 func (*JobsDone) Type() string { return "jobs.done" }
 
-func (b *JobsDone) walk(c *coder) {
-	list(c, "exports", &b.Exports, omitempty, func(i *Import) {
-		c.source(&i.App, &i.Prefix, &i.Path)
-		c.vars("vars", &i.Vars)
+func (b *JobsDone) codeFields(c *coder) {
+	codeList(c, "exports", &b.Exports, omitempty, func(i *Import) {
+		c.exporter(&i.App, &i.Prefix, &i.Path)
+		c.variables("vars", &i.Vars)
 	})
 }

@@ -33,27 +33,27 @@ type SealedSecret struct {
 func (*SecretWant) Type() string { return "secret.want" }
 func (*SecretGive) Type() string { return "secret.give" }
 
-func (b *SecretWant) walk(c *coder) {
+func (b *SecretWant) codeFields(c *coder) {
 	c.Bytes("key", &b.Key, required)
-	list(c, "secrets", &b.Secrets, required, func(id *SecretID) { id.walk(c) })
+	codeList(c, "secrets", &b.Secrets, required, func(id *SecretID) { id.codeFields(c) })
 }
 
-func (b *SecretGive) walk(c *coder) {
-	list(c, "secrets", &b.Secrets, required, func(s *SealedSecret) {
-		s.walk(c)
+func (b *SecretGive) codeFields(c *coder) {
+	codeList(c, "secrets", &b.Secrets, required, func(s *SealedSecret) {
+		s.codeFields(c)
 		c.Bytes("sealed", &s.Sealed, omitempty)
 		c.Opt("refused", &s.Refused)
 	})
 }
 
-func (id *SecretID) walk(c *coder) {
+func (id *SecretID) codeFields(c *coder) {
 	c.Text("app", &id.App)
 	c.Text("ref", &id.Ref)
 }
 
 // hpkeInfo returns the HPKE context information that binds an encrypted value to its secret. NUL is a safe separator,
 // because no field of a message contains it.
-func (id *SecretID) info() []byte { return []byte(id.App + "\x00" + id.Ref) }
+func (id *SecretID) hpkeInfo() []byte { return []byte(id.App + "\x00" + id.Ref) }
 
 // SecretKey is the key pair of one SecretWant. It exists only in the memory of the agent, because brokers write
 // messages to their disks and keep dead letters. The encryption is HPKE in base mode (RFC 9180).
@@ -70,7 +70,7 @@ func (k SecretKey) Public() []byte { return k.private.PublicKey().Bytes() }
 
 // Open decrypts a value.
 func (k SecretKey) Open(s SealedSecret) (string, error) {
-	value, err := hpke.Open(k.private, hpke.HKDFSHA256(), hpke.AES128GCM(), s.info(), s.Sealed)
+	value, err := hpke.Open(k.private, hpke.HKDFSHA256(), hpke.AES128GCM(), s.hpkeInfo(), s.Sealed)
 	if err != nil {
 		return "", fmt.Errorf("decrypt the value: %w", err)
 	}
@@ -83,5 +83,5 @@ func (b *SecretWant) Seal(id SecretID, value string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the key of the agent: %w", err)
 	}
-	return hpke.Seal(public, hpke.HKDFSHA256(), hpke.AES128GCM(), id.info(), []byte(value))
+	return hpke.Seal(public, hpke.HKDFSHA256(), hpke.AES128GCM(), id.hpkeInfo(), []byte(value))
 }

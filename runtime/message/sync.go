@@ -47,23 +47,23 @@ func (*ImportsSync) Type() string     { return "imports.sync" }
 func (*ImportsSynced) Type() string   { return "imports.synced" }
 func (*InstanceRestart) Type() string { return "instance.restart" }
 
-func (b *ImportsSync) walk(c *coder) { c.exportVersions("versions", &b.Versions) }
+func (b *ImportsSync) codeFields(c *coder) { c.exportVersions("versions", &b.Versions) }
 
-func (b *ImportsSynced) walk(c *coder) {
-	c.id("request", &b.Request)
+func (b *ImportsSynced) codeFields(c *coder) {
+	c.uuid("request", &b.Request)
 	c.exportVersions("exports", &b.Exports)
 	c.Texts("missing", &b.Missing, omitempty)
 }
 
-func (b *InstanceRestart) walk(c *coder) {
+func (b *InstanceRestart) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.oneOf("step", (*string)(&b.Step), string(RestartWait), string(RestartWithdraw), string(RestartNow))
 }
 
 func (c *coder) exportVersions(name string, l *[]ExportVersion) {
-	list(c, name, l, omitempty, func(v *ExportVersion) {
-		c.source(&v.App, &v.Prefix, &v.Path)
-		number(c, "gen", &v.Gen, required)
+	codeList(c, name, l, omitempty, func(v *ExportVersion) {
+		c.exporter(&v.App, &v.Prefix, &v.Path)
+		codeNumber(c, "gen", &v.Gen, required)
 		c.Count("seq", &v.Seq, optional)
 		c.Flag("withdrawn", &v.Withdrawn, omitempty)
 		c.Flag("external", &v.External, omitempty)

@@ -35,17 +35,17 @@ func Agent(app, path string) Target { return Target{Kind: ToAgent, App: app, Pat
 // Importers returns the target of messages to the importers of a prefix. An external prefix belongs to no
 // application.
 func Importers(app, prefix string, external bool) Target {
-	return broadcast(ToImporters, app, prefix, external)
+	return broadcastTarget(ToImporters, app, prefix, external)
 }
 
 // Exporters returns the target of messages to the exporters of a prefix. An external prefix belongs to no
 // application.
 func Exporters(app, prefix string, external bool) Target {
-	return broadcast(ToExporters, app, prefix, external)
+	return broadcastTarget(ToExporters, app, prefix, external)
 }
 
 // broadcastTarget returns the target of the importers or exporters of a prefix. It drops app if the prefix is external.
-func broadcast(kind TargetKind, app, prefix string, external bool) Target {
+func broadcastTarget(kind TargetKind, app, prefix string, external bool) Target {
 	if external {
 		app = ""
 	}
@@ -84,49 +84,49 @@ func (t Target) Compare(o Target) int {
 func (t Target) Exchange(domain string) string {
 	switch {
 	case t.Kind == ToManager:
-		return short("rbc." + enc(domain) + ".manager")
+		return shortenName("rbc." + escapeName(domain) + ".manager")
 	case t.External:
-		return short("rbc." + enc(domain) + ".interapp")
+		return shortenName("rbc." + escapeName(domain) + ".interapp")
 	}
-	return short("rbc." + enc(domain) + ".app." + enc(t.App))
+	return shortenName("rbc." + escapeName(domain) + ".app." + escapeName(t.App))
 }
 
 // Key returns the routing key of the target. It is unique within its exchange.
 func (t Target) Key() string {
 	switch t.Kind {
 	case ToManager:
-		return short("app." + enc(t.App))
+		return shortenName("app." + escapeName(t.App))
 	case ToAgent:
-		return short("machine." + encPath(t.Path))
+		return shortenName("machine." + escapePath(t.Path))
 	case ToImporters:
-		return short("import." + enc(t.Prefix))
+		return shortenName("import." + escapeName(t.Prefix))
 	}
 
-	return short("export." + enc(t.Prefix))
+	return shortenName("export." + escapeName(t.Prefix))
 }
 
 // BeatKey returns the routing key of heartbeats to the manager. It is separate, so that heartbeats that expire
 // without a manager can be distinguished from dead letters.
-func BeatKey(app string) string { return short("beat." + enc(app)) }
+func BeatKey(app string) string { return shortenName("beat." + escapeName(app)) }
 
 // Queue returns the name of the receiver's queue; "" for a target with several receivers.
 func (t Target) Queue(domain string) string {
 	switch t.Kind {
 	case ToManager:
-		return short("rbc." + enc(domain) + ".q.manager")
+		return shortenName("rbc." + escapeName(domain) + ".q.manager")
 	case ToAgent:
-		return short("rbc." + enc(domain) + ".q.agent." + enc(t.App) + "." + encPath(t.Path))
+		return shortenName("rbc." + escapeName(domain) + ".q.agent." + escapeName(t.App) + "." + escapePath(t.Path))
 	}
 	return ""
 }
 
-const digits = "0123456789ABCDEF"
+const hexDigits = "0123456789ABCDEF"
 
 // escapeName percent-encodes every byte that could have a meaning in a name or a routing key.
-func enc(s string) string {
+func escapeName(s string) string {
 	plain := true
 	for i := 0; i < len(s) && plain; i++ {
-		plain = isPlain(s[i])
+		plain = isUnreservedByte(s[i])
 	}
 
 	if plain {
@@ -135,32 +135,32 @@ func enc(s string) string {
 
 	b := make([]byte, 0, len(s)+16)
 	for i := 0; i < len(s); i++ {
-		if isPlain(s[i]) {
+		if isUnreservedByte(s[i]) {
 			b = append(b, s[i])
 		} else {
-			b = append(b, '%', digits[s[i]>>4], digits[s[i]&15])
+			b = append(b, '%', hexDigits[s[i]>>4], hexDigits[s[i]&15])
 		}
 	}
 
 	return string(b)
 }
 
-func isPlain(c byte) bool {
+func isUnreservedByte(c byte) bool {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-'
 }
 
 // escapePath joins the escaped names of a path with dots. Different paths have different results.
-func encPath(path string) string {
+func escapePath(path string) string {
 	names := strings.Split(strings.TrimPrefix(path, "/"), "/")
 	for i, name := range names {
-		names[i] = enc(name)
+		names[i] = escapeName(name)
 	}
 	return strings.Join(names, ".")
 }
 
 // shortenName limits a name to the length that brokers accept. escapeName never returns "~", so a shortened name cannot
 // equal another name.
-func short(name string) string {
+func shortenName(name string) string {
 	const longest, kept = 200, 150
 	if len(name) <= longest {
 		return name

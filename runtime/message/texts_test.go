@@ -43,7 +43,7 @@ func TestReportsKeepTheirValues(t *testing.T) {
 }
 
 func TestAnUnusableValueLeavesTheEnglish(t *testing.T) {
-	long := i18n.Textf("start: %s", strings.Repeat("x", maxSentence))
+	long := i18n.Textf("start: %s", strings.Repeat("x", maxPackedTextBytes))
 	for english, value := range map[string]i18n.Text{long.String(): long, "one thing": "another"} {
 		got := overTheWire(t, &RequestResult{Request: anyID, Outcome: Failed, Reason: english, Text: value})
 		if got.Reason != english || got.Text != "" {

@@ -31,19 +31,19 @@ type BackendCount struct {
 func (*UsageQuery) Type() string  { return "usage.query" }
 func (*UsageReport) Type() string { return "usage.report" }
 
-func (*UsageQuery) walk(*coder) {}
+func (*UsageQuery) codeFields(*coder) {}
 
-func (b *UsageReport) walk(c *coder) {
-	list(c, "loads", &b.Loads, omitempty, func(l *Load) {
+func (b *UsageReport) codeFields(c *coder) {
+	codeList(c, "loads", &b.Loads, omitempty, func(l *Load) {
 		c.path("path", &l.Path)
-		number(c, "milliCpu", &l.MilliCPU, required)
-		number(c, "memory", &l.Memory, required)
+		codeNumber(c, "milliCpu", &l.MilliCPU, required)
+		codeNumber(c, "memory", &l.Memory, required)
 	})
 
-	list(c, "backends", &b.Backends, omitempty, func(n *BackendCount) {
+	codeList(c, "backends", &b.Backends, omitempty, func(n *BackendCount) {
 		c.path("path", &n.Path)
-		number(c, "requests", &n.Requests, required)
-		number(c, "errors", &n.Errors, required)
+		codeNumber(c, "requests", &n.Requests, required)
+		codeNumber(c, "errors", &n.Errors, required)
 	})
 }
 

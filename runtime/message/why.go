@@ -51,8 +51,8 @@ const (
 // String returns Words in English.
 func (w Why) String() string { return w.Words().String() }
 
-func (w Why) detail() i18n.Text { return i18n.Merge(w.Detail, w.DetailText) }
-func (w Why) then() i18n.Text   { return i18n.Merge(w.Then, w.ThenText) }
+func (w Why) detailWords() i18n.Text { return i18n.Merge(w.Detail, w.DetailText) }
+func (w Why) thenWords() i18n.Text   { return i18n.Merge(w.Then, w.ThenText) }
 
 // Words returns the reason as a translatable text, or "" if there is none.
 func (w Why) Words() i18n.Text {
@@ -76,26 +76,26 @@ func (w Why) Words() i18n.Text {
 	case WhyAncestor:
 		return i18n.Textf("follows %s", w.Path)
 	case WhyRecipe:
-		return succeeded(w.Detail)
+		return succeededWords(w.Detail)
 	case WhyFailed:
 		if w.Then != "" {
-			return i18n.Textf("%s failed, %s", w.Detail, w.then())
+			return i18n.Textf("%s failed, %s", w.Detail, w.thenWords())
 		}
 		return FailedWords(w.Detail)
 	}
 
-	return w.rare()
+	return w.otherWords()
 }
 
 // otherWords returns the text for the less common kinds, which Words does not handle itself.
-func (w Why) rare() i18n.Text {
+func (w Why) otherWords() i18n.Text {
 	switch w.Kind {
 	case WhyInterrupted:
 		return i18n.Textf("%s was interrupted", w.Detail)
 	case WhyCrashed:
 		return i18n.Textf("crashed: %s", w.Symptom())
 	case WhyUnready:
-		return i18n.Textf("not ready: %s", w.detail())
+		return i18n.Textf("not ready: %s", w.detailWords())
 	case WhyReady:
 		if w.Detail != "" {
 			return i18n.Textf("ready: %s", readyNote(w.Detail))
@@ -128,7 +128,7 @@ func (w Why) rare() i18n.Text {
 
 // succeededWords returns the text that says that a recipe has succeeded. It returns constants for the common recipes,
 // because a large trace keeps millions of these texts.
-func succeeded(recipe string) i18n.Text {
+func succeededWords(recipe string) i18n.Text {
 	switch recipe {
 	case "deploy":
 		return "deploy succeeded"
@@ -159,7 +159,7 @@ func FailedWords(operation string) i18n.Text {
 // Symptom describes how a service has crashed and what happens next, or why it is not ready.
 func (w Why) Symptom() i18n.Text {
 	if w.Kind == WhyCrashed && w.Then != "" {
-		return i18n.Textf("%s, %s", w.detail(), w.then())
+		return i18n.Textf("%s, %s", w.detailWords(), w.thenWords())
 	}
-	return w.detail()
+	return w.detailWords()
 }

@@ -37,56 +37,59 @@ func (e *Error) Unwrap() error { return e.Reason }
 
 // codableBody is implemented by every body of this package. Its method codeFields writes or reads the fields of the
 // body, depending on the direction of the coder.
-type body interface {
+type codableBody interface {
 	Body
-	walk(c *coder)
+	codeFields(c *coder)
 }
 
 // bodyConstructors maps each message type to a function that returns an empty body.
-var newBodies = byType(
-	empty[ModelSet], empty[InstanceAdd], empty[InstanceRemove],
-	empty[InstanceRequest], empty[OperationCancel], empty[InstancesSend],
-	empty[ExportsResync], empty[BindingChange], empty[Ping],
-	empty[AgentReset], empty[ProbesSet], empty[LogLevel], empty[LogsGather],
-	empty[MessagingSwitch], empty[BlobChunk], empty[InstanceDrain], empty[SecretGive], empty[JobsDone],
-	empty[InstanceWeight], empty[ProbeQuery], empty[FilesFetch], empty[ImportsSync], empty[InstanceRestart],
-	empty[UsageQuery],
+var bodyConstructors = indexByType(
+	newEmptyBody[ModelSet], newEmptyBody[InstanceAdd], newEmptyBody[InstanceRemove],
+	newEmptyBody[InstanceRequest], newEmptyBody[OperationCancel], newEmptyBody[InstancesSend],
+	newEmptyBody[ExportsResync], newEmptyBody[BindingChange], newEmptyBody[Ping],
+	newEmptyBody[AgentReset], newEmptyBody[ProbesSet], newEmptyBody[LogLevel], newEmptyBody[LogsGather],
+	newEmptyBody[MessagingSwitch], newEmptyBody[BlobChunk],
+	newEmptyBody[InstanceDrain], newEmptyBody[SecretGive], newEmptyBody[JobsDone],
+	newEmptyBody[InstanceWeight], newEmptyBody[ProbeQuery], newEmptyBody[FilesFetch],
+	newEmptyBody[ImportsSync], newEmptyBody[InstanceRestart],
+	newEmptyBody[UsageQuery],
 
-	empty[AgentHeartbeat], empty[AgentGoodbye], empty[InstanceChanged],
-	empty[InstanceRemoved], empty[RequestResult], empty[RecipeOutput],
-	empty[Pong], empty[BlobWant], empty[LogsChunk], empty[ProbeEvent], empty[ProbeReport], empty[SecretWant],
-	empty[ImportsSynced], empty[UsageReport],
+	newEmptyBody[AgentHeartbeat], newEmptyBody[AgentGoodbye], newEmptyBody[InstanceChanged],
+	newEmptyBody[InstanceRemoved], newEmptyBody[RequestResult], newEmptyBody[RecipeOutput],
+	newEmptyBody[Pong], newEmptyBody[BlobWant], newEmptyBody[LogsChunk],
+	newEmptyBody[ProbeEvent], newEmptyBody[ProbeReport], newEmptyBody[SecretWant],
+	newEmptyBody[ImportsSynced], newEmptyBody[UsageReport],
 
-	empty[ImportAdd], empty[ImportRemove], empty[ImportRequest],
+	newEmptyBody[ImportAdd], newEmptyBody[ImportRemove], newEmptyBody[ImportRequest],
 )
 
-func empty[T any, P interface {
+func newEmptyBody[T any, P interface {
 	*T
-	body
-}]() body {
+	codableBody
+}]() codableBody {
 	return P(new(T))
 }
 
 // indexByType returns the given constructors keyed by their message type, with an extra entry for importAddFor.
-func byType(list ...func() body) map[string]func() body {
-	m := make(map[string]func() body, len(list))
+func indexByType(list ...func() codableBody) map[string]func() codableBody {
+	m := make(map[string]func() codableBody, len(list))
 	for _, f := range list {
 		m[f().Type()] = f
 	}
 
-	m[importAddFor] = empty[ImportAdd]
+	m[importAddFor] = newEmptyBody[ImportAdd]
 	return m
 }
 
 // jsonRules are the limits that apply to every JSON text that is sent (MS-51).
-var rules = jsoncodec.Rules{MaxDepth: MaxDepth}
+var jsonRules = jsoncodec.Rules{MaxDepth: MaxDepth}
 
 // Codec encodes and decodes envelopes. The zero value has the default size limit.
 type Codec struct {
 	MaxBytes int // the size limit of an envelope; 0 for the default; at most HardMaxBytes
 }
 
-func (c Codec) limit() int {
+func (c Codec) sizeLimit() int {
 	if c.MaxBytes <= 0 {
 		return MaxBytes
 	}
@@ -101,7 +104,7 @@ func Decode(data []byte) (*Envelope, error) { return Codec{}.Decode(data) }
 
 // Encode encodes an envelope. It returns an error for everything that a receiver would reject (MS-50, MS-51).
 func (c Codec) Encode(e *Envelope) ([]byte, error) {
-	b, ok := e.Body.(body)
+	b, ok := e.Body.(codableBody)
 	if !ok {
 		return nil, &Error{Reason: ErrUnknownType, Detail: fmt.Sprintf("bodies of type %T cannot be encoded", e.Body)}
 	}
@@ -110,21 +113,21 @@ func (c Codec) Encode(e *Envelope) ([]byte, error) {
 	version := Version
 	head.Type = b.Type()
 
-	w := &coder{jsoncodec.NewWriter(rules)}
-	number(w, "v", &version, required)
-	head.walk(w)
-	w.Object("body", required, func() { b.walk(w) })
+	w := &coder{jsoncodec.NewWriter(jsonRules)}
+	codeNumber(w, "v", &version, required)
+	head.codeFields(w)
+	w.Object("body", required, func() { b.codeFields(w) })
 
 	if err := w.Err(); err != nil {
 		return nil, &Error{Reason: ErrSchema, Type: head.Type, Detail: err.Error()}
 	}
 
 	data := w.JSON()
-	if len(data) > c.limit() {
+	if len(data) > c.sizeLimit() {
 		return nil, &Error{
 			Reason: ErrSize,
 			Type:   head.Type,
-			Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.limit()),
+			Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.sizeLimit()),
 		}
 	}
 
@@ -133,11 +136,11 @@ func (c Codec) Encode(e *Envelope) ([]byte, error) {
 
 // Decode decodes an envelope and validates all of its content (MS-50 to MS-52).
 func (c Codec) Decode(data []byte) (*Envelope, error) {
-	if len(data) > c.limit() {
-		return nil, &Error{Reason: ErrSize, Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.limit())}
+	if len(data) > c.sizeLimit() {
+		return nil, &Error{Reason: ErrSize, Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.sizeLimit())}
 	}
 
-	reader, err := jsoncodec.NewReader(rules, data)
+	reader, err := jsoncodec.NewReader(jsonRules, data)
 	if err != nil {
 		return nil, &Error{Reason: ErrSyntax, Detail: err.Error()}
 	}
@@ -146,21 +149,21 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 	version := 0
 
 	r := &coder{reader}
-	number(r, "v", &version, required)
+	codeNumber(r, "v", &version, required)
 	if r.Err() == nil && version != Version {
 		return nil, &Error{Reason: ErrVersion, Detail: fmt.Sprintf("version %d instead of %d", version, Version)}
 	}
 
-	e.walk(r)
+	e.codeFields(r)
 
 	if r.Err() == nil {
-		create := newBodies[e.Type]
+		create := bodyConstructors[e.Type]
 		if create == nil {
 			return nil, &Error{Reason: ErrUnknownType, Type: e.Type, Detail: "the type is unknown to this version"}
 		}
 
 		b := create()
-		r.Object("body", required, func() { b.walk(r) })
+		r.Object("body", required, func() { b.codeFields(r) })
 		e.Body = b
 
 		if r.Err() == nil && b.Type() != e.Type {
@@ -176,17 +179,17 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 }
 
 // codeFields writes or reads all fields of the envelope except the body.
-func (e *Envelope) walk(c *coder) {
-	c.id("id", &e.ID)
+func (e *Envelope) codeFields(c *coder) {
+	c.uuid("id", &e.ID)
 	c.Text("type", &e.Type)
 
-	if c.Reading && !isType(e.Type) {
+	if c.Reading && !isValidTypeName(e.Type) {
 		c.Fail("type", "%q is not a message type", e.Type)
 	}
 
 	c.Time("time", &e.Time, required)
 	c.Text("domain", &e.Domain)
-	c.Object("from", required, func() { e.From.walk(c) })
+	c.Object("from", required, func() { e.From.codeFields(c) })
 	c.Opt("corr", &e.Corr)
 	c.Opt("cause", &e.Cause)
 
@@ -199,7 +202,7 @@ func (e *Envelope) walk(c *coder) {
 	c.Time("expires", &e.Expires, omitempty)
 }
 
-func (f *From) walk(c *coder) {
+func (f *From) codeFields(c *coder) {
 	c.oneOf("kind", &f.Kind, FromManager, FromAgent)
 	c.Opt("app", &f.App)
 	c.Opt("scope", &f.Scope)
@@ -218,7 +221,7 @@ func (f *From) walk(c *coder) {
 }
 
 // isValidTypeName reports whether s matches ^[a-z]+(\.[a-z-]+)*$. Only ping and pong have no dot.
-func isType(s string) bool {
+func isValidTypeName(s string) bool {
 	for i, part := range strings.Split(s, ".") {
 		if part == "" || strings.Trim(part, "abcdefghijklmnopqrstuvwxyz-") != "" ||
 			(i == 0 && strings.Contains(part, "-")) {

@@ -5,12 +5,12 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-func (b *InstanceRemove) walk(c *coder) {
+func (b *InstanceRemove) codeFields(c *coder) {
 	c.path("path", &b.Path)
-	number(c, "revision", &b.Revision, optional)
+	codeNumber(c, "revision", &b.Revision, optional)
 }
 
-func (b *InstanceRequest) walk(c *coder) {
+func (b *InstanceRequest) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.state("status", &b.Status)
 
@@ -34,14 +34,14 @@ func (b *InstanceRequest) walk(c *coder) {
 	c.Flag("skip", &b.Skip, omitempty)
 }
 
-func (b *InstanceDrain) walk(c *coder) {
+func (b *InstanceDrain) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.Flag("undo", &b.Undo, omitempty)
 }
 
-func (b *InstanceWeight) walk(c *coder) {
+func (b *InstanceWeight) codeFields(c *coder) {
 	c.path("path", &b.Path)
-	number(c, "weight", &b.Weight, optional)
+	codeNumber(c, "weight", &b.Weight, optional)
 
 	if c.Reading && b.Weight > MaxWeight {
 		c.Fail("weight", "%d is more than %d", b.Weight, MaxWeight)
@@ -50,43 +50,43 @@ func (b *InstanceWeight) walk(c *coder) {
 	c.Flag("reset", &b.Reset, omitempty)
 }
 
-func (b *ProbeQuery) walk(c *coder) {
+func (b *ProbeQuery) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.Text("event", &b.Event)
 	c.millis("within", &b.Within)
 }
 
-func (b *OperationCancel) walk(c *coder) { c.id("request", &b.Request) }
+func (b *OperationCancel) codeFields(c *coder) { c.uuid("request", &b.Request) }
 
-func (b *InstancesSend) walk(*coder) {}
+func (b *InstancesSend) codeFields(*coder) {}
 
-func (b *ExportsResync) walk(c *coder) { c.Flag("imports", &b.Imports, omitempty) }
+func (b *ExportsResync) codeFields(c *coder) { c.Flag("imports", &b.Imports, omitempty) }
 
-func (b *BindingChange) walk(c *coder) {
+func (b *BindingChange) codeFields(c *coder) {
 	c.Text("prefix", &b.Prefix)
 	c.Texts("apps", &b.Apps, optional)
 }
 
-func (b *Ping) walk(c *coder) {
+func (b *Ping) codeFields(c *coder) {
 	c.Opt("text", &b.Text)
 	c.Text("nonce", &b.Nonce)
 }
 
-func (b *AgentReset) walk(c *coder) {
+func (b *AgentReset) codeFields(c *coder) {
 	c.Opt("reason", &b.Reason)
 	c.Opt("epoch", &b.Epoch)
 	c.Flag("replaced", &b.Replaced, omitempty)
 }
 
-func (b *AgentHeartbeat) walk(c *coder) {
+func (b *AgentHeartbeat) codeFields(c *coder) {
 	c.Opt("address", &b.Address)
 	c.Flag("modelRequired", &b.ModelRequired, optional)
-	number(c, "modelRevision", &b.ModelRevision, optional)
+	codeNumber(c, "modelRevision", &b.ModelRevision, optional)
 	c.Opt("modelDigest", &b.ModelDigest)
 	c.Opt("bootId", &b.BootID)
 	c.Opt("version", &b.Version)
-	number(c, "protocol", &b.Protocol, omitempty)
-	number(c, "queue", &b.Queue, optional)
+	codeNumber(c, "protocol", &b.Protocol, omitempty)
+	codeNumber(c, "queue", &b.Queue, optional)
 	c.busy(&b.Busy)
 }
 
@@ -105,21 +105,21 @@ func (c *coder) busy(p **Busy) {
 	})
 }
 
-func (b *AgentGoodbye) walk(c *coder) { c.oneOf("reason", &b.Reason, Shutdown, Released, Ended) }
+func (b *AgentGoodbye) codeFields(c *coder) { c.oneOf("reason", &b.Reason, Shutdown, Released, Ended) }
 
-func (b *InstanceChanged) walk(c *coder) {
+func (b *InstanceChanged) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.state("status", &b.Status)
 
-	list(c, "imports", &b.Imports, required, func(i *Import) {
+	codeList(c, "imports", &b.Imports, required, func(i *Import) {
 		c.Text("prefix", &i.Prefix)
 		c.Text("app", &i.App)
 		c.path("path", &i.Path)
-		c.vars("vars", &i.Vars)
+		c.variables("vars", &i.Vars)
 	})
 
 	if c.Reading || b.Problem != nil {
-		c.Object("problem", optional, func() { c.problem(&b.Problem) })
+		c.Object("problem", optional, func() { c.failure(&b.Problem) })
 	}
 
 	c.Count("stateSeq", &b.StateSeq, required)
@@ -129,25 +129,25 @@ func (b *InstanceChanged) walk(c *coder) {
 			c.Text("kind", (*string)(&b.Why.Kind))
 			c.Opt("prefix", &b.Why.Prefix)
 			c.Opt("path", &b.Why.Path)
-			c.sentence("detail", &b.Why.Detail, &b.Why.DetailText)
-			c.sentence("then", &b.Why.Then, &b.Why.ThenText)
+			c.translatableText("detail", &b.Why.Detail, &b.Why.DetailText)
+			c.translatableText("then", &b.Why.Then, &b.Why.ThenText)
 		})
 	}
 
 	c.Opt("outdated", &b.Outdated)
 	c.version("version", &b.Version)
-	number(c, "crashes", &b.Crashes, omitempty)
+	codeNumber(c, "crashes", &b.Crashes, omitempty)
 	c.Flag("needsRestart", &b.NeedsRestart, omitempty)
 }
 
 // failure codes the fields of a lifecycle.Failure.
-func (c *coder) problem(f **lifecycle.Failure) {
+func (c *coder) failure(f **lifecycle.Failure) {
 	p := jsoncodec.New(&c.Coder, f)
 	c.Time("time", &p.Time, required)
 	c.Opt("operation", &p.Operation)
 	c.Opt("request", &p.Request)
-	c.signed("exitCode", &p.ExitCode)
-	c.sentence("message", &p.Message, &p.Text)
+	c.signedInt("exitCode", &p.ExitCode)
+	c.translatableText("message", &p.Message, &p.Text)
 	c.Opt("kind", (*string)(&p.Kind))
 
 	if c.Reading {
@@ -155,78 +155,78 @@ func (c *coder) problem(f **lifecycle.Failure) {
 	}
 
 	if c.Reading || p.Tries > 0 {
-		number(c, "tries", &p.Tries, optional)
-		number(c, "most", &p.Most, optional)
+		codeNumber(c, "tries", &p.Tries, optional)
+		codeNumber(c, "most", &p.Most, optional)
 	}
 
 	c.Time("next", &p.Next, omitempty)
 	c.Flag("persistent", &p.Persistent, omitempty)
 	c.Opt("output", &p.Cause.Output)
 	c.Opt("file", &p.Cause.File)
-	number(c, "line", &p.Cause.Line, omitempty)
+	codeNumber(c, "line", &p.Cause.Line, omitempty)
 }
 
-func (b *InstanceRemoved) walk(c *coder) { c.path("path", &b.Path) }
+func (b *InstanceRemoved) codeFields(c *coder) { c.path("path", &b.Path) }
 
-func (b *RequestResult) walk(c *coder) {
-	c.id("request", &b.Request)
+func (b *RequestResult) codeFields(c *coder) {
+	c.uuid("request", &b.Request)
 	c.Opt("path", &b.Path)
 	c.oneOf("outcome", (*string)(&b.Outcome), string(Done),
 		string(Noop), string(Rejected), string(Failed), string(Cancelled))
-	c.sentence("reason", &b.Reason, &b.Text)
+	c.translatableText("reason", &b.Reason, &b.Text)
 	c.Flag("interrupted", &b.Interrupted, omitempty)
 
 	if c.Reading {
 		b.InferInterrupted()
 	}
 
-	c.signed("exitCode", &b.ExitCode)
+	c.signedInt("exitCode", &b.ExitCode)
 	c.millis("durationMs", &b.Took)
 }
 
-func (b *RecipeOutput) walk(c *coder) {
+func (b *RecipeOutput) codeFields(c *coder) {
 	c.Opt("request", &b.Request)
 	c.Opt("run", &b.Run)
 	c.path("path", &b.Path)
 	c.operation("operation", &b.Operation)
 	c.oneOf("stream", &b.Stream, "out", "err")
-	number(c, "offset", &b.Offset, required)
+	codeNumber(c, "offset", &b.Offset, required)
 	c.String("text", &b.Text, optional)
 	c.Flag("truncated", &b.Truncated, optional)
 	c.Flag("probe", &b.Probe, omitempty)
 	c.Flag("service", &b.Service, omitempty)
 }
 
-func (b *Pong) walk(c *coder) {
+func (b *Pong) codeFields(c *coder) {
 	c.Opt("text", &b.Text)
 	c.Text("nonce", &b.Nonce)
 	c.busy(&b.Busy)
 }
 
 // exporter codes the application, the prefix and the instance path that identify an exporter.
-func (c *coder) source(app, prefix, path *string) {
+func (c *coder) exporter(app, prefix, path *string) {
 	c.Text("app", app)
 	c.Text("prefix", prefix)
 	c.path("path", path)
 }
 
-func (b *ImportAdd) walk(c *coder) {
-	c.source(&b.App, &b.Prefix, &b.Path)
-	c.vars("vars", &b.Vars)
-	number(c, "gen", &b.Gen, required)
+func (b *ImportAdd) codeFields(c *coder) {
+	c.exporter(&b.App, &b.Prefix, &b.Path)
+	c.variables("vars", &b.Vars)
+	codeNumber(c, "gen", &b.Gen, required)
 	c.Count("seq", &b.Seq, required)
 	c.Texts("for", &b.For, omitempty)
 }
 
-func (b *ImportRemove) walk(c *coder) {
-	c.source(&b.App, &b.Prefix, &b.Path)
-	number(c, "gen", &b.Gen, required)
+func (b *ImportRemove) codeFields(c *coder) {
+	c.exporter(&b.App, &b.Prefix, &b.Path)
+	codeNumber(c, "gen", &b.Gen, required)
 	c.Count("seq", &b.Seq, optional)
 	c.oneOf("origin", &b.Origin, FromAgent, FromManager)
 	c.Flag("final", &b.Final, optional)
 }
 
-func (b *ImportRequest) walk(c *coder) {
+func (b *ImportRequest) codeFields(c *coder) {
 	c.Text("app", &b.App)
 	c.Text("prefix", &b.Prefix)
 }

@@ -11,23 +11,23 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-func (b *ModelSet) walk(c *coder) {
-	number(c, "revision", &b.Revision, required)
-	number(c, "gen", &b.Gen, required)
+func (b *ModelSet) codeFields(c *coder) {
+	codeNumber(c, "revision", &b.Revision, required)
+	codeNumber(c, "gen", &b.Gen, required)
 	c.Object("graph", required, func() { c.graph(&b.Graph) })
 
-	list(c, "ancestors", &b.Ancestors, optional, func(a *Ancestor) {
+	codeList(c, "ancestors", &b.Ancestors, optional, func(a *Ancestor) {
 		c.path("path", &a.Path)
 		c.Text("component", &a.Component)
 		c.Opt("address", &a.Address)
-		c.vars("exports", &a.Exports)
+		c.variables("exports", &a.Exports)
 	})
 
-	c.tree("root", &b.Root)
+	c.instanceTree("root", &b.Root)
 
 	c.Object("externalExports", optional, func() { // the variables for other applications
 		c.Opt("prefix", &b.ExternalPrefix)
-		list(c, "variables", &b.ExternalExports, required, func(e *model.Export) {
+		codeList(c, "variables", &b.ExternalExports, required, func(e *model.Export) {
 			c.Text("name", &e.Variable)
 			c.Text("alias", &e.Alias)
 		})
@@ -55,10 +55,10 @@ func (b *ModelSet) walk(c *coder) {
 	c.Flag("coordinated", &b.Coordinated, omitempty)
 }
 
-func (b *InstanceAdd) walk(c *coder) {
+func (b *InstanceAdd) codeFields(c *coder) {
 	c.path("parent", &b.Parent)
-	c.tree("node", &b.Node)
-	number(c, "revision", &b.Revision, optional)
+	c.instanceTree("node", &b.Node)
+	codeNumber(c, "revision", &b.Revision, optional)
 }
 
 // maxNested is the number of levels of instances that are nested in the JSON text. Deeper instances are written in a
@@ -67,18 +67,18 @@ const maxNested = 12
 
 // deepInstance is an instance that is too deep to be nested, and is written in the list after its parent. The path of
 // the parent begins with the name of the root.
-type below struct {
+type deepInstance struct {
 	parent string
 	node   *model.Instance
 }
 
 // instanceTree codes a tree of instances, followed by a list of the instances that are too deep for it, parents first.
-func (c *coder) tree(name string, root **model.Instance) {
-	var rest []below
-	c.Object(name, required, func() { c.node(root, "", maxNested, &rest) })
-	list(c, "below", &rest, omitempty, func(b *below) {
+func (c *coder) instanceTree(name string, root **model.Instance) {
+	var rest []deepInstance
+	c.Object(name, required, func() { c.instanceNode(root, "", maxNested, &rest) })
+	codeList(c, "below", &rest, omitempty, func(b *deepInstance) {
 		c.path("parent", &b.parent)
-		c.Object("node", required, func() { c.node(&b.node, b.parent, maxNested, &rest) })
+		c.Object("node", required, func() { c.instanceNode(&b.node, b.parent, maxNested, &rest) })
 
 		if !c.Reading || c.Err() != nil {
 			return
@@ -96,7 +96,7 @@ func (c *coder) tree(name string, root **model.Instance) {
 
 // instanceNode codes an instance with the given number of levels, without source positions. When writing, it appends
 // deeper instances to rest.
-func (c *coder) node(p **model.Instance, parent string, generations int, rest *[]below) {
+func (c *coder) instanceNode(p **model.Instance, parent string, generations int, rest *[]deepInstance) {
 	i := jsoncodec.New(&c.Coder, p)
 	c.Text("name", &i.Name)
 	if c.Reading && strings.Contains(i.Name, "/") {
@@ -109,7 +109,7 @@ func (c *coder) node(p **model.Instance, parent string, generations int, rest *[
 		c.String(key, value, optional)
 	})
 
-	list(c, "overrides", &i.Overrides, omitempty, func(o *model.Override) {
+	codeList(c, "overrides", &i.Overrides, omitempty, func(o *model.Override) {
 		c.Text("name", &o.Name)
 		c.String("value", &o.Value, optional)
 	})
@@ -126,12 +126,14 @@ func (c *coder) node(p **model.Instance, parent string, generations int, rest *[
 	nested := i.Children
 	if generations == 1 && !c.Reading {
 		for _, child := range nested {
-			*rest = append(*rest, below{path, child})
+			*rest = append(*rest, deepInstance{path, child})
 		}
 		nested = nil
 	}
 
-	list(c, "children", &nested, optional, func(child **model.Instance) { c.node(child, path, generations-1, rest) })
+	codeList(c, "children", &nested, optional, func(child **model.Instance) {
+		c.instanceNode(child, path, generations-1, rest)
+	})
 
 	if c.Reading {
 		i.Children = nested
@@ -149,7 +151,7 @@ func (c *coder) graph(g **model.Graph) {
 		policies = (*g).Policies()
 	}
 
-	list(c, "components", &components, required, func(p **model.Component) {
+	codeList(c, "components", &components, required, func(p **model.Component) {
 		t := jsoncodec.New(&c.Coder, p)
 		c.Text("name", &t.Name)
 		c.Opt("installer", &t.Installer.Name)
@@ -158,7 +160,7 @@ func (c *coder) graph(g **model.Graph) {
 		c.refs("children", &t.Children)
 		c.exports(&t.Exports)
 
-		list(c, "imports", &t.Imports, omitempty, func(i *model.Import) {
+		codeList(c, "imports", &t.Imports, omitempty, func(i *model.Import) {
 			c.Text("prefix", &i.Prefix)
 			c.Text("name", &i.Name)
 			c.Flag("optional", &i.Optional, optional)
@@ -166,7 +168,7 @@ func (c *coder) graph(g **model.Graph) {
 		})
 	})
 
-	list(c, "facets", &facets, optional, func(p **model.Facet) {
+	codeList(c, "facets", &facets, optional, func(p **model.Facet) {
 		t := jsoncodec.New(&c.Coder, p)
 		c.Text("name", &t.Name)
 		c.Opt("installer", &t.Installer.Name)
@@ -189,11 +191,11 @@ const VariablesProtocol = 7
 // because only the manager uses them.
 func (c *coder) policies(set *map[string]model.Policy) {
 	names := slices.Sorted(maps.Keys(*set))
-	list(c, "policies", &names, omitempty, func(component *string) {
+	codeList(c, "policies", &names, omitempty, func(component *string) {
 		c.Text("component", component)
 		p := (*set)[*component]
 		c.Flag("job", &p.Job, optional)
-		number(c, "retries", &p.Retries, required)
+		codeNumber(c, "retries", &p.Retries, required)
 		c.millis("delay", &p.Delay)
 		c.Flag("keepLost", &p.KeepLost, optional)
 		c.Flag("keepRunning", &p.KeepRunning, omitempty)
@@ -237,7 +239,7 @@ func (c *coder) refs(name string, l *[]model.Ref) {
 }
 
 func (c *coder) exports(l *[]model.Variable) {
-	list(c, "exports", l, omitempty, func(v *model.Variable) {
+	codeList(c, "exports", l, omitempty, func(v *model.Variable) {
 		c.Text("name", &v.Name)
 		c.Maybe("value", &v.Value.Set, &v.Value.Text)
 		if c.Reading || v.Random {
@@ -247,7 +249,7 @@ func (c *coder) exports(l *[]model.Variable) {
 }
 
 // variables codes variables as an object, with a string or null for each full name. Reading sorts them by name.
-func (c *coder) vars(name string, l *[]model.Variable) {
+func (c *coder) variables(name string, l *[]model.Variable) {
 	c.Object(name, required, func() {
 		if c.Reading {
 			keys := c.Keys()

@@ -427,7 +427,7 @@ func TestEncodeRefuses(t *testing.T) {
 		t.Error(err)
 	}
 
-	if (Codec{MaxBytes: 1 << 30}).limit() != HardMaxBytes {
+	if (Codec{MaxBytes: 1 << 30}).sizeLimit() != HardMaxBytes {
 		t.Error("MS-50: a setting goes beyond the hard maximum")
 	}
 }

@@ -17,28 +17,28 @@ const (
 	LevelTrace = "trace"
 )
 
-func (b *ProbesSet) walk(c *coder) {
+func (b *ProbesSet) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.files("files", &b.Files, optional)
 	c.version("version", &b.Version)
 }
 
-func (b *FilesFetch) walk(c *coder) {
+func (b *FilesFetch) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.files("files", &b.Files, required)
 }
 
-func (b *LogLevel) walk(c *coder) {
+func (b *LogLevel) codeFields(c *coder) {
 	c.oneOf("level", &b.Level, LevelOff, LevelError, LevelWarn, LevelInfo, LevelDebug, LevelTrace)
 	c.Opt("logger", &b.Logger)
 }
 
-func (b *LogsGather) walk(c *coder) {
-	number(c, "maxBytes", &b.MaxBytes, optional)
+func (b *LogsGather) codeFields(c *coder) {
+	codeNumber(c, "maxBytes", &b.MaxBytes, optional)
 	c.Time("since", &b.Since, omitempty)
 }
 
-func (b *MessagingSwitch) walk(c *coder) {
+func (b *MessagingSwitch) codeFields(c *coder) {
 	c.Text("type", &b.Kind)
 
 	jsoncodec.Map(&c.Coder, "settings", &b.Settings, required, func(key string, value *string) {
@@ -54,10 +54,10 @@ func (b *MessagingSwitch) walk(c *coder) {
 
 // files codes descriptions of files. Reading rejects names outside of the instance's folder (MS-65).
 func (c *coder) files(name string, l *[]File, n jsoncodec.Need) {
-	list(c, name, l, n, func(f *File) {
+	codeList(c, name, l, n, func(f *File) {
 		c.fileName("name", &f.Name)
 		c.digest("sha256", &f.SHA256)
-		number(c, "size", &f.Size, required)
+		codeNumber(c, "size", &f.Size, required)
 		c.Text("mode", &f.Mode)
 
 		if c.Reading && !IsMode(f.Mode) {
@@ -88,7 +88,7 @@ func (c *coder) digest(name string, s *string) {
 	}
 }
 
-func (b *BlobChunk) walk(c *coder) {
+func (b *BlobChunk) codeFields(c *coder) {
 	c.digest("sha256", &b.SHA256)
 	c.chunk(&b.Offset, &b.Total, &b.Data)
 	if c.Reading || b.Missing {
@@ -96,10 +96,10 @@ func (b *BlobChunk) walk(c *coder) {
 	}
 }
 
-func (b *BlobWant) walk(c *coder) {
+func (b *BlobWant) codeFields(c *coder) {
 	c.Texts("items", &b.Items, required)
-	number(c, "offset", &b.Offset, omitempty)
-	number(c, "length", &b.Length, omitempty)
+	codeNumber(c, "offset", &b.Offset, omitempty)
+	codeNumber(c, "length", &b.Length, omitempty)
 
 	if !c.Reading {
 		return
@@ -117,13 +117,13 @@ func (b *BlobWant) walk(c *coder) {
 	}
 }
 
-func (b *LogsChunk) walk(c *coder) {
-	c.id("request", &b.Request)
+func (b *LogsChunk) codeFields(c *coder) {
+	c.uuid("request", &b.Request)
 	c.fileName("file", &b.File)
 	c.chunk(&b.Offset, &b.Total, &b.Data)
 }
 
-func (b *ProbeEvent) walk(c *coder) {
+func (b *ProbeEvent) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.Text("event", &b.Event)
 	c.Opt("handler", &b.Handler)
@@ -131,9 +131,9 @@ func (b *ProbeEvent) walk(c *coder) {
 	c.Opt("value", &b.Value)
 }
 
-func (b *ProbeReport) walk(c *coder) {
+func (b *ProbeReport) codeFields(c *coder) {
 	c.path("path", &b.Path)
-	number(c, "check", &b.Check, optional)
+	codeNumber(c, "check", &b.Check, optional)
 	c.Opt("event", &b.Event)
 	c.Opt("quantity", &b.Quantity)
 	c.Opt("value", &b.Value)
@@ -144,11 +144,11 @@ func (b *ProbeReport) walk(c *coder) {
 
 // chunk codes a piece of a file with its position and the total size. It has at most MaxChunk bytes.
 func (c *coder) chunk(offset, total *int64, data *[]byte) {
-	number(c, "offset", offset, required)
-	number(c, "total", total, required)
+	codeNumber(c, "offset", offset, required)
+	codeNumber(c, "total", total, required)
 
 	if len(*data) > MaxChunk {
-		c.Refuse(errChunk)
+		c.Refuse(errChunkTooLarge)
 		return
 	}
 
@@ -196,4 +196,4 @@ func BadName(name string) string {
 	return ""
 }
 
-var errChunk = fmt.Errorf("a piece of a file has more than %d bytes", MaxChunk)
+var errChunkTooLarge = fmt.Errorf("a piece of a file has more than %d bytes", MaxChunk)

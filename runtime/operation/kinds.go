@@ -62,7 +62,7 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 			v.Set(reflect.ValueOf(given))
 			return given != nil
 		},
-		Write: func(v reflect.Value) string { return writeParameters(v.Interface().(map[string]string)) },
+		Write: func(v reflect.Value) string { return formatParameters(v.Interface().(map[string]string)) },
 	},
 	"element": {
 		Placeholder: "ELEMENT",
@@ -92,7 +92,7 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 
 // formatParameters returns the text form of a command's parameters, or "" if that text would be parsed as different
 // parameters.
-func writeParameters(given map[string]string) string {
+func formatParameters(given map[string]string) string {
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		list = append(list, name+"="+given[name])

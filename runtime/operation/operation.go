@@ -16,10 +16,10 @@ import (
 
 // Table returns the phrase table with which the manager's operations are parsed and formatted.
 var Table = sync.OnceValue(func() *phrase.Table {
-	return phrase.New(Kinds, slices.Concat(forms(), formsOfAgents(), formsOfRollouts(), formsOfRules())...)
+	return phrase.New(Kinds, slices.Concat(basicForms(), agentForms(), rolloutForms(), ruleForms())...)
 })
 
-func forms() []phrase.Form {
+func basicForms() []phrase.Form {
 	return []phrase.Form{
 		{
 			Text:  "deploy all [{Path}]",
@@ -128,7 +128,7 @@ func forms() []phrase.Form {
 	}
 }
 
-func formsOfAgents() []phrase.Form {
+func agentForms() []phrase.Form {
 	return []phrase.Form{
 		{
 			Text:  "recheck machines [of {Handler:word}]",
@@ -157,7 +157,7 @@ func formsOfAgents() []phrase.Form {
 	}
 }
 
-func formsOfRollouts() []phrase.Form {
+func rolloutForms() []phrase.Form {
 	return []phrase.Form{
 		{Text: "restart {Path}", Value: Restart{}, Does: "stop an instance and what runs on it, then start them again"},
 		{Text: "reload {Path}", Value: Reload{}, Does: "bring changed templates and synced files to an instance"},
@@ -176,7 +176,7 @@ func formsOfRollouts() []phrase.Form {
 	}
 }
 
-func formsOfRules() []phrase.Form {
+func ruleForms() []phrase.Form {
 	return []phrase.Form{
 		{Text: "change the commands and rules", Value: SetScripts{}, WriteOnly: true},
 		{Text: "execute {Command}", Value: RunCommand{}, Does: "run a command of the application"},

@@ -112,7 +112,7 @@ func TestEveryOperationIsInTheTable(t *testing.T) {
 	}
 
 	known := map[string]bool{}
-	for _, f := range slices.Concat(forms(), formsOfAgents(), formsOfRollouts(), formsOfRules()) {
+	for _, f := range slices.Concat(basicForms(), agentForms(), rolloutForms(), ruleForms()) {
 		known[reflect.TypeOf(f.Value).Name()] = true
 	}
 

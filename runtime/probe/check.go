@@ -19,7 +19,7 @@ const (
 // Check is a measure.Check with its defaults filled in and its thresholds parsed. Checks can be compared with ==.
 type Check struct {
 	measure.Check
-	raise, clear value // the thresholds that raise and clear the event
+	raise, clear scalar // the thresholds that raise and clear the event
 }
 
 // New returns a Check with defaults filled in. every is the interval for a check that has none. If every is 0, the
@@ -40,8 +40,8 @@ func New(of measure.Check, every time.Duration) Check {
 		c.Timeout = Timeout
 	}
 
-	c.raise = parse(c.Comparison.Value)
-	c.clear = parse(c.Clear.Value)
+	c.raise = parseScalar(c.Comparison.Value)
+	c.clear = parseScalar(c.Clear.Value)
 	return c
 }
 
@@ -52,26 +52,26 @@ func (c *Check) Threshold() (value float64, numeric bool) {
 }
 
 // scalar is a measured value or a threshold. It is a text, and also a number if the text can be parsed as one.
-type value struct {
+type scalar struct {
 	text    string
 	number  float64
 	numeric bool
 	absent  bool // see NoRows
 }
 
-func parse(text string) value {
+func parseScalar(text string) scalar {
 	text = strings.TrimSpace(text)
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsNaN(n) {
-		return value{text: text}
+		return scalar{text: text}
 	}
 
-	return value{text: text, number: n, numeric: true}
+	return scalar{text: text, number: n, numeric: true}
 }
 
 // compare applies a comparison operator. Numbers can be ordered, but texts can only be equal or different (PRB-21).
 // Without an operator, it reports whether the measured value is neither zero, empty nor "false".
-func compare(measured value, operator string, with value) bool {
+func compare(measured scalar, operator string, with scalar) bool {
 	equal := measured.text == with.text
 	if both := measured.numeric && with.numeric; both {
 		equal = measured.number == with.number
@@ -108,7 +108,7 @@ type Measurement struct {
 	Name string
 	// Info is the text that goes with the event.
 	Info  string
-	value value
+	value scalar
 }
 
 // Float returns the value of a measurement that is a number.
@@ -119,7 +119,7 @@ func Number(name string, n float64) Measurement {
 	if math.IsNaN(n) {
 		return Text(name, "NaN")
 	}
-	return Measurement{Name: name, value: value{number: n, numeric: true}}
+	return Measurement{Name: name, value: scalar{number: n, numeric: true}}
 }
 
 // Text returns the measurement of a text, without surrounding quotes. A text that is a number counts as that number.
@@ -128,7 +128,7 @@ func Text(name, text string) Measurement {
 	if len(text) > 1 && text[0] == '"' && text[len(text)-1] == '"' {
 		text = text[1 : len(text)-1]
 	}
-	return Measurement{Name: name, value: parse(text)}
+	return Measurement{Name: name, value: parseScalar(text)}
 }
 
 // Value returns the measured value as a text.

@@ -19,35 +19,35 @@ type Monitor struct {
 	// it would miss a partial secret.
 	Mask func(string) string
 
-	list []monitored // grouped by instance, in the order of the probe file
-	last uint64
+	checks []monitoredCheck // grouped by instance, in the order of the probe file
+	lastID uint64
 }
 
 // monitoredCheck is the state of one check of one instance.
-type monitored struct {
+type monitoredCheck struct {
 	id       uint64 // changes when the check starts anew; 0 while its instance is not started
 	instance string
 	Watch
-	next time.Time
-	busy bool // the last run has not returned
+	nextRun time.Time
+	running bool // the last run has not returned
 	// the state in the last note, without digits
-	said string
+	notedState string
 	// the value in the last note
-	value   string
-	written time.Time
-	last    lastValue
+	notedValue string
+	notedAt    time.Time
+	last       lastValue
 
-	position int       // the index among the checks of its instance
-	begun    time.Time // the start of the last run
-	report   Report    // the last one that was sent
-	reported time.Time
+	position   int       // the index among the checks of its instance
+	startedAt  time.Time // the start of the last run
+	lastReport Report    // the last one that was sent
+	reportedAt time.Time
 }
 
 // lastValue is the last value of a check since its instance was started.
 type lastValue struct {
 	at      time.Time // zero for none
 	value   string
-	holds   bool
+	raised  bool
 	failure i18n.Text // the failure of a later run, if any
 }
 
@@ -61,8 +61,8 @@ type Run struct {
 
 // Start sets the checks of a started instance. Checks that have not changed keep their state.
 func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
-	var old []monitored
-	m.list = slices.DeleteFunc(m.list, func(w monitored) bool {
+	var old []monitoredCheck
+	m.checks = slices.DeleteFunc(m.checks, func(w monitoredCheck) bool {
 		if w.instance == instance {
 			old = append(old, w)
 		}
@@ -70,32 +70,32 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 	})
 
 	for position, c := range checks {
-		w := monitored{instance: instance, Watch: Watch{Check: c}}
-		if i := slices.IndexFunc(old, func(w monitored) bool { return w.Check == c }); i >= 0 {
+		w := monitoredCheck{instance: instance, Watch: Watch{Check: c}}
+		if i := slices.IndexFunc(old, func(w monitoredCheck) bool { return w.Check == c }); i >= 0 {
 			w = old[i]
 			old = slices.Delete(old, i, i+1)
 		}
 
 		if w.id == 0 {
-			m.last++
-			w.id = m.last
-			w.next = now
-			w.busy = false
-			w.said = ""
+			m.lastID++
+			w.id = m.lastID
+			w.nextRun = now
+			w.running = false
+			w.notedState = ""
 			w.last = lastValue{}
-			w.reported = time.Time{}
+			w.reportedAt = time.Time{}
 		}
 
 		w.position = position
-		m.list = append(m.list, w)
+		m.checks = append(m.checks, w)
 	}
 }
 
 // Stop suspends the checks of an instance. An event that was raised on change stays raised until Start replaces its
 // check.
 func (m *Monitor) Stop(instance string) {
-	for i := range m.list {
-		if w := &m.list[i]; w.instance == instance {
+	for i := range m.checks {
+		if w := &m.checks[i]; w.instance == instance {
 			w.Pause()
 			w.id = 0
 		}
@@ -105,38 +105,38 @@ func (m *Monitor) Stop(instance string) {
 // Runs reports whether the check with the given run ID is still current, and its instance is still started.
 func (m *Monitor) Runs(id uint64) bool { return m.find(id) != nil }
 
-func (m *Monitor) find(id uint64) *monitored {
-	i := slices.IndexFunc(m.list, func(w monitored) bool { return w.id == id })
+func (m *Monitor) find(id uint64) *monitoredCheck {
+	i := slices.IndexFunc(m.checks, func(w monitoredCheck) bool { return w.id == id })
 	if i < 0 || id == 0 {
 		return nil
 	}
-	return &m.list[i]
+	return &m.checks[i]
 }
 
 // Due returns the checks that must run now, and marks them as running. next is the time at which to call Due again, or
 // zero if there are no checks. A check whose previous run has not returned is skipped.
 func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
-	for i := range m.list {
-		w := &m.list[i]
+	for i := range m.checks {
+		w := &m.checks[i]
 		if w.id == 0 {
 			continue
 		}
 
-		if !w.next.After(now) {
-			w.next = w.next.Add(w.Check.Every)
-			if !w.next.After(now) {
-				w.next = now.Add(w.Check.Every)
+		if !w.nextRun.After(now) {
+			w.nextRun = w.nextRun.Add(w.Check.Every)
+			if !w.nextRun.After(now) {
+				w.nextRun = now.Add(w.Check.Every)
 			}
 
-			if !w.busy {
-				w.busy = true
-				w.begun = now
+			if !w.running {
+				w.running = true
+				w.startedAt = now
 				runs = append(runs, Run{w.id, w.instance, w.Check})
 			}
 		}
 
-		if next.IsZero() || w.next.Before(next) {
-			next = w.next
+		if next.IsZero() || w.nextRun.Before(next) {
+			next = w.nextRun
 		}
 	}
 
@@ -146,7 +146,7 @@ func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
 // Returned records that a run has returned, so that the next run of the check can begin.
 func (m *Monitor) Returned(id uint64) {
 	if w := m.find(id); w != nil {
-		w.busy = false
+		w.running = false
 	}
 }
 
@@ -176,8 +176,8 @@ const reportInterval = 900 * time.Millisecond
 
 // These are the maximum sizes of the texts in a report, in bytes.
 const (
-	maxValue   = 80
-	maxFailure = 300
+	maxValueBytes   = 80
+	maxFailureBytes = 300
 )
 
 // noteInterval is the minimum time between two notes that differ only in the measured value.
@@ -194,42 +194,42 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	first, ok, err := w.Check.Select(all, err)
 	if err != nil {
 		w.Pause()
-		failure := short(m.masked(err.Error()), maxFailure)
+		failure := truncate(m.maskSecrets(err.Error()), maxFailureBytes)
 		w.last.failure = i18n.Textf("the check failed: %s", failure)
 		r.Failed = true
-		r.Note = w.note(now, w.last.failure.String(), "")
+		r.Note = w.nextNote(now, w.last.failure.String(), "")
 		r.Report = w.newReport(now, "", failure)
 		return r
 	}
 
 	if !ok {
-		r.Note = w.note(now, "no value yet", "")
+		r.Note = w.nextNote(now, "no value yet", "")
 		return r
 	}
 
-	value := m.masked(first.Value())
+	value := m.maskSecrets(first.Value())
 	r.Event, r.Raised = w.Step(now, first)
 	if r.Raised {
-		r.Event.Value, r.Event.Info = value, cmp.Or(m.masked(r.Event.Info), w.Check.describe(value).String())
+		r.Event.Value, r.Event.Info = value, cmp.Or(m.maskSecrets(r.Event.Info), w.Check.describeValue(value).String())
 	}
 
-	w.last = lastValue{at: now, value: value, holds: w.Raised}
-	said := "no event"
+	w.last = lastValue{at: now, value: value, raised: w.Raised}
+	status := "no event"
 	switch {
 	case w.Check.Gauge:
-		said = "measured"
+		status = "measured"
 	case w.Raised:
-		said = "event raised"
+		status = "event raised"
 	case !w.Since.IsZero():
-		said = "no event yet"
+		status = "no event yet"
 	}
 
-	r.Note = w.note(now, said, value)
-	r.Report = w.newReport(now, short(value, maxValue), "")
+	r.Note = w.nextNote(now, status, value)
+	r.Report = w.newReport(now, truncate(value, maxValueBytes), "")
 	return r
 }
 
-func (m *Monitor) masked(text string) string {
+func (m *Monitor) maskSecrets(text string) string {
 	if m.Mask == nil {
 		return text
 	}
@@ -238,7 +238,7 @@ func (m *Monitor) masked(text string) string {
 
 // newReport returns the report for a run, and remembers it as sent. It returns nil if a report with the same outcome
 // was sent less than reportInterval ago.
-func (w *monitored) newReport(now time.Time, value, failure string) *Report {
+func (w *monitoredCheck) newReport(now time.Time, value, failure string) *Report {
 	r := Report{
 		Check:   w.position,
 		Value:   value,
@@ -247,48 +247,48 @@ func (w *monitored) newReport(now time.Time, value, failure string) *Report {
 		Every:   max(w.Check.Every, time.Second),
 	}
 
-	if !w.begun.IsZero() { // a slow check skips runs
-		r.Every = max(r.Every, min(now.Sub(w.begun), w.Check.Timeout))
+	if !w.startedAt.IsZero() { // a slow check skips runs
+		r.Every = max(r.Every, min(now.Sub(w.startedAt), w.Check.Timeout))
 	}
 
-	if now.Sub(w.reported) < reportInterval && r.Holds == w.report.Holds &&
-		(failure == "") == (w.report.Failure == "") {
+	if now.Sub(w.reportedAt) < reportInterval && r.Holds == w.lastReport.Holds &&
+		(failure == "") == (w.lastReport.Failure == "") {
 		return nil
 	}
 
-	w.report = r
-	w.reported = now
+	w.lastReport = r
+	w.reportedAt = now
 	return &r
 }
 
 // nextNote returns a log line about a check, and remembers it as written. It returns "" unless the state has changed,
 // or the value has changed and noteInterval has passed.
-func (w *monitored) note(now time.Time, said, value string) string {
+func (w *monitoredCheck) nextNote(now time.Time, status, value string) string {
 	// Failures that differ only in numbers, such as a time, are the same state.
-	state := strings.Join(strings.FieldsFunc(said, unicode.IsDigit), "")
-	if state == w.said && (value == w.value || now.Sub(w.written) < noteInterval) {
+	state := strings.Join(strings.FieldsFunc(status, unicode.IsDigit), "")
+	if state == w.notedState && (value == w.notedValue || now.Sub(w.notedAt) < noteInterval) {
 		return ""
 	}
 
-	w.said = state
-	w.value = value
-	w.written = now
+	w.notedState = state
+	w.notedValue = value
+	w.notedAt = now
 	c := &w.Check
 	text := c.Handler + " " + c.Event + ": "
 
 	if value != "" {
-		text += c.describe(value).String() + ", " + said
+		text += c.describeValue(value).String() + ", " + status
 		if c.Operator != "" && !w.Raised {
-			text += " (" + condition(c.Condition).String() + ")"
+			text += " (" + describeCondition(c.Condition).String() + ")"
 		}
 		return text
 	}
 
-	return text + said
+	return text + status
 }
 
 // describeCondition returns a text that says when the event is raised.
-func condition(c measure.Condition) i18n.Text {
+func describeCondition(c measure.Condition) i18n.Text {
 	value := c.Value
 	if _, err := strconv.ParseFloat(value, 64); err != nil {
 		value = strconv.Quote(value)
@@ -302,15 +302,15 @@ func condition(c measure.Condition) i18n.Text {
 }
 
 // describeValue returns a text that says what the check has measured.
-func (c *Check) describe(value string) i18n.Text {
+func (c *Check) describeValue(value string) i18n.Text {
 	if value == "" {
 		return i18n.Textf("%s is empty", c.Name)
 	}
-	return i18n.Textf("[[value]]%s is %s", c.Name, short(value, maxValue))
+	return i18n.Textf("[[value]]%s is %s", c.Name, truncate(value, maxValueBytes))
 }
 
 // truncate returns the first line of value, cut to limit bytes, with an ellipsis if anything was dropped.
-func short(value string, limit int) string {
+func truncate(value string, limit int) string {
 	line, _, more := strings.Cut(value, "\n")
 	if len(line) > limit {
 		line = strings.ToValidUTF8(line[:limit], "")

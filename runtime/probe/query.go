@@ -16,9 +16,9 @@ type Reading struct {
 
 // Reading returns the state of a check after it has measured a value.
 func (w *Watch) Reading(value string) Reading {
-	r := Reading{Measured: true, Holds: w.Raised, Reason: w.Check.describe(value)}
+	r := Reading{Measured: true, Holds: w.Raised, Reason: w.Check.describeValue(value)}
 	if w.Check.Operator != "" {
-		r.Reason = i18n.Textf("%s (%s)", r.Reason, condition(w.Check.Condition))
+		r.Reason = i18n.Textf("%s (%s)", r.Reason, describeCondition(w.Check.Condition))
 	}
 	return r
 }
@@ -38,8 +38,8 @@ func Combine(event string, all []Reading) Reading {
 // Query returns what the checks of a started instance have measured for an event during the period within (LC-162).
 func (m *Monitor) Query(now time.Time, instance, event string, within time.Duration) Reading {
 	var all []Reading
-	for i := range m.list {
-		if w := &m.list[i]; w.id != 0 && w.instance == instance && w.Check.Event == event && !w.Check.Gauge {
+	for i := range m.checks {
+		if w := &m.checks[i]; w.id != 0 && w.instance == instance && w.Check.Event == event && !w.Check.Gauge {
 			all = append(all, w.query(now, within))
 		}
 	}
@@ -48,18 +48,18 @@ func (m *Monitor) Query(now time.Time, instance, event string, within time.Durat
 
 // query returns the reading of a check. A good value does not count once a later run has failed, because the instance
 // may have broken since.
-func (w *monitored) query(now time.Time, within time.Duration) Reading {
+func (w *monitoredCheck) query(now time.Time, within time.Duration) Reading {
 	switch last := w.last; {
 	case last.at.IsZero():
 		return Reading{Reason: cmp.Or(last.failure, "the check has given no value yet")}
 	case now.Sub(last.at) > within:
 		stale := i18n.Textf("the check has given no value for %v; it runs every %v", within, w.Check.Every)
 		return Reading{Reason: cmp.Or(last.failure, stale)}
-	case last.failure != "" && !last.holds:
+	case last.failure != "" && !last.raised:
 		return Reading{Reason: last.failure}
 	default:
 		r := w.Reading(last.value)
-		r.Holds = last.holds
+		r.Holds = last.raised
 		return r
 	}
 }

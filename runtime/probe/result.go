@@ -15,7 +15,7 @@ var ErrTimeout = errors.New("timeout")
 const timeoutExit = 124
 
 // NoRows returns the measurement of a query that found nothing. It meets no condition.
-func NoRows() Measurement { return Measurement{Info: "no rows", value: value{absent: true}} }
+func NoRows() Measurement { return Measurement{Info: "no rows", value: scalar{absent: true}} }
 
 // ComparesText reports whether the check compares with a text rather than a number. Such a check also reads the output
 // of a server or program that has failed, because health checks report their state together with an error.
@@ -28,7 +28,7 @@ func (c *Check) AcceptsTooLow() bool {
 }
 
 // canCompare reports whether the check can compare a value (PRB-30).
-func (c *Check) usable(v value) bool {
+func (c *Check) canCompare(v scalar) bool {
 	switch {
 	case v.numeric || v.absent:
 		return !c.Gauge || !math.IsInf(v.number, 0)
@@ -45,13 +45,13 @@ func (c *Check) usable(v value) bool {
 // is nil, the check needs another run to produce its first value.
 func (c *Check) Select(all []Measurement, err error) (m Measurement, ok bool, failure error) {
 	if errors.Is(err, ErrTimeout) {
-		return c.timedOut()
+		return c.timeoutMeasurement()
 	}
 	if err != nil || len(all) == 0 {
 		return m, false, err
 	}
 
-	usable := slices.DeleteFunc(slices.Clone(all), func(m Measurement) bool { return !c.usable(m.value) })
+	usable := slices.DeleteFunc(slices.Clone(all), func(m Measurement) bool { return !c.canCompare(m.value) })
 	m, ok = c.Foremost(usable)
 	if ok {
 		return m, true, nil
@@ -66,7 +66,7 @@ func (c *Check) Select(all []Measurement, err error) (m Measurement, ok bool, fa
 
 // timeoutMeasurement returns the measurement that a timeout implies for the quantity of the check, or an error if it
 // implies none (PRB-31).
-func (c *Check) timedOut() (m Measurement, ok bool, failure error) {
+func (c *Check) timeoutMeasurement() (m Measurement, ok bool, failure error) {
 	failure = fmt.Errorf("%w after %v", ErrTimeout, c.Timeout)
 
 	switch c.Handler + " " + c.Name {

@@ -83,7 +83,7 @@ func TestSecretsAreMaskedBeforeTextsAreCut(t *testing.T) {
 	for id := range uint64(2) {
 		r := m.Measured(now, id+1, []Measurement{Text("", secret+strings.Repeat("x", 1000))}, nil)
 		text := fmt.Sprint(r, *r.Report, m.Query(now, "/a", "e", second))
-		if strings.Contains(text, "hidden") || len(r.Report.Value+r.Report.Failure) > maxFailure+len("…") {
+		if strings.Contains(text, "hidden") || len(r.Report.Value+r.Report.Failure) > maxFailureBytes+len("…") {
 			t.Error(text)
 		}
 	}

@@ -26,14 +26,14 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 		return e, false
 	}
 
-	if !w.Check.usable(m.value) {
+	if !w.Check.canCompare(m.value) {
 		w.Pause()
 		return e, false
 	}
 
 	before := w.Raised
 
-	if !w.holds(m.value) {
+	if !w.conditionMet(m.value) {
 		w.Since = time.Time{}
 		w.Raised = false
 		if before && w.Check.OnChange {
@@ -61,7 +61,7 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 
 // conditionMet reports whether the condition is true for a value. Once the event is raised, the condition stays true
 // until the value crosses the threshold that clears it.
-func (w *Watch) holds(v value) bool {
+func (w *Watch) conditionMet(v scalar) bool {
 	if v.absent {
 		return false
 	}

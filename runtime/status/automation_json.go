@@ -28,7 +28,7 @@ func (r RuleStatus) MarshalJSON() ([]byte, error) {
 	if r.AskTexts == nil {
 		r.AskTexts = mapValues(r.Asks, i18n.Raw)
 	}
-	return marshal(ruleJSON(r))
+	return marshalUnescaped(ruleJSON(r))
 }
 
 // UnmarshalJSON decodes the status, and fills in the English fields.
@@ -47,7 +47,7 @@ func (r RuleStatus) Completed() RuleStatus {
 // MarshalJSON encodes the result. It falls back to Reason if ReasonText is not set.
 func (r Result) MarshalJSON() ([]byte, error) {
 	r.ReasonText = r.ReasonWords()
-	return marshal(resultJSON(r))
+	return marshalUnescaped(resultJSON(r))
 }
 
 // UnmarshalJSON decodes the result, and fills in the English Reason.
@@ -71,7 +71,7 @@ func mapValues[From, To any](from map[string]From, convert func(From) To) map[st
 }
 
 // marshalUnescaped encodes value without escaping HTML, which leaves that decision to the caller's encoder.
-func marshal(value any) ([]byte, error) {
+func marshalUnescaped(value any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)

@@ -29,7 +29,7 @@ func (r RolloutStatus) Completed() RolloutStatus {
 	r.Reason, r.Stage, r.NoReturn = r.ReasonText.String(), r.StageText.String(), r.NoReturnText.String()
 	r.Stages = i18n.Strings(r.StageTexts)
 	if r.Cause.Kind == "" && r.Reason != "" {
-		r.Cause = olderCause(r.Reason, r.Stage)
+		r.Cause = inferCause(r.Reason, r.Stage)
 	}
 
 	return r
@@ -50,7 +50,7 @@ func (r RolloutStatus) withTexts() RolloutStatus {
 
 // inferCause derives the cause from the reason text of an older manager or store, which has no causes. The literals in
 // it must never change.
-func olderCause(reason, stage string) RolloutCause {
+func inferCause(reason, stage string) RolloutCause {
 	if reason == "on request" {
 		return RolloutCause{Kind: CauseRequest}
 	}
@@ -73,10 +73,10 @@ func olderCause(reason, stage string) RolloutCause {
 func OlderAction(kind, text string) Action {
 	switch {
 	case kind == "operation":
-		return olderOperation(text)
+		return inferOperationAction(text)
 	case kind == "refusal":
 		request, reason, found := strings.Cut(text, ": ")
-		if a := olderOperation(request); found && a.Verb == VerbRequest {
+		if a := inferOperationAction(request); found && a.Verb == VerbRequest {
 			a.Reason = i18n.Raw(reason)
 			return a
 		}
@@ -94,7 +94,7 @@ var olderVerbs = map[string]Verb{
 	"add ": VerbAdd, "remove ": VerbRemove,
 }
 
-func olderOperation(text string) Action {
+func inferOperationAction(text string) Action {
 	for prefix, verb := range olderVerbs { // any order: at most one fits
 		if path, found := strings.CutPrefix(text, prefix); found {
 			return Action{Verb: verb, Path: path}
