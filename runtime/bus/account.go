@@ -2,8 +2,8 @@ package bus
 
 import "context"
 
-// Account is a broker account with its permissions: anchored regular expressions for the names of queues and
-// exchanges.
+// Account is a broker account with its permissions. Configure, Write and Read are anchored regular expressions for the
+// names of queues and exchanges.
 type Account struct {
 	Name, Password         string
 	Configure, Write, Read string
@@ -22,8 +22,8 @@ type Accounts interface {
 // TunnelAddress is where an agent reaches its broker through the SSH connection of its manager.
 const TunnelAddress = "127.0.0.1:28567"
 
-// Settings says how to connect to a broker. Agents get them in their user data (MS-43). Password and Key must not be
-// printed.
+// Settings describes how to connect to a broker. Agents receive the settings in their user data (MS-43). Password and
+// Key must not be printed.
 type Settings struct {
 	Addresses  []string // host:port, tried in random order
 	VHost      string   // virtual host; "" for "/"
@@ -31,11 +31,11 @@ type Settings struct {
 	Password   string
 	TLS        bool
 	CA         string // PEM; "" for the system's certificate authorities
-	ServerName string // expected in the certificate; "" for the host of the address
+	ServerName string // the name expected in the certificate; "" for the host of the address
 	Cert, Key  string // PEM of the client certificate; "" for none
 	// Insecure accepts any certificate of the server. The client then shows a warning.
 	Insecure bool
-	// Quorum requests quorum queues (MS-70), which RabbitMQ has. The embedded broker and single-node simulations use
-	// classic ones.
+	// Quorum requests quorum queues (MS-70), which RabbitMQ supports. The embedded broker and single-node simulations
+	// use classic queues.
 	Quorum bool
 }

@@ -1,7 +1,8 @@
 // Package bus defines the interface with which clients use the message broker.
 //
-// Messages are values of package message, which also defines their targets. Implementations are bus/amqp (for
-// RabbitMQ and the embedded broker) and bus/local (inside one process). All of them pass the tests of bus/bustest.
+// Messages are values of package message, which also defines their targets. The implementations are bus/amqp, for
+// RabbitMQ and the embedded broker, and bus/bustest/local, which works inside one process. Both pass the tests of
+// bus/bustest.
 package bus
 
 import (
@@ -15,7 +16,7 @@ import (
 // Identity identifies a client. It determines the queue that the client owns.
 type Identity struct {
 	Domain string // "default" when empty
-	App    string // of an agent; "" for the manager
+	App    string // the application of an agent; "" for the manager
 	Scope  string // path of an agent's scoped instance; "" for the manager
 }
 
@@ -37,11 +38,11 @@ type Bus interface {
 	// confirms them (MS-72). Publish never waits for the broker. It returns ErrFull if the outbox is full, or a
 	// *message.Error if the message is invalid.
 	Publish(to message.Target, msg *message.Envelope) error
-	// Bind subscribes the client's queue to a target, now and after each reconnection. Calls are counted: the
-	// subscription ends after as many calls of Unbind (MS-11). Subscriptions and messages keep the order of the calls
-	// (MS-24).
+	// Bind subscribes the client's queue to a target, now and after each reconnection. Calls are counted, so the
+	// subscription lasts until Unbind has been called equally often (MS-11). Subscriptions and messages keep the order
+	// of the calls (MS-24).
 	Bind(to message.Target)
-	// Unbind ends one Bind. An additional call has no effect.
+	// Unbind undoes one call of Bind. A surplus call has no effect.
 	Unbind(to message.Target)
 	// DeleteAgent deletes the queue of an agent whose machine is gone, DeleteApplication the exchange of an
 	// application. Both succeed if it does not exist. They wait for the broker as long as ctx allows.
@@ -49,13 +50,13 @@ type Bus interface {
 	DeleteApplication(ctx context.Context, app string) error
 	// State returns the state of the connection with the last problem.
 	State() State
-	// Close sends the messages in the outbox as long as ctx allows, then ends. The Listener is not called after it
-	// returns.
+	// Close sends the messages in the outbox for as long as ctx allows, and then closes the connection. The Listener is
+	// not called after Close has returned.
 	Close(ctx context.Context) error
 }
 
-// Opener opens a client for an identity. It returns immediately; the listener is informed about the connection. An
-// error means wrong settings.
+// Opener opens a client for an identity. It returns immediately, and the listener is notified once the client is
+// connected. An error means that the settings are invalid.
 type Opener func(Identity, Listener) (Bus, error)
 
 // Listener receives the events of a bus. One goroutine of the bus calls all methods, one after another. They may
@@ -87,7 +88,7 @@ type Listener interface {
 type Delivery struct {
 	Msg *message.Envelope
 	Raw []byte // encoded message, for a journal; must not be changed
-	// Again says that the broker has delivered the message before, so the receiver may know it.
+	// Again is set if the broker has delivered the message before, so the receiver may already have handled it.
 	Again bool
 	// Ack acknowledges the message once the receiver has stored it. It may be called once, from any goroutine.
 	Ack func()
@@ -112,10 +113,10 @@ var statusNames = [...]i18n.Text{
 	"[[broker]]waiting to try again", "[[broker]]failing", "[[broker]]closed",
 }
 
-// String returns the status for users.
+// String returns the name of the status in English.
 func (s Status) String() string { return s.Label().String() }
 
-// Label returns the status for users.
+// Label returns the translatable name of the status.
 func (s Status) Label() i18n.Text { return statusNames[s] }
 
 // State describes a connection for users.
@@ -132,7 +133,7 @@ type State struct {
 var (
 	ErrFull   = errors.New("the outbox is full")
 	ErrClosed = errors.New("the bus is closed")
-	// ErrConflict is passed to Listener.Failed when another client with the same identity receives the messages. This
-	// client waits to take over.
+	// ErrConflict is passed to Listener.Failed if another client with the same identity is receiving the messages. This
+	// client then waits to take over.
 	ErrConflict = errors.New("another client has the same identity")
 )

@@ -35,7 +35,7 @@ func AgentAccount(domain, app, scope string) Account {
 	}
 }
 
-// broadcasts matches the routing keys that every agent of an application may bind.
+// broadcastKeys matches the routing keys that every agent of an application may bind.
 const broadcasts = `^(import|export)\..*$`
 
 // ManagerAccount returns the account of the manager of a domain, without its password. It has all permissions for the
@@ -53,7 +53,7 @@ func named(domain string) string {
 	return domain
 }
 
-// anyOf returns an expression that matches exactly the given names.
+// exactMatchPattern returns a regular expression that matches exactly the given names.
 func anyOf(names ...string) string {
 	quoted := make([]string, len(names))
 	for i, name := range names {

@@ -21,7 +21,7 @@ func (e *Subscriptions) Bind(b Bus, to message.Target) {
 	b.Bind(to)
 }
 
-// Unbind ends the subscription to a target, if there is one.
+// Unbind cancels the subscription to a target, if there is one.
 func (e *Subscriptions) Unbind(b Bus, to message.Target) {
 	if e.open[to] {
 		delete(e.open, to)

@@ -17,10 +17,11 @@ import (
 // To opens the new transport beside the old one, tests it, then publishes through it. Messages are received from both
 // until Settle closes the old one, or Back returns to it.
 //
-// What a sender published on the old transport is delivered before what it publishes on the new one. For this, a
-// delivery of the new transport waits until a marker returns that was sent through the old one after the delivery
-// arrived. Messages that the old transport has not confirmed are published again; receivers recognise them by their
-// ids (MS-60).
+// Everything that a sender published on the old transport is delivered before anything that it publishes on the new
+// one. To ensure this, a delivery of the new transport is held back until a marker has made the round trip through the
+// old transport. A marker is a message that the client sends to itself, in this case after the delivery arrived.
+// Messages that the old transport has not confirmed are published again, and receivers recognise them by their ids
+// (MS-60).
 type Switch struct {
 	id       Identity
 	listener Listener
@@ -28,14 +29,14 @@ type Switch struct {
 	telling sync.Mutex // held while the listener is called; locked before mu
 
 	mu         sync.Mutex
-	transports []*transport // one, or the old one before the new one
-	cur        *transport   // the one that publishes
+	transports []*transport // one transport, or the old one followed by the new one
+	cur        *transport   // the transport that publishes
 	counts     map[message.Target]int
 	closed     bool
 	busy       bool       // a switch is in progress
-	held       []Delivery // deliveries of the newer transport that wait, in order
-	marked     int        // how many of them the current marker releases; 0 when there is none
-	marker     string     // its id
+	held       []Delivery // the deliveries of the newer transport that are held back, in order
+	marked     int        // how many held deliveries the pending marker releases; 0 if there is none
+	marker     string     // the id of the pending marker
 	epoch      string
 	ids        message.IDs
 	seq        uint64
@@ -43,18 +44,18 @@ type Switch struct {
 
 // Errors of a Switch.
 var (
-	// ErrSwitched is the reason of a Listener.Lost that is followed immediately by Connected, because messages use
-	// another transport now.
+	// ErrSwitched is the reason for a Listener.Lost that is immediately followed by Connected, because messages now use
+	// another transport.
 	ErrSwitched = errors.New("messages now use another broker")
 	ErrBusy     = errors.New("another switch of the broker is in progress")
 )
 
-// transport is one transport of a Switch, and its Listener.
+// transport is one connection of a Switch to a broker. It is also the Listener of that connection.
 type transport struct {
 	s    *Switch
 	bus  Bus
 	up   chan struct{} // closed at the first Connected
-	bad  chan error    // the first Failed
+	bad  chan error    // receives the error of the first Failed
 	once sync.Once
 
 	// Guarded by the Switch's mu.
@@ -62,7 +63,7 @@ type transport struct {
 	order   uint64
 	pending map[*message.Envelope][]sending // published and not confirmed
 	drained chan struct{}                   // closed when pending becomes empty; nil when no call waits
-	proof   map[string]chan struct{}        // markers whose return a call waits for
+	proof   map[string]chan struct{}        // by marker id, the channels that are closed when the marker comes back
 }
 
 type sending struct {
@@ -71,7 +72,7 @@ type sending struct {
 	msg   *message.Envelope
 }
 
-// NewSwitch opens the first transport. An error means wrong settings.
+// NewSwitch opens the first transport. An error means that the settings are invalid.
 func NewSwitch(open Opener, id Identity, l Listener) (*Switch, error) {
 	s := &Switch{id: id, listener: l, counts: map[message.Target]int{}, epoch: rand.Text()}
 	s.ids = message.NewIDs(s.epoch, 0)
@@ -91,7 +92,8 @@ func NewSwitch(open Opener, id Identity, l Listener) (*Switch, error) {
 	return s, nil
 }
 
-// open adds a transport. Its events wait until it is in the list.
+// addTransport opens a transport with the current bindings, and appends it to the list. Its events are blocked until it
+// is in the list.
 func (s *Switch) open(open Opener) (*transport, error) {
 	g := &transport{
 		s:       s,
@@ -119,9 +121,9 @@ func (s *Switch) open(open Opener) (*transport, error) {
 	return g, nil
 }
 
-// To switches to another transport. After an error nothing has changed: the new transport could not be opened, or a
-// test message did not return through it before ctx ended. Call Settle later to close the old transport. The listener
-// may call only Publish, Bind, Unbind and State.
+// To switches to another transport. It fails, and changes nothing, if the new transport cannot be opened, or if a test
+// message does not come back through it before ctx is cancelled. Call Settle later to close the old transport. The
+// listener may only call Publish, Bind, Unbind and State.
 func (s *Switch) To(ctx context.Context, open Opener) error {
 	s.mu.Lock()
 
@@ -161,7 +163,7 @@ func (s *Switch) To(ctx context.Context, open Opener) error {
 	return nil
 }
 
-// prove waits until the transport is connected and has delivered a test message.
+// verify waits until the transport is connected and has delivered a test message.
 func (g *transport) prove(ctx context.Context) error {
 	select {
 	case <-g.up:
@@ -181,7 +183,7 @@ func (g *transport) prove(ctx context.Context) error {
 	}
 }
 
-// trip sends a marker to this client. The channel is closed when it returns.
+// roundTrip sends a marker through the transport. The returned channel is closed when the marker comes back.
 func (g *transport) trip() <-chan struct{} {
 	g.s.mu.Lock()
 	defer g.s.mu.Unlock()
@@ -194,7 +196,7 @@ func (g *transport) trip() <-chan struct{} {
 	return back
 }
 
-// mark publishes a marker to this client. mu is held.
+// publishMarker publishes a marker to this client, and returns its id. The caller must hold mu.
 func (g *transport) mark() (id string, ok bool) {
 	s := g.s
 	s.seq++
@@ -222,6 +224,7 @@ func (g *transport) mark() (id string, ok bool) {
 // twice.
 const confirmTimeout = 2 * time.Second
 
+// awaitConfirmations waits up to confirmTimeout until the transport has confirmed all of its messages.
 func (g *transport) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
@@ -242,7 +245,8 @@ func (g *transport) drain(ctx context.Context) {
 	}
 }
 
-// swap makes a transport the publishing one. It first publishes again what the other one did not confirm, in order.
+// makeCurrent makes next the publishing transport, and tells the listener with Lost and Connected. It first publishes
+// again, in order, the messages that the previous transport has not confirmed.
 func (s *Switch) swap(next *transport) error {
 	s.telling.Lock()
 	defer s.telling.Unlock()
@@ -271,7 +275,7 @@ func (s *Switch) swap(next *transport) error {
 	return nil
 }
 
-// unconfirmed returns the unconfirmed messages in order of publication. mu is held.
+// unconfirmed returns the unconfirmed messages in the order of publication. The caller must hold mu.
 func (g *transport) unconfirmed() []sending {
 	byOrder := map[uint64]sending{}
 	var orders []uint64
@@ -291,7 +295,7 @@ func (g *transport) unconfirmed() []sending {
 	return list
 }
 
-// publish publishes a message and records it until it is confirmed. mu is held.
+// publish publishes a message, and records it until it is confirmed. The caller must hold mu.
 func (g *transport) publish(to message.Target, msg *message.Envelope) error {
 	if err := g.bus.Publish(to, msg); err != nil {
 		return err
@@ -302,7 +306,7 @@ func (g *transport) publish(to message.Target, msg *message.Envelope) error {
 	return nil
 }
 
-// drop closes a transport that is not needed. Its waiting deliveries stay in its queue.
+// discardTransport removes and closes a transport that is not needed. Its held deliveries stay in the broker's queue.
 func (s *Switch) drop(ctx context.Context, g *transport) {
 	s.telling.Lock()
 	s.mu.Lock()
@@ -316,10 +320,10 @@ func (s *Switch) drop(ctx context.Context, g *transport) {
 	s.mu.Unlock()
 	s.telling.Unlock()
 
-	_ = g.bus.Close(ctx) // it contains nothing of value
+	_ = g.bus.Close(ctx) // the transport has no messages worth keeping
 }
 
-// remove removes a transport from the list. mu is held.
+// removeTransport removes a transport from the list. The caller must hold mu.
 func (s *Switch) remove(g *transport) {
 	for i := range s.transports {
 		if s.transports[i] == g {
@@ -329,8 +333,8 @@ func (s *Switch) remove(g *transport) {
 	}
 }
 
-// Settle closes the transport that is no longer used. It delivers the messages that this one has received first, as
-// long as ctx allows.
+// Settle closes the transport that is no longer used. For as long as ctx allows, it first delivers the messages that
+// this transport has received.
 func (s *Switch) Settle(ctx context.Context) error {
 	s.mu.Lock()
 	if len(s.transports) < 2 || s.busy {

@@ -6,9 +6,9 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// PublishEverywhere publishes a message through both transports during a switch (MS-90). So other clients are
-// informed of the new broker, whichever broker they use. They recognise the second copy by its id. Without a switch
-// it works like Publish.
+// PublishEverywhere publishes a message through both transports during a switch (MS-90), so that other clients learn of
+// the new broker whichever broker they use. They recognise the second copy by its id. Outside of a switch, it works
+// like Publish.
 func (s *Switch) PublishEverywhere(to message.Target, msg *message.Envelope) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

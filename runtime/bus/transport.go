@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Publish implements Bus.
+// Publish publishes a message through the current transport.
 func (s *Switch) Publish(to message.Target, msg *message.Envelope) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -20,7 +20,7 @@ func (s *Switch) Publish(to message.Target, msg *message.Envelope) error {
 	return s.cur.publish(to, msg)
 }
 
-// Bind implements Bus.
+// Bind counts a subscription to a target. The first one binds the target on all transports.
 func (s *Switch) Bind(to message.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -35,7 +35,7 @@ func (s *Switch) Bind(to message.Target) {
 	}
 }
 
-// Unbind implements Bus.
+// Unbind undoes one Bind. The last one unbinds the target on all transports.
 func (s *Switch) Unbind(to message.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,17 +51,17 @@ func (s *Switch) Unbind(to message.Target) {
 	}
 }
 
-// DeleteAgent implements Bus, on both transports while there are two.
+// DeleteAgent deletes the queue of an agent, on both transports during a switch.
 func (s *Switch) DeleteAgent(ctx context.Context, app, scope string) error {
 	return s.each(func(b Bus) error { return b.DeleteAgent(ctx, app, scope) })
 }
 
-// DeleteApplication implements Bus, on both transports while there are two.
+// DeleteApplication deletes the exchange of an application, on both transports during a switch.
 func (s *Switch) DeleteApplication(ctx context.Context, app string) error {
 	return s.each(func(b Bus) error { return b.DeleteApplication(ctx, app) })
 }
 
-// each calls do for the current transport, and for the other one if it is connected.
+// forEachBus calls do for the current transport, and for the other one if it is connected.
 func (s *Switch) each(do func(Bus) error) error {
 	s.mu.Lock()
 	cur := s.cur.bus
@@ -82,14 +82,14 @@ func (s *Switch) each(do func(Bus) error) error {
 	return err
 }
 
-// State implements Bus. It returns the state of the current transport.
+// State returns the state of the current transport.
 func (s *Switch) State() State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.cur.bus.State()
 }
 
-// Close implements Bus.
+// Close closes all transports, and returns the error of the current one.
 func (s *Switch) Close(ctx context.Context) error {
 	s.mu.Lock()
 	s.closed = true
@@ -107,7 +107,7 @@ func (s *Switch) Close(ctx context.Context) error {
 	return err
 }
 
-// notify calls the listener for a transport if when returns true.
+// notify runs when under mu, and then passes the Switch's listener to call if when returned true.
 func (g *transport) notify(when func() bool, call func(Listener)) {
 	s := g.s
 
@@ -125,7 +125,7 @@ func (g *transport) notify(when func() bool, call func(Listener)) {
 
 func (g *transport) current() bool { return g.s.cur == g }
 
-// Connected implements Listener.
+// Connected marks the transport as ready. The listener is only told if this is the current transport.
 func (g *transport) Connected() {
 	g.notify(func() bool {
 		g.ready = true
@@ -134,7 +134,8 @@ func (g *transport) Connected() {
 	g.once.Do(func() { close(g.up) })
 }
 
-// Lost implements Listener. Waiting deliveries are released, because a lost transport cannot return a marker.
+// Lost marks the transport as not ready, and tells the listener if it is the current one. If it is the older transport,
+// the held deliveries are released, because it can no longer return a marker.
 func (g *transport) Lost(reason error) {
 	g.notify(func() bool {
 		g.ready = false
@@ -149,20 +150,20 @@ func (g *transport) Lost(reason error) {
 	}
 }
 
-// older reports whether a transport is the first of two.
+// isOlder reports whether g is the first of two transports.
 func (s *Switch) older(g *transport) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.transports) > 1 && s.transports[0] == g
 }
 
-// Confirmed implements Listener. If a message was moved to another transport, only the confirmation of that one
-// counts.
+// Confirmed passes a confirmation on to the listener. If the message was moved to another transport, only the
+// confirmation of that transport counts.
 func (g *transport) Confirmed(msg *message.Envelope) {
 	g.notify(func() bool { return g.answered(msg) }, func(l Listener) { l.Confirmed(msg) })
 }
 
-// answered removes a message from pending. mu is held.
+// removePending removes a message from pending, and returns true if it was there. The caller must hold mu.
 func (g *transport) answered(msg *message.Envelope) bool {
 	list := g.pending[msg]
 	switch len(list) {
@@ -182,7 +183,8 @@ func (g *transport) answered(msg *message.Envelope) bool {
 	return true
 }
 
-// Returned implements Listener. A message of the manager is no longer pending.
+// Returned tells the listener that a pending message found no queue. A message of the manager then stops being pending,
+// whereas an agent sends it again.
 func (g *transport) Returned(to message.Target, msg *message.Envelope) {
 	g.notify(func() bool {
 		if g.s.id.Manager() {
@@ -192,12 +194,12 @@ func (g *transport) Returned(to message.Target, msg *message.Envelope) {
 	}, func(l Listener) { l.Returned(to, msg) })
 }
 
-// Blocked implements Listener.
+// Blocked tells the listener about a block if this is the current transport.
 func (g *transport) Blocked(reason string) {
 	g.notify(g.current, func(l Listener) { l.Blocked(reason) })
 }
 
-// Failed implements Listener.
+// Failed records the error for a switch that is in progress, and tells the listener if this is the current transport.
 func (g *transport) Failed(err error) {
 	select {
 	case g.bad <- err:
@@ -206,7 +208,8 @@ func (g *transport) Failed(err error) {
 	g.notify(func() bool { return g.current() || g.s.cur == nil }, func(l Listener) { l.Failed(err) })
 }
 
-// Delivered implements Listener. It consumes markers. Deliveries of the newer transport wait for the older one.
+// Delivered passes a message to the listener. It consumes markers itself, and holds back the deliveries of the newer
+// transport until the older one has caught up.
 func (g *transport) Delivered(d Delivery) {
 	s := g.s
 
@@ -256,8 +259,9 @@ func (g *transport) isMarker(d Delivery) bool {
 	return ok && d.Msg.From.Epoch == g.s.epoch && ping.Nonce == g.s.epoch
 }
 
-// wait sends a marker through the older transport for the waiting deliveries, unless one is on its way. It returns
-// how many deliveries need not wait, which are all if no marker can be sent. mu is held.
+// ensureMarker sends a marker through the older transport for the held deliveries, unless one is already on its way. It
+// returns the number of deliveries that need not wait, which is all of them if no marker can be sent, and 0 otherwise.
+// The caller must hold mu.
 func (s *Switch) wait() (free int) {
 	if s.marked > 0 || len(s.held) == 0 {
 		return 0
@@ -274,7 +278,8 @@ func (s *Switch) wait() (free int) {
 	return len(s.held)
 }
 
-// release delivers the first n waiting deliveries, or all when n is negative. telling is held.
+// releaseHeld delivers the first n held deliveries, or all of them if n is negative, and sends a marker for the rest.
+// The caller must hold listenerMu.
 func (s *Switch) release(n int) {
 	s.mu.Lock()
 	if n < 0 || n > len(s.held) {

@@ -73,7 +73,7 @@ func ParseURL(text string) (Settings, error) {
 	return s, nil
 }
 
-// split splits what follows the scheme into the user with @, the hosts, and the rest.
+// splitAuthority splits the text after the scheme into the user information including the @, the hosts, and the rest.
 func split(text string) (head, hosts, tail string) {
 	authority := text
 	if end := strings.IndexAny(text, "/?#"); end >= 0 {
@@ -85,6 +85,7 @@ func split(text string) (head, hosts, tail string) {
 	return authority[:at], authority[at:], tail
 }
 
+// withPort returns host as host:port, adding the default port for AMQP or AMQPS if it has none.
 func withPort(host string, secure bool) (string, error) {
 	port := "5672"
 	if secure {
@@ -113,6 +114,7 @@ func withPort(host string, secure bool) (string, error) {
 	return net.JoinHostPort(name, port), nil
 }
 
+// applyParameters sets the fields that the query parameters of a broker URL specify.
 func (s *Settings) parameters(query url.Values) error {
 	for name, values := range query {
 		value := values[0]
@@ -154,6 +156,7 @@ func (s *Settings) parameters(query url.Values) error {
 	return nil
 }
 
+// pemField returns the field that holds the PEM text for a URL parameter.
 func (s *Settings) pem(name string) *string {
 	switch name {
 	case paramCA:
@@ -211,7 +214,7 @@ func (s Settings) String() string {
 	return strings.Replace(text, ":@", "@", 1)
 }
 
-// LogValue implements slog.LogValuer, so that no secret is logged.
+// LogValue returns the URL without secrets, so that slog never logs them.
 func (s Settings) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
 // Equal reports whether two settings mean the same broker and account, so that no new connection is needed (MS-41).

@@ -6,8 +6,8 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
-// acker acknowledges deliveries. It combines several acknowledgements into one frame. The functions of track never
-// wait for the network.
+// acker acknowledges deliveries in the background, and combines several acknowledgements into one frame. The functions
+// that track returns never wait for the network.
 type acker struct {
 	ch   acknowledger
 	wake chan struct{}
@@ -15,11 +15,11 @@ type acker struct {
 	sending sync.Mutex // one flush at a time, because acknowledged tags must increase
 
 	mu   sync.Mutex
-	out  []ack // deliveries from tag base on
+	out  []ack // the states of the deliveries, starting at the tag base
 	base uint64
 }
 
-// acknowledger is the consuming channel.
+// acknowledger is the part of the consuming channel that acker uses.
 type acknowledger interface {
 	Ack(tag uint64, multiple bool) error
 }
@@ -29,9 +29,9 @@ var _ acknowledger = (*amqp.Channel)(nil)
 type ack uint8
 
 const (
-	pending ack = iota // delivered
-	done               // to be acknowledged
-	told               // acknowledged before an older one
+	pending ack = iota // delivered, but not handled yet
+	done               // handled, and waiting to be acknowledged
+	told               // already acknowledged, ahead of an older delivery
 )
 
 func newAcker(ch acknowledger) *acker {
@@ -50,6 +50,7 @@ func (a *acker) track(tag uint64) func() {
 	return func() { a.ack(tag) }
 }
 
+// ack marks a delivery as handled, and wakes the goroutine that sends the acknowledgements.
 func (a *acker) ack(tag uint64) {
 	a.mu.Lock()
 	if tag >= a.base && a.out[tag-a.base] == pending {
@@ -63,6 +64,7 @@ func (a *acker) ack(tag uint64) {
 	}
 }
 
+// run sends the acknowledgements whenever it is woken, until quit is closed.
 func (a *acker) run(quit <-chan struct{}) {
 	for {
 		select {
@@ -90,8 +92,8 @@ func (a *acker) flush() {
 	}
 }
 
-// take returns the last tag up to which all deliveries are done (0 for none), and the tags of later ones that are
-// done.
+// takeHandled removes the handled deliveries from the pending list. It returns the highest tag up to which all
+// deliveries are handled, or 0 if there is none, and the later tags that must be acknowledged individually.
 func (a *acker) take() (upTo uint64, alone []uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

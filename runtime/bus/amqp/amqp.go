@@ -33,14 +33,15 @@ type Config struct {
 	Heartbeat, DialTimeout time.Duration
 	// Retry is the pause before an agent repeats a message that found no queue; 10 s by default (MS-72).
 	Retry time.Duration
-	// Conflict is how long another consumer of the queue is assumed to be an old connection of this client that the
+	// Conflict is how long another consumer of the queue is assumed to be a previous connection of this client that the
 	// broker has not closed yet. The default is 25 s for a client that was connected before, and 3 s for a new one.
 	Conflict time.Duration
 	// VerifySender rejects messages whose sender does not match the broker account that published them (MS-72). They
 	// become dead letters. An agent with its own AgentAccount always verifies, because then all agents have their own
 	// accounts.
 	VerifySender bool
-	Pace         reconnect.Backoff
+	// Pace sets the pauses between connection attempts.
+	Pace reconnect.Backoff
 	// Connect opens a TCP connection; by default with a net.Dialer.
 	Connect func(ctx context.Context, network, address string) (net.Conn, error)
 	// Chance returns random numbers in [0, 1); by default from the global source.
@@ -48,14 +49,16 @@ type Config struct {
 	Log    *slog.Logger // nil disables logging
 }
 
-// tunnelPause is the longest pause between two attempts to connect to a tunnel. They never leave the machine while the
-// manager is away, and a user waits for the first one after its return.
+// maxTunnelBackoff is the longest pause between two attempts to connect through a tunnel. It is short because these
+// attempts never leave the machine while the manager is away, and a user is waiting for the first attempt after the
+// manager returns.
 const tunnelPause = 2 * time.Second
 
 // Client is a bus.Bus over AMQP.
 type Client = reconnect.Client
 
-// Open starts a client. It returns immediately, with or without a reachable broker. An error means wrong settings.
+// Open starts a client. It returns immediately, whether or not the broker is reachable. An error means that the
+// settings are invalid.
 func Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, error) {
 	d, err := newDialer(cfg, id)
 	if err != nil {
@@ -86,7 +89,7 @@ func Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, error) {
 	}, d.id, l, d.dial)
 }
 
-// Opener returns Open as a bus.Opener.
+// Opener returns a bus.Opener that calls Open with cfg.
 func Opener(cfg Config) bus.Opener {
 	return func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 		c, err := Open(cfg, id, l)
@@ -140,6 +143,7 @@ func newDialer(cfg Config, id bus.Identity) (*dialer, error) {
 	return d, err
 }
 
+// orDefault returns given if it is positive, and fallback otherwise.
 func or(given, other time.Duration) time.Duration {
 	if given <= 0 {
 		return other

@@ -24,29 +24,29 @@ import (
 type connection struct {
 	d         *dialer
 	handler   reconnect.ConnHandler
-	conn      *amqp.Connection // of out
-	consuming *amqp.Connection // of in
+	conn      *amqp.Connection // the connection of publishCh
+	consuming *amqp.Connection // the connection of consumeCh
 	raw       [2]net.Conn      // the TCP connections below them
 
 	out        *amqp.Channel
 	in         *amqp.Channel
-	closed     chan struct{} // closed when the reason for the end of a channel or connection is known
+	closed     chan struct{} // closed once the reason for the loss of a channel or connection is known
 	deliveries <-chan amqp.Delivery
-	first      *amqp.Delivery // delivered during the configuration
+	first      *amqp.Delivery // a delivery that arrived during Configure
 	acks       *acker
 	quit       chan struct{} // closed when the connection ends
 	end, known sync.Once
 	running    sync.WaitGroup
 
-	apps   map[string]bool // exchanges of applications that are declared
-	routes map[route]names // cache
+	apps   map[string]bool // the application exchanges that are already declared
+	routes map[route]names // the cache of route
 }
 
 type route = message.Target
 
 type names struct{ exchange, key string }
 
-// open opens the channels and starts to watch them.
+// openChannels opens the channels and starts to watch them.
 func (l *connection) open() error {
 	var err error
 	l.out, err = l.conn.Channel()
@@ -69,8 +69,9 @@ func (l *connection) open() error {
 	return l.in.Qos(l.d.cfg.Prefetch, 0, false)
 }
 
-// watch forwards the notifications of the channels until they are closed. The broker sends a return before its
-// confirmation. The channel for returns has no buffer, so that they are also forwarded in this order.
+// watch forwards the notifications of the channels to the handler until they are closed. The broker sends a return
+// before the corresponding confirmation. The Go channel for returns is unbuffered, so that they are also forwarded in
+// this order.
 func (l *connection) watch() {
 	confirms := l.out.NotifyPublish(make(chan amqp.Confirmation, 256))
 	returns := l.out.NotifyReturn(make(chan amqp.Return))
@@ -129,14 +130,14 @@ func (l *connection) watch() {
 	})
 }
 
-// The operations that end when a connection is lost.
+// These describe, in error messages, the operation that a lost connection has interrupted.
 const (
 	consume   = "consume"
 	connected = "stay connected to the broker"
 )
 
-// over reports the end of a channel or connection. It returns nil for a closed notification channel, which is then no
-// longer read.
+// handleClose tells the handler that a channel or connection has been closed. It returns the notification channel to
+// read from next, which is nil if ch itself was closed.
 func (l *connection) over(ch chan *amqp.Error, what string, err *amqp.Error, ok bool) chan *amqp.Error {
 	defer l.known.Do(func() { close(l.closed) })
 
@@ -153,8 +154,8 @@ func (l *connection) over(ch chan *amqp.Error, what string, err *amqp.Error, ok 
 	return ch
 }
 
-// because returns an error of the publishing channel. If the channel is closed, it first waits until the reason is
-// reported.
+// publishError wraps and classifies an error of the publishing channel. If the channel is closed, it first waits until
+// the reason has been reported.
 func (l *connection) because(what string, err error) error {
 	if errors.Is(err, amqp.ErrClosed) {
 		<-l.closed
@@ -162,6 +163,7 @@ func (l *connection) because(what string, err error) error {
 	return l.d.classified(what, err)
 }
 
+// blockingReason returns why the broker has blocked publishers, or "" if it has unblocked them.
 func reasonOf(b amqp.Blocking) string {
 	switch {
 	case !b.Active:
@@ -172,7 +174,7 @@ func reasonOf(b amqp.Blocking) string {
 	return b.Reason
 }
 
-// Serve implements reconnect.Conn. It also starts to send acknowledgements.
+// Serve starts passing deliveries to the handler, and starts sending acknowledgements.
 func (l *connection) Serve() {
 	l.d.connected = true
 
@@ -203,7 +205,8 @@ func (l *connection) deliver(d *amqp.Delivery) {
 	})
 }
 
-// Publish implements reconnect.Conn.
+// Publish sends a message or a dead letter without waiting for its confirmation. Direct messages are mandatory, so that
+// the broker returns them if they find no queue.
 func (l *connection) Publish(p reconnect.Publication) error {
 	if p.Dead != nil {
 		return l.publishDeadLetter(p)
@@ -246,7 +249,7 @@ func (l *connection) Publish(p reconnect.Publication) error {
 	return nil
 }
 
-// sender returns the sender of a message, for users who inspect a queue.
+// formatSender describes the sender of a message, for users who inspect a queue.
 func sender(f message.From) string {
 	if f.Kind == message.FromManager {
 		return f.Kind
@@ -254,7 +257,7 @@ func sender(f message.From) string {
 	return f.App + ":" + f.Scope
 }
 
-// short truncates a text to 255 bytes, the limit for properties.
+// truncateProperty truncates a text to 255 bytes, the limit for AMQP properties.
 func short(s string) string { return s[:min(len(s), 255)] }
 
 // route returns the exchange and routing key of a target. It declares the exchange of an application before the first
@@ -281,8 +284,8 @@ func (l *connection) route(to message.Target) (names, error) {
 	return n, nil
 }
 
-// Bind implements reconnect.Conn. The broker processes the requests of a channel in order, so only the last binding
-// waits for an answer.
+// Bind binds the client's queue to the given targets. The broker processes the requests of a channel in order, so only
+// the last binding waits for an answer.
 func (l *connection) Bind(to []message.Target) error {
 	queue := l.d.id.Own().Queue(l.d.id.Domain)
 	for i, target := range to {
@@ -306,7 +309,7 @@ func (l *connection) Bind(to []message.Target) error {
 	return nil
 }
 
-// Unbind implements reconnect.Conn.
+// Unbind removes the binding of the client's queue to a target.
 func (l *connection) Unbind(to message.Target) error {
 	queue := l.d.id.Own().Queue(l.d.id.Domain)
 
@@ -329,7 +332,7 @@ func (l *connection) Unbind(to message.Target) error {
 	return nil
 }
 
-// DeleteAgent implements reconnect.Conn.
+// DeleteAgent deletes the queue of an agent.
 func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 	name := message.Agent(app, scope).Queue(l.d.id.Domain)
 	return l.aside("delete queue "+name, func(ch *amqp.Channel) error {
@@ -338,7 +341,7 @@ func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 	})
 }
 
-// DeleteApplication implements reconnect.Conn.
+// DeleteApplication deletes the exchange of an application.
 func (l *connection) DeleteApplication(_ context.Context, app string) error {
 	name := message.Agent(app, "/").Exchange(l.d.id.Domain)
 	delete(l.apps, name)
@@ -347,8 +350,8 @@ func (l *connection) DeleteApplication(_ context.Context, app string) error {
 	})
 }
 
-// aside runs an operation on its own channel, because an error closes the channel. It succeeds if the object does not
-// exist.
+// onOwnChannel runs an operation on a separate channel, because an error closes the channel. It also succeeds if the
+// object does not exist.
 func (l *connection) aside(what string, do func(*amqp.Channel) error) error {
 	ch, err := l.conn.Channel()
 	if err != nil {
@@ -367,7 +370,7 @@ func (l *connection) aside(what string, do func(*amqp.Channel) error) error {
 	return ch.Close()
 }
 
-// Close implements reconnect.Conn. It sends the acknowledgements first.
+// Close sends the pending acknowledgements, closes both connections gracefully, and waits for the goroutines to exit.
 func (l *connection) Close(ctx context.Context) {
 	l.end.Do(func() { close(l.quit) })
 
@@ -390,7 +393,7 @@ func (l *connection) Close(ctx context.Context) {
 	l.running.Wait()
 }
 
-// Abort implements reconnect.Conn.
+// Abort closes the TCP connections immediately.
 func (l *connection) Abort() {
 	for _, raw := range l.raw {
 		if raw != nil {

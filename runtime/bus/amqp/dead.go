@@ -57,8 +57,8 @@ func (l *connection) publishDeadLetter(p reconnect.Publication) error {
 	return nil
 }
 
-// DeadLetters gives access to the dead letters of a domain: messages that no receiver could read, or that the broker
-// gave up. Every method opens its own connection. Reading letters does not remove them.
+// DeadLetters gives access to the dead letters of a domain, which are the messages that no receiver could read or that
+// the broker gave up on. Every method opens its own connection. Reading letters does not remove them.
 type DeadLetters struct {
 	d     *dialer
 	queue string
@@ -70,8 +70,9 @@ type Letter struct {
 	Ref string
 	// ID and Type are properties that the sender set. They may be wrong.
 	ID, Type string
-	// Reason is size, syntax, version or schema (MS-50, MS-51) for a message that could not be read, and rejected,
-	// expired, maxlen or delivery_limit for one that the broker gave up. Detail explains it; "" when unknown.
+	// Reason is size, syntax, version or schema (MS-50, MS-51) for a message that could not be read. It is rejected,
+	// expired, maxlen or delivery_limit for a message that the broker gave up on. Detail explains the reason, and may
+	// be empty.
 	Reason, Detail string
 	// Exchange and Key say where the message was published, Queue is the queue that it was removed from.
 	Exchange, Key, Queue string
@@ -83,8 +84,8 @@ type Letter struct {
 // ErrNoLetter means that no dead letter has the given name.
 var ErrNoLetter = errors.New("there is no such dead letter")
 
-// OpenDeadLetters returns access to the dead letters of a domain. cfg must be that of the manager. It does not
-// connect yet.
+// OpenDeadLetters returns a handle for the dead letters of a domain, without connecting yet. cfg must be the manager's
+// configuration.
 func OpenDeadLetters(cfg Config, domain string) (*DeadLetters, error) {
 	d, err := newDialer(cfg, bus.Identity{Domain: domain})
 	if err != nil {
@@ -93,7 +94,7 @@ func OpenDeadLetters(cfg Config, domain string) (*DeadLetters, error) {
 	return &DeadLetters{d: d, queue: message.DeadQueue(d.id.Domain)}, nil
 }
 
-// List returns the oldest letters without their bodies, at most most.
+// List returns up to limit of the oldest letters, without their bodies.
 func (d *DeadLetters) List(ctx context.Context, limit int) ([]Letter, error) {
 	var list []Letter
 	err := d.walk(ctx, func(_ *letterChannel, m *amqp.Delivery, l Letter) (bool, error) {
@@ -108,7 +109,7 @@ func (d *DeadLetters) List(ctx context.Context, limit int) ([]Letter, error) {
 	return list, nil
 }
 
-// Show returns a letter with its body, by its Ref or ID; ErrNoLetter if it does not exist.
+// Show returns the letter with the given Ref or ID, including its body. It returns ErrNoLetter if there is none.
 func (d *DeadLetters) Show(ctx context.Context, name string) (Letter, error) {
 	var found *Letter
 	err := d.walk(ctx, func(_ *letterChannel, _ *amqp.Delivery, l Letter) (bool, error) {
@@ -129,9 +130,9 @@ func (d *DeadLetters) Show(ctx context.Context, name string) (Letter, error) {
 	return *found, nil
 }
 
-// Replay publishes letters again at their origin: all, or those with the given Ref or ID. It returns how many it
-// published. A broadcast reaches all current subscribers; those that know the message ignore it (MS-60). A letter
-// whose queue is gone stays.
+// Replay publishes letters again to their original destination: the letters with the given Refs or IDs, or all letters
+// if no name is given. It returns how many it has published. A broadcast reaches all current subscribers, and those
+// that already know the message ignore it (MS-60). A letter whose queue is gone stays in place.
 func (d *DeadLetters) Replay(ctx context.Context, names ...string) (int, error) {
 	n, err := d.each(ctx, names, d.replay)
 	if err != nil {
@@ -140,7 +141,8 @@ func (d *DeadLetters) Replay(ctx context.Context, names ...string) (int, error) 
 	return n, nil
 }
 
-// Purge removes letters: all, or those with the given Ref or ID. It returns how many it removed.
+// Purge removes the letters with the given Refs or IDs, or all letters if no name is given. It returns how many it has
+// removed.
 func (d *DeadLetters) Purge(ctx context.Context, names ...string) (int, error) {
 	n, err := d.each(ctx, names, func(context.Context, *letterChannel, *amqp.Delivery, Letter) error { return nil })
 	if err != nil {
@@ -157,8 +159,8 @@ type letterChannel struct {
 	returns chan amqp.Return // messages that were published again and found no queue
 }
 
-// each calls do for the selected letters that exist now, then removes them. Letters with an error stay. It returns
-// the first error.
+// consumeLetters calls do for each selected letter that exists now, and then removes the letter. A letter for which do
+// fails stays in place. It returns the number of removed letters and the first error.
 func (d *DeadLetters) each(ctx context.Context, names []string, do letterFunc) (int, error) {
 	treated := 0
 	found := 0
@@ -281,7 +283,8 @@ func (d *DeadLetters) walk(ctx context.Context, do func(*letterChannel, *amqp.De
 	return nil
 }
 
-// read returns the letter in a message. It uses the headers of a client, or else those of the broker.
+// parseLetter builds a Letter from a delivery. It uses the headers that a client has set, or else the headers of the
+// broker.
 func read(m *amqp.Delivery) Letter {
 	l := Letter{ID: m.MessageId, Type: m.Type, At: m.Timestamp, Size: len(m.Body), Body: m.Body}
 

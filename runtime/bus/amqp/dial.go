@@ -24,14 +24,14 @@ type dialer struct {
 	tls       *tls.Config            // nil for none
 	refusals  int                    // consecutive logins that the broker closed without a reason
 	connected bool                   // a connection was ready before
-	user      atomic.Pointer[string] // see as
+	user      atomic.Pointer[string] // see userName
 }
 
-// as returns the user name that messages must contain, because the broker refuses any other; "" where a certificate
-// defines it.
+// userName returns the user name that messages must carry, because the broker refuses any other. It is empty if a
+// certificate determines the user.
 func (d *dialer) as() string { return *d.user.Load() }
 
-// tlsConfig converts settings for crypto/tls.
+// tlsConfig builds the crypto/tls configuration for the given settings.
 func tlsConfig(s bus.Settings) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.ServerName, InsecureSkipVerify: s.Insecure}
 	if s.CA != "" {
@@ -54,8 +54,8 @@ func tlsConfig(s bus.Settings) (*tls.Config, error) {
 	return c, nil
 }
 
-// connect opens an AMQP connection (TCP, TLS, login) within DialTimeout. Closing the returned net.Conn ends it at
-// once.
+// connect opens an AMQP connection, including TCP, TLS and login, within DialTimeout. Closing the returned net.Conn
+// aborts the connection immediately.
 func (d *dialer) connect(ctx context.Context, address string) (*amqp.Connection, net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
 	defer cancel()
@@ -96,6 +96,7 @@ func (d *dialer) connectAny(ctx context.Context) (conn *amqp.Connection, raw net
 	return nil, nil, err
 }
 
+// login performs the TLS handshake, if TLS is configured, and the AMQP login on an open TCP connection.
 func (d *dialer) login(ctx context.Context, raw net.Conn, address string) (*amqp.Connection, error) {
 	if d.tls != nil {
 		c := d.tls.Clone()
@@ -134,13 +135,14 @@ func (d *dialer) login(ctx context.Context, raw net.Conn, address string) (*amqp
 	return conn, err
 }
 
-// alarmed stores the reason for which the broker ended TLS. In TLS 1.3 the broker checks the client certificate after
-// the handshake, and the AMQP library keeps only the text of an error.
+// alertRecorder is a connection that records the TLS alert with which the broker closed it. In TLS 1.3 the broker
+// checks the client certificate after the handshake, and the AMQP library keeps only the text of an error.
 type alarmed struct {
 	net.Conn
 	alarm atomic.Pointer[error]
 }
 
+// Read reads from the connection, and records the error if it is a TLS alert.
 func (a *alarmed) Read(p []byte) (int, error) {
 	n, err := a.Conn.Read(p)
 	if err != nil && isAlert(err) {
@@ -149,13 +151,14 @@ func (a *alarmed) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// isAlert reports whether the other side ended TLS with a reason.
+// isAlert reports whether err is a TLS alert from the other side.
 func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "remote error"
 }
 
-// sasl uses the client certificate if the settings contain no user.
+// saslMechanisms returns the authentication mechanisms to offer. It chooses the client certificate if the settings
+// contain no user.
 func (d *dialer) sasl() []amqp.Authentication {
 	s := d.cfg.Settings
 	if s.User == "" && s.Cert != "" {
@@ -164,7 +167,8 @@ func (d *dialer) sasl() []amqp.Authentication {
 	return []amqp.Authentication{&amqp.PlainAuth{Username: s.User, Password: s.Password}}
 }
 
-// loginError explains an error to users. Errors that only a change of the settings can fix are permanent.
+// loginError returns an error that explains a failed login to users. It is permanent if only a change of the settings
+// can fix it.
 func (d *dialer) loginError(err error, address string) error {
 	var (
 		cert  *tls.CertificateVerificationError
@@ -190,7 +194,7 @@ func (d *dialer) loginError(err error, address string) error {
 			address, as, err)
 	case errors.Is(err, amqp.ErrCredentials):
 		// A broker may close the connection without a reason when it refuses a login, but also when it is being
-		// stopped. So only the second time counts.
+		// stopped. So this only counts as a refusal the second time in a row.
 		d.refusals++
 		if d.refusals < 2 {
 			return fmt.Errorf("log in at the broker %s as %s: %w", address, as, err)
@@ -205,9 +209,9 @@ func permanentError(format string, args ...any) error {
 	return &reconnect.PermanentError{Err: fmt.Errorf(format, args...)}
 }
 
-// classified adds what was tried, and decides whether a retry can help. Missing permissions and objects with other
-// settings are permanent errors. A broker reports PRECONDITION_FAILED for several problems, so the text decides
-// (RabbitMQ: rabbit_misc, rabbit_channel).
+// classifyError wraps err with the operation that was tried, and marks it according to whether a retry can help.
+// Missing permissions and objects with different settings are permanent errors. A broker reports PRECONDITION_FAILED
+// for several problems, so the error text decides (RabbitMQ: rabbit_misc, rabbit_channel).
 func (d *dialer) classified(what string, err error) error {
 	var said *amqp.Error
 	if errors.As(err, &said) && said.Server {
@@ -235,8 +239,8 @@ func (d *dialer) classified(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-// Classify returns the error that a client reports when the broker refuses something, and the user name that it learns
-// from the refusal, if any. Package amqptest holds it against the texts of real brokers.
+// Classify returns the user name that a client learns from a refusal by the broker, if any, and the error that the
+// client reports for it. Package amqptest uses it to test the classification against the error texts of real brokers.
 func Classify(what string, refusal error) (user string, err error) {
 	d := &dialer{}
 	d.user.Store(new(string))
@@ -244,9 +248,9 @@ func Classify(what string, refusal error) (user string, err error) {
 	return d.as(), err
 }
 
-// learn stores the user name that the broker uses for the client, if that differs from the settings. With OAuth 2 the
-// token defines the name, and the client learns it only when the broker refuses a message. learn reports whether the
-// text was such a refusal.
+// learnUserName extracts the client's actual user name from the text of a refusal, and stores it. With OAuth 2 the
+// token determines the name, and the client only learns it when the broker refuses a message. learnUserName returns
+// true if the text was such a refusal.
 func (d *dialer) learn(reason string) bool {
 	_, name, ok := strings.Cut(reason, "but authenticated user was '")
 	if end := strings.LastIndexByte(name, '\''); ok && end >= 0 {
@@ -289,7 +293,8 @@ func (d *dialer) dial(ctx context.Context, address string, handler reconnect.Con
 	return l, nil
 }
 
-// grace returns how long a second consumer is assumed to be an old connection that the broker has not closed yet.
+// conflictGracePeriod returns how long a second consumer is assumed to be a previous connection that the broker has not
+// closed yet.
 func (d *dialer) grace() time.Duration {
 	switch {
 	case d.cfg.Conflict > 0:

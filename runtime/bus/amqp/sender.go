@@ -6,13 +6,13 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// trusts returns the function that checks whether a broker account may send messages for a sender; nil when senders
-// are not verified.
+// senderVerifier returns a function that reports whether a broker account may send messages on behalf of a sender. It
+// returns nil if senders are not verified.
 //
-// Agents may publish to each other, and routing keys do not prove that a request comes from the manager. So the
-// account that published a message, which the broker guarantees, must be that of the agent named in the message.
-// Other accounts are trusted, such as those of managers and of users who replay dead letters; no others have the
-// permission to publish.
+// Agents may publish to each other, and routing keys do not prove that a request comes from the manager. So the account
+// that published a message, which the broker guarantees, must belong to the agent that the message names. Accounts that
+// do not belong to an agent are trusted. These are the accounts of managers and of users who replay dead letters,
+// because no others have permission to publish.
 func (d *dialer) trusts() func(message.From, string) bool {
 	own := !d.id.Manager() && d.cfg.Settings.User == message.UserName(d.id.Domain, d.id.App, d.id.Scope)
 	if !own && !d.cfg.VerifySender {
@@ -30,8 +30,8 @@ func (d *dialer) trusts() func(message.From, string) bool {
 	}
 }
 
-// isAgent reports whether an account is one of bus.AgentAccount. Its encoded name contains no slash; that of
-// bus.ManagerAccount does.
+// isAgent reports whether an account was created by bus.AgentAccount. The encoded name of such an account contains no
+// slash, whereas the name of a bus.ManagerAccount does.
 func isAgent(user string) bool {
 	return strings.HasPrefix(user, "rbc.") && !strings.Contains(user, "/")
 }

@@ -23,7 +23,7 @@ const (
 	deadDeliveries = 1_000_000
 )
 
-// Configure implements reconnect.Conn. It declares exchanges, queue and bindings, and starts to consume.
+// Configure declares the exchanges, the queue and the bindings of the client, and starts to consume.
 func (l *connection) Configure(ctx context.Context, bound []message.Target, passive func(error)) error {
 	if err := l.declare(); err != nil {
 		return err
@@ -101,7 +101,7 @@ func (l *connection) declareDead() error {
 	return nil
 }
 
-// queueArgs returns the arguments for the type of queue (MS-70).
+// queueArgs returns the arguments that select the type of a queue (MS-70).
 func (l *connection) queueArgs(deliveries int) amqp.Table {
 	if l.d.cfg.Settings.Quorum {
 		return amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": int64(deliveries)}
@@ -125,9 +125,9 @@ func declareApp(ch *amqp.Channel, domain, name string) error {
 	return nil
 }
 
-// alone waits until this client receives the messages of its queue: it is the only consumer, or it got a message.
-// Another consumer may be an old connection of the same process that the broker has not closed yet, so it is reported
-// only after a grace period.
+// waitUntilActive waits until this client receives the messages of its queue, which is the case if it is the only
+// consumer or has got a message. Another consumer may be a previous connection of the same process that the broker has
+// not closed yet, so it is only reported through passive after a grace period.
 func (l *connection) alone(ctx context.Context, queue string, passive func(error)) error {
 	since := time.Now()
 	pause := time.NewTicker(200 * time.Millisecond)

@@ -103,7 +103,7 @@ func Short(t *testing.T, f Fixture) { short(t, &world{t: t, f: f, domain: domain
 // domain returns a unique domain name with characters that have a special meaning elsewhere.
 func domain() string { return "d." + strings.ToLower(rand.Text()[:10]) + " #" }
 
-// world is the environment of one test: a broker and a domain.
+// testEnv is the environment of one test: a broker and a domain.
 type world struct {
 	t      *testing.T
 	f      Fixture
@@ -119,9 +119,11 @@ type client struct {
 	from message.From
 }
 
-// limit is the maximum time that a test waits. Normally much less is needed, but the machine may be busy.
+// waitTimeout is the maximum time that a test waits. Normally much less is needed, but the machine may be busy.
 const limit = time.Minute
 
+// openClient opens the client of an agent, or of the manager if scope is empty, without waiting for the connection. The
+// functions in set configure its Recorder.
 func (w *world) open(app, scope string, o Options, set ...func(*Recorder)) *client {
 	w.t.Helper()
 
@@ -158,7 +160,7 @@ func (c *client) ready() *client {
 	return c
 }
 
-// end closes a client. It may be called twice.
+// close closes a client. It may be called twice.
 func (c *client) end() {
 	ctx, cancel := timeout(limit / 2)
 	defer cancel()
@@ -167,7 +169,7 @@ func (c *client) end() {
 	}
 }
 
-// msg returns a message with the next sequence number.
+// newMessage returns a message from this client with the next sequence number.
 func (c *client) msg(body message.Body) *message.Envelope {
 	c.from.Seq++
 	ids := message.NewIDs(c.from.Epoch, c.from.Seq*8)
@@ -190,13 +192,13 @@ func (c *client) publish(to message.Target, body message.Body) *message.Envelope
 	return msg
 }
 
-// sendText sends a text, which the receiver can check with hears.
+// sendText sends a text, which the receiver can check with expectTexts.
 func (c *client) sendText(to message.Target, text string) {
 	c.w.t.Helper()
 	c.publish(to, &message.Ping{Text: text, Nonce: "n"})
 }
 
-// hears waits until exactly these texts were delivered in this order.
+// expectTexts waits until exactly these texts have been delivered, in this order.
 func (c *client) hears(texts ...string) {
 	c.w.t.Helper()
 	c.Wait("the texts "+strings.Join(texts, ", "), func(e *Heard) bool { return len(e.Texts()) >= len(texts) })

@@ -112,8 +112,8 @@ func brokerLater(_ *testing.T, w *world) {
 	}
 }
 
-// thousand publishes 1,000 numbered messages of an agent and causes trouble in between. Every importer must receive
-// all of them, the first occurrences in order.
+// publishThousandWith publishes 1,000 numbered messages from an agent, and calls trouble in between. Every importer
+// must receive all messages, with the first occurrences in order.
 func thousand(t *testing.T, w *world, trouble func(exporter *client, importers []*client)) {
 	const n = 1000
 	to := message.Importers("shop", "P", false)
@@ -155,8 +155,8 @@ func restartInTheMiddle(t *testing.T, w *world) {
 	thousand(t, w, func(*client, []*client) { w.f.Restart(t) })
 }
 
-// short tests that a broker that accepts no messages can recover: a publisher can still acknowledge its deliveries
-// and receive the rest.
+// testBrokerOutOfMemory tests that a broker which accepts no messages can recover, because a publisher can still
+// acknowledge its deliveries and receive the remaining ones.
 func short(t *testing.T, w *world) {
 	var out atomic.Pointer[[]bus.Delivery] // nil: acknowledge immediately
 	out.Store(&[]bus.Delivery{})

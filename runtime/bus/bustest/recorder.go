@@ -69,7 +69,7 @@ func (e *Recorder) Heard() *Heard {
 	return &h
 }
 
-// Wait waits until a condition holds. It checks the condition after each event; after the time limit the test fails.
+// Wait waits until a condition is true. It checks the condition after each event, and fails the test at the time limit.
 func (e *Recorder) Wait(what string, holds func(*Heard) bool) {
 	e.t.Helper()
 
@@ -87,7 +87,7 @@ func (e *Recorder) Wait(what string, holds func(*Heard) bool) {
 	})
 }
 
-// hear records an event.
+// record logs an event, and lets note update the recorded state.
 func (e *Recorder) hear(what string, note func(*Heard)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -95,6 +95,7 @@ func (e *Recorder) hear(what string, note func(*Heard)) {
 	e.events.Add(what)
 }
 
+// enterCallback marks the start of a listener call, and fails the test if another call is in progress.
 func (e *Recorder) enter() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -112,13 +113,13 @@ func (e *Recorder) leave() {
 	e.inside = false
 }
 
-// Connected implements bus.Listener.
+// Connected counts a connection.
 func (e *Recorder) Connected() { e.hear("connected", func(h *Heard) { h.Connected++ }) }
 
-// Lost implements bus.Listener.
+// Lost counts a lost connection.
 func (e *Recorder) Lost(error) { e.hear("lost", func(h *Heard) { h.Lost++ }) }
 
-// Delivered implements bus.Listener.
+// Delivered records a delivery, and acknowledges it unless Keep returns true.
 func (e *Recorder) Delivered(d bus.Delivery) {
 	e.enter()
 	defer e.leave()
@@ -130,26 +131,26 @@ func (e *Recorder) Delivered(d bus.Delivery) {
 	e.hear("delivered", func(h *Heard) { h.Delivered = append(h.Delivered, d) })
 }
 
-// Confirmed implements bus.Listener.
+// Confirmed records the id of a confirmed message.
 func (e *Recorder) Confirmed(m *message.Envelope) {
 	e.enter()
 	defer e.leave()
 	e.hear("confirmed", func(h *Heard) { h.Confirmed = append(h.Confirmed, m.ID) })
 }
 
-// Returned implements bus.Listener.
+// Returned records the id of a returned message.
 func (e *Recorder) Returned(_ message.Target, m *message.Envelope) {
 	e.enter()
 	defer e.leave()
 	e.hear("returned", func(h *Heard) { h.Returned = append(h.Returned, m.ID) })
 }
 
-// Blocked implements bus.Listener.
+// Blocked records the reason for a block, or "" for its end.
 func (e *Recorder) Blocked(reason string) {
 	e.hear("blocked", func(h *Heard) { h.Blocked = append(h.Blocked, reason) })
 }
 
-// Failed implements bus.Listener.
+// Failed records an error.
 func (e *Recorder) Failed(err error) {
 	e.hear("failed", func(h *Heard) { h.Failed = append(h.Failed, err) })
 }

@@ -64,8 +64,8 @@ func broadcast(_ *testing.T, w *world) {
 	stranger.hears("settled", "end")
 }
 
-// settle waits until the previous bindings exist. A message that the client sends to itself is processed after them
-// (MS-24).
+// awaitBindings waits until the client's earlier bindings exist. It relies on a message that the client sends to itself
+// being processed after them (MS-24).
 func (c *client) settle() {
 	c.w.t.Helper()
 	own := c.id.Own()

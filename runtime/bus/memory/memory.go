@@ -16,18 +16,18 @@ type Queue int
 // Delivery is a delivered message that is not acknowledged yet.
 type Delivery struct {
 	Msg *message.Envelope
-	// Again says that the message was delivered before, so the receiver may know it.
+	// Again is set if the message was delivered before, so the receiver may already have handled it.
 	Again bool
 }
 
 // Broker holds queues and bindings. The zero value is ready to use. One goroutine owns it.
 type Broker struct {
-	queues []waiting // by Queue-1
+	queues []waiting // indexed by Queue-1
 	bound  map[message.Target][]Queue
 }
 
-// waiting is the content of one queue: messages[head:taken] are delivered but not acknowledged, messages[taken:] were
-// never delivered.
+// queueState is the content of one queue. messages[head:taken] are delivered but not acknowledged, and messages[taken:]
+// have not been delivered.
 type waiting struct {
 	messages    []Delivery
 	head, taken int
@@ -70,7 +70,7 @@ func (b *Broker) Bind(q Queue, to message.Target) {
 	b.bound[to] = append(b.bound[to], q)
 }
 
-// Unbind ends a binding, if it exists.
+// Unbind removes a binding, if it exists.
 func (b *Broker) Unbind(q Queue, to message.Target) {
 	w := b.at(q)
 	if w == nil {
@@ -94,8 +94,8 @@ func (b *Broker) Bound(q Queue) []message.Target {
 	return nil
 }
 
-// Publish appends a message to every queue that is bound to its target, in order of binding. It returns these queues;
-// none means that the message was unroutable. The slice is valid until the next binding.
+// Publish appends a message to every queue that is bound to its target, in the order of binding. It returns these
+// queues, so an empty result means that the message was unroutable. The slice is valid until the bindings change.
 func (b *Broker) Publish(to message.Target, msg *message.Envelope) []Queue {
 	routed := b.bound[to]
 	for _, q := range routed {
@@ -194,7 +194,7 @@ func (b *Broker) Waiting(q Queue) iter.Seq[*message.Envelope] {
 	}
 }
 
-// at returns an existing queue, or nil.
+// findQueue returns the state of a queue, or nil if it does not exist.
 func (b *Broker) at(q Queue) *waiting {
 	if q < 1 || int(q) > len(b.queues) || !b.queues[q-1].open {
 		return nil
@@ -232,7 +232,7 @@ func index(list []message.Target, to message.Target) int {
 	return -1
 }
 
-// without returns a new slice, because the old one may still be in use.
+// withoutQueue returns list without q. It allocates a new slice, because the old one may still be in use.
 func without(list []Queue, q Queue) []Queue {
 	kept := make([]Queue, 0, len(list))
 	for _, other := range list {

@@ -19,7 +19,7 @@ type Client struct {
 	dial     Dial
 	notifier *notifier
 	quit     context.CancelFunc
-	ended    chan struct{} // closed when the supervisor's goroutine has ended
+	ended    chan struct{} // closed when the supervisor's goroutine has exited
 
 	mu      sync.Mutex
 	out     outbox
@@ -29,13 +29,13 @@ type Client struct {
 	flushed chan struct{} // closed when there is nothing left to send after Close was called
 	session *session      // the current connection; nil when there is none
 	counts  Counts
-	odd     map[string]bool // unknown types that were logged
+	odd     map[string]bool // the unknown message types that have been logged
 }
 
 // Counts contains the numbers of received messages that were not passed to the listener.
 type Counts struct {
-	Unknown int // of a type that this version does not know
-	Foreign int // of another domain
+	Unknown int // messages of a type that this version does not know
+	Foreign int // messages of another domain
 	Expired int
 	Dead    int // sent to the dead letters
 }
@@ -77,7 +77,8 @@ func Open(cfg Config, id bus.Identity, l bus.Listener, dial Dial) (*Client, erro
 	return c, nil
 }
 
-// Publish implements bus.Bus.
+// Publish encodes a message and appends it to the outbox, without waiting for the broker. It fails if the message is
+// invalid, the outbox is full, or the client is closed.
 func (c *Client) Publish(to message.Target, msg *message.Envelope) error {
 	body, err := c.cfg.Codec.Encode(msg)
 	if err != nil {
@@ -99,7 +100,7 @@ func (c *Client) Publish(to message.Target, msg *message.Envelope) error {
 	return nil
 }
 
-// Bind implements bus.Bus.
+// Bind counts a subscription to a target, and queues a binding if it is the first one.
 func (c *Client) Bind(to message.Target) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +108,7 @@ func (c *Client) Bind(to message.Target) {
 	c.wakePumpLocked()
 }
 
-// Unbind implements bus.Bus.
+// Unbind undoes one Bind, and queues the removal of the binding if it was the last one.
 func (c *Client) Unbind(to message.Target) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,23 +116,25 @@ func (c *Client) Unbind(to message.Target) {
 	c.wakePumpLocked()
 }
 
-// DeleteAgent implements bus.Bus. It waits until earlier messages are confirmed.
+// DeleteAgent deletes the queue of an agent, after all earlier messages have been confirmed.
 func (c *Client) DeleteAgent(ctx context.Context, app, scope string) error {
 	return c.act(ctx, func(ctx context.Context, l Conn) error { return l.DeleteAgent(ctx, app, scope) })
 }
 
-// DeleteApplication implements bus.Bus. It waits until earlier messages are confirmed.
+// DeleteApplication deletes the exchange of an application, after all earlier messages have been confirmed.
 func (c *Client) DeleteApplication(ctx context.Context, app string) error {
 	return c.act(ctx, func(ctx context.Context, l Conn) error { return l.DeleteApplication(ctx, app) })
 }
 
-// act is a deletion whose caller waits for the result.
+// deletion is a request to delete a queue or an exchange, whose caller waits for the result.
 type act struct {
-	ctx  context.Context // of the caller, who waits as long as the act exists
+	ctx  context.Context // the context of the caller, who waits for as long as the deletion exists
 	do   func(context.Context, Conn) error
 	done chan error
 }
 
+// runDeletion queues do in the outbox and waits for its result. If ctx is cancelled first, it withdraws the request
+// unless that has already been sent.
 func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) error {
 	a := &act{ctx: ctx, do: do, done: make(chan error, 1)}
 	e := &entry{kind: removal, act: a}
@@ -164,7 +167,7 @@ func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) 
 	return ctx.Err()
 }
 
-// State implements bus.Bus.
+// State returns the state of the connection and the size of the outbox.
 func (c *Client) State() bus.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,8 +195,8 @@ func (c *Client) Counts() Counts {
 	return c.counts
 }
 
-// Close implements bus.Bus. Deliveries that the listener has not received stay in the queue. The listener must not
-// call it.
+// Close waits until the outbox is flushed or ctx is cancelled, and then closes the connection. Deliveries that the
+// listener has not received stay in the broker's queue. The listener must not call Close.
 func (c *Client) Close(ctx context.Context) error {
 	c.mu.Lock()
 	first := !c.closing
@@ -219,7 +222,8 @@ func (c *Client) Close(ctx context.Context) error {
 	return err
 }
 
-// settle closes flushed when there is nothing left to send. mu is held.
+// signalIfFlushed closes the channel flushed if the client is closing and nothing is left to send. The caller must hold
+// mu.
 func (c *Client) settle() {
 	if !c.closing || !c.out.idle() {
 		return
@@ -266,6 +270,7 @@ func (c *Client) supervise(ctx context.Context) {
 	}
 }
 
+// stepSupervisor applies an event to the supervisor, and returns the actions that it requests.
 func (c *Client) step(what happening, err error) []action {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -17,7 +17,8 @@ type executor struct {
 // closeTimeout limits the time for closing a connection in an orderly way.
 const closeTimeout = 2 * time.Second
 
-// do executes actions and returns the next event: the result of the last action, or whatever happens next.
+// execute executes actions and returns the next event for the supervisor. That is the result of a dial or configure
+// action, or else the next timeout, connection loss or shutdown, for which it waits.
 func (s *executor) do(ctx context.Context, actions []action) (happening, error) {
 	var timer <-chan time.Time
 	for _, d := range actions {
@@ -57,6 +58,7 @@ func (s *executor) do(ctx context.Context, actions []action) (happening, error) 
 	}
 }
 
+// dial opens a connection with a new session, and returns the resulting event.
 func (s *executor) dial(ctx context.Context, address string) (happening, error) {
 	session := newSession(s.c)
 	line, err := s.c.dial(ctx, address, session)
@@ -76,7 +78,8 @@ func (s *executor) dial(ctx context.Context, address string) (happening, error) 
 	return opened, nil
 }
 
-// configure configures the connection. It stops if the connection breaks meanwhile.
+// configure declares the queue and the bindings of the connection, and returns the resulting event. It stops early if
+// the connection breaks.
 func (s *executor) configure(ctx context.Context) (happening, error) {
 	session := s.session
 	within, cancel := context.WithCancel(ctx)
@@ -121,7 +124,7 @@ func (s *executor) configure(ctx context.Context) (happening, error) {
 	return configured, nil
 }
 
-// wanted returns the bindings that a new connection needs.
+// currentBindings returns the bindings that a new connection needs.
 func (c *Client) wanted() []message.Target {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -134,7 +137,7 @@ func (c *Client) wanted() []message.Target {
 	return list
 }
 
-// serve reports that the connection is ready and starts both directions.
+// serve tells the listener that the connection is ready, and starts sending and receiving.
 func (s *executor) serve() {
 	s.c.notifier.enqueue(event{kind: connectedEvent})
 
@@ -147,7 +150,8 @@ func (s *executor) serve() {
 	s.session.line.Serve()
 }
 
-// closeConnection closes the connection: in an orderly way when the client is closed, immediately when it broke.
+// closeConnection closes the connection, and resets the unanswered entries of the outbox. It closes gracefully if the
+// client is being closed, and immediately if the connection broke.
 func (s *executor) closeConnection(ctx context.Context) {
 	if s.session == nil {
 		return
@@ -155,7 +159,7 @@ func (s *executor) closeConnection(ctx context.Context) {
 
 	close(s.session.over)
 
-	// When the client closes, its context has ended already, so this needs its own timeout.
+	// When the client is closing, its context is already cancelled, so this needs its own timeout.
 	bye, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 

@@ -13,10 +13,11 @@ var errDeadRefused = errors.New("the broker refuses dead letters: their queue is
 
 var errSender = errors.New("sender") // the reason for a message with a wrong sender
 
-// maxOdd limits how many unknown types are remembered, because their names come from other clients.
+// maxUnknownTypes limits how many unknown message types are remembered, because their names come from other clients.
 const maxOdd = 1000
 
-// Delivered implements ConnHandler. It decides whether to deliver, ignore or reject a message.
+// Delivered decodes and validates a received message. It then passes the message to the listener, ignores it, or sends
+// it to the dead letters.
 func (s *session) Delivered(in Incoming) {
 	msg, err := s.c.cfg.Codec.Decode(in.Body)
 	switch {
@@ -57,7 +58,7 @@ func (c *Client) count(n *int) {
 	*n++
 }
 
-// unknown counts a message of an unknown type. It logs the first one of each type.
+// countUnknownType counts a message of an unknown type, and logs the first one of each type.
 func (c *Client) unknown(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

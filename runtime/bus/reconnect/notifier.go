@@ -11,7 +11,7 @@ import (
 // notifier calls the listener from a single goroutine. The method enqueue never blocks.
 type notifier struct {
 	listener bus.Listener
-	drained  func() // called when the queue is short again
+	drained  func() // called when the queue is no longer congested
 	wake     chan struct{}
 	stop     chan struct{}
 	over     chan struct{}
@@ -19,10 +19,10 @@ type notifier struct {
 	mu    sync.Mutex
 	queue []event
 	busy  int  // events taken from the queue and not delivered yet
-	muted bool // deliver no more messages
-	full  bool // the pump waits until the queue is short again
+	muted bool // deliveries are dropped, but other events are still passed on
+	full  bool // the pump is waiting for the queue to become shorter
 	once  sync.Once
-	dead  bool // deliver nothing more
+	dead  bool // no event is passed on any more
 }
 
 type event struct {
@@ -46,8 +46,8 @@ const (
 	failedEvent
 )
 
-// crowd limits how many events may wait for the listener. Above it the pump pauses, so a slow listener slows down its
-// own messages.
+// maxQueuedEvents limits how many events may wait for the listener. Above this number the pump pauses, so that a slow
+// listener slows down its own outgoing messages.
 const crowd = 4096
 
 func newNotifier(l bus.Listener) *notifier {
@@ -65,6 +65,8 @@ func (t *notifier) enqueue(e event) {
 	}
 }
 
+// checkCongested returns true if too many events are waiting for the listener. It remembers the result, so that
+// onDrained is called when the congestion is over.
 func (t *notifier) crowded() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -72,14 +74,15 @@ func (t *notifier) crowded() bool {
 	return t.full
 }
 
-// discard drops the waiting messages.
+// dropDeliveries makes the notifier drop all waiting and future deliveries. Other events are still passed on.
 func (t *notifier) discard() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.muted = true
 }
 
-// end delivers the remaining events, then ends. If the listener blocks for too long, it gets no more events.
+// shutdown passes the remaining events to the listener, and stops the notifier. If ctx is cancelled first, the listener
+// gets no more events.
 func (t *notifier) end(ctx context.Context) {
 	t.once.Do(func() { close(t.stop) })
 
@@ -94,6 +97,7 @@ func (t *notifier) end(ctx context.Context) {
 	t.dead = true
 }
 
+// run passes the queued events to the listener in order, until shutdown is called.
 func (t *notifier) run() {
 	defer close(t.over)
 
@@ -129,7 +133,7 @@ func (t *notifier) run() {
 	}
 }
 
-// eased reports once that the queue is short again.
+// clearCongestion resets the congested flag if the queue has become short enough, and returns true if it did so.
 func (t *notifier) eased() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -142,7 +146,7 @@ func (t *notifier) eased() bool {
 	return true
 }
 
-// take returns the queued events and reuses old as the new queue.
+// takeBatch returns the queued events, and reuses old as the new queue.
 func (t *notifier) take(old []event) []event {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -154,6 +158,7 @@ func (t *notifier) take(old []event) []event {
 	return batch
 }
 
+// dispatch calls the listener method that corresponds to an event, unless such events are being dropped.
 func (t *notifier) one(e *event) {
 	t.mu.Lock()
 	t.busy--

@@ -7,23 +7,24 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// outbox contains the open requests of a client to the broker in order of the calls: messages, bindings, deletions.
-// It has no lock and no clock; Client guards it. An entry is removed when the broker has answered it, not when it was
-// sent (MS-72).
+// outbox holds a client's unfinished requests to the broker, in the order of the calls: messages, bindings and
+// deletions. It has no lock and no clock, because Client guards it. An entry is removed when the broker has answered
+// it, not when it is sent (MS-72).
 type outbox struct {
 	limit, byteLimit int
 	head, tail       *entry
 	cursor           *entry // no entry before it can be sent now
-	last             uint64 // order of the newest entry
-	lastPublished    uint64 // order of the newest publication
-	// order of the newest entry that the broker may have rejected; entries up to it are sent one at a time
+	last             uint64 // the sequence number of the newest entry
+	lastPublished    uint64 // the sequence number of the newest publication
+	// lastSuspect is the sequence number of the newest entry that the broker may have rejected. Entries up to it are
+	// sent one at a time.
 	suspect uint64
 
-	count, bytes int // of messages
+	count, bytes int // the number and the size of the messages
 	flying       int // messages and dead letters that were sent and not answered
 
 	bound  map[message.Target]bool   // bindings that exist at the broker or were requested
-	counts map[message.Target]int    // of Bind without Unbind (MS-11)
+	counts map[message.Target]int    // the number of Bind calls without an Unbind (MS-11)
 	turns  map[message.Target]*entry // the newest bind or unbind that was not sent
 	states map[stateKey]*entry       // the newest waiting instance.changed of each instance
 	parked map[message.Target]*pause // targets that currently accept no messages
@@ -38,9 +39,9 @@ type entry struct {
 	to         message.Target
 	msg        *message.Envelope
 	body       []byte
-	instead    []*message.Envelope // older states that this one replaces
-	returned   bool                // since it was last sent
-	told       bool                // its first return was reported
+	instead    []*message.Envelope // the older instance.changed messages that this one replaces
+	returned   bool                // the broker has returned the message since it was last sent
+	told       bool                // the listener has been told about the first return
 	dead       *DeadLetter
 	act        *act
 }
@@ -69,16 +70,16 @@ type stateKey struct {
 	path string
 }
 
-// pause is a pause for a target that accepts no messages. After it, a single message is sent as a probe. The others
-// follow only when it has arrived, so that the order is kept.
+// targetPause suspends sending to a target that accepts no messages. After the pause, a single message is sent as a
+// probe. The others only follow once it has arrived, so that the order is kept.
 type pause struct {
 	until time.Time
 	tries int
 	probe *entry // the message that is sent first
 }
 
-// window limits the number of unconfirmed messages. After a lost connection they are repeated, and receivers must
-// still remember their ids (MS-60).
+// maxInFlight limits the number of unconfirmed messages. After a lost connection they are sent again, and receivers
+// must still remember their ids (MS-60).
 const window = 1024
 
 func newOutbox(limit, bytes int) outbox {
@@ -93,7 +94,8 @@ func newOutbox(limit, bytes int) outbox {
 	}
 }
 
-// publish appends a message. While offline, it replaces an older state of the same instance.
+// publish appends a message, or returns bus.ErrFull. While the client is offline, an instance.changed message replaces
+// an older one for the same instance.
 func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, offline bool) error {
 	key, isState := stateOf(to, msg)
 
@@ -127,7 +129,8 @@ func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, 
 	return nil
 }
 
-// stateOf returns the instance whose complete state a message contains.
+// stateKeyOf returns the key of the instance whose complete state a message contains. The result is false for any
+// message other than instance.changed.
 func stateOf(to message.Target, msg *message.Envelope) (stateKey, bool) {
 	if msg == nil {
 		return stateKey{}, false
@@ -140,12 +143,13 @@ func stateOf(to message.Target, msg *message.Envelope) (stateKey, bool) {
 	return stateKey{}, false
 }
 
+// supersede removes the entry old, and records its messages in the entry by, which confirms them later.
 func (o *outbox) replace(old, by *entry) {
 	by.instead = append(append(by.instead, old.instead...), old.msg)
 	o.remove(old)
 }
 
-// bind and unbind count the calls. Only the first bind and the last unbind create entries (MS-11).
+// bind counts a subscription. Only the first bind and the last unbind of a target create entries (MS-11).
 func (o *outbox) bind(to message.Target) {
 	o.counts[to]++
 	if o.counts[to] == 1 {
@@ -163,8 +167,9 @@ func (o *outbox) unbind(to message.Target) {
 	}
 }
 
-// turn cancels an opposite entry that was not sent, unless a message was published after it that relies on it. Bind
-// and unbind alternate for each target, so the result is the same.
+// queueBindingChange appends a bind or unbind entry. If the opposite entry for the target is still unsent, and no
+// message was published after it, the two cancel out instead. Bind and unbind alternate for each target, so the result
+// is the same.
 func (o *outbox) turn(kind entryKind, to message.Target) {
 	if e := o.turns[to]; e != nil && e.order > o.lastPublished {
 		o.remove(e)
@@ -238,7 +243,8 @@ func (o *outbox) remove(e *entry) {
 	e.next = nil
 }
 
-// next returns the next entry to send, or nil. A deletion waits until all earlier entries are answered.
+// next advances the cursor to the next entry to send and returns it, or nil if nothing can be sent now. It marks the
+// messages for paused targets as held. A deletion waits until all earlier entries are answered.
 func (o *outbox) next(now time.Time) *entry {
 	for e := o.cursor; e != nil; e = e.next {
 		o.cursor = e
@@ -258,7 +264,8 @@ func (o *outbox) next(now time.Time) *entry {
 	return nil
 }
 
-// holds reports whether a message must wait because its target is paused.
+// shouldHold returns true if a message must wait because its target is paused. If the pause is over and has no probe
+// yet, it makes the message the probe.
 func (o *outbox) holds(e *entry, now time.Time) bool {
 	if len(o.parked) == 0 {
 		return false
@@ -276,7 +283,7 @@ func (o *outbox) holds(e *entry, now time.Time) bool {
 	return p.probe != e
 }
 
-// sent marks an entry as sent.
+// markSent marks an entry as sent, and updates the set of bindings.
 func (o *outbox) sent(e *entry) {
 	e.state = flying
 	e.returned = false
@@ -298,7 +305,8 @@ func (o *outbox) sent(e *entry) {
 	}
 }
 
-// again returns a sent message to the queue and pauses its target.
+// retryLater takes a sent message back, and pauses its target. The pause starts at first, and doubles with each try up
+// to longest.
 func (o *outbox) again(e *entry, now time.Time, first, longest time.Duration) {
 	o.flying--
 	e.state = held
@@ -318,7 +326,7 @@ func (o *outbox) again(e *entry, now time.Time, first, longest time.Duration) {
 	p.tries++
 }
 
-// arrived ends the pause of a target after its probe has arrived.
+// resumeIfProbe cancels the pause of a target if e was its probe, which has now arrived.
 func (o *outbox) arrived(e *entry) {
 	if p := o.parked[e.to]; p != nil && p.probe == e {
 		delete(o.parked, e.to)
@@ -326,7 +334,7 @@ func (o *outbox) arrived(e *entry) {
 	}
 }
 
-// release makes the held messages of a target sendable again, in their order.
+// releaseHeld makes the held messages of a target sendable again, in their order.
 func (o *outbox) release(to message.Target) {
 	for e := o.head; e != nil; e = e.next {
 		if e.state == held && e.to == to {
@@ -343,7 +351,8 @@ func (o *outbox) rewind(e *entry) {
 	}
 }
 
-// ripe lets targets try again after their pause. It returns the end of the next pause; zero when there is none.
+// expirePauses lets the targets whose pause is over try again. It returns the time at which the next pause is over, or
+// zero if there is none.
 func (o *outbox) ripe(now time.Time) (next time.Time) {
 	for to, p := range o.parked {
 		switch {
@@ -382,8 +391,8 @@ func (o *outbox) rewindTo(to message.Target) {
 	}
 }
 
-// lost resets all unanswered entries after the connection was lost. Dead letters are dropped, because their messages
-// will be delivered again. Bindings are created again when the next connection is configured.
+// resetAfterLoss resets all unanswered entries after the connection was lost. Dead letters are dropped, because their
+// messages will be delivered again. Bindings are created again when the next connection is configured.
 func (o *outbox) lost() {
 	var after *entry
 	for e := o.head; e != nil; e = after {
@@ -413,8 +422,9 @@ func (o *outbox) lost() {
 	clear(o.parked)
 }
 
-// refused returns the message that the broker rejected by closing the connection, if it was the only unanswered one.
-// If there were several, they are sent one at a time from now on, so that the next rejection identifies it.
+// identifyRejected returns the message that the broker rejected by closing the connection, if it was the only
+// unanswered one. If there were several, it returns nil and has them sent one at a time from now on, so that the next
+// rejection identifies the message.
 func (o *outbox) refused() *entry {
 	var last *entry
 	for e := o.head; e != nil; e = e.next {
@@ -431,7 +441,7 @@ func (o *outbox) refused() *entry {
 	return last
 }
 
-// idle reports whether nothing is left that could be sent soon. Messages for paused targets do not count.
+// isIdle reports whether no message is left that could be sent soon. Messages for paused targets do not count.
 func (o *outbox) idle() bool {
 	for e := o.head; e != nil; e = e.next {
 		if e.kind == publication && e.state != held {

@@ -1,8 +1,8 @@
 // Package reconnect keeps one client connected to a broker.
 //
-// It contains all parts of a client that do not depend on the protocol: the supervisor (MS-76), the outbox (MS-72),
-// the validation of received messages (MS-74) and the goroutine that calls the listener. A Conn implements the
-// protocol; bus/amqp and bus/local have one each.
+// It contains all parts of a client that do not depend on the protocol: the supervisor (MS-76), the outbox (MS-72), the
+// validation of received messages (MS-74) and the goroutine that calls the listener. A Conn implements the protocol.
+// The packages bus/amqp and bus/bustest/local each have one.
 package reconnect
 
 import (
@@ -20,8 +20,9 @@ type Dial func(ctx context.Context, address string, listener ConnHandler) (Conn,
 
 // Conn is one open connection to a broker. Only Abort and the Ack functions may be called while another method runs.
 type Conn interface {
-	// Configure declares the queue and bindings of the client and starts to consume. It returns when this client
-	// receives the messages. While another client consumes the same queue, it waits and reports that with passive.
+	// Configure declares the queue and the bindings of the client, and starts to consume. It returns once this client
+	// receives the messages. While another client is consuming the same queue, it waits and reports that through
+	// passive.
 	Configure(ctx context.Context, bound []message.Target, passive func(error)) error
 	// Serve starts the delivery of messages to the handler. It returns immediately.
 	Serve()
@@ -42,7 +43,7 @@ type Conn interface {
 // ConnHandler receives the events of a connection, from any of its goroutines. No method waits for the broker or for
 // a listener.
 type ConnHandler interface {
-	// Confirmed is called when the broker has accepted or refused the message with a tag. Tags come in order.
+	// Confirmed is called when the broker has accepted or refused the message with the given tag. Tags arrive in order.
 	Confirmed(tag uint64, taken bool)
 	// Returned is called when a direct message found no queue, before its confirmation.
 	Returned(id string)
@@ -91,8 +92,8 @@ func (h *PermanentError) Error() string { return h.Err.Error() }
 // Unwrap returns the cause.
 func (h *PermanentError) Unwrap() error { return h.Err }
 
-// RejectedError means that the connection was closed because the broker rejects a published message, for example
-// because it is too large. It does not say which one.
+// RejectedError means that the broker has closed the connection because it rejects a published message, for example one
+// that is too large. The error does not say which message it was.
 type RejectedError struct{ Err error }
 
 func (r *RejectedError) Error() string { return r.Err.Error() }
@@ -110,7 +111,7 @@ type Config struct {
 	Outbox, OutboxBytes int
 	// Retry is the pause before an agent repeats a message that found no queue; 10 s by default (MS-72).
 	Retry time.Duration
-	// Backoff of the supervisor.
+	// Backoff sets the pauses between connection attempts.
 	Backoff Backoff
 	// Warning is shown in State while there is no other problem; "" for none.
 	Warning string
@@ -145,6 +146,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
+// orDefault returns given if it is positive, and fallback otherwise.
 func or[T int | time.Duration](given, other T) T {
 	if given <= 0 {
 		return other

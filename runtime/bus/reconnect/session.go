@@ -10,19 +10,19 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// session belongs to one connection. It handles the events of the connection, and its pump sends the entries of the
-// outbox.
+// session is the client's state for one connection. It handles the events of the connection. Its goroutine, the pump,
+// sends the entries of the outbox.
 type session struct {
 	c       *Client
 	line    Conn
-	broken  chan error    // the first error
+	broken  chan error    // receives the first error
 	gone    atomic.Bool   // the connection is lost
 	over    chan struct{} // closed when the supervisor closes the connection
 	wake    chan struct{}
-	pumping chan struct{} // closed when the pump has ended; nil when it never ran
+	pumping chan struct{} // closed when the pump has exited; nil if it never ran
 
 	// Guarded by the client's mu.
-	flight []*entry // by tag-base; nil when answered
+	flight []*entry // the sent entries, indexed by tag minus base; nil once answered
 	base   uint64
 	sent   uint64
 }
@@ -38,7 +38,8 @@ func (s *session) wakePump() {
 	}
 }
 
-// pump sends the entries of the outbox in order until the connection ends. Only the pump publishes on the connection.
+// pump sends the entries of the outbox in order until the connection is closed. Only the pump publishes on the
+// connection.
 func (s *session) pump() {
 	defer close(s.pumping)
 
@@ -66,7 +67,8 @@ func (s *session) pump() {
 	}
 }
 
-// take returns the next entry to send, or how long to wait for one.
+// takeNext marks the next entry as sent and returns it. If nothing can be sent, it returns nil and how long to wait. It
+// drops expired messages on the way.
 func (s *session) take() (*entry, time.Duration) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -138,7 +140,7 @@ func (s *session) send(e *entry) error {
 	return s.binds(e)
 }
 
-// binds sends consecutive bindings together, to wait for only one answer of the broker.
+// sendBindings sends consecutive bindings together, so that it waits for only one answer from the broker.
 func (s *session) binds(e *entry) error {
 	run := []*entry{e}
 	targets := []message.Target{e.to}
@@ -167,7 +169,8 @@ func (s *session) done(entries ...*entry) {
 	}
 }
 
-// removal executes a deletion. An error that does not break the connection is returned to the caller.
+// runDeletion executes a deletion and passes the result to its waiting caller. It only returns an error if the
+// connection has broken.
 func (s *session) removal(e *entry) error {
 	if e.act.ctx.Err() != nil {
 		s.done(e)
@@ -187,7 +190,7 @@ func (s *session) removal(e *entry) error {
 	return nil
 }
 
-// Confirmed implements ConnHandler.
+// Confirmed handles the broker's confirmation or refusal of the message with the given tag.
 func (s *session) Confirmed(tag uint64, taken bool) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -211,7 +214,8 @@ func (s *session) Confirmed(tag uint64, taken bool) {
 	s.wakePump()
 }
 
-// answered handles the answer of the broker to an entry. mu is held.
+// handleAnswer completes, retries or returns an entry according to the broker's answer. The caller must hold the
+// client's mu.
 func (s *session) answered(e *entry, taken bool) {
 	c := s.c
 	switch {
@@ -240,7 +244,8 @@ func (s *session) answered(e *entry, taken bool) {
 	}
 }
 
-// taken removes a completed entry. It reports it and the older states that it replaced as confirmed. mu is held.
+// completeEntry removes an entry, and reports its message and the older messages that it replaced as confirmed. The
+// caller must hold mu.
 func (c *Client) taken(e *entry) {
 	c.out.remove(e)
 
@@ -252,8 +257,9 @@ func (c *Client) taken(e *entry) {
 	c.settle()
 }
 
-// refused drops the message for which the broker closed the connection. Otherwise it would break the next connection
-// too and block all later messages.
+// dropRejected drops the message for which the broker closed the connection, if err is a RejectedError and the message
+// can be identified. Otherwise that message would also break the next connection, and block all later messages. It
+// returns the error to report to the supervisor.
 func (c *Client) refused(err error) error {
 	if reason := (*RejectedError)(nil); !errors.As(err, &reason) {
 		return err
@@ -278,8 +284,8 @@ func (c *Client) refused(err error) error {
 	return err
 }
 
-// Returned implements ConnHandler. A return arrives before its confirmation, so it belongs to the first sent message
-// with the id.
+// Returned marks a sent message as having found no queue. A return arrives before its confirmation, so it belongs to
+// the first unanswered message with that id.
 func (s *session) Returned(id string) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -292,7 +298,7 @@ func (s *session) Returned(id string) {
 	}
 }
 
-// Blocked implements ConnHandler.
+// Blocked pauses the pump, or resumes it if reason is empty, and tells the listener.
 func (s *session) Blocked(reason string) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -306,7 +312,7 @@ func (s *session) Blocked(reason string) {
 	s.wakePump()
 }
 
-// Lost implements ConnHandler.
+// Lost tells the supervisor that the connection has failed. Only the first error is kept.
 func (s *session) Lost(err error) {
 	s.gone.Store(true)
 	select {

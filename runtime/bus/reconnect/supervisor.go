@@ -16,13 +16,13 @@ type supervisor struct {
 
 	status  bus.Status
 	left    []string // addresses of this round that were not tried
-	address string   // the one that is being tried or used
-	reason  string   // of the last problem
+	address string   // the address that is being tried or used
+	reason  string   // the description of the last problem
 	delay   time.Duration
 	since   time.Time // when the connection became ready
 }
 
-// happening is an event for the supervisor.
+// supervisorEvent is an input of the supervisor.
 type happening uint8
 
 const (
@@ -31,16 +31,16 @@ const (
 	configured                  // queue and bindings exist
 	passive                     // another client consumes the queue, so this one waits
 	broke                       // dialing or configuring failed, or the connection was lost
-	due                         // a pause has ended
+	due                         // a pause is over
 	ended                       // the client is closed
 )
 
-// action is an action that the supervisor requests. Those of one step are executed in order.
+// action is something that the supervisor requests. The actions of one step are executed in order.
 type action struct {
 	do      actionKind
-	address string        // dial
-	after   time.Duration // wait
-	err     error         // reportLoss, reportFailure
+	address string        // for actionDial
+	after   time.Duration // for actionWait
+	err     error         // for actionReportLoss and actionReportFailure
 }
 
 type actionKind uint8
@@ -55,7 +55,7 @@ const (
 	wait
 )
 
-// step applies one event. err belongs to passive and broke.
+// step applies one event and returns the resulting actions. err is only set for eventPassive and eventBroken.
 func (m *supervisor) step(now time.Time, what happening, err error) []action {
 	if m.status == bus.Closed {
 		return nil
@@ -89,7 +89,7 @@ func (m *supervisor) step(now time.Time, what happening, err error) []action {
 	return nil
 }
 
-// round starts to try every address once, in random order.
+// startRound starts a round in which every address is tried once, in random order.
 func (m *supervisor) round() []action {
 	m.left = append(m.left[:0], m.addresses...)
 	for i := len(m.left) - 1; i > 0; i-- {
@@ -106,6 +106,8 @@ func (m *supervisor) next() []action {
 	return []action{{do: dial, address: m.address}}
 }
 
+// handleFailure returns the actions after a connection has failed or was lost: try the next address of the round, or
+// wait before the next round.
 func (m *supervisor) broke(now time.Time, err error) []action {
 	var actions []action
 	was := m.status

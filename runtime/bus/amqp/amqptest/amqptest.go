@@ -1,6 +1,7 @@
 // Package amqptest tests the AMQP bus on a broker.
 //
-// The tests of package amqp run it on the embedded broker, those of e2e/broker on RabbitMQ, the reference.
+// The tests of package amqp run it against the embedded broker. The tests in e2e/broker run it against RabbitMQ, which
+// is the reference.
 package amqptest
 
 import (
@@ -19,7 +20,7 @@ import (
 
 // Server is a broker on which a test may create users.
 type Server struct {
-	Settings bus.Settings // of the administrator
+	Settings bus.Settings // the administrator's settings
 	Users    brokertest.Users
 }
 
@@ -48,7 +49,8 @@ func (s *Server) ensure(ctx context.Context, a bus.Account) error {
 	return s.Users.Ensure(ctx, brokertest.Account(a))
 }
 
-// account creates a user with a generated password, and returns the settings of a client that logs in as this user.
+// createAccount creates a user with a generated password, and returns the settings of a client that logs in as this
+// user.
 func (s *Server) account(t *testing.T, a bus.Account) bus.Settings {
 	t.Helper()
 
@@ -73,7 +75,7 @@ func (s *Server) account(t *testing.T, a bus.Account) bus.Settings {
 	return own
 }
 
-// Dial connects with the client library alone, without the bus.
+// Dial connects directly with the AMQP client library, without the bus.
 func Dial(t *testing.T, s bus.Settings) *amqp091.Connection {
 	t.Helper()
 

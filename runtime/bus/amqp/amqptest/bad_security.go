@@ -17,15 +17,15 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// bad is a message that must not be handled: it goes to the dead letters with a reason, or is ignored if it has no
-// reason.
+// badMessage is a message that must not be handled. It becomes a dead letter with the given reason, or is ignored if
+// reason is empty.
 type bad struct {
 	what, reason string
 	body         string
 	props        func(*amqp091.Publishing)
 }
 
-// badOnes makes every kind of invalid message from a valid one.
+// badMessages derives every kind of invalid message from a valid one.
 func badOnes(good string) []bad {
 	change := func(old, new string) string {
 		if !strings.Contains(good, old) {
@@ -82,15 +82,16 @@ func badOnes(good string) []bad {
 	}
 }
 
-// BadMessagesOfEverySort tests this rule: an invalid message in the queue of an agent or of the manager goes to the
-// dead letters with the reason, or is ignored, on any broker. The client stays connected, and the next valid message is
-// handled. The dead letters can be listed, shown, replayed and purged.
+// BadMessagesOfEverySort tests that an invalid message in the queue of an agent or of the manager either becomes a dead
+// letter with a reason or is ignored, on any broker. The client stays connected, and handles the next valid message.
+// The dead letters can be listed, shown, replayed and purged.
 func BadMessagesOfEverySort(t *testing.T, s *Server) {
 	for _, to := range []string{"agent", "manager"} {
 		t.Run(to, func(t *testing.T) { badInto(t, s, to == "agent") })
 	}
 }
 
+// testBadMessagesTo runs BadMessagesOfEverySort against the queue of an agent, or of the manager if agent is false.
 func badInto(t *testing.T, s *Server, agent bool) {
 	domain := "bad-" + strings.ToLower(rand.Text()[:8])
 	manager, listener := open(t, s.Settings, bus.Identity{Domain: domain})
@@ -213,7 +214,7 @@ func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 	}
 }
 
-// theyAreLetters waits for the dead letters, and compares them with the messages that were sent, in order.
+// expectDeadLetters waits for the dead letters, and compares them with the messages that were sent, in order.
 func theyAreLetters(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.Identity) {
 	t.Helper()
 
@@ -251,8 +252,9 @@ func theyAreLetters(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 	}
 }
 
-// ForgedLettersStayInTheirDomain tests this rule: agents may write dead letters, so the origin in a dead letter grants
-// no permission. A letter is replayed only within its domain, whatever permissions the client has that replays it.
+// ForgedLettersStayInTheirDomain tests that a dead letter is only replayed within its domain, whatever permissions the
+// replaying client has. Agents may write dead letters, so the origin that a letter states must not grant any
+// permission.
 func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 	domain := "forged-" + strings.ToLower(rand.Text()[:8])
 	open(t, s.Settings, bus.Identity{Domain: domain})

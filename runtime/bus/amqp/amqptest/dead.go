@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// DeadLetters tests this rule: dead letters can be listed, shown, replayed and purged.
+// DeadLetters tests that dead letters can be listed, shown, replayed and purged.
 func DeadLetters(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
@@ -90,8 +90,8 @@ func DeadLetters(t *testing.T, p *Server) {
 	}
 }
 
-// replayed replays a dead letter: it is still invalid, so it becomes a dead letter again. If its queue is gone, it
-// stays.
+// checkReplay replays a dead letter, and checks that it becomes a dead letter again because it is still invalid. A
+// letter whose queue is gone must stay in place.
 func replayed(t *testing.T, letters *amqp.DeadLetters, a, m bus.Bus, list []amqp.Letter) {
 	t.Helper()
 
@@ -118,8 +118,8 @@ func replayed(t *testing.T, letters *amqp.DeadLetters, a, m bus.Bus, list []amqp
 	}
 }
 
-// ReplayOfLettersWhoseQueueIsGone tests this rule: dead letters whose queue is gone do not stop the replay of others.
-// The first of several hosts may be down.
+// ReplayOfLettersWhoseQueueIsGone tests that dead letters whose queue is gone do not stop the replay of the others. It
+// also tests that the first of several hosts may be down.
 func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
@@ -183,7 +183,7 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	dead(lost + 1) // the last one is still invalid
 }
 
-// ExpiredMessagesAreDeadLetters tests this rule: messages that the broker drops are dead letters, too.
+// ExpiredMessagesAreDeadLetters tests that messages which the broker drops also become dead letters.
 func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
@@ -219,8 +219,8 @@ func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 	}
 }
 
-// expired returns the dead letters of a message with a short time to live. On a busy machine the message may expire
-// before it is sent: then it is sent again with a longer time to live.
+// awaitExpiredLetters sends a message with a short time to live, and returns the resulting dead letters. On a busy
+// machine the message may expire before it is sent. It is then sent again with a longer time to live.
 func expired(
 	t *testing.T, f *brokerFixture, domain string, report func(n int, life time.Duration),
 ) (list []amqp.Letter) {
@@ -252,8 +252,8 @@ func expired(
 	return list
 }
 
-// ExpiredHeartbeatsAreNoLetters tests this rule: after a long absence of the manager, its messages are in the dead
-// letters, but not the heartbeats.
+// ExpiredHeartbeatsAreNoLetters tests that after a long absence of the manager, its expired messages are dead letters,
+// but the heartbeats are not.
 func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)

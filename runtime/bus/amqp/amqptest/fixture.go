@@ -17,14 +17,14 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// quick shortens the pauses between attempts to connect, so that tests are fast.
+// fastBackoff shortens the pauses between connection attempts, so that tests are fast.
 var quick = reconnect.Backoff{
 	First:   20 * time.Millisecond,
 	Longest: 100 * time.Millisecond,
 	Failing: 100 * time.Millisecond,
 }
 
-// Fixture returns the fixture for the contract of the bus on a broker.
+// Fixture returns a fixture with which bustest can test the AMQP bus on the broker that s describes.
 func Fixture(s bus.Settings) bustest.Fixture { return newFixture(s).fixture() }
 
 // brokerFixture opens clients of a broker whose connections the test can cut.
@@ -118,7 +118,7 @@ func (f *brokerFixture) dead(t *testing.T, domain string) []string {
 	return reasons
 }
 
-// gate is the network between clients and a broker.
+// fakeNetwork sits between the clients and a broker, and lets a test cut their connections.
 type gate struct {
 	mu     sync.Mutex
 	closed bool
@@ -148,6 +148,7 @@ func (g *gate) dialer(id bus.Identity) func(context.Context, string, string) (ne
 	}
 }
 
+// disconnect closes all connections of one client.
 func (g *gate) cut(id bus.Identity) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -159,6 +160,7 @@ func (g *gate) cut(id bus.Identity) {
 	delete(g.open, id)
 }
 
+// setDown makes the broker unreachable and closes all connections, or makes the broker reachable again.
 func (g *gate) close(closed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// failure opens a client that cannot connect, and returns the error that it reports.
+// connectionFailure opens a client that cannot connect, and returns the error that it reports.
 func failure(t *testing.T, cfg amqp.Config, id bus.Identity) string {
 	t.Helper()
 
@@ -68,8 +68,8 @@ func holds(t *testing.T, text string, words ...string) {
 	}
 }
 
-// RefusedLogins tests this rule: a wrong password, an unknown user, a virtual host that does not exist: the client
-// reports the cause and retries slowly.
+// RefusedLogins tests that a client reports the cause, and retries slowly, if the password is wrong, the user is
+// unknown, or the virtual host does not exist.
 func RefusedLogins(t *testing.T, p *Server) {
 	agent := bus.Identity{Domain: newDomain(), App: "shop", Scope: "/a"}
 	invalid := p.Settings
@@ -87,8 +87,8 @@ func RefusedLogins(t *testing.T, p *Server) {
 	holds(t, failure(t, amqp.Config{Settings: elsewhere}, agent), "log in", elsewhere.Addresses[0])
 }
 
-// RefusedObjects tests this rule: an agent without permissions, an object that exists with other settings: the error
-// names the object, and nothing is deleted.
+// RefusedObjects tests that the error names the object, and that nothing is deleted, if an agent lacks permissions or
+// an object exists with different settings.
 func RefusedObjects(t *testing.T, p *Server) {
 	domain := newDomain()
 	agent := bus.Identity{Domain: domain, App: "shop", Scope: "/a"}
@@ -113,8 +113,8 @@ func RefusedObjects(t *testing.T, p *Server) {
 	}
 }
 
-// WordsOfRefusedMessages tests this rule: the client distinguishes a refused message from an object that exists with
-// other settings, by the error texts of both brokers.
+// WordsOfRefusedMessages tests that the client can tell a refused message from an object with different settings, using
+// the error texts of both brokers.
 func WordsOfRefusedMessages(t *testing.T, p *Server) {
 	refused := func(what string, m amqp091.Publishing) (user string, err error) {
 		ch, err := Dial(t, p.Settings).Channel()
@@ -153,8 +153,8 @@ func WordsOfRefusedMessages(t *testing.T, p *Server) {
 	}
 }
 
-// NameOfTheTokenIsLearned tests this rule: with OAuth 2 the token names the user, not the settings. The client learns
-// the name, and sends it with its messages.
+// NameOfTheTokenIsLearned tests that the client learns its user name and sends it with its messages. With OAuth 2, the
+// token determines that name rather than the settings.
 func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 	id := bus.Identity{Domain: newDomain(), App: "shop", Scope: "/a"}
 
@@ -202,6 +202,7 @@ type tokenLogin struct {
 	configured, actual string
 }
 
+// Write sends data with the configured user name replaced by the actual one.
 func (c tokenLogin) Write(data []byte) (int, error) {
 	return c.Conn.Write(bytes.ReplaceAll(data, []byte("\x00"+c.configured+"\x00"), []byte("\x00"+c.actual+"\x00")))
 }

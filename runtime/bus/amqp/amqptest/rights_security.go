@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// open opens a client with a listener, and waits until it is connected.
+// openConnected opens a client with a recording listener, and waits until it is connected.
 func open(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, *bustest.Recorder) {
 	t.Helper()
 
@@ -38,8 +38,8 @@ type attempt struct {
 	do   func(ch *amqp091.Channel) error
 }
 
-// attempts returns the operations that could read, write, bind, delete or declare the queue of another client. They
-// use the objects that an agent owns.
+// forbiddenAttempts returns the operations that could read, write, bind, delete or declare the queue of another client.
+// They use the objects that an agent owns.
 func attempts(queue, own, application string, declaredWith amqp091.Table) []attempt {
 	return []attempt{
 		{"consume", func(ch *amqp091.Channel) error {
@@ -92,7 +92,7 @@ func attempts(queue, own, application string, declaredWith amqp091.Table) []atte
 	}
 }
 
-// published publishes, then waits for the answer of the broker.
+// publishAndWait publishes a message, and waits for the broker's answer.
 func published(ch *amqp091.Channel, exchange, key string) error {
 	closed := ch.NotifyClose(make(chan *amqp091.Error, 1))
 
@@ -134,6 +134,7 @@ func published(ch *amqp091.Channel, exchange, key string) error {
 	return nil
 }
 
+// expectAllRefused fails the test unless the broker refuses every attempt with ACCESS_REFUSED.
 func refusedAll(t *testing.T, conn *amqp091.Connection, whose string, list []attempt) {
 	t.Helper()
 
@@ -152,8 +153,8 @@ func refusedAll(t *testing.T, conn *amqp091.Connection, whose string, list []att
 	}
 }
 
-// AgentsCannotTouchTheQueuesOfOthers tests this rule: the credentials of an agent give access to its own queue only,
-// not to queues of another agent, another application, or the manager.
+// AgentsCannotTouchTheQueuesOfOthers tests that the credentials of an agent only give access to its own queue, and not
+// to the queues of another agent, another application or the manager.
 func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 	domain := "d." + strings.ToLower(rand.Text()[:8])
 	manager, _ := open(t, s.account(t, bus.ManagerAccount(domain)), bus.Identity{Domain: domain})
@@ -205,7 +206,7 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 		})
 	}
 
-	// Copies of messages to other clients, by any key that matches theirs.
+	// Try to receive copies of the messages for other clients, by binding any key that matches theirs.
 	for _, key := range []string{
 		message.Agent("shop", "/other vm").Key(), message.Agent("shop", "/own vm").Key() + ".nested",
 		"machine.*", "machine.#", "#", "*.*", "#.*", "",
@@ -238,8 +239,8 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 	}
 }
 
-// ContractWithTheRightsOfAgents tests this rule: with these permissions and no more, agents and the manager can do all
-// operations of a bus.
+// ContractWithTheRightsOfAgents tests that agents and the manager can perform all operations of a bus with only the
+// permissions of their accounts.
 func ContractWithTheRightsOfAgents(t *testing.T, s *Server) {
 	f := newFixture(s.Settings)
 	fixture := f.fixture()

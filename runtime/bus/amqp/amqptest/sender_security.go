@@ -16,9 +16,9 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// NobodySpeaksForOthers tests this rule: an agent may publish to the exchange of its application, and so to the routing
-// key of another agent. If it names the manager, another agent, or no sender as the sender, the message is not handled,
-// on any broker, by agents or the manager.
+// NobodySpeaksForOthers tests that an agent cannot impersonate another client. An agent may publish to the exchange of
+// its application, and therefore to the routing key of another agent. If its message names the manager, another agent
+// or nobody as the sender, neither agents nor the manager handle it, on any broker.
 func NobodySpeaksForOthers(t *testing.T, s *Server) {
 	domain := "sender-" + strings.ToLower(rand.Text()[:8])
 	managers := s.account(t, bus.ManagerAccount(domain))
@@ -116,8 +116,8 @@ func encoder(t *testing.T, domain string) func(message.From, message.Body) []byt
 	}
 }
 
-// sendAsOthers lets an agent send messages in the name of others, one without a user, and true ones. It returns the
-// number of the first kind.
+// sendAsOthers makes an agent send messages in the name of other clients, one message without a user, and some genuine
+// messages. It returns the number of forged messages.
 func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.From) (forged int) {
 	domain, write := id.Domain, encoder(t, id.Domain)
 	attacker := s.account(t, bus.AgentAccount(domain, "shop", "/attacker"))
@@ -152,7 +152,7 @@ func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.Fr
 	return forged
 }
 
-// wrongSenders checks that n messages are dead letters because of their senders.
+// expectForgedLetters checks that n messages have become dead letters because of their senders.
 func wrongSenders(t *testing.T, managers bus.Settings, domain string, n int) {
 	letters, err := amqp.OpenDeadLetters(amqp.Config{Settings: managers, DialTimeout: 10 * time.Second}, domain)
 	if err != nil {

@@ -107,7 +107,7 @@ func (a *authority) issue(t *testing.T, name string, until time.Time) (cert, key
 // StartTLS starts a broker with these certificates for one test.
 type StartTLS func(*testing.T, brokertest.Certificates) *Server
 
-// secured starts a broker whose certificate is valid until a time.
+// startSecureBroker starts a broker whose certificate is valid until the given time.
 func secured(t *testing.T, start StartTLS, ca *authority, until time.Time) *Server {
 	t.Helper()
 
@@ -120,7 +120,7 @@ func secured(t *testing.T, start StartTLS, ca *authority, until time.Time) *Serv
 	return s
 }
 
-// outcome opens a client, waits until it is connected or reports a failure, and returns that failure.
+// tryConnect opens a client, waits until it is connected or reports a failure, and returns that failure, if any.
 func outcome(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error) {
 	t.Helper()
 
@@ -142,8 +142,8 @@ func outcome(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error
 	return c, nil
 }
 
-// TLS tests this rule: the client verifies the identity of the broker. The errors distinguish the causes, and say what
-// to do.
+// TLS tests that the client verifies the identity of the broker, and that its errors distinguish the causes and say
+// what to do.
 func TLS(t *testing.T, start StartTLS) {
 	ca := newAuthority(t)
 	s := secured(t, start, ca, time.Now().Add(time.Hour))
@@ -237,7 +237,7 @@ func TLS(t *testing.T, start StartTLS) {
 	t.Run("insecure is warned of", func(t *testing.T) { insecure(t, s, id) })
 }
 
-// TLSOfAnExpiredBroker tests this rule: an expired certificate is refused.
+// TLSOfAnExpiredBroker tests that the client refuses an expired certificate.
 func TLSOfAnExpiredBroker(t *testing.T, start StartTLS) {
 	ca := newAuthority(t)
 	s := secured(t, start, ca, time.Now().Add(-time.Hour))
@@ -247,7 +247,8 @@ func TLSOfAnExpiredBroker(t *testing.T, start StartTLS) {
 	}
 }
 
-// external is an agent that authenticates with its certificate alone. It has the permissions of an agent.
+// testCertificateLogin tests an agent that authenticates with its certificate alone, and has the permissions of an
+// agent.
 func external(t *testing.T, s *Server, ca *authority, domain string) {
 	id := bus.Identity{Domain: domain, App: "shop", Scope: "/vm 1"}
 	account := bus.AgentAccount(id.Domain, id.App, id.Scope)
@@ -270,7 +271,7 @@ func external(t *testing.T, s *Server, ca *authority, domain string) {
 	}
 }
 
-// oldVersions checks that neither the broker nor the client accepts TLS versions older than 1.2.
+// testOldTLSVersions checks that neither the broker nor the client accepts TLS versions older than 1.2.
 func oldVersions(t *testing.T, s *Server) {
 	old := &tls.Config{MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11, InsecureSkipVerify: true}
 	if conn, err := tls.Dial("tcp", s.Settings.Addresses[0], old); err == nil {
@@ -318,8 +319,8 @@ func oldVersions(t *testing.T, s *Server) {
 
 func bytesOf(cert, key string) ([]byte, []byte) { return []byte(cert), []byte(key) }
 
-// insecure checks that a client that disables the verification gets connected, and that a log entry and the state warn
-// about it.
+// testInsecureClient checks that a client which disables verification can connect, and that a log entry and its state
+// warn about that.
 func insecure(t *testing.T, s *Server, id bus.Identity) {
 	var log bytes.Buffer
 	settings := s.Settings

@@ -35,8 +35,8 @@ func New() *Broker {
 	}
 }
 
-// address is a target in a domain. The queue of a client belongs to its own target, that of the manager to
-// message.Manager("").
+// address is a target within a domain. The queue of an agent is identified by the agent's target, and the queue of the
+// manager by message.Manager("").
 type address struct {
 	domain string
 	to     message.Target
@@ -114,7 +114,8 @@ func (b *Broker) CutOff(id bus.Identity) {
 	}
 }
 
-// Block tells all clients with a reason that the broker accepts no messages, or with "" that it accepts them again.
+// Block tells all clients that the broker accepts no messages, for the given reason. An empty reason tells them that it
+// accepts messages again.
 func (b *Broker) Block(reason string) {
 	b.mu.Lock()
 	var handlers []reconnect.ConnHandler // called without the lock, because the handlers have their own
@@ -128,7 +129,7 @@ func (b *Broker) Block(reason string) {
 	}
 }
 
-// Inject publishes raw bytes to a target of a domain. It reports whether a queue received them.
+// Inject publishes raw bytes to a target of a domain. It returns true if a queue has received them.
 func (b *Broker) Inject(domain string, to message.Target, body []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -147,13 +148,14 @@ type queue struct {
 	own       address
 	items     []item
 	out       map[uint64]item // delivered and not acknowledged, by number
-	numbers   []uint64        // of out, in order
+	numbers   []uint64        // the keys of unacked, in order
 	last      uint64
 	consumers []*connection // the first one is active
 	bound     []address
 }
 
-// route appends a message to every queue that is bound to a target. The lock is held.
+// route appends a message to every queue that is bound to a target, and returns true if there is one. The caller must
+// hold the lock.
 func (b *Broker) route(to address, m item) bool {
 	queues := b.bindings[to]
 	for _, q := range queues {
@@ -163,7 +165,7 @@ func (b *Broker) route(to address, m item) bool {
 	return len(queues) > 0
 }
 
-// serve wakes the active consumer of a queue.
+// wakeConsumer wakes the active consumer of a queue.
 func (b *Broker) serve(q *queue) {
 	if len(q.consumers) > 0 {
 		q.consumers[0].wakeUp()
@@ -198,7 +200,7 @@ func without[T comparable](list []T, gone T) []T {
 	return kept
 }
 
-// leave removes a consumer from its queue. Its unacknowledged messages return to their position.
+// removeConsumer removes a consumer from its queue. Its unacknowledged messages return to their previous position.
 func (b *Broker) leave(l *connection) {
 	delete(b.connections, l)
 

@@ -61,13 +61,13 @@ func (b *Broker) Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, err
 	})
 }
 
-// Opener returns Open as a bus.Opener.
+// Opener returns a bus.Opener that calls Open with cfg.
 func (b *Broker) Opener(cfg Config) bus.Opener {
 	return func(id bus.Identity, l bus.Listener) (bus.Bus, error) { return b.Open(cfg, id, l) }
 }
 
-// connection is the connection of one client. Its own goroutine forwards deliveries, confirmations and returns, never
-// that of a publisher.
+// connection is the connection of one client. Deliveries, confirmations and returns are always forwarded on the
+// connection's own goroutine, never on the goroutine of a publisher.
 type connection struct {
 	b       *Broker
 	cfg     Config
@@ -84,7 +84,7 @@ type connection struct {
 	answers []answer
 }
 
-// answer is the response of the broker to a published message.
+// confirmation is the broker's response to a published message.
 type answer struct {
 	tag      uint64
 	taken    bool
@@ -104,7 +104,7 @@ func (b *Broker) dial(cfg Config, id bus.Identity, handler reconnect.ConnHandler
 	return l, nil
 }
 
-// cut breaks the connection from the side of the broker. The broker's lock is held.
+// breakWith breaks the connection from the broker's side. The caller must hold the broker's lock.
 func (l *connection) cut(err error) {
 	if l.over {
 		return
@@ -125,7 +125,7 @@ func (l *connection) wakeUp() {
 
 func (l *connection) place(to message.Target) address { return address{l.id.Domain, to} }
 
-// Configure implements reconnect.Conn.
+// Configure creates the client's queue and its bindings, and waits until this connection is the active consumer.
 func (l *connection) Configure(ctx context.Context, bound []message.Target, passive func(error)) error {
 	l.b.mu.Lock()
 	if l.over {
@@ -153,7 +153,7 @@ func (l *connection) Configure(ctx context.Context, bound []message.Target, pass
 	return l.alone(ctx, passive)
 }
 
-// alone waits until this connection is the active consumer.
+// waitUntilActive waits until this connection is the active consumer. It reports a lasting conflict through passive.
 func (l *connection) alone(ctx context.Context, passive func(error)) error {
 	timer := time.NewTimer(l.cfg.Conflict)
 	defer timer.Stop()
@@ -180,7 +180,7 @@ func (l *connection) alone(ctx context.Context, passive func(error)) error {
 	}
 }
 
-// Serve implements reconnect.Conn.
+// Serve starts the goroutine that forwards events to the handler.
 func (l *connection) Serve() {
 	l.wakeUp()
 
@@ -196,7 +196,8 @@ func (l *connection) Serve() {
 	})
 }
 
-// move forwards all waiting events. It runs on the connection's goroutine and calls the handler without the lock.
+// forwardEvents forwards all waiting events. It runs on the connection's goroutine, and calls the handler without the
+// lock.
 func (l *connection) move() {
 	for {
 		l.b.mu.Lock()
@@ -222,7 +223,7 @@ func (l *connection) move() {
 	}
 }
 
-// take returns the next message of the queue. The lock is held.
+// nextDelivery removes and returns the next message of the queue. The caller must hold the lock.
 func (l *connection) take() (reconnect.Incoming, bool) {
 	q := l.queue
 	if l.over || q == nil || len(q.consumers) == 0 || q.consumers[0] != l || len(q.out) >= l.cfg.Prefetch {
@@ -248,7 +249,7 @@ func (l *connection) take() (reconnect.Incoming, bool) {
 	return reconnect.Incoming{}, false
 }
 
-// ack acknowledges a delivery. It has no effect after the connection ended.
+// ack acknowledges a delivery. It has no effect after the connection has been closed.
 func (l *connection) ack(n uint64) {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
@@ -269,7 +270,7 @@ func (l *connection) ack(n uint64) {
 	l.wakeUp()
 }
 
-// Publish implements reconnect.Conn.
+// Publish routes a message or stores a dead letter, applies any injected fault, and queues the confirmation.
 func (l *connection) Publish(p reconnect.Publication) error {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
@@ -310,7 +311,7 @@ func (l *connection) Publish(p reconnect.Publication) error {
 	return nil
 }
 
-// deliver routes a message and applies its fault. The lock is held.
+// deliver routes a message and applies its fault. The caller must hold the lock.
 func (l *connection) deliver(p reconnect.Publication, f Fault) bool {
 	m := item{body: p.Body}
 	if p.Expires > 0 {
@@ -340,7 +341,7 @@ func (l *connection) answer(a answer) {
 	l.wakeUp()
 }
 
-// Bind implements reconnect.Conn.
+// Bind binds the client's queue to the given targets.
 func (l *connection) Bind(to []message.Target) error {
 	return l.do(func() {
 		for _, target := range to {
@@ -349,12 +350,12 @@ func (l *connection) Bind(to []message.Target) error {
 	})
 }
 
-// Unbind implements reconnect.Conn.
+// Unbind removes the binding of the client's queue to a target.
 func (l *connection) Unbind(to message.Target) error {
 	return l.do(func() { l.b.unbind(l.queue, l.place(to)) })
 }
 
-// do runs f under the lock if the connection is open.
+// ifOpen runs f under the broker's lock, or returns an error if the connection is closed.
 func (l *connection) do(f func()) error {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
@@ -367,7 +368,7 @@ func (l *connection) do(f func()) error {
 	return nil
 }
 
-// DeleteAgent implements reconnect.Conn. It breaks the connections of the consumers.
+// DeleteAgent deletes the queue of an agent, and breaks the connections of its consumers.
 func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 	return l.do(func() {
 		own := l.place(message.Agent(app, scope))
@@ -388,7 +389,7 @@ func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 	})
 }
 
-// DeleteApplication implements reconnect.Conn. It deletes the bindings to the application.
+// DeleteApplication deletes all bindings to the targets of an application.
 func (l *connection) DeleteApplication(_ context.Context, app string) error {
 	return l.do(func() {
 		for to, queues := range l.b.bindings {
@@ -405,13 +406,13 @@ func (l *connection) DeleteApplication(_ context.Context, app string) error {
 	})
 }
 
-// Close implements reconnect.Conn.
+// Close aborts the connection, and waits for its goroutine to exit.
 func (l *connection) Close(context.Context) {
 	l.Abort()
 	l.all.Wait()
 }
 
-// Abort implements reconnect.Conn.
+// Abort closes the connection, and returns its unacknowledged messages to the queue.
 func (l *connection) Abort() {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
