@@ -13,7 +13,7 @@ import (
 // the exchange of its application it may bind only its own routing key and those of broadcasts, so it gets no copies
 // of messages for other agents.
 func AgentAccount(domain, app, scope string) Account {
-	domain = named(domain)
+	domain = domainOrDefault(domain)
 	own := message.Agent(app, scope).Queue(domain)
 	application := message.Importers(app, "", false).Exchange(domain)
 
@@ -24,29 +24,29 @@ func AgentAccount(domain, app, scope string) Account {
 
 	return Account{
 		Name:      message.UserName(domain, app, scope),
-		Configure: anyOf(append([]string{own, application}, shared...)...),
-		Write:     anyOf(append([]string{own, application}, shared...)...),
+		Configure: exactMatchPattern(append([]string{own, application}, shared...)...),
+		Write:     exactMatchPattern(append([]string{own, application}, shared...)...),
 		// The manager's exchange is not readable, because an agent could then bind it and receive the reports of
 		// others.
-		Read: anyOf(own, application, message.Importers("", "", true).Exchange(domain)),
+		Read: exactMatchPattern(own, application, message.Importers("", "", true).Exchange(domain)),
 		// Messages of exporters and importers are for all agents; messages for one agent are only for that agent.
 		Topic: application,
-		Keys:  anyOf(message.Agent(app, scope).Key()) + "|" + broadcasts,
+		Keys:  exactMatchPattern(message.Agent(app, scope).Key()) + "|" + broadcastKeys,
 	}
 }
 
 // broadcastKeys matches the routing keys that every agent of an application may bind.
-const broadcasts = `^(import|export)\..*$`
+const broadcastKeys = `^(import|export)\..*$`
 
 // ManagerAccount returns the account of the manager of a domain, without its password. It has all permissions for the
 // objects of the domain. It does not separate domains whose first 140 bytes are equal.
 func ManagerAccount(domain string) Account {
-	prefix := message.Prefix(named(domain))
+	prefix := message.Prefix(domainOrDefault(domain))
 	all := "^" + regexp.QuoteMeta(prefix) + ".*$"
 	return Account{Name: strings.TrimSuffix(prefix, ".") + "/manager", Configure: all, Write: all, Read: all}
 }
 
-func named(domain string) string {
+func domainOrDefault(domain string) string {
 	if domain == "" {
 		return "default"
 	}
@@ -54,7 +54,7 @@ func named(domain string) string {
 }
 
 // exactMatchPattern returns a regular expression that matches exactly the given names.
-func anyOf(names ...string) string {
+func exactMatchPattern(names ...string) string {
 	quoted := make([]string, len(names))
 	for i, name := range names {
 		quoted[i] = regexp.QuoteMeta(name)

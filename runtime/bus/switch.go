@@ -26,20 +26,20 @@ type Switch struct {
 	id       Identity
 	listener Listener
 
-	telling sync.Mutex // held while the listener is called; locked before mu
+	listenerMu sync.Mutex // held while the listener is called; locked before mu
 
-	mu         sync.Mutex
-	transports []*transport // one transport, or the old one followed by the new one
-	cur        *transport   // the transport that publishes
-	counts     map[message.Target]int
-	closed     bool
-	busy       bool       // a switch is in progress
-	held       []Delivery // the deliveries of the newer transport that are held back, in order
-	marked     int        // how many held deliveries the pending marker releases; 0 if there is none
-	marker     string     // the id of the pending marker
-	epoch      string
-	ids        message.IDs
-	seq        uint64
+	mu            sync.Mutex
+	transports    []*transport // one transport, or the old one followed by the new one
+	current       *transport   // the transport that publishes
+	bindCounts    map[message.Target]int
+	closed        bool
+	switching     bool       // a switch is in progress
+	held          []Delivery // the deliveries of the newer transport that are held back, in order
+	heldForMarker int        // how many held deliveries the pending marker releases; 0 if there is none
+	markerID      string     // the id of the pending marker
+	epoch         string
+	ids           message.IDs
+	seq           uint64
 }
 
 // Errors of a Switch.
@@ -52,21 +52,22 @@ var (
 
 // transport is one connection of a Switch to a broker. It is also the Listener of that connection.
 type transport struct {
-	s    *Switch
-	bus  Bus
-	up   chan struct{} // closed at the first Connected
-	bad  chan error    // receives the error of the first Failed
-	once sync.Once
+	s         *Switch
+	bus       Bus
+	connected chan struct{} // closed at the first Connected
+	failed    chan error    // receives the error of the first Failed
+	once      sync.Once
 
 	// Guarded by the Switch's mu.
 	ready   bool
 	order   uint64
-	pending map[*message.Envelope][]sending // published and not confirmed
-	drained chan struct{}                   // closed when pending becomes empty; nil when no call waits
-	proof   map[string]chan struct{}        // by marker id, the channels that are closed when the marker comes back
+	pending map[*message.Envelope][]pendingMessage // published and not confirmed
+	drained chan struct{}                          // closed when pending becomes empty; nil when no call waits
+	// by marker id, the channels that are closed when the marker comes back
+	markerWaiters map[string]chan struct{}
 }
 
-type sending struct {
+type pendingMessage struct {
 	order uint64
 	to    message.Target
 	msg   *message.Envelope
@@ -74,13 +75,13 @@ type sending struct {
 
 // NewSwitch opens the first transport. An error means that the settings are invalid.
 func NewSwitch(open Opener, id Identity, l Listener) (*Switch, error) {
-	s := &Switch{id: id, listener: l, counts: map[message.Target]int{}, epoch: rand.Text()}
+	s := &Switch{id: id, listener: l, bindCounts: map[message.Target]int{}, epoch: rand.Text()}
 	s.ids = message.NewIDs(s.epoch, 0)
 	if s.id.Domain == "" {
 		s.id.Domain = "default"
 	}
 
-	first, err := s.open(open)
+	first, err := s.addTransport(open)
 	if err != nil {
 		return nil, err
 	}
@@ -88,19 +89,19 @@ func NewSwitch(open Opener, id Identity, l Listener) (*Switch, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.cur = first
+	s.current = first
 	return s, nil
 }
 
 // addTransport opens a transport with the current bindings, and appends it to the list. Its events are blocked until it
 // is in the list.
-func (s *Switch) open(open Opener) (*transport, error) {
+func (s *Switch) addTransport(open Opener) (*transport, error) {
 	g := &transport{
-		s:       s,
-		up:      make(chan struct{}),
-		bad:     make(chan error, 1),
-		pending: map[*message.Envelope][]sending{},
-		proof:   map[string]chan struct{}{},
+		s:             s,
+		connected:     make(chan struct{}),
+		failed:        make(chan error, 1),
+		pending:       map[*message.Envelope][]pendingMessage{},
+		markerWaiters: map[string]chan struct{}{},
 	}
 
 	s.mu.Lock()
@@ -113,7 +114,7 @@ func (s *Switch) open(open Opener) (*transport, error) {
 
 	g.bus = b
 
-	for to := range s.counts {
+	for to := range s.bindCounts {
 		b.Bind(to)
 	}
 
@@ -131,32 +132,32 @@ func (s *Switch) To(ctx context.Context, open Opener) error {
 	case s.closed:
 		s.mu.Unlock()
 		return ErrClosed
-	case s.busy || len(s.transports) > 1:
+	case s.switching || len(s.transports) > 1:
 		s.mu.Unlock()
 		return ErrBusy
 	}
 
-	s.busy = true
-	prev := s.cur
+	s.switching = true
+	prev := s.current
 	s.mu.Unlock()
 	defer func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.busy = false
+		s.switching = false
 	}()
 
-	next, err := s.open(open)
+	next, err := s.addTransport(open)
 	if err != nil {
 		return fmt.Errorf("switch the messaging: %w", err)
 	}
 
-	if err = next.prove(ctx); err == nil {
-		prev.drain(ctx)
-		err = s.swap(next)
+	if err = next.verify(ctx); err == nil {
+		prev.awaitConfirmations(ctx)
+		err = s.makeCurrent(next)
 	}
 
 	if err != nil {
-		s.drop(ctx, next)
+		s.discardTransport(ctx, next)
 		return fmt.Errorf("switch the messaging: %w; nothing has changed", err)
 	}
 
@@ -164,19 +165,19 @@ func (s *Switch) To(ctx context.Context, open Opener) error {
 }
 
 // verify waits until the transport is connected and has delivered a test message.
-func (g *transport) prove(ctx context.Context) error {
+func (g *transport) verify(ctx context.Context) error {
 	select {
-	case <-g.up:
-	case err := <-g.bad:
+	case <-g.connected:
+	case err := <-g.failed:
 		return err
 	case <-ctx.Done():
 		return fmt.Errorf("connect to the new broker: %w: %s", ctx.Err(), g.bus.State().Reason)
 	}
 
 	select {
-	case <-g.trip():
+	case <-g.roundTrip():
 		return nil
-	case err := <-g.bad:
+	case err := <-g.failed:
 		return err
 	case <-ctx.Done():
 		return fmt.Errorf("send a test message through the new broker: %w", ctx.Err())
@@ -184,20 +185,20 @@ func (g *transport) prove(ctx context.Context) error {
 }
 
 // roundTrip sends a marker through the transport. The returned channel is closed when the marker comes back.
-func (g *transport) trip() <-chan struct{} {
+func (g *transport) roundTrip() <-chan struct{} {
 	g.s.mu.Lock()
 	defer g.s.mu.Unlock()
 
 	back := make(chan struct{})
-	if id, ok := g.mark(); ok {
-		g.proof[id] = back
+	if id, ok := g.publishMarker(); ok {
+		g.markerWaiters[id] = back
 	}
 
 	return back
 }
 
 // publishMarker publishes a marker to this client, and returns its id. The caller must hold mu.
-func (g *transport) mark() (id string, ok bool) {
+func (g *transport) publishMarker() (id string, ok bool) {
 	s := g.s
 	s.seq++
 	from := message.From{Kind: message.FromAgent, App: s.id.App, Scope: s.id.Scope, Epoch: s.epoch, Seq: s.seq}
@@ -225,7 +226,7 @@ func (g *transport) mark() (id string, ok bool) {
 const confirmTimeout = 2 * time.Second
 
 // awaitConfirmations waits up to confirmTimeout until the transport has confirmed all of its messages.
-func (g *transport) drain(ctx context.Context) {
+func (g *transport) awaitConfirmations(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 
@@ -247,9 +248,9 @@ func (g *transport) drain(ctx context.Context) {
 
 // makeCurrent makes next the publishing transport, and tells the listener with Lost and Connected. It first publishes
 // again, in order, the messages that the previous transport has not confirmed.
-func (s *Switch) swap(next *transport) error {
-	s.telling.Lock()
-	defer s.telling.Unlock()
+func (s *Switch) makeCurrent(next *transport) error {
+	s.listenerMu.Lock()
+	defer s.listenerMu.Unlock()
 
 	s.mu.Lock()
 	if s.closed {
@@ -257,7 +258,7 @@ func (s *Switch) swap(next *transport) error {
 		return ErrClosed
 	}
 
-	prev := s.cur
+	prev := s.current
 	for _, p := range prev.unconfirmed() {
 		if err := next.publish(p.to, p.msg); err != nil {
 			clear(next.pending)
@@ -267,7 +268,7 @@ func (s *Switch) swap(next *transport) error {
 	}
 
 	clear(prev.pending)
-	s.cur = next
+	s.current = next
 	s.mu.Unlock()
 
 	s.listener.Lost(ErrSwitched)
@@ -276,8 +277,8 @@ func (s *Switch) swap(next *transport) error {
 }
 
 // unconfirmed returns the unconfirmed messages in the order of publication. The caller must hold mu.
-func (g *transport) unconfirmed() []sending {
-	byOrder := map[uint64]sending{}
+func (g *transport) unconfirmed() []pendingMessage {
+	byOrder := map[uint64]pendingMessage{}
 	var orders []uint64
 	for _, list := range g.pending {
 		for _, p := range list {
@@ -287,7 +288,7 @@ func (g *transport) unconfirmed() []sending {
 	}
 
 	slices.Sort(orders)
-	list := make([]sending, 0, len(orders))
+	list := make([]pendingMessage, 0, len(orders))
 	for _, n := range orders {
 		list = append(list, byOrder[n])
 	}
@@ -302,29 +303,29 @@ func (g *transport) publish(to message.Target, msg *message.Envelope) error {
 	}
 
 	g.order++
-	g.pending[msg] = append(g.pending[msg], sending{g.order, to, msg})
+	g.pending[msg] = append(g.pending[msg], pendingMessage{g.order, to, msg})
 	return nil
 }
 
 // discardTransport removes and closes a transport that is not needed. Its held deliveries stay in the broker's queue.
-func (s *Switch) drop(ctx context.Context, g *transport) {
-	s.telling.Lock()
+func (s *Switch) discardTransport(ctx context.Context, g *transport) {
+	s.listenerMu.Lock()
 	s.mu.Lock()
 	if len(s.transports) > 1 && s.transports[1] == g {
 		s.held = nil
-		s.marked = 0
-		s.marker = ""
+		s.heldForMarker = 0
+		s.markerID = ""
 	}
 
-	s.remove(g)
+	s.removeTransport(g)
 	s.mu.Unlock()
-	s.telling.Unlock()
+	s.listenerMu.Unlock()
 
 	_ = g.bus.Close(ctx) // the transport has no messages worth keeping
 }
 
 // removeTransport removes a transport from the list. The caller must hold mu.
-func (s *Switch) remove(g *transport) {
+func (s *Switch) removeTransport(g *transport) {
 	for i := range s.transports {
 		if s.transports[i] == g {
 			s.transports = append(s.transports[:i:i], s.transports[i+1:]...)
@@ -337,7 +338,7 @@ func (s *Switch) remove(g *transport) {
 // this transport has received.
 func (s *Switch) Settle(ctx context.Context) error {
 	s.mu.Lock()
-	if len(s.transports) < 2 || s.busy {
+	if len(s.transports) < 2 || s.switching {
 		s.mu.Unlock()
 		return nil
 	}
@@ -348,42 +349,42 @@ func (s *Switch) Settle(ctx context.Context) error {
 
 	if ready {
 		select {
-		case <-old.trip():
+		case <-old.roundTrip():
 		case <-ctx.Done():
 		}
 	}
 
 	err := old.bus.Close(ctx)
 
-	s.telling.Lock()
-	defer s.telling.Unlock()
+	s.listenerMu.Lock()
+	defer s.listenerMu.Unlock()
 
 	s.mu.Lock()
-	s.remove(old)
+	s.removeTransport(old)
 	s.mu.Unlock()
 
-	s.release(-1)
+	s.releaseHeld(-1)
 	return err
 }
 
 // Back returns to the old transport if Settle was not called yet. Settle then closes the new one.
 func (s *Switch) Back() error {
 	s.mu.Lock()
-	if len(s.transports) < 2 || s.cur != s.transports[1] {
+	if len(s.transports) < 2 || s.current != s.transports[1] {
 		s.mu.Unlock()
 		return nil
 	}
 
 	old := s.transports[0]
 	s.mu.Unlock()
-	if err := s.swap(old); err != nil {
+	if err := s.makeCurrent(old); err != nil {
 		return fmt.Errorf("switch the messaging back: %w", err)
 	}
 
-	s.telling.Lock()
-	defer s.telling.Unlock()
+	s.listenerMu.Lock()
+	defer s.listenerMu.Unlock()
 
-	s.release(-1)
+	s.releaseHeld(-1)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

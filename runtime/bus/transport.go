@@ -17,7 +17,7 @@ func (s *Switch) Publish(to message.Target, msg *message.Envelope) error {
 		return ErrClosed
 	}
 
-	return s.cur.publish(to, msg)
+	return s.current.publish(to, msg)
 }
 
 // Bind counts a subscription to a target. The first one binds the target on all transports.
@@ -25,8 +25,8 @@ func (s *Switch) Bind(to message.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.counts[to]++
-	if s.counts[to] > 1 {
+	s.bindCounts[to]++
+	if s.bindCounts[to] > 1 {
 		return
 	}
 
@@ -40,11 +40,11 @@ func (s *Switch) Unbind(to message.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	switch n := s.counts[to]; {
+	switch n := s.bindCounts[to]; {
 	case n > 1:
-		s.counts[to] = n - 1
+		s.bindCounts[to] = n - 1
 	case n == 1:
-		delete(s.counts, to)
+		delete(s.bindCounts, to)
 		for _, g := range s.transports {
 			g.bus.Unbind(to)
 		}
@@ -53,22 +53,22 @@ func (s *Switch) Unbind(to message.Target) {
 
 // DeleteAgent deletes the queue of an agent, on both transports during a switch.
 func (s *Switch) DeleteAgent(ctx context.Context, app, scope string) error {
-	return s.each(func(b Bus) error { return b.DeleteAgent(ctx, app, scope) })
+	return s.forEachBus(func(b Bus) error { return b.DeleteAgent(ctx, app, scope) })
 }
 
 // DeleteApplication deletes the exchange of an application, on both transports during a switch.
 func (s *Switch) DeleteApplication(ctx context.Context, app string) error {
-	return s.each(func(b Bus) error { return b.DeleteApplication(ctx, app) })
+	return s.forEachBus(func(b Bus) error { return b.DeleteApplication(ctx, app) })
 }
 
 // forEachBus calls do for the current transport, and for the other one if it is connected.
-func (s *Switch) each(do func(Bus) error) error {
+func (s *Switch) forEachBus(do func(Bus) error) error {
 	s.mu.Lock()
-	cur := s.cur.bus
+	cur := s.current.bus
 
 	var other Bus
 	for _, g := range s.transports {
-		if g != s.cur && g.ready {
+		if g != s.current && g.ready {
 			other = g.bus
 		}
 	}
@@ -86,21 +86,21 @@ func (s *Switch) each(do func(Bus) error) error {
 func (s *Switch) State() State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.cur.bus.State()
+	return s.current.bus.State()
 }
 
 // Close closes all transports, and returns the error of the current one.
 func (s *Switch) Close(ctx context.Context) error {
 	s.mu.Lock()
 	s.closed = true
-	legs := slices.Clone(s.transports)
-	cur := s.cur
+	transports := slices.Clone(s.transports)
+	cur := s.current
 	s.mu.Unlock()
 
 	var err error
-	for _, g := range legs {
-		if bad := g.bus.Close(ctx); g == cur {
-			err = bad
+	for _, g := range transports {
+		if closeErr := g.bus.Close(ctx); g == cur {
+			err = closeErr
 		}
 	}
 
@@ -111,8 +111,8 @@ func (s *Switch) Close(ctx context.Context) error {
 func (g *transport) notify(when func() bool, call func(Listener)) {
 	s := g.s
 
-	s.telling.Lock()
-	defer s.telling.Unlock()
+	s.listenerMu.Lock()
+	defer s.listenerMu.Unlock()
 
 	s.mu.Lock()
 	yes := when()
@@ -123,15 +123,15 @@ func (g *transport) notify(when func() bool, call func(Listener)) {
 	}
 }
 
-func (g *transport) current() bool { return g.s.cur == g }
+func (g *transport) isCurrent() bool { return g.s.current == g }
 
 // Connected marks the transport as ready. The listener is only told if this is the current transport.
 func (g *transport) Connected() {
 	g.notify(func() bool {
 		g.ready = true
-		return g.current() || g.s.cur == nil
+		return g.isCurrent() || g.s.current == nil
 	}, Listener.Connected)
-	g.once.Do(func() { close(g.up) })
+	g.once.Do(func() { close(g.connected) })
 }
 
 // Lost marks the transport as not ready, and tells the listener if it is the current one. If it is the older transport,
@@ -139,19 +139,19 @@ func (g *transport) Connected() {
 func (g *transport) Lost(reason error) {
 	g.notify(func() bool {
 		g.ready = false
-		return g.current()
+		return g.isCurrent()
 	}, func(l Listener) { l.Lost(reason) })
 
-	g.s.telling.Lock()
-	defer g.s.telling.Unlock()
+	g.s.listenerMu.Lock()
+	defer g.s.listenerMu.Unlock()
 
-	if g.s.older(g) {
-		g.s.release(-1)
+	if g.s.isOlder(g) {
+		g.s.releaseHeld(-1)
 	}
 }
 
 // isOlder reports whether g is the first of two transports.
-func (s *Switch) older(g *transport) bool {
+func (s *Switch) isOlder(g *transport) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.transports) > 1 && s.transports[0] == g
@@ -160,11 +160,11 @@ func (s *Switch) older(g *transport) bool {
 // Confirmed passes a confirmation on to the listener. If the message was moved to another transport, only the
 // confirmation of that transport counts.
 func (g *transport) Confirmed(msg *message.Envelope) {
-	g.notify(func() bool { return g.answered(msg) }, func(l Listener) { l.Confirmed(msg) })
+	g.notify(func() bool { return g.removePending(msg) }, func(l Listener) { l.Confirmed(msg) })
 }
 
 // removePending removes a message from pending, and returns true if it was there. The caller must hold mu.
-func (g *transport) answered(msg *message.Envelope) bool {
+func (g *transport) removePending(msg *message.Envelope) bool {
 	list := g.pending[msg]
 	switch len(list) {
 	case 0:
@@ -188,7 +188,7 @@ func (g *transport) answered(msg *message.Envelope) bool {
 func (g *transport) Returned(to message.Target, msg *message.Envelope) {
 	g.notify(func() bool {
 		if g.s.id.Manager() {
-			return g.answered(msg)
+			return g.removePending(msg)
 		}
 		return g.pending[msg] != nil
 	}, func(l Listener) { l.Returned(to, msg) })
@@ -196,16 +196,16 @@ func (g *transport) Returned(to message.Target, msg *message.Envelope) {
 
 // Blocked tells the listener about a block if this is the current transport.
 func (g *transport) Blocked(reason string) {
-	g.notify(g.current, func(l Listener) { l.Blocked(reason) })
+	g.notify(g.isCurrent, func(l Listener) { l.Blocked(reason) })
 }
 
 // Failed records the error for a switch that is in progress, and tells the listener if this is the current transport.
 func (g *transport) Failed(err error) {
 	select {
-	case g.bad <- err:
+	case g.failed <- err:
 	default:
 	}
-	g.notify(func() bool { return g.current() || g.s.cur == nil }, func(l Listener) { l.Failed(err) })
+	g.notify(func() bool { return g.isCurrent() || g.s.current == nil }, func(l Listener) { l.Failed(err) })
 }
 
 // Delivered passes a message to the listener. It consumes markers itself, and holds back the deliveries of the newer
@@ -213,20 +213,20 @@ func (g *transport) Failed(err error) {
 func (g *transport) Delivered(d Delivery) {
 	s := g.s
 
-	s.telling.Lock()
-	defer s.telling.Unlock()
+	s.listenerMu.Lock()
+	defer s.listenerMu.Unlock()
 
 	s.mu.Lock()
 
 	if g.isMarker(d) {
-		back := g.proof[d.Msg.ID]
+		back := g.markerWaiters[d.Msg.ID]
 		upTo := 0
-		delete(g.proof, d.Msg.ID)
+		delete(g.markerWaiters, d.Msg.ID)
 
-		if d.Msg.ID == s.marker {
-			upTo = s.marked
-			s.marker = ""
-			s.marked = 0
+		if d.Msg.ID == s.markerID {
+			upTo = s.heldForMarker
+			s.markerID = ""
+			s.heldForMarker = 0
 		}
 		s.mu.Unlock()
 
@@ -236,7 +236,7 @@ func (g *transport) Delivered(d Delivery) {
 			close(back)
 		}
 
-		s.release(upTo)
+		s.releaseHeld(upTo)
 		return
 	}
 
@@ -247,7 +247,7 @@ func (g *transport) Delivered(d Delivery) {
 	s.mu.Unlock()
 
 	if younger {
-		s.release(0)
+		s.releaseHeld(0)
 	} else {
 		s.listener.Delivered(d)
 	}
@@ -262,15 +262,15 @@ func (g *transport) isMarker(d Delivery) bool {
 // ensureMarker sends a marker through the older transport for the held deliveries, unless one is already on its way. It
 // returns the number of deliveries that need not wait, which is all of them if no marker can be sent, and 0 otherwise.
 // The caller must hold mu.
-func (s *Switch) wait() (free int) {
-	if s.marked > 0 || len(s.held) == 0 {
+func (s *Switch) ensureMarker() (free int) {
+	if s.heldForMarker > 0 || len(s.held) == 0 {
 		return 0
 	}
 
 	if len(s.transports) > 1 && s.transports[0].ready {
-		if id, ok := s.transports[0].mark(); ok {
-			s.marker = id
-			s.marked = len(s.held)
+		if id, ok := s.transports[0].publishMarker(); ok {
+			s.markerID = id
+			s.heldForMarker = len(s.held)
 			return 0
 		}
 	}
@@ -280,23 +280,23 @@ func (s *Switch) wait() (free int) {
 
 // releaseHeld delivers the first n held deliveries, or all of them if n is negative, and sends a marker for the rest.
 // The caller must hold listenerMu.
-func (s *Switch) release(n int) {
+func (s *Switch) releaseHeld(n int) {
 	s.mu.Lock()
 	if n < 0 || n > len(s.held) {
 		n = len(s.held)
-		s.marker = ""
-		s.marked = 0
+		s.markerID = ""
+		s.heldForMarker = 0
 	}
 
-	ripe := s.held[:n:n]
+	released := s.held[:n:n]
 	s.held = s.held[n:]
-	if free := s.wait(); free > 0 {
-		ripe = append(ripe, s.held...)
+	if free := s.ensureMarker(); free > 0 {
+		released = append(released, s.held...)
 		s.held = nil
 	}
 	s.mu.Unlock()
 
-	for _, d := range ripe {
+	for _, d := range released {
 		s.listener.Delivered(d)
 	}
 }

@@ -35,7 +35,7 @@ func ParseURL(text string) (Settings, error) {
 	}
 
 	// net/url does not accept several hosts, so a placeholder replaces them.
-	head, hosts, tail := split(strings.TrimPrefix(text, scheme+"://"))
+	head, hosts, tail := splitAuthority(strings.TrimPrefix(text, scheme+"://"))
 	u, err := url.Parse(scheme + "://" + head + "host" + tail)
 	if err != nil {
 		return Settings{}, errors.New("read the address of a broker: it is not a valid URL: write / @ : " +
@@ -66,7 +66,7 @@ func ParseURL(text string) (Settings, error) {
 		return Settings{}, fmt.Errorf("read the address of a broker: parameters: %w", err)
 	}
 
-	if err := s.parameters(query); err != nil {
+	if err := s.applyParameters(query); err != nil {
 		return Settings{}, fmt.Errorf("read the address of a broker: %w", err)
 	}
 
@@ -74,7 +74,7 @@ func ParseURL(text string) (Settings, error) {
 }
 
 // splitAuthority splits the text after the scheme into the user information including the @, the hosts, and the rest.
-func split(text string) (head, hosts, tail string) {
+func splitAuthority(text string) (head, hosts, tail string) {
 	authority := text
 	if end := strings.IndexAny(text, "/?#"); end >= 0 {
 		authority = text[:end]
@@ -115,7 +115,7 @@ func withPort(host string, secure bool) (string, error) {
 }
 
 // applyParameters sets the fields that the query parameters of a broker URL specify.
-func (s *Settings) parameters(query url.Values) error {
+func (s *Settings) applyParameters(query url.Values) error {
 	for name, values := range query {
 		value := values[0]
 		switch name {
@@ -139,14 +139,14 @@ func (s *Settings) parameters(query url.Values) error {
 			if err != nil {
 				return fmt.Errorf("%s: it is not valid base64", name)
 			}
-			*s.pem(name) = string(pem)
+			*s.pemField(name) = string(pem)
 
 		case paramCA + "file", paramCert + "file", paramKey + "file":
 			pem, err := os.ReadFile(value)
 			if err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
-			*s.pem(strings.TrimSuffix(name, "file")) = string(pem)
+			*s.pemField(strings.TrimSuffix(name, "file")) = string(pem)
 
 		default:
 			return fmt.Errorf("unknown parameter %s", name)
@@ -157,7 +157,7 @@ func (s *Settings) parameters(query url.Values) error {
 }
 
 // pemField returns the field that holds the PEM text for a URL parameter.
-func (s *Settings) pem(name string) *string {
+func (s *Settings) pemField(name string) *string {
 	switch name {
 	case paramCA:
 		return &s.CA
@@ -192,7 +192,7 @@ func (s Settings) URL() string {
 	set(paramQueues, "quorum", s.Quorum)
 
 	for _, name := range []string{paramCA, paramCert, paramKey} {
-		set(name, base64.RawURLEncoding.EncodeToString([]byte(*s.pem(name))), *s.pem(name) != "")
+		set(name, base64.RawURLEncoding.EncodeToString([]byte(*s.pemField(name))), *s.pemField(name) != "")
 	}
 
 	text := u.Scheme + "://" + head + strings.Join(s.Addresses, ",") + "/" + url.PathEscape(s.VHost)

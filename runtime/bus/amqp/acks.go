@@ -14,9 +14,9 @@ type acker struct {
 
 	sending sync.Mutex // one flush at a time, because acknowledged tags must increase
 
-	mu   sync.Mutex
-	out  []ack // the states of the deliveries, starting at the tag base
-	base uint64
+	mu     sync.Mutex
+	states []ackState // the states of the deliveries, starting at the tag base
+	base   uint64
 }
 
 // acknowledger is the part of the consuming channel that acker uses.
@@ -26,12 +26,12 @@ type acknowledger interface {
 
 var _ acknowledger = (*amqp.Channel)(nil)
 
-type ack uint8
+type ackState uint8
 
 const (
-	pending ack = iota // delivered, but not handled yet
-	done               // handled, and waiting to be acknowledged
-	told               // already acknowledged, ahead of an older delivery
+	ackPending ackState = iota // delivered, but not handled yet
+	ackHandled                 // handled, and waiting to be acknowledged
+	ackSent                    // already acknowledged, ahead of an older delivery
 )
 
 func newAcker(ch acknowledger) *acker {
@@ -43,8 +43,8 @@ func (a *acker) track(tag uint64) func() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	for a.base+uint64(len(a.out)) <= tag {
-		a.out = append(a.out, pending)
+	for a.base+uint64(len(a.states)) <= tag {
+		a.states = append(a.states, ackPending)
 	}
 
 	return func() { a.ack(tag) }
@@ -53,8 +53,8 @@ func (a *acker) track(tag uint64) func() {
 // ack marks a delivery as handled, and wakes the goroutine that sends the acknowledgements.
 func (a *acker) ack(tag uint64) {
 	a.mu.Lock()
-	if tag >= a.base && a.out[tag-a.base] == pending {
-		a.out[tag-a.base] = done
+	if tag >= a.base && a.states[tag-a.base] == ackPending {
+		a.states[tag-a.base] = ackHandled
 	}
 	a.mu.Unlock()
 
@@ -82,7 +82,7 @@ func (a *acker) flush() {
 	a.sending.Lock()
 	defer a.sending.Unlock()
 
-	upTo, alone := a.take()
+	upTo, alone := a.takeHandled()
 	if upTo > 0 {
 		_ = a.ch.Ack(upTo, true)
 	}
@@ -94,26 +94,26 @@ func (a *acker) flush() {
 
 // takeHandled removes the handled deliveries from the pending list. It returns the highest tag up to which all
 // deliveries are handled, or 0 if there is none, and the later tags that must be acknowledged individually.
-func (a *acker) take() (upTo uint64, alone []uint64) {
+func (a *acker) takeHandled() (upTo uint64, individual []uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
 	n := 0
-	for n < len(a.out) && a.out[n] != pending {
-		if a.out[n] == done {
+	for n < len(a.states) && a.states[n] != ackPending {
+		if a.states[n] == ackHandled {
 			upTo = a.base + uint64(n)
 		}
 		n++
 	}
 
-	a.out = a.out[n:]
+	a.states = a.states[n:]
 	a.base += uint64(n)
-	for i := range a.out {
-		if a.out[i] == done {
-			a.out[i] = told
-			alone = append(alone, a.base+uint64(i))
+	for i := range a.states {
+		if a.states[i] == ackHandled {
+			a.states[i] = ackSent
+			individual = append(individual, a.base+uint64(i))
 		}
 	}
 
-	return upTo, alone
+	return upTo, individual
 }

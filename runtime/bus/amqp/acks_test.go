@@ -72,7 +72,7 @@ func TestAcknowledgementsInAnyOrderMS74(t *testing.T) {
 		}
 
 		a.flush()
-		if len(ch.out) > 0 || len(a.out) > 0 {
+		if len(ch.out) > 0 || len(a.states) > 0 {
 			t.Fatalf("%d deliveries are not acknowledged (seed %d)", len(ch.out), seed)
 		}
 	}

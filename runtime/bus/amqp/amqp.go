@@ -52,7 +52,7 @@ type Config struct {
 // maxTunnelBackoff is the longest pause between two attempts to connect through a tunnel. It is short because these
 // attempts never leave the machine while the manager is away, and a user is waiting for the first attempt after the
 // manager returns.
-const tunnelPause = 2 * time.Second
+const maxTunnelBackoff = 2 * time.Second
 
 // Client is a bus.Bus over AMQP.
 type Client = reconnect.Client
@@ -66,7 +66,7 @@ func Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, error) {
 	}
 
 	if cfg.Pace.Longest == 0 && slices.Equal(cfg.Settings.Addresses, []string{bus.TunnelAddress}) {
-		cfg.Pace.Longest = tunnelPause
+		cfg.Pace.Longest = maxTunnelBackoff
 	}
 
 	warning := ""
@@ -83,7 +83,7 @@ func Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, error) {
 		Retry:       cfg.Retry,
 		Backoff:     cfg.Pace,
 		Warning:     warning,
-		Trusts:      d.trusts(),
+		Trusts:      d.senderVerifier(),
 		Chance:      cfg.Chance,
 		Log:         d.cfg.Log,
 	}, d.id, l, d.dial)
@@ -125,8 +125,8 @@ func newDialer(cfg Config, id bus.Identity) (*dialer, error) {
 		}
 	}
 
-	cfg.Heartbeat = or(cfg.Heartbeat, 10*time.Second)
-	cfg.DialTimeout = or(cfg.DialTimeout, 5*time.Second)
+	cfg.Heartbeat = orDefault(cfg.Heartbeat, 10*time.Second)
+	cfg.DialTimeout = orDefault(cfg.DialTimeout, 5*time.Second)
 
 	if cfg.Connect == nil {
 		cfg.Connect = (&net.Dialer{}).DialContext
@@ -144,9 +144,9 @@ func newDialer(cfg Config, id bus.Identity) (*dialer, error) {
 }
 
 // orDefault returns given if it is positive, and fallback otherwise.
-func or(given, other time.Duration) time.Duration {
+func orDefault(given, fallback time.Duration) time.Duration {
 	if given <= 0 {
-		return other
+		return fallback
 	}
 	return given
 }

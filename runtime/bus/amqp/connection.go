@@ -22,66 +22,66 @@ import (
 // connections (RabbitMQ, Alarms: "use separate connections for publishing and consuming"). With a single connection
 // it would get no acknowledgements either, so its queues would never become shorter.
 type connection struct {
-	d         *dialer
+	dialer    *dialer
 	handler   reconnect.ConnHandler
 	conn      *amqp.Connection // the connection of publishCh
 	consuming *amqp.Connection // the connection of consumeCh
 	raw       [2]net.Conn      // the TCP connections below them
 
-	out        *amqp.Channel
-	in         *amqp.Channel
-	closed     chan struct{} // closed once the reason for the loss of a channel or connection is known
-	deliveries <-chan amqp.Delivery
-	first      *amqp.Delivery // a delivery that arrived during Configure
-	acks       *acker
-	quit       chan struct{} // closed when the connection ends
-	end, known sync.Once
-	running    sync.WaitGroup
+	publishCh            *amqp.Channel
+	consumeCh            *amqp.Channel
+	closed               chan struct{} // closed once the reason for the loss of a channel or connection is known
+	deliveries           <-chan amqp.Delivery
+	earlyDelivery        *amqp.Delivery // a delivery that arrived during Configure
+	acks                 *acker
+	quit                 chan struct{} // closed when the connection ends
+	quitOnce, closedOnce sync.Once
+	running              sync.WaitGroup
 
-	apps   map[string]bool // the application exchanges that are already declared
-	routes map[route]names // the cache of route
+	declaredExchanges map[string]bool          // the application exchanges that are already declared
+	routes            map[route]exchangeAndKey // the cache of route
 }
 
 type route = message.Target
 
-type names struct{ exchange, key string }
+type exchangeAndKey struct{ exchange, key string }
 
 // openChannels opens the channels and starts to watch them.
-func (l *connection) open() error {
+func (l *connection) openChannels() error {
 	var err error
-	l.out, err = l.conn.Channel()
+	l.publishCh, err = l.conn.Channel()
 	if err != nil {
 		return err
 	}
 
-	l.in, err = l.consuming.Channel()
+	l.consumeCh, err = l.consuming.Channel()
 	if err != nil {
 		return err
 	}
 
-	l.acks = newAcker(l.in)
+	l.acks = newAcker(l.consumeCh)
 	l.watch()
 
-	if err := l.out.Confirm(false); err != nil {
+	if err := l.publishCh.Confirm(false); err != nil {
 		return err
 	}
 
-	return l.in.Qos(l.d.cfg.Prefetch, 0, false)
+	return l.consumeCh.Qos(l.dialer.cfg.Prefetch, 0, false)
 }
 
 // watch forwards the notifications of the channels to the handler until they are closed. The broker sends a return
 // before the corresponding confirmation. The Go channel for returns is unbuffered, so that they are also forwarded in
 // this order.
 func (l *connection) watch() {
-	confirms := l.out.NotifyPublish(make(chan amqp.Confirmation, 256))
-	returns := l.out.NotifyReturn(make(chan amqp.Return))
+	confirms := l.publishCh.NotifyPublish(make(chan amqp.Confirmation, 256))
+	returns := l.publishCh.NotifyReturn(make(chan amqp.Return))
 	blocked := l.conn.NotifyBlocked(make(chan amqp.Blocking, 1))
 	closed := l.conn.NotifyClose(make(chan *amqp.Error, 1))
 
 	consumingClosed := l.consuming.NotifyClose(make(chan *amqp.Error, 1))
-	outClosed := l.out.NotifyClose(make(chan *amqp.Error, 1))
-	inClosed := l.in.NotifyClose(make(chan *amqp.Error, 1))
-	cancelled := l.in.NotifyCancel(make(chan string, 1))
+	outClosed := l.publishCh.NotifyClose(make(chan *amqp.Error, 1))
+	inClosed := l.consumeCh.NotifyClose(make(chan *amqp.Error, 1))
+	cancelled := l.consumeCh.NotifyCancel(make(chan string, 1))
 	l.running.Go(func() {
 		for confirms != nil || returns != nil || closed != nil ||
 			consumingClosed != nil || outClosed != nil || inClosed != nil {
@@ -105,19 +105,19 @@ func (l *connection) watch() {
 					blocked = nil
 					continue
 				}
-				l.handler.Blocked(reasonOf(b))
+				l.handler.Blocked(blockingReason(b))
 
 			case err, ok := <-outClosed:
-				outClosed = l.over(outClosed, "publish", err, ok)
+				outClosed = l.handleClose(outClosed, "publish", err, ok)
 
 			case err, ok := <-inClosed:
-				inClosed = l.over(inClosed, consume, err, ok)
+				inClosed = l.handleClose(inClosed, opConsume, err, ok)
 
 			case err, ok := <-closed:
-				closed = l.over(closed, connected, err, ok)
+				closed = l.handleClose(closed, opStayConnected, err, ok)
 
 			case err, ok := <-consumingClosed:
-				consumingClosed = l.over(consumingClosed, connected, err, ok)
+				consumingClosed = l.handleClose(consumingClosed, opStayConnected, err, ok)
 
 			case _, ok := <-cancelled:
 				if !ok {
@@ -132,23 +132,23 @@ func (l *connection) watch() {
 
 // These describe, in error messages, the operation that a lost connection has interrupted.
 const (
-	consume   = "consume"
-	connected = "stay connected to the broker"
+	opConsume       = "consume"
+	opStayConnected = "stay connected to the broker"
 )
 
 // handleClose tells the handler that a channel or connection has been closed. It returns the notification channel to
 // read from next, which is nil if ch itself was closed.
-func (l *connection) over(ch chan *amqp.Error, what string, err *amqp.Error, ok bool) chan *amqp.Error {
-	defer l.known.Do(func() { close(l.closed) })
+func (l *connection) handleClose(ch chan *amqp.Error, what string, err *amqp.Error, ok bool) chan *amqp.Error {
+	defer l.closedOnce.Do(func() { close(l.closed) })
 
 	switch {
 	case !ok:
 		l.handler.Lost(errors.New("the connection to the broker is closed"))
 		return nil
-	case err != nil && what == consume: // this channel does not publish, so no message was rejected
+	case err != nil && what == opConsume: // this channel does not publish, so no message was rejected
 		l.handler.Lost(fmt.Errorf("%s: %w", what, err))
 	case err != nil:
-		l.handler.Lost(l.d.classified(what, err))
+		l.handler.Lost(l.dialer.classifyError(what, err))
 	}
 
 	return ch
@@ -156,15 +156,15 @@ func (l *connection) over(ch chan *amqp.Error, what string, err *amqp.Error, ok 
 
 // publishError wraps and classifies an error of the publishing channel. If the channel is closed, it first waits until
 // the reason has been reported.
-func (l *connection) because(what string, err error) error {
+func (l *connection) publishError(what string, err error) error {
 	if errors.Is(err, amqp.ErrClosed) {
 		<-l.closed
 	}
-	return l.d.classified(what, err)
+	return l.dialer.classifyError(what, err)
 }
 
 // blockingReason returns why the broker has blocked publishers, or "" if it has unblocked them.
-func reasonOf(b amqp.Blocking) string {
+func blockingReason(b amqp.Blocking) string {
 	switch {
 	case !b.Active:
 		return ""
@@ -176,12 +176,12 @@ func reasonOf(b amqp.Blocking) string {
 
 // Serve starts passing deliveries to the handler, and starts sending acknowledgements.
 func (l *connection) Serve() {
-	l.d.connected = true
+	l.dialer.connected = true
 
 	l.running.Go(func() {
-		if l.first != nil {
-			l.deliver(l.first)
-			l.first = nil
+		if l.earlyDelivery != nil {
+			l.deliver(l.earlyDelivery)
+			l.earlyDelivery = nil
 		}
 
 		for d := range l.deliveries {
@@ -221,11 +221,11 @@ func (l *connection) Publish(p reconnect.Publication) error {
 	msg := amqp.Publishing{
 		DeliveryMode:  amqp.Persistent,
 		ContentType:   "application/json",
-		MessageId:     short(m.ID),
-		CorrelationId: short(m.Corr),
+		MessageId:     truncateProperty(m.ID),
+		CorrelationId: truncateProperty(m.Corr),
 		Timestamp:     m.Time,
-		Type:          short(m.Body.Type()),
-		AppId:         short(sender(m.From)),
+		Type:          truncateProperty(m.Body.Type()),
+		AppId:         truncateProperty(formatSender(m.From)),
 		Body:          p.Body,
 	}
 
@@ -236,21 +236,21 @@ func (l *connection) Publish(p reconnect.Publication) error {
 		msg.Expiration = strconv.FormatInt(max(p.Expires.Milliseconds(), 1), 10)
 	}
 
-	msg.UserId = l.d.as()
+	msg.UserId = l.dialer.userName()
 	key := n.key
 	if _, beat := m.Body.(*message.AgentHeartbeat); beat && p.To.Kind == message.ToManager {
 		key = message.BeatKey(p.To.App)
 	}
 
-	if _, err := l.out.PublishWithDeferredConfirm(n.exchange, key, p.To.Direct(), false, msg); err != nil {
-		return l.because("publish to "+n.exchange, err)
+	if _, err := l.publishCh.PublishWithDeferredConfirm(n.exchange, key, p.To.Direct(), false, msg); err != nil {
+		return l.publishError("publish to "+n.exchange, err)
 	}
 
 	return nil
 }
 
 // formatSender describes the sender of a message, for users who inspect a queue.
-func sender(f message.From) string {
+func formatSender(f message.From) string {
 	if f.Kind == message.FromManager {
 		return f.Kind
 	}
@@ -258,36 +258,36 @@ func sender(f message.From) string {
 }
 
 // truncateProperty truncates a text to 255 bytes, the limit for AMQP properties.
-func short(s string) string { return s[:min(len(s), 255)] }
+func truncateProperty(s string) string { return s[:min(len(s), 255)] }
 
 // route returns the exchange and routing key of a target. It declares the exchange of an application before the first
 // use, because publishing to a missing exchange would close the channel.
-func (l *connection) route(to message.Target) (names, error) {
+func (l *connection) route(to message.Target) (exchangeAndKey, error) {
 	n, known := l.routes[to]
 	if !known {
-		n = names{to.Exchange(l.d.id.Domain), to.Key()}
+		n = exchangeAndKey{to.Exchange(l.dialer.id.Domain), to.Key()}
 		if len(l.routes) > 10_000 {
 			clear(l.routes)
 		}
 		l.routes[to] = n
 	}
 
-	if to.Kind == message.ToManager || to.External || l.apps[n.exchange] {
+	if to.Kind == message.ToManager || to.External || l.declaredExchanges[n.exchange] {
 		return n, nil
 	}
 
-	if err := declareApp(l.out, l.d.id.Domain, n.exchange); err != nil {
-		return n, l.because("declare exchange "+n.exchange, err)
+	if err := declareApp(l.publishCh, l.dialer.id.Domain, n.exchange); err != nil {
+		return n, l.publishError("declare exchange "+n.exchange, err)
 	}
 
-	l.apps[n.exchange] = true
+	l.declaredExchanges[n.exchange] = true
 	return n, nil
 }
 
 // Bind binds the client's queue to the given targets. The broker processes the requests of a channel in order, so only
 // the last binding waits for an answer.
 func (l *connection) Bind(to []message.Target) error {
-	queue := l.d.id.Own().Queue(l.d.id.Domain)
+	queue := l.dialer.id.Own().Queue(l.dialer.id.Domain)
 	for i, target := range to {
 		n, err := l.route(target)
 		if err != nil {
@@ -295,14 +295,14 @@ func (l *connection) Bind(to []message.Target) error {
 		}
 
 		if target.Kind == message.ToManager {
-			err = l.out.QueueBind(queue, message.BeatKey(target.App), n.exchange, true, nil)
+			err = l.publishCh.QueueBind(queue, message.BeatKey(target.App), n.exchange, true, nil)
 		}
 		if err == nil {
-			err = l.out.QueueBind(queue, n.key, n.exchange, i < len(to)-1, nil)
+			err = l.publishCh.QueueBind(queue, n.key, n.exchange, i < len(to)-1, nil)
 		}
 
 		if err != nil {
-			return l.because(fmt.Sprintf("bind queue %s to %s %s", queue, n.exchange, n.key), err)
+			return l.publishError(fmt.Sprintf("bind queue %s to %s %s", queue, n.exchange, n.key), err)
 		}
 	}
 
@@ -311,7 +311,7 @@ func (l *connection) Bind(to []message.Target) error {
 
 // Unbind removes the binding of the client's queue to a target.
 func (l *connection) Unbind(to message.Target) error {
-	queue := l.d.id.Own().Queue(l.d.id.Domain)
+	queue := l.dialer.id.Own().Queue(l.dialer.id.Domain)
 
 	n, err := l.route(to)
 	if err != nil {
@@ -319,14 +319,14 @@ func (l *connection) Unbind(to message.Target) error {
 	}
 
 	if to.Kind == message.ToManager {
-		err = l.out.QueueUnbind(queue, message.BeatKey(to.App), n.exchange, nil)
+		err = l.publishCh.QueueUnbind(queue, message.BeatKey(to.App), n.exchange, nil)
 	}
 	if err == nil {
-		err = l.out.QueueUnbind(queue, n.key, n.exchange, nil)
+		err = l.publishCh.QueueUnbind(queue, n.key, n.exchange, nil)
 	}
 
 	if err != nil {
-		return l.because(fmt.Sprintf("unbind queue %s from %s %s", queue, n.exchange, n.key), err)
+		return l.publishError(fmt.Sprintf("unbind queue %s from %s %s", queue, n.exchange, n.key), err)
 	}
 
 	return nil
@@ -334,8 +334,8 @@ func (l *connection) Unbind(to message.Target) error {
 
 // DeleteAgent deletes the queue of an agent.
 func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
-	name := message.Agent(app, scope).Queue(l.d.id.Domain)
-	return l.aside("delete queue "+name, func(ch *amqp.Channel) error {
+	name := message.Agent(app, scope).Queue(l.dialer.id.Domain)
+	return l.onOwnChannel("delete queue "+name, func(ch *amqp.Channel) error {
 		_, err := ch.QueueDelete(name, false, false, false)
 		return err
 	})
@@ -343,16 +343,16 @@ func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 
 // DeleteApplication deletes the exchange of an application.
 func (l *connection) DeleteApplication(_ context.Context, app string) error {
-	name := message.Agent(app, "/").Exchange(l.d.id.Domain)
-	delete(l.apps, name)
-	return l.aside("delete exchange "+name, func(ch *amqp.Channel) error {
+	name := message.Agent(app, "/").Exchange(l.dialer.id.Domain)
+	delete(l.declaredExchanges, name)
+	return l.onOwnChannel("delete exchange "+name, func(ch *amqp.Channel) error {
 		return ch.ExchangeDelete(name, false, false)
 	})
 }
 
 // onOwnChannel runs an operation on a separate channel, because an error closes the channel. It also succeeds if the
 // object does not exist.
-func (l *connection) aside(what string, do func(*amqp.Channel) error) error {
+func (l *connection) onOwnChannel(what string, do func(*amqp.Channel) error) error {
 	ch, err := l.conn.Channel()
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
@@ -364,7 +364,7 @@ func (l *connection) aside(what string, do func(*amqp.Channel) error) error {
 	}
 
 	if err != nil {
-		return l.d.classified(what, err)
+		return l.dialer.classifyError(what, err)
 	}
 
 	return ch.Close()
@@ -372,7 +372,7 @@ func (l *connection) aside(what string, do func(*amqp.Channel) error) error {
 
 // Close sends the pending acknowledgements, closes both connections gracefully, and waits for the goroutines to exit.
 func (l *connection) Close(ctx context.Context) {
-	l.end.Do(func() { close(l.quit) })
+	l.quitOnce.Do(func() { close(l.quit) })
 
 	if l.acks != nil {
 		l.acks.flush()

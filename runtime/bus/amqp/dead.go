@@ -38,20 +38,20 @@ func (l *connection) publishDeadLetter(p reconnect.Publication) error {
 		MessageId:    in.ID,
 		Type:         in.Type,
 		Timestamp:    time.Now(),
-		AppId:        short(clientName(l.d.id)),
+		AppId:        truncateProperty(clientName(l.dialer.id)),
 		Body:         in.Body,
 		Headers: amqp.Table{
 			headerReason:   p.Dead.Reason,
 			headerDetail:   p.Dead.Detail,
 			headerExchange: in.Exchange,
 			headerKey:      in.Key,
-			headerQueue:    l.d.id.Own().Queue(l.d.id.Domain),
+			headerQueue:    l.dialer.id.Own().Queue(l.dialer.id.Domain),
 		},
 	}
 
-	exchange := message.DeadExchange(l.d.id.Domain)
-	if _, err := l.out.PublishWithDeferredConfirm(exchange, letterKey, false, false, msg); err != nil {
-		return l.because("publish a dead letter to "+exchange, err)
+	exchange := message.DeadExchange(l.dialer.id.Domain)
+	if _, err := l.publishCh.PublishWithDeferredConfirm(exchange, letterKey, false, false, msg); err != nil {
+		return l.publishError("publish a dead letter to "+exchange, err)
 	}
 
 	return nil
@@ -97,7 +97,7 @@ func OpenDeadLetters(cfg Config, domain string) (*DeadLetters, error) {
 // List returns up to limit of the oldest letters, without their bodies.
 func (d *DeadLetters) List(ctx context.Context, limit int) ([]Letter, error) {
 	var list []Letter
-	err := d.walk(ctx, func(_ *letterChannel, m *amqp.Delivery, l Letter) (bool, error) {
+	err := d.walkLetters(ctx, func(_ *letterChannel, m *amqp.Delivery, l Letter) (bool, error) {
 		l.Body = nil
 		list = append(list, l)
 		return len(list) < limit, nil
@@ -112,8 +112,8 @@ func (d *DeadLetters) List(ctx context.Context, limit int) ([]Letter, error) {
 // Show returns the letter with the given Ref or ID, including its body. It returns ErrNoLetter if there is none.
 func (d *DeadLetters) Show(ctx context.Context, name string) (Letter, error) {
 	var found *Letter
-	err := d.walk(ctx, func(_ *letterChannel, _ *amqp.Delivery, l Letter) (bool, error) {
-		if l.named(name) {
+	err := d.walkLetters(ctx, func(_ *letterChannel, _ *amqp.Delivery, l Letter) (bool, error) {
+		if l.hasName(name) {
 			found = &l
 		}
 		return found == nil, nil
@@ -134,7 +134,7 @@ func (d *DeadLetters) Show(ctx context.Context, name string) (Letter, error) {
 // if no name is given. It returns how many it has published. A broadcast reaches all current subscribers, and those
 // that already know the message ignore it (MS-60). A letter whose queue is gone stays in place.
 func (d *DeadLetters) Replay(ctx context.Context, names ...string) (int, error) {
-	n, err := d.each(ctx, names, d.replay)
+	n, err := d.consumeLetters(ctx, names, d.replay)
 	if err != nil {
 		return n, fmt.Errorf("replay dead letters: %w", err)
 	}
@@ -144,7 +144,8 @@ func (d *DeadLetters) Replay(ctx context.Context, names ...string) (int, error) 
 // Purge removes the letters with the given Refs or IDs, or all letters if no name is given. It returns how many it has
 // removed.
 func (d *DeadLetters) Purge(ctx context.Context, names ...string) (int, error) {
-	n, err := d.each(ctx, names, func(context.Context, *letterChannel, *amqp.Delivery, Letter) error { return nil })
+	n, err := d.consumeLetters(ctx, names,
+		func(context.Context, *letterChannel, *amqp.Delivery, Letter) error { return nil })
 	if err != nil {
 		return n, fmt.Errorf("purge dead letters: %w", err)
 	}
@@ -161,12 +162,12 @@ type letterChannel struct {
 
 // consumeLetters calls do for each selected letter that exists now, and then removes the letter. A letter for which do
 // fails stays in place. It returns the number of removed letters and the first error.
-func (d *DeadLetters) each(ctx context.Context, names []string, do letterFunc) (int, error) {
+func (d *DeadLetters) consumeLetters(ctx context.Context, names []string, do letterFunc) (int, error) {
 	treated := 0
 	found := 0
 	var failure error
-	err := d.walk(ctx, func(ch *letterChannel, m *amqp.Delivery, l Letter) (bool, error) {
-		if len(names) > 0 && !l.namedAny(names) {
+	err := d.walkLetters(ctx, func(ch *letterChannel, m *amqp.Delivery, l Letter) (bool, error) {
+		if len(names) > 0 && !l.hasAnyName(names) {
 			return true, nil
 		}
 
@@ -211,7 +212,7 @@ func (d *DeadLetters) replay(ctx context.Context, ch *letterChannel, m *amqp.Del
 		Type:         m.Type,
 		Timestamp:    time.Now(),
 		Body:         m.Body,
-		UserId:       d.d.as(),
+		UserId:       d.d.userName(),
 	})
 	if err != nil {
 		return fmt.Errorf("letter %s: %w", l.Ref, err)
@@ -233,9 +234,11 @@ func (d *DeadLetters) replay(ctx context.Context, ch *letterChannel, m *amqp.Del
 	}
 }
 
-// walk calls do for each letter, the oldest first, until do returns false. Letters that are not acknowledged stay in
-// the queue.
-func (d *DeadLetters) walk(ctx context.Context, do func(*letterChannel, *amqp.Delivery, Letter) (bool, error)) error {
+// walkLetters calls do for each letter, the oldest first, until do returns false. Letters that are not acknowledged
+// stay in the queue.
+func (d *DeadLetters) walkLetters(
+	ctx context.Context, do func(*letterChannel, *amqp.Delivery, Letter) (bool, error),
+) error {
 	conn, raw, err := d.d.connectAny(ctx)
 	if err != nil {
 		return err
@@ -275,7 +278,7 @@ func (d *DeadLetters) walk(ctx context.Context, do func(*letterChannel, *amqp.De
 			return errors.Join(err, ctx.Err())
 		}
 
-		if more, err := do(at, &m, read(&m)); err != nil || !more {
+		if more, err := do(at, &m, parseLetter(&m)); err != nil || !more {
 			return err
 		}
 	}
@@ -285,7 +288,7 @@ func (d *DeadLetters) walk(ctx context.Context, do func(*letterChannel, *amqp.De
 
 // parseLetter builds a Letter from a delivery. It uses the headers that a client has set, or else the headers of the
 // broker.
-func read(m *amqp.Delivery) Letter {
+func parseLetter(m *amqp.Delivery) Letter {
 	l := Letter{ID: m.MessageId, Type: m.Type, At: m.Timestamp, Size: len(m.Body), Body: m.Body}
 
 	text := func(t amqp.Table, key string) string {
@@ -319,11 +322,11 @@ func read(m *amqp.Delivery) Letter {
 	return l
 }
 
-func (l *Letter) named(name string) bool { return name != "" && (l.Ref == name || l.ID == name) }
+func (l *Letter) hasName(name string) bool { return name != "" && (l.Ref == name || l.ID == name) }
 
-func (l *Letter) namedAny(names []string) bool {
+func (l *Letter) hasAnyName(names []string) bool {
 	for _, name := range names {
-		if l.named(name) {
+		if l.hasName(name) {
 			return true
 		}
 	}

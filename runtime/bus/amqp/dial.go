@@ -29,7 +29,7 @@ type dialer struct {
 
 // userName returns the user name that messages must carry, because the broker refuses any other. It is empty if a
 // certificate determines the user.
-func (d *dialer) as() string { return *d.user.Load() }
+func (d *dialer) userName() string { return *d.user.Load() }
 
 // tlsConfig builds the crypto/tls configuration for the given settings.
 func tlsConfig(s bus.Settings) (*tls.Config, error) {
@@ -109,7 +109,7 @@ func (d *dialer) login(ctx context.Context, raw net.Conn, address string) (*amqp
 			return nil, err
 		}
 
-		raw = &alarmed{Conn: secure}
+		raw = &alertRecorder{Conn: secure}
 	}
 
 	vhost := d.cfg.Settings.VHost
@@ -118,7 +118,7 @@ func (d *dialer) login(ctx context.Context, raw net.Conn, address string) (*amqp
 	}
 
 	conn, err := amqp.Open(raw, amqp.Config{
-		SASL:       d.sasl(),
+		SASL:       d.saslMechanisms(),
 		Vhost:      vhost,
 		Heartbeat:  d.cfg.Heartbeat,
 		Locale:     "en_US",
@@ -126,8 +126,8 @@ func (d *dialer) login(ctx context.Context, raw net.Conn, address string) (*amqp
 		Properties: amqp.Table{"product": "roboconf", "platform": "Go", "connection_name": clientName(d.id)},
 	})
 
-	if a, ok := raw.(*alarmed); ok && err != nil {
-		if alarm := a.alarm.Load(); alarm != nil {
+	if a, ok := raw.(*alertRecorder); ok && err != nil {
+		if alarm := a.alert.Load(); alarm != nil {
 			return nil, *alarm
 		}
 	}
@@ -137,16 +137,16 @@ func (d *dialer) login(ctx context.Context, raw net.Conn, address string) (*amqp
 
 // alertRecorder is a connection that records the TLS alert with which the broker closed it. In TLS 1.3 the broker
 // checks the client certificate after the handshake, and the AMQP library keeps only the text of an error.
-type alarmed struct {
+type alertRecorder struct {
 	net.Conn
-	alarm atomic.Pointer[error]
+	alert atomic.Pointer[error]
 }
 
 // Read reads from the connection, and records the error if it is a TLS alert.
-func (a *alarmed) Read(p []byte) (int, error) {
+func (a *alertRecorder) Read(p []byte) (int, error) {
 	n, err := a.Conn.Read(p)
 	if err != nil && isAlert(err) {
-		a.alarm.Store(&err)
+		a.alert.Store(&err)
 	}
 	return n, err
 }
@@ -159,7 +159,7 @@ func isAlert(err error) bool {
 
 // saslMechanisms returns the authentication mechanisms to offer. It chooses the client certificate if the settings
 // contain no user.
-func (d *dialer) sasl() []amqp.Authentication {
+func (d *dialer) saslMechanisms() []amqp.Authentication {
 	s := d.cfg.Settings
 	if s.User == "" && s.Cert != "" {
 		return []amqp.Authentication{&amqp.ExternalAuth{}}
@@ -202,7 +202,7 @@ func (d *dialer) loginError(err error, address string) error {
 		return permanentError("log in at the broker %s as %s: %w: check the name and the password", address, as, err)
 	}
 
-	return d.classified(fmt.Sprintf("log in at the broker %s as %s", address, as), err)
+	return d.classifyError(fmt.Sprintf("log in at the broker %s as %s", address, as), err)
 }
 
 func permanentError(format string, args ...any) error {
@@ -212,7 +212,7 @@ func permanentError(format string, args ...any) error {
 // classifyError wraps err with the operation that was tried, and marks it according to whether a retry can help.
 // Missing permissions and objects with different settings are permanent errors. A broker reports PRECONDITION_FAILED
 // for several problems, so the error text decides (RabbitMQ: rabbit_misc, rabbit_channel).
-func (d *dialer) classified(what string, err error) error {
+func (d *dialer) classifyError(what string, err error) error {
 	var said *amqp.Error
 	if errors.As(err, &said) && said.Server {
 		switch said.Code {
@@ -225,7 +225,7 @@ func (d *dialer) classified(what string, err error) error {
 					"remove it when it is empty, or use another domain", what, err)
 			}
 
-			if d.learn(said.Reason) {
+			if d.learnUserName(said.Reason) {
 				break
 			}
 
@@ -244,14 +244,14 @@ func (d *dialer) classified(what string, err error) error {
 func Classify(what string, refusal error) (user string, err error) {
 	d := &dialer{}
 	d.user.Store(new(string))
-	err = d.classified(what, refusal)
-	return d.as(), err
+	err = d.classifyError(what, refusal)
+	return d.userName(), err
 }
 
 // learnUserName extracts the client's actual user name from the text of a refusal, and stores it. With OAuth 2 the
 // token determines the name, and the client only learns it when the broker refuses a message. learnUserName returns
 // true if the text was such a refusal.
-func (d *dialer) learn(reason string) bool {
+func (d *dialer) learnUserName(reason string) bool {
 	_, name, ok := strings.Cut(reason, "but authenticated user was '")
 	if end := strings.LastIndexByte(name, '\''); ok && end >= 0 {
 		name = name[:end]
@@ -263,12 +263,12 @@ func (d *dialer) learn(reason string) bool {
 // dial opens a connection. Only one goroutine calls it.
 func (d *dialer) dial(ctx context.Context, address string, handler reconnect.ConnHandler) (reconnect.Conn, error) {
 	l := &connection{
-		d:       d,
-		handler: handler,
-		quit:    make(chan struct{}),
-		closed:  make(chan struct{}),
-		apps:    map[string]bool{},
-		routes:  map[route]names{},
+		dialer:            d,
+		handler:           handler,
+		quit:              make(chan struct{}),
+		closed:            make(chan struct{}),
+		declaredExchanges: map[string]bool{},
+		routes:            map[route]exchangeAndKey{},
 	}
 
 	var err error
@@ -279,8 +279,8 @@ func (d *dialer) dial(ctx context.Context, address string, handler reconnect.Con
 
 	l.consuming, l.raw[1], err = d.connect(ctx, address)
 	if err == nil {
-		if err = l.open(); err != nil {
-			err = d.classified("open channels at the broker "+address, err)
+		if err = l.openChannels(); err != nil {
+			err = d.classifyError("open channels at the broker "+address, err)
 		}
 	}
 
@@ -295,7 +295,7 @@ func (d *dialer) dial(ctx context.Context, address string, handler reconnect.Con
 
 // conflictGracePeriod returns how long a second consumer is assumed to be a previous connection that the broker has not
 // closed yet.
-func (d *dialer) grace() time.Duration {
+func (d *dialer) conflictGracePeriod() time.Duration {
 	switch {
 	case d.cfg.Conflict > 0:
 		return d.cfg.Conflict

@@ -13,7 +13,7 @@ import (
 // that published a message, which the broker guarantees, must belong to the agent that the message names. Accounts that
 // do not belong to an agent are trusted. These are the accounts of managers and of users who replay dead letters,
 // because no others have permission to publish.
-func (d *dialer) trusts() func(message.From, string) bool {
+func (d *dialer) senderVerifier() func(message.From, string) bool {
 	own := !d.id.Manager() && d.cfg.Settings.User == message.UserName(d.id.Domain, d.id.App, d.id.Scope)
 	if !own && !d.cfg.VerifySender {
 		return nil

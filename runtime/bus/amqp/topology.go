@@ -14,13 +14,13 @@ import (
 
 // The limits of queues.
 const (
-	queueBytes    = 64 << 20
-	deliveryLimit = 5
-	agentExpires  = 7 * 24 * time.Hour
-	deadLength    = 10_000
-	deadTTL       = 7 * 24 * time.Hour
+	queueBytes     = 64 << 20
+	deliveryLimit  = 5
+	agentExpires   = 7 * 24 * time.Hour
+	maxDeadLetters = 10_000
+	deadTTL        = 7 * 24 * time.Hour
 	// Listing dead letters delivers them again, which must not exceed the limit of deliveries.
-	deadDeliveries = 1_000_000
+	deadLetterDeliveryLimit = 1_000_000
 )
 
 // Configure declares the exchanges, the queue and the bindings of the client, and starts to consume.
@@ -29,23 +29,23 @@ func (l *connection) Configure(ctx context.Context, bound []message.Target, pass
 		return err
 	}
 
-	if err := l.Bind(append([]message.Target{l.d.id.Own()}, bound...)); err != nil {
+	if err := l.Bind(append([]message.Target{l.dialer.id.Own()}, bound...)); err != nil {
 		return err
 	}
 
-	queue := l.d.id.Own().Queue(l.d.id.Domain)
+	queue := l.dialer.id.Own().Queue(l.dialer.id.Domain)
 	var err error
-	l.deliveries, err = l.in.Consume(queue, "", false, false, false, false, nil)
+	l.deliveries, err = l.consumeCh.Consume(queue, "", false, false, false, false, nil)
 	if err != nil {
-		return l.d.classified("consume queue "+queue, err)
+		return l.dialer.classifyError("consume queue "+queue, err)
 	}
 
-	return l.alone(ctx, queue, passive)
+	return l.waitUntilActive(ctx, queue, passive)
 }
 
 // declare declares the objects that the client needs. Existing ones with the same settings do not change.
 func (l *connection) declare() error {
-	domain := l.d.id.Domain
+	domain := l.dialer.id.Domain
 	exchanges := []struct{ name, kind string }{
 		{message.UnroutedExchange(domain), amqp.ExchangeFanout},
 		{message.DeadExchange(domain), amqp.ExchangeTopic},
@@ -54,25 +54,25 @@ func (l *connection) declare() error {
 	}
 
 	for _, e := range exchanges {
-		if err := l.out.ExchangeDeclare(e.name, e.kind, true, false, false, false, nil); err != nil {
-			return l.because("declare exchange "+e.name, err)
+		if err := l.publishCh.ExchangeDeclare(e.name, e.kind, true, false, false, false, nil); err != nil {
+			return l.publishError("declare exchange "+e.name, err)
 		}
 	}
 
-	if l.d.id.Manager() {
+	if l.dialer.id.Manager() {
 		if err := l.declareDead(); err != nil {
 			return err
 		}
 	}
 
-	name := l.d.id.Own().Queue(domain)
+	name := l.dialer.id.Own().Queue(domain)
 	args := l.queueArgs(deliveryLimit)
 
 	args["x-single-active-consumer"] = true
 	args["x-dead-letter-exchange"] = message.DeadExchange(domain)
 	args["x-max-length-bytes"] = int64(queueBytes)
 	args["x-overflow"] = "reject-publish"
-	if !l.d.id.Manager() {
+	if !l.dialer.id.Manager() {
 		args["x-expires"] = agentExpires.Milliseconds()
 	}
 
@@ -81,11 +81,11 @@ func (l *connection) declare() error {
 
 // declareDead declares the queue of dead letters, which belongs to the manager.
 func (l *connection) declareDead() error {
-	domain := l.d.id.Domain
+	domain := l.dialer.id.Domain
 
 	name := message.DeadQueue(domain)
-	args := l.queueArgs(deadDeliveries)
-	args["x-max-length"] = int64(deadLength)
+	args := l.queueArgs(deadLetterDeliveryLimit)
+	args["x-max-length"] = int64(maxDeadLetters)
 	args["x-message-ttl"] = deadTTL.Milliseconds()
 	if err := l.declareQueue(name, args); err != nil {
 		return err
@@ -93,8 +93,8 @@ func (l *connection) declareDead() error {
 
 	// expired heartbeats are not stored
 	for _, key := range []string{letterKey, "app.#", "machine.#", "import.#", "export.#"} {
-		if err := l.out.QueueBind(name, key, message.DeadExchange(domain), false, nil); err != nil {
-			return l.because("bind queue "+name, err)
+		if err := l.publishCh.QueueBind(name, key, message.DeadExchange(domain), false, nil); err != nil {
+			return l.publishError("bind queue "+name, err)
 		}
 	}
 
@@ -103,15 +103,15 @@ func (l *connection) declareDead() error {
 
 // queueArgs returns the arguments that select the type of a queue (MS-70).
 func (l *connection) queueArgs(deliveries int) amqp.Table {
-	if l.d.cfg.Settings.Quorum {
+	if l.dialer.cfg.Settings.Quorum {
 		return amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": int64(deliveries)}
 	}
 	return amqp.Table{"x-queue-type": "classic"}
 }
 
 func (l *connection) declareQueue(name string, args amqp.Table) error {
-	if _, err := l.out.QueueDeclare(name, true, false, false, false, args); err != nil {
-		return l.because("declare queue "+name, err)
+	if _, err := l.publishCh.QueueDeclare(name, true, false, false, false, args); err != nil {
+		return l.publishError("declare queue "+name, err)
 	}
 	return nil
 }
@@ -128,23 +128,23 @@ func declareApp(ch *amqp.Channel, domain, name string) error {
 // waitUntilActive waits until this client receives the messages of its queue, which is the case if it is the only
 // consumer or has got a message. Another consumer may be a previous connection of the same process that the broker has
 // not closed yet, so it is only reported through passive after a grace period.
-func (l *connection) alone(ctx context.Context, queue string, passive func(error)) error {
+func (l *connection) waitUntilActive(ctx context.Context, queue string, passive func(error)) error {
 	since := time.Now()
 	pause := time.NewTicker(200 * time.Millisecond)
 	defer pause.Stop()
 
 	for said := false; ; {
-		q, err := l.out.QueueDeclarePassive(queue, true, false, false, false, nil)
+		q, err := l.publishCh.QueueDeclarePassive(queue, true, false, false, false, nil)
 		switch {
 		case err != nil:
-			return l.because("look at queue "+queue, err)
+			return l.publishError("look at queue "+queue, err)
 		case q.Consumers <= 1:
 			return nil
-		case !said && time.Since(since) >= l.d.grace():
+		case !said && time.Since(since) >= l.dialer.conflictGracePeriod():
 			said = true
 			passive(fmt.Errorf("%w: %s: it consumes the queue %s, so this client gets no messages until the other "+
 				"one ends: stop one of them",
-				bus.ErrConflict, clientName(l.d.id), queue))
+				bus.ErrConflict, clientName(l.dialer.id), queue))
 		}
 
 		select {
@@ -153,7 +153,7 @@ func (l *connection) alone(ctx context.Context, queue string, passive func(error
 			if !ok {
 				return errors.New("the connection ended while another client consumed the queue")
 			}
-			l.first = &d
+			l.earlyDelivery = &d
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()

@@ -46,65 +46,67 @@ type Fixture struct {
 func Run(t *testing.T, f Fixture) {
 	type check struct {
 		name string
-		test func(*testing.T, *world)
+		test func(*testing.T, *testEnv)
 	}
 
 	checks := []check{
-		{"direct messages (19.1)", direct},
-		{"broadcasts reach those that bound (19.1)", broadcast},
-		{"external prefixes cross applications (19.1)", external},
-		{"domains are isolated (MS-7)", isolated},
-		{"names of any form stay apart (19.1)", names},
-		{"first in, first out for each sender (9)", fifo},
-		{"a binding holds for what is published after it (MS-24)", bindThenPublish},
-		{"bindings are counted (MS-11)", counted},
-		{"bindings come back with the connection (MS-76)", bindingsStay},
-		{"not acknowledged is delivered again (MS-74)", redelivered},
-		{"acknowledged is not (MS-74)", acknowledged},
-		{"acknowledged in any order (MS-74)", anyOrder},
-		{"clients first, broker later (19.6)", brokerLater},
-		{"lost connections lose nothing (19.2)", cutInTheMiddle},
-		{"what was sent while the manager was down waits (19.3)", managerDown},
-		{"three times is three deliveries of one id (19.5)", threeTimes},
-		{"what cannot be read becomes a dead letter (19.8)", badMessages},
-		{"what is unknown, foreign, expired is ignored (19.8)", ignored},
-		{"the manager gets back what finds no agent (MS-72)", returnedToManager},
-		{"an agent keeps what finds no manager (MS-72)", keptByAgent},
-		{"a full outbox is an error (MS-72)", full},
-		{"only the last state waits (MS-72)", coalesced},
-		{"closing sends what is left", closeSends},
-		{"closing ends with its context", closeEnds},
-		{"a slow consumer holds nobody up (MS-80)", slowConsumer},
-		{"two clients with one identity (19.9)", conflict},
-		{"removed queues, exchanges (15.2)", removals},
-		{"what cannot be sent is refused at once (MS-50)", refused},
+		{"direct messages (19.1)", testDirectMessages},
+		{"broadcasts reach those that bound (19.1)", testBroadcast},
+		{"external prefixes cross applications (19.1)", testExternalPrefixes},
+		{"domains are isolated (MS-7)", testDomainsAreIsolated},
+		{"names of any form stay apart (19.1)", testSpecialNames},
+		{"first in, first out for each sender (9)", testOrderPerSender},
+		{"a binding holds for what is published after it (MS-24)", testBindThenPublish},
+		{"bindings are counted (MS-11)", testBindingsAreCounted},
+		{"bindings come back with the connection (MS-76)", testBindingsSurviveReconnect},
+		{"not acknowledged is delivered again (MS-74)", testUnacknowledgedIsRedelivered},
+		{"acknowledged is not (MS-74)", testAcknowledgedIsNotRedelivered},
+		{"acknowledged in any order (MS-74)", testAcknowledgeInAnyOrder},
+		{"clients first, broker later (19.6)", testBrokerStartsLater},
+		{"lost connections lose nothing (19.2)", testLostConnection},
+		{"what was sent while the manager was down waits (19.3)", testManagerDown},
+		{"three times is three deliveries of one id (19.5)", testRepeatedMessage},
+		{"what cannot be read becomes a dead letter (19.8)", testBadMessages},
+		{"what is unknown, foreign, expired is ignored (19.8)", testIgnoredMessages},
+		{"the manager gets back what finds no agent (MS-72)", testReturnToManager},
+		{"an agent keeps what finds no manager (MS-72)", testAgentKeepsReturnedMessages},
+		{"a full outbox is an error (MS-72)", testFullOutbox},
+		{"only the last state waits (MS-72)", testStatesAreCoalesced},
+		{"closing sends what is left", testCloseFlushesOutbox},
+		{"closing ends with its context", testCloseHonoursContext},
+		{"a slow consumer holds nobody up (MS-80)", testSlowConsumer},
+		{"two clients with one identity (19.9)", testIdentityConflict},
+		{"removed queues, exchanges (15.2)", testDeletions},
+		{"what cannot be sent is refused at once (MS-50)", testInvalidMessagesAreRefused},
 	}
 
 	if f.Restart != nil {
-		checks = append(checks, check{"a restarted broker loses nothing (19.2)", restartInTheMiddle})
+		checks = append(checks, check{"a restarted broker loses nothing (19.2)", testBrokerRestart})
 	}
 	if f.Full != nil {
-		checks = append(checks, check{"a broker without memory hands out what it has (15.5)", short})
+		checks = append(checks, check{"a broker without memory hands out what it has (15.5)", testBrokerOutOfMemory})
 	}
 
 	for _, c := range checks {
-		t.Run(c.name, func(t *testing.T) { c.test(t, &world{t: t, f: f, domain: domain()}) })
+		t.Run(c.name, func(t *testing.T) { c.test(t, &testEnv{t: t, f: f, domain: newDomain()}) })
 	}
 }
 
 // Restarts runs only the test that restarts the broker.
 func Restarts(t *testing.T, f Fixture) {
-	restartInTheMiddle(t, &world{t: t, f: f, domain: domain()})
+	testBrokerRestart(t, &testEnv{t: t, f: f, domain: newDomain()})
 }
 
 // Short runs only the test with a broker that is short of memory.
-func Short(t *testing.T, f Fixture) { short(t, &world{t: t, f: f, domain: domain()}) }
+func Short(t *testing.T, f Fixture) {
+	testBrokerOutOfMemory(t, &testEnv{t: t, f: f, domain: newDomain()})
+}
 
-// domain returns a unique domain name with characters that have a special meaning elsewhere.
-func domain() string { return "d." + strings.ToLower(rand.Text()[:10]) + " #" }
+// newDomain returns a unique domain name with characters that have a special meaning elsewhere.
+func newDomain() string { return "d." + strings.ToLower(rand.Text()[:10]) + " #" }
 
 // testEnv is the environment of one test: a broker and a domain.
-type world struct {
+type testEnv struct {
 	t      *testing.T
 	f      Fixture
 	domain string
@@ -114,17 +116,17 @@ type world struct {
 type client struct {
 	bus.Bus
 	*Recorder
-	w    *world
+	w    *testEnv
 	id   bus.Identity
 	from message.From
 }
 
 // waitTimeout is the maximum time that a test waits. Normally much less is needed, but the machine may be busy.
-const limit = time.Minute
+const waitTimeout = time.Minute
 
 // openClient opens the client of an agent, or of the manager if scope is empty, without waiting for the connection. The
 // functions in set configure its Recorder.
-func (w *world) open(app, scope string, o Options, set ...func(*Recorder)) *client {
+func (w *testEnv) openClient(app, scope string, o Options, set ...func(*Recorder)) *client {
 	w.t.Helper()
 
 	listener := NewRecorder(w.t)
@@ -139,30 +141,30 @@ func (w *world) open(app, scope string, o Options, set ...func(*Recorder)) *clie
 	}
 
 	c.Bus = w.f.Open(w.t, c.id, listener, o)
-	w.t.Cleanup(func() { c.end() })
+	w.t.Cleanup(func() { c.close() })
 
 	return c
 }
 
-func (w *world) manager(set ...func(*Recorder)) *client {
+func (w *testEnv) connectManager(set ...func(*Recorder)) *client {
 	w.t.Helper()
-	return w.open("", "", Options{}, set...).ready()
+	return w.openClient("", "", Options{}, set...).awaitConnected()
 }
 
-func (w *world) agent(app, scope string, set ...func(*Recorder)) *client {
+func (w *testEnv) connectAgent(app, scope string, set ...func(*Recorder)) *client {
 	w.t.Helper()
-	return w.open(app, scope, Options{}, set...).ready()
+	return w.openClient(app, scope, Options{}, set...).awaitConnected()
 }
 
-func (c *client) ready() *client {
+func (c *client) awaitConnected() *client {
 	c.w.t.Helper()
 	c.Wait("the connection", func(e *Heard) bool { return e.Connected > 0 })
 	return c
 }
 
 // close closes a client. It may be called twice.
-func (c *client) end() {
-	ctx, cancel := timeout(limit / 2)
+func (c *client) close() {
+	ctx, cancel := contextWithTimeout(waitTimeout / 2)
 	defer cancel()
 	if err := c.Close(ctx); err != nil {
 		c.w.t.Errorf("close %v: %v", c.id, err)
@@ -170,7 +172,7 @@ func (c *client) end() {
 }
 
 // newMessage returns a message from this client with the next sequence number.
-func (c *client) msg(body message.Body) *message.Envelope {
+func (c *client) newMessage(body message.Body) *message.Envelope {
 	c.from.Seq++
 	ids := message.NewIDs(c.from.Epoch, c.from.Seq*8)
 	return &message.Envelope{
@@ -185,7 +187,7 @@ func (c *client) msg(body message.Body) *message.Envelope {
 
 func (c *client) publish(to message.Target, body message.Body) *message.Envelope {
 	c.w.t.Helper()
-	msg := c.msg(body)
+	msg := c.newMessage(body)
 	if err := c.Publish(to, msg); err != nil {
 		c.w.t.Fatalf("publish: %v", err)
 	}
@@ -199,7 +201,7 @@ func (c *client) sendText(to message.Target, text string) {
 }
 
 // expectTexts waits until exactly these texts have been delivered, in this order.
-func (c *client) hears(texts ...string) {
+func (c *client) expectTexts(texts ...string) {
 	c.w.t.Helper()
 	c.Wait("the texts "+strings.Join(texts, ", "), func(e *Heard) bool { return len(e.Texts()) >= len(texts) })
 	if got := c.Heard().Texts(); strings.Join(got, "|") != strings.Join(texts, "|") {

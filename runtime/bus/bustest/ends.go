@@ -15,11 +15,11 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-func badMessages(t *testing.T, w *world) {
-	m := w.manager()
-	a := w.agent("shop", "/a")
+func testBadMessages(t *testing.T, w *testEnv) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/a")
 
-	good, err := message.Encode(m.msg(&message.Ping{Text: "good", Nonce: "n"}))
+	good, err := message.Encode(m.newMessage(&message.Ping{Text: "good", Nonce: "n"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,26 +44,26 @@ func badMessages(t *testing.T, w *world) {
 	}
 
 	m.sendText(a.id.Own(), "end")
-	a.hears("end")
+	a.expectTexts("end")
 	wait.True(t, "the dead letters", func() bool { return len(w.f.Dead(t, w.domain)) >= len(want) })
 
 	if got := w.f.Dead(t, w.domain); !slices.Equal(got, want) {
 		t.Errorf("the dead letters have the reasons %v, want %v", got, want)
 	}
 
-	a.end() // they were acknowledged, so they are not delivered again
-	b := w.agent("shop", "/a")
+	a.close() // they were acknowledged, so they are not delivered again
+	b := w.connectAgent("shop", "/a")
 	m.sendText(b.id.Own(), "new")
-	b.hears("new")
+	b.expectTexts("new")
 }
 
-func ignored(t *testing.T, w *world) {
-	m := w.manager()
-	a := w.agent("shop", "/a")
-	a.end()
+func testIgnoredMessages(t *testing.T, w *testEnv) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/a")
+	a.close()
 
 	encode := func(change func(*message.Envelope)) []byte {
-		msg := m.msg(&message.Ping{Text: "never", Nonce: "n"})
+		msg := m.newMessage(&message.Ping{Text: "never", Nonce: "n"})
 		change(msg)
 
 		body, err := message.Encode(msg)
@@ -79,7 +79,7 @@ func ignored(t *testing.T, w *world) {
 	w.f.Publish(t, w.domain, a.id.Own(), encode(func(e *message.Envelope) { e.Domain = "elsewhere" }))
 	w.f.Publish(t, w.domain, a.id.Own(), encode(func(e *message.Envelope) { e.Expires = time.Now().Add(-time.Second) }))
 
-	short := m.msg(&message.Ping{Text: "never", Nonce: "n"})
+	short := m.newMessage(&message.Ping{Text: "never", Nonce: "n"})
 	short.Expires = time.Now().Add(30 * time.Millisecond)
 	if err := m.Publish(a.id.Own(), short); err != nil {
 		t.Fatal(err)
@@ -89,34 +89,34 @@ func ignored(t *testing.T, w *world) {
 	m.sendText(a.id.Own(), "end")
 	m.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 2 })
 
-	b := w.agent("shop", "/a")
-	b.hears("end")
+	b := w.connectAgent("shop", "/a")
+	b.expectTexts("end")
 	if n := len(b.Heard().Delivered); n != 1 {
 		t.Errorf("%d messages were handed over, want 1", n)
 	}
 }
 
-func closeSends(_ *testing.T, w *world) {
-	m := w.manager()
+func testCloseFlushesOutbox(_ *testing.T, w *testEnv) {
+	m := w.connectManager()
 	m.Bind(message.Manager("shop"))
-	m.settle()
+	m.awaitBindings()
 
-	a := w.agent("shop", "/a")
+	a := w.connectAgent("shop", "/a")
 	want := []string{"settled"}
 	for i := range 500 {
 		a.sendText(message.Manager("shop"), strconv.Itoa(i))
 		want = append(want, strconv.Itoa(i))
 	}
 
-	a.end()
+	a.close()
 
 	if h := a.Heard(); len(h.Confirmed) != 500 {
 		w.t.Errorf("%d messages were confirmed when Close returned, want 500", len(h.Confirmed))
 	}
 
-	m.hears(want...)
+	m.expectTexts(want...)
 
-	if err := a.Publish(a.id.Own(), a.msg(&message.Ping{Nonce: "n"})); !errors.Is(err, bus.ErrClosed) {
+	if err := a.Publish(a.id.Own(), a.newMessage(&message.Ping{Nonce: "n"})); !errors.Is(err, bus.ErrClosed) {
 		w.t.Errorf("publish after Close: %v", err)
 	}
 
@@ -125,12 +125,12 @@ func closeSends(_ *testing.T, w *world) {
 	}
 }
 
-func closeEnds(t *testing.T, w *world) {
+func testCloseHonoursContext(t *testing.T, w *testEnv) {
 	defer w.f.Away(t)()
 
-	a := w.open("shop", "/a", Options{})
+	a := w.openClient("shop", "/a", Options{})
 	a.sendText(a.id.Own(), "too late")
-	ctx, cancel := timeout(50 * time.Millisecond)
+	ctx, cancel := contextWithTimeout(50 * time.Millisecond)
 	defer cancel()
 
 	if err := a.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -138,42 +138,42 @@ func closeEnds(t *testing.T, w *world) {
 	}
 }
 
-func slowConsumer(t *testing.T, w *world) {
+func testSlowConsumer(t *testing.T, w *testEnv) {
 	gate := make(chan struct{})
-	m := w.manager()
-	slow := w.agent("shop", "/slow", func(e *Recorder) {
+	m := w.connectManager()
+	slow := w.connectAgent("shop", "/slow", func(e *Recorder) {
 		e.Keep = func(bus.Delivery) bool {
 			<-gate
 			return false
 		}
 	})
 
-	quick := w.agent("shop", "/quick")
+	quick := w.connectAgent("shop", "/quick")
 	const n = 600
 
 	want := []string{"settled"}
-	quick.settle()
+	quick.awaitBindings()
 	for i := range n {
 		m.sendText(slow.id.Own(), strconv.Itoa(i))
 		m.sendText(quick.id.Own(), strconv.Itoa(i))
 		want = append(want, strconv.Itoa(i))
 	}
 
-	quick.hears(want...)
+	quick.expectTexts(want...)
 	m.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 2*n })
 	close(gate)
-	slow.hears(want[1:]...)
+	slow.expectTexts(want[1:]...)
 
 	if t.Failed() {
 		t.Log("the slow consumer delayed another client")
 	}
 }
 
-func conflict(t *testing.T, w *world) {
-	m := w.manager()
-	first := w.agent("shop", "/a")
+func testIdentityConflict(t *testing.T, w *testEnv) {
+	m := w.connectManager()
+	first := w.connectAgent("shop", "/a")
 
-	second := w.open("shop", "/a", Options{Conflict: 300 * time.Millisecond})
+	second := w.openClient("shop", "/a", Options{Conflict: 300 * time.Millisecond})
 	second.Wait("the conflict", func(h *Heard) bool { return len(h.Failed) > 0 })
 	if err := second.Heard().Failed[0]; !errors.Is(err, bus.ErrConflict) || !strings.Contains(err.Error(), "shop:/a") {
 		t.Errorf("the second client says %q", err)
@@ -193,19 +193,19 @@ func conflict(t *testing.T, w *world) {
 		t.Errorf("the second client got %d messages, was connected %d times", len(h.Delivered), h.Connected)
 	}
 
-	first.end()
-	second.ready()
+	first.close()
+	second.awaitConnected()
 	m.sendText(second.id.Own(), "taken over")
-	second.hears("taken over")
+	second.expectTexts("taken over")
 }
 
-func removals(t *testing.T, w *world) {
-	m := w.manager()
-	a := w.agent("shop", "/a")
+func testDeletions(t *testing.T, w *testEnv) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/a")
 	m.sendText(a.id.Own(), "one")
-	a.hears("one")
-	a.end()
-	ctx, cancel := timeout(limit)
+	a.expectTexts("one")
+	a.close()
+	ctx, cancel := contextWithTimeout(waitTimeout)
 	defer cancel()
 	for range 2 { // the second call must succeed too
 		if err := m.DeleteAgent(ctx, "shop", "/a"); err != nil {
@@ -221,17 +221,17 @@ func removals(t *testing.T, w *world) {
 	}
 	m.sendText(message.Importers("shop", "P", false), "to nobody")
 	m.sendText(message.Manager(""), "alive")
-	m.hears("alive")
+	m.expectTexts("alive")
 	if m.Heard().Lost > 0 {
 		t.Error("the manager lost its connection")
 	}
-	again := w.agent("shop", "/a")
+	again := w.connectAgent("shop", "/a")
 	m.sendText(again.id.Own(), "two")
-	again.hears("two")
+	again.expectTexts("two")
 
 	back := w.f.Away(t)
 	m.Wait("the loss", func(h *Heard) bool { return h.Lost > 0 })
-	soon, stop := timeout(30 * time.Millisecond)
+	soon, stop := contextWithTimeout(30 * time.Millisecond)
 	defer stop()
 	if err := m.DeleteAgent(soon, "shop", "/b"); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("delete without a broker: %v", err)
@@ -239,17 +239,17 @@ func removals(t *testing.T, w *world) {
 	back()
 }
 
-func refused(t *testing.T, w *world) {
-	a := w.agent("shop", "/a")
-	err := a.Publish(a.id.Own(), a.msg(&message.Ping{Text: strings.Repeat("x", message.MaxBytes), Nonce: "n"}))
+func testInvalidMessagesAreRefused(t *testing.T, w *testEnv) {
+	a := w.connectAgent("shop", "/a")
+	err := a.Publish(a.id.Own(), a.newMessage(&message.Ping{Text: strings.Repeat("x", message.MaxBytes), Nonce: "n"}))
 	if !errors.Is(err, message.ErrSize) {
 		t.Errorf("a message that is too large: %v", err)
 	}
-	if !errors.Is(a.Publish(a.id.Own(), a.msg(&message.Ping{Text: "\x00", Nonce: "n"})), message.ErrSchema) {
+	if !errors.Is(a.Publish(a.id.Own(), a.newMessage(&message.Ping{Text: "\x00", Nonce: "n"})), message.ErrSchema) {
 		t.Error("a message with NUL was taken")
 	}
 
 	large := strings.Repeat("é", 400_000) // needs several frames
 	a.sendText(a.id.Own(), large)
-	a.hears(large)
+	a.expectTexts(large)
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-func redelivered(t *testing.T, w *world) {
-	m := w.manager()
-	a := w.agent("shop", "/a", func(e *Recorder) { e.Keep = func(d bus.Delivery) bool { return !d.Again } })
+func testUnacknowledgedIsRedelivered(t *testing.T, w *testEnv) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/a", func(e *Recorder) { e.Keep = func(d bus.Delivery) bool { return !d.Again } })
 	m.sendText(a.id.Own(), "one")
 	m.sendText(a.id.Own(), "two")
 	a.Wait("the first deliveries", func(h *Heard) bool { return len(h.Delivered) == 2 })
@@ -40,25 +40,25 @@ func redelivered(t *testing.T, w *world) {
 	a.Wait("the third message", func(h *Heard) bool { return len(h.Delivered) == 5 })
 }
 
-func acknowledged(_ *testing.T, w *world) {
-	m := w.manager()
-	a := w.agent("shop", "/a")
+func testAcknowledgedIsNotRedelivered(_ *testing.T, w *testEnv) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/a")
 	for i := range 100 {
 		m.sendText(a.id.Own(), fmt.Sprint(i))
 	}
 
 	a.Wait("all", func(h *Heard) bool { return len(h.Delivered) == 100 })
-	a.end() // Close sends the acknowledgements first
-	b := w.agent("shop", "/a")
+	a.close() // Close sends the acknowledgements first
+	b := w.connectAgent("shop", "/a")
 	m.sendText(b.id.Own(), "new")
-	b.hears("new")
+	b.expectTexts("new")
 }
 
-func anyOrder(_ *testing.T, w *world) {
+func testAcknowledgeInAnyOrder(_ *testing.T, w *testEnv) {
 	var mu sync.Mutex
 	var out []bus.Delivery
-	m := w.manager()
-	a := w.agent("shop", "/a", func(e *Recorder) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/a", func(e *Recorder) {
 		e.Keep = func(d bus.Delivery) bool {
 			mu.Lock()
 			defer mu.Unlock()
@@ -82,16 +82,16 @@ func anyOrder(_ *testing.T, w *world) {
 	}
 	mu.Unlock()
 
-	a.end()
-	b := w.agent("shop", "/a")
+	a.close()
+	b := w.connectAgent("shop", "/a")
 	m.sendText(b.id.Own(), "end")
-	b.hears(fmt.Sprint(n-1-8), fmt.Sprint(n-1-7), "end")
+	b.expectTexts(fmt.Sprint(n-1-8), fmt.Sprint(n-1-7), "end")
 }
 
-func brokerLater(_ *testing.T, w *world) {
+func testBrokerStartsLater(_ *testing.T, w *testEnv) {
 	back := w.f.Away(w.t)
-	m := w.open("", "", Options{})
-	a := w.open("shop", "/a", Options{Retry: 100 * time.Millisecond})
+	m := w.openClient("", "", Options{})
+	a := w.openClient("shop", "/a", Options{Retry: 100 * time.Millisecond})
 	a.Bind(message.Importers("shop", "P", false))
 	m.Bind(message.Manager("shop"))
 	a.sendText(message.Importers("shop", "P", false), "to all")
@@ -103,8 +103,8 @@ func brokerLater(_ *testing.T, w *world) {
 	}
 
 	back()
-	a.hears("to all")
-	m.hears("to the manager")
+	a.expectTexts("to all")
+	m.expectTexts("to the manager")
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 2 })
 
 	if s := a.State(); s.Status != bus.Ready || s.Outbox != 0 || s.Bytes != 0 || s.Reason != "" || s.Address == "" {
@@ -114,15 +114,15 @@ func brokerLater(_ *testing.T, w *world) {
 
 // publishThousandWith publishes 1,000 numbered messages from an agent, and calls trouble in between. Every importer
 // must receive all messages, with the first occurrences in order.
-func thousand(t *testing.T, w *world, trouble func(exporter *client, importers []*client)) {
+func publishThousandWith(t *testing.T, w *testEnv, trouble func(exporter *client, importers []*client)) {
 	const n = 1000
 	to := message.Importers("shop", "P", false)
-	exporter := w.agent("shop", "/exporter")
+	exporter := w.connectAgent("shop", "/exporter")
 
-	importers := []*client{w.agent("shop", "/1"), w.agent("shop", "/2")}
+	importers := []*client{w.connectAgent("shop", "/1"), w.connectAgent("shop", "/2")}
 	for _, c := range importers {
 		c.Bind(to)
-		c.settle()
+		c.awaitBindings()
 	}
 
 	var want []string
@@ -144,25 +144,25 @@ func thousand(t *testing.T, w *world, trouble func(exporter *client, importers [
 	exporter.Wait("all confirms", func(h *Heard) bool { return len(h.Confirmed) == n })
 }
 
-func cutInTheMiddle(t *testing.T, w *world) {
-	thousand(t, w, func(exporter *client, importers []*client) {
+func testLostConnection(t *testing.T, w *testEnv) {
+	publishThousandWith(t, w, func(exporter *client, importers []*client) {
 		w.f.Cut(t, exporter.id)
 		w.f.Cut(t, importers[0].id)
 	})
 }
 
-func restartInTheMiddle(t *testing.T, w *world) {
-	thousand(t, w, func(*client, []*client) { w.f.Restart(t) })
+func testBrokerRestart(t *testing.T, w *testEnv) {
+	publishThousandWith(t, w, func(*client, []*client) { w.f.Restart(t) })
 }
 
 // testBrokerOutOfMemory tests that a broker which accepts no messages can recover, because a publisher can still
 // acknowledge its deliveries and receive the remaining ones.
-func short(t *testing.T, w *world) {
+func testBrokerOutOfMemory(t *testing.T, w *testEnv) {
 	var out atomic.Pointer[[]bus.Delivery] // nil: acknowledge immediately
 	out.Store(&[]bus.Delivery{})
-	m := w.manager()
+	m := w.connectManager()
 
-	a := w.agent("shop", "/a", func(e *Recorder) {
+	a := w.connectAgent("shop", "/a", func(e *Recorder) {
 		e.Keep = func(d bus.Delivery) bool {
 			kept := out.Load()
 			if kept != nil {
@@ -201,13 +201,13 @@ func short(t *testing.T, w *world) {
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == said && h.Blocked[len(h.Blocked)-1] == "" })
 }
 
-func managerDown(_ *testing.T, w *world) {
-	m := w.manager()
+func testManagerDown(_ *testing.T, w *testEnv) {
+	m := w.connectManager()
 	m.Bind(message.Manager("shop"))
-	m.settle()
-	m.end()
+	m.awaitBindings()
+	m.close()
 
-	a := w.agent("shop", "/a")
+	a := w.connectAgent("shop", "/a")
 	var want []string
 	for i := range 100 {
 		a.sendText(message.Manager("shop"), strconv.Itoa(i))
@@ -215,13 +215,13 @@ func managerDown(_ *testing.T, w *world) {
 	}
 
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 100 })
-	w.manager().hears(want...)
+	w.connectManager().expectTexts(want...)
 }
 
-func threeTimes(t *testing.T, w *world) {
-	m := w.manager()
-	a := w.agent("shop", "/a")
-	msg := m.msg(&message.Ping{Text: "x", Nonce: "n"})
+func testRepeatedMessage(t *testing.T, w *testEnv) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/a")
+	msg := m.newMessage(&message.Ping{Text: "x", Nonce: "n"})
 	for range 3 {
 		if err := m.Publish(a.id.Own(), msg); err != nil {
 			t.Fatal(err)
@@ -237,12 +237,12 @@ func threeTimes(t *testing.T, w *world) {
 	}
 }
 
-func returnedToManager(t *testing.T, w *world) {
-	m := w.manager()
+func testReturnToManager(t *testing.T, w *testEnv) {
+	m := w.connectManager()
 	lost := m.publish(message.Agent("shop", "/nobody"), &message.InstancesSend{})
 	m.sendText(message.Importers("shop", "P", false), "nobody needs to hear a broadcast")
 	m.sendText(message.Manager(""), "end")
-	m.hears("end")
+	m.expectTexts("end")
 	m.Wait("the answers", func(h *Heard) bool { return len(h.Returned)+len(h.Confirmed) >= 3 })
 
 	h := m.Heard()
@@ -253,8 +253,8 @@ func returnedToManager(t *testing.T, w *world) {
 	wait.True(t, "an empty outbox", func() bool { return m.State().Outbox == 0 })
 }
 
-func keptByAgent(t *testing.T, w *world) {
-	a := w.open("shop", "/a", Options{Retry: 300 * time.Millisecond}).ready()
+func testAgentKeepsReturnedMessages(t *testing.T, w *testEnv) {
+	a := w.openClient("shop", "/a", Options{Retry: 300 * time.Millisecond}).awaitConnected()
 	for i := range 5 {
 		a.sendText(message.Manager("shop"), strconv.Itoa(i))
 	}
@@ -262,41 +262,41 @@ func keptByAgent(t *testing.T, w *world) {
 	a.Wait("a return", func(h *Heard) bool { return len(h.Returned) > 0 }) // later messages may be held already
 	a.sendText(message.Manager("shop"), "5")
 	a.sendText(a.id.Own(), "others go on")
-	a.hears("others go on")
+	a.expectTexts("others go on")
 	a.Wait("the confirm", func(h *Heard) bool { return len(h.Confirmed) == 1 })
 
 	if n := a.State().Outbox; n != 6 {
 		t.Errorf("%d messages are kept, want 6", n)
 	}
 
-	m := w.open("", "", Options{})
+	m := w.openClient("", "", Options{})
 	m.Bind(message.Manager("shop"))
-	m.hears("0", "1", "2", "3", "4", "5")
+	m.expectTexts("0", "1", "2", "3", "4", "5")
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 7 })
 }
 
-func full(t *testing.T, w *world) {
+func testFullOutbox(t *testing.T, w *testEnv) {
 	back := w.f.Away(w.t)
-	a := w.open("shop", "/a", Options{Outbox: 10})
+	a := w.openClient("shop", "/a", Options{Outbox: 10})
 	for i := range 10 {
 		a.sendText(a.id.Own(), strconv.Itoa(i))
 	}
 
-	if err := a.Publish(a.id.Own(), a.msg(&message.Ping{Nonce: "n"})); !errors.Is(err, bus.ErrFull) {
+	if err := a.Publish(a.id.Own(), a.newMessage(&message.Ping{Nonce: "n"})); !errors.Is(err, bus.ErrFull) {
 		t.Errorf("the eleventh message: %v", err)
 	}
 
 	back()
 	a.Wait("room", func(h *Heard) bool { return len(h.Confirmed) == 10 })
 	a.sendText(a.id.Own(), "room")
-	a.hears("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "room")
+	a.expectTexts("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "room")
 }
 
-func coalesced(t *testing.T, w *world) {
-	m := w.manager()
+func testStatesAreCoalesced(t *testing.T, w *testEnv) {
+	m := w.connectManager()
 	m.Bind(message.Manager("shop"))
-	m.settle()
-	a := w.agent("shop", "/a")
+	m.awaitBindings()
+	a := w.connectAgent("shop", "/a")
 	back := w.f.Away(w.t)
 	a.Wait("the loss", func(h *Heard) bool { return h.Lost > 0 })
 
@@ -317,7 +317,7 @@ func coalesced(t *testing.T, w *world) {
 
 	a.sendText(message.Manager("shop"), "end")
 	back()
-	m.hears("settled", "end")
+	m.expectTexts("settled", "end")
 
 	var last []uint64
 	for _, d := range m.Heard().Delivered {

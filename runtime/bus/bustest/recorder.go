@@ -18,11 +18,11 @@ type Recorder struct {
 	// Keep, if set, is called for each delivery. If it returns true, the delivery is not acknowledged.
 	Keep func(bus.Delivery) bool
 
-	t      testing.TB
-	mu     sync.Mutex
-	heard  Heard
-	events wait.Log[string]
-	inside bool
+	t          testing.TB
+	mu         sync.Mutex
+	heard      Heard
+	events     wait.Log[string]
+	inCallback bool
 }
 
 // Heard contains the recorded events.
@@ -88,7 +88,7 @@ func (e *Recorder) Wait(what string, holds func(*Heard) bool) {
 }
 
 // record logs an event, and lets note update the recorded state.
-func (e *Recorder) hear(what string, note func(*Heard)) {
+func (e *Recorder) record(what string, note func(*Heard)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	note(&e.heard)
@@ -96,65 +96,65 @@ func (e *Recorder) hear(what string, note func(*Heard)) {
 }
 
 // enterCallback marks the start of a listener call, and fails the test if another call is in progress.
-func (e *Recorder) enter() {
+func (e *Recorder) enterCallback() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	if e.inside {
+	if e.inCallback {
 		e.t.Error("the listener is called concurrently")
 	}
 
-	e.inside = true
+	e.inCallback = true
 }
 
-func (e *Recorder) leave() {
+func (e *Recorder) leaveCallback() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.inside = false
+	e.inCallback = false
 }
 
 // Connected counts a connection.
-func (e *Recorder) Connected() { e.hear("connected", func(h *Heard) { h.Connected++ }) }
+func (e *Recorder) Connected() { e.record("connected", func(h *Heard) { h.Connected++ }) }
 
 // Lost counts a lost connection.
-func (e *Recorder) Lost(error) { e.hear("lost", func(h *Heard) { h.Lost++ }) }
+func (e *Recorder) Lost(error) { e.record("lost", func(h *Heard) { h.Lost++ }) }
 
 // Delivered records a delivery, and acknowledges it unless Keep returns true.
 func (e *Recorder) Delivered(d bus.Delivery) {
-	e.enter()
-	defer e.leave()
+	e.enterCallback()
+	defer e.leaveCallback()
 
 	if e.Keep == nil || !e.Keep(d) {
 		d.Ack() // first, because a test may close the client as soon as it has seen the message
 	}
 
-	e.hear("delivered", func(h *Heard) { h.Delivered = append(h.Delivered, d) })
+	e.record("delivered", func(h *Heard) { h.Delivered = append(h.Delivered, d) })
 }
 
 // Confirmed records the id of a confirmed message.
 func (e *Recorder) Confirmed(m *message.Envelope) {
-	e.enter()
-	defer e.leave()
-	e.hear("confirmed", func(h *Heard) { h.Confirmed = append(h.Confirmed, m.ID) })
+	e.enterCallback()
+	defer e.leaveCallback()
+	e.record("confirmed", func(h *Heard) { h.Confirmed = append(h.Confirmed, m.ID) })
 }
 
 // Returned records the id of a returned message.
 func (e *Recorder) Returned(_ message.Target, m *message.Envelope) {
-	e.enter()
-	defer e.leave()
-	e.hear("returned", func(h *Heard) { h.Returned = append(h.Returned, m.ID) })
+	e.enterCallback()
+	defer e.leaveCallback()
+	e.record("returned", func(h *Heard) { h.Returned = append(h.Returned, m.ID) })
 }
 
 // Blocked records the reason for a block, or "" for its end.
 func (e *Recorder) Blocked(reason string) {
-	e.hear("blocked", func(h *Heard) { h.Blocked = append(h.Blocked, reason) })
+	e.record("blocked", func(h *Heard) { h.Blocked = append(h.Blocked, reason) })
 }
 
 // Failed records an error.
 func (e *Recorder) Failed(err error) {
-	e.hear("failed", func(h *Heard) { h.Failed = append(h.Failed, err) })
+	e.record("failed", func(h *Heard) { h.Failed = append(h.Failed, err) })
 }
 
-func timeout(d time.Duration) (context.Context, context.CancelFunc) {
+func contextWithTimeout(d time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), d)
 }

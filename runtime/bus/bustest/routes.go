@@ -9,10 +9,10 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-func direct(t *testing.T, w *world) {
-	m := w.manager()
-	a := w.agent("shop", "/tc-vm 1")
-	b := w.agent("shop", "/tc-vm 2")
+func testDirectMessages(t *testing.T, w *testEnv) {
+	m := w.connectManager()
+	a := w.connectAgent("shop", "/tc-vm 1")
+	b := w.connectAgent("shop", "/tc-vm 2")
 	m.Bind(message.Manager("shop"))
 
 	for i := range 3 {
@@ -21,11 +21,11 @@ func direct(t *testing.T, w *world) {
 	}
 
 	m.sendText(message.Manager(""), "echo")
-	a.hears("a0", "a1", "a2")
-	b.hears("b0", "b1", "b2")
-	m.hears("echo")
+	a.expectTexts("a0", "a1", "a2")
+	b.expectTexts("b0", "b1", "b2")
+	m.expectTexts("echo")
 	a.sendText(message.Manager("shop"), "thanks")
-	m.hears("echo", "thanks")
+	m.expectTexts("echo", "thanks")
 
 	d := a.Heard().Delivered[0]
 	if again, err := message.Decode(d.Raw); err != nil || again.ID != d.Msg.ID || d.Again {
@@ -39,12 +39,12 @@ func direct(t *testing.T, w *world) {
 	m.Wait("confirms", func(h *Heard) bool { return len(h.Confirmed) == 7 })
 }
 
-func broadcast(_ *testing.T, w *world) {
-	exporter := w.agent("shop", "/db")
-	one := w.agent("shop", "/one")
-	two := w.agent("shop", "/two")
-	deaf := w.agent("shop", "/deaf")
-	stranger := w.agent("other", "/deaf") // an agent has no permissions outside of its application
+func testBroadcast(_ *testing.T, w *testEnv) {
+	exporter := w.connectAgent("shop", "/db")
+	one := w.connectAgent("shop", "/one")
+	two := w.connectAgent("shop", "/two")
+	deaf := w.connectAgent("shop", "/deaf")
+	stranger := w.connectAgent("other", "/deaf") // an agent has no permissions outside of its application
 	to := message.Importers("shop", "MySQL", false)
 	one.Bind(to)
 	two.Bind(to)
@@ -52,63 +52,63 @@ func broadcast(_ *testing.T, w *world) {
 	stranger.Bind(message.Importers("other", "MySQL", false))
 
 	for _, c := range []*client{one, two, deaf, stranger} {
-		c.settle()
+		c.awaitBindings()
 	}
 
 	exporter.sendText(to, "here")
-	one.hears("settled", "here")
-	two.hears("settled", "here")
+	one.expectTexts("settled", "here")
+	two.expectTexts("settled", "here")
 	exporter.sendText(message.Agent("shop", "/deaf"), "direct")
-	deaf.hears("settled", "direct")
+	deaf.expectTexts("settled", "direct")
 	stranger.sendText(stranger.id.Own(), "end")
-	stranger.hears("settled", "end")
+	stranger.expectTexts("settled", "end")
 }
 
 // awaitBindings waits until the client's earlier bindings exist. It relies on a message that the client sends to itself
 // being processed after them (MS-24).
-func (c *client) settle() {
+func (c *client) awaitBindings() {
 	c.w.t.Helper()
 	own := c.id.Own()
 	c.sendText(own, "settled")
 	c.Wait("a message to itself", func(h *Heard) bool { return slices.Contains(h.Texts(), "settled") })
 }
 
-func external(_ *testing.T, w *world) {
-	erp := w.agent("erp", "/db")
-	shop := w.agent("shop", "/web")
+func testExternalPrefixes(_ *testing.T, w *testEnv) {
+	erp := w.connectAgent("erp", "/db")
+	shop := w.connectAgent("shop", "/web")
 	to := message.Importers("shop", "Lamp", true)
 	shop.Bind(to)
-	shop.settle()
+	shop.awaitBindings()
 	erp.sendText(message.Importers("erp", "Lamp", false), "internal")
 	erp.sendText(message.Importers("erp", "Lamp", true), "external")
-	shop.hears("settled", "external")
+	shop.expectTexts("settled", "external")
 }
 
-func isolated(_ *testing.T, w *world) {
-	other := &world{t: w.t, f: w.f, domain: domain()}
+func testDomainsAreIsolated(_ *testing.T, w *testEnv) {
+	other := &testEnv{t: w.t, f: w.f, domain: newDomain()}
 	to := message.Importers("shop", "P", false)
-	here := w.agent("shop", "/a")
-	there := other.agent("shop", "/a")
+	here := w.connectAgent("shop", "/a")
+	there := other.connectAgent("shop", "/a")
 	for _, c := range []*client{here, there} {
 		c.Bind(to)
-		c.settle()
+		c.awaitBindings()
 	}
 
-	m := w.manager()
+	m := w.connectManager()
 	m.sendText(to, "all")
 	m.sendText(message.Agent("shop", "/a"), "one")
-	here.hears("settled", "all", "one")
+	here.expectTexts("settled", "all", "one")
 	there.sendText(there.id.Own(), "end")
-	there.hears("settled", "end")
+	there.expectTexts("settled", "end")
 }
 
-func names(_ *testing.T, w *world) {
+func testSpecialNames(_ *testing.T, w *testEnv) {
 	long := strings.Repeat("x", 297)
 	paths := []string{
 		"/a.b/c", "/a/b.c", "/a b", "/a%20b", "/#", "/*", "/" + long + "1", "/" + long + "2", "/é", "/a/b/c",
 	}
 	prefixes := []string{"*", "#", "a.b", "a", "a.*", "a b", "export", long + "1", long + "2"}
-	m := w.manager()
+	m := w.connectManager()
 
 	var agents []*client
 	for _, app := range []string{"shop", "sh.op", "*"} {
@@ -116,7 +116,7 @@ func names(_ *testing.T, w *world) {
 			if app != "shop" && i > 2 {
 				break
 			}
-			a := w.agent(app, path)
+			a := w.connectAgent(app, path)
 			a.Bind(message.Importers(app, prefixes[i%len(prefixes)], false))
 			a.Bind(message.Exporters("", prefixes[i%len(prefixes)], true))
 			agents = append(agents, a)
@@ -124,7 +124,7 @@ func names(_ *testing.T, w *world) {
 	}
 
 	for _, a := range agents {
-		a.settle()
+		a.awaitBindings()
 	}
 
 	for i, a := range agents {
@@ -144,27 +144,27 @@ func names(_ *testing.T, w *world) {
 		prefix := prefixes[i%len(paths)%len(prefixes)]
 		if a.id.App != "shop" {
 			prefix = prefixes[(i-len(paths))%3]
-			a.hears("settled", fmt.Sprint("to ", i), "export "+prefix, "end")
+			a.expectTexts("settled", fmt.Sprint("to ", i), "export "+prefix, "end")
 			continue
 		}
-		a.hears("settled", fmt.Sprint("to ", i), "import "+prefix, "export "+prefix, "end")
+		a.expectTexts("settled", fmt.Sprint("to ", i), "import "+prefix, "export "+prefix, "end")
 	}
 }
 
-func fifo(t *testing.T, w *world) {
+func testOrderPerSender(t *testing.T, w *testEnv) {
 	const each = 400
-	m := w.manager()
+	m := w.connectManager()
 	m.Bind(message.Manager("shop"))
-	m.settle()
+	m.awaitBindings()
 
-	senders := []*client{w.agent("shop", "/1"), w.agent("shop", "/2"), w.agent("shop", "/3")}
+	senders := []*client{w.connectAgent("shop", "/1"), w.connectAgent("shop", "/2"), w.connectAgent("shop", "/3")}
 	done := make(chan bool)
 	for i, s := range senders {
 		go func() {
 			defer func() { done <- true }()
 			for n := range each {
 				if err := s.Publish(message.Manager("shop"),
-					s.msg(&message.Ping{Text: fmt.Sprintf("%d %04d", i, n), Nonce: "n"})); err != nil {
+					s.newMessage(&message.Ping{Text: fmt.Sprintf("%d %04d", i, n), Nonce: "n"})); err != nil {
 					t.Error(err)
 				}
 			}
@@ -192,9 +192,9 @@ func fifo(t *testing.T, w *world) {
 	}
 }
 
-func bindThenPublish(_ *testing.T, w *world) {
+func testBindThenPublish(_ *testing.T, w *testEnv) {
 	const times = 150
-	a := w.agent("shop", "/a")
+	a := w.connectAgent("shop", "/a")
 	var want []string
 	for i := range times {
 		to := message.Importers("shop", fmt.Sprint("P", i), i%3 == 0)
@@ -206,11 +206,11 @@ func bindThenPublish(_ *testing.T, w *world) {
 		want = append(want, fmt.Sprint(i))
 	}
 
-	a.hears(want...)
+	a.expectTexts(want...)
 }
 
-func counted(_ *testing.T, w *world) {
-	a := w.agent("shop", "/a")
+func testBindingsAreCounted(_ *testing.T, w *testEnv) {
+	a := w.connectAgent("shop", "/a")
 	to := message.Importers("shop", "P", false)
 	a.Unbind(to) // an additional Unbind has no effect
 	a.Bind(to)
@@ -225,19 +225,19 @@ func counted(_ *testing.T, w *world) {
 	a.Unbind(to)
 	a.Bind(to)
 	a.sendText(to, "anew")
-	a.settle()
-	a.hears("still", "anew", "settled")
+	a.awaitBindings()
+	a.expectTexts("still", "anew", "settled")
 }
 
-func bindingsStay(_ *testing.T, w *world) {
-	a := w.agent("shop", "/a")
+func testBindingsSurviveReconnect(_ *testing.T, w *testEnv) {
+	a := w.connectAgent("shop", "/a")
 	kept := message.Importers("shop", "P", false)
 	gone := message.Importers("shop", "Q", false)
 	late := message.Importers("shop", "R", true)
 
 	a.Bind(kept)
 	a.Bind(gone)
-	a.settle()
+	a.awaitBindings()
 
 	back := w.f.Away(w.t)
 	a.Wait("the loss", func(h *Heard) bool { return h.Lost > 0 })
@@ -250,5 +250,5 @@ func bindingsStay(_ *testing.T, w *world) {
 	a.Wait("the connection", func(h *Heard) bool { return h.Connected > 1 })
 	a.sendText(gone, "gone")
 	a.sendText(kept, "kept")
-	a.hears("settled", "late", "kept")
+	a.expectTexts("settled", "late", "kept")
 }

@@ -22,13 +22,13 @@ type Delivery struct {
 
 // Broker holds queues and bindings. The zero value is ready to use. One goroutine owns it.
 type Broker struct {
-	queues []waiting // indexed by Queue-1
+	queues []queueState // indexed by Queue-1
 	bound  map[message.Target][]Queue
 }
 
 // queueState is the content of one queue. messages[head:taken] are delivered but not acknowledged, and messages[taken:]
 // have not been delivered.
-type waiting struct {
+type queueState struct {
 	messages    []Delivery
 	head, taken int
 	bound       []message.Target
@@ -37,28 +37,28 @@ type waiting struct {
 
 // Declare creates a durable queue (MS-70).
 func (b *Broker) Declare() Queue {
-	b.queues = append(b.queues, waiting{open: true})
+	b.queues = append(b.queues, queueState{open: true})
 	return Queue(len(b.queues))
 }
 
 // Delete deletes a queue with its bindings and messages. Deleting it twice has no effect.
 func (b *Broker) Delete(q Queue) {
-	w := b.at(q)
+	w := b.findQueue(q)
 	if w == nil {
 		return
 	}
 
 	for _, to := range w.bound {
-		b.bound[to] = without(b.bound[to], q)
+		b.bound[to] = withoutQueue(b.bound[to], q)
 	}
 
-	*w = waiting{}
+	*w = queueState{}
 }
 
 // Bind subscribes a queue to a target. A second call has no effect, because clients count bindings (MS-11).
 func (b *Broker) Bind(q Queue, to message.Target) {
-	w := b.at(q)
-	if w == nil || index(w.bound, to) >= 0 {
+	w := b.findQueue(q)
+	if w == nil || indexOfTarget(w.bound, to) >= 0 {
 		return
 	}
 
@@ -72,23 +72,23 @@ func (b *Broker) Bind(q Queue, to message.Target) {
 
 // Unbind removes a binding, if it exists.
 func (b *Broker) Unbind(q Queue, to message.Target) {
-	w := b.at(q)
+	w := b.findQueue(q)
 	if w == nil {
 		return
 	}
 
-	i := index(w.bound, to)
+	i := indexOfTarget(w.bound, to)
 	if i < 0 {
 		return
 	}
 
 	w.bound = append(w.bound[:i], w.bound[i+1:]...)
-	b.bound[to] = without(b.bound[to], q)
+	b.bound[to] = withoutQueue(b.bound[to], q)
 }
 
 // Bound returns the targets of a queue, in order of binding. The caller must not change the slice.
 func (b *Broker) Bound(q Queue) []message.Target {
-	if w := b.at(q); w != nil {
+	if w := b.findQueue(q); w != nil {
 		return w.bound
 	}
 	return nil
@@ -107,7 +107,7 @@ func (b *Broker) Publish(to message.Target, msg *message.Envelope) []Queue {
 
 // Take delivers the next message of a queue. It stays in the queue until Ack.
 func (b *Broker) Take(q Queue) (Delivery, bool) {
-	w := b.at(q)
+	w := b.findQueue(q)
 	if w == nil || w.taken == len(w.messages) {
 		return Delivery{}, false
 	}
@@ -119,7 +119,7 @@ func (b *Broker) Take(q Queue) (Delivery, bool) {
 
 // Ack removes the oldest delivered message.
 func (b *Broker) Ack(q Queue) {
-	w := b.at(q)
+	w := b.findQueue(q)
 	if w == nil || w.head == w.taken {
 		return
 	}
@@ -131,7 +131,7 @@ func (b *Broker) Ack(q Queue) {
 
 // Requeue marks all unacknowledged messages for redelivery, because their consumer is gone.
 func (b *Broker) Requeue(q Queue) {
-	w := b.at(q)
+	w := b.findQueue(q)
 	if w == nil {
 		return
 	}
@@ -146,7 +146,7 @@ func (b *Broker) Requeue(q Queue) {
 // Return restores the messages that were acknowledged last, in order, because the acknowledgements were lost. All
 // other unacknowledged messages are requeued too.
 func (b *Broker) Return(q Queue, list []*message.Envelope) {
-	w := b.at(q)
+	w := b.findQueue(q)
 	if w == nil {
 		return
 	}
@@ -165,14 +165,14 @@ func (b *Broker) Return(q Queue, list []*message.Envelope) {
 // Repeat appends a message that the queue received before, because its publisher missed the confirmation and sent it
 // again (MS-72).
 func (b *Broker) Repeat(q Queue, msg *message.Envelope) {
-	if w := b.at(q); w != nil {
+	if w := b.findQueue(q); w != nil {
 		w.messages = append(w.messages, Delivery{Msg: msg, Again: true})
 	}
 }
 
 // Ready returns the number of messages that were not delivered.
 func (b *Broker) Ready(q Queue) int {
-	if w := b.at(q); w != nil {
+	if w := b.findQueue(q); w != nil {
 		return len(w.messages) - w.taken
 	}
 	return 0
@@ -181,7 +181,7 @@ func (b *Broker) Ready(q Queue) int {
 // Waiting returns the messages that were not delivered, in order.
 func (b *Broker) Waiting(q Queue) iter.Seq[*message.Envelope] {
 	return func(yield func(*message.Envelope) bool) {
-		w := b.at(q)
+		w := b.findQueue(q)
 		if w == nil {
 			return
 		}
@@ -195,7 +195,7 @@ func (b *Broker) Waiting(q Queue) iter.Seq[*message.Envelope] {
 }
 
 // findQueue returns the state of a queue, or nil if it does not exist.
-func (b *Broker) at(q Queue) *waiting {
+func (b *Broker) findQueue(q Queue) *queueState {
 	if q < 1 || int(q) > len(b.queues) || !b.queues[q-1].open {
 		return nil
 	}
@@ -204,7 +204,7 @@ func (b *Broker) at(q Queue) *waiting {
 
 // compact frees the memory of acknowledged messages. It runs only after half of the slice is free, so that the total
 // cost stays linear.
-func (w *waiting) compact() {
+func (w *queueState) compact() {
 	if w.head == len(w.messages) {
 		w.messages = w.messages[:0]
 		w.head = 0
@@ -223,7 +223,7 @@ func (w *waiting) compact() {
 	w.head = 0
 }
 
-func index(list []message.Target, to message.Target) int {
+func indexOfTarget(list []message.Target, to message.Target) int {
 	for i := range list {
 		if list[i] == to {
 			return i
@@ -233,7 +233,7 @@ func index(list []message.Target, to message.Target) int {
 }
 
 // withoutQueue returns list without q. It allocates a new slice, because the old one may still be in use.
-func without(list []Queue, q Queue) []Queue {
+func withoutQueue(list []Queue, q Queue) []Queue {
 	kept := make([]Queue, 0, len(list))
 	for _, other := range list {
 		if other != q {

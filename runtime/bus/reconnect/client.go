@@ -14,22 +14,22 @@ import (
 
 // Client is a bus.Bus that survives the loss of its connection.
 type Client struct {
-	cfg      Config
-	id       bus.Identity
-	dial     Dial
-	notifier *notifier
-	quit     context.CancelFunc
-	ended    chan struct{} // closed when the supervisor's goroutine has exited
+	cfg            Config
+	id             bus.Identity
+	dial           Dial
+	notifier       *notifier
+	quit           context.CancelFunc
+	supervisorDone chan struct{} // closed when the supervisor's goroutine has exited
 
-	mu      sync.Mutex
-	out     outbox
-	machine supervisor
-	blocked string
-	closing bool
-	flushed chan struct{} // closed when there is nothing left to send after Close was called
-	session *session      // the current connection; nil when there is none
-	counts  Counts
-	odd     map[string]bool // the unknown message types that have been logged
+	mu                 sync.Mutex
+	outbox             outbox
+	supervisor         supervisor
+	blockedReason      string
+	closing            bool
+	flushed            chan struct{} // closed when there is nothing left to send after Close was called
+	session            *session      // the current connection; nil when there is none
+	counts             Counts
+	loggedUnknownTypes map[string]bool // the unknown message types that have been logged
 }
 
 // Counts contains the numbers of received messages that were not passed to the listener.
@@ -53,15 +53,15 @@ func Open(cfg Config, id bus.Identity, l bus.Listener, dial Dial) (*Client, erro
 	cfg = cfg.withDefaults()
 	ctx, quit := context.WithCancel(context.Background())
 	c := &Client{
-		cfg:      cfg,
-		id:       id,
-		dial:     dial,
-		notifier: newNotifier(l),
-		quit:     quit,
-		ended:    make(chan struct{}),
-		flushed:  make(chan struct{}),
-		out:      newOutbox(cfg.Outbox, cfg.OutboxBytes),
-		odd:      map[string]bool{},
+		cfg:                cfg,
+		id:                 id,
+		dial:               dial,
+		notifier:           newNotifier(l),
+		quit:               quit,
+		supervisorDone:     make(chan struct{}),
+		flushed:            make(chan struct{}),
+		outbox:             newOutbox(cfg.Outbox, cfg.OutboxBytes),
+		loggedUnknownTypes: map[string]bool{},
 	}
 
 	chance := cfg.Chance
@@ -69,8 +69,8 @@ func Open(cfg Config, id bus.Identity, l bus.Listener, dial Dial) (*Client, erro
 		chance = rand.Float64
 	}
 
-	c.machine = supervisor{pace: cfg.Backoff, addresses: slices.Clone(cfg.Addresses), chance: chance}
-	c.notifier.drained = c.wakePump
+	c.supervisor = supervisor{backoff: cfg.Backoff, addresses: slices.Clone(cfg.Addresses), random: chance}
+	c.notifier.onDrained = c.wakePump
 	go c.notifier.run()
 	go c.supervise(ctx)
 
@@ -92,7 +92,7 @@ func (c *Client) Publish(to message.Target, msg *message.Envelope) error {
 		return bus.ErrClosed
 	}
 
-	if err := c.out.publish(to, msg, body, c.machine.status != bus.Ready); err != nil {
+	if err := c.outbox.publish(to, msg, body, c.supervisor.status != bus.Ready); err != nil {
 		return err
 	}
 
@@ -104,7 +104,7 @@ func (c *Client) Publish(to message.Target, msg *message.Envelope) error {
 func (c *Client) Bind(to message.Target) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.out.bind(to)
+	c.outbox.bind(to)
 	c.wakePumpLocked()
 }
 
@@ -112,22 +112,22 @@ func (c *Client) Bind(to message.Target) {
 func (c *Client) Unbind(to message.Target) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.out.unbind(to)
+	c.outbox.unbind(to)
 	c.wakePumpLocked()
 }
 
 // DeleteAgent deletes the queue of an agent, after all earlier messages have been confirmed.
 func (c *Client) DeleteAgent(ctx context.Context, app, scope string) error {
-	return c.act(ctx, func(ctx context.Context, l Conn) error { return l.DeleteAgent(ctx, app, scope) })
+	return c.runDeletion(ctx, func(ctx context.Context, l Conn) error { return l.DeleteAgent(ctx, app, scope) })
 }
 
 // DeleteApplication deletes the exchange of an application, after all earlier messages have been confirmed.
 func (c *Client) DeleteApplication(ctx context.Context, app string) error {
-	return c.act(ctx, func(ctx context.Context, l Conn) error { return l.DeleteApplication(ctx, app) })
+	return c.runDeletion(ctx, func(ctx context.Context, l Conn) error { return l.DeleteApplication(ctx, app) })
 }
 
 // deletion is a request to delete a queue or an exchange, whose caller waits for the result.
-type act struct {
+type deletion struct {
 	ctx  context.Context // the context of the caller, who waits for as long as the deletion exists
 	do   func(context.Context, Conn) error
 	done chan error
@@ -135,9 +135,9 @@ type act struct {
 
 // runDeletion queues do in the outbox and waits for its result. If ctx is cancelled first, it withdraws the request
 // unless that has already been sent.
-func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) error {
-	a := &act{ctx: ctx, do: do, done: make(chan error, 1)}
-	e := &entry{kind: removal, act: a}
+func (c *Client) runDeletion(ctx context.Context, do func(context.Context, Conn) error) error {
+	a := &deletion{ctx: ctx, do: do, done: make(chan error, 1)}
+	e := &entry{kind: removal, deletion: a}
 
 	c.mu.Lock()
 	if c.closing {
@@ -145,14 +145,14 @@ func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) 
 		return bus.ErrClosed
 	}
 
-	c.out.push(e)
+	c.outbox.push(e)
 	c.wakePumpLocked()
 	c.mu.Unlock()
 
 	select {
 	case err := <-a.done:
 		return err
-	case <-c.ended:
+	case <-c.supervisorDone:
 		return bus.ErrClosed
 	case <-ctx.Done():
 	}
@@ -160,8 +160,8 @@ func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if e.state == waiting && (e.prev != nil || e.next != nil || c.out.head == e) {
-		c.out.remove(e)
+	if e.state == entryWaiting && (e.prev != nil || e.next != nil || c.outbox.head == e) {
+		c.outbox.remove(e)
 	}
 
 	return ctx.Err()
@@ -173,12 +173,12 @@ func (c *Client) State() bus.State {
 	defer c.mu.Unlock()
 
 	s := bus.State{
-		Status:  c.machine.status,
-		Reason:  c.machine.reason,
-		Address: c.machine.address,
-		Outbox:  c.out.count,
-		Bytes:   c.out.bytes,
-		Blocked: c.blocked,
+		Status:  c.supervisor.status,
+		Reason:  c.supervisor.reason,
+		Address: c.supervisor.address,
+		Outbox:  c.outbox.count,
+		Bytes:   c.outbox.bytes,
+		Blocked: c.blockedReason,
 	}
 
 	if s.Reason == "" {
@@ -202,30 +202,30 @@ func (c *Client) Close(ctx context.Context) error {
 	first := !c.closing
 	c.closing = true
 	if first {
-		c.notifier.discard()
-		c.settle()
+		c.notifier.dropDeliveries()
+		c.signalIfFlushed()
 	}
 	c.mu.Unlock()
 
 	var err error
 	select {
 	case <-c.flushed:
-	case <-c.ended:
+	case <-c.supervisorDone:
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
 
 	c.quit()
-	<-c.ended
-	c.notifier.end(ctx)
+	<-c.supervisorDone
+	c.notifier.shutdown(ctx)
 
 	return err
 }
 
 // signalIfFlushed closes the channel flushed if the client is closing and nothing is left to send. The caller must hold
 // mu.
-func (c *Client) settle() {
-	if !c.closing || !c.out.idle() {
+func (c *Client) signalIfFlushed() {
+	if !c.closing || !c.outbox.isIdle() {
 		return
 	}
 
@@ -251,34 +251,34 @@ func (c *Client) wakePumpLocked() {
 
 // supervise executes the actions of the supervisor until the client is closed. It owns the sessions.
 func (c *Client) supervise(ctx context.Context) {
-	defer close(c.ended)
+	defer close(c.supervisorDone)
 
 	s := &executor{c: c}
-	what := begun
+	ev := eventCreated
 	err := error(nil)
 	for {
 		if ctx.Err() != nil {
-			what = ended
+			ev = eventClosed
 			err = nil
 		}
 
-		actions := c.step(what, err)
-		if what, err = s.do(ctx, actions); what == ended {
-			s.do(ctx, c.step(ended, nil))
+		actions := c.stepSupervisor(ev, err)
+		if ev, err = s.execute(ctx, actions); ev == eventClosed {
+			s.execute(ctx, c.stepSupervisor(eventClosed, nil))
 			return
 		}
 	}
 }
 
 // stepSupervisor applies an event to the supervisor, and returns the actions that it requests.
-func (c *Client) step(what happening, err error) []action {
+func (c *Client) stepSupervisor(ev supervisorEvent, err error) []action {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	actions := c.machine.step(time.Now(), what, err)
+	actions := c.supervisor.step(time.Now(), ev, err)
 
 	if err != nil {
-		c.cfg.Log.Debug("bus", "from", c.id.Own(), "status", c.machine.status.String(), "error", err)
+		c.cfg.Log.Debug("bus", "from", c.id.Own(), "status", c.supervisor.status.String(), "error", err)
 	}
 
 	return actions

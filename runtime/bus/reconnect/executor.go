@@ -19,24 +19,24 @@ const closeTimeout = 2 * time.Second
 
 // execute executes actions and returns the next event for the supervisor. That is the result of a dial or configure
 // action, or else the next timeout, connection loss or shutdown, for which it waits.
-func (s *executor) do(ctx context.Context, actions []action) (happening, error) {
+func (s *executor) execute(ctx context.Context, actions []action) (supervisorEvent, error) {
 	var timer <-chan time.Time
 	for _, d := range actions {
-		switch d.do {
-		case dial:
+		switch d.kind {
+		case actionDial:
 			return s.dial(ctx, d.address)
-		case configure:
+		case actionConfigure:
 			return s.configure(ctx)
-		case serve:
+		case actionServe:
 			s.serve()
-		case hangUp:
+		case actionDisconnect:
 			s.closeConnection(ctx)
-		case reportLoss:
+		case actionReportLoss:
 			s.c.notifier.enqueue(event{kind: lostEvent, err: d.err})
-		case reportFailure:
+		case actionReportFailure:
 			s.c.cfg.Log.Warn("the broker cannot be used with these settings", "from", s.c.id.Own(), "error", d.err)
 			s.c.notifier.enqueue(event{kind: failedEvent, err: d.err})
-		case wait:
+		case actionWait:
 			t := time.NewTimer(d.after)
 			defer t.Stop()
 			timer = t.C
@@ -50,37 +50,37 @@ func (s *executor) do(ctx context.Context, actions []action) (happening, error) 
 
 	select {
 	case <-ctx.Done():
-		return ended, nil
+		return eventClosed, nil
 	case <-timer:
-		return due, nil
+		return eventTimer, nil
 	case err := <-broken:
-		return broke, s.c.refused(err)
+		return eventBroken, s.c.dropRejected(err)
 	}
 }
 
 // dial opens a connection with a new session, and returns the resulting event.
-func (s *executor) dial(ctx context.Context, address string) (happening, error) {
+func (s *executor) dial(ctx context.Context, address string) (supervisorEvent, error) {
 	session := newSession(s.c)
-	line, err := s.c.dial(ctx, address, session)
+	conn, err := s.c.dial(ctx, address, session)
 	switch {
 	case ctx.Err() != nil:
-		if line != nil {
-			line.Abort()
-			line.Close(ctx)
+		if conn != nil {
+			conn.Abort()
+			conn.Close(ctx)
 		}
-		return ended, nil
+		return eventClosed, nil
 	case err != nil:
-		return broke, err
+		return eventBroken, err
 	}
 
-	session.line = line
+	session.conn = conn
 	s.session = session
-	return opened, nil
+	return eventOpened, nil
 }
 
 // configure declares the queue and the bindings of the connection, and returns the resulting event. It stops early if
 // the connection breaks.
-func (s *executor) configure(ctx context.Context) (happening, error) {
+func (s *executor) configure(ctx context.Context) (supervisorEvent, error) {
 	session := s.session
 	within, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -99,11 +99,11 @@ func (s *executor) configure(ctx context.Context) (happening, error) {
 		}
 
 		cancel()
-		session.line.Abort()
+		session.conn.Abort()
 	}()
 
-	err := session.line.Configure(within, s.c.wanted(), func(err error) {
-		for _, d := range s.c.step(passive, err) {
+	err := session.conn.Configure(within, s.c.currentBindings(), func(err error) {
+		for _, d := range s.c.stepSupervisor(eventPassive, err) {
 			s.c.notifier.enqueue(event{kind: failedEvent, err: d.err})
 		}
 	})
@@ -114,23 +114,23 @@ func (s *executor) configure(ctx context.Context) (happening, error) {
 	permanent := (*PermanentError)(nil)
 	switch {
 	case ctx.Err() != nil:
-		return ended, nil
+		return eventClosed, nil
 	case errors.As(err, &permanent), first == nil && err != nil:
-		return broke, err
+		return eventBroken, err
 	case first != nil:
-		return broke, first
+		return eventBroken, first
 	}
 
-	return configured, nil
+	return eventConfigured, nil
 }
 
 // currentBindings returns the bindings that a new connection needs.
-func (c *Client) wanted() []message.Target {
+func (c *Client) currentBindings() []message.Target {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	list := make([]message.Target, 0, len(c.out.bound))
-	for to := range c.out.bound {
+	list := make([]message.Target, 0, len(c.outbox.bound))
+	for to := range c.outbox.bound {
 		list = append(list, to)
 	}
 
@@ -145,9 +145,9 @@ func (s *executor) serve() {
 	s.c.session = s.session
 	s.c.mu.Unlock()
 
-	s.session.pumping = make(chan struct{})
+	s.session.pumpDone = make(chan struct{})
 	go s.session.pump()
-	s.session.line.Serve()
+	s.session.conn.Serve()
 }
 
 // closeConnection closes the connection, and resets the unanswered entries of the outbox. It closes gracefully if the
@@ -157,26 +157,26 @@ func (s *executor) closeConnection(ctx context.Context) {
 		return
 	}
 
-	close(s.session.over)
+	close(s.session.closed)
 
 	// When the client is closing, its context is already cancelled, so this needs its own timeout.
 	bye, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 
 	if ctx.Err() == nil {
-		s.session.line.Abort()
+		s.session.conn.Abort()
 	}
 
-	s.session.line.Close(bye)
+	s.session.conn.Close(bye)
 
-	if s.session.pumping != nil {
-		<-s.session.pumping
+	if s.session.pumpDone != nil {
+		<-s.session.pumpDone
 	}
 
 	s.c.mu.Lock()
 	s.c.session = nil
-	s.c.blocked = ""
-	s.c.out.lost()
+	s.c.blockedReason = ""
+	s.c.outbox.resetAfterLoss()
 	s.c.mu.Unlock()
 
 	s.session = nil

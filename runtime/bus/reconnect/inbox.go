@@ -14,7 +14,7 @@ var errDeadRefused = errors.New("the broker refuses dead letters: their queue is
 var errSender = errors.New("sender") // the reason for a message with a wrong sender
 
 // maxUnknownTypes limits how many unknown message types are remembered, because their names come from other clients.
-const maxOdd = 1000
+const maxUnknownTypes = 1000
 
 // Delivered decodes and validates a received message. It then passes the message to the listener, ignores it, or sends
 // it to the dead letters.
@@ -22,18 +22,18 @@ func (s *session) Delivered(in Incoming) {
 	msg, err := s.c.cfg.Codec.Decode(in.Body)
 	switch {
 	case errors.Is(err, message.ErrUnknownType):
-		s.c.unknown(err)
+		s.c.countUnknownType(err)
 		in.Ack()
 
 	case err != nil:
 		s.sendToDeadLetters(in, err)
 
 	case msg.Domain != s.c.id.Domain:
-		s.c.count(&s.c.counts.Foreign)
+		s.c.increment(&s.c.counts.Foreign)
 		in.Ack()
 
 	case msg.Expired(time.Now()):
-		s.c.count(&s.c.counts.Expired)
+		s.c.increment(&s.c.counts.Expired)
 		in.Ack()
 
 	case s.c.cfg.Trusts != nil && !s.c.cfg.Trusts(msg.From, in.User):
@@ -52,25 +52,25 @@ func (s *session) Delivered(in Incoming) {
 	}
 }
 
-func (c *Client) count(n *int) {
+func (c *Client) increment(n *int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	*n++
 }
 
 // countUnknownType counts a message of an unknown type, and logs the first one of each type.
-func (c *Client) unknown(err error) {
+func (c *Client) countUnknownType(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	c.counts.Unknown++
 
 	var refused *message.Error
-	if !errors.As(err, &refused) || c.odd[refused.Type] || len(c.odd) >= maxOdd {
+	if !errors.As(err, &refused) || c.loggedUnknownTypes[refused.Type] || len(c.loggedUnknownTypes) >= maxUnknownTypes {
 		return
 	}
 
-	c.odd[refused.Type] = true
+	c.loggedUnknownTypes[refused.Type] = true
 	c.cfg.Log.Warn("messages of an unknown type are ignored", "type", refused.Type)
 }
 
@@ -86,12 +86,12 @@ func (s *session) sendToDeadLetters(in Incoming, err error) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
 
-	if s.isOver() {
+	if s.isClosed() {
 		return
 	}
 
 	s.c.counts.Dead++
 	s.c.cfg.Log.Warn("a message is sent to the dead letters", "id", in.ID, "reason", dead.Reason, "detail", dead.Detail)
-	s.c.out.push(&entry{kind: deadLetter, body: in.Body, dead: dead})
+	s.c.outbox.push(&entry{kind: deadLetter, body: in.Body, dead: dead})
 	s.wakePump()
 }

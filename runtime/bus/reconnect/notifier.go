@@ -10,19 +10,19 @@ import (
 
 // notifier calls the listener from a single goroutine. The method enqueue never blocks.
 type notifier struct {
-	listener bus.Listener
-	drained  func() // called when the queue is no longer congested
-	wake     chan struct{}
-	stop     chan struct{}
-	over     chan struct{}
+	listener  bus.Listener
+	onDrained func() // called when the queue is no longer congested
+	wake      chan struct{}
+	stop      chan struct{}
+	exited    chan struct{}
 
-	mu    sync.Mutex
-	queue []event
-	busy  int  // events taken from the queue and not delivered yet
-	muted bool // deliveries are dropped, but other events are still passed on
-	full  bool // the pump is waiting for the queue to become shorter
-	once  sync.Once
-	dead  bool // no event is passed on any more
+	mu         sync.Mutex
+	queue      []event
+	inProgress int  // events taken from the queue and not delivered yet
+	muted      bool // deliveries are dropped, but other events are still passed on
+	congested  bool // the pump is waiting for the queue to become shorter
+	once       sync.Once
+	stopped    bool // no event is passed on any more
 }
 
 type event struct {
@@ -48,69 +48,69 @@ const (
 
 // maxQueuedEvents limits how many events may wait for the listener. Above this number the pump pauses, so that a slow
 // listener slows down its own outgoing messages.
-const crowd = 4096
+const maxQueuedEvents = 4096
 
 func newNotifier(l bus.Listener) *notifier {
-	return &notifier{listener: l, wake: make(chan struct{}, 1), stop: make(chan struct{}), over: make(chan struct{})}
+	return &notifier{listener: l, wake: make(chan struct{}, 1), stop: make(chan struct{}), exited: make(chan struct{})}
 }
 
-func (t *notifier) enqueue(e event) {
-	t.mu.Lock()
-	t.queue = append(t.queue, e)
-	t.mu.Unlock()
+func (n *notifier) enqueue(e event) {
+	n.mu.Lock()
+	n.queue = append(n.queue, e)
+	n.mu.Unlock()
 
 	select {
-	case t.wake <- struct{}{}:
+	case n.wake <- struct{}{}:
 	default:
 	}
 }
 
 // checkCongested returns true if too many events are waiting for the listener. It remembers the result, so that
 // onDrained is called when the congestion is over.
-func (t *notifier) crowded() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.full = len(t.queue)+t.busy > crowd
-	return t.full
+func (n *notifier) checkCongested() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.congested = len(n.queue)+n.inProgress > maxQueuedEvents
+	return n.congested
 }
 
 // dropDeliveries makes the notifier drop all waiting and future deliveries. Other events are still passed on.
-func (t *notifier) discard() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.muted = true
+func (n *notifier) dropDeliveries() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.muted = true
 }
 
 // shutdown passes the remaining events to the listener, and stops the notifier. If ctx is cancelled first, the listener
 // gets no more events.
-func (t *notifier) end(ctx context.Context) {
-	t.once.Do(func() { close(t.stop) })
+func (n *notifier) shutdown(ctx context.Context) {
+	n.once.Do(func() { close(n.stop) })
 
 	select {
-	case <-t.over:
+	case <-n.exited:
 	case <-ctx.Done():
 	}
 
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	n.mu.Lock()
+	defer n.mu.Unlock()
 
-	t.dead = true
+	n.stopped = true
 }
 
 // run passes the queued events to the listener in order, until shutdown is called.
-func (t *notifier) run() {
-	defer close(t.over)
+func (n *notifier) run() {
+	defer close(n.exited)
 
 	var batch []event
 	for {
-		batch = t.take(batch)
+		batch = n.takeBatch(batch)
 		for i := range batch {
-			t.one(&batch[i])
+			n.dispatch(&batch[i])
 			batch[i] = event{}
 		}
 
-		if t.eased() {
-			t.drained()
+		if n.clearCongestion() {
+			n.onDrained()
 		}
 
 		if len(batch) > 0 {
@@ -118,52 +118,52 @@ func (t *notifier) run() {
 		}
 
 		select {
-		case <-t.wake:
+		case <-n.wake:
 
-		case <-t.stop:
-			batch = t.take(batch)
+		case <-n.stop:
+			batch = n.takeBatch(batch)
 			if len(batch) == 0 {
 				return
 			}
 
 			for i := range batch {
-				t.one(&batch[i])
+				n.dispatch(&batch[i])
 			}
 		}
 	}
 }
 
 // clearCongestion resets the congested flag if the queue has become short enough, and returns true if it did so.
-func (t *notifier) eased() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (n *notifier) clearCongestion() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 
-	if !t.full || len(t.queue) > crowd {
+	if !n.congested || len(n.queue) > maxQueuedEvents {
 		return false
 	}
 
-	t.full = false
+	n.congested = false
 	return true
 }
 
 // takeBatch returns the queued events, and reuses old as the new queue.
-func (t *notifier) take(old []event) []event {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (n *notifier) takeBatch(old []event) []event {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 
-	batch := t.queue
-	t.queue = old[:0]
-	t.busy = len(batch)
+	batch := n.queue
+	n.queue = old[:0]
+	n.inProgress = len(batch)
 
 	return batch
 }
 
 // dispatch calls the listener method that corresponds to an event, unless such events are being dropped.
-func (t *notifier) one(e *event) {
-	t.mu.Lock()
-	t.busy--
-	skip := t.dead || (t.muted && e.kind == deliveredEvent)
-	t.mu.Unlock()
+func (n *notifier) dispatch(e *event) {
+	n.mu.Lock()
+	n.inProgress--
+	skip := n.stopped || (n.muted && e.kind == deliveredEvent)
+	n.mu.Unlock()
 
 	if skip {
 		return
@@ -171,18 +171,18 @@ func (t *notifier) one(e *event) {
 
 	switch e.kind {
 	case connectedEvent:
-		t.listener.Connected()
+		n.listener.Connected()
 	case lostEvent:
-		t.listener.Lost(e.err)
+		n.listener.Lost(e.err)
 	case deliveredEvent:
-		t.listener.Delivered(e.delivery)
+		n.listener.Delivered(e.delivery)
 	case confirmedEvent:
-		t.listener.Confirmed(e.msg)
+		n.listener.Confirmed(e.msg)
 	case returnedEvent:
-		t.listener.Returned(e.to, e.msg)
+		n.listener.Returned(e.to, e.msg)
 	case blockedEvent:
-		t.listener.Blocked(e.reason)
+		n.listener.Blocked(e.reason)
 	case failedEvent:
-		t.listener.Failed(e.err)
+		n.listener.Failed(e.err)
 	}
 }

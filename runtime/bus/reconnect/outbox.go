@@ -14,36 +14,36 @@ type outbox struct {
 	limit, byteLimit int
 	head, tail       *entry
 	cursor           *entry // no entry before it can be sent now
-	last             uint64 // the sequence number of the newest entry
+	lastSeq          uint64 // the sequence number of the newest entry
 	lastPublished    uint64 // the sequence number of the newest publication
 	// lastSuspect is the sequence number of the newest entry that the broker may have rejected. Entries up to it are
 	// sent one at a time.
-	suspect uint64
+	lastSuspect uint64
 
 	count, bytes int // the number and the size of the messages
-	flying       int // messages and dead letters that were sent and not answered
+	inFlight     int // messages and dead letters that were sent and not answered
 
-	bound  map[message.Target]bool   // bindings that exist at the broker or were requested
-	counts map[message.Target]int    // the number of Bind calls without an Unbind (MS-11)
-	turns  map[message.Target]*entry // the newest bind or unbind that was not sent
-	states map[stateKey]*entry       // the newest waiting instance.changed of each instance
-	parked map[message.Target]*pause // targets that currently accept no messages
+	bound          map[message.Target]bool         // bindings that exist at the broker or were requested
+	bindCounts     map[message.Target]int          // the number of Bind calls without an Unbind (MS-11)
+	unsentBindings map[message.Target]*entry       // the newest bind or unbind that was not sent
+	latestStates   map[stateKey]*entry             // the newest waiting instance.changed of each instance
+	paused         map[message.Target]*targetPause // targets that currently accept no messages
 }
 
 // entry is one request.
 type entry struct {
-	prev, next *entry
-	order      uint64
-	kind       entryKind
-	state      entryState
-	to         message.Target
-	msg        *message.Envelope
-	body       []byte
-	instead    []*message.Envelope // the older instance.changed messages that this one replaces
-	returned   bool                // the broker has returned the message since it was last sent
-	told       bool                // the listener has been told about the first return
-	dead       *DeadLetter
-	act        *act
+	prev, next     *entry
+	seq            uint64
+	kind           entryKind
+	state          entryState
+	to             message.Target
+	msg            *message.Envelope
+	body           []byte
+	superseded     []*message.Envelope // the older instance.changed messages that this one replaces
+	returned       bool                // the broker has returned the message since it was last sent
+	returnReported bool                // the listener has been told about the first return
+	dead           *DeadLetter
+	deletion       *deletion
 }
 
 type entryKind uint8
@@ -59,9 +59,9 @@ const (
 type entryState uint8
 
 const (
-	waiting entryState = iota
-	flying
-	held // its target is paused
+	entryWaiting entryState = iota
+	entryInFlight
+	entryHeld // its target is paused
 )
 
 // stateKey identifies the instance of an instance.changed.
@@ -72,7 +72,7 @@ type stateKey struct {
 
 // targetPause suspends sending to a target that accepts no messages. After the pause, a single message is sent as a
 // probe. The others only follow once it has arrived, so that the order is kept.
-type pause struct {
+type targetPause struct {
 	until time.Time
 	tries int
 	probe *entry // the message that is sent first
@@ -80,27 +80,27 @@ type pause struct {
 
 // maxInFlight limits the number of unconfirmed messages. After a lost connection they are sent again, and receivers
 // must still remember their ids (MS-60).
-const window = 1024
+const maxInFlight = 1024
 
 func newOutbox(limit, bytes int) outbox {
 	return outbox{
-		limit:     limit,
-		byteLimit: bytes,
-		bound:     map[message.Target]bool{},
-		counts:    map[message.Target]int{},
-		turns:     map[message.Target]*entry{},
-		states:    map[stateKey]*entry{},
-		parked:    map[message.Target]*pause{},
+		limit:          limit,
+		byteLimit:      bytes,
+		bound:          map[message.Target]bool{},
+		bindCounts:     map[message.Target]int{},
+		unsentBindings: map[message.Target]*entry{},
+		latestStates:   map[stateKey]*entry{},
+		paused:         map[message.Target]*targetPause{},
 	}
 }
 
 // publish appends a message, or returns bus.ErrFull. While the client is offline, an instance.changed message replaces
 // an older one for the same instance.
 func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, offline bool) error {
-	key, isState := stateOf(to, msg)
+	key, isState := stateKeyOf(to, msg)
 
-	old := o.states[key]
-	replaces := isState && offline && old != nil && old.state != flying
+	old := o.latestStates[key]
+	replaces := isState && offline && old != nil && old.state != entryInFlight
 	count := o.count
 	bytes := o.bytes
 	if replaces {
@@ -114,16 +114,16 @@ func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, 
 
 	e := &entry{kind: publication, to: to, msg: msg, body: body}
 	if replaces {
-		o.replace(old, e)
+		o.supersede(old, e)
 	}
 
 	o.count++
 	o.bytes += len(body)
 	o.push(e)
-	o.lastPublished = e.order
+	o.lastPublished = e.seq
 
 	if isState {
-		o.states[key] = e
+		o.latestStates[key] = e
 	}
 
 	return nil
@@ -131,7 +131,7 @@ func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, 
 
 // stateKeyOf returns the key of the instance whose complete state a message contains. The result is false for any
 // message other than instance.changed.
-func stateOf(to message.Target, msg *message.Envelope) (stateKey, bool) {
+func stateKeyOf(to message.Target, msg *message.Envelope) (stateKey, bool) {
 	if msg == nil {
 		return stateKey{}, false
 	}
@@ -144,46 +144,46 @@ func stateOf(to message.Target, msg *message.Envelope) (stateKey, bool) {
 }
 
 // supersede removes the entry old, and records its messages in the entry by, which confirms them later.
-func (o *outbox) replace(old, by *entry) {
-	by.instead = append(append(by.instead, old.instead...), old.msg)
+func (o *outbox) supersede(old, by *entry) {
+	by.superseded = append(append(by.superseded, old.superseded...), old.msg)
 	o.remove(old)
 }
 
 // bind counts a subscription. Only the first bind and the last unbind of a target create entries (MS-11).
 func (o *outbox) bind(to message.Target) {
-	o.counts[to]++
-	if o.counts[to] == 1 {
-		o.turn(binding, to)
+	o.bindCounts[to]++
+	if o.bindCounts[to] == 1 {
+		o.queueBindingChange(binding, to)
 	}
 }
 
 func (o *outbox) unbind(to message.Target) {
-	switch n := o.counts[to]; {
+	switch n := o.bindCounts[to]; {
 	case n == 1:
-		delete(o.counts, to)
-		o.turn(unbinding, to)
+		delete(o.bindCounts, to)
+		o.queueBindingChange(unbinding, to)
 	case n > 1:
-		o.counts[to] = n - 1
+		o.bindCounts[to] = n - 1
 	}
 }
 
 // queueBindingChange appends a bind or unbind entry. If the opposite entry for the target is still unsent, and no
 // message was published after it, the two cancel out instead. Bind and unbind alternate for each target, so the result
 // is the same.
-func (o *outbox) turn(kind entryKind, to message.Target) {
-	if e := o.turns[to]; e != nil && e.order > o.lastPublished {
+func (o *outbox) queueBindingChange(kind entryKind, to message.Target) {
+	if e := o.unsentBindings[to]; e != nil && e.seq > o.lastPublished {
 		o.remove(e)
 		return
 	}
 
 	e := &entry{kind: kind, to: to}
-	o.turns[to] = e
+	o.unsentBindings[to] = e
 	o.push(e)
 }
 
 func (o *outbox) push(e *entry) {
-	o.last++
-	e.order = o.last
+	o.lastSeq++
+	e.seq = o.lastSeq
 	e.prev = o.tail
 
 	if o.tail == nil {
@@ -216,8 +216,8 @@ func (o *outbox) remove(e *entry) {
 	if o.cursor == e {
 		o.cursor = e.next
 	}
-	if e.state == flying && (e.kind == publication || e.kind == deadLetter) {
-		o.flying--
+	if e.state == entryInFlight && (e.kind == publication || e.kind == deadLetter) {
+		o.inFlight--
 	}
 
 	switch e.kind {
@@ -225,17 +225,17 @@ func (o *outbox) remove(e *entry) {
 		o.count--
 		o.bytes -= len(e.body)
 
-		if key, ok := stateOf(e.to, e.msg); ok && o.states[key] == e {
-			delete(o.states, key)
+		if key, ok := stateKeyOf(e.to, e.msg); ok && o.latestStates[key] == e {
+			delete(o.latestStates, key)
 		}
 
-		if p := o.parked[e.to]; p != nil && p.probe == e {
+		if p := o.paused[e.to]; p != nil && p.probe == e {
 			p.probe = nil
 		}
 
 	case binding, unbinding:
-		if o.turns[e.to] == e {
-			delete(o.turns, e.to)
+		if o.unsentBindings[e.to] == e {
+			delete(o.unsentBindings, e.to)
 		}
 	}
 
@@ -250,10 +250,10 @@ func (o *outbox) next(now time.Time) *entry {
 		o.cursor = e
 
 		switch {
-		case e.state == flying:
-		case e.kind == publication && o.holds(e, now):
-			e.state = held
-		case o.flying >= window, o.flying > 0 && (e.kind == removal || e.order <= o.suspect):
+		case e.state == entryInFlight:
+		case e.kind == publication && o.shouldHold(e, now):
+			e.state = entryHeld
+		case o.inFlight >= maxInFlight, o.inFlight > 0 && (e.kind == removal || e.seq <= o.lastSuspect):
 			return nil
 		default:
 			return e
@@ -266,12 +266,12 @@ func (o *outbox) next(now time.Time) *entry {
 
 // shouldHold returns true if a message must wait because its target is paused. If the pause is over and has no probe
 // yet, it makes the message the probe.
-func (o *outbox) holds(e *entry, now time.Time) bool {
-	if len(o.parked) == 0 {
+func (o *outbox) shouldHold(e *entry, now time.Time) bool {
+	if len(o.paused) == 0 {
 		return false
 	}
 
-	p := o.parked[e.to]
+	p := o.paused[e.to]
 	if p == nil {
 		return false
 	}
@@ -284,17 +284,17 @@ func (o *outbox) holds(e *entry, now time.Time) bool {
 }
 
 // markSent marks an entry as sent, and updates the set of bindings.
-func (o *outbox) sent(e *entry) {
-	e.state = flying
+func (o *outbox) markSent(e *entry) {
+	e.state = entryInFlight
 	e.returned = false
 
 	switch e.kind {
 	case publication, deadLetter:
-		o.flying++
+		o.inFlight++
 
 	case binding, unbinding:
-		if o.turns[e.to] == e {
-			delete(o.turns, e.to)
+		if o.unsentBindings[e.to] == e {
+			delete(o.unsentBindings, e.to)
 		}
 
 		if e.kind == binding {
@@ -307,14 +307,14 @@ func (o *outbox) sent(e *entry) {
 
 // retryLater takes a sent message back, and pauses its target. The pause starts at first, and doubles with each try up
 // to longest.
-func (o *outbox) again(e *entry, now time.Time, first, longest time.Duration) {
-	o.flying--
-	e.state = held
+func (o *outbox) retryLater(e *entry, now time.Time, first, longest time.Duration) {
+	o.inFlight--
+	e.state = entryHeld
 
-	p := o.parked[e.to]
+	p := o.paused[e.to]
 	if p == nil {
-		p = &pause{}
-		o.parked[e.to] = p
+		p = &targetPause{}
+		o.paused[e.to] = p
 	}
 
 	if (p.probe != nil && p.probe != e) || now.Before(p.until) {
@@ -327,18 +327,18 @@ func (o *outbox) again(e *entry, now time.Time, first, longest time.Duration) {
 }
 
 // resumeIfProbe cancels the pause of a target if e was its probe, which has now arrived.
-func (o *outbox) arrived(e *entry) {
-	if p := o.parked[e.to]; p != nil && p.probe == e {
-		delete(o.parked, e.to)
-		o.release(e.to)
+func (o *outbox) resumeIfProbe(e *entry) {
+	if p := o.paused[e.to]; p != nil && p.probe == e {
+		delete(o.paused, e.to)
+		o.releaseHeld(e.to)
 	}
 }
 
 // releaseHeld makes the held messages of a target sendable again, in their order.
-func (o *outbox) release(to message.Target) {
+func (o *outbox) releaseHeld(to message.Target) {
 	for e := o.head; e != nil; e = e.next {
-		if e.state == held && e.to == to {
-			e.state = waiting
+		if e.state == entryHeld && e.to == to {
+			e.state = entryWaiting
 			o.rewind(e)
 		}
 	}
@@ -346,15 +346,15 @@ func (o *outbox) release(to message.Target) {
 
 // rewind moves the cursor back to an entry, never forward.
 func (o *outbox) rewind(e *entry) {
-	if o.cursor == nil || e.order < o.cursor.order {
+	if o.cursor == nil || e.seq < o.cursor.seq {
 		o.cursor = e
 	}
 }
 
 // expirePauses lets the targets whose pause is over try again. It returns the time at which the next pause is over, or
 // zero if there is none.
-func (o *outbox) ripe(now time.Time) (next time.Time) {
-	for to, p := range o.parked {
+func (o *outbox) expirePauses(now time.Time) (next time.Time) {
+	for to, p := range o.paused {
 		switch {
 		case p.probe != nil:
 		case now.Before(p.until):
@@ -362,29 +362,29 @@ func (o *outbox) ripe(now time.Time) (next time.Time) {
 				next = p.until
 			}
 		default:
-			if !o.waits(to) {
-				delete(o.parked, to)
+			if !o.hasHeld(to) {
+				delete(o.paused, to)
 				continue
 			}
-			o.rewindTo(to)
+			o.rewindToFirstHeld(to)
 		}
 	}
 
 	return next
 }
 
-func (o *outbox) waits(to message.Target) bool {
+func (o *outbox) hasHeld(to message.Target) bool {
 	for e := o.head; e != nil; e = e.next {
-		if e.state == held && e.to == to {
+		if e.state == entryHeld && e.to == to {
 			return true
 		}
 	}
 	return false
 }
 
-func (o *outbox) rewindTo(to message.Target) {
+func (o *outbox) rewindToFirstHeld(to message.Target) {
 	for e := o.head; e != nil; e = e.next {
-		if e.state == held && e.to == to {
+		if e.state == entryHeld && e.to == to {
 			o.rewind(e)
 			return
 		}
@@ -393,11 +393,11 @@ func (o *outbox) rewindTo(to message.Target) {
 
 // resetAfterLoss resets all unanswered entries after the connection was lost. Dead letters are dropped, because their
 // messages will be delivered again. Bindings are created again when the next connection is configured.
-func (o *outbox) lost() {
+func (o *outbox) resetAfterLoss() {
 	var after *entry
 	for e := o.head; e != nil; e = after {
 		after = e.next
-		flew := e.state == flying
+		flew := e.state == entryInFlight
 		switch {
 		case e.kind == deadLetter, e.kind == binding && flew:
 			o.remove(e)
@@ -406,35 +406,35 @@ func (o *outbox) lost() {
 			o.bound[e.to] = true
 		}
 
-		e.state = waiting
+		e.state = entryWaiting
 		e.returned = false
 
-		if key, ok := stateOf(e.to, e.msg); ok {
-			if old := o.states[key]; old != nil && old.order < e.order {
-				o.replace(old, e)
+		if key, ok := stateKeyOf(e.to, e.msg); ok {
+			if old := o.latestStates[key]; old != nil && old.seq < e.seq {
+				o.supersede(old, e)
 			}
-			o.states[key] = e
+			o.latestStates[key] = e
 		}
 	}
 
-	o.flying = 0
+	o.inFlight = 0
 	o.cursor = o.head
-	clear(o.parked)
+	clear(o.paused)
 }
 
 // identifyRejected returns the message that the broker rejected by closing the connection, if it was the only
 // unanswered one. If there were several, it returns nil and has them sent one at a time from now on, so that the next
 // rejection identifies the message.
-func (o *outbox) refused() *entry {
+func (o *outbox) identifyRejected() *entry {
 	var last *entry
 	for e := o.head; e != nil; e = e.next {
-		if e.state == flying && (e.kind == publication || e.kind == deadLetter) {
+		if e.state == entryInFlight && (e.kind == publication || e.kind == deadLetter) {
 			last = e
 		}
 	}
 
-	if last != nil && o.flying > 1 {
-		o.suspect = last.order
+	if last != nil && o.inFlight > 1 {
+		o.lastSuspect = last.seq
 		return nil
 	}
 
@@ -442,9 +442,9 @@ func (o *outbox) refused() *entry {
 }
 
 // isIdle reports whether no message is left that could be sent soon. Messages for paused targets do not count.
-func (o *outbox) idle() bool {
+func (o *outbox) isIdle() bool {
 	for e := o.head; e != nil; e = e.next {
-		if e.kind == publication && e.state != held {
+		if e.kind == publication && e.state != entryHeld {
 			return false
 		}
 	}

@@ -47,14 +47,14 @@ func (s *story) turn() {
 
 // send sends the next message or binding. Bindings are answered at once, as in the real event loop.
 func (s *story) send() bool {
-	s.o.ripe(s.now)
+	s.o.expirePauses(s.now)
 
 	e := s.o.next(s.now)
 	if e == nil {
 		return false
 	}
 
-	s.o.sent(e)
+	s.o.markSent(e)
 
 	switch e.kind {
 	case binding:
@@ -79,13 +79,13 @@ func (s *story) answer() bool {
 	s.flight = s.flight[1:]
 	switch {
 	case s.nobody[e.to], s.refuses[e.to]:
-		s.o.again(e, s.now, time.Second, 10*time.Second)
+		s.o.retryLater(e, s.now, time.Second, 10*time.Second)
 	default:
 		if id := e.msg.ID; !s.seen[id] {
 			s.seen[id] = true
 			s.got[e.to] = append(s.got[e.to], id)
 		}
-		s.o.arrived(e)
+		s.o.resumeIfProbe(e)
 		s.o.remove(e)
 	}
 
@@ -104,7 +104,7 @@ func (s *story) lose() {
 	}
 
 	s.flight = nil
-	s.o.lost()
+	s.o.resetAfterLoss()
 
 	for to := range s.o.bound {
 		s.bound[to] = true
@@ -169,8 +169,8 @@ func (s *story) end(t *testing.T, n uint64) {
 		}
 	}
 
-	if s.o.head != nil || s.o.count != 0 || s.o.bytes != 0 || s.o.flying != 0 {
-		t.Fatalf("story %d: %d messages, %d bytes, %d under way are left", n, s.o.count, s.o.bytes, s.o.flying)
+	if s.o.head != nil || s.o.count != 0 || s.o.bytes != 0 || s.o.inFlight != 0 {
+		t.Fatalf("story %d: %d messages, %d bytes, %d under way are left", n, s.o.count, s.o.bytes, s.o.inFlight)
 	}
 
 	for to, want := range s.want {
@@ -210,10 +210,10 @@ func TestStatesTakeThePlaceOfOlderOnesMS72(t *testing.T) {
 
 	for _, want := range []string{"/a4", "/b4"} {
 		e := o.next(time.Time{})
-		if e.msg.ID != want || len(e.instead) != 4 {
-			t.Errorf("%s goes for %d others, want %s for 4", e.msg.ID, len(e.instead), want)
+		if e.msg.ID != want || len(e.superseded) != 4 {
+			t.Errorf("%s goes for %d others, want %s for 4", e.msg.ID, len(e.superseded), want)
 		}
-		o.sent(e)
+		o.markSent(e)
 	}
 
 	online := newOutbox(10, 1000)
@@ -227,8 +227,8 @@ func TestStatesTakeThePlaceOfOlderOnesMS72(t *testing.T) {
 		t.Errorf("online %d states wait, want all 3", online.count)
 	}
 
-	online.lost()
-	if online.count != 1 || online.head.msg.ID != "/a2" || len(online.head.instead) != 2 {
+	online.resetAfterLoss()
+	if online.count != 1 || online.head.msg.ID != "/a2" || len(online.head.superseded) != 2 {
 		t.Errorf("after a loss %d states wait, want the last one", online.count)
 	}
 }
@@ -244,8 +244,8 @@ func BenchmarkOutbox(b *testing.B) {
 			b.Fatal(err)
 		}
 		e := o.next(time.Time{})
-		o.sent(e)
-		o.arrived(e)
+		o.markSent(e)
+		o.resumeIfProbe(e)
 		o.remove(e)
 	}
 }

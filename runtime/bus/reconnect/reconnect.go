@@ -131,13 +131,13 @@ type Backoff struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.Outbox = or(c.Outbox, 10_000)
-	c.OutboxBytes = or(c.OutboxBytes, 64<<20)
-	c.Retry = or(c.Retry, 10*time.Second)
-	c.Backoff.First = or(c.Backoff.First, 500*time.Millisecond)
-	c.Backoff.Longest = or(c.Backoff.Longest, 30*time.Second)
-	c.Backoff.Steady = or(c.Backoff.Steady, time.Minute)
-	c.Backoff.Failing = or(c.Backoff.Failing, time.Minute)
+	c.Outbox = orDefault(c.Outbox, 10_000)
+	c.OutboxBytes = orDefault(c.OutboxBytes, 64<<20)
+	c.Retry = orDefault(c.Retry, 10*time.Second)
+	c.Backoff.First = orDefault(c.Backoff.First, 500*time.Millisecond)
+	c.Backoff.Longest = orDefault(c.Backoff.Longest, 30*time.Second)
+	c.Backoff.Steady = orDefault(c.Backoff.Steady, time.Minute)
+	c.Backoff.Failing = orDefault(c.Backoff.Failing, time.Minute)
 
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -147,9 +147,9 @@ func (c Config) withDefaults() Config {
 }
 
 // orDefault returns given if it is positive, and fallback otherwise.
-func or[T int | time.Duration](given, other T) T {
+func orDefault[T int | time.Duration](given, fallback T) T {
 	if given <= 0 {
-		return other
+		return fallback
 	}
 	return given
 }

@@ -45,18 +45,18 @@ const (
 // newDomain returns a unique domain, because tests may share a broker.
 func newDomain() string { return "t" + strings.ToLower(rand.Text()[:12]) }
 
-func (s *Server) ensure(ctx context.Context, a bus.Account) error {
+func (s *Server) ensureAccount(ctx context.Context, a bus.Account) error {
 	return s.Users.Ensure(ctx, brokertest.Account(a))
 }
 
 // createAccount creates a user with a generated password, and returns the settings of a client that logs in as this
 // user.
-func (s *Server) account(t *testing.T, a bus.Account) bus.Settings {
+func (s *Server) createAccount(t *testing.T, a bus.Account) bus.Settings {
 	t.Helper()
 
 	a.Password = rand.Text()
 
-	if err := s.ensure(t.Context(), a); err != nil {
+	if err := s.ensureAccount(t.Context(), a); err != nil {
 		t.Fatal(err)
 	}
 
@@ -91,7 +91,7 @@ func Dial(t *testing.T, s bus.Settings) *amqp091.Connection {
 	return conn
 }
 
-func closeSoon(t *testing.T, c *amqp.Client) {
+func closeWithTimeout(t *testing.T, c *amqp.Client) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if err := c.Close(ctx); err != nil {

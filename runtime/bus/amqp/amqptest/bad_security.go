@@ -19,14 +19,14 @@ import (
 
 // badMessage is a message that must not be handled. It becomes a dead letter with the given reason, or is ignored if
 // reason is empty.
-type bad struct {
+type badMessage struct {
 	what, reason string
 	body         string
 	props        func(*amqp091.Publishing)
 }
 
 // badMessages derives every kind of invalid message from a valid one.
-func badOnes(good string) []bad {
+func badMessages(good string) []badMessage {
 	change := func(old, new string) string {
 		if !strings.Contains(good, old) {
 			panic(fmt.Sprintf("%s is not in %s", old, good))
@@ -36,7 +36,7 @@ func badOnes(good string) []bad {
 
 	deep := func(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
 	past := time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)
-	return []bad{
+	return []badMessage{
 		{what: "one byte too large", reason: "size", body: good + strings.Repeat(" ", message.MaxBytes+1-len(good))},
 		{what: "larger than anything may be", reason: "size", body: strings.Repeat("[", message.HardMaxBytes+1)},
 		{what: "empty", reason: "syntax", body: ""},
@@ -87,20 +87,20 @@ func badOnes(good string) []bad {
 // The dead letters can be listed, shown, replayed and purged.
 func BadMessagesOfEverySort(t *testing.T, s *Server) {
 	for _, to := range []string{"agent", "manager"} {
-		t.Run(to, func(t *testing.T) { badInto(t, s, to == "agent") })
+		t.Run(to, func(t *testing.T) { testBadMessagesTo(t, s, to == "agent") })
 	}
 }
 
 // testBadMessagesTo runs BadMessagesOfEverySort against the queue of an agent, or of the manager if agent is false.
-func badInto(t *testing.T, s *Server, agent bool) {
+func testBadMessagesTo(t *testing.T, s *Server, agent bool) {
 	domain := "bad-" + strings.ToLower(rand.Text()[:8])
-	manager, listener := open(t, s.Settings, bus.Identity{Domain: domain})
+	manager, listener := openConnected(t, s.Settings, bus.Identity{Domain: domain})
 	client := manager
 	id := bus.Identity{Domain: domain}
 	if agent {
 		id.App = "shop"
 		id.Scope = "/vm #1"
-		client, listener = open(t, s.Settings, id)
+		client, listener = openConnected(t, s.Settings, id)
 	}
 
 	ids := message.NewIDs(rand.Text(), 1)
@@ -121,15 +121,15 @@ func badInto(t *testing.T, s *Server, agent bool) {
 		return string(body)
 	}
 
-	put := publisher(t, s, id)
-	var died, heard []bad
-	ones := badOnes(text("good"))
+	put := newPublisher(t, s, id)
+	var died, heard []badMessage
+	ones := badMessages(text("good"))
 	for i, b := range ones {
 		put(b)
 		if b.reason != "" {
 			died = append(died, b)
 		}
-		good := bad{what: fmt.Sprint("good ", i), body: text(fmt.Sprint("good ", i))}
+		good := badMessage{what: fmt.Sprint("good ", i), body: text(fmt.Sprint("good ", i))}
 		put(good)
 		heard = append(heard, good)
 	}
@@ -155,15 +155,15 @@ func badInto(t *testing.T, s *Server, agent bool) {
 		t.Fatal(err)
 	}
 
-	theyAreLetters(t, letters, died, id)
+	expectDeadLetters(t, letters, died, id)
 
 	if !agent {
 		replayAndPurge(t, letters, died, id)
 	}
 }
 
-// publisher returns a function that publishes to the queue of a client and waits for the confirmation.
-func publisher(t *testing.T, s *Server, id bus.Identity) func(bad) {
+// newPublisher returns a function that publishes to the queue of a client and waits for the confirmation.
+func newPublisher(t *testing.T, s *Server, id bus.Identity) func(badMessage) {
 	ch, err := Dial(t, s.Settings).Channel()
 	if err != nil {
 		t.Fatal(err)
@@ -173,7 +173,7 @@ func publisher(t *testing.T, s *Server, id bus.Identity) func(bad) {
 		t.Fatal(err)
 	}
 
-	return func(b bad) {
+	return func(b badMessage) {
 		t.Helper()
 
 		p := amqp091.Publishing{DeliveryMode: amqp091.Persistent, Body: []byte(b.body)}
@@ -193,7 +193,7 @@ func publisher(t *testing.T, s *Server, id bus.Identity) func(bad) {
 }
 
 // replayAndPurge replays invalid messages, which become dead letters again, then purges them.
-func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.Identity) {
+func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []badMessage, id bus.Identity) {
 	if n, err := letters.Replay(t.Context()); err != nil || n != len(died) {
 		t.Errorf("replayed %d of %d: %v", n, len(died), err)
 	}
@@ -203,7 +203,7 @@ func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 		return err == nil && len(list) == len(died)
 	})
 
-	theyAreLetters(t, letters, died, id)
+	expectDeadLetters(t, letters, died, id)
 
 	if n, err := letters.Purge(t.Context()); err != nil || n != len(died) {
 		t.Errorf("purged %d of %d: %v", n, len(died), err)
@@ -215,7 +215,7 @@ func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 }
 
 // expectDeadLetters waits for the dead letters, and compares them with the messages that were sent, in order.
-func theyAreLetters(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.Identity) {
+func expectDeadLetters(t *testing.T, letters *amqp.DeadLetters, died []badMessage, id bus.Identity) {
 	t.Helper()
 
 	var list []amqp.Letter
@@ -257,10 +257,10 @@ func theyAreLetters(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 // permission.
 func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 	domain := "forged-" + strings.ToLower(rand.Text()[:8])
-	open(t, s.Settings, bus.Identity{Domain: domain})
-	_, listener := open(t, s.Settings, bus.Identity{Domain: domain + "2"})
-	agent := s.account(t, bus.AgentAccount(domain, "shop", "/a"))
-	open(t, agent, bus.Identity{Domain: domain, App: "shop", Scope: "/a"})
+	openConnected(t, s.Settings, bus.Identity{Domain: domain})
+	_, listener := openConnected(t, s.Settings, bus.Identity{Domain: domain + "2"})
+	agent := s.createAccount(t, bus.AgentAccount(domain, "shop", "/a"))
+	openConnected(t, agent, bus.Identity{Domain: domain, App: "shop", Scope: "/a"})
 
 	ch, err := Dial(t, agent).Channel()
 	if err != nil {

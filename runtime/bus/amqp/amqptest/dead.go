@@ -32,7 +32,7 @@ func DeadLetters(t *testing.T, p *Server) {
 	mEars := bustest.NewRecorder(t)
 	listener := bustest.NewRecorder(t)
 	m := f.openClient(t, bus.Identity{Domain: domain}, mEars, bustest.Options{})
-	defer shut(t, m)
+	defer closeClient(t, m)
 
 	agent := bus.Identity{Domain: domain, App: "shop", Scope: "/a"}
 	a := f.openClient(t, agent, listener, bustest.Options{})
@@ -79,7 +79,7 @@ func DeadLetters(t *testing.T, p *Server) {
 		t.Errorf("purge one: %d, %v", n, err)
 	}
 
-	replayed(t, letters, a, m, list[1:])
+	checkReplay(t, letters, a, m, list[1:])
 
 	if n, err := letters.Purge(t.Context()); err != nil || n != 2 {
 		t.Errorf("purge all: %d, %v", n, err)
@@ -92,7 +92,7 @@ func DeadLetters(t *testing.T, p *Server) {
 
 // checkReplay replays a dead letter, and checks that it becomes a dead letter again because it is still invalid. A
 // letter whose queue is gone must stay in place.
-func replayed(t *testing.T, letters *amqp.DeadLetters, a, m bus.Bus, list []amqp.Letter) {
+func checkReplay(t *testing.T, letters *amqp.DeadLetters, a, m bus.Bus, list []amqp.Letter) {
 	t.Helper()
 
 	if n, err := letters.Replay(t.Context(), list[0].Ref); n != 1 || err != nil {
@@ -107,7 +107,7 @@ func replayed(t *testing.T, letters *amqp.DeadLetters, a, m bus.Bus, list []amqp
 		return len(now) == 2 && now[0].Ref == list[1].Ref
 	})
 
-	shut(t, a)
+	closeClient(t, a)
 
 	if err := m.DeleteAgent(t.Context(), "shop", "/a"); err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	}
 
 	m := open(bus.Identity{Domain: domain})
-	defer shut(t, m)
+	defer closeClient(t, m)
 
 	gone := bus.Identity{
 		Domain: domain,
@@ -141,7 +141,7 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 
 	there := bus.Identity{Domain: domain, App: "shop", Scope: "/there"}
 	leaves := open(gone)
-	defer shut(t, open(there))
+	defer closeClient(t, open(there))
 
 	cfg := f.config()
 	cfg.Settings.Addresses = append([]string{closedAddress(t)}, cfg.Settings.Addresses...)
@@ -169,7 +169,7 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	dead(lost)
 	f.publish(t, domain, there.Own(), []byte("last"))
 	dead(lost + 1)
-	shut(t, leaves)
+	closeClient(t, leaves)
 
 	if err := m.DeleteAgent(t.Context(), gone.App, gone.Scope); err != nil {
 		t.Fatal(err)
@@ -193,13 +193,13 @@ func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 	a := f.openClient(t, agent, listener, bustest.Options{})
 
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
-	shut(t, a)
+	closeClient(t, a)
 	m := f.openClient(t, bus.Identity{Domain: domain}, mEars, bustest.Options{})
-	defer shut(t, m)
+	defer closeClient(t, m)
 
 	mEars.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 
-	l := expired(t, f, domain, func(n int, life time.Duration) {
+	l := awaitExpiredLetters(t, f, domain, func(n int, life time.Duration) {
 		now := time.Now()
 		if err := m.Publish(agent.Own(), &message.Envelope{
 			ID:      fmt.Sprintf("0197a1f0-6f3e-7c21-9a57-2f1d0c9be0%02d", n),
@@ -221,7 +221,7 @@ func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 
 // awaitExpiredLetters sends a message with a short time to live, and returns the resulting dead letters. On a busy
 // machine the message may expire before it is sent. It is then sent again with a longer time to live.
-func expired(
+func awaitExpiredLetters(
 	t *testing.T, f *brokerFixture, domain string, report func(n int, life time.Duration),
 ) (list []amqp.Letter) {
 	t.Helper()
@@ -264,7 +264,7 @@ func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 	mEars.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 
 	a := f.openClient(t, bus.Identity{Domain: domain, App: "shop", Scope: "/a"}, listener, bustest.Options{})
-	defer shut(t, a)
+	defer closeClient(t, a)
 
 	report := func(n int, life time.Duration, body message.Body) {
 		now := time.Now()
@@ -282,14 +282,16 @@ func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 
 	report(10, time.Minute, &message.AgentHeartbeat{Address: "127.0.0.1"})
 	mEars.Wait("a heartbeat", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 })
-	shut(t, m)
+	closeClient(t, m)
 
 	for n := range 5 {
 		report(20+n, 200*time.Millisecond, &message.AgentHeartbeat{Address: "127.0.0.1"})
 	}
 
 	// This message expires last.
-	list := expired(t, f, domain, func(n int, life time.Duration) { report(30+n, life, &message.Pong{Nonce: "n"}) })
+	list := awaitExpiredLetters(t, f, domain, func(n int, life time.Duration) {
+		report(30+n, life, &message.Pong{Nonce: "n"})
+	})
 	if slices.ContainsFunc(list, func(l amqp.Letter) bool { return l.Type != "pong" }) {
 		t.Errorf("letters: %+v", list)
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // fastBackoff shortens the pauses between connection attempts, so that tests are fast.
-var quick = reconnect.Backoff{
+var fastBackoff = reconnect.Backoff{
 	First:   20 * time.Millisecond,
 	Longest: 100 * time.Millisecond,
 	Failing: 100 * time.Millisecond,
@@ -30,28 +30,28 @@ func Fixture(s bus.Settings) bustest.Fixture { return newFixture(s).fixture() }
 // brokerFixture opens clients of a broker whose connections the test can cut.
 type brokerFixture struct {
 	settings bus.Settings
-	gate     *gate
+	network  *fakeNetwork
 }
 
 func newFixture(s bus.Settings) *brokerFixture {
-	return &brokerFixture{settings: s, gate: &gate{open: map[bus.Identity]map[net.Conn]bool{}}}
+	return &brokerFixture{settings: s, network: &fakeNetwork{open: map[bus.Identity]map[net.Conn]bool{}}}
 }
 
 func (f *brokerFixture) fixture() bustest.Fixture {
 	return bustest.Fixture{
 		Open: f.openClient,
-		Cut:  func(_ *testing.T, id bus.Identity) { f.gate.cut(id) },
+		Cut:  func(_ *testing.T, id bus.Identity) { f.network.disconnect(id) },
 		Away: func(*testing.T) func() {
-			f.gate.close(true)
-			return func() { f.gate.close(false) }
+			f.network.setDown(true)
+			return func() { f.network.setDown(false) }
 		},
 		Publish: f.publish,
-		Dead:    f.dead,
+		Dead:    f.deadLetterReasons,
 	}
 }
 
 func (f *brokerFixture) config() amqp.Config {
-	return amqp.Config{Settings: f.settings, Pace: quick, DialTimeout: 10 * time.Second}
+	return amqp.Config{Settings: f.settings, Pace: fastBackoff, DialTimeout: 10 * time.Second}
 }
 
 func (f *brokerFixture) openClient(t *testing.T, id bus.Identity, l bus.Listener, o bustest.Options) bus.Bus {
@@ -61,7 +61,7 @@ func (f *brokerFixture) openClient(t *testing.T, id bus.Identity, l bus.Listener
 	cfg.Outbox = o.Outbox
 	cfg.Retry = o.Retry
 	cfg.Conflict = o.Conflict
-	cfg.Connect = f.gate.dialer(id)
+	cfg.Connect = f.network.dialer(id)
 
 	c, err := amqp.Open(cfg, id, l)
 	if err != nil {
@@ -97,7 +97,7 @@ func (f *brokerFixture) publish(t *testing.T, domain string, to message.Target, 
 	}
 }
 
-func (f *brokerFixture) dead(t *testing.T, domain string) []string {
+func (f *brokerFixture) deadLetterReasons(t *testing.T, domain string) []string {
 	t.Helper()
 
 	letters, err := amqp.OpenDeadLetters(f.config(), domain)
@@ -119,18 +119,18 @@ func (f *brokerFixture) dead(t *testing.T, domain string) []string {
 }
 
 // fakeNetwork sits between the clients and a broker, and lets a test cut their connections.
-type gate struct {
-	mu     sync.Mutex
-	closed bool
-	open   map[bus.Identity]map[net.Conn]bool
+type fakeNetwork struct {
+	mu   sync.Mutex
+	down bool
+	open map[bus.Identity]map[net.Conn]bool
 }
 
-func (g *gate) dialer(id bus.Identity) func(context.Context, string, string) (net.Conn, error) {
+func (g *fakeNetwork) dialer(id bus.Identity) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 
-		if g.closed {
+		if g.down {
 			return nil, errors.New("the network is away")
 		}
 
@@ -149,7 +149,7 @@ func (g *gate) dialer(id bus.Identity) func(context.Context, string, string) (ne
 }
 
 // disconnect closes all connections of one client.
-func (g *gate) cut(id bus.Identity) {
+func (g *fakeNetwork) disconnect(id bus.Identity) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -161,13 +161,13 @@ func (g *gate) cut(id bus.Identity) {
 }
 
 // setDown makes the broker unreachable and closes all connections, or makes the broker reachable again.
-func (g *gate) close(closed bool) {
+func (g *fakeNetwork) setDown(down bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.closed = closed
+	g.down = down
 
-	if !closed {
+	if !down {
 		return
 	}
 

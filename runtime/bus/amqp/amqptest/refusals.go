@@ -22,17 +22,17 @@ import (
 )
 
 // connectionFailure opens a client that cannot connect, and returns the error that it reports.
-func failure(t *testing.T, cfg amqp.Config, id bus.Identity) string {
+func connectionFailure(t *testing.T, cfg amqp.Config, id bus.Identity) string {
 	t.Helper()
 
-	cfg.Pace = quick
+	cfg.Pace = fastBackoff
 
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(cfg, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer shut(t, c)
+	defer closeClient(t, c)
 
 	listener.Wait("the failure", func(h *bustest.Heard) bool { return len(h.Failed) > 0 })
 
@@ -43,7 +43,7 @@ func failure(t *testing.T, cfg amqp.Config, id bus.Identity) string {
 	return listener.Heard().Failed[0].Error()
 }
 
-func shut(t *testing.T, c bus.Bus) {
+func closeClient(t *testing.T, c bus.Bus) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
@@ -52,14 +52,14 @@ func shut(t *testing.T, c bus.Bus) {
 	}
 }
 
-func ensure(t *testing.T, p *Server, a bus.Account) {
+func mustEnsureAccount(t *testing.T, p *Server, a bus.Account) {
 	t.Helper()
-	if err := p.ensure(t.Context(), a); err != nil {
+	if err := p.ensureAccount(t.Context(), a); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func holds(t *testing.T, text string, words ...string) {
+func expectContains(t *testing.T, text string, words ...string) {
 	t.Helper()
 	for _, word := range words {
 		if !strings.Contains(text, word) {
@@ -75,8 +75,8 @@ func RefusedLogins(t *testing.T, p *Server) {
 	invalid := p.Settings
 	invalid.Password = "hidden"
 
-	text := failure(t, amqp.Config{Settings: invalid}, agent)
-	holds(t, text, "log in at the broker "+invalid.Addresses[0],
+	text := connectionFailure(t, amqp.Config{Settings: invalid}, agent)
+	expectContains(t, text, "log in at the broker "+invalid.Addresses[0],
 		"user "+invalid.User, "check the name and the password")
 	if strings.Contains(text, "hidden") {
 		t.Errorf("%q tells the password", text)
@@ -84,7 +84,7 @@ func RefusedLogins(t *testing.T, p *Server) {
 
 	elsewhere := p.Settings
 	elsewhere.VHost = "nowhere"
-	holds(t, failure(t, amqp.Config{Settings: elsewhere}, agent), "log in", elsewhere.Addresses[0])
+	expectContains(t, connectionFailure(t, amqp.Config{Settings: elsewhere}, agent), "log in", elsewhere.Addresses[0])
 }
 
 // RefusedObjects tests that the error names the object, and that nothing is deleted, if an agent lacks permissions or
@@ -93,11 +93,18 @@ func RefusedObjects(t *testing.T, p *Server) {
 	domain := newDomain()
 	agent := bus.Identity{Domain: domain, App: "shop", Scope: "/a"}
 	queue := message.Agent("shop", "/a").Queue(domain)
-	ensure(t, p, bus.Account{Name: domain, Password: "p", Configure: "^none$", Write: "^none$", Read: "^none$"})
+	mustEnsureAccount(t, p, bus.Account{
+		Name:      domain,
+		Password:  "p",
+		Configure: "^none$",
+		Write:     "^none$",
+		Read:      "^none$",
+	})
 	weak := p.Settings
 	weak.User = domain
 	weak.Password = "p"
-	holds(t, failure(t, amqp.Config{Settings: weak}, agent), "declare exchange rbc."+domain, "does not allow")
+	expectContains(t, connectionFailure(t, amqp.Config{Settings: weak}, agent),
+		"declare exchange rbc."+domain, "does not allow")
 
 	ch, err := Dial(t, p.Settings).Channel()
 	if err == nil {
@@ -106,7 +113,7 @@ func RefusedObjects(t *testing.T, p *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	holds(t, failure(t, amqp.Config{Settings: p.Settings}, agent), "declare queue "+queue,
+	expectContains(t, connectionFailure(t, amqp.Config{Settings: p.Settings}, agent), "declare queue "+queue,
 		"exists with settings that differ", "PRECONDITION_FAILED")
 	if _, err := ch.QueueDeclarePassive(queue, true, false, false, false, nil); err != nil {
 		t.Errorf("the queue of somebody else is gone: %v", err)
@@ -158,7 +165,7 @@ func WordsOfRefusedMessages(t *testing.T, p *Server) {
 func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 	id := bus.Identity{Domain: newDomain(), App: "shop", Scope: "/a"}
 
-	cfg := amqp.Config{Settings: p.Settings, Pace: quick, DialTimeout: 10 * time.Second, VerifySender: true}
+	cfg := amqp.Config{Settings: p.Settings, Pace: fastBackoff, DialTimeout: 10 * time.Second, VerifySender: true}
 	cfg.Settings.User = strings.Repeat("x", len(p.Settings.User))
 	cfg.Connect = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
@@ -173,7 +180,7 @@ func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer shut(t, c)
+	defer closeClient(t, c)
 
 	ids := message.NewIDs(rand.Text(), 1)
 	msg := &message.Envelope{
@@ -212,11 +219,11 @@ func (c tokenLogin) Write(data []byte) (int, error) {
 func TooLargeForTheBroker(t *testing.T, s *Server) {
 	id := bus.Identity{App: "shop", Scope: "/a"}
 	listener := bustest.NewRecorder(t)
-	c, err := amqp.Open(amqp.Config{Settings: s.Settings, Pace: quick}, id, listener)
+	c, err := amqp.Open(amqp.Config{Settings: s.Settings, Pace: fastBackoff}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer shut(t, c)
+	defer closeClient(t, c)
 
 	ids := message.NewIDs(rand.Text(), 1)
 	var want, sent []string
@@ -252,6 +259,7 @@ func TooLargeForTheBroker(t *testing.T, s *Server) {
 	}
 
 	for _, err := range h.Failed {
-		holds(t, err.Error(), "dropped a message of the type ping", "is larger than configured max size 200000")
+		expectContains(t, err.Error(), "dropped a message of the type ping",
+			"is larger than configured max size 200000")
 	}
 }

@@ -18,15 +18,15 @@ import (
 )
 
 // openConnected opens a client with a recording listener, and waits until it is connected.
-func open(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, *bustest.Recorder) {
+func openConnected(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, *bustest.Recorder) {
 	t.Helper()
 
 	listener := bustest.NewRecorder(t)
-	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, listener)
+	c, err := amqp.Open(amqp.Config{Settings: s, Pace: fastBackoff, DialTimeout: 10 * time.Second}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { closeSoon(t, c) })
+	t.Cleanup(func() { closeWithTimeout(t, c) })
 
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	return c, listener
@@ -40,7 +40,7 @@ type attempt struct {
 
 // forbiddenAttempts returns the operations that could read, write, bind, delete or declare the queue of another client.
 // They use the objects that an agent owns.
-func attempts(queue, own, application string, declaredWith amqp091.Table) []attempt {
+func forbiddenAttempts(queue, own, application string, declaredWith amqp091.Table) []attempt {
 	return []attempt{
 		{"consume", func(ch *amqp091.Channel) error {
 			_, err := ch.Consume(queue, "", false, false, false, false, nil)
@@ -81,7 +81,7 @@ func attempts(queue, own, application string, declaredWith amqp091.Table) []atte
 			func(ch *amqp091.Channel) error { return ch.QueueBind(queue, "import.P", application, false, nil) },
 		},
 		{"unbind it", func(ch *amqp091.Channel) error { return ch.QueueUnbind(queue, "import.P", application, nil) }},
-		{"publish to it by name", func(ch *amqp091.Channel) error { return published(ch, "", queue) }},
+		{"publish to it by name", func(ch *amqp091.Channel) error { return publishAndWait(ch, "", queue) }},
 		{"dead letters of its own into it", func(ch *amqp091.Channel) error {
 			_, err := ch.QueueDeclare(own+".more", true, false, false, false, amqp091.Table{
 				"x-dead-letter-exchange":    "",
@@ -93,7 +93,7 @@ func attempts(queue, own, application string, declaredWith amqp091.Table) []atte
 }
 
 // publishAndWait publishes a message, and waits for the broker's answer.
-func published(ch *amqp091.Channel, exchange, key string) error {
+func publishAndWait(ch *amqp091.Channel, exchange, key string) error {
 	closed := ch.NotifyClose(make(chan *amqp091.Error, 1))
 
 	if err := ch.Confirm(false); err != nil {
@@ -135,7 +135,7 @@ func published(ch *amqp091.Channel, exchange, key string) error {
 }
 
 // expectAllRefused fails the test unless the broker refuses every attempt with ACCESS_REFUSED.
-func refusedAll(t *testing.T, conn *amqp091.Connection, whose string, list []attempt) {
+func expectAllRefused(t *testing.T, conn *amqp091.Connection, whose string, list []attempt) {
 	t.Helper()
 
 	for _, a := range list {
@@ -157,7 +157,7 @@ func refusedAll(t *testing.T, conn *amqp091.Connection, whose string, list []att
 // to the queues of another agent, another application or the manager.
 func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 	domain := "d." + strings.ToLower(rand.Text()[:8])
-	manager, _ := open(t, s.account(t, bus.ManagerAccount(domain)), bus.Identity{Domain: domain})
+	manager, _ := openConnected(t, s.createAccount(t, bus.ManagerAccount(domain)), bus.Identity{Domain: domain})
 	victims := map[string]string{
 		"the manager":      message.Manager("").Queue(domain),
 		"the dead letters": message.DeadQueue(domain),
@@ -170,8 +170,8 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 		{Domain: domain, App: "erp", Scope: "/own vm"},
 		{Domain: domain + "2", App: "shop", Scope: "/own vm"},
 	} {
-		settings := s.account(t, bus.AgentAccount(id.Domain, id.App, id.Scope))
-		open(t, settings, id)
+		settings := s.createAccount(t, bus.AgentAccount(id.Domain, id.App, id.Scope))
+		openConnected(t, settings, id)
 		if conn == nil {
 			conn = Dial(t, settings)
 			continue
@@ -192,7 +192,7 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 	}
 
 	for whose, queue := range victims {
-		refusedAll(t, conn, whose, attempts(queue, own, app, args))
+		expectAllRefused(t, conn, whose, forbiddenAttempts(queue, own, app, args))
 	}
 
 	var listening []attempt
@@ -221,7 +221,7 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 
 	for _, x := range []string{"", "amq.topic", "amq.fanout", message.Importers("erp", "", false).Exchange(domain)} {
 		listening = append(listening, attempt{
-			"publish to " + x, func(ch *amqp091.Channel) error { return published(ch, x, "import.P") },
+			"publish to " + x, func(ch *amqp091.Channel) error { return publishAndWait(ch, x, "import.P") },
 		})
 	}
 
@@ -232,7 +232,7 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 		return ch.ExchangeDeclare(own+".x", "fanout", false, true, false, false, nil)
 	}})
 
-	refusedAll(t, conn, "nobody", listening)
+	expectAllRefused(t, conn, "nobody", listening)
 
 	if st := manager.State(); st.Status != bus.Ready {
 		t.Errorf("the manager is %+v", st)
@@ -254,7 +254,7 @@ func ContractWithTheRightsOfAgents(t *testing.T, s *Server) {
 
 		account.Password = "of " + account.Name // the same identity may be opened twice
 
-		if err := s.ensure(t.Context(), account); err != nil {
+		if err := s.ensureAccount(t.Context(), account); err != nil {
 			t.Fatal(err)
 		}
 

@@ -21,38 +21,39 @@ import (
 // or nobody as the sender, neither agents nor the manager handle it, on any broker.
 func NobodySpeaksForOthers(t *testing.T, s *Server) {
 	domain := "sender-" + strings.ToLower(rand.Text()[:8])
-	managers := s.account(t, bus.ManagerAccount(domain))
+	managers := s.createAccount(t, bus.ManagerAccount(domain))
 
 	mEars := bustest.NewRecorder(t)
 	listener := bustest.NewRecorder(t)
 	manager, err := amqp.Open(amqp.Config{
 		Settings:     managers,
-		Pace:         quick,
+		Pace:         fastBackoff,
 		VerifySender: true,
 	}, bus.Identity{Domain: domain}, mEars)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { closeSoon(t, manager) })
+	t.Cleanup(func() { closeWithTimeout(t, manager) })
 
 	manager.Bind(message.Manager("shop"))
 	id := bus.Identity{Domain: domain, App: "shop", Scope: "/victim"}
 	victim, err := amqp.Open(amqp.Config{
-		Settings: s.account(t, bus.AgentAccount(domain, "shop", "/victim")),
-		Pace:     quick,
+		Settings: s.createAccount(t, bus.AgentAccount(domain, "shop", "/victim")),
+		Pace:     fastBackoff,
 	}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { closeSoon(t, victim) })
+	t.Cleanup(func() { closeWithTimeout(t, victim) })
 
-	write := encoder(t, domain)
+	write := newEncoder(t, domain)
 	fake := message.From{Kind: message.FromManager}
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 
 	// The manager publishes after its binding (MS-24): when this message arrives, the manager receives messages,
 	// too.
-	if err := manager.Publish(id.Own(), decoded(t, write(fake, &message.Ping{Text: "begin", Nonce: "n"}))); err != nil {
+	if err := manager.Publish(id.Own(),
+		mustDecode(t, write(fake, &message.Ping{Text: "begin", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
 
@@ -67,24 +68,24 @@ func NobodySpeaksForOthers(t *testing.T, s *Server) {
 		}
 	}
 
-	wrongSenders(t, managers, domain, forged+1)
+	expectForgedLetters(t, managers, domain, forged+1)
 
 	if err := victim.Publish(message.Manager("shop"),
-		decoded(t, write(other, &message.Ping{Text: "from the victim", Nonce: "n"}))); err != nil {
+		mustDecode(t, write(other, &message.Ping{Text: "from the victim", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
 
 	mEars.Wait("what the victim itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 2 })
 
 	if err := manager.Publish(id.Own(),
-		decoded(t, write(fake, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
+		mustDecode(t, write(fake, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
 
 	listener.Wait("what the manager itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 3 })
 }
 
-func decoded(t *testing.T, text []byte) *message.Envelope {
+func mustDecode(t *testing.T, text []byte) *message.Envelope {
 	t.Helper()
 	m, err := message.Decode(text)
 	if err != nil {
@@ -93,8 +94,8 @@ func decoded(t *testing.T, text []byte) *message.Envelope {
 	return m
 }
 
-// encoder returns a function that encodes messages of a domain with new ids.
-func encoder(t *testing.T, domain string) func(message.From, message.Body) []byte {
+// newEncoder returns a function that encodes messages of a domain with new ids.
+func newEncoder(t *testing.T, domain string) func(message.From, message.Body) []byte {
 	ids := message.NewIDs(rand.Text(), 1)
 	return func(from message.From, body message.Body) []byte {
 		from.Epoch = "e"
@@ -119,8 +120,8 @@ func encoder(t *testing.T, domain string) func(message.From, message.Body) []byt
 // sendAsOthers makes an agent send messages in the name of other clients, one message without a user, and some genuine
 // messages. It returns the number of forged messages.
 func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.From) (forged int) {
-	domain, write := id.Domain, encoder(t, id.Domain)
-	attacker := s.account(t, bus.AgentAccount(domain, "shop", "/attacker"))
+	domain, write := id.Domain, newEncoder(t, id.Domain)
+	attacker := s.createAccount(t, bus.AgentAccount(domain, "shop", "/attacker"))
 	ch, err := Dial(t, attacker).Channel()
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +154,7 @@ func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.Fr
 }
 
 // expectForgedLetters checks that n messages have become dead letters because of their senders.
-func wrongSenders(t *testing.T, managers bus.Settings, domain string, n int) {
+func expectForgedLetters(t *testing.T, managers bus.Settings, domain string, n int) {
 	letters, err := amqp.OpenDeadLetters(amqp.Config{Settings: managers, DialTimeout: 10 * time.Second}, domain)
 	if err != nil {
 		t.Fatal(err)

@@ -108,7 +108,7 @@ func (a *authority) issue(t *testing.T, name string, until time.Time) (cert, key
 type StartTLS func(*testing.T, brokertest.Certificates) *Server
 
 // startSecureBroker starts a broker whose certificate is valid until the given time.
-func secured(t *testing.T, start StartTLS, ca *authority, until time.Time) *Server {
+func startSecureBroker(t *testing.T, start StartTLS, ca *authority, until time.Time) *Server {
 	t.Helper()
 
 	c := brokertest.Certificates{CA: ca.pem}
@@ -121,15 +121,15 @@ func secured(t *testing.T, start StartTLS, ca *authority, until time.Time) *Serv
 }
 
 // tryConnect opens a client, waits until it is connected or reports a failure, and returns that failure, if any.
-func outcome(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error) {
+func tryConnect(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error) {
 	t.Helper()
 
 	listener := bustest.NewRecorder(t)
-	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, listener)
+	c, err := amqp.Open(amqp.Config{Settings: s, Pace: fastBackoff, DialTimeout: 10 * time.Second}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { closeSoon(t, c) })
+	t.Cleanup(func() { closeWithTimeout(t, c) })
 
 	listener.Wait("the connection or a failure", func(h *bustest.Heard) bool {
 		return h.Connected > 0 || len(h.Failed) > 0
@@ -146,11 +146,11 @@ func outcome(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error
 // what to do.
 func TLS(t *testing.T, start StartTLS) {
 	ca := newAuthority(t)
-	s := secured(t, start, ca, time.Now().Add(time.Hour))
+	s := startSecureBroker(t, start, ca, time.Now().Add(time.Hour))
 	domain := "tls-" + strings.ToLower(rand.Text()[:8])
 	id := bus.Identity{Domain: domain}
 	t.Run("the right authority", func(t *testing.T) {
-		c, listener := open(t, s.Settings, id)
+		c, listener := openConnected(t, s.Settings, id)
 		ids := message.NewIDs("tls", 1)
 		msg := &message.Envelope{
 			ID:     ids.Next(),
@@ -210,7 +210,7 @@ func TLS(t *testing.T, start StartTLS) {
 			settings := s.Settings
 			c.set(&settings)
 
-			client, err := outcome(t, settings, id)
+			client, err := tryConnect(t, settings, id)
 			if err == nil {
 				t.Fatal("it is let in")
 			}
@@ -230,18 +230,18 @@ func TLS(t *testing.T, start StartTLS) {
 
 	t.Run("a client's certificate is a user (EXTERNAL)", func(t *testing.T) {
 		t.Parallel()
-		external(t, s, ca, domain)
+		testCertificateLogin(t, s, ca, domain)
 	})
 
-	t.Run("TLS 1.1 is refused", func(t *testing.T) { oldVersions(t, s) })
-	t.Run("insecure is warned of", func(t *testing.T) { insecure(t, s, id) })
+	t.Run("TLS 1.1 is refused", func(t *testing.T) { testOldTLSVersions(t, s) })
+	t.Run("insecure is warned of", func(t *testing.T) { testInsecureClient(t, s, id) })
 }
 
 // TLSOfAnExpiredBroker tests that the client refuses an expired certificate.
 func TLSOfAnExpiredBroker(t *testing.T, start StartTLS) {
 	ca := newAuthority(t)
-	s := secured(t, start, ca, time.Now().Add(-time.Hour))
-	_, err := outcome(t, s.Settings, bus.Identity{Domain: "expired"})
+	s := startSecureBroker(t, start, ca, time.Now().Add(-time.Hour))
+	_, err := tryConnect(t, s.Settings, bus.Identity{Domain: "expired"})
 	if err == nil || !strings.Contains(err.Error(), "expired") || !strings.Contains(err.Error(), "the dates") {
 		t.Errorf("told %v", err)
 	}
@@ -249,30 +249,30 @@ func TLSOfAnExpiredBroker(t *testing.T, start StartTLS) {
 
 // testCertificateLogin tests an agent that authenticates with its certificate alone, and has the permissions of an
 // agent.
-func external(t *testing.T, s *Server, ca *authority, domain string) {
+func testCertificateLogin(t *testing.T, s *Server, ca *authority, domain string) {
 	id := bus.Identity{Domain: domain, App: "shop", Scope: "/vm 1"}
 	account := bus.AgentAccount(id.Domain, id.App, id.Scope)
-	settings := s.account(t, account)
+	settings := s.createAccount(t, account)
 	settings.User = ""
 	settings.Password = ""
 	settings.Cert, settings.Key = ca.issue(t, account.Name, time.Now().Add(time.Hour))
-	open(t, settings, id)
+	openConnected(t, settings, id)
 
 	// The certificate is valid for this agent only.
-	_, err := outcome(t, settings, bus.Identity{Domain: domain, App: "shop", Scope: "/vm 2"})
+	_, err := tryConnect(t, settings, bus.Identity{Domain: domain, App: "shop", Scope: "/vm 2"})
 	if err == nil || !strings.Contains(err.Error(), "does not allow") {
 		t.Errorf("as another agent: %v", err)
 	}
 
 	settings.Cert, settings.Key = ca.issue(t, "nobody "+rand.Text(), time.Now().Add(time.Hour))
 
-	if _, err := outcome(t, settings, id); err == nil {
+	if _, err := tryConnect(t, settings, id); err == nil {
 		t.Error("the certificate of an unknown user is let in")
 	}
 }
 
 // testOldTLSVersions checks that neither the broker nor the client accepts TLS versions older than 1.2.
-func oldVersions(t *testing.T, s *Server) {
+func testOldTLSVersions(t *testing.T, s *Server) {
 	old := &tls.Config{MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11, InsecureSkipVerify: true}
 	if conn, err := tls.Dial("tcp", s.Settings.Addresses[0], old); err == nil {
 		conn.Close()
@@ -312,7 +312,7 @@ func oldVersions(t *testing.T, s *Server) {
 	})
 
 	settings := bus.Settings{Addresses: []string{l.Addr().String()}, TLS: true, CA: ca.pem}
-	if _, err := outcome(t, settings, bus.Identity{}); err == nil || !strings.Contains(err.Error(), "version") {
+	if _, err := tryConnect(t, settings, bus.Identity{}); err == nil || !strings.Contains(err.Error(), "version") {
 		t.Errorf("the client says of an old broker: %v", err)
 	}
 }
@@ -321,7 +321,7 @@ func bytesOf(cert, key string) ([]byte, []byte) { return []byte(cert), []byte(ke
 
 // testInsecureClient checks that a client which disables verification can connect, and that a log entry and its state
 // warn about that.
-func insecure(t *testing.T, s *Server, id bus.Identity) {
+func testInsecureClient(t *testing.T, s *Server, id bus.Identity) {
 	var log bytes.Buffer
 	settings := s.Settings
 	settings.CA = ""
@@ -331,7 +331,7 @@ func insecure(t *testing.T, s *Server, id bus.Identity) {
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(amqp.Config{
 		Settings:    settings,
-		Pace:        quick,
+		Pace:        fastBackoff,
 		DialTimeout: 10 * time.Second,
 		Log:         slog.New(slog.NewTextHandler(&log, nil)),
 	}, id, listener)
@@ -340,7 +340,7 @@ func insecure(t *testing.T, s *Server, id bus.Identity) {
 	}
 
 	warned := strings.Contains(log.String(), "level=WARN") && strings.Contains(log.String(), "not verified")
-	t.Cleanup(func() { closeSoon(t, c) })
+	t.Cleanup(func() { closeWithTimeout(t, c) })
 
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 

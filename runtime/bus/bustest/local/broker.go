@@ -21,7 +21,7 @@ type Broker struct {
 	bindings    map[address][]*queue // in order of binding
 	dead        map[string][]Letter
 	connections map[*connection]bool
-	away        bool
+	unreachable bool
 	faults      Faults
 }
 
@@ -92,14 +92,14 @@ func (b *Broker) SetAway(away bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	b.away = away
+	b.unreachable = away
 
 	if !away {
 		return
 	}
 
 	for l := range b.connections {
-		l.cut(errAway)
+		l.breakWith(errUnreachable)
 	}
 }
 
@@ -109,7 +109,7 @@ func (b *Broker) CutOff(id bus.Identity) {
 	defer b.mu.Unlock()
 	for l := range b.connections {
 		if l.id == id {
-			l.cut(errAway)
+			l.breakWith(errUnreachable)
 		}
 	}
 }
@@ -133,22 +133,22 @@ func (b *Broker) Block(reason string) {
 func (b *Broker) Inject(domain string, to message.Target, body []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.route(address{domain, to}, item{body: body})
+	return b.route(address{domain, to}, queuedMessage{body: body})
 }
 
-// item is a message in a queue.
-type item struct {
-	body    []byte
-	again   bool
-	expires time.Time // zero for never
+// queuedMessage is a message in a queue.
+type queuedMessage struct {
+	body        []byte
+	redelivered bool
+	expires     time.Time // zero for never
 }
 
 // queue is a durable queue with a single active consumer.
 type queue struct {
 	own       address
-	items     []item
-	out       map[uint64]item // delivered and not acknowledged, by number
-	numbers   []uint64        // the keys of unacked, in order
+	items     []queuedMessage
+	unacked   map[uint64]queuedMessage // delivered and not acknowledged, by number
+	numbers   []uint64                 // the keys of unacked, in order
 	last      uint64
 	consumers []*connection // the first one is active
 	bound     []address
@@ -156,17 +156,17 @@ type queue struct {
 
 // route appends a message to every queue that is bound to a target, and returns true if there is one. The caller must
 // hold the lock.
-func (b *Broker) route(to address, m item) bool {
+func (b *Broker) route(to address, m queuedMessage) bool {
 	queues := b.bindings[to]
 	for _, q := range queues {
 		q.items = append(q.items, m)
-		b.serve(q)
+		b.wakeConsumer(q)
 	}
 	return len(queues) > 0
 }
 
 // wakeConsumer wakes the active consumer of a queue.
-func (b *Broker) serve(q *queue) {
+func (b *Broker) wakeConsumer(q *queue) {
 	if len(q.consumers) > 0 {
 		q.consumers[0].wakeUp()
 	}
@@ -201,7 +201,7 @@ func without[T comparable](list []T, gone T) []T {
 }
 
 // removeConsumer removes a consumer from its queue. Its unacknowledged messages return to their previous position.
-func (b *Broker) leave(l *connection) {
+func (b *Broker) removeConsumer(l *connection) {
 	delete(b.connections, l)
 
 	q := l.queue
@@ -212,18 +212,18 @@ func (b *Broker) leave(l *connection) {
 	active := len(q.consumers) > 0 && q.consumers[0] == l
 	q.consumers = without(q.consumers, l)
 	if active {
-		back := make([]item, 0, len(q.numbers)+len(q.items))
+		back := make([]queuedMessage, 0, len(q.numbers)+len(q.items))
 		for _, n := range q.numbers {
-			if m, ok := q.out[n]; ok {
-				m.again = true
+			if m, ok := q.unacked[n]; ok {
+				m.redelivered = true
 				back = append(back, m)
 			}
 		}
 
 		q.items = append(back, q.items...)
-		clear(q.out)
+		clear(q.unacked)
 		q.numbers = nil
 	}
 
-	b.serve(q)
+	b.wakeConsumer(q)
 }

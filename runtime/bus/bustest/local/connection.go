@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-var errAway = errors.New("the broker does not answer")
+var errUnreachable = errors.New("the broker does not answer")
 
 // Config configures a client. Zero values are the defaults.
 type Config struct {
@@ -69,25 +69,25 @@ func (b *Broker) Opener(cfg Config) bus.Opener {
 // connection is the connection of one client. Deliveries, confirmations and returns are always forwarded on the
 // connection's own goroutine, never on the goroutine of a publisher.
 type connection struct {
-	b       *Broker
-	cfg     Config
-	id      bus.Identity
-	handler reconnect.ConnHandler
-	gone    chan struct{} // closed when the connection is broken
-	wake    chan struct{}
-	all     sync.WaitGroup
+	b          *Broker
+	cfg        Config
+	id         bus.Identity
+	handler    reconnect.ConnHandler
+	gone       chan struct{} // closed when the connection is broken
+	wake       chan struct{}
+	goroutines sync.WaitGroup
 
 	// Guarded by the broker's lock.
-	queue   *queue
-	over    bool
-	tag     uint64
-	answers []answer
+	queue         *queue
+	closed        bool
+	tag           uint64
+	confirmations []confirmation
 }
 
 // confirmation is the broker's response to a published message.
-type answer struct {
+type confirmation struct {
 	tag      uint64
-	taken    bool
+	accepted bool
 	returned string // id of a direct message that found no queue
 }
 
@@ -95,8 +95,8 @@ func (b *Broker) dial(cfg Config, id bus.Identity, handler reconnect.ConnHandler
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if b.away || (b.faults.Cut != nil && b.faults.Cut(id)) {
-		return nil, errAway
+	if b.unreachable || (b.faults.Cut != nil && b.faults.Cut(id)) {
+		return nil, errUnreachable
 	}
 
 	l := &connection{b: b, cfg: cfg, id: id, handler: handler, gone: make(chan struct{}), wake: make(chan struct{}, 1)}
@@ -105,13 +105,13 @@ func (b *Broker) dial(cfg Config, id bus.Identity, handler reconnect.ConnHandler
 }
 
 // breakWith breaks the connection from the broker's side. The caller must hold the broker's lock.
-func (l *connection) cut(err error) {
-	if l.over {
+func (l *connection) breakWith(err error) {
+	if l.closed {
 		return
 	}
 
-	l.over = true
-	l.b.leave(l)
+	l.closed = true
+	l.b.removeConsumer(l)
 	close(l.gone)
 	l.handler.Lost(err)
 }
@@ -123,38 +123,38 @@ func (l *connection) wakeUp() {
 	}
 }
 
-func (l *connection) place(to message.Target) address { return address{l.id.Domain, to} }
+func (l *connection) addressOf(to message.Target) address { return address{l.id.Domain, to} }
 
 // Configure creates the client's queue and its bindings, and waits until this connection is the active consumer.
 func (l *connection) Configure(ctx context.Context, bound []message.Target, passive func(error)) error {
 	l.b.mu.Lock()
-	if l.over {
+	if l.closed {
 		l.b.mu.Unlock()
-		return errAway
+		return errUnreachable
 	}
 
-	own := l.place(l.id.Own())
+	own := l.addressOf(l.id.Own())
 	q := l.b.queues[own]
 	if q == nil {
-		q = &queue{own: own, out: map[uint64]item{}}
+		q = &queue{own: own, unacked: map[uint64]queuedMessage{}}
 		l.b.queues[own] = q
 	}
 
 	l.b.bind(q, own)
 
 	for _, to := range bound {
-		l.b.bind(q, l.place(to))
+		l.b.bind(q, l.addressOf(to))
 	}
 
 	l.queue = q
 	q.consumers = append(q.consumers, l)
 	l.b.mu.Unlock()
 
-	return l.alone(ctx, passive)
+	return l.waitUntilActive(ctx, passive)
 }
 
 // waitUntilActive waits until this connection is the active consumer. It reports a lasting conflict through passive.
-func (l *connection) alone(ctx context.Context, passive func(error)) error {
+func (l *connection) waitUntilActive(ctx context.Context, passive func(error)) error {
 	timer := time.NewTimer(l.cfg.Conflict)
 	defer timer.Stop()
 
@@ -170,7 +170,7 @@ func (l *connection) alone(ctx context.Context, passive func(error)) error {
 		select {
 		case <-l.wake:
 		case <-l.gone:
-			return errAway
+			return errUnreachable
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-timer.C:
@@ -184,13 +184,13 @@ func (l *connection) alone(ctx context.Context, passive func(error)) error {
 func (l *connection) Serve() {
 	l.wakeUp()
 
-	l.all.Go(func() {
+	l.goroutines.Go(func() {
 		for {
 			select {
 			case <-l.gone:
 				return
 			case <-l.wake:
-				l.move()
+				l.forwardEvents()
 			}
 		}
 	})
@@ -198,19 +198,19 @@ func (l *connection) Serve() {
 
 // forwardEvents forwards all waiting events. It runs on the connection's goroutine, and calls the handler without the
 // lock.
-func (l *connection) move() {
+func (l *connection) forwardEvents() {
 	for {
 		l.b.mu.Lock()
-		answers := l.answers
-		l.answers = nil
-		in, ok := l.take()
+		answers := l.confirmations
+		l.confirmations = nil
+		in, ok := l.nextDelivery()
 		l.b.mu.Unlock()
 
 		for _, a := range answers {
 			if a.returned != "" {
 				l.handler.Returned(a.returned)
 			}
-			l.handler.Confirmed(a.tag, a.taken)
+			l.handler.Confirmed(a.tag, a.accepted)
 		}
 
 		if ok {
@@ -224,15 +224,15 @@ func (l *connection) move() {
 }
 
 // nextDelivery removes and returns the next message of the queue. The caller must hold the lock.
-func (l *connection) take() (reconnect.Incoming, bool) {
+func (l *connection) nextDelivery() (reconnect.Incoming, bool) {
 	q := l.queue
-	if l.over || q == nil || len(q.consumers) == 0 || q.consumers[0] != l || len(q.out) >= l.cfg.Prefetch {
+	if l.closed || q == nil || len(q.consumers) == 0 || q.consumers[0] != l || len(q.unacked) >= l.cfg.Prefetch {
 		return reconnect.Incoming{}, false
 	}
 
 	for len(q.items) > 0 {
 		m := q.items[0]
-		q.items[0] = item{}
+		q.items[0] = queuedMessage{}
 		q.items = q.items[1:]
 
 		if !m.expires.IsZero() && time.Now().After(m.expires) {
@@ -241,9 +241,9 @@ func (l *connection) take() (reconnect.Incoming, bool) {
 
 		q.last++
 		n := q.last
-		q.out[n] = m
+		q.unacked[n] = m
 		q.numbers = append(q.numbers, n)
-		return reconnect.Incoming{Body: m.body, Again: m.again, Ack: func() { l.ack(n) }}, true
+		return reconnect.Incoming{Body: m.body, Again: m.redelivered, Ack: func() { l.ack(n) }}, true
 	}
 
 	return reconnect.Incoming{}, false
@@ -254,14 +254,14 @@ func (l *connection) ack(n uint64) {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
 
-	if l.over {
+	if l.closed {
 		return
 	}
 
 	q := l.queue
-	delete(q.out, n)
+	delete(q.unacked, n)
 	for len(q.numbers) > 0 {
-		if _, out := q.out[q.numbers[0]]; out {
+		if _, out := q.unacked[q.numbers[0]]; out {
 			break
 		}
 		q.numbers = q.numbers[1:]
@@ -275,15 +275,15 @@ func (l *connection) Publish(p reconnect.Publication) error {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
 
-	if l.over {
-		return errAway
+	if l.closed {
+		return errUnreachable
 	}
 
 	l.tag++
 
 	if p.Dead != nil {
 		l.b.dead[l.id.Domain] = append(l.b.dead[l.id.Domain], Letter{p.Dead.Reason, p.Dead.Detail, p.Body})
-		l.answer(answer{tag: l.tag, taken: true})
+		l.queueConfirmation(confirmation{tag: l.tag, accepted: true})
 		return nil
 	}
 
@@ -298,27 +298,27 @@ func (l *connection) Publish(p reconnect.Publication) error {
 	}
 
 	if f.LoseConfirm {
-		l.cut(errAway)
-		return errAway
+		l.breakWith(errUnreachable)
+		return errUnreachable
 	}
 
-	a := answer{tag: l.tag, taken: !f.Refuse}
+	a := confirmation{tag: l.tag, accepted: !f.Refuse}
 	if !routed && p.To.Direct() {
 		a.returned = p.Msg.ID
 	}
 
-	l.answer(a)
+	l.queueConfirmation(a)
 	return nil
 }
 
 // deliver routes a message and applies its fault. The caller must hold the lock.
 func (l *connection) deliver(p reconnect.Publication, f Fault) bool {
-	m := item{body: p.Body}
+	m := queuedMessage{body: p.Body}
 	if p.Expires > 0 {
 		m.expires = time.Now().Add(p.Expires)
 	}
 
-	to := l.place(p.To)
+	to := l.addressOf(p.To)
 
 	if f.Delay > 0 {
 		time.AfterFunc(f.Delay, func() {
@@ -336,32 +336,32 @@ func (l *connection) deliver(p reconnect.Publication, f Fault) bool {
 	return l.b.route(to, m)
 }
 
-func (l *connection) answer(a answer) {
-	l.answers = append(l.answers, a)
+func (l *connection) queueConfirmation(a confirmation) {
+	l.confirmations = append(l.confirmations, a)
 	l.wakeUp()
 }
 
 // Bind binds the client's queue to the given targets.
 func (l *connection) Bind(to []message.Target) error {
-	return l.do(func() {
+	return l.ifOpen(func() {
 		for _, target := range to {
-			l.b.bind(l.queue, l.place(target))
+			l.b.bind(l.queue, l.addressOf(target))
 		}
 	})
 }
 
 // Unbind removes the binding of the client's queue to a target.
 func (l *connection) Unbind(to message.Target) error {
-	return l.do(func() { l.b.unbind(l.queue, l.place(to)) })
+	return l.ifOpen(func() { l.b.unbind(l.queue, l.addressOf(to)) })
 }
 
 // ifOpen runs f under the broker's lock, or returns an error if the connection is closed.
-func (l *connection) do(f func()) error {
+func (l *connection) ifOpen(f func()) error {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
 
-	if l.over {
-		return errAway
+	if l.closed {
+		return errUnreachable
 	}
 
 	f()
@@ -370,8 +370,8 @@ func (l *connection) do(f func()) error {
 
 // DeleteAgent deletes the queue of an agent, and breaks the connections of its consumers.
 func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
-	return l.do(func() {
-		own := l.place(message.Agent(app, scope))
+	return l.ifOpen(func() {
+		own := l.addressOf(message.Agent(app, scope))
 		q := l.b.queues[own]
 		if q == nil {
 			return
@@ -384,14 +384,14 @@ func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 		}
 
 		for _, c := range q.consumers {
-			c.cut(errors.New("the queue was deleted"))
+			c.breakWith(errors.New("the queue was deleted"))
 		}
 	})
 }
 
 // DeleteApplication deletes all bindings to the targets of an application.
 func (l *connection) DeleteApplication(_ context.Context, app string) error {
-	return l.do(func() {
+	return l.ifOpen(func() {
 		for to, queues := range l.b.bindings {
 			if to.domain != l.id.Domain || to.to.App != app || to.to.Kind == message.ToManager {
 				continue
@@ -409,16 +409,16 @@ func (l *connection) DeleteApplication(_ context.Context, app string) error {
 // Close aborts the connection, and waits for its goroutine to exit.
 func (l *connection) Close(context.Context) {
 	l.Abort()
-	l.all.Wait()
+	l.goroutines.Wait()
 }
 
 // Abort closes the connection, and returns its unacknowledged messages to the queue.
 func (l *connection) Abort() {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
-	if !l.over {
-		l.over = true
-		l.b.leave(l)
+	if !l.closed {
+		l.closed = true
+		l.b.removeConsumer(l)
 		close(l.gone)
 	}
 }
