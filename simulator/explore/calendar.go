@@ -11,11 +11,13 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// seasons are times with other distances between zones than in January: when all clocks have changed, and when only
-// those of North America have. They are whole weeks, so that the days of the week stay the same.
+// seasonOffsets lead from January to dates at which the offsets between time zones are different: one after all clocks
+// have changed to summer time, and one after only those of North America have. They are whole weeks, so that the days
+// of the week stay the same.
 var seasons = []time.Duration{14 * week, 10 * week}
 
-// lead returns the steps that let time pass before the deployment of a story.
+// leadInSteps returns the steps that let the time st.begin pass, with jobs suspended, before the application is
+// deployed.
 func (st story) lead() []scenario.Step {
 	if st.begin == 0 {
 		return nil
@@ -25,7 +27,8 @@ func (st story) lead() []scenario.Step {
 	}
 }
 
-// seasonStories play the jobs again when summer time has moved some of them against the others.
+// seasonStories returns stories that play the jobs again on dates at which summer time has shifted some of them
+// relative to the others.
 func (s *subject) seasonStories() (list []story) {
 	distances := func(begin time.Duration) string {
 		var all []time.Duration
@@ -47,8 +50,8 @@ func (s *subject) seasonStories() (list []story) {
 	return list
 }
 
-// singleRunStories play the first run of the jobs for which no other story waits. Several rare ones that change
-// instances may depend on each other.
+// singleRunStories returns stories that play the first run of each job that no other story waits for. Rare jobs that
+// change instances are skipped if there are several, because they may depend on each other.
 func (s *subject) singleRunStories() (list []story) {
 	for _, j := range job.Of(s.app.Scripts) {
 		at, some := j.Schedule.Next(simulator.Epoch.Add(s.start + time.Hour))

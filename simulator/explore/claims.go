@@ -13,16 +13,17 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// claim is what the files promise for the end of one story.
+// claim is an expectation that follows from the application's files, and that must be met at the end of one story.
 type claim struct {
 	kind      Kind
 	expect    scenario.Step
-	text, fix i18n.Text // if it does not hold
+	text, fix i18n.Text // the finding and its fix if the expectation fails
 	files     []string
-	rule      string // whose reason to wait explains that; may be ""
+	rule      string // the rule whose reason for waiting explains a failure; may be empty
 }
 
-// trial returns the story that tests a claim. Jobs would blur what rules and rollouts do.
+// claimStory returns the story that tests a claim. It suspends the jobs first, because they would obscure what rules
+// and rollouts do.
 func (s *subject) trial(c claim, episodes ...episode) story {
 	if len(s.jobs)+len(s.rareJobs) > 0 && len(episodes) > 0 {
 		episodes = append([]episode{episodeOf(scenario.Do{Op: manager.SetJob{Suspend: true}})}, episodes...)
@@ -30,14 +31,15 @@ func (s *subject) trial(c claim, episodes ...episode) story {
 	return story{episodes: episodes, claim: &c}
 }
 
-// wanted returns the stories whose claims are of these kinds.
+// filterClaimStories keeps the stories whose claims are of a kind that the search is looking for. It keeps none if an
+// instance of the application never starts.
 func (s *subject) wanted(list []story) []story {
 	return slices.DeleteFunc(list, func(st story) bool {
 		return s.blocked != "" || !slices.Contains(s.kinds, st.claim.kind)
 	})
 }
 
-// filesOf returns those of a rule, of its commands and of its probes.
+// filesOf returns the files of a rule, of its commands and of its probes.
 func (s *subject) filesOf(r reaction) []string {
 	files := simulator.RuleFiles(s.app.Scripts, r.Name.Text)
 	for _, e := range r.Events {
@@ -50,27 +52,31 @@ func (s *subject) filesOf(r reaction) []string {
 
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
+// recordVerdict records a defect of the given kind, with the steps that check for it. It does nothing if d is empty, or
+// if the run already has a verdict of that kind.
 func (r *run) convict(kind Kind, d simulator.Defect, check ...scenario.Step) {
 	if _, ok := r.verdicts[kind]; d.Text != "" && !ok {
 		r.verdicts[kind] = verdict{d, slices.Clone(check)}
 	}
 }
 
-// fair reports whether automation can be blamed for work that it has not done.
+// canBlameAutomation reports whether automation can be blamed for work that it has not done. That is not the case if an
+// instance never starts, the story was abandoned, or the profile has caused a random failure.
 func (r *run) fair() bool { return r.blocked == "" && !r.abandoned && !r.world.Unlucky() }
 
+// isInexcusable reports whether d is a defect that no fault or push of the story explains.
 func (r *run) inexcusable(d simulator.Defect) bool {
 	return d.Text != "" && r.fair() && (!r.story.disturbed() || (d.Inherent && len(r.story.episodes) == 1))
 }
 
-// judgeCommands looks for a command that has failed without a fault.
+// judgeCommands records a verdict if a command has failed although no fault explains that.
 func (r *run) judgeCommands(wait ...scenario.Step) {
 	if d := r.world.Check(scenario.ExpectCommands{}); r.inexcusable(d) {
 		r.convict(Command, d, append(wait, scenario.ExpectCommands{})...)
 	}
 }
 
-// judgeEffects looks for a command that has succeeded in vain.
+// judgeEffects records a verdict if a command has succeeded without having its intended effect.
 func (r *run) judgeEffects(wait ...scenario.Step) {
 	r.looked = r.world.Now()
 
@@ -83,7 +89,7 @@ func (r *run) judgeEffects(wait ...scenario.Step) {
 	}
 }
 
-// judgeClaim checks the claim of the story, unless its commands show a more precise cause.
+// judgeClaim records a verdict if the claim of the story is not met, unless its commands show a more precise cause.
 func (r *run) judgeClaim() {
 	r.judgeCommands()
 	r.judgeEffects()
@@ -111,8 +117,9 @@ func (r *run) judgeClaim() {
 	r.convict(c.kind, d, c.expect)
 }
 
-// judgeConflict blames the rollout file for a push without a plan. Lines about others may well protect a single
-// instance, such as a database, whose release then needs --at-once.
+// judgeConflict records a verdict against the rollout file if no plan exists for the story's push, and then clears
+// r.impossible. It makes an exception for a component with a single instance, such as a database, that is only blocked
+// by lines about other components. Such lines may protect it on purpose, and its release then needs --at-once.
 func (r *run) judgeConflict() {
 	var conflict simulator.ConflictError
 	if !errors.As(r.impossible, &conflict) || conflict.Lines == nil || !r.fair() || r.story.pushed == "" {
@@ -142,7 +149,8 @@ func (r *run) judgeConflict() {
 	r.convict(Release, d, scenario.ExpectRollout{})
 }
 
-// judgeRollout blames the rollout file for a push that has come to a halt without a fault.
+// judgeRollout records a verdict against the rollout file if the story's push has paused, stalled or been aborted
+// without a fault.
 func (r *run) judgeRollout() {
 	state := r.world.Rollout().State
 	if r.story.pushed == "" || !r.fair() || (state != manager.RolloutPaused && state != manager.RolloutAborted &&
@@ -165,10 +173,10 @@ func (s *subject) rolloutFiles() (files []string) {
 	return files
 }
 
-// effectsEvery is how often a long story looks for missing effects, so that its finding is short.
+// effectCheckInterval is how often a long story looks for missing effects, so that the resulting finding is short.
 const effectsEvery = 6 * time.Hour
 
-// usualFixes are those of the kinds whose findings have none of their own.
+// defaultFixes holds the advice for the kinds of harm whose findings come with no specific fix.
 var usualFixes = map[Kind]i18n.Text{
 	Growth:    `give the rule "at most" for the component that it adds, or let a schedule remove each addition`,
 	Invariant: `let the command "wait until" the other instances serve, run it at another time, or change the line`,
@@ -176,7 +184,7 @@ var usualFixes = map[Kind]i18n.Text{
 	Recovery:  "let a command start all that was stopped, also after a failure; for what is broken, use @repair",
 }
 
-// suspects returns the files that may have caused a harm.
+// suspectFiles returns the files that may have caused a harm of the given kind.
 func (r *run) suspects(kind Kind) []string {
 	files := r.world.ActiveFiles()
 	if kind == Invariant || (kind == Data && r.world.Rollout().ID > 0) {

@@ -12,8 +12,9 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// directed returns the stories that follow from the files. The families take turns, so that a short search has some of
-// each. Each family begins with its simplest story. Slow ones come last.
+// directedStories returns the stories that are derived from the application's files, without duplicates. The families
+// of stories are interleaved, so that a short search plays some of each. Each family begins with its simplest story,
+// and slow stories come last.
 func (s *subject) directed() (list []story) {
 	families := [][]story{
 		s.bandStories(), s.levelStories(), s.unevenStories(), s.waveStories(), s.jobStories(), s.deathStories(),
@@ -41,7 +42,8 @@ func (s *subject) directed() (list []story) {
 	})
 }
 
-// busyWeeks returns for how many whole weeks a story lasts; 0 without episodes, because idle time costs little.
+// busyWeeks returns how many whole weeks a story lasts. It returns 0 for a story without episodes, because idle time is
+// cheap to simulate.
 func (s *subject) busyWeeks(st story) int {
 	if len(st.episodes) == 0 {
 		return 0
@@ -57,12 +59,13 @@ func loadStory(loads ...scenario.Load) (st story) {
 	return st
 }
 
-// scaling returns the quantities by which rules change the number of instances.
+// scalingQuantities returns the quantities in response to which rules change the number of instances.
 func (s *subject) scaling() []*quantity {
 	return slices.DeleteFunc(s.loads(), func(q *quantity) bool { return q.sharer == "" })
 }
 
-// bandStories have the loads at which an addition makes the instances idle.
+// bandStories returns stories with the loads at which the instances are busy, but become idle once a few more are
+// added.
 func (s *subject) bandStories() (list []story) {
 	for _, q := range s.scaling() {
 		for _, total := range s.bands(q) {
@@ -72,7 +75,7 @@ func (s *subject) bandStories() (list []story) {
 	return list
 }
 
-// sweepStories have all other shared loads that make a difference.
+// sweepStories returns stories with all other shared loads that lead to different events.
 func (s *subject) sweepStories() (list []story) {
 	for _, q := range s.scaling() {
 		for _, total := range q.levels(s.counts(q)...) {
@@ -82,7 +85,8 @@ func (s *subject) sweepStories() (list []story) {
 	return list
 }
 
-// levelStories have values that no addition changes: of each quantity alone, then of two.
+// levelStories returns stories with constant values that adding instances does not change: first for each quantity
+// alone, and then for pairs of quantities.
 func (s *subject) levelStories() (list []story) {
 	var all []scenario.Load
 	for _, q := range s.loads() {
@@ -118,13 +122,13 @@ func (s *subject) levelStories() (list []story) {
 	return list
 }
 
-// busy returns a shared load that is too much for the instances of the files.
+// overload returns a shared load that is too high for the instances that the files declare.
 func (s *subject) busy(q *quantity) scenario.Load {
 	declared, _ := s.sizes(q)
 	return s.shared(q, round(q.high()*float64(declared), 6))
 }
 
-// unevenStories have one instance whose load differs from that of the others.
+// unevenStories returns stories in which one instance has a different load than the others.
 func (s *subject) unevenStories() (list []story) {
 	for _, q := range s.loads() {
 		for _, path := range s.victims(q.component) {
@@ -143,7 +147,8 @@ func (s *subject) unevenStories() (list []story) {
 	return list
 }
 
-// waveStories have a load that ends, because some rules only remove what others have added, and one that returns.
+// waveStories returns stories with a load that rises and falls again, because some rules only remove what others have
+// added, and stories with a load that falls and then returns.
 func (s *subject) waveStories() (list []story) {
 	rest := pause(s.adaptation())
 	for _, q := range s.scaling() {
@@ -159,7 +164,8 @@ func (s *subject) waveStories() (list []story) {
 	return list
 }
 
-// jobStories last until all jobs have recurred: alone and under loads. Others let a start fail in a job.
+// jobStories returns stories that last until all jobs have recurred, without a load and under loads, and stories in
+// which a start fails during a job.
 func (s *subject) jobStories() []story {
 	list := []story{{long: s.cycle > 0}}
 	for _, q := range s.scaling() {
@@ -183,12 +189,14 @@ func (s *subject) jobStories() []story {
 	return list
 }
 
-// until returns the pause that ends shortly before the next run of a job, in a story that has lasted some time.
+// pauseUntilJob returns a pause that lasts until the time before ahead of the next run of a job. elapsed is how long
+// the story has already lasted.
 func (s *subject) until(j timedJob, past, before time.Duration) episode {
 	from := simulator.Epoch.Add(s.start + past + before)
 	return pause(max(j.next(from).Sub(from).Truncate(time.Second), time.Second))
 }
 
+// deathStories returns stories in which a machine crashes for good, or is destroyed.
 func (s *subject) deathStories() (list []story) {
 	for _, machine := range s.machines() {
 		list = append(list, storyOf(s.death(machine)), storyOf(s.destruction(machine)))
@@ -196,7 +204,8 @@ func (s *subject) deathStories() (list []story) {
 	return list
 }
 
-// outageStories have faults that end before a machine counts as dead, and after.
+// outageStories returns stories with temporary faults, some shorter and some longer than the time after which a machine
+// counts as dead.
 func (s *subject) outageStories() (list []story) {
 	long := 10*time.Minute + s.pace
 	for _, machine := range s.machines() {
@@ -206,6 +215,7 @@ func (s *subject) outageStories() (list []story) {
 	return append(list, storyOf(outage(fault.StopBroker{}, long)))
 }
 
+// replayStories returns stories in which a machine comes back with an empty disk.
 func (s *subject) replayStories() (list []story) {
 	for _, machine := range s.machines() {
 		for _, e := range s.lostDisks(machine) {
@@ -215,6 +225,7 @@ func (s *subject) replayStories() (list []story) {
 	return list
 }
 
+// repairStories returns stories in which an instance is unhealthy, or fails to start.
 func (s *subject) repairStories() (list []story) {
 	for _, e := range s.illnesses() {
 		list = append(list, storyOf(e))
@@ -237,7 +248,8 @@ func (s *subject) pushStories() (list []story) {
 	return list
 }
 
-// disturbedStories have a death or a push while rules adapt to a load, and when a job runs.
+// disturbedStories returns stories in which a machine dies, or a release is pushed, while rules are adapting to a load
+// or when a job runs.
 func (s *subject) disturbedStories() (list []story) {
 	for _, q := range s.scaling() {
 		for _, l := range []scenario.Load{s.even(q, q.low()), s.busy(q)} {

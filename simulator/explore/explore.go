@@ -1,7 +1,8 @@
-// Package explore searches for stories in which the automation of an application does harm, or not its work.
+// Package explore searches for stories in which the automation of an application does harm, or fails to do its work.
 //
-// A story is a scenario of loads, faults, jobs and pushes. The expectations of the simulator judge it, so that a
-// finding can be played again from a file.
+// A story is a scenario of loads, faults, jobs and pushes. Directed stories are derived from the application's files,
+// and random stories from a seed. The expectations of the simulator judge each story, so that a finding can be played
+// again from a file.
 package explore
 
 import (
@@ -28,13 +29,13 @@ const (
 	Data      Kind = "data"      // it destroys data that no volume keeps
 	Recovery  Kind = "recovery"  // an instance does not work again, although its fault has ended or has a repair
 	Command   Kind = "command"   // the command of a rule or a job fails without a fault
-	Effect    Kind = "effect"    // it succeeds in vain
+	Effect    Kind = "effect"    // such a command succeeds, but has no effect
 	Scaling   Kind = "scaling"   // the number of instances does not follow the load
 	Trigger   Kind = "trigger"   // a rule or a job never runs, or runs when it should not
 	Release   Kind = "release"   // a sound release cannot be completed, or a bad one passes its gate
 )
 
-// Kinds are all of them.
+// Kinds lists all kinds of harm.
 var Kinds = []Kind{Flapping, Growth, Invariant, Data, Recovery, Command, Effect, Scaling, Trigger, Release}
 
 var kindWords = map[Kind]i18n.Text{
@@ -48,25 +49,28 @@ func (k Kind) Words() i18n.Text { return kindWords[k] }
 
 // Options configure a search. Without Stories and Enough, it plays only the directed stories.
 type Options struct {
-	Simulation simulator.Options // its seed is also that of the random stories
-	Stories    int               // how many are played at most; 0 for no limit
-	// Enough ends the search, but not the shrinking of what it has found. Several goroutines call it.
+	Simulation simulator.Options // its seed is also the seed of the random stories
+	Stories    int               // the maximum number of stories to play; 0 for no limit
+	// Enough stops the search when it returns true, although findings are still shrunk. It is called from several
+	// goroutines.
 	Enough func() bool
-	// Overtime lets the directed stories go on after Enough, while it returns true and nothing is found. It may be nil.
+	// Overtime lets the directed stories continue after Enough, for as long as it returns true and nothing has been
+	// found. It may be nil.
 	Overtime func() bool
 	Kinds    []Kind // nil for all
-	// Stateful are the components that keep data; nil to derive them from the files.
+	// Stateful lists the components that keep data. If it is nil, they are derived from the files.
 	Stateful []string
 }
 
-// Report is the result of a search. The same options give the same one on any number of cores, unless Enough ends it.
+// Report is the result of a search. The same options give the same report on any number of cores, unless Enough stops
+// the search.
 type Report struct {
 	Seed             uint64
-	Directed, Random int        // stories that were played to their end
-	Unplayed         int        // directed stories before which the search ended
+	Directed, Random int        // the numbers of stories that were played to their end
+	Unplayed         int        // the number of directed stories that the search did not reach
 	Findings         []*Finding // at most one of each kind
 	Stateful         []string
-	// Unchecked says for some kinds why no story could show them.
+	// Unchecked says, for each kind of harm that no story could show, why that is so.
 	Unchecked map[Kind]i18n.Text
 	NotTried  []i18n.Text
 	Never     []string    // the rules that ran in no story
@@ -74,44 +78,47 @@ type Report struct {
 	Pushes    []Push
 }
 
-// Push is what a visitor sees while a component gets a new recipe. An interruption is no finding, because the plan
-// announces it.
+// Push records what a simulated HTTP client observes while a component gets a new recipe. An interruption is not a
+// finding, because the plan announces it.
 type Push struct {
 	Component string       `json:"component"`
 	Visitor   visit.Result `json:"visitor"`
 }
 
-// Finding is a story that does harm, without the steps that it does not need.
+// Finding is a story that does harm, reduced to the steps that are necessary for that.
 type Finding struct {
 	Kind Kind
 	Text i18n.Text
-	// Sources are the files of the application that take part, and Cure is what to change there. Flapping has Remedies.
+	// Sources are the files of the application that are involved, and Fix says what to change there. A finding of
+	// Flapping has Remedies instead.
 	Sources []string
 	Fix     i18n.Text
-	// Story fails in the simulator as long as the mistake exists. Steps are those between its start and its verdict.
+	// Story fails in the simulator for as long as the mistake exists. Steps are its steps between the deployment and
+	// the final check.
 	Story *scenario.Story
 	Steps []scenario.Step
 	Trace *trace.Trace
 
-	// Of Flapping:
+	// The following fields are only set for Flapping.
 	Unrest   simulator.Unrest
-	Remedies []Remedy // changes that end it, each alone
+	Remedies []Remedy // changes each of which stops the flapping on its own
 }
 
-// batch is the number of random stories that are drawn at a time.
+// randomBatchSize is the number of random stories that are generated at a time.
 const batch = 64
 
-// search is the state of Search. Only its goroutine uses it; those that play stories read the subject and call enough.
+// search is the state of Search, and belongs to its goroutine. The goroutines that play stories only read the subject
+// and call shouldStop.
 type search struct {
 	*subject
 	options Options
 	report  Report
-	begun   int         // stories
-	ran     []string    // rules
-	decided atomic.Bool // something is found, or the directed stories are over
+	begun   int         // the number of stories played so far
+	ran     []string    // the rules that have run in any story
+	decided atomic.Bool // set once something is found, or the directed stories are finished
 }
 
-// Search plays the directed stories on all cores. If they show nothing, it goes on with random ones.
+// Search plays the directed stories on all cores. If they reveal nothing, it continues with random stories.
 func Search(app *model.Application, o Options) Report {
 	if o.Kinds == nil {
 		o.Kinds = Kinds
@@ -162,17 +169,20 @@ func Search(app *model.Application, o Options) Report {
 	return s.report
 }
 
+// shouldStop reports whether the caller's Enough and Overtime functions ask the search to stop.
 func (s *search) enough() bool {
 	o := &s.options
 	return o.Enough != nil && o.Enough() && (s.decided.Load() || o.Overtime == nil || !o.Overtime())
 }
 
+// isFinished reports whether the search has used up its budget, or has found every kind of harm that it is looking for.
 func (s *search) over() bool {
 	o := s.options
 	return (o.Stories > 0 && s.begun >= o.Stories) || s.enough() || len(s.report.Findings) == len(o.Kinds)
 }
 
-// playAll plays stories until the search is over, and counts those that were possible.
+// playAll plays stories until the search is finished, and adds their results to the report. It increments count for
+// each story whose steps were all possible.
 func (s *search) playAll(stories []story, count *int) {
 	for st, out := range parallel.Map(stories, func(st story) outcome { return s.play(st, s.enough) }) {
 		if out.abandoned {
@@ -212,6 +222,7 @@ func (s *search) playAll(stories []story, count *int) {
 	}
 }
 
+// addFinding shrinks a harmful story, and adds it to the report if a full simulation confirms the harm.
 func (s *search) add(kind Kind, st story) {
 	one := *s.subject
 	one.kinds = []Kind{kind}
@@ -232,7 +243,7 @@ func (s *search) add(kind Kind, st story) {
 
 func (s *search) notTried(text i18n.Text) { s.report.NotTried = union(s.report.NotTried, text) }
 
-// Finding returns the finding of a kind; nil if there is none.
+// Finding returns the finding of the given kind, or nil if there is none.
 func (r Report) Finding(kind Kind) *Finding {
 	for _, f := range r.Findings {
 		if f.Kind == kind {
@@ -242,7 +253,7 @@ func (r Report) Finding(kind Kind) *Finding {
 	return nil
 }
 
-// union appends the items that a list does not have yet.
+// appendUnique appends the items that list does not contain yet.
 func union[T comparable](list []T, more ...T) []T {
 	for _, item := range more {
 		if !slices.Contains(list, item) {

@@ -12,10 +12,11 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// always is more failures of a recipe than a story has time for.
+// endlessFailures is a number of recipe failures that no story has time to exhaust.
 const always = 100_000
 
-// victims returns the instances of a component that get faults. Commands tend to copy the first and remove the last.
+// faultTargets returns the instances of a component into which faults are injected. These are the first and the last,
+// because commands tend to copy the first and remove the last.
 func (s *subject) victims(component string) []string {
 	paths := s.paths[component]
 	if len(paths) == 0 {
@@ -24,7 +25,7 @@ func (s *subject) victims(component string) []string {
 	return union([]string{paths[0]}, paths[len(paths)-1])
 }
 
-// machines returns those of all victims.
+// faultMachines returns the machines of the fault targets of all software components.
 func (s *subject) machines() (list []string) {
 	for _, component := range s.software {
 		for _, path := range s.victims(component) {
@@ -34,8 +35,8 @@ func (s *subject) machines() (list []string) {
 	return list
 }
 
-// covers reports whether the commands of a rule are meant to bring an instance back: they follow their event, or they
-// name a machine with the same software.
+// canRestore reports whether the commands of a rule are meant to bring the instance at path back. That is the case if
+// they act on the instance of their event, or name a machine with the same software.
 func (s *subject) covers(r reaction, path string) bool {
 	if !r.starts && !r.adds {
 		return false
@@ -51,7 +52,7 @@ func (s *subject) covers(r reaction, path string) bool {
 	return r.follows && (!r.adds || len(r.named) == 0)
 }
 
-// repaired reports whether a rule is meant to repair an instance after one of these events of the platform.
+// hasRepairFor reports whether a rule is meant to repair the instance at path after one of the given platform events.
 func (s *subject) repaired(path string, events ...string) bool {
 	awaited := func(e rule.Word) bool {
 		_, dead := rule.DeadFor(e.Text)
@@ -62,26 +63,27 @@ func (s *subject) repaired(path string, events ...string) bool {
 	})
 }
 
-// outage returns a fault that ends.
+// outage returns an episode in which a fault lasts for the given time, and is then healed.
 func outage(f fault.Fault, lasts time.Duration) episode {
 	return episodeOf(scenario.Break{Fault: f}, scenario.Run{For: lasts}, scenario.Break{Fault: fault.Heal{}})
 }
 
-// death returns the crash of a machine that stays off.
+// death returns an episode in which a machine crashes and stays off.
 func (s *subject) death(machine string) episode {
 	e := episodeOf(scenario.Break{Fault: fault.Crash{Machine: machine}})
 	e.hopeless = !s.repaired(machine, rule.MachineDead, rule.Problem)
 	return e
 }
 
-// destruction returns the loss of a machine with its disk.
+// destruction returns an episode in which a machine is lost together with its disk.
 func (s *subject) destruction(machine string) episode {
 	e := episodeOf(scenario.Break{Fault: fault.Destroy{Machine: machine}})
 	e.hopeless = !s.repaired(machine, rule.MachineDead)
 	return e
 }
 
-// lostDisks returns the ways in which a machine comes back with an empty disk. Machines in it do not come back.
+// diskLossEpisodes returns the episodes in which a machine comes back with an empty disk. It returns none for a machine
+// that contains other machines, because those would not come back.
 func (s *subject) lostDisks(machine string) []episode {
 	for _, i := range model.Walk(s.instance(machine).Children) {
 		if s.isMachine(i) {
@@ -96,7 +98,8 @@ func (s *subject) lostDisks(machine string) []episode {
 	}
 }
 
-// tries returns how many failures make the agent of an instance give up its start.
+// failuresToGiveUp returns the number of failed starts after which the agent stops retrying an instance, or 1 if it
+// retries forever.
 func (s *subject) tries(path string) int {
 	if retries := s.app.Graph.Policy(s.instance(path).Component).Retries; retries != model.Unlimited {
 		return min(retries+1, always)
@@ -104,18 +107,20 @@ func (s *subject) tries(path string) int {
 	return 1
 }
 
+// failStartStep returns the step that makes the next starts of an instance fail the given number of times.
 func failing(path string, times int) scenario.Step {
 	return scenario.Break{Fault: fault.Fail{Op: lifecycle.Start, Path: path, Times: times}}
 }
 
-// failedStart returns a restart whose start fails some times.
+// failedStart returns an episode that restarts an instance, and makes its start fail the given number of times.
 func (s *subject) failedStart(path string, times int) episode {
 	e := episodeOf(failing(path, times), scenario.Do{Op: manager.Restart{Path: path}})
 	e.hopeless = times == always || !s.repaired(path, rule.StartFailed, rule.Problem)
 	return e
 }
 
-// illnesses returns the episodes in which the probes of one instance ask for a repair, which cures it.
+// unhealthyEpisodes returns the episodes in which the probes of one instance call for a repair, which then cures the
+// instance.
 func (s *subject) illnesses() (list []episode) {
 	for _, r := range s.rules {
 		for _, component := range s.app.Graph.Components() {
@@ -130,7 +135,8 @@ func (s *subject) illnesses() (list []episode) {
 	return list
 }
 
-// heals reports whether a rule is meant as a repair: it restarts, or it is the only answer to a failed health check.
+// isRepairRule reports whether a rule is meant as a repair, because it restarts instances or is the only response to a
+// failed health check.
 func (s *subject) heals(r reaction) bool {
 	if r.restarts() {
 		return true
@@ -147,6 +153,8 @@ func (s *subject) heals(r reaction) bool {
 	})
 }
 
+// unhealthyEpisode returns an episode that raises the probe events of a rule at the instance at path, until that
+// instance is repaired. It has no steps if the instance has no such probe.
 func (s *subject) illness(r reaction, path string) (e episode) {
 	events := map[string]bool{}
 	for _, q := range s.quantities {
@@ -176,7 +184,7 @@ func (s *subject) illness(r reaction, path string) (e episode) {
 	return e
 }
 
-// blindness returns the episode in which the checks of a quantity fail for some time.
+// probeOutage returns an episode in which the checks of a quantity fail for the given time.
 func (s *subject) blindness(q *quantity, lasts time.Duration) episode {
 	l := s.even(q, 0)
 	l.Fails = true

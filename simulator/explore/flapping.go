@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/simulator"
 )
 
-// describe says how automation flaps; "" if it does not.
+// describeFlapping returns a text that says how automation flaps, or "" if it does not.
 func describe(u simulator.Unrest) i18n.Text {
 	names := i18n.Join(" and ", i18n.RawAll(u.By)...)
 	who := i18n.Textf("%s undo each other's work", names)
@@ -40,11 +40,12 @@ func describe(u simulator.Unrest) i18n.Text {
 	return ""
 }
 
-// hourly returns a count for each hour; 1 at least, unless it is 0.
+// perHour converts a count into a rate per hour. The result is at least 1, unless count is 0.
 func hourly(u simulator.Unrest, count int) int {
 	return max(min(count, 1), int(math.Round(float64(count)/max(u.During, time.Minute).Hours())))
 }
 
+// remedyText returns the lines that list the remedies of a finding, or that say that flapping has none.
 func (f *Finding) remedyText(report Language) (text string) {
 	if f.Kind == Flapping && len(f.Remedies) == 0 {
 		return report.line("No other sleep period or threshold ends it. " +
@@ -60,7 +61,7 @@ func (f *Finding) remedyText(report Language) (text string) {
 	return text
 }
 
-// FlappingText describes the result of a search for flapping alone, in the application of dir.
+// FlappingText describes the result of a search that only looked for flapping. dir is the folder of the application.
 func (r Report) FlappingText(report Language, dir string) string {
 	f := r.Finding(Flapping)
 	if f == nil {
@@ -80,7 +81,7 @@ func (r Report) FlappingText(report Language, dir string) string {
 	return text + f.remedyText(report) + r.remarks(report)
 }
 
-// The result of a search for flapping alone, as JSON.
+// These types are the JSON form of the result of a search that only looked for flapping.
 type (
 	FlappingJSON struct {
 		Simulations int         `json:"simulations"`

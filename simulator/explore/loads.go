@@ -17,21 +17,25 @@ import (
 )
 
 const (
-	headroom = 4  // loads are computed for this many more instances than the files have, if no rule has a limit
-	furthest = 24 // and for this many more at most
+	// Loads are computed for up to defaultExtraInstances more instances than the files declare if no rule has a limit,
+	// and never for more than maxExtraInstances.
+	headroom = 4
+	furthest = 24
 )
 
-// quantity is what the probes of a component measure.
+// quantity is a value that the probes of a component measure, such as the number of sessions.
 type quantity struct {
 	component, name string
 	checks          []probe.Check
-	// Rules that scale react above the values of highs, and below those of lows.
+	// Scaling rules react above the thresholds in highs, and below the thresholds in lows.
 	highs, lows []float64
-	switches    []probe.Check // checks of such rules that have no threshold
-	grows       bool          // one of them adds or starts instances at a high value
-	sharer      string        // the component whose instances share it; "" for none
+	switches    []probe.Check // the checks of such rules that have no threshold
+	grows       bool          // one of these rules adds or starts instances at a high value
+	sharer      string        // the component whose instances share the load; "" for none
 }
 
+// readQuantities collects the quantities from the probe files, with the thresholds at which rules react. It also
+// extends s.maxRuleDelay.
 func (s *subject) readQuantities() {
 	for _, c := range s.app.Graph.Components() {
 		for _, check := range simulator.Checks(s.app.Scripts, c.Name) {
@@ -58,10 +62,10 @@ func (s *subject) readQuantities() {
 	}
 }
 
-// restarts reports whether a rule starts again or replaces what it stops.
+// restarts reports whether a rule restarts or replaces what it stops.
 func (r reaction) restarts() bool { return r.starts && r.stops }
 
-// awaits reports whether a rule reacts to the event of a check.
+// reactsTo reports whether a rule reacts to the event of a check.
 func (r reaction) awaits(c probe.Check) bool {
 	return !c.Gauge && slices.ContainsFunc(r.Events, func(e rule.Word) bool {
 		all, _ := rule.ConditionOf(e.Text)
@@ -69,6 +73,7 @@ func (r reaction) awaits(c probe.Check) bool {
 	})
 }
 
+// addThresholds records in q the thresholds at which a rule reacts to the quantity.
 func (q *quantity) addThresholds(r reaction) {
 	add := func(operator string, threshold float64) {
 		if strings.HasPrefix(operator, ">") {
@@ -104,30 +109,31 @@ func (q *quantity) addThresholds(r reaction) {
 	}
 }
 
-// loads returns the quantities with thresholds that a scenario can set.
+// loadQuantities returns the quantities that have thresholds, and that a scenario can set.
 func (s *subject) loads() []*quantity {
 	return slices.DeleteFunc(slices.Clone(s.quantities), func(q *quantity) bool {
 		return len(q.highs)+len(q.lows) == 0 || !writable(q.load(0))
 	})
 }
 
-// writable reports whether a scenario file can have a load. Its names and texts are single words.
+// fitsInScenario reports whether a load can be written in a scenario file, where names and texts must be single words.
 func writable(l scenario.Load) bool {
 	read, err := scenario.Parse("", l.String())
 	return err == nil && len(read.Acts) == 1 && read.Acts[0].Step == l
 }
 
-// load returns the step that gives each instance a value.
+// load returns the step that sets the quantity to value at every instance.
 func (q *quantity) load(value float64) scenario.Load {
 	return scenario.Load{Of: "@" + q.component, Name: q.name, Value: value}
 }
 
-// loadAt returns the step that gives one instance a value.
+// loadAt returns the step that sets the quantity to value at one instance.
 func (q *quantity) loadAt(path string, value float64) scenario.Load {
 	return scenario.Load{Of: path, Name: q.name, Value: value}
 }
 
-// even returns a load that does not depend on the number of instances. It names the instance if there is only one.
+// constantLoad returns a load that does not depend on the number of instances. It names the instance instead of the
+// component if there is only one, and that instance is not scaled.
 func (s *subject) even(q *quantity, value float64) scenario.Load {
 	l := q.load(value)
 	if paths := s.paths[q.component]; len(paths) == 1 && q.sharer != "" && !s.beside(paths[0], q.sharer) {
@@ -136,7 +142,8 @@ func (s *subject) even(q *quantity, value float64) scenario.Load {
 	return l
 }
 
-// beside reports whether the root of an instance has one of a component, so that they may be copied together.
+// sharesRootWith reports whether the root of the instance at path also contains an instance of component, so that the
+// two may be copied together.
 func (s *subject) beside(path, component string) bool {
 	return slices.ContainsFunc(s.paths[component], func(other string) bool { return rootOf(other) == rootOf(path) })
 }
@@ -146,7 +153,7 @@ func rootOf(path string) string {
 	return "/" + name
 }
 
-// shared returns a load that drops when instances are added.
+// sharedLoad returns a load that is divided among the instances, and therefore drops when instances are added.
 func (s *subject) shared(q *quantity, total float64) scenario.Load {
 	l := s.even(q, total)
 	l.Shared = q.sharer
@@ -155,7 +162,7 @@ func (s *subject) shared(q *quantity, total float64) scenario.Load {
 
 func (q *quantity) thresholds() []float64 { return slices.Concat(q.highs, q.lows) }
 
-// high returns a value above all thresholds, and low one below them.
+// high returns a value above all thresholds, and low returns a value below all of them.
 func (q *quantity) high() float64 { return above(slices.Max(q.thresholds())) }
 func (q *quantity) low() float64  { return below(slices.Min(q.thresholds())) }
 
@@ -173,7 +180,8 @@ func below(threshold float64) float64 {
 	return round(threshold/4, 1)
 }
 
-// between returns a number with few digits near the middle of two others, because users read it.
+// roundBetween returns a number near the middle of low and high. It has as few digits as possible, because users read
+// it.
 func between(low, high float64) float64 {
 	middle := (low + high) / 2
 	for digits := 1; digits < 16; digits++ {
@@ -184,12 +192,13 @@ func between(low, high float64) float64 {
 	return middle
 }
 
+// roundToDigits rounds v to the given number of significant digits.
 func round(v float64, digits int) float64 {
 	short, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', digits, 64), 64) // it is a number
 	return short
 }
 
-// raising returns the load under which a check raises its event.
+// raisingLoad returns a load under which a check raises its event.
 func (q *quantity) raising(c probe.Check) scenario.Load {
 	threshold, _ := c.Threshold()
 	for _, v := range []float64{above(threshold), below(threshold), threshold, 0} {
@@ -205,8 +214,9 @@ func (q *quantity) raising(c probe.Check) scenario.Load {
 	return l
 }
 
-// sharerOf returns the component that rules scale when a quantity is high, then low: if possible the one that measures
-// it, or one to which that passes requests. The other quantities follow only if it has no effect alone.
+// findScaledComponent plays a story in which a quantity is high and then low, and returns the component that the rules
+// scale, or "" if there is none. It prefers the component that measures the quantity, and then one to which that
+// component passes requests. The other quantities are only raised as well if this one has no effect alone.
 func (s *subject) sharerOf(q *quantity, enough func() bool) string {
 	var scaled []string
 	for _, group := range [][]*quantity{{q}, s.loads()} {
@@ -230,7 +240,7 @@ func (s *subject) sharerOf(q *quantity, enough func() bool) string {
 	return append(scaled, "")[0]
 }
 
-// all returns the episode that sets several quantities to a level.
+// setAllTo returns an episode that sets each of the given quantities to the value that level returns for it.
 func (s *subject) all(group []*quantity, level func(*quantity) float64) (e episode) {
 	for _, q := range group {
 		e.steps = append(e.steps, s.even(q, level(q)))
@@ -238,7 +248,8 @@ func (s *subject) all(group []*quantity, level func(*quantity) float64) (e episo
 	return e
 }
 
-// sizes returns the number of the instances that share a quantity in the files, and the greatest one that is tried.
+// instanceRange returns how many instances share a quantity according to the files, and the highest number of instances
+// that the search tries.
 func (s *subject) sizes(q *quantity) (declared, maximum int) {
 	declared = max(1, len(s.paths[q.sharer]))
 
@@ -256,7 +267,8 @@ func (s *subject) sizes(q *quantity) (declared, maximum int) {
 	return declared, min(max(maximum, declared), declared+furthest)
 }
 
-// counts returns the numbers of instances for which loads are computed: upwards from the real one, then downwards.
+// instanceCounts returns the numbers of instances for which loads are computed: upwards from the declared number, and
+// then downwards.
 func (s *subject) counts(q *quantity) (list []float64) {
 	declared, maximum := s.sizes(q)
 	for n := declared; n <= maximum; n++ {
@@ -272,7 +284,8 @@ func (s *subject) counts(q *quantity) (list []float64) {
 	return list
 }
 
-// bands returns the shared loads at which n instances are busy, and a few more are idle. Rules may add several at once.
+// bandLoads returns the shared loads at which n instances are busy, but a few more would be idle. It considers more
+// than one addition, because rules may add several instances at once.
 func (s *subject) bands(q *quantity) (totals []float64) {
 	for _, n := range s.counts(q) {
 		for _, high := range q.highs {
@@ -293,7 +306,8 @@ func (s *subject) bands(q *quantity) (totals []float64) {
 	return totals
 }
 
-// levels returns one load from each range in which the same events hold for these numbers of instances.
+// distinctLevels returns one load from each range within which the same events are raised, for the given numbers of
+// instances.
 func (q *quantity) levels(counts ...float64) []float64 {
 	var edges []float64
 	for _, n := range counts {

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// side is an end of the range of a quantity.
+// side is the low or the high end of the range of a quantity. Its values are -1, 0 and 1, so that the product of two
+// sides is positive if they agree.
 type side int
 
 const (
@@ -31,7 +32,8 @@ func sideOf(operator string) side {
 	return noSide
 }
 
-// The files do not say what a value means, so it is guessed from the names that users gave it and its events.
+// The files do not say what a value means, so the meaning is guessed from the names that users gave to the value and
+// its events.
 var (
 	reserveName = regexp.MustCompile(`(?i)free|idle|avail|spare|left|remain|unused|headroom|credit`)
 	loadName    = regexp.MustCompile(`(?i)session|user|client|request|rps|qps|conn|cpu|load|queue|backlog|job|task|` +
@@ -44,7 +46,7 @@ var (
 	idleEvent  = regexp.MustCompile(`(?i)^(idle|quiet|calm)$`)
 )
 
-// strain guesses at which side of a quantity more instances are needed.
+// overloadSide guesses at which side of a quantity more instances are needed.
 func (q *quantity) strain() side {
 	switch name := q.name + " " + q.resource(); {
 	case reserveName.MatchString(name):
@@ -64,7 +66,8 @@ func (q *quantity) strain() side {
 	return noSide
 }
 
-// resource returns what the handler system measures, such as cpu; "" for other handlers.
+// systemResource returns what the "system" handler measures for this quantity, such as cpu. It returns "" for other
+// handlers.
 func (q *quantity) resource() string {
 	if c := q.checks[0]; c.Handler == "system" {
 		name, _, _ := strings.Cut(c.Source, " ")
@@ -75,19 +78,21 @@ func (q *quantity) resource() string {
 
 func (q *quantity) percentage() bool { return q.resource() != "" && q.resource() != "load" }
 
-// mixed reports whether checks of different sources share the name of a quantity, so that no story can tell them apart.
+// hasMixedSources reports whether checks of different sources share the name of the quantity, so that no story can tell
+// them apart.
 func (q *quantity) mixed() bool {
 	return slices.ContainsFunc(q.checks, func(c probe.Check) bool { return c.Source != q.checks[0].Source })
 }
 
-// alias reports whether two quantities are names for one value.
+// isAliasOf reports whether two quantities are names for the same value.
 func (q *quantity) alias(o *quantity) bool {
 	a := q.checks[0]
 	b := o.checks[0]
 	return q == o || (q.component == o.component && a.Source == b.Source && (a.Name == b.Name || q.resource() != ""))
 }
 
-// healthy returns the value of a quantity at an instance that works, if its handler or its name tells it.
+// healthyValue returns the value that the quantity has at a healthy instance, if that follows from its handler or its
+// name.
 func (q *quantity) healthy() (value float64, known bool) {
 	switch c := q.checks[0]; c.Handler + " " + c.Name {
 	case "rest status": // a check may name another code as the right one
@@ -114,6 +119,7 @@ type trigger struct {
 
 func (t trigger) side() side { return sideOf(t.check.Operator) }
 
+// isRaisedBy reports whether a load meets the condition of the trigger.
 func (t trigger) holds(l scenario.Load) bool {
 	watch := probe.Watch{Check: t.check}
 	m := probe.Number("", l.Value)
@@ -127,7 +133,7 @@ func (t trigger) holds(l scenario.Load) bool {
 
 func (q *quantity) file() string { return "probes/" + q.component + ".measures" }
 
-// triggers returns those of an event.
+// triggersOf returns the triggers that can raise an event.
 func (s *subject) triggers(event string) (list []trigger) {
 	condition, _ := rule.ConditionOf(event)
 	for _, q := range s.quantities {
@@ -147,7 +153,7 @@ func (s *subject) triggers(event string) (list []trigger) {
 	return list
 }
 
-// cause is what makes a rule run.
+// ruleCause holds the triggers of a rule's events, and the loads that make the rule run.
 type cause struct {
 	triggers      []trigger
 	loads         []scenario.Load // one for each quantity
@@ -156,7 +162,7 @@ type cause struct {
 
 func (c cause) episode() episode { return join(loadStory(c.loads...).episodes...) }
 
-// causeOf returns the loads that raise the events of a rule; false if no story can set them.
+// causeOf returns the loads that raise the events of a rule. ok is false if no story can set them.
 func (s *subject) causeOf(r reaction) (c cause, ok bool) {
 	for _, e := range r.Events {
 		list := s.triggers(e.Text)
@@ -188,7 +194,8 @@ func (s *subject) causeOf(r reaction) (c cause, ok bool) {
 	return c, len(c.loads) > 0
 }
 
-// fulfilling returns a load at which all triggers of one quantity hold; otherwise the best one for the first.
+// loadForTriggers returns a load that meets all the given triggers, which belong to one quantity. If there is none, it
+// returns the best load for the first trigger, and false.
 func fulfilling(all []trigger) (l scenario.Load, found bool) {
 	q := all[0].quantity
 	var candidates []scenario.Load

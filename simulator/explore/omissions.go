@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/simulator"
 )
 
-// unchecked returns the kinds of harm that no story can show, with the reasons.
+// uncheckedKinds returns the kinds of harm that no story can show, each with the reason.
 func (s *subject) unchecked() map[Kind]i18n.Text {
 	reasons := map[Kind]i18n.Text{}
 	if !slices.ContainsFunc(rollout.Of(s.app.Scripts), simulator.Standing) {
@@ -46,7 +46,7 @@ func (s *subject) unchecked() map[Kind]i18n.Text {
 	return reasons
 }
 
-// omissions says what no story has, however long the search is.
+// omissions returns descriptions of the situations that no story covers, however long the search runs.
 func (s *search) omissions() (list []i18n.Text) {
 	add := func(kind Kind, format i18n.Text, names []string) {
 		if len(names) > 0 && slices.Contains(s.options.Kinds, kind) {

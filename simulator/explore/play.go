@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/simulator/visitor"
 )
 
-// episode are steps that belong together, such as a fault and its end.
+// episode is a group of steps that belong together, such as a fault and its healing.
 type episode struct {
 	steps    []scenario.Step
 	hopeless bool // it breaks something for which the application has no repair
@@ -31,20 +31,21 @@ func join(list ...episode) (all episode) {
 	return all
 }
 
-// story is what happens to an application after its start. Then automation has time to adapt, and is observed.
+// story is what happens to an application after it has started. Afterwards the automation gets time to adapt, and is
+// then observed.
 type story struct {
 	episodes []episode
-	long     bool          // it is observed until all jobs have recurred
+	long     bool          // the story is observed until all jobs have recurred
 	regrown  string        // the component that must grow again after the last episode, if it has shrunk
-	pushed   string        // the component whose push is the only episode, or the last one of a claim
-	claim    *claim        // it is checked at the end of the episodes, and nothing is observed
-	begin    time.Duration // of the deployment
-	summer   bool          // it begins when summer time has moved some jobs
+	pushed   string        // the component whose push is the only episode, or the last episode of a claim
+	claim    *claim        // if set, it is checked after the episodes, and there is no observation period
+	begin    time.Duration // the time at which the application is deployed
+	summer   bool          // the story begins when summer time has shifted some jobs
 }
 
 func storyOf(episodes ...episode) story { return story{episodes: episodes} }
 
-// steps returns those of all episodes. Pauses in a row become one.
+// steps returns the steps of all episodes, with consecutive pauses merged.
 func (st story) steps() (list []scenario.Step) {
 	for _, step := range join(st.episodes...).steps {
 		if next, ok := step.(scenario.Run); ok && len(list) > 0 {
@@ -75,7 +76,7 @@ func (st story) faulty() bool {
 	})
 }
 
-// disturbed reports whether a story has a fault or a push, either of which may excuse a command.
+// hasFaultOrPush reports whether a story has a fault or a push, either of which may excuse a failed command.
 func (st story) disturbed() bool {
 	return st.faulty() ||
 		slices.ContainsFunc(st.steps(), func(s scenario.Step) bool {
@@ -84,7 +85,7 @@ func (st story) disturbed() bool {
 		})
 }
 
-// hasOutage reports whether a story has a fault that ends.
+// hasOutage reports whether a story has a temporary fault.
 func (st story) hasOutage() bool {
 	return slices.ContainsFunc(st.episodes, func(e episode) bool {
 		return storyOf(e).faulty() &&
@@ -92,8 +93,9 @@ func (st story) hasOutage() bool {
 	})
 }
 
-// heartbeat returns the longest period with which the manager notices the faults of a story in time; 0 for the usual
-// one. Heartbeats would be most of its events.
+// heartbeatInterval returns the longest heartbeat interval with which the manager still notices the faults of a story
+// in time, or 0 for the default. A long interval speeds up the simulation, in which heartbeats would otherwise be most
+// of the events.
 func (st story) heartbeat() time.Duration {
 	switch {
 	case !st.faulty():
@@ -107,29 +109,30 @@ func (st story) heartbeat() time.Duration {
 	return 30 * time.Second
 }
 
-// outcome is what a story has shown.
+// outcome is the result of playing a story.
 type outcome struct {
-	abandoned  bool  // the search has ended meanwhile
-	impossible error // of a step, such as the crash of a machine that a rule has removed
-	unlucky    bool
-	verdicts   map[Kind]verdict
-	unrest     simulator.Unrest
-	visit      *visit.Result // of a story that is only a push
+	abandoned  bool  // the search has stopped in the meantime
+	impossible error // the error of a step, such as the crash of a machine that a rule has removed
+	// the profile has caused a random failure
+	unlucky  bool
+	verdicts map[Kind]verdict
+	unrest   simulator.Unrest
+	visit    *visit.Result // only set for a story that consists of a push
 
-	ran, scaled []string    // rules; components
+	ran, scaled []string    // the rules that ran, and the components that they scaled
 	failures    []i18n.Text // why commands failed
 }
 
-// verdict is a harm, with the steps that check for it at the end of its story.
+// verdict is a harm that a story has shown, with the steps that check for it at the end of the story.
 type verdict struct {
 	simulator.Defect
 	check []scenario.Step
 }
 
-// adaptation returns how long rules get to react.
+// adaptationTime returns how long the rules are given to react.
 func (s *subject) adaptation() time.Duration { return max(time.Hour, 3*s.pace) }
 
-// periods returns how long automation may adapt after a story, and how long it is observed then.
+// periods returns how long automation may adapt after a story, and how long it is observed afterwards.
 func (s *subject) periods(st story) (adapt, observe time.Duration) {
 	adapt = s.adaptation()
 	observe = max(2*time.Hour, 5*s.pace)
@@ -141,20 +144,20 @@ func (s *subject) periods(st story) (adapt, observe time.Duration) {
 	return adapt, observe
 }
 
-// run is a story that is being played.
+// playback is the state of a story that is being played.
 type run struct {
 	*subject
 	outcome
 	story  story
 	world  *simulator.World
 	enough func() bool
-	ended  time.Duration // when the last episode did
-	looked time.Duration // when effects were judged last
+	ended  time.Duration // when the last episode ended
+	looked time.Duration // when the effects were last judged
 	paused time.Duration // when the last pause began
-	shrunk int           // instances of story.regrown before the last episode
+	shrunk int           // the working instances of story.regrown before the last episode
 }
 
-// play simulates a story and judges it. enough abandons it; it may be nil.
+// play simulates a story and judges the result. It abandons the story when enough returns true. enough may be nil.
 func (s *subject) play(st story, enough func() bool) outcome {
 	o := s.simulation
 	o.Heartbeat = st.heartbeat()
@@ -203,6 +206,7 @@ func (s *subject) play(st story, enough func() bool) outcome {
 	return r.outcome
 }
 
+// applySteps executes steps in the simulation, and records the first one that is impossible.
 func (r *run) apply(steps []scenario.Step) {
 	for _, step := range steps {
 		if wait, ok := step.(scenario.Run); ok {
@@ -214,14 +218,15 @@ func (r *run) apply(steps []scenario.Step) {
 	}
 }
 
-// pass lets time pass.
+// advance lets the time d pass in the simulation, or less if checkProgress says that the story is over.
 func (r *run) pass(d time.Duration) {
 	for end := r.world.Now() + d; r.world.Now() < end && !r.over(); {
 		r.world.Run(min(end, r.world.Now()+5*time.Minute))
 	}
 }
 
-// over looks for the harms that a moment shows. It reports whether the rest of the story can be left out.
+// checkProgress records the harms that are visible at this moment, and notes whether the search has stopped. It returns
+// true if the rest of the story can be skipped.
 func (r *run) over() bool {
 	if r.ended > 0 {
 		wait := scenario.Run{For: r.world.Now() - r.ended + 5*time.Minute}
@@ -246,12 +251,12 @@ func (r *run) over() bool {
 	return r.abandoned || r.impossible != nil || r.world.Runaway() || r.still() || r.decided()
 }
 
-// decided reports whether the story has shown all kinds of harm that are looked for.
+// hasAllVerdicts reports whether the story has shown every kind of harm that the search is looking for.
 func (r *run) decided() bool {
 	return len(r.kinds) > 0 && !slices.ContainsFunc(r.kinds, func(k Kind) bool { return r.verdicts[k].Text == "" })
 }
 
-// still reports whether nothing has happened for longer than any rule waits. Repairs pause for up to 30 minutes.
+// isQuiescent reports whether nothing has happened for longer than any rule waits. Repairs pause for up to 30 minutes.
 func (r *run) still() bool {
 	t := r.world.Trace()
 	trial := r.story.claim != nil && r.story.claim.kind != Command // it waits for no job
@@ -259,12 +264,15 @@ func (r *run) still() bool {
 		r.world.Now()-max(r.ended, r.paused, t.At(t.Len()-1).At) > 30*time.Minute+2*r.pace
 }
 
+// blame records a verdict with the given text, the default fix and the suspect files. It does nothing if text is empty.
 func (r *run) blame(kind Kind, text i18n.Text, check ...scenario.Step) {
 	if _, ok := r.verdicts[kind]; text != "" && !ok {
 		r.convict(kind, simulator.Defect{Text: text, Cure: usualFixes[kind], Files: r.suspects(kind)}, check...)
 	}
 }
 
+// observeAndJudge lets the automation adapt after the last episode, observes it, and records a verdict for each harm
+// that it sees.
 func (r *run) judge() {
 	w := r.world
 	adapt, observe := r.periods(r.story)
@@ -280,7 +288,7 @@ func (r *run) judge() {
 	r.judgeEffects(scenario.Run{For: max(w.Now()-r.ended, time.Minute)})
 	r.judgeRollout()
 
-	// a later job may clean up
+	// A later job may clean up, so growth is only judged once all jobs have recurred.
 	if r.story.long || !slices.ContainsFunc(r.jobs, func(j timedJob) bool { return j.adds }) {
 		r.blame(Growth, w.GrowthWords(r.ended+(adapt+observe)/2), scenario.ExpectBounded{For: adapt + observe})
 	}
@@ -292,7 +300,7 @@ func (r *run) judge() {
 	r.unrest = w.Unrest(from)
 	r.blame(Flapping, describe(r.unrest), wait, scenario.ExpectSteady{For: observe})
 
-	rollout := w.Rollout() // one that has failed waits for a user
+	rollout := w.Rollout() // a failed rollout waits for a user
 	r.unlucky = w.Unlucky()
 	if r.unlucky || join(r.story.episodes...).hopeless ||
 		(rollout.ID > 0 && rollout.State != manager.RolloutDone) {
@@ -307,7 +315,7 @@ func (r *run) judge() {
 	}
 }
 
-// summarize notes which rules ran, and why commands failed.
+// summarize records which rules ran, which components they scaled, and why commands failed.
 func (r *run) summarize() {
 	r.scaled = r.world.Scaled()
 

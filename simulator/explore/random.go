@@ -8,12 +8,13 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// durations are those of pauses and outages, around the times after which the manager acts.
+// randomDurations are the possible lengths of pauses and outages. They lie around the times after which the manager
+// acts.
 var durations = []time.Duration{
 	2 * time.Second, 10 * time.Second, 40 * time.Second, 2 * time.Minute, 6 * time.Minute, 12 * time.Minute, time.Hour,
 }
 
-// dice draws the episodes of one story.
+// storyGenerator chooses the episodes of one story at random.
 type dice struct {
 	*subject
 	*rand.Rand
@@ -21,7 +22,7 @@ type dice struct {
 	harmed bool // the story has a fault that needs a repair
 }
 
-// random returns the story with a number. It depends only on that and on the seed.
+// randomStory returns the random story with the given number. The result depends only on that number and on the seed.
 func (s *subject) random(number int) story {
 	d := &dice{subject: s, Rand: rand.New(rand.NewPCG(s.simulation.Seed, uint64(number)))}
 	draws := []func() episode{d.load, d.load, d.load, d.outage, d.outage, d.damage, d.push, d.job}
@@ -34,7 +35,7 @@ func (s *subject) random(number int) story {
 	return d.story
 }
 
-// pick returns one of a list; the zero value if it is empty.
+// pick returns a random element of list, or the zero value if the list is empty.
 func pick[T any](d *dice, list []T) (one T) {
 	if len(list) == 0 {
 		return one
@@ -67,7 +68,7 @@ func (d *dice) load() episode {
 	return episodeOf(l)
 }
 
-// anyInstance returns any instance of software; "" if there is none.
+// randomInstance returns the path of a random software instance, or "" if there is none.
 func (d *dice) anyInstance() string { return pick(d, d.paths[pick(d, d.software)]) }
 
 func (d *dice) outage() episode {
@@ -93,7 +94,8 @@ func (d *dice) outage() episode {
 	}), pick(d, durations))
 }
 
-// damage returns a fault that needs a repair. After a second one, the manager may rightly refuse to repair.
+// randomDamage returns a fault that needs a repair. A second such fault counts as hopeless, because the manager may
+// then rightly refuse to repair.
 func (d *dice) damage() episode {
 	path := d.anyInstance()
 	if path == "" {
@@ -115,7 +117,8 @@ func (d *dice) push() episode {
 	return push(pick(d, d.software))
 }
 
-// job returns a pause until a job is about to run. What follows meets the job, or comes after it.
+// randomJobPause returns a pause that lasts until a job is about to run, so that the next episode coincides with the
+// job or follows it.
 func (d *dice) job() episode {
 	past := d.story.duration()
 	if len(d.jobs) == 0 || past > day {

@@ -14,26 +14,27 @@ import (
 	"github.com/roboconf/workbench/simulator"
 )
 
-// Remedy is a change of a file after which the rules come to rest.
+// Remedy is a change to a file that stops the rules from flapping.
+// relative to the folder of the application
 type Remedy struct {
-	File string    `json:"file"` // below the folder of the application
+	File string    `json:"file"` // a description of what to write in the file
 	Text i18n.Text `json:"text"` // what to write in it, in words
 }
 
-// sleepPeriods are those that are tried, in seconds.
+// sleepPeriods are the sleep periods that are tried as remedies, in seconds.
 var sleepPeriods = []int{60, 120, 300, 600, 1200, 1800}
 
-// parts are the values that are tried for the lower of two thresholds, relative to the upper one.
+// thresholdFractions are the values that are tried for the lower of two thresholds, as fractions of the upper one.
 var parts = []float64{0.6, 0.5, 0.4, 0.25, 0.1}
 
-// edit is a remedy with the new text of its file.
+// remedyEdit is a remedy together with the new text of its file.
 type edit struct {
 	Remedy
 	content string
 }
 
-// remedies looks for the smallest change of a sleep period, and of a threshold, that ends the flapping of a story. For
-// a loop of repairs it also tries rule.Repair, which gives up.
+// findRemedies looks for the smallest change of a sleep period, and of a threshold, that stops the flapping in a story.
+// For a loop of repairs it tries rule.Repair instead, which gives up eventually.
 func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 	first := func(edits []edit) {
 		if k := slices.IndexFunc(edits, func(e edit) bool { return s.endsFlapping(e, st) }); k >= 0 {
@@ -71,7 +72,7 @@ func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 	return list
 }
 
-// endsFlapping reports whether an edit ends the flapping of a story, and does not only move it to another load.
+// stopsFlapping reports whether an edit stops the flapping in a story, rather than only moving it to another load.
 func (s *subject) endsFlapping(e edit, st story) bool {
 	app := *s.app
 	app.Scripts = slices.Clone(app.Scripts)
@@ -80,7 +81,8 @@ func (s *subject) endsFlapping(e edit, st story) bool {
 	other := read(&app, Options{Simulation: s.simulation})
 	flaps := func(st story) bool {
 		out := other.play(st, nil)
-		return out.unrest.Turns > 0 || out.unrest.Loops() || out.unrest.During == 0 // growth has ended it
+		// runaway growth has cut the story short
+		return out.unrest.Turns > 0 || out.unrest.Loops() || out.unrest.During == 0
 	}
 	if flaps(st) {
 		return false
@@ -90,17 +92,19 @@ func (s *subject) endsFlapping(e edit, st story) bool {
 	return !slices.ContainsFunc(other.bandStories(), flaps)
 }
 
+// replacementEdit returns the edit that replaces the bytes from..to of a rule file, described by words.
 func replaced(f *rule.File, from, to int, with string, words i18n.Text) edit {
 	return edit{Remedy{f.Name, words}, f.Text()[:from] + with + f.Text()[to:]}
 }
 
-// withRepair puts rule.Repair in place of the commands of a rule.
+// withRepair returns the edit that replaces the commands of a rule with rule.Repair.
 func withRepair(f *rule.File) []edit {
 	then, _ := f.Find(rule.KeywordThen)
 	words := i18n.Textf("%s as its only command", rule.Repair)
 	return []edit{replaced(f, then.Span.End, len(f.Text()), "\n"+rule.Repair+"\nend\n", words)}
 }
 
+// withLongerSleep returns one edit for each of sleepPeriods that is longer than the rule's current period.
 func withLongerSleep(f *rule.File) (list []edit) {
 	when, _ := f.Find(rule.KeywordWhen)
 	from := when.Span.Start
@@ -121,8 +125,8 @@ func withLongerSleep(f *rule.File) (list []edit) {
 	return list
 }
 
-// lower returns the thresholds to try in place of one for low values. All are above 0, because a condition that never
-// holds would switch its rule off.
+// lowerComparisons returns the comparisons to try instead of one that reacts to low values. All their thresholds are
+// above 0, because a condition that is never true would switch its rule off.
 func (q *quantity) lower(operator string, threshold float64) (list []string) {
 	if len(q.highs) == 0 || !strings.HasPrefix(operator, "<") {
 		return nil
@@ -137,7 +141,7 @@ func (q *quantity) lower(operator string, threshold float64) (list []string) {
 	return list
 }
 
-// withLowerCondition lowers the threshold of an event such as "mean jobs of Worker < 70".
+// withLowerCondition returns edits that lower the threshold of an event such as "mean jobs of Worker < 70".
 func (s *subject) withLowerCondition(f *rule.File) (list []edit) {
 	for _, e := range f.Rule.Events {
 		c, _ := rule.ConditionOf(e.Text)
@@ -156,7 +160,7 @@ func (s *subject) withLowerCondition(f *rule.File) (list []edit) {
 	return list
 }
 
-// withLowerThreshold lowers the threshold of a check.
+// withLowerThreshold returns edits that lower the threshold of a check in its probe file.
 func (s *subject) withLowerThreshold(q *quantity, c probe.Check) (list []edit) {
 	threshold, _ := c.Threshold()
 	old := regexp.MustCompile(regexp.QuoteMeta(c.Operator) + `\s+` + regexp.QuoteMeta(c.Comparison.Value) + `\b`)

@@ -26,13 +26,13 @@ func ScenarioOf(file string, r *simulator.Report) Scenario {
 	return s
 }
 
-// Result is all that a test of an application has shown.
+// Result is the complete result of testing an application: its own scenarios, and the search.
 type Result struct {
 	Report
 	Application string
 	Scenarios   []Scenario
-	Files       map[Kind]string // in which the findings were saved
-	Seconds     float64         // that it took
+	Files       map[Kind]string // the file in which each finding was saved
+	Seconds     float64         // the duration of the test
 }
 
 // OK reports whether all scenarios have passed, and the search has found nothing.
@@ -45,7 +45,7 @@ func (r Result) failedScenarios() (n int) {
 	return n
 }
 
-// shows reports whether a step that fails shows a kind of harm.
+// isShownBy reports whether the failure of a step indicates this kind of harm.
 func (k Kind) shows(step scenario.Step) bool {
 	switch step.(type) {
 	case scenario.ExpectSteady:
@@ -75,7 +75,7 @@ func (k Kind) shows(step scenario.Step) bool {
 	return false
 }
 
-// skipped returns why a kind without a finding has not passed; "" if it has.
+// skipReason returns why a kind without a finding does not count as passed, or "" if it has passed.
 func (r Result) skipped(kind Kind) i18n.Text {
 	for _, s := range r.Scenarios {
 		if slices.ContainsFunc(s.failed, kind.shows) {
@@ -93,17 +93,17 @@ func (r Result) skipped(kind Kind) i18n.Text {
 	return r.Unchecked[kind]
 }
 
-// Language finishes the texts of a report.
+// Language renders the texts of a report in one language.
 type Language func(i18n.Text) string
 
-// English is the language of the reports that programs read.
+// English renders a text in English. It is the Language of the reports that programs read.
 func English(text i18n.Text) string { return text.String() }
 
 func (report Language) line(format i18n.Text, args ...any) string {
 	return report(i18n.Textf(format, args...)) + "\n"
 }
 
-// Text describes the result.
+// Text formats the result for users.
 func (r Result) Text(report Language) (text string) {
 	const passed, failed i18n.Text = "[[test]]ok    %s", "[[test]]FAIL  %s"
 	for _, s := range r.Scenarios {
@@ -133,7 +133,7 @@ func (r Result) Text(report Language) (text string) {
 			len(r.Scenarios), r.failedScenarios(), r.Directed, r.Random, r.Seed, len(r.Findings), r.Seconds)
 }
 
-// details returns the story of a finding, its remedies and its file.
+// details formats the story of a finding, its remedies, and the file in which it was saved.
 func (r Result) details(report Language, f *Finding) string {
 	text := indent(f.Story.String(), 2)
 	if len(f.Sources) > 0 {
@@ -152,7 +152,7 @@ func (r Result) details(report Language, f *Finding) string {
 	return text
 }
 
-// remarks returns the rules that never ran, the commands that failed, and what was not tried.
+// remarks formats the rules that never ran, the commands that failed, and what was not tried.
 func (r Report) remarks(report Language) (text string) {
 	for _, name := range r.Never {
 		text += report.line("The rule %s never ran.", name)
@@ -173,7 +173,7 @@ func indent(text string, blanks int) string {
 	return b.String()
 }
 
-// The result as JSON.
+// These types are the JSON form of a Result.
 type (
 	ResultJSON struct {
 		OK        bool               `json:"ok"`
@@ -233,5 +233,5 @@ func (r Result) JSON() ResultJSON {
 	return out
 }
 
-// nonNil returns a list that JSON shows as [] if it is empty.
+// nonNil returns a copy of list that is never nil, so that JSON shows [] if it is empty.
 func nonNil[T any](list []T) []T { return append([]T{}, list...) }

@@ -13,16 +13,17 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// tolerance is how far above its target a scale rule lets a value be.
+// scaleTolerance is the factor by which a scale rule lets a value exceed its target.
 const tolerance = 1.1
 
-// longestRush is how long a load lasts at most until a rule must have added instances twice.
+// maxPeakDuration is the longest time that a peak load lasts. By then, a rule must have added instances twice.
 const longestRush = 6 * time.Hour
 
 func (r reaction) grows() bool   { return (r.adds || r.starts) && !r.stops }
 func (r reaction) shrinks() bool { return r.stops && !r.starts && !r.adds }
 
-// scalingStories claim that the number of instances follows the load: in its direction, up to the limit, and back.
+// scalingStories returns stories that claim that the number of instances follows the load: in the right direction, up
+// to the limit, and back again.
 func (s *subject) scalingStories() (list []story) {
 	for _, r := range s.rules {
 		list = append(list, s.directionStories(r)...)
@@ -40,7 +41,7 @@ func (s *subject) scalingStories() (list []story) {
 	return s.wanted(list)
 }
 
-// floor returns how many instances of a component the files ask for without a load.
+// minInstances returns how many instances of a component the files require when there is no load.
 func (s *subject) floor(component string) int {
 	n := len(s.paths[component])
 	for _, r := range s.rules {
@@ -65,18 +66,19 @@ func (s *subject) floor(component string) int {
 	return n
 }
 
-// together reports whether two components are copied with one machine.
+// scaleTogether reports whether two components are the same, or are copied together with one machine.
 func (s *subject) together(a, b string) bool {
 	return a == b || (slices.Contains(s.software, a) && s.beside(s.paths[a][0], b))
 }
 
-// carries reports whether the instances of a component do the work that a quantity measures.
+// carriesLoad reports whether the instances of a component do the work that a quantity measures.
 func (s *subject) carries(component string, q *quantity) bool {
 	uses := func(i model.Import) bool { return rollout.Is(s.app.Graph, component, i.Prefix) }
 	return s.together(q.component, component) || slices.ContainsFunc(s.app.Graph.Component(q.component).Imports, uses)
 }
 
-// inverted returns the cause of a rule that adds at the calm side of a quantity, or removes under strain.
+// invertedCause returns the cause of a rule, and whether the rule works the wrong way round: it adds instances when the
+// load is low, or removes them when it is high.
 func (s *subject) inverted(r reaction) (cause, bool) {
 	c, ok := s.causeOf(r)
 	if !ok || c.contradictory || len(c.triggers) != 1 {
@@ -87,7 +89,8 @@ func (s *subject) inverted(r reaction) (cause, bool) {
 	return c, (r.grows() && direction < 0) || (r.shrinks() && !r.follows && direction > 0)
 }
 
-// directionStories leave out other work that rules start in quiet times, or stop in busy ones.
+// directionStories returns a story that exposes a rule which works the wrong way round. It skips rules that start
+// unrelated work in quiet times, or stop it in busy times.
 func (s *subject) directionStories(r reaction) []story {
 	c, ok := s.inverted(r)
 	if !ok {
@@ -118,7 +121,8 @@ func (s *subject) directionStories(r reaction) []story {
 	return []story{s.trial(wrong, c.episode(), pause(s.adaptation()))}
 }
 
-// aimStories claim that the load of a pool of servers makes that pool grow, if a rule adds others because of it.
+// wrongPoolStories returns a story that claims that load on a pool of servers makes that pool grow, if a rule reacts to
+// that load by adding a different component.
 func (s *subject) aimStories(r reaction) []story {
 	var q *quantity
 	added := r.copies
@@ -143,7 +147,8 @@ func (s *subject) aimStories(r reaction) []story {
 	}, episodeOf(q.load(q.high())), pause(s.adaptation()))}
 }
 
-// pooled guesses whether a quantity is the own load of several servers, and not what a balancer or a queue passes on.
+// isPoolLoad guesses whether a quantity is the load of several servers themselves, rather than something that a load
+// balancer or a queue passes on.
 func (s *subject) pooled(q *quantity) bool {
 	uses := func(i model.Import) bool { return rollout.Is(s.app.Graph, q.component, i.Prefix) }
 	return len(s.paths[q.component]) > 1 && ownName.MatchString(q.name) && !relayName.MatchString(q.component) &&
@@ -152,7 +157,7 @@ func (s *subject) pooled(q *quantity) bool {
 	})
 }
 
-// scaledBy returns the quantity of a scale rule; nil if no story can set it.
+// scaleQuantity returns the quantity of a scale rule, or nil if no story can set it.
 func (s *subject) scaledBy(z *rule.Scale) (found *quantity) {
 	for _, q := range s.loads() {
 		if q.name == z.Quantity.Text && (found == nil || q.component == z.Component.Text) {
@@ -162,7 +167,7 @@ func (s *subject) scaledBy(z *rule.Scale) (found *quantity) {
 	return found
 }
 
-// perMachine returns how many instances of a component a copy of its first machine brings.
+// instancesPerMachine returns how many instances of a component are added by one copy of its first machine.
 func (s *subject) perMachine(component string) (n int) {
 	for _, path := range s.paths[component] {
 		if rootOf(path) == rootOf(s.paths[component][0]) {
@@ -172,7 +177,7 @@ func (s *subject) perMachine(component string) (n int) {
 	return max(n, 1)
 }
 
-// rangeStories claim that a scale rule can use its range.
+// rangeStories returns stories that claim that a scale rule can use its whole range.
 func (s *subject) rangeStories(r reaction) []story {
 	z := r.Scale
 	component := r.Scale.Component.Text
@@ -227,7 +232,7 @@ func (s *subject) rangeStories(r reaction) []story {
 
 const limitFix i18n.Text = `make its limit agree with "at most" in the rollout file and with autonomic.maximum.vm.number`
 
-// limitFiles returns the files with limits for all rules.
+// limitFiles returns the files that set limits for all rules.
 func (s *subject) limitFiles() (files []string) {
 	for _, l := range rollout.Of(s.app.Scripts) {
 		if l.Kind == rollout.AtMost {
@@ -242,7 +247,8 @@ func (s *subject) limitFiles() (files []string) {
 	return files
 }
 
-// peakStories claim that a component can be released when it has grown as far as the rollout file lets it.
+// peakStories returns a story that claims that a component can still be released after it has grown as far as the
+// rollout file allows.
 func (s *subject) peakStories(component string, peak episode) []story {
 	if !slices.ContainsFunc(rollout.Of(s.app.Scripts), func(l rollout.Line) bool {
 		return l.Kind == rollout.AtMost && rollout.Is(s.app.Graph, component, l.Subject.Type)
@@ -262,7 +268,8 @@ func (s *subject) peakStories(component string, peak episode) []story {
 	return []story{st}
 }
 
-// growthStories claim that a rule goes on adding while its cause lasts, and that its counterparts remove that again.
+// growthStories returns stories that claim that a rule keeps adding instances while its cause lasts, and that the
+// opposite rules remove them again.
 func (s *subject) growthStories(r reaction, c cause) (list []story) {
 	component := r.copies
 	t := c.triggers[0]
@@ -282,7 +289,7 @@ func (s *subject) growthStories(r reaction, c cause) (list []story) {
 		want = min(r.Most.Count, declared+2)
 	}
 
-	if s.awaited(t.check.Event + measure.Cleared) { // one addition for as long as it lasts
+	if s.awaited(t.check.Event + measure.Cleared) { // the rule adds only once for as long as the event lasts
 		want = min(want, declared+1)
 	}
 
@@ -317,7 +324,8 @@ func (s *subject) growthStories(r reaction, c cause) (list []story) {
 	return append(list, s.peakStories(component, peak)...)
 }
 
-// returnStories claim that a rule removes what a trigger has added, if it reads the same quantity.
+// scaleDownStories returns a story that claims that the rule r removes the instances which the trigger grown has added,
+// if r reads the same quantity.
 func (s *subject) returnStories(r reaction, grown trigger, component string, peak episode) []story {
 	c, ok := s.causeOf(r)
 	k := slices.IndexFunc(c.triggers, func(t trigger) bool { return t.quantity == grown.quantity })
@@ -348,7 +356,7 @@ func (s *subject) returnStories(r reaction, grown trigger, component string, pea
 	}, peak, relief, pause(time.Duration(max(maximum-declared, 10)+2)*(s.pace+15*time.Minute)))}
 }
 
-// awaited reports whether a rule or a gate waits for an event.
+// isAwaited reports whether a rule or a gate waits for an event.
 func (s *subject) awaited(event string) bool {
 	return slices.ContainsFunc(s.rules, func(r reaction) bool {
 		return slices.ContainsFunc(r.Events, func(e rule.Word) bool {

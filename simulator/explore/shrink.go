@@ -9,9 +9,9 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// shrink returns a story with the same kind of harm, from which nothing more can be left out.
+// shrink returns a story with the same kind of harm from which nothing more can be removed.
 func (s *subject) shrink(kind Kind, st story) story {
-	if st.claim != nil || kind == Release { // it has only what its expectation needs
+	if st.claim != nil || kind == Release { // such a story only has what its expectation needs
 		return st
 	}
 
@@ -24,8 +24,8 @@ func (s *subject) shrink(kind Kind, st story) story {
 	return st
 }
 
-// simpler yields the stories that lack one part. For Recovery, episodes stay whole, because no application is blamed
-// for a fault that has lost its end.
+// simplerVariants yields the variants of a story that lack one part. For Recovery, episodes are kept whole, because an
+// application cannot be blamed for a fault whose healing was removed.
 func (st story) simpler(kind Kind) iter.Seq[story] {
 	return func(yield func(story) bool) {
 		if short := st; st.long && kind != Growth {
@@ -71,8 +71,8 @@ func (st story) simpler(kind Kind) iter.Seq[story] {
 	}
 }
 
-// confirm writes a story as a scenario, and plays that as roboconf sim does, without the short cuts of play.
-// It returns nil if it does not fail.
+// confirm turns a story into a scenario, and plays that as roboconf sim does, without the shortcuts of play. It returns
+// the finding, or nil if the scenario does not fail.
 func (s *subject) confirm(kind Kind, st story) *Finding {
 	out := s.play(st, nil)
 	v, harms := out.verdicts[kind]

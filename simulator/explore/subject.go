@@ -21,67 +21,69 @@ const (
 	month = 31 * day
 )
 
-// subject is an application, with what its files say about the stories that are worth playing. It is immutable.
+// subject is the application under test, together with the facts from its files that determine which stories are worth
+// playing. It is immutable.
 type subject struct {
 	app        *model.Application
 	simulation simulator.Options
 	commands   map[string]*command.File
-	paths      map[string][]string // of the instances, by component
-	software   []string            // the components that have instances and are no machines
+	paths      map[string][]string // the instance paths of each component
+	software   []string            // the components that have instances and are not machines
 	stateful   []string
-	kinds      []Kind // that are looked for
-	blocked    string // an instance that waits for ever, so that nothing can be claimed
-	guessed    bool   // the user has not named them
+	kinds      []Kind // the kinds of harm that the search is looking for
+	blocked    string // an instance that waits forever, which makes all claims meaningless
+	guessed    bool   // stateful was derived from the files, not named by the user
 
 	rules      []reaction
-	jobs       []timedJob // those that change instances within a month
+	jobs       []timedJob // the jobs that change instances and recur within a month
 	rareJobs   []string
 	quantities []*quantity
 
 	pace  time.Duration // the longest time for which a rule may wait
-	cycle time.Duration // after which jobs and minimums recur; 0 if there are none
+	cycle time.Duration // the period after which jobs and minimums recur; 0 if there are none
 
-	opening []scenario.Step // they start everything
-	start   time.Duration   // when they have ended
+	opening []scenario.Step // the steps that start the application
+	start   time.Duration   // the time at which the opening steps are done
 }
 
-// effects is what some commands can do.
+// effects summarises what a set of commands can do.
 type effects struct {
 	adds, starts, stops bool
 	removes             bool
-	creates             []string // components
-	copies              string   // the last software that they add, unless it ends by itself
+	creates             []string // the components that they create
+	copies              string   // the last software component that they add, except for jobs
 	follows             bool     // they act on the instance of their event
 	named               []string // the paths that they name
 	waits               time.Duration
 }
 
-// reaction is a rule with the effects of its commands.
+// ruleInfo is a rule together with the effects of its commands.
 type reaction struct {
 	rule.Rule
 	effects
 }
 
-// timedJob is a job with the effects of its command.
+// timedJob is a job together with the effects of its command.
 type timedJob struct {
 	job.Job
 	effects
 }
 
-// survey reads an application, and plays the few stories on which the others depend.
+// newSubject analyses an application, and plays the few stories on which the other stories depend.
 func survey(app *model.Application, o Options) *subject {
 	s := read(app, o)
 	s.findSharers(o.Enough)
 	return s
 }
 
+// findSharers determines, for each load quantity, which component the rules scale in response to it.
 func (s *subject) findSharers(enough func() bool) {
 	for _, q := range s.loads() {
 		q.sharer = s.sharerOf(q, enough)
 	}
 }
 
-// read returns a subject that can play stories, but not yet choose them.
+// readSubject returns a subject that can play stories. It cannot choose stories until findSharers has been called.
 func read(app *model.Application, o Options) *subject {
 	s := &subject{
 		app:        app,
@@ -129,7 +131,7 @@ func (s *subject) machineOf(path string) string {
 	return path
 }
 
-// addEffects adds those of a command.
+// addEffects adds the effects of the named command to e.
 func (s *subject) addEffects(e *effects, name string) {
 	if name == rule.Repair {
 		e.starts = true
@@ -163,6 +165,7 @@ func (s *subject) addEffects(e *effects, name string) {
 	}
 }
 
+// addCreations records in e the components that an instruction creates or replicates.
 func (s *subject) addCreations(e *effects, in *command.Instruction) {
 	var added []*model.Instance
 	if original := s.instance(in.Path.Text); in.Kind == command.Replicate && original != nil {
@@ -222,7 +225,7 @@ func (s *subject) readJobs() {
 	}
 }
 
-// next returns the next time of a job; zero for none.
+// nextRun returns the time of a job's next run, or the zero time if there is none.
 func (j timedJob) next(after time.Time) time.Time {
 	if at, some := j.Schedule.Next(after); some {
 		return at
@@ -230,7 +233,8 @@ func (j timedJob) next(after time.Time) time.Time {
 	return time.Time{}
 }
 
-// cycleOf returns whether something recurs each day, week or month; 0 if it is rarer.
+// cycleOf returns the shortest of day, week and month within which the times from next always recur, or 0 if they are
+// rarer.
 func cycleOf(next func(time.Time) time.Time) time.Duration {
 	longest := time.Duration(0)
 	for past := time.Duration(0); past < month; past += day {
@@ -251,7 +255,8 @@ func cycleOf(next func(time.Time) time.Time) time.Duration {
 	return 0
 }
 
-// findOpening finds the steps with which each story begins. Frequent jobs may keep an application from settling.
+// findOpening simulates the deployment, and sets s.opening, s.startedAt and s.blockedInstance. If frequent jobs keep
+// the application from settling, the opening waits for an hour instead.
 func (s *subject) findOpening() {
 	accept := manager.SetRule{Do: manager.Accept}
 	deploy := manager.DeployAndStart{}

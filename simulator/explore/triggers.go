@@ -15,14 +15,14 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// norm is a value at which nothing is broken.
+// normalValue is a value of a quantity at which nothing is broken.
 type norm struct {
 	value  float64
 	reason i18n.Text
-	rush   bool // a rule adds instances there, so a gate may rightly object
+	rush   bool // a rule adds instances at this value, so a gate may rightly object
 }
 
-// norms returns the normal values at which a trigger holds.
+// normalValues returns the normal values that nevertheless meet the condition of a trigger.
 func (s *subject) norms(t trigger) (list []norm) {
 	if value, known := t.healthy(); known {
 		list = append(list, norm{value: value, reason: "which seems healthy"})
@@ -45,7 +45,7 @@ func (s *subject) norms(t trigger) (list []norm) {
 	})
 }
 
-// normsOf returns the values around the threshold of a rule that adapts to a load.
+// normalValuesAround returns the normal values around the threshold of a rule that adapts to a load.
 func normsOf(r reaction, t trigger) []norm {
 	threshold, _ := t.check.Threshold()
 	step := threshold / 100 * float64(t.side())
@@ -64,8 +64,8 @@ func normsOf(r reaction, t trigger) []norm {
 	return nil
 }
 
-// triggerStories claim that jobs have sensible times, and that nothing is repaired at a normal value. They give it to
-// one instance, because the manager repairs none if most are sick.
+// triggerStories returns stories that claim that jobs have sensible times, and that nothing is repaired at a normal
+// value. They give that value to only one instance, because the manager repairs none if most are unhealthy.
 func (s *subject) triggerStories() (list []story) {
 	if simulator.WrongSchedule(s.app.Scripts).Text != "" {
 		list = append(list, s.trial(claim{kind: Trigger, expect: scenario.ExpectSchedules{}}))
@@ -94,7 +94,8 @@ func (s *subject) triggerStories() (list []story) {
 	return s.wanted(list)
 }
 
-// gateStories claim that a gate lets a sound release pass, and stops one that raises its event.
+// gateStories returns stories that claim that a gate lets a sound release pass, and stops a release that raises its
+// event.
 func (s *subject) gateStories() (list []story) {
 	for _, l := range rollout.Of(s.app.Scripts) {
 		k := slices.IndexFunc(s.software, func(c string) bool { return rollout.Is(s.app.Graph, c, l.Subject.Type) })
@@ -127,14 +128,15 @@ func (s *subject) gateStories() (list []story) {
 	return s.wanted(list)
 }
 
-// silentStories claim that the rules that ran in no other story do run when their events are raised.
+// silentRuleStories returns stories that claim that the rules which ran in no other story do run when their events are
+// raised.
 func (s *subject) silentStories(ran []string) (list []story) {
 	for _, r := range s.rules {
 		silent := claim{kind: Trigger, expect: scenario.ExpectRule{Name: r.Name.Text}, rule: r.Name.Text}
 
 		meant, wrong, right := s.respelled(r)
 		c, ok := s.causeOf(meant)
-		byChance := c.contradictory && (r.grows() || r.shrinks()) // while a load jumped
+		byChance := c.contradictory && (r.grows() || r.shrinks()) // the rule may only have run while a load jumped
 		if (slices.Contains(ran, r.Name.Text) && !byChance) || (!ok && !rule.IsPlatform(wrong)) || s.dependent(r, c) {
 			continue
 		}
@@ -148,14 +150,14 @@ func (s *subject) silentStories(ran []string) (list []story) {
 			silent.fix = i18n.Textf("[[advice]]write %s", right)
 		}
 
-		for k, l := range c.loads { // the manager repairs none if most are sick
+		for k, l := range c.loads { // the manager repairs none if most are unhealthy
 			if paths := s.paths[l.Of[1:]]; r.restarts() && len(paths) > 0 {
 				c.loads[k].Of = paths[0]
 			}
 		}
 
 		raise := c.episode()
-		if !ok && len(s.software) > 0 { // it raises most events of the platform
+		if !ok && len(s.software) > 0 { // this raises most events of the platform
 			raise = join(s.failedStart(s.paths[s.software[0]][0], always),
 				pause(s.adaptation()), s.death(s.machines()[0]))
 		}
@@ -166,7 +168,8 @@ func (s *subject) silentStories(ran []string) (list []story) {
 	return s.wanted(list)
 }
 
-// prelude returns the episode after which a rule that removes instances has some to remove.
+// growthPrelude returns an episode that makes the application grow, so that a rule which removes instances has some to
+// remove. It is empty for other rules.
 func (s *subject) prelude(r reaction) episode {
 	if !r.shrinks() || len(s.scaling()) == 0 {
 		return episode{}
@@ -174,7 +177,8 @@ func (s *subject) prelude(r reaction) episode {
 	return join(s.all(s.scaling(), (*quantity).high), pause(s.adaptation()), s.all(s.scaling(), (*quantity).low))
 }
 
-// dependent reports whether a rule needs what no trial has: instances that users or jobs add, or a common illness.
+// isUntestable reports whether a rule needs something that no claim story provides: instances that users or jobs add,
+// or many instances that are unhealthy at once.
 func (s *subject) dependent(r reaction, c cause) bool {
 	var all effects
 	for _, name := range slices.Sorted(maps.Keys(s.commands)) {
@@ -193,8 +197,9 @@ func (s *subject) dependent(r reaction, c cause) bool {
 		})
 }
 
-// respelled returns a rule with the event of a probe in place of one that nothing raises: a similar one, or the only
-// one without a use. Otherwise users may mean to raise it by hand.
+// correctEventNames returns a copy of a rule in which an event that nothing raises is replaced by the probe event that
+// was probably meant: one with a similar name, or the only unused one. It also returns the wrong and the right name.
+// Other unknown events are kept, because users may intend to raise them by hand.
 func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18n.Text) {
 	var events, unused []string
 	for _, q := range s.quantities {
@@ -232,7 +237,8 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 	return r, wrong, right
 }
 
-// triggerFix says what keeps the events of a rule from making it run, if the files show it.
+// triggerFix returns advice on what keeps the events of a rule from making it run, if the files reveal that. Otherwise
+// it returns the given default.
 func (s *subject) triggerFix(r reaction, c cause, otherwise i18n.Text) i18n.Text {
 	window := time.Duration(r.TimeWindow) * time.Second
 	for _, t := range c.triggers {

@@ -20,10 +20,10 @@ import (
 	"github.com/roboconf/workbench/simulator/visitor"
 )
 
-// longest limits one simulation, in virtual time.
+// maxSimulatedTime limits one simulation, in virtual time.
 const longest = time.Hour
 
-// Analyze simulates each loss, and too much load for each rule that scales.
+// Analyze simulates each loss, and an overload for each scale rule, and returns the report.
 func (s *Subject) Analyze(ctx context.Context) (*Report, error) {
 	losses, entries, err := s.simulate(ctx, s.Losses())
 	if err != nil {
@@ -57,6 +57,7 @@ func (s *Subject) Analyze(ctx context.Context) (*Report, error) {
 	return r, ctx.Err()
 }
 
+// severityRank returns the sort key of a loss. The most harmful losses have the lowest rank.
 func (l Loss) rank() int {
 	switch {
 	case l.Noticed() || l.Loses(Lost):
@@ -67,12 +68,13 @@ func (l Loss) rank() int {
 	return 2
 }
 
-// Simulate returns some of the Losses with their results.
+// Simulate simulates the given losses, which come from Losses, and returns them with their results.
 func (s *Subject) Simulate(ctx context.Context, losses []Loss) ([]Loss, error) {
 	done, _, err := s.simulate(ctx, losses)
 	return done, err
 }
 
+// simulate is like Simulate, but also returns the names of the services at which requests enter.
 func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, entries []string, err error) {
 	b := bench{Subject: s, rules: simulator.Rules(s.App.Scripts), idle: map[string]*simulator.World{}}
 	if entries, err = b.check(ctx); err != nil {
@@ -97,15 +99,15 @@ func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, ent
 	return done, entries, nil
 }
 
-// bench simulates the losses of a subject. A world that has recovered is used again, because a deployment takes much
-// longer than a loss.
+// lossSimulator simulates the losses of a subject. It reuses a world that has recovered, because a deployment takes
+// much longer than a loss.
 type bench struct {
 	*Subject
 	rules []rule.Rule
-	idle  map[string]*simulator.World // by the names of their rules
+	idle  map[string]*simulator.World // the recovered worlds, keyed by the names of their accepted rules
 }
 
-// deploy returns a world in which everything is started, with only some rules, which may act.
+// deploy returns a world in which everything is started. It only contains the accepted rules, which may act.
 func (s *Subject) deploy(ctx context.Context, accepted []string) *simulator.World {
 	o := s.world
 	o.Abandon = func() bool { return ctx.Err() != nil }
@@ -126,13 +128,13 @@ func (s *Subject) deploy(ctx context.Context, accepted []string) *simulator.Worl
 	}
 
 	if slices.ContainsFunc(simulator.Rules(app.Scripts), func(r rule.Rule) bool { return r.Scale != nil }) {
-		w.Settle(w.Now() + longest) // it may add copies for its minimum
+		w.Settle(w.Now() + longest) // the rule may add replicas to reach its minimum
 	}
 
 	return w
 }
 
-// check makes sure that the application runs without a fault, and returns its entries.
+// checkBaseline verifies that the application runs without a fault, and returns the services at which requests enter.
 func (b bench) check(ctx context.Context) (entries []string, err error) {
 	w := b.deploy(ctx, nil)
 	for _, st := range w.Statuses() {
@@ -161,12 +163,15 @@ func (b bench) check(ctx context.Context) (entries []string, err error) {
 	return entries, nil
 }
 
+// simulateLoss sets l.Outcome. If the application does not recover, it also tries with all rules accepted, and sets
+// l.OnceAccepted if that is better.
 func (b bench) try(ctx context.Context, l *Loss) (err error) {
 	var all, accepted []string
 	for _, r := range b.rules {
 		repairs := slices.ContainsFunc(r.Commands, func(c rule.Word) bool { return c.Text == rule.Repair })
 
-		// The manager ends with the server, and a silent host must be given up before its repair.
+		// The manager is lost together with the server, and a silent host must be given up by a user before it is
+		// repaired.
 		if l.Kind == Server || (repairs && b.hosting[l.Path] == onHost) {
 			continue
 		}
@@ -191,6 +196,8 @@ func (b bench) try(ctx context.Context, l *Loss) (err error) {
 	return err
 }
 
+// runLoss injects a loss into a world with the given rules accepted, and returns the outcome. It keeps the world for
+// reuse if it can be restored.
 func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome, error) {
 	key := strings.Join(accepted, "\n")
 	w := b.idle[key]
@@ -229,8 +236,8 @@ func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome,
 	return o, nil
 }
 
-// restore ends a loss, and reports whether the world is as good as new. Of the rules, only plain repairs may have run,
-// whose pauses and limits concern one instance.
+// restore undoes a loss, and returns true if the world is as good as new. That requires that no rules have run except
+// plain repairs, whose pauses and limits concern only one instance.
 func (b bench) restore(w *simulator.World, l Loss) bool {
 	for _, ran := range w.Automation().Rules {
 		plain := func(r rule.Rule) bool { return r.Name.Text == ran.Name && r.SleepPeriod == 0 && r.TimeWindow < 0 }
@@ -253,7 +260,7 @@ func (b bench) restore(w *simulator.World, l Loss) bool {
 	return !slices.ContainsFunc(w.Statuses(), down) && !Seen(w.Visit()).Noticed()
 }
 
-// stopped returns the services of which no copy runs, not even one that a rule has added.
+// stoppedServices returns the services that have no running replica, not even one that a rule has added.
 func (b bench) stopped(w *simulator.World, l Loss) (names []string) {
 	works := map[string]bool{}
 	added := map[string]bool{}
@@ -277,7 +284,7 @@ func (b bench) stopped(w *simulator.World, l Loss) (names []string) {
 	return names
 }
 
-// Seen returns what a visitor has noticed so far.
+// Seen returns what a visitor, which is a simulated HTTP client, has noticed so far.
 func Seen(v *visitor.Visitor) Outcome {
 	r := v.Result()
 	switch {
@@ -299,7 +306,7 @@ func Seen(v *visitor.Visitor) Outcome {
 	return o
 }
 
-// capacity lets a rule scale under more load than its maximum can take.
+// measureCapacity simulates a scale rule under more load than its maximum can handle, and returns how far it gets.
 func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 	const maxSimulated, patience = 50, 20 * time.Minute
 	c := Capacity{Rule: r.Name.Text, Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text}
@@ -335,7 +342,8 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 	return c
 }
 
-// measurer returns the component whose probe has the value of a scale: the scaled one, or else another one.
+// measuringComponent returns the component whose probe measures the quantity of a scale rule. It prefers the scaled
+// component itself.
 func (s *Subject) measurer(c Capacity) string {
 	measures := func(component string) bool {
 		return slices.ContainsFunc(simulator.Checks(s.App.Scripts, component),

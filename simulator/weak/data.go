@@ -15,34 +15,35 @@ import (
 	"github.com/roboconf/workbench/simulator"
 )
 
-// store is how a copy of a service keeps its data.
+// dataStore describes how one replica of a service keeps its data.
 type store struct {
-	volume     bool // they outlive its machine
+	volume     bool // the data outlive the machine
 	guessed    bool
 	replicated bool
-	disposable bool // in this environment
+	disposable bool // the data do not matter in this environment
 	unsaved    Unsaved
-	unread     bool // unsaved is a guess
+	unread     bool // unsaved is only a guess
 }
 
-// storeImage matches the official images of stores. Their Dockerfiles declare a VOLUME.
+// storeImage matches the official images of data stores. Their Dockerfiles declare a VOLUME.
 var storeImage = regexp.MustCompile(`(^(docker\.io/)?(postgis/|valkey/)?|(^|/)library/)` +
 	`(postgres|postgis|mysql|mariadb|mongo|redis|valkey|rabbitmq|cassandra|couchdb|influxdb|neo4j)(:|@|$)`)
 
-// dataFolder matches the mounted folders of a project that have data, not code.
+// dataFolder matches the mounted folders of a project that contain data rather than code.
 var dataFolder = regexp.MustCompile(`(data|uploads|media|storage|[/._-]db|\.sqlite3?)/?$|^/var/lib/`)
 
-// dataFile matches a file of SQLite, also in a URL, and a folder for uploads. The group is its path.
+// dataFile matches an SQLite file, also within a URL, or a folder for uploads. One of its groups captures the path.
 var dataFile = regexp.MustCompile(`(?i)sqlite[\w+]*:(?:///?)?([\w./-]{2,})|` +
 	`(?:[= ]|file:)([\w./-]+\.sqlite3?|[\w.-]*/[\w./-]+\.db)(?:$|[ ?;])|` +
 	`(?:uploads?|media)_(?:dir|folder|path|root)=([\w./-]+)$`)
 
-// variable matches what the shell or .env will replace.
+// shellVariable matches a variable that the shell or .env will replace.
 var variable = regexp.MustCompile(`\$\{[^}]*\}|\$\w+`)
 
 // dataOption matches the settings with which servers get the folder of their data.
 var dataOption = regexp.MustCompile(`(--data-?dir|--dbpath|ETCD_DATA_DIR|PGDATA)\b`)
 
+// findStores fills s.stores with the replicas that have, or probably have, data of their own.
 func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 	s.stores = map[string]store{}
 	g := s.App.Graph
@@ -120,7 +121,8 @@ func Persistent(r *load.Result) []string {
 	})
 }
 
-// Volumes returns the items of machine.volumes for a machine: its own, or else those of its target.
+// Volumes returns the items of machine.volumes for a machine. It uses the machine's own data, and falls back to its
+// target.
 func (s *Subject) Volumes(machine *model.Instance) []string {
 	list, own := model.WithDockerNames(machine.Data)[model.DockerVolumes]
 	if !own {
@@ -129,8 +131,9 @@ func (s *Subject) Volumes(machine *model.Instance) []string {
 	return image.Items(list)
 }
 
-// namedData reports whether the environment or the command of an image names data on its disk, and whether some are
-// outside of its mounts. The working folder is not known, so a relative path counts as inside of any mount with data.
+// findNamedData reports whether the environment or the command of an image names data on its disk, and whether some of
+// those data are outside of its mounts. The working folder is not known, so a relative path counts as being inside any
+// mount with data.
 func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 	mounts := append(spec.List(image.KeyVolumes), volumes...)
 	for _, key := range slices.Sorted(maps.Keys(spec.Values)) {
@@ -151,18 +154,20 @@ func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 	return some, bare
 }
 
-// parseMount takes each variable for a folder.
+// parseMount parses a mount, treating each variable in it as a folder.
 func parseMount(mount string) (image.Volume, error) {
 	return image.ParseVolume(variable.ReplaceAllString(mount, "/variable"))
 }
 
+// isDataMount reports whether a mount is writable and probably contains data rather than code.
 func holdsData(mount string) bool {
 	v, err := parseMount(mount)
 	return err == nil && !v.ReadOnly && !strings.Contains(v.Target, "node_modules") &&
 		(v.Kind != image.Bind || dataFolder.MatchString(v.Source) || dataFolder.MatchString(v.Target))
 }
 
-// DataFolder returns the folder that a copy exports as the packages of servers do; "" if there is none.
+// DataFolder returns the data folder that a replica exports in the variable "folder", as server packages do, or "" if
+// there is none.
 func (s *Subject) DataFolder(c services.Copy) string {
 	for _, v := range model.EffectiveExports(s.App.Graph, c.Path, model.Find(s.App.Instances, c.Path), "") {
 		if _, name := model.SplitName(v.Name); name == "folder" && strings.HasPrefix(v.Value.Text, "/") {
@@ -172,7 +177,7 @@ func (s *Subject) DataFolder(c services.Copy) string {
 	return ""
 }
 
-// HasData reports whether a service may have data of its own, also if this environment calls them disposable.
+// HasData reports whether a service may have data of its own, even if this environment declares them disposable.
 func (s *Subject) HasData(service *services.Service) bool {
 	return slices.ContainsFunc(service.Copies, func(c services.Copy) bool {
 		_, ok := s.stores[c.Path]
@@ -180,7 +185,7 @@ func (s *Subject) HasData(service *services.Service) bool {
 	})
 }
 
-// HasBareData reports whether a copy of a service has data outside of volumes.
+// HasBareData reports whether a replica of a service has data outside of volumes.
 func (s *Subject) HasBareData(service services.Service) bool {
 	return slices.ContainsFunc(service.Copies, func(c services.Copy) bool {
 		st, ok := s.stores[c.Path]
@@ -188,7 +193,7 @@ func (s *Subject) HasBareData(service services.Service) bool {
 	})
 }
 
-// dataOf returns what a loss does to the data of the services that it hits.
+// dataOf returns what a loss does to the data of the services that it affects.
 func (s *Subject) dataOf(l Loss) (list []Data) {
 	for _, name := range l.Services {
 		copies := s.Services.Named(name).Copies
@@ -224,6 +229,7 @@ func (s *Subject) usesDataDir(service string) bool {
 	return strings.Contains(s.App.Graph.Policy(s.Services.Named(service).Component).Run, "ROBOCONF_DATA_DIR")
 }
 
+// affects reports whether a loss includes a replica, or a part of it.
 func (l Loss) hits(c services.Copy) bool {
 	return l.Kind == Server || model.Within(c.Path, l.Path) || slices.Contains(c.Parts, l.Path)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// Losses returns what can be lost, without outcomes. One loss stands for those of equal machines.
+// Losses returns all processes and machines that can be lost, without outcomes. Equal machines are represented by a
+// single loss.
 func (s *Subject) Losses() (list []Loss) {
 	type likeness struct {
 		kind           Kind
@@ -57,7 +58,7 @@ func (s *Subject) Losses() (list []Loss) {
 	return list
 }
 
-// processes returns the losses of the programs of a machine.
+// processLosses returns the losses of the programs on a machine.
 func (s *Subject) processes(machine string) (list []Loss) {
 	g := s.App.Graph
 	for _, service := range s.Services.Services {
@@ -88,18 +89,19 @@ func (s *Subject) processes(machine string) (list []Loss) {
 	return list
 }
 
+// isBackend reports whether a load balancer that retries depends on a service.
 func (s *Subject) isBackend(service string) bool {
 	return slices.ContainsFunc(s.Services.Dependencies, func(d services.Dependency) bool {
 		return d.To == service && slices.Contains(s.balancers, s.Services.Named(d.From).Component)
 	})
 }
 
-// CanBeBalanced reports whether a service is behind a balancer, or is an entry that could get one.
+// CanBeBalanced reports whether a service is behind a load balancer, or is an entry point that could be put behind one.
 func (s *Subject) CanBeBalanced(service *services.Service) bool {
 	return s.isBackend(service.Name) || (service.Entry && !slices.Contains(s.balancers, service.Component))
 }
 
-// victims returns the paths of the instances whose faults cause a loss.
+// faultTargets returns the paths of the instances into which a fault is injected to cause a loss.
 func (s *Subject) victims(l Loss) (paths []string) {
 	if l.Kind == Server {
 		for _, root := range s.App.Instances {
@@ -112,7 +114,7 @@ func (s *Subject) victims(l Loss) (paths []string) {
 	return paths
 }
 
-// Restarts reports whether an agent starts a lost process again.
+// Restarts reports whether an agent restarts the lost process.
 func (s *Subject) Restarts(l Loss) bool {
 	return !l.Unwatched && s.App.Graph.Policy(model.Find(s.App.Instances, l.Path).Component).Retries > 0
 }
@@ -146,7 +148,7 @@ func (s *Subject) guessesOf(l Loss, entries []string) (list []Guess) {
 	return list
 }
 
-// publishes reports whether the files say where visitors enter.
+// publishesPorts reports whether the files publish a port, and so say where requests enter.
 func (s *Subject) publishes() bool {
 	for _, i := range model.Walk(s.App.Instances) {
 		if model.WithDockerNames(i.Data)[model.DockerPorts]+s.App.Traits[i.Component].Ports != "" {

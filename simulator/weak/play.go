@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// Play returns the steps that cause a loss in a run, and those that end it. With real machines it spares data, also
-// those in memory: a machine that has some is only paused.
+// Play returns the steps that cause a loss in a run, and the steps that undo it. With real machines it protects data,
+// including data in memory, so a machine that has data is only paused.
 func (s *Subject) Play(l Loss, real bool) (begin, end []scenario.Step, err error) {
 	switch {
 	case l.Unwatched:

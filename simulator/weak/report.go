@@ -1,4 +1,7 @@
 // Package weak finds the weak points of an application by simulating the loss of each of its parts.
+//
+// A visitor is a simulated HTTP client that keeps sending requests during a loss. A weak point is a part whose loss
+// makes requests fail, leaves a service stopped, or destroys data.
 package weak
 
 import (
@@ -6,7 +9,7 @@ import (
 	"time"
 )
 
-// Report has the results of all simulations.
+// Report holds the results of all simulations.
 type Report struct {
 	Application string     `json:"application"`
 	Environment string     `json:"environment,omitempty"` // "" for the lab
@@ -15,31 +18,31 @@ type Report struct {
 	Capacities  []Capacity `json:"capacities,omitempty"`
 	Observing   []string   `json:"observing,omitempty"` // the rules that are not accepted
 	Backup      *Backup    `json:"backup,omitempty"`
-	Guesses     []Guess    `json:"guesses,omitempty"` // those behind all losses
+	Guesses     []Guess    `json:"guesses,omitempty"` // the assumptions behind all losses
 
-	// Analyze leaves these to its caller.
+	// Analyze leaves the following fields for its caller to fill in.
 	Fixes  []Fix   `json:"fixes,omitempty"`
 	Prices []Price `json:"prices,omitempty"`
 }
 
-// Kind is what is lost.
+// Kind is the kind of part that is lost.
 type Kind string
 
 // The kinds of losses.
 const (
 	Process Kind = "process"
-	Machine Kind = "machine" // it ends, and only a rule or a cluster brings it back
-	Server  Kind = "server"  // the one host of all machines and of the manager, with its disk
+	Machine Kind = "machine" // the machine stops, and only a rule or a cluster brings it back
+	Server  Kind = "server"  // the single host of all machines and of the manager, with its disk
 )
 
-// Loss is a fault with its consequences.
+// Loss is the failure of one part of an application, together with its consequences.
 type Loss struct {
 	Kind     Kind     `json:"kind"`
 	Path     string   `json:"path,omitempty"`
-	Alike    []string `json:"alike,omitempty"` // the paths of equal copies, whose loss has the same result
-	Name     string   `json:"name,omitempty"`  // for users
-	Services []string `json:"services"`        // those that it hits directly
-	// Unwatched means that a script has started the process. No agent notices its end, and no fault can end it.
+	Alike    []string `json:"alike,omitempty"` // the paths of equal replicas, whose loss has the same result
+	Name     string   `json:"name,omitempty"`  // the name that users see
+	Services []string `json:"services"`        // the services that it affects directly
+	// Unwatched means that a script has started the process. No agent notices when it exits, and no fault can kill it.
 	Unwatched bool `json:"unwatched,omitempty"`
 	Outcome
 	// OnceAccepted is the outcome with all rules accepted, if that is better.
@@ -48,34 +51,35 @@ type Loss struct {
 	Guesses      []Guess  `json:"guesses,omitempty"`
 }
 
-// Impact is what visitors notice.
+// Impact is what visitors notice of a loss.
 type Impact string
 
 // The impacts.
 const (
 	NoVisitors Impact = "no-visitors" // the application has no port
 	Unnoticed  Impact = "unnoticed"
-	Unknown    Impact = "unknown" // it may listen, but no known call leads to it
+	Unknown    Impact = "unknown" // the service may accept requests, but no known call leads to it
 	Partial    Impact = "partial" // some requests fail
 	Down       Impact = "down"
 )
 
-// Outcome is what a simulation has shown.
+// Outcome is the result of simulating a loss.
 type Outcome struct {
 	Visitors Impact   `json:"visitors"`
-	Seconds  float64  `json:"seconds,omitempty"`  // for how long requests fail, from the fault on
-	Lasting  bool     `json:"lasting,omitempty"`  // they fail until someone acts
-	Rerouted bool     `json:"rerouted,omitempty"` // a balancer has sent requests to another copy
-	Stopped  []string `json:"stopped,omitempty"`  // the services of which no copy runs until someone acts
+	Seconds  float64  `json:"seconds,omitempty"`  // how long requests fail, counted from the fault
+	Lasting  bool     `json:"lasting,omitempty"`  // requests keep failing until a user intervenes
+	Rerouted bool     `json:"rerouted,omitempty"` // a load balancer has sent requests to another replica
+	Stopped  []string `json:"stopped,omitempty"`  // the services without a running replica until a user intervenes
 	Split    bool     `json:"split,omitempty"`    // consumers switch to a server that has different data
 }
 
 // Noticed reports whether requests fail.
 func (o Outcome) Noticed() bool { return o.Visitors == Partial || o.Visitors == Down }
 
-// NeedsHelp reports whether the application does not recover by itself.
+// NeedsHelp reports whether the application fails to recover without a user.
 func (o Outcome) NeedsHelp() bool { return o.Lasting || o.Stopped != nil }
 
+// harmLevel rates an outcome from 0 for harmless to 3 for a lasting failure or split data.
 func (o Outcome) harm() int {
 	switch {
 	case o.Lasting || o.Split:
@@ -89,7 +93,7 @@ func (o Outcome) harm() int {
 	return 0
 }
 
-// Fate is what becomes of data.
+// Fate says what happens to data in a loss.
 type Fate string
 
 // The fates.
@@ -105,17 +109,17 @@ const (
 type Data struct {
 	Service string  `json:"service"`
 	Fate    Fate    `json:"fate"`
-	Guessed bool    `json:"guessed,omitempty"` // no volume shows that it has data, or Unsaved is a guess
-	Unsaved Unsaved `json:"unsaved,omitempty"` // with SinceSave
+	Guessed bool    `json:"guessed,omitempty"` // no volume confirms that it has data, or Unsaved is a guess
+	Unsaved Unsaved `json:"unsaved,omitempty"` // only set with SinceSave
 }
 
 // Backup describes the backups of one server.
 type Backup struct {
-	Hours float64   `json:"hours"`         // the longest time between two
-	Last  time.Time `json:"last,omitzero"` // of the last good one, if a deployment was asked
+	Hours float64   `json:"hours"`         // the longest time between two backups
+	Last  time.Time `json:"last,omitzero"` // the time of the last good backup, if a deployment was asked
 }
 
-// Loses reports whether some data have a fate.
+// Loses reports whether the data of any service have the fate f.
 func (l Loss) Loses(f Fate) bool {
 	return slices.ContainsFunc(l.Data, func(d Data) bool { return d.Fate == f })
 }
@@ -123,10 +127,10 @@ func (l Loss) Loses(f Fate) bool {
 // Weak reports whether a loss is a weak point.
 func (l Loss) Weak() bool { return l.harm() > 0 || l.Loses(Lost) || l.Loses(SinceSave) }
 
-// Severe reports whether visitors or data are lost for good.
+// Severe reports whether a loss makes requests fail until a user intervenes, splits data, or destroys data.
 func (l Loss) Severe() bool { return l.Lasting || l.Split || l.Loses(Lost) }
 
-// Same reports whether two losses are those of the same part.
+// Same reports whether two losses concern the same part.
 func (l Loss) Same(other Loss) bool { return l.Kind == other.Kind && l.Path == other.Path }
 
 // Better reports whether a loss does less harm than another one, now or once the rules are accepted.
@@ -135,7 +139,7 @@ func (l Loss) Better(than Loss) bool {
 		l.saves(than)
 }
 
-// saves reports whether a loss leaves some data that another one destroys.
+// savesDataOf reports whether l preserves some data that other destroys.
 func (l Loss) saves(other Loss) bool {
 	return slices.ContainsFunc(other.Data, func(d Data) bool {
 		stillLost := func(now Data) bool { return now.Service == d.Service && now.Fate == Lost }
@@ -170,16 +174,16 @@ const (
 	GuessReplicas  Guess = "replicas"  // copies that know each other have the same data
 )
 
-// Capacity is the greatest load that a rule can keep at its target.
+// Capacity describes the highest load at which a scale rule can keep its quantity at the target.
 type Capacity struct {
 	Rule      string  `json:"rule"`
 	Component string  `json:"component"`
 	Quantity  string  `json:"quantity"`
-	Target    float64 `json:"target"` // for each copy
+	Target    float64 `json:"target"` // the target for each replica
 	Declared  int     `json:"declared"`
 	Max       int     `json:"max"`
-	Reached   int     `json:"reached"` // the copies that ran under too much load
-	Seconds   float64 `json:"seconds"` // until they did
+	Reached   int     `json:"reached"` // the number of replicas that ran under overload
+	Seconds   float64 `json:"seconds"` // the time until that number was reached
 	Load      float64 `json:"load"`
 	Guessed   bool    `json:"guessed,omitempty"` // it was not simulated
 }
@@ -188,7 +192,7 @@ type Capacity struct {
 type Price struct {
 	Environment string  `json:"environment"`
 	Month       float64 `json:"month"`
-	Most        float64 `json:"most"`               // with each scale at its greatest load
+	Most        float64 `json:"most"`               // the monthly price with each scale rule at its highest load
 	Currency    string  `json:"currency,omitempty"` // "" if no price is stored
 	Date        string  `json:"date,omitempty"`
 	Unknown     int     `json:"unknown,omitempty"` // the number of parts without a price
@@ -212,22 +216,23 @@ type Fix struct {
 	Remedy   Remedy `json:"remedy"`
 	Service  string `json:"service,omitempty"`
 	Machines int    `json:"machines,omitempty"` // how many it adds
-	Gains    []Gain `json:"gains"`
-	Adds     []Loss `json:"adds,omitempty"` // the weak points that it brings, such as a new balancer
-	// Suspect is the file or the image because of which a service may have data that no volume shows.
+	// the losses that it improves
+	Gains []Gain `json:"gains"`
+	Adds  []Loss `json:"adds,omitempty"` // the weak points that it introduces, such as a new load balancer
+	// Suspect is the file or the image which suggests that a service has data outside of any volume.
 	Suspect string `json:"suspect,omitempty"`
 }
 
 // Risky reports whether a fix may lose or hide data once it is deployed.
 func (f Fix) Risky() bool { return f.Remedy == AddVolume || f.Suspect != "" }
 
-// Gain is a loss without and with a fix.
+// Gain compares the result of a loss without and with a fix.
 type Gain struct {
 	Before Loss `json:"before"`
 	After  Loss `json:"after"`
 }
 
-// FixOf returns the first fix that helps against a loss; nil if there is none.
+// FixOf returns the first fix that helps against a loss, or nil if there is none.
 func (r *Report) FixOf(l Loss) *Fix {
 	for k, f := range r.Fixes {
 		for _, g := range f.Gains {

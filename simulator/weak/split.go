@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// findSplits lists, for each import that leads to several unreplicated servers with data, the paths of its exporters.
+// findSplits fills s.splits. For each import that leads to several servers with unreplicated data, it lists the paths
+// of those exporters.
 func (s *Subject) findSplits(disposable []string) {
 	for _, split := range services.ExportersOf(s.App).Splits() {
 		var paths []string

@@ -30,19 +30,20 @@ import (
 	"github.com/roboconf/workbench/simulator/profile"
 )
 
-// Options are what the files of an application do not say.
+// Options are the settings of an analysis that do not come from the application's files.
 type Options struct {
 	Environment string   // "" for the lab
 	Accepted    []string // the rules that may act
 	Limits      manager.SetLimits
 	Seed        uint64
-	// MaxInstances refuses larger applications, because the time grows with the square of their size; 0 for no limit.
+	// MaxInstances is the size limit for applications, because the time grows with the square of their size. Zero means
+	// no limit.
 	MaxInstances int
 	// NoBackupYet means that a deployment has no good backup, whatever its files say.
 	NoBackupYet bool
 }
 
-// Accepted returns the rules that act in a run.
+// Accepted returns the names of the rules that may act in a run.
 func Accepted(a manager.Automation) (names []string) {
 	for _, r := range a.Rules {
 		if r.Accepted && !a.Frozen {
@@ -52,7 +53,7 @@ func Accepted(a manager.Automation) (names []string) {
 	return names
 }
 
-// hosting is what provides a machine.
+// hosting is the kind of platform that provides a machine.
 type hosting uint8
 
 const (
@@ -62,21 +63,21 @@ const (
 	inCluster         // the engine replaces it
 )
 
-// Subject is an application at a place. It is immutable.
+// Subject is an application in the lab or in one environment, ready to be analysed. It is immutable.
 type Subject struct {
 	Options
 	App      *model.Application
 	Services *services.Map
-	// OneServer means that the environment has that line, so that it can have backups.
+	// OneServer means that the environment runs on a single server, and can therefore have backups.
 	OneServer bool
 
 	world     simulator.Options
 	durations string             // the text of the profile
 	hosting   map[string]hosting // by the path of the machine
-	stores    map[string]store   // by the path of the copy
+	stores    map[string]store   // by the path of the replica
 	splits    [][]string         // see findSplits
 	balancers []string
-	backup    time.Duration // the longest time between two; 0 without backups
+	backup    time.Duration // the longest time between two backups; 0 without backups
 
 	unconnected []string // see findUnconnected
 }
@@ -96,7 +97,7 @@ func (o Options) CheckSize(app *model.Application) (int, error) {
 	return count, nil
 }
 
-// Read returns the subject of some files, which have no severe findings.
+// Read builds the subject for the given files, which must have no severe problems.
 func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 	if _, err := o.CheckSize(r.App); err != nil {
 		return nil, err
@@ -129,7 +130,7 @@ func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 	return s, nil
 }
 
-// Digest is equal for subjects that have the same report. Comments and layout do not change it.
+// Digest returns a hash that is equal for subjects that have the same report. Comments and layout do not affect it.
 func (s *Subject) Digest() [sha256.Size]byte {
 	g := s.App.Graph
 	declared, _ := json.Marshal([]any{g.Components(), g.Facets(), g.Policies(), s.App.Instances}) // plain values
@@ -138,17 +139,18 @@ func (s *Subject) Digest() [sha256.Size]byte {
 		s.splits))
 }
 
-// textOf returns the text of a file; "" if it cannot be read, which check reports.
+// readText returns the text of a file, or "" if it cannot be read. roboconf check reports such a file.
 func textOf(files fs.FS, name string) string {
 	text, _, _ := textfile.Read(files, name)
 	return text
 }
 
-// retrying matches the settings with which a request goes to another backend: "option redispatch" in the manual of
-// HAProxy, and an upstream of nginx, whose proxy_next_upstream is "error timeout" by default.
+// retryEnabled matches the settings with which a load balancer repeats a request at another backend: "option
+// redispatch" in the manual of HAProxy, and an upstream of nginx, whose proxy_next_upstream is "error timeout" by
+// default.
 var retrying = regexp.MustCompile(`(?m)^\s*(option\s+redispatch|proxy_next_upstream\s+error|upstream\s+\S+\s*\{)`)
 
-// notRetrying matches the settings that turn that off.
+// retryDisabled matches the settings that turn such retries off.
 var notRetrying = regexp.MustCompile(`(?m)^\s*(proxy_next_upstream\s+off|retries\s+0\b|no\s+option\s+redispatch)`)
 
 // Balancers returns the components whose templates let them repeat a request at another backend.
@@ -161,7 +163,7 @@ func Balancers(files fs.FS, r *load.Result) (components []string) {
 	return components
 }
 
-// mentions reports whether a file in a folder of the recipe of a component matches a pattern.
+// recipeMatches reports whether a file in the given folder of a component's recipe matches a pattern.
 func mentions(files fs.FS, r *load.Result, c *model.Component, folder string, pattern *regexp.Regexp) bool {
 	for _, owner := range r.App.Graph.Supers(c) {
 		if recipe := r.Resources[owner.Name]; recipe != nil {
@@ -174,6 +176,7 @@ func mentions(files fs.FS, r *load.Result, c *model.Component, folder string, pa
 	return false
 }
 
+// defaultTargets returns the keys of the target.properties file that each component has or inherits.
 func defaultTargets(files fs.FS, r *load.Result) map[string]map[string]string {
 	const file = "target.properties"
 	g := r.App.Graph
@@ -192,7 +195,8 @@ func defaultTargets(files fs.FS, r *load.Result) map[string]map[string]string {
 	return all
 }
 
-// readEnvironment applies the file of the environment. It returns the components whose data never matter.
+// readEnvironment applies the file of the environment to s. It returns the components whose data the environment
+// declares disposable.
 func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) {
 	e, err := config.ReadEnvironment(files, s.Environment)
 	if err != nil {
@@ -225,6 +229,7 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 	return targetkeys.Items(e.Map[config.KeyDisposable]), err
 }
 
+// readTargets fills s.hosting from the targets of an environment.
 func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 	all := map[string]string{}
 	for _, element := range slices.Sorted(maps.Keys(e.Targets)) {
@@ -258,7 +263,7 @@ func (s *Subject) isMachine(i *model.Instance) bool {
 	return s.App.Graph.IsMachine(s.App.Graph.Component(i.Component))
 }
 
-// longestGap returns the longest time between two of the next runs of a schedule.
+// longestGap returns the longest time between two consecutive runs of a cron expression, over its next 1,000 runs.
 func longestGap(expression string) (gap time.Duration, err error) {
 	schedule, err := cron.Parse(expression, "UTC")
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Table returns the lines of each loss, in columns. What does not fit into the width goes to further lines. say
-// finishes a text, and wrap breaks it into lines.
+// Table returns the lines of each loss, laid out in columns. Text that does not fit into width continues on further
+// lines. translate renders a text in the user's language, and wrap breaks it into lines.
 func (r *Report) Table(width int, translate func(i18n.Text) string, wrap func(string, int) []string) (rows [][]string) {
 	titles := 0
 	effects := 0

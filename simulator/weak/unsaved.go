@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// Unsaved is why a server acknowledges writes that are only in its memory.
+// Unsaved is the reason why a server acknowledges writes that are only in its memory.
 type Unsaved string
 
 // The reasons, from redis.conf and mosquitto.conf(5).
@@ -25,7 +25,7 @@ const (
 	MosquittoAutosave Unsaved = "mosquitto-autosave"
 )
 
-// directive matches a setting in a file, in a command, or in the array of its words.
+// directivePattern returns a pattern that matches a setting in a file, in a command, or in a command's array of words.
 func directive(name, value string) *regexp.Regexp {
 	return regexp.MustCompile(`(?i)` + name + `[\s"',=\\]+` + value + `\b`)
 }
@@ -43,8 +43,8 @@ var (
 	unreadSetting = regexp.MustCompile(`\.(conf|sh)\b|appendonly\W+\$|(?m)^(build|env-files)=`)
 )
 
-// unsavedOf returns why a crash of a copy loses writes; "" if nothing says so. It is a guess if the server may have
-// settings that are not in the model.
+// unsavedOf returns why a crash of a replica loses writes, or "" if nothing indicates that. guess is true if the server
+// may have settings that are not in the model.
 func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (reason Unsaved, guess bool) {
 	name := model.Find(s.App.Instances, c.Path).Component
 	text := ""
@@ -71,7 +71,8 @@ func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (reaso
 	return RedisDumps, spec == nil || unreadSetting.MatchString(text)
 }
 
-// settingsOf returns the keys of an image, or else the command, the templates and the scripts of a component.
+// settingsOf returns the text in which the settings of a component may appear, without comments: its command, the keys
+// of its image, and its templates, scripts and configuration files.
 func settingsOf(files fs.FS, r *load.Result, component string) string {
 	g := r.App.Graph
 	texts := []string{g.Policy(component).Run}
@@ -92,7 +93,7 @@ func settingsOf(files fs.FS, r *load.Result, component string) string {
 	return comment.ReplaceAllString(strings.Join(texts, "\n"), "") + "\n"
 }
 
-// fix says how a server keeps each write.
+// durabilityAdvice says how to make the server persist each write.
 func (d Data) fix() i18n.Text {
 	if d.Unsaved == MosquittoAutosave {
 		return i18n.Textf("%s saves at intervals, or never; set persistence true, autosave_on_changes true and "+

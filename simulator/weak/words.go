@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// Span formats a number of seconds, rounded.
+// Span formats a number of seconds as a rounded duration.
 func Span(seconds float64) string {
 	switch {
 	case seconds >= 2*3600:
@@ -21,7 +21,7 @@ func Span(seconds float64) string {
 	return fmt.Sprintf("%.0f s", max(seconds, 1))
 }
 
-// Title names what is lost.
+// Title returns the name of the part that is lost.
 func (l Loss) Title() i18n.Text {
 	title := i18n.Textf("process %s", l.Name)
 	switch l.Kind {
@@ -38,7 +38,7 @@ func (l Loss) Title() i18n.Text {
 	return title
 }
 
-// Words says in a few words what happens.
+// Words returns a short description of the outcome.
 func (o Outcome) Words() i18n.Text {
 	switch {
 	case o.Split:
@@ -73,13 +73,13 @@ func guessed(text i18n.Text, is bool) i18n.Text {
 	return text
 }
 
-// Effect is the Words of a loss, with the mark of a guess.
+// Effect returns the Words of a loss, with a question mark if they depend on a guess about calls.
 func (l Loss) Effect() i18n.Text {
 	ofCalls := func(g Guess) bool { return g == GuessNeeded || g == GuessUnneeded || g == GuessHost }
 	return guessed(l.Words(), slices.ContainsFunc(l.Guesses, ofCalls))
 }
 
-// DataWords says the worst that happens to data; "" if the loss does not concern any.
+// DataWords describes the worst that happens to data, or returns "" if the loss affects none.
 func (l Loss) DataWords() i18n.Text {
 	var lost, recent []i18n.Text
 	for _, d := range l.Data {
@@ -106,7 +106,7 @@ func (l Loss) DataWords() i18n.Text {
 	return ""
 }
 
-// Words says what a fix changes for a loss.
+// Words describes what a fix changes for a loss.
 func (g Gain) Words() i18n.Text {
 	before := g.Before
 	after := g.After
@@ -120,7 +120,7 @@ func (g Gain) Words() i18n.Text {
 	return i18n.Textf("%s: %s -> %s", g.Before.Title(), g.Before.Words(), g.After.OnceAccepted.Words())
 }
 
-// Notes returns what there is to know of a loss besides its Effect and its DataWords.
+// Notes returns further remarks on a loss, beyond its Effect and its DataWords.
 func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 	for _, d := range l.Data {
 		if d.Fate == SinceSave {
@@ -166,7 +166,7 @@ func (r *Report) backupWords(l Loss) i18n.Text {
 	return i18n.Textf("the changes of up to %s are lost", Span(r.Backup.Hours*3600))
 }
 
-// Explain says what was assumed.
+// Explain describes the assumption that a guess stands for.
 func (r *Report) Explain(g Guess) i18n.Text {
 	switch g {
 	case GuessDurations:
@@ -193,7 +193,7 @@ func (r *Report) Explain(g Guess) i18n.Text {
 	return "name, image or recipe suggest that the service has data"
 }
 
-// Title says what a fix does.
+// Title returns a short description of what a fix does.
 func (f Fix) Title() i18n.Text {
 	switch f.Remedy {
 	case AddCopy:
@@ -209,7 +209,7 @@ func (f Fix) Title() i18n.Text {
 	return "back up the server each night"
 }
 
-// Cautions returns what a user must know or do besides a fix.
+// Cautions returns what a user must know or do in addition to applying a fix.
 func (f Fix) Cautions() (lines []i18n.Text) {
 	switch f.Remedy {
 	case AddCopy:
@@ -238,7 +238,7 @@ func (f Fix) Cautions() (lines []i18n.Text) {
 	return lines
 }
 
-// Words says how much load a scale can take.
+// Words describes how much load a scale rule can handle.
 func (c Capacity) Words() i18n.Text {
 	text := i18n.Textf("Greatest load: %s %s, with %d %s", status.Figure(c.Load), c.Quantity, c.Reached, c.Component)
 	if c.Seconds > 0 {
@@ -253,7 +253,7 @@ func (c Capacity) Words() i18n.Text {
 		status.Figure(c.Target*float64(c.Declared)), c.Rule)
 }
 
-// Words says what an environment costs.
+// Words describes what an environment costs.
 func (p Price) Words() i18n.Text {
 	if p.Currency == "" {
 		return i18n.Textf("Price in %s: not known, because none is stored", p.Environment)
@@ -271,7 +271,7 @@ func (p Price) Words() i18n.Text {
 	return text
 }
 
-// Place names the lab or the environment.
+// Place returns the phrase "in the lab" or "in the environment NAME".
 func (r *Report) Place() i18n.Text {
 	if r.Environment == "" {
 		return "in the lab"
