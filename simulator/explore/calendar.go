@@ -14,11 +14,11 @@ import (
 // seasonOffsets lead from January to dates at which the offsets between time zones are different: one after all clocks
 // have changed to summer time, and one after only those of North America have. They are whole weeks, so that the days
 // of the week stay the same.
-var seasons = []time.Duration{14 * week, 10 * week}
+var seasonOffsets = []time.Duration{14 * week, 10 * week}
 
 // leadInSteps returns the steps that let the time st.begin pass, with jobs suspended, before the application is
 // deployed.
-func (st story) lead() []scenario.Step {
+func (st story) leadInSteps() []scenario.Step {
 	if st.begin == 0 {
 		return nil
 	}
@@ -34,13 +34,13 @@ func (s *subject) seasonStories() (list []story) {
 		var all []time.Duration
 		for _, j := range s.jobs {
 			from := simulator.Epoch.Add(begin)
-			all = append(all, (j.next(from).Sub(s.jobs[0].next(from))%day+day)%day)
+			all = append(all, (j.nextRun(from).Sub(s.jobs[0].nextRun(from))%day+day)%day)
 		}
 		return fmt.Sprint(all)
 	}
 
 	seen := []string{distances(0)}
-	for _, begin := range seasons {
+	for _, begin := range seasonOffsets {
 		if d := distances(begin); !slices.Contains(seen, d) {
 			seen = append(seen, d)
 			list = append(list, story{begin: begin, long: true, summer: true})
@@ -54,7 +54,7 @@ func (s *subject) seasonStories() (list []story) {
 // change instances are skipped if there are several, because they may depend on each other.
 func (s *subject) singleRunStories() (list []story) {
 	for _, j := range job.Of(s.app.Scripts) {
-		at, some := j.Schedule.Next(simulator.Epoch.Add(s.start + time.Hour))
+		at, some := j.Schedule.Next(simulator.Epoch.Add(s.startedAt + time.Hour))
 		first := at.Sub(simulator.Epoch)
 		if !j.Enabled || !some || first > scenario.Longest ||
 			(len(s.rareJobs) > 1 && slices.Contains(s.rareJobs, j.Name)) ||
@@ -65,11 +65,11 @@ func (s *subject) singleRunStories() (list []story) {
 		var e effects
 		s.addEffects(&e, j.Command)
 		list = append(list, story{
-			begin:    (first - s.start - time.Hour).Truncate(time.Hour),
+			begin:    (first - s.startedAt - time.Hour).Truncate(time.Hour),
 			episodes: []episode{pause(3*time.Hour + e.waits)},
 			claim:    &claim{kind: Command, expect: scenario.ExpectCommands{}},
 		})
 	}
 
-	return s.wanted(list)
+	return s.filterClaimStories(list)
 }

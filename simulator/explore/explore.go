@@ -105,17 +105,17 @@ type Finding struct {
 }
 
 // randomBatchSize is the number of random stories that are generated at a time.
-const batch = 64
+const randomBatchSize = 64
 
 // search is the state of Search, and belongs to its goroutine. The goroutines that play stories only read the subject
 // and call shouldStop.
 type search struct {
 	*subject
-	options Options
-	report  Report
-	begun   int         // the number of stories played so far
-	ran     []string    // the rules that have run in any story
-	decided atomic.Bool // set once something is found, or the directed stories are finished
+	options  Options
+	report   Report
+	played   int         // the number of stories played so far
+	ranRules []string    // the rules that have run in any story
+	decided  atomic.Bool // set once something is found, or the directed stories are finished
 }
 
 // Search plays the directed stories on all cores. If they reveal nothing, it continues with random stories.
@@ -124,44 +124,44 @@ func Search(app *model.Application, o Options) Report {
 		o.Kinds = Kinds
 	}
 
-	s := &search{subject: survey(app, o), options: o}
-	s.report = Report{Seed: o.Simulation.Seed, Stateful: s.stateful, Unchecked: s.unchecked()}
+	s := &search{subject: newSubject(app, o), options: o}
+	s.report = Report{Seed: o.Simulation.Seed, Stateful: s.stateful, Unchecked: s.uncheckedKinds()}
 
-	directed := s.directed()
+	directed := s.directedStories()
 	s.playAll(directed, &s.report.Directed)
-	if s.begun == len(directed) && s.report.Findings == nil { // a finding may be why a rule has not run
-		silent := s.silentStories(s.ran)
+	if s.played == len(directed) && s.report.Findings == nil { // a finding may be why a rule has not run
+		silent := s.silentRuleStories(s.ranRules)
 		directed = append(directed, silent...)
-		if !s.over() {
+		if !s.isFinished() {
 			s.playAll(silent, &s.report.Directed)
 		}
 	}
 
 	s.decided.Store(true)
 
-	if left := len(directed) - s.begun; left > 0 {
+	if left := len(directed) - s.played; left > 0 {
 		s.report.Unplayed = left
-		s.notTried(i18n.Textf("%d of the %d directed stories: the search ended before", left, len(directed)))
+		s.noteNotTried(i18n.Textf("%d of the %d directed stories: the search ended before", left, len(directed)))
 	}
 
 	automated := len(s.rules)+len(s.jobs) > 0
 	limited := o.Stories > 0 || o.Enough != nil
-	for automated && limited && s.report.Findings == nil && !s.over() {
-		stories := make([]story, batch)
+	for automated && limited && s.report.Findings == nil && !s.isFinished() {
+		stories := make([]story, randomBatchSize)
 		for k := range stories {
-			stories[k] = s.random(s.begun + k)
+			stories[k] = s.randomStory(s.played + k)
 		}
 		s.playAll(stories, &s.report.Random)
 	}
 
 	if s.report.Random == 0 {
-		s.notTried("random stories")
+		s.noteNotTried("random stories")
 	}
 
 	s.report.NotTried = append(s.report.NotTried, s.omissions()...)
 
 	for _, r := range s.rules {
-		if !slices.Contains(s.ran, r.Name.Text) {
+		if !slices.Contains(s.ranRules, r.Name.Text) {
 			s.report.Never = append(s.report.Never, r.Name.Text)
 		}
 	}
@@ -170,60 +170,60 @@ func Search(app *model.Application, o Options) Report {
 }
 
 // shouldStop reports whether the caller's Enough and Overtime functions ask the search to stop.
-func (s *search) enough() bool {
+func (s *search) shouldStop() bool {
 	o := &s.options
 	return o.Enough != nil && o.Enough() && (s.decided.Load() || o.Overtime == nil || !o.Overtime())
 }
 
 // isFinished reports whether the search has used up its budget, or has found every kind of harm that it is looking for.
-func (s *search) over() bool {
+func (s *search) isFinished() bool {
 	o := s.options
-	return (o.Stories > 0 && s.begun >= o.Stories) || s.enough() || len(s.report.Findings) == len(o.Kinds)
+	return (o.Stories > 0 && s.played >= o.Stories) || s.shouldStop() || len(s.report.Findings) == len(o.Kinds)
 }
 
 // playAll plays stories until the search is finished, and adds their results to the report. It increments count for
 // each story whose steps were all possible.
 func (s *search) playAll(stories []story, count *int) {
-	for st, out := range parallel.Map(stories, func(st story) outcome { return s.play(st, s.enough) }) {
+	for st, out := range parallel.Map(stories, func(st story) outcome { return s.play(st, s.shouldStop) }) {
 		if out.abandoned {
 			return
 		}
 
-		s.begun++
+		s.played++
 
 		if out.impossible == nil {
 			*count++
 		} else if len(st.episodes) == 1 {
-			s.notTried(i18n.FromError(out.impossible))
+			s.noteNotTried(i18n.FromError(out.impossible))
 		}
 
 		if out.visit != nil && out.impossible == nil {
 			s.report.Pushes = append(s.report.Pushes, Push{st.pushed, *out.visit})
 		}
 		if out.unlucky {
-			s.notTried("recovery in the stories in which the profile let something fail")
+			s.noteNotTried("recovery in the stories in which the profile let something fail")
 		}
 
-		s.ran = union(s.ran, out.ran...)
+		s.ranRules = appendUnique(s.ranRules, out.ran...)
 
-		if !st.faulty() && count == &s.report.Directed {
-			s.report.Failed = union(s.report.Failed, out.failures...)
+		if !st.hasFault() && count == &s.report.Directed {
+			s.report.Failed = appendUnique(s.report.Failed, out.failures...)
 		}
 
 		for _, kind := range s.options.Kinds {
 			if _, harms := out.verdicts[kind]; harms && s.report.Finding(kind) == nil {
-				s.add(kind, st)
+				s.addFinding(kind, st)
 			}
 		}
 
-		if s.over() {
+		if s.isFinished() {
 			return
 		}
 	}
 }
 
 // addFinding shrinks a harmful story, and adds it to the report if a full simulation confirms the harm.
-func (s *search) add(kind Kind, st story) {
+func (s *search) addFinding(kind Kind, st story) {
 	one := *s.subject
 	one.kinds = []Kind{kind}
 
@@ -234,14 +234,16 @@ func (s *search) add(kind Kind, st story) {
 	}
 
 	if kind == Flapping {
-		f.Remedies = s.remedies(small, f.Unrest)
+		f.Remedies = s.findRemedies(small, f.Unrest)
 	}
 
 	s.report.Findings = append(s.report.Findings, f)
 	s.decided.Store(true)
 }
 
-func (s *search) notTried(text i18n.Text) { s.report.NotTried = union(s.report.NotTried, text) }
+func (s *search) noteNotTried(text i18n.Text) {
+	s.report.NotTried = appendUnique(s.report.NotTried, text)
+}
 
 // Finding returns the finding of the given kind, or nil if there is none.
 func (r Report) Finding(kind Kind) *Finding {
@@ -254,7 +256,7 @@ func (r Report) Finding(kind Kind) *Finding {
 }
 
 // appendUnique appends the items that list does not contain yet.
-func union[T comparable](list []T, more ...T) []T {
+func appendUnique[T comparable](list []T, more ...T) []T {
 	for _, item := range more {
 		if !slices.Contains(list, item) {
 			list = append(list, item)

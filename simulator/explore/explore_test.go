@@ -243,9 +243,9 @@ func TestSameResultOnAnyNumberOfCores(t *testing.T) {
 }
 
 func TestRandomStoryShrinks(t *testing.T) {
-	s := survey(appOf(site, elastic, healing, files{instancesFile: instances(2, "")}), Options{})
+	s := newSubject(appOf(site, elastic, healing, files{instancesFile: instances(2, "")}), Options{})
 	for n := range 200 {
-		st := s.random(n)
+		st := s.randomStory(n)
 		if _, harms := s.play(st, nil).verdicts[Data]; harms && len(st.steps()) > 6 {
 			if f := s.confirm(Data, s.shrink(Data, st)); f == nil || len(f.Steps) != 1 {
 				t.Errorf("%v became %v", st.steps(), f)
@@ -258,12 +258,12 @@ func TestRandomStoryShrinks(t *testing.T) {
 }
 
 func TestNextRunOfJobEndsOutage(t *testing.T) {
-	s := survey(appOf(site, files{
+	s := newSubject(appOf(site, files{
 		ownJob:     jobText("own", "0 1 * * *"),
 		ownCommand: "stop all /s1\nwait until /s1/server is deployed and stopped for at most 2m\ndeploy and start all /s1",
 	}), Options{})
 
-	out := s.play(storyOf(s.until(s.jobs[0], 0, time.Second), outage(fault.StopBroker{}, 6*time.Minute)), nil)
+	out := s.play(storyOf(s.pauseUntilJob(s.jobs[0], 0, time.Second), outage(fault.StopBroker{}, 6*time.Minute)), nil)
 	if len(out.verdicts) > 0 || len(out.failures) == 0 {
 		t.Error(out.verdicts, out.failures)
 	}
@@ -326,7 +326,7 @@ func TestJUnitKeepsText(t *testing.T) {
 func TestSlowStoriesComeLast(t *testing.T) {
 	monthly := files{ownJob: jobText("own", "0 3 15 * *"), ownCommand: "stop all /edge\ndeploy and start all /edge\n"}
 	slow := 0
-	for _, st := range survey(appOf(site, elastic, healing, monthly), Options{}).directed() {
+	for _, st := range newSubject(appOf(site, elastic, healing, monthly), Options{}).directedStories() {
 		if (st.long && len(st.episodes) > 0) || st.duration() > week {
 			slow++
 		} else if slow > 0 {

@@ -13,23 +13,23 @@ import (
 )
 
 // endlessFailures is a number of recipe failures that no story has time to exhaust.
-const always = 100_000
+const endlessFailures = 100_000
 
 // faultTargets returns the instances of a component into which faults are injected. These are the first and the last,
 // because commands tend to copy the first and remove the last.
-func (s *subject) victims(component string) []string {
+func (s *subject) faultTargets(component string) []string {
 	paths := s.paths[component]
 	if len(paths) == 0 {
 		return nil
 	}
-	return union([]string{paths[0]}, paths[len(paths)-1])
+	return appendUnique([]string{paths[0]}, paths[len(paths)-1])
 }
 
 // faultMachines returns the machines of the fault targets of all software components.
-func (s *subject) machines() (list []string) {
+func (s *subject) faultMachines() (list []string) {
 	for _, component := range s.software {
-		for _, path := range s.victims(component) {
-			list = union(list, s.machineOf(path))
+		for _, path := range s.faultTargets(component) {
+			list = appendUnique(list, s.machineOf(path))
 		}
 	}
 	return list
@@ -37,29 +37,29 @@ func (s *subject) machines() (list []string) {
 
 // canRestore reports whether the commands of a rule are meant to bring the instance at path back. That is the case if
 // they act on the instance of their event, or name a machine with the same software.
-func (s *subject) covers(r reaction, path string) bool {
+func (s *subject) canRestore(r ruleInfo, path string) bool {
 	if !r.starts && !r.adds {
 		return false
 	}
 
 	for _, i := range model.Walk([]*model.Instance{s.instance(path)}) {
 		if !s.isMachine(i) &&
-			slices.ContainsFunc(r.named, func(named string) bool { return s.beside(named, i.Component) }) {
+			slices.ContainsFunc(r.namedPaths, func(named string) bool { return s.sharesRootWith(named, i.Component) }) {
 			return true
 		}
 	}
 
-	return r.follows && (!r.adds || len(r.named) == 0)
+	return r.followsEvent && (!r.adds || len(r.namedPaths) == 0)
 }
 
 // hasRepairFor reports whether a rule is meant to repair the instance at path after one of the given platform events.
-func (s *subject) repaired(path string, events ...string) bool {
+func (s *subject) hasRepairFor(path string, events ...string) bool {
 	awaited := func(e rule.Word) bool {
 		_, dead := rule.DeadFor(e.Text)
 		return slices.Contains(events, e.Text) || (dead && slices.Contains(events, rule.MachineDead))
 	}
-	return slices.ContainsFunc(s.rules, func(r reaction) bool {
-		return slices.ContainsFunc(r.Events, awaited) && s.covers(r, path)
+	return slices.ContainsFunc(s.rules, func(r ruleInfo) bool {
+		return slices.ContainsFunc(r.Events, awaited) && s.canRestore(r, path)
 	})
 }
 
@@ -71,20 +71,20 @@ func outage(f fault.Fault, lasts time.Duration) episode {
 // death returns an episode in which a machine crashes and stays off.
 func (s *subject) death(machine string) episode {
 	e := episodeOf(scenario.Break{Fault: fault.Crash{Machine: machine}})
-	e.hopeless = !s.repaired(machine, rule.MachineDead, rule.Problem)
+	e.hopeless = !s.hasRepairFor(machine, rule.MachineDead, rule.Problem)
 	return e
 }
 
 // destruction returns an episode in which a machine is lost together with its disk.
 func (s *subject) destruction(machine string) episode {
 	e := episodeOf(scenario.Break{Fault: fault.Destroy{Machine: machine}})
-	e.hopeless = !s.repaired(machine, rule.MachineDead)
+	e.hopeless = !s.hasRepairFor(machine, rule.MachineDead)
 	return e
 }
 
 // diskLossEpisodes returns the episodes in which a machine comes back with an empty disk. It returns none for a machine
 // that contains other machines, because those would not come back.
-func (s *subject) lostDisks(machine string) []episode {
+func (s *subject) diskLossEpisodes(machine string) []episode {
 	for _, i := range model.Walk(s.instance(machine).Children) {
 		if s.isMachine(i) {
 			return nil
@@ -100,32 +100,32 @@ func (s *subject) lostDisks(machine string) []episode {
 
 // failuresToGiveUp returns the number of failed starts after which the agent stops retrying an instance, or 1 if it
 // retries forever.
-func (s *subject) tries(path string) int {
+func (s *subject) failuresToGiveUp(path string) int {
 	if retries := s.app.Graph.Policy(s.instance(path).Component).Retries; retries != model.Unlimited {
-		return min(retries+1, always)
+		return min(retries+1, endlessFailures)
 	}
 	return 1
 }
 
 // failStartStep returns the step that makes the next starts of an instance fail the given number of times.
-func failing(path string, times int) scenario.Step {
+func failStartStep(path string, times int) scenario.Step {
 	return scenario.Break{Fault: fault.Fail{Op: lifecycle.Start, Path: path, Times: times}}
 }
 
 // failedStart returns an episode that restarts an instance, and makes its start fail the given number of times.
 func (s *subject) failedStart(path string, times int) episode {
-	e := episodeOf(failing(path, times), scenario.Do{Op: manager.Restart{Path: path}})
-	e.hopeless = times == always || !s.repaired(path, rule.StartFailed, rule.Problem)
+	e := episodeOf(failStartStep(path, times), scenario.Do{Op: manager.Restart{Path: path}})
+	e.hopeless = times == endlessFailures || !s.hasRepairFor(path, rule.StartFailed, rule.Problem)
 	return e
 }
 
 // unhealthyEpisodes returns the episodes in which the probes of one instance call for a repair, which then cures the
 // instance.
-func (s *subject) illnesses() (list []episode) {
+func (s *subject) unhealthyEpisodes() (list []episode) {
 	for _, r := range s.rules {
 		for _, component := range s.app.Graph.Components() {
-			for _, path := range s.victims(component.Name) {
-				if e := s.illness(r, path); s.heals(r) && e.steps != nil {
+			for _, path := range s.faultTargets(component.Name) {
+				if e := s.unhealthyEpisode(r, path); s.isRepairRule(r) && e.steps != nil {
 					list = append(list, e)
 				}
 			}
@@ -137,37 +137,37 @@ func (s *subject) illnesses() (list []episode) {
 
 // isRepairRule reports whether a rule is meant as a repair, because it restarts instances or is the only response to a
 // failed health check.
-func (s *subject) heals(r reaction) bool {
+func (s *subject) isRepairRule(r ruleInfo) bool {
 	if r.restarts() {
 		return true
 	}
 
 	c, ok := s.causeOf(r)
-	if !ok || !r.follows || r.adds || r.removes {
+	if !ok || !r.followsEvent || r.adds || r.removes {
 		return false
 	}
 
-	_, health := c.triggers[0].healthy()
-	return health && !slices.ContainsFunc(s.rules, func(o reaction) bool {
-		return o.Name != r.Name && o.starts && o.awaits(c.triggers[0].check)
+	_, health := c.triggers[0].healthyValue()
+	return health && !slices.ContainsFunc(s.rules, func(o ruleInfo) bool {
+		return o.Name != r.Name && o.starts && o.reactsTo(c.triggers[0].check)
 	})
 }
 
 // unhealthyEpisode returns an episode that raises the probe events of a rule at the instance at path, until that
 // instance is repaired. It has no steps if the instance has no such probe.
-func (s *subject) illness(r reaction, path string) (e episode) {
+func (s *subject) unhealthyEpisode(r ruleInfo, path string) (e episode) {
 	events := map[string]bool{}
 	for _, q := range s.quantities {
-		k := slices.IndexFunc(q.checks, r.awaits)
+		k := slices.IndexFunc(q.checks, r.reactsTo)
 		if k < 0 || q.component != s.instance(path).Component {
 			continue
 		}
 
-		l := q.raising(q.checks[k])
+		l := q.raisingLoad(q.checks[k])
 		l.Of = path
 		l.Curable = true
 
-		if writable(l) {
+		if fitsInScenario(l) {
 			e.steps = append(e.steps, l)
 			events[q.checks[k].Event] = true
 		}
@@ -180,13 +180,13 @@ func (s *subject) illness(r reaction, path string) (e episode) {
 		}
 	}
 
-	e.hopeless = (r.restarts() && !s.covers(r, path)) || raised == 0 || (!r.Any && raised < len(r.Events))
+	e.hopeless = (r.restarts() && !s.canRestore(r, path)) || raised == 0 || (!r.Any && raised < len(r.Events))
 	return e
 }
 
 // probeOutage returns an episode in which the checks of a quantity fail for the given time.
-func (s *subject) blindness(q *quantity, lasts time.Duration) episode {
-	l := s.even(q, 0)
+func (s *subject) probeOutage(q *quantity, lasts time.Duration) episode {
+	l := s.constantLoad(q, 0)
 	l.Fails = true
-	return episodeOf(l, scenario.Run{For: lasts}, s.even(q, q.low()))
+	return episodeOf(l, scenario.Run{For: lasts}, s.constantLoad(q, q.low()))
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // describeFlapping returns a text that says how automation flaps, or "" if it does not.
-func describe(u simulator.Unrest) i18n.Text {
+func describeFlapping(u simulator.Unrest) i18n.Text {
 	names := i18n.Join(" and ", i18n.RawAll(u.By)...)
 	who := i18n.Textf("%s undo each other's work", names)
 	if len(u.By) == 1 {
@@ -18,8 +18,8 @@ func describe(u simulator.Unrest) i18n.Text {
 	}
 
 	period := i18n.Text("an hour")
-	added := hourly(u, u.Added)
-	removed := hourly(u, u.Removed)
+	added := perHour(u, u.Added)
+	removed := perHour(u, u.Removed)
 	if u.Braked || min(added, removed) < 2 {
 		period = i18n.Raw(rollout.Duration(max(u.During.Round(time.Minute), time.Minute)))
 		added = u.Added
@@ -34,27 +34,27 @@ func describe(u simulator.Unrest) i18n.Text {
 		return text
 	case u.Loops():
 		return i18n.Textf("The repairs of %s never end: in an hour, instances are started %d times", names,
-			hourly(u, u.Restarted))
+			perHour(u, u.Restarted))
 	}
 
 	return ""
 }
 
 // perHour converts a count into a rate per hour. The result is at least 1, unless count is 0.
-func hourly(u simulator.Unrest, count int) int {
+func perHour(u simulator.Unrest, count int) int {
 	return max(min(count, 1), int(math.Round(float64(count)/max(u.During, time.Minute).Hours())))
 }
 
 // remedyText returns the lines that list the remedies of a finding, or that say that flapping has none.
-func (f *Finding) remedyText(report Language) (text string) {
+func (f *Finding) remedyText(lang Language) (text string) {
 	if f.Kind == Flapping && len(f.Remedies) == 0 {
-		return report.line("No other sleep period or threshold ends it. " +
+		return lang.line("No other sleep period or threshold ends it. " +
 			"Let only one rule or schedule decide about these instances.")
 	}
 
 	var format i18n.Text = "This ends it: %s in %s"
 	for _, m := range f.Remedies {
-		text += report.line(format, m.Text, m.File)
+		text += lang.line(format, m.Text, m.File)
 		format = "This also ends it: %s in %s"
 	}
 
@@ -62,14 +62,14 @@ func (f *Finding) remedyText(report Language) (text string) {
 }
 
 // FlappingText describes the result of a search that only looked for flapping. dir is the folder of the application.
-func (r Report) FlappingText(report Language, dir string) string {
+func (r Report) FlappingText(lang Language, dir string) string {
 	f := r.Finding(Flapping)
 	if f == nil {
-		return report.line("In %d simulations, the rules of %s always came to rest.",
-			r.Directed, dir) + r.remarks(report)
+		return lang.line("In %d simulations, the rules of %s always came to rest.",
+			r.Directed, dir) + r.remarks(lang)
 	}
 
-	text := report.line("%s, although nothing changes after", f.Text)
+	text := lang.line("%s, although nothing changes after", f.Text)
 	for _, step := range f.Steps {
 		text += "  " + step.String() + "\n"
 	}
@@ -78,7 +78,7 @@ func (r Report) FlappingText(report Language, dir string) string {
 		text += "  deploy all\n"
 	}
 
-	return text + f.remedyText(report) + r.remarks(report)
+	return text + f.remedyText(lang) + r.remarks(lang)
 }
 
 // These types are the JSON form of the result of a search that only looked for flapping.
@@ -112,10 +112,10 @@ func (r Report) FlappingJSON() FlappingJSON {
 	u := f.Unrest
 	out.Found = &flapJSON{Rules: u.By, Steps: []string{}, Remedies: nonNil(f.Remedies)}
 	if u.Turns >= simulator.Lasting {
-		out.Found.Added = hourly(u, u.Added)
-		out.Found.Removed = hourly(u, u.Removed)
+		out.Found.Added = perHour(u, u.Added)
+		out.Found.Removed = perHour(u, u.Removed)
 	} else {
-		out.Found.Restarted = hourly(u, u.Restarted)
+		out.Found.Restarted = perHour(u, u.Restarted)
 	}
 
 	for _, step := range f.Steps {

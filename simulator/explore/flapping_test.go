@@ -118,8 +118,8 @@ func TestCrashUnderLoad(t *testing.T) {
 func TestPushUnderLoad(t *testing.T) {
 	app := lamp(t)
 
-	s := survey(app, Options{})
-	all := s.directed()
+	s := newSubject(app, Options{})
+	all := s.directedStories()
 	i := slices.IndexFunc(all, func(st story) bool {
 		return strings.Contains(fmt.Sprint(st.steps()), "shared by GuestBook run 1m0s push GuestBook")
 	})
@@ -164,7 +164,7 @@ func TestLoopOfRepairs(t *testing.T) {
 // Rules that run again before their commands have had an effect do too much, in turn. A longer sleep period ends it.
 func TestShortSleepPeriods(t *testing.T) {
 	app := lamp(t, "few = 20", "few = 130", "is 120s", "is 10s", "is 180s", "is 10s")
-	s := survey(app, Options{})
+	s := newSubject(app, Options{})
 
 	st := storyOf(episodeOf(
 		scenario.Break{Fault: fault.Delay{Machine: "/front", By: 30 * time.Second}}, // its events are late
@@ -177,7 +177,7 @@ func TestShortSleepPeriods(t *testing.T) {
 	}
 
 	want := Remedy{"rules.autonomic/add-app.drl", i18n.Raw("sleep period is 60s")}
-	if got := s.remedies(st, f.Unrest); !slices.Contains(got, want) {
+	if got := s.findRemedies(st, f.Unrest); !slices.Contains(got, want) {
 		t.Errorf("remedies: %v", got)
 	}
 }

@@ -58,7 +58,7 @@ func (r Result) JUnit() string {
 		c := junitCase{Class: r.Application + ".search", Name: string(kind)}
 		if f := r.Finding(kind); f != nil {
 			c.Failure = &junitFailure{f.Text.String(), f.Text.String() + "\n" + r.details(English, f)}
-		} else if c.Skipped = r.skipped(kind).String(); c.Skipped != "" {
+		} else if c.Skipped = r.skipReason(kind).String(); c.Skipped != "" {
 			suite.Skipped++
 		}
 		suite.Cases = append(suite.Cases, c)

@@ -19,8 +19,8 @@ import (
 const (
 	// Loads are computed for up to defaultExtraInstances more instances than the files declare if no rule has a limit,
 	// and never for more than maxExtraInstances.
-	headroom = 4
-	furthest = 24
+	defaultExtraInstances = 4
+	maxExtraInstances     = 24
 )
 
 // quantity is a value that the probes of a component measure, such as the number of sessions.
@@ -47,11 +47,11 @@ func (s *subject) readQuantities() {
 			}
 
 			s.quantities[k].checks = append(s.quantities[k].checks, check)
-			s.pace = max(s.pace, check.For, 3*check.Every)
+			s.maxRuleDelay = max(s.maxRuleDelay, check.For, 3*check.Every)
 		}
 	}
 
-	s.pace = min(s.pace, week)
+	s.maxRuleDelay = min(s.maxRuleDelay, week)
 
 	for _, q := range s.quantities {
 		for _, r := range s.rules {
@@ -63,10 +63,10 @@ func (s *subject) readQuantities() {
 }
 
 // restarts reports whether a rule restarts or replaces what it stops.
-func (r reaction) restarts() bool { return r.starts && r.stops }
+func (r ruleInfo) restarts() bool { return r.starts && r.stops }
 
 // reactsTo reports whether a rule reacts to the event of a check.
-func (r reaction) awaits(c probe.Check) bool {
+func (r ruleInfo) reactsTo(c probe.Check) bool {
 	return !c.Gauge && slices.ContainsFunc(r.Events, func(e rule.Word) bool {
 		all, _ := rule.ConditionOf(e.Text)
 		return strings.TrimSuffix(e.Text, measure.Cleared) == c.Event || all.Event == c.Event
@@ -74,13 +74,13 @@ func (r reaction) awaits(c probe.Check) bool {
 }
 
 // addThresholds records in q the thresholds at which a rule reacts to the quantity.
-func (q *quantity) addThresholds(r reaction) {
+func (q *quantity) addThresholds(r ruleInfo) {
 	add := func(operator string, threshold float64) {
 		if strings.HasPrefix(operator, ">") {
-			q.highs = union(q.highs, threshold)
+			q.highs = appendUnique(q.highs, threshold)
 			q.grows = q.grows || r.starts || r.adds || r.Scale != nil
 		} else {
-			q.lows = union(q.lows, threshold)
+			q.lows = appendUnique(q.lows, threshold)
 		}
 	}
 
@@ -97,27 +97,27 @@ func (q *quantity) addThresholds(r reaction) {
 
 	for _, c := range q.checks {
 		switch threshold, numeric := c.Threshold(); {
-		case !r.awaits(c):
+		case !r.reactsTo(c):
 		case numeric && strings.ContainsAny(c.Operator, "<>"):
 			add(c.Operator, threshold)
 			if end, err := strconv.ParseFloat(c.Clear.Value, 64); err == nil {
 				add(c.Operator, end)
 			}
 		default:
-			q.switches = union(q.switches, c)
+			q.switches = appendUnique(q.switches, c)
 		}
 	}
 }
 
 // loadQuantities returns the quantities that have thresholds, and that a scenario can set.
-func (s *subject) loads() []*quantity {
+func (s *subject) loadQuantities() []*quantity {
 	return slices.DeleteFunc(slices.Clone(s.quantities), func(q *quantity) bool {
-		return len(q.highs)+len(q.lows) == 0 || !writable(q.load(0))
+		return len(q.highs)+len(q.lows) == 0 || !fitsInScenario(q.load(0))
 	})
 }
 
 // fitsInScenario reports whether a load can be written in a scenario file, where names and texts must be single words.
-func writable(l scenario.Load) bool {
+func fitsInScenario(l scenario.Load) bool {
 	read, err := scenario.Parse("", l.String())
 	return err == nil && len(read.Acts) == 1 && read.Acts[0].Step == l
 }
@@ -134,9 +134,9 @@ func (q *quantity) loadAt(path string, value float64) scenario.Load {
 
 // constantLoad returns a load that does not depend on the number of instances. It names the instance instead of the
 // component if there is only one, and that instance is not scaled.
-func (s *subject) even(q *quantity, value float64) scenario.Load {
+func (s *subject) constantLoad(q *quantity, value float64) scenario.Load {
 	l := q.load(value)
-	if paths := s.paths[q.component]; len(paths) == 1 && q.sharer != "" && !s.beside(paths[0], q.sharer) {
+	if paths := s.paths[q.component]; len(paths) == 1 && q.sharer != "" && !s.sharesRootWith(paths[0], q.sharer) {
 		l.Of = paths[0]
 	}
 	return l
@@ -144,7 +144,7 @@ func (s *subject) even(q *quantity, value float64) scenario.Load {
 
 // sharesRootWith reports whether the root of the instance at path also contains an instance of component, so that the
 // two may be copied together.
-func (s *subject) beside(path, component string) bool {
+func (s *subject) sharesRootWith(path, component string) bool {
 	return slices.ContainsFunc(s.paths[component], func(other string) bool { return rootOf(other) == rootOf(path) })
 }
 
@@ -154,8 +154,8 @@ func rootOf(path string) string {
 }
 
 // sharedLoad returns a load that is divided among the instances, and therefore drops when instances are added.
-func (s *subject) shared(q *quantity, total float64) scenario.Load {
-	l := s.even(q, total)
+func (s *subject) sharedLoad(q *quantity, total float64) scenario.Load {
+	l := s.constantLoad(q, total)
 	l.Shared = q.sharer
 	return l
 }
@@ -163,29 +163,29 @@ func (s *subject) shared(q *quantity, total float64) scenario.Load {
 func (q *quantity) thresholds() []float64 { return slices.Concat(q.highs, q.lows) }
 
 // high returns a value above all thresholds, and low returns a value below all of them.
-func (q *quantity) high() float64 { return above(slices.Max(q.thresholds())) }
-func (q *quantity) low() float64  { return below(slices.Min(q.thresholds())) }
+func (q *quantity) high() float64 { return valueAbove(slices.Max(q.thresholds())) }
+func (q *quantity) low() float64  { return valueBelow(slices.Min(q.thresholds())) }
 
-func above(threshold float64) float64 {
+func valueAbove(threshold float64) float64 {
 	if threshold <= 0 {
 		return threshold + 1
 	}
-	return between(threshold*1.15, threshold*1.3)
+	return roundBetween(threshold*1.15, threshold*1.3)
 }
 
-func below(threshold float64) float64 {
+func valueBelow(threshold float64) float64 {
 	if threshold < 0 {
 		return threshold - 1
 	}
-	return round(threshold/4, 1)
+	return roundToDigits(threshold/4, 1)
 }
 
 // roundBetween returns a number near the middle of low and high. It has as few digits as possible, because users read
 // it.
-func between(low, high float64) float64 {
+func roundBetween(low, high float64) float64 {
 	middle := (low + high) / 2
 	for digits := 1; digits < 16; digits++ {
-		if v := round(middle, digits); math.Abs(v-middle) < (high-low)/4 {
+		if v := roundToDigits(middle, digits); math.Abs(v-middle) < (high-low)/4 {
 			return v
 		}
 	}
@@ -193,15 +193,15 @@ func between(low, high float64) float64 {
 }
 
 // roundToDigits rounds v to the given number of significant digits.
-func round(v float64, digits int) float64 {
+func roundToDigits(v float64, digits int) float64 {
 	short, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', digits, 64), 64) // it is a number
 	return short
 }
 
 // raisingLoad returns a load under which a check raises its event.
-func (q *quantity) raising(c probe.Check) scenario.Load {
+func (q *quantity) raisingLoad(c probe.Check) scenario.Load {
 	threshold, _ := c.Threshold()
-	for _, v := range []float64{above(threshold), below(threshold), threshold, 0} {
+	for _, v := range []float64{valueAbove(threshold), valueBelow(threshold), threshold, 0} {
 		watch := probe.Watch{Check: c}
 		watch.Step(simulator.Epoch, probe.Number("", v))
 		if !watch.Since.IsZero() {
@@ -217,11 +217,12 @@ func (q *quantity) raising(c probe.Check) scenario.Load {
 // findScaledComponent plays a story in which a quantity is high and then low, and returns the component that the rules
 // scale, or "" if there is none. It prefers the component that measures the quantity, and then one to which that
 // component passes requests. The other quantities are only raised as well if this one has no effect alone.
-func (s *subject) sharerOf(q *quantity, enough func() bool) string {
+func (s *subject) findScaledComponent(q *quantity, enough func() bool) string {
 	var scaled []string
-	for _, group := range [][]*quantity{{q}, s.loads()} {
+	for _, group := range [][]*quantity{{q}, s.loadQuantities()} {
 		if len(scaled) == 0 {
-			wave := join(s.all(group, (*quantity).high), pause(20*time.Minute+2*s.pace), s.all(group, (*quantity).low))
+			wave := joinEpisodes(s.setAllTo(group, (*quantity).high),
+				pause(20*time.Minute+2*s.maxRuleDelay), s.setAllTo(group, (*quantity).low))
 			scaled = s.play(storyOf(wave), enough).scaled
 		}
 	}
@@ -241,16 +242,16 @@ func (s *subject) sharerOf(q *quantity, enough func() bool) string {
 }
 
 // setAllTo returns an episode that sets each of the given quantities to the value that level returns for it.
-func (s *subject) all(group []*quantity, level func(*quantity) float64) (e episode) {
+func (s *subject) setAllTo(group []*quantity, level func(*quantity) float64) (e episode) {
 	for _, q := range group {
-		e.steps = append(e.steps, s.even(q, level(q)))
+		e.steps = append(e.steps, s.constantLoad(q, level(q)))
 	}
 	return e
 }
 
 // instanceRange returns how many instances share a quantity according to the files, and the highest number of instances
 // that the search tries.
-func (s *subject) sizes(q *quantity) (declared, maximum int) {
+func (s *subject) instanceRange(q *quantity) (declared, maximum int) {
 	declared = max(1, len(s.paths[q.sharer]))
 
 	for _, r := range s.rules {
@@ -261,22 +262,22 @@ func (s *subject) sizes(q *quantity) (declared, maximum int) {
 	}
 
 	if maximum == 0 {
-		maximum = declared + headroom
+		maximum = declared + defaultExtraInstances
 	}
 
-	return declared, min(max(maximum, declared), declared+furthest)
+	return declared, min(max(maximum, declared), declared+maxExtraInstances)
 }
 
 // instanceCounts returns the numbers of instances for which loads are computed: upwards from the declared number, and
 // then downwards.
-func (s *subject) counts(q *quantity) (list []float64) {
-	declared, maximum := s.sizes(q)
+func (s *subject) instanceCounts(q *quantity) (list []float64) {
+	declared, maximum := s.instanceRange(q)
 	for n := declared; n <= maximum; n++ {
 		list = append(list, float64(n))
 	}
 
 	for n := declared - 1; n > 0; n-- {
-		if n >= declared-furthest || n <= headroom {
+		if n >= declared-maxExtraInstances || n <= defaultExtraInstances {
 			list = append(list, float64(n))
 		}
 	}
@@ -286,13 +287,13 @@ func (s *subject) counts(q *quantity) (list []float64) {
 
 // bandLoads returns the shared loads at which n instances are busy, but a few more would be idle. It considers more
 // than one addition, because rules may add several instances at once.
-func (s *subject) bands(q *quantity) (totals []float64) {
-	for _, n := range s.counts(q) {
+func (s *subject) bandLoads(q *quantity) (totals []float64) {
+	for _, n := range s.instanceCounts(q) {
 		for _, high := range q.highs {
 			for _, low := range q.lows {
-				for more := 1.0; more <= headroom; more++ {
+				for more := 1.0; more <= defaultExtraInstances; more++ {
 					if high*n <= low*(n+more) {
-						totals = union(totals, between(high*n, low*(n+more)))
+						totals = appendUnique(totals, roundBetween(high*n, low*(n+more)))
 					}
 
 					if high*n < low*(n+more) {
@@ -308,18 +309,18 @@ func (s *subject) bands(q *quantity) (totals []float64) {
 
 // distinctLevels returns one load from each range within which the same events are raised, for the given numbers of
 // instances.
-func (q *quantity) levels(counts ...float64) []float64 {
+func (q *quantity) distinctLevels(counts ...float64) []float64 {
 	var edges []float64
 	for _, n := range counts {
 		for _, t := range q.thresholds() {
-			edges = union(edges, t*n)
+			edges = appendUnique(edges, t*n)
 		}
 	}
 
 	slices.Sort(edges)
-	list := []float64{above(edges[len(edges)-1]), below(edges[0])}
+	list := []float64{valueAbove(edges[len(edges)-1]), valueBelow(edges[0])}
 	for k := 1; k < len(edges); k++ {
-		list = append(list, between(edges[k-1], edges[k]))
+		list = append(list, roundBetween(edges[k-1], edges[k]))
 	}
 
 	return list

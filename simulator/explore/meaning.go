@@ -47,8 +47,8 @@ var (
 )
 
 // overloadSide guesses at which side of a quantity more instances are needed.
-func (q *quantity) strain() side {
-	switch name := q.name + " " + q.resource(); {
+func (q *quantity) overloadSide() side {
+	switch name := q.name + " " + q.systemResource(); {
 	case reserveName.MatchString(name):
 		return lowSide
 	case loadName.MatchString(name) && !supplyName.MatchString(name):
@@ -68,7 +68,7 @@ func (q *quantity) strain() side {
 
 // systemResource returns what the "system" handler measures for this quantity, such as cpu. It returns "" for other
 // handlers.
-func (q *quantity) resource() string {
+func (q *quantity) systemResource() string {
 	if c := q.checks[0]; c.Handler == "system" {
 		name, _, _ := strings.Cut(c.Source, " ")
 		return name
@@ -76,24 +76,27 @@ func (q *quantity) resource() string {
 	return ""
 }
 
-func (q *quantity) percentage() bool { return q.resource() != "" && q.resource() != "load" }
+func (q *quantity) isPercentage() bool {
+	return q.systemResource() != "" && q.systemResource() != "load"
+}
 
 // hasMixedSources reports whether checks of different sources share the name of the quantity, so that no story can tell
 // them apart.
-func (q *quantity) mixed() bool {
+func (q *quantity) hasMixedSources() bool {
 	return slices.ContainsFunc(q.checks, func(c probe.Check) bool { return c.Source != q.checks[0].Source })
 }
 
 // isAliasOf reports whether two quantities are names for the same value.
-func (q *quantity) alias(o *quantity) bool {
+func (q *quantity) isAliasOf(o *quantity) bool {
 	a := q.checks[0]
 	b := o.checks[0]
-	return q == o || (q.component == o.component && a.Source == b.Source && (a.Name == b.Name || q.resource() != ""))
+	return q == o ||
+		(q.component == o.component && a.Source == b.Source && (a.Name == b.Name || q.systemResource() != ""))
 }
 
 // healthyValue returns the value that the quantity has at a healthy instance, if that follows from its handler or its
 // name.
-func (q *quantity) healthy() (value float64, known bool) {
+func (q *quantity) healthyValue() (value float64, known bool) {
 	switch c := q.checks[0]; c.Handler + " " + c.Name {
 	case "rest status": // a check may name another code as the right one
 		for _, c := range q.checks {
@@ -120,7 +123,7 @@ type trigger struct {
 func (t trigger) side() side { return sideOf(t.check.Operator) }
 
 // isRaisedBy reports whether a load meets the condition of the trigger.
-func (t trigger) holds(l scenario.Load) bool {
+func (t trigger) isRaisedBy(l scenario.Load) bool {
 	watch := probe.Watch{Check: t.check}
 	m := probe.Number("", l.Value)
 	if l.Text != "" {
@@ -131,15 +134,15 @@ func (t trigger) holds(l scenario.Load) bool {
 	return !watch.Since.IsZero()
 }
 
-func (q *quantity) file() string { return "probes/" + q.component + ".measures" }
+func (q *quantity) probeFile() string { return "probes/" + q.component + ".measures" }
 
 // triggersOf returns the triggers that can raise an event.
-func (s *subject) triggers(event string) (list []trigger) {
+func (s *subject) triggersOf(event string) (list []trigger) {
 	condition, _ := rule.ConditionOf(event)
 	for _, q := range s.quantities {
 		if condition.Component == q.component && condition.Quantity == q.name {
 			var c measure.Check
-			c.Comparison = measure.Comparison{Operator: condition.Operator, Value: number(condition.Threshold)}
+			c.Comparison = measure.Comparison{Operator: condition.Operator, Value: formatNumber(condition.Threshold)}
 			list = append(list, trigger{q, probe.New(c, 0)})
 		}
 
@@ -154,18 +157,18 @@ func (s *subject) triggers(event string) (list []trigger) {
 }
 
 // ruleCause holds the triggers of a rule's events, and the loads that make the rule run.
-type cause struct {
+type ruleCause struct {
 	triggers      []trigger
 	loads         []scenario.Load // one for each quantity
 	contradictory bool            // no possible value fulfils all triggers of a quantity
 }
 
-func (c cause) episode() episode { return join(loadStory(c.loads...).episodes...) }
+func (c ruleCause) episode() episode { return joinEpisodes(loadStory(c.loads...).episodes...) }
 
 // causeOf returns the loads that raise the events of a rule. ok is false if no story can set them.
-func (s *subject) causeOf(r reaction) (c cause, ok bool) {
+func (s *subject) causeOf(r ruleInfo) (c ruleCause, ok bool) {
 	for _, e := range r.Events {
-		list := s.triggers(e.Text)
+		list := s.triggersOf(e.Text)
 		if len(list) == 0 {
 			return c, false
 		}
@@ -183,11 +186,11 @@ func (s *subject) causeOf(r reaction) (c cause, ok bool) {
 
 	for _, t := range c.triggers {
 		other := func(o trigger) bool { return o.quantity != t.quantity }
-		l, found := fulfilling(slices.DeleteFunc(slices.Clone(c.triggers), other))
-		if t.mixed() || !writable(l) {
+		l, found := loadForTriggers(slices.DeleteFunc(slices.Clone(c.triggers), other))
+		if t.hasMixedSources() || !fitsInScenario(l) {
 			return c, false
 		}
-		c.loads = union(c.loads, l)
+		c.loads = appendUnique(c.loads, l)
 		c.contradictory = c.contradictory || !found
 	}
 
@@ -196,18 +199,18 @@ func (s *subject) causeOf(r reaction) (c cause, ok bool) {
 
 // loadForTriggers returns a load that meets all the given triggers, which belong to one quantity. If there is none, it
 // returns the best load for the first trigger, and false.
-func fulfilling(all []trigger) (l scenario.Load, found bool) {
+func loadForTriggers(all []trigger) (l scenario.Load, found bool) {
 	q := all[0].quantity
 	var candidates []scenario.Load
 	if len(q.thresholds()) > 0 {
-		for _, value := range q.levels(1) {
+		for _, value := range q.distinctLevels(1) {
 			candidates = append(candidates, q.load(value))
 		}
 	}
 
 	for _, t := range slices.Backward(all) {
 		threshold, _ := t.check.Threshold()
-		l = q.raising(t.check)
+		l = q.raisingLoad(t.check)
 		if t.side() != noSide {
 			l.Text = ""
 		}
@@ -215,13 +218,13 @@ func fulfilling(all []trigger) (l scenario.Load, found bool) {
 	}
 
 	for _, l = range candidates {
-		if q.percentage() {
+		if q.isPercentage() {
 			l.Value = min(l.Value, 100)
 		}
 
-		l.Value = round(l.Value, 6)
+		l.Value = roundToDigits(l.Value, 6)
 
-		if !slices.ContainsFunc(all, func(t trigger) bool { return !t.holds(l) }) {
+		if !slices.ContainsFunc(all, func(t trigger) bool { return !t.isRaisedBy(l) }) {
 			return l, true
 		}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // uncheckedKinds returns the kinds of harm that no story can show, each with the reason.
-func (s *subject) unchecked() map[Kind]i18n.Text {
+func (s *subject) uncheckedKinds() map[Kind]i18n.Text {
 	reasons := map[Kind]i18n.Text{}
 	if !slices.ContainsFunc(rollout.Of(s.app.Scripts), simulator.Standing) {
 		reasons[Invariant] = "no line of the rollout file holds between rollouts"
@@ -32,14 +32,14 @@ func (s *subject) unchecked() map[Kind]i18n.Text {
 		reasons[Trigger] = "there is no rule or schedule"
 	}
 
-	scales := func(r reaction) bool { return r.Scale != nil || r.grows() || r.shrinks() }
+	scales := func(r ruleInfo) bool { return r.Scale != nil || r.grows() || r.shrinks() }
 	if reasons[Scaling] == "" && !slices.ContainsFunc(s.rules, scales) {
 		reasons[Scaling] = "no rule adds or removes instances"
 	}
 
-	if s.blocked != "" {
+	if s.blockedInstance != "" {
 		for _, kind := range []Kind{Command, Effect, Scaling, Trigger, Release} {
-			reasons[kind] = i18n.Textf("%s does not start; see roboconf sim", s.blocked)
+			reasons[kind] = i18n.Textf("%s does not start; see roboconf sim", s.blockedInstance)
 		}
 	}
 
@@ -55,7 +55,7 @@ func (s *search) omissions() (list []i18n.Text) {
 	}
 
 	add(Recovery, "recovery from the loss of %s: no rule replaces a dead machine there",
-		slices.DeleteFunc(s.machines(), func(m string) bool { return !s.destruction(m).hopeless }))
+		slices.DeleteFunc(s.faultMachines(), func(m string) bool { return !s.destruction(m).hopeless }))
 
 	add(Recovery, "recovery from a failed start of %s: no rule repairs that",
 		slices.DeleteFunc(slices.Clone(s.software), func(c string) bool {
@@ -77,7 +77,7 @@ func (s *search) omissions() (list []i18n.Text) {
 	}
 
 	for _, q := range s.quantities {
-		if _, maximum := s.sizes(q); !writable(q.load(0)) {
+		if _, maximum := s.instanceRange(q); !fitsInScenario(q.load(0)) {
 			list = append(list, i18n.Textf("values of %q of %s: a scenario cannot name it", q.name, q.component))
 		} else if q.sharer != "" {
 			list = append(list, i18n.Textf("loads of %s for more than %d %s", q.name, maximum, q.sharer))

@@ -23,7 +23,7 @@ func episodeOf(steps ...scenario.Step) episode { return episode{steps: steps} }
 
 func pause(d time.Duration) episode { return episodeOf(scenario.Run{For: d}) }
 
-func join(list ...episode) (all episode) {
+func joinEpisodes(list ...episode) (all episode) {
 	for _, e := range list {
 		all.steps = append(all.steps, e.steps...)
 		all.hopeless = all.hopeless || e.hopeless
@@ -47,7 +47,7 @@ func storyOf(episodes ...episode) story { return story{episodes: episodes} }
 
 // steps returns the steps of all episodes, with consecutive pauses merged.
 func (st story) steps() (list []scenario.Step) {
-	for _, step := range join(st.episodes...).steps {
+	for _, step := range joinEpisodes(st.episodes...).steps {
 		if next, ok := step.(scenario.Run); ok && len(list) > 0 {
 			if last, ok := list[len(list)-1].(scenario.Run); ok {
 				list[len(list)-1] = scenario.Run{For: last.For + next.For}
@@ -69,7 +69,7 @@ func (st story) duration() (d time.Duration) {
 	return d
 }
 
-func (st story) faulty() bool {
+func (st story) hasFault() bool {
 	return slices.ContainsFunc(st.steps(), func(s scenario.Step) bool {
 		_, ok := s.(scenario.Break)
 		return ok
@@ -77,8 +77,8 @@ func (st story) faulty() bool {
 }
 
 // hasFaultOrPush reports whether a story has a fault or a push, either of which may excuse a failed command.
-func (st story) disturbed() bool {
-	return st.faulty() ||
+func (st story) hasFaultOrPush() bool {
+	return st.hasFault() ||
 		slices.ContainsFunc(st.steps(), func(s scenario.Step) bool {
 			_, ok := s.(scenario.Push)
 			return ok
@@ -88,7 +88,7 @@ func (st story) disturbed() bool {
 // hasOutage reports whether a story has a temporary fault.
 func (st story) hasOutage() bool {
 	return slices.ContainsFunc(st.episodes, func(e episode) bool {
-		return storyOf(e).faulty() &&
+		return storyOf(e).hasFault() &&
 			storyOf(e).duration() > 0
 	})
 }
@@ -96,9 +96,9 @@ func (st story) hasOutage() bool {
 // heartbeatInterval returns the longest heartbeat interval with which the manager still notices the faults of a story
 // in time, or 0 for the default. A long interval speeds up the simulation, in which heartbeats would otherwise be most
 // of the events.
-func (st story) heartbeat() time.Duration {
+func (st story) heartbeatInterval() time.Duration {
 	switch {
-	case !st.faulty():
+	case !st.hasFault():
 		return 10 * time.Minute
 	case st.duration() > day/4:
 		return 2 * time.Minute
@@ -130,12 +130,12 @@ type verdict struct {
 }
 
 // adaptationTime returns how long the rules are given to react.
-func (s *subject) adaptation() time.Duration { return max(time.Hour, 3*s.pace) }
+func (s *subject) adaptationTime() time.Duration { return max(time.Hour, 3*s.maxRuleDelay) }
 
 // periods returns how long automation may adapt after a story, and how long it is observed afterwards.
 func (s *subject) periods(st story) (adapt, observe time.Duration) {
-	adapt = s.adaptation()
-	observe = max(2*time.Hour, 5*s.pace)
+	adapt = s.adaptationTime()
+	observe = max(2*time.Hour, 5*s.maxRuleDelay)
 
 	if st.long {
 		return max(adapt, s.cycle), max(observe, s.cycle, simulator.Lasting*day)
@@ -145,32 +145,32 @@ func (s *subject) periods(st story) (adapt, observe time.Duration) {
 }
 
 // playback is the state of a story that is being played.
-type run struct {
+type playback struct {
 	*subject
 	outcome
-	story  story
-	world  *simulator.World
-	enough func() bool
-	ended  time.Duration // when the last episode ended
-	looked time.Duration // when the effects were last judged
-	paused time.Duration // when the last pause began
-	shrunk int           // the working instances of story.regrown before the last episode
+	story           story
+	world           *simulator.World
+	enough          func() bool
+	endedAt         time.Duration // when the last episode ended
+	effectsJudgedAt time.Duration // when the effects were last judged
+	pausedAt        time.Duration // when the last pause began
+	shrunk          int           // the working instances of story.regrown before the last episode
 }
 
 // play simulates a story and judges the result. It abandons the story when enough returns true. enough may be nil.
 func (s *subject) play(st story, enough func() bool) outcome {
 	o := s.simulation
-	o.Heartbeat = st.heartbeat()
+	o.Heartbeat = st.heartbeatInterval()
 
-	r := &run{subject: s, story: st, world: simulator.New(s.app, o), enough: enough}
+	r := &playback{subject: s, story: st, world: simulator.New(s.app, o), enough: enough}
 	r.verdicts = map[Kind]verdict{}
 	for _, step := range append(st.steps(), scenario.ExpectInvariants{}) {
 		r.world.Prepare(step)
 	}
 
-	r.apply(st.lead())
-	r.apply(s.opening[:len(s.opening)-1])
-	r.pass(s.start)
+	r.applySteps(st.leadInSteps())
+	r.applySteps(s.opening[:len(s.opening)-1])
+	r.advance(s.startedAt)
 
 	guest := &visitor.Visitor{}
 	if st.pushed != "" && st.claim == nil {
@@ -181,7 +181,7 @@ func (s *subject) play(st story, enough func() bool) outcome {
 
 	for _, e := range st.episodes {
 		r.shrunk = r.world.Working(st.regrown)
-		r.apply(e.steps)
+		r.applySteps(e.steps)
 	}
 
 	switch {
@@ -190,7 +190,7 @@ func (s *subject) play(st story, enough func() bool) outcome {
 	case st.claim != nil:
 		r.judgeClaim()
 	default:
-		r.judge()
+		r.observeAndJudge()
 		r.visit = guest.Result()
 	}
 
@@ -207,11 +207,11 @@ func (s *subject) play(st story, enough func() bool) outcome {
 }
 
 // applySteps executes steps in the simulation, and records the first one that is impossible.
-func (r *run) apply(steps []scenario.Step) {
+func (r *playback) applySteps(steps []scenario.Step) {
 	for _, step := range steps {
 		if wait, ok := step.(scenario.Run); ok {
-			r.paused = r.world.Now()
-			r.pass(wait.For)
+			r.pausedAt = r.world.Now()
+			r.advance(wait.For)
 		} else if err := r.world.Apply(step); err != nil && r.impossible == nil {
 			r.impossible = i18n.Errorf("%s: %w", step.String(), err)
 		}
@@ -219,20 +219,20 @@ func (r *run) apply(steps []scenario.Step) {
 }
 
 // advance lets the time d pass in the simulation, or less if checkProgress says that the story is over.
-func (r *run) pass(d time.Duration) {
-	for end := r.world.Now() + d; r.world.Now() < end && !r.over(); {
+func (r *playback) advance(d time.Duration) {
+	for end := r.world.Now() + d; r.world.Now() < end && !r.checkProgress(); {
 		r.world.Run(min(end, r.world.Now()+5*time.Minute))
 	}
 }
 
 // checkProgress records the harms that are visible at this moment, and notes whether the search has stopped. It returns
 // true if the rest of the story can be skipped.
-func (r *run) over() bool {
-	if r.ended > 0 {
-		wait := scenario.Run{For: r.world.Now() - r.ended + 5*time.Minute}
+func (r *playback) checkProgress() bool {
+	if r.endedAt > 0 {
+		wait := scenario.Run{For: r.world.Now() - r.endedAt + 5*time.Minute}
 		r.judgeCommands(wait)
 
-		if r.world.Now()-max(r.looked, r.ended) >= effectsEvery {
+		if r.world.Now()-max(r.effectsJudgedAt, r.endedAt) >= effectCheckInterval {
 			r.judgeEffects(wait)
 		}
 
@@ -240,7 +240,7 @@ func (r *run) over() bool {
 
 		for _, component := range r.stateful {
 			check := scenario.ExpectData{Component: component}
-			if r.guessed { // so that the story passes once the component keeps nothing
+			if r.statefulGuessed { // so that the story passes once the component keeps nothing
 				check.Component = ""
 			}
 			r.blame(Data, r.world.LostDataWords(component), wait, check)
@@ -248,49 +248,53 @@ func (r *run) over() bool {
 	}
 
 	r.abandoned = r.abandoned || (r.enough != nil && r.enough())
-	return r.abandoned || r.impossible != nil || r.world.Runaway() || r.still() || r.decided()
+	return r.abandoned || r.impossible != nil || r.world.Runaway() || r.isQuiescent() || r.hasAllVerdicts()
 }
 
 // hasAllVerdicts reports whether the story has shown every kind of harm that the search is looking for.
-func (r *run) decided() bool {
+func (r *playback) hasAllVerdicts() bool {
 	return len(r.kinds) > 0 && !slices.ContainsFunc(r.kinds, func(k Kind) bool { return r.verdicts[k].Text == "" })
 }
 
 // isQuiescent reports whether nothing has happened for longer than any rule waits. Repairs pause for up to 30 minutes.
-func (r *run) still() bool {
+func (r *playback) isQuiescent() bool {
 	t := r.world.Trace()
 	trial := r.story.claim != nil && r.story.claim.kind != Command // it waits for no job
-	return ((r.ended > 0 && !r.story.long) || trial) &&
-		r.world.Now()-max(r.ended, r.paused, t.At(t.Len()-1).At) > 30*time.Minute+2*r.pace
+	return ((r.endedAt > 0 && !r.story.long) || trial) &&
+		r.world.Now()-max(r.endedAt, r.pausedAt, t.At(t.Len()-1).At) > 30*time.Minute+2*r.maxRuleDelay
 }
 
 // blame records a verdict with the given text, the default fix and the suspect files. It does nothing if text is empty.
-func (r *run) blame(kind Kind, text i18n.Text, check ...scenario.Step) {
+func (r *playback) blame(kind Kind, text i18n.Text, check ...scenario.Step) {
 	if _, ok := r.verdicts[kind]; text != "" && !ok {
-		r.convict(kind, simulator.Defect{Text: text, Cure: usualFixes[kind], Files: r.suspects(kind)}, check...)
+		r.recordVerdict(kind, simulator.Defect{
+			Text:  text,
+			Cure:  defaultFixes[kind],
+			Files: r.suspectFiles(kind),
+		}, check...)
 	}
 }
 
 // observeAndJudge lets the automation adapt after the last episode, observes it, and records a verdict for each harm
 // that it sees.
-func (r *run) judge() {
+func (r *playback) observeAndJudge() {
 	w := r.world
 	adapt, observe := r.periods(r.story)
-	r.ended = w.Now()
-	r.pass(adapt)
+	r.endedAt = w.Now()
+	r.advance(adapt)
 
 	wait := scenario.Run{For: adapt}
 	from := w.Now()
 	regrown := w.Working(r.story.regrown)
-	broken := w.RecoveryWords(observe, r.over)
+	broken := w.RecoveryWords(observe, r.checkProgress)
 
-	r.over()
-	r.judgeEffects(scenario.Run{For: max(w.Now()-r.ended, time.Minute)})
+	r.checkProgress()
+	r.judgeEffects(scenario.Run{For: max(w.Now()-r.endedAt, time.Minute)})
 	r.judgeRollout()
 
 	// A later job may clean up, so growth is only judged once all jobs have recurred.
 	if r.story.long || !slices.ContainsFunc(r.jobs, func(j timedJob) bool { return j.adds }) {
-		r.blame(Growth, w.GrowthWords(r.ended+(adapt+observe)/2), scenario.ExpectBounded{For: adapt + observe})
+		r.blame(Growth, w.GrowthWords(r.endedAt+(adapt+observe)/2), scenario.ExpectBounded{For: adapt + observe})
 	}
 
 	if w.Runaway() {
@@ -298,11 +302,11 @@ func (r *run) judge() {
 	}
 
 	r.unrest = w.Unrest(from)
-	r.blame(Flapping, describe(r.unrest), wait, scenario.ExpectSteady{For: observe})
+	r.blame(Flapping, describeFlapping(r.unrest), wait, scenario.ExpectSteady{For: observe})
 
 	rollout := w.Rollout() // a failed rollout waits for a user
 	r.unlucky = w.Unlucky()
-	if r.unlucky || join(r.story.episodes...).hopeless ||
+	if r.unlucky || joinEpisodes(r.story.episodes...).hopeless ||
 		(rollout.ID > 0 && rollout.State != manager.RolloutDone) {
 		return
 	}
@@ -316,12 +320,12 @@ func (r *run) judge() {
 }
 
 // summarize records which rules ran, which components they scaled, and why commands failed.
-func (r *run) summarize() {
+func (r *playback) summarize() {
 	r.scaled = r.world.Scaled()
 
 	for e := range r.world.Trace().Since(0) {
 		if e.Run.Failure != "" {
-			r.failures = union(r.failures, i18n.Textf("%s: %s", e.Run.Command, e.Run.Failure))
+			r.failures = appendUnique(r.failures, i18n.Textf("%s: %s", e.Run.Command, e.Run.Failure))
 		}
 	}
 

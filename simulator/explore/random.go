@@ -10,12 +10,12 @@ import (
 
 // randomDurations are the possible lengths of pauses and outages. They lie around the times after which the manager
 // acts.
-var durations = []time.Duration{
+var randomDurations = []time.Duration{
 	2 * time.Second, 10 * time.Second, 40 * time.Second, 2 * time.Minute, 6 * time.Minute, 12 * time.Minute, time.Hour,
 }
 
 // storyGenerator chooses the episodes of one story at random.
-type dice struct {
+type storyGenerator struct {
 	*subject
 	*rand.Rand
 	story  story
@@ -23,45 +23,48 @@ type dice struct {
 }
 
 // randomStory returns the random story with the given number. The result depends only on that number and on the seed.
-func (s *subject) random(number int) story {
-	d := &dice{subject: s, Rand: rand.New(rand.NewPCG(s.simulation.Seed, uint64(number)))}
-	draws := []func() episode{d.load, d.load, d.load, d.outage, d.outage, d.damage, d.push, d.job}
-	for range 3 + d.IntN(4) {
-		if e := pick(d, draws)(); e.steps != nil {
-			d.story.episodes = append(d.story.episodes, e, pause(pick(d, durations)))
+func (s *subject) randomStory(number int) story {
+	g := &storyGenerator{subject: s, Rand: rand.New(rand.NewPCG(s.simulation.Seed, uint64(number)))}
+	draws := []func() episode{
+		g.randomLoad, g.randomLoad, g.randomLoad, g.randomOutage,
+		g.randomOutage, g.randomDamage, g.randomPush, g.randomJobPause,
+	}
+	for range 3 + g.IntN(4) {
+		if e := pick(g, draws)(); e.steps != nil {
+			g.story.episodes = append(g.story.episodes, e, pause(pick(g, randomDurations)))
 		}
 	}
 
-	return d.story
+	return g.story
 }
 
 // pick returns a random element of list, or the zero value if the list is empty.
-func pick[T any](d *dice, list []T) (one T) {
+func pick[T any](g *storyGenerator, list []T) (one T) {
 	if len(list) == 0 {
 		return one
 	}
-	return list[d.IntN(len(list))]
+	return list[g.IntN(len(list))]
 }
 
-func (d *dice) load() episode {
-	q := pick(d, d.loads())
+func (g *storyGenerator) randomLoad() episode {
+	q := pick(g, g.loadQuantities())
 	if q == nil {
 		return episode{}
 	}
 
-	value := round(pick(d, q.thresholds())*d.Float64()*2, 3)
-	l := d.shared(q, round(value*pick(d, d.counts(q)), 3))
-	path := pick(d, d.paths[q.component])
-	n := d.IntN(8)
+	value := roundToDigits(pick(g, q.thresholds())*g.Float64()*2, 3)
+	l := g.sharedLoad(q, roundToDigits(value*pick(g, g.instanceCounts(q)), 3))
+	path := pick(g, g.paths[q.component])
+	n := g.IntN(8)
 	switch {
 	case n == 0:
-		return d.blindness(q, pick(d, durations))
+		return g.probeOutage(q, pick(g, randomDurations))
 	case n == 1:
-		l = d.even(q, value)
+		l = g.constantLoad(q, value)
 	case n == 2 && path != "":
 		l = q.loadAt(path, value)
 	case n == 3:
-		l.Over = pick(d, durations)
+		l.Over = pick(g, randomDurations)
 		return episodeOf(l, scenario.Run{For: l.Over})
 	}
 
@@ -69,21 +72,21 @@ func (d *dice) load() episode {
 }
 
 // randomInstance returns the path of a random software instance, or "" if there is none.
-func (d *dice) anyInstance() string { return pick(d, d.paths[pick(d, d.software)]) }
+func (g *storyGenerator) randomInstance() string { return pick(g, g.paths[pick(g, g.software)]) }
 
-func (d *dice) outage() episode {
-	path := d.anyInstance()
+func (g *storyGenerator) randomOutage() episode {
+	path := g.randomInstance()
 	if path == "" {
 		return episode{}
 	}
 
-	m := d.machineOf(path)
+	m := g.machineOf(path)
 
-	if d.IntN(5) == 0 {
-		return pick(d, d.lostDisks(m))
+	if g.IntN(5) == 0 {
+		return pick(g, g.diskLossEpisodes(m))
 	}
 
-	return outage(pick(d, []fault.Fault{
+	return outage(pick(g, []fault.Fault{
 		fault.Crash{Machine: m},
 		fault.Pause{Machine: m},
 		fault.Partition{Machine: m},
@@ -91,38 +94,40 @@ func (d *dice) outage() episode {
 		fault.Delay{Machine: m, By: 5 * time.Second},
 		fault.Slow{Path: m, Factor: 10},
 		fault.StopBroker{},
-	}), pick(d, durations))
+	}), pick(g, randomDurations))
 }
 
 // randomDamage returns a fault that needs a repair. A second such fault counts as hopeless, because the manager may
 // then rightly refuse to repair.
-func (d *dice) damage() episode {
-	path := d.anyInstance()
+func (g *storyGenerator) randomDamage() episode {
+	path := g.randomInstance()
 	if path == "" {
 		return episode{}
 	}
 
-	m := d.machineOf(path)
-	e := pick(d, []episode{d.death(m), d.destruction(m), d.failedStart(path, d.tries(path)), pick(d, d.illnesses())})
-	e.hopeless = e.hopeless || d.harmed
-	d.harmed = true
+	m := g.machineOf(path)
+	e := pick(g, []episode{
+		g.death(m), g.destruction(m), g.failedStart(path, g.failuresToGiveUp(path)), pick(g, g.unhealthyEpisodes()),
+	})
+	e.hopeless = e.hopeless || g.harmed
+	g.harmed = true
 
 	return e
 }
 
-func (d *dice) push() episode {
-	if len(d.software) == 0 {
+func (g *storyGenerator) randomPush() episode {
+	if len(g.software) == 0 {
 		return episode{}
 	}
-	return push(pick(d, d.software))
+	return pushEpisode(pick(g, g.software))
 }
 
 // randomJobPause returns a pause that lasts until a job is about to run, so that the next episode coincides with the
 // job or follows it.
-func (d *dice) job() episode {
-	past := d.story.duration()
-	if len(d.jobs) == 0 || past > day {
+func (g *storyGenerator) randomJobPause() episode {
+	past := g.story.duration()
+	if len(g.jobs) == 0 || past > day {
 		return episode{}
 	}
-	return d.until(pick(d, d.jobs), past, pick(d, durations[:4]))
+	return g.pauseUntilJob(pick(g, g.jobs), past, pick(g, randomDurations[:4]))
 }

@@ -25,19 +25,19 @@ type Remedy struct {
 var sleepPeriods = []int{60, 120, 300, 600, 1200, 1800}
 
 // thresholdFractions are the values that are tried for the lower of two thresholds, as fractions of the upper one.
-var parts = []float64{0.6, 0.5, 0.4, 0.25, 0.1}
+var thresholdFractions = []float64{0.6, 0.5, 0.4, 0.25, 0.1}
 
 // remedyEdit is a remedy together with the new text of its file.
-type edit struct {
+type remedyEdit struct {
 	Remedy
 	content string
 }
 
 // findRemedies looks for the smallest change of a sleep period, and of a threshold, that stops the flapping in a story.
 // For a loop of repairs it tries rule.Repair instead, which gives up eventually.
-func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
-	first := func(edits []edit) {
-		if k := slices.IndexFunc(edits, func(e edit) bool { return s.endsFlapping(e, st) }); k >= 0 {
+func (s *subject) findRemedies(st story, u simulator.Unrest) (list []Remedy) {
+	first := func(edits []remedyEdit) {
+		if k := slices.IndexFunc(edits, func(e remedyEdit) bool { return s.stopsFlapping(e, st) }); k >= 0 {
 			list = append(list, edits[k].Remedy)
 		}
 	}
@@ -56,14 +56,14 @@ func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 			first(withRepair(f))
 		} else if !st.long {
 			// If the longest period does not help, the others are not worth their time.
-			if all := withLongerSleep(f); len(all) > 0 && s.endsFlapping(all[len(all)-1], st) {
+			if all := withLongerSleep(f); len(all) > 0 && s.stopsFlapping(all[len(all)-1], st) {
 				first(all)
 			}
 			first(s.withLowerCondition(f))
 		}
 	}
 
-	for _, q := range s.loads() {
+	for _, q := range s.loadQuantities() {
 		for _, c := range q.checks {
 			first(s.withLowerThreshold(q, c))
 		}
@@ -73,12 +73,12 @@ func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 }
 
 // stopsFlapping reports whether an edit stops the flapping in a story, rather than only moving it to another load.
-func (s *subject) endsFlapping(e edit, st story) bool {
+func (s *subject) stopsFlapping(e remedyEdit, st story) bool {
 	app := *s.app
 	app.Scripts = slices.Clone(app.Scripts)
 	app.Scripts[slices.IndexFunc(app.Scripts, func(f model.Script) bool { return f.Name == e.File })].Text = e.content
 
-	other := read(&app, Options{Simulation: s.simulation})
+	other := readSubject(&app, Options{Simulation: s.simulation})
 	flaps := func(st story) bool {
 		out := other.play(st, nil)
 		// runaway growth has cut the story short
@@ -93,19 +93,19 @@ func (s *subject) endsFlapping(e edit, st story) bool {
 }
 
 // replacementEdit returns the edit that replaces the bytes from..to of a rule file, described by words.
-func replaced(f *rule.File, from, to int, with string, words i18n.Text) edit {
-	return edit{Remedy{f.Name, words}, f.Text()[:from] + with + f.Text()[to:]}
+func replacementEdit(f *rule.File, from, to int, with string, words i18n.Text) remedyEdit {
+	return remedyEdit{Remedy{f.Name, words}, f.Text()[:from] + with + f.Text()[to:]}
 }
 
 // withRepair returns the edit that replaces the commands of a rule with rule.Repair.
-func withRepair(f *rule.File) []edit {
+func withRepair(f *rule.File) []remedyEdit {
 	then, _ := f.Find(rule.KeywordThen)
 	words := i18n.Textf("%s as its only command", rule.Repair)
-	return []edit{replaced(f, then.Span.End, len(f.Text()), "\n"+rule.Repair+"\nend\n", words)}
+	return []remedyEdit{replacementEdit(f, then.Span.End, len(f.Text()), "\n"+rule.Repair+"\nend\n", words)}
 }
 
 // withLongerSleep returns one edit for each of sleepPeriods that is longer than the rule's current period.
-func withLongerSleep(f *rule.File) (list []edit) {
+func withLongerSleep(f *rule.File) (list []remedyEdit) {
 	when, _ := f.Find(rule.KeywordWhen)
 	from := when.Span.Start
 	to := when.Span.Start
@@ -118,7 +118,7 @@ func withLongerSleep(f *rule.File) (list []edit) {
 
 	for _, seconds := range sleepPeriods {
 		if line := fmt.Sprintf("sleep period is %ds", seconds); seconds > f.Rule.SleepPeriod {
-			list = append(list, replaced(f, from, to, line+"\n", i18n.Raw(line)))
+			list = append(list, replacementEdit(f, from, to, line+"\n", i18n.Raw(line)))
 		}
 	}
 
@@ -127,13 +127,13 @@ func withLongerSleep(f *rule.File) (list []edit) {
 
 // lowerComparisons returns the comparisons to try instead of one that reacts to low values. All their thresholds are
 // above 0, because a condition that is never true would switch its rule off.
-func (q *quantity) lower(operator string, threshold float64) (list []string) {
+func (q *quantity) lowerComparisons(operator string, threshold float64) (list []string) {
 	if len(q.highs) == 0 || !strings.HasPrefix(operator, "<") {
 		return nil
 	}
 
-	for _, part := range parts {
-		if value := round(slices.Min(q.highs)*part, 3); value > 0 && value < threshold {
+	for _, part := range thresholdFractions {
+		if value := roundToDigits(slices.Min(q.highs)*part, 3); value > 0 && value < threshold {
 			list = append(list, operator+" "+strconv.FormatFloat(value, 'f', -1, 64))
 		}
 	}
@@ -142,17 +142,17 @@ func (q *quantity) lower(operator string, threshold float64) (list []string) {
 }
 
 // withLowerCondition returns edits that lower the threshold of an event such as "mean jobs of Worker < 70".
-func (s *subject) withLowerCondition(f *rule.File) (list []edit) {
+func (s *subject) withLowerCondition(f *rule.File) (list []remedyEdit) {
 	for _, e := range f.Rule.Events {
 		c, _ := rule.ConditionOf(e.Text)
-		for _, q := range s.loads() {
+		for _, q := range s.loadQuantities() {
 			if q.name != c.Quantity {
 				continue
 			}
 
-			for _, comparison := range q.lower(c.Operator, c.Threshold) {
+			for _, comparison := range q.lowerComparisons(c.Operator, c.Threshold) {
 				text := fmt.Sprintf("%s %s of %s %s", c.Aggregation, c.Quantity, c.Component, comparison)
-				list = append(list, replaced(f, e.Span.Start, e.Span.End, text, i18n.Raw(text)))
+				list = append(list, replacementEdit(f, e.Span.Start, e.Span.End, text, i18n.Raw(text)))
 			}
 		}
 	}
@@ -161,11 +161,11 @@ func (s *subject) withLowerCondition(f *rule.File) (list []edit) {
 }
 
 // withLowerThreshold returns edits that lower the threshold of a check in its probe file.
-func (s *subject) withLowerThreshold(q *quantity, c probe.Check) (list []edit) {
+func (s *subject) withLowerThreshold(q *quantity, c probe.Check) (list []remedyEdit) {
 	threshold, _ := c.Threshold()
 	old := regexp.MustCompile(regexp.QuoteMeta(c.Operator) + `\s+` + regexp.QuoteMeta(c.Comparison.Value) + `\b`)
 	f := simulator.Probes(s.app.Scripts, q.component)
-	for _, comparison := range q.lower(c.Operator, threshold) {
+	for _, comparison := range q.lowerComparisons(c.Operator, threshold) {
 		text := f.Text()
 		for _, section := range slices.Backward(f.Sections) {
 			for _, line := range slices.Backward(section.Content) { // its parameters have their values
@@ -177,7 +177,7 @@ func (s *subject) withLowerThreshold(q *quantity, c probe.Check) (list []edit) {
 		}
 
 		words := i18n.Textf("[[threshold]]%s %s for %s", c.Name, comparison, c.Event)
-		list = append(list, edit{Remedy{"probes/" + q.component + ".measures", words}, text})
+		list = append(list, remedyEdit{Remedy{"probes/" + q.component + ".measures", words}, text})
 	}
 
 	return list

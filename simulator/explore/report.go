@@ -46,7 +46,7 @@ func (r Result) failedScenarios() (n int) {
 }
 
 // isShownBy reports whether the failure of a step indicates this kind of harm.
-func (k Kind) shows(step scenario.Step) bool {
+func (k Kind) isShownBy(step scenario.Step) bool {
 	switch step.(type) {
 	case scenario.ExpectSteady:
 		return k == Flapping
@@ -76,9 +76,9 @@ func (k Kind) shows(step scenario.Step) bool {
 }
 
 // skipReason returns why a kind without a finding does not count as passed, or "" if it has passed.
-func (r Result) skipped(kind Kind) i18n.Text {
+func (r Result) skipReason(kind Kind) i18n.Text {
 	for _, s := range r.Scenarios {
-		if slices.ContainsFunc(s.failed, kind.shows) {
+		if slices.ContainsFunc(s.failed, kind.isShownBy) {
 			return i18n.Textf("%s fails; the search found no other story", s.File)
 		}
 	}
@@ -99,70 +99,70 @@ type Language func(i18n.Text) string
 // English renders a text in English. It is the Language of the reports that programs read.
 func English(text i18n.Text) string { return text.String() }
 
-func (report Language) line(format i18n.Text, args ...any) string {
-	return report(i18n.Textf(format, args...)) + "\n"
+func (lang Language) line(format i18n.Text, args ...any) string {
+	return lang(i18n.Textf(format, args...)) + "\n"
 }
 
 // Text formats the result for users.
-func (r Result) Text(report Language) (text string) {
+func (r Result) Text(lang Language) (text string) {
 	const passed, failed i18n.Text = "[[test]]ok    %s", "[[test]]FAIL  %s"
 	for _, s := range r.Scenarios {
 		if len(s.Failures) == 0 {
-			text += report.line(passed, s.File)
+			text += lang.line(passed, s.File)
 		} else {
-			text += report.line(failed, s.File) + indent(report.line(i18n.Join("\n", s.Failures...)), 8)
+			text += lang.line(failed, s.File) + indent(lang.line(i18n.Join("\n", s.Failures...)), 8)
 		}
 	}
 
 	for _, kind := range Kinds {
 		if f := r.Finding(kind); f != nil {
-			text += report.line(failed, i18n.Textf("%s: %s", kind, f.Text)) + indent(r.details(report, f), 6)
-		} else if reason := r.skipped(kind); reason != "" {
-			text += report.line("[[test]]skip  %s: %s", kind, reason)
+			text += lang.line(failed, i18n.Textf("%s: %s", kind, f.Text)) + indent(r.details(lang, f), 6)
+		} else if reason := r.skipReason(kind); reason != "" {
+			text += lang.line("[[test]]skip  %s: %s", kind, reason)
 		} else {
-			text += report.line(passed, kind)
+			text += lang.line(passed, kind)
 		}
 	}
 
 	for _, p := range r.Pushes {
-		text += report.line("A push of %s: %s.", p.Component, p.Visitor)
+		text += lang.line("A push of %s: %s.", p.Component, p.Visitor)
 	}
 
-	return text + r.remarks(report) +
-		report.line("scenarios: %d, failed: %d; stories: %d directed, %d random, seed %d; findings: %d; %.1fs",
+	return text + r.remarks(lang) +
+		lang.line("scenarios: %d, failed: %d; stories: %d directed, %d random, seed %d; findings: %d; %.1fs",
 			len(r.Scenarios), r.failedScenarios(), r.Directed, r.Random, r.Seed, len(r.Findings), r.Seconds)
 }
 
 // details formats the story of a finding, its remedies, and the file in which it was saved.
-func (r Result) details(report Language, f *Finding) string {
+func (r Result) details(lang Language, f *Finding) string {
 	text := indent(f.Story.String(), 2)
 	if len(f.Sources) > 0 {
-		text += report.line("Look at %s", strings.Join(f.Sources, ", "))
+		text += lang.line("Look at %s", strings.Join(f.Sources, ", "))
 	}
 
-	text += f.remedyText(report)
+	text += f.remedyText(lang)
 	if f.Fix != "" {
-		text += report.line("To mend it: %s", f.Fix)
+		text += lang.line("To mend it: %s", f.Fix)
 	}
 
 	if file := r.Files[f.Kind]; file != "" {
-		text += report.line("Saved as %s", file)
+		text += lang.line("Saved as %s", file)
 	}
 
 	return text
 }
 
 // remarks formats the rules that never ran, the commands that failed, and what was not tried.
-func (r Report) remarks(report Language) (text string) {
+func (r Report) remarks(lang Language) (text string) {
 	for _, name := range r.Never {
-		text += report.line("The rule %s never ran.", name)
+		text += lang.line("The rule %s never ran.", name)
 	}
 
 	for _, reason := range r.Failed {
-		text += report.line("A command failed: %s", reason)
+		text += lang.line("A command failed: %s", reason)
 	}
 
-	return text + report.line("Not tried:") + indent(report.line(i18n.Join("\n", r.NotTried...)), 2)
+	return text + lang.line("Not tried:") + indent(lang.line(i18n.Join("\n", r.NotTried...)), 2)
 }
 
 func indent(text string, blanks int) string {
@@ -225,7 +225,7 @@ func (r Result) JSON() ResultJSON {
 			out.Findings = append(out.Findings, findingJSON{
 				kind, f.Text, lines, r.Files[kind], nonNil(f.Remedies), nonNil(f.Sources), f.Fix,
 			})
-		} else if reason := r.skipped(kind); reason != "" {
+		} else if reason := r.skipReason(kind); reason != "" {
 			out.Skipped[kind] = reason
 		}
 	}

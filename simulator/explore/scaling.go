@@ -14,20 +14,20 @@ import (
 )
 
 // scaleTolerance is the factor by which a scale rule lets a value exceed its target.
-const tolerance = 1.1
+const scaleTolerance = 1.1
 
 // maxPeakDuration is the longest time that a peak load lasts. By then, a rule must have added instances twice.
-const longestRush = 6 * time.Hour
+const maxPeakDuration = 6 * time.Hour
 
-func (r reaction) grows() bool   { return (r.adds || r.starts) && !r.stops }
-func (r reaction) shrinks() bool { return r.stops && !r.starts && !r.adds }
+func (r ruleInfo) grows() bool   { return (r.adds || r.starts) && !r.stops }
+func (r ruleInfo) shrinks() bool { return r.stops && !r.starts && !r.adds }
 
 // scalingStories returns stories that claim that the number of instances follows the load: in the right direction, up
 // to the limit, and back again.
 func (s *subject) scalingStories() (list []story) {
 	for _, r := range s.rules {
 		list = append(list, s.directionStories(r)...)
-		list = append(list, s.aimStories(r)...)
+		list = append(list, s.wrongPoolStories(r)...)
 	}
 
 	for _, r := range s.rules {
@@ -38,18 +38,18 @@ func (s *subject) scalingStories() (list []story) {
 		}
 	}
 
-	return s.wanted(list)
+	return s.filterClaimStories(list)
 }
 
 // minInstances returns how many instances of a component the files require when there is no load.
-func (s *subject) floor(component string) int {
+func (s *subject) minInstances(component string) int {
 	n := len(s.paths[component])
 	for _, r := range s.rules {
-		if s.together(r.Least.Component.Text, component) {
+		if s.scaleTogether(r.Least.Component.Text, component) {
 			n = max(n, r.Least.Count)
 		}
 
-		if r.Scale != nil && s.together(r.Scale.Component.Text, component) {
+		if r.Scale != nil && s.scaleTogether(r.Scale.Component.Text, component) {
 			n = max(n, r.Scale.Min)
 			for _, m := range r.Scale.Minimums {
 				n = max(n, m.Count)
@@ -67,45 +67,46 @@ func (s *subject) floor(component string) int {
 }
 
 // scaleTogether reports whether two components are the same, or are copied together with one machine.
-func (s *subject) together(a, b string) bool {
-	return a == b || (slices.Contains(s.software, a) && s.beside(s.paths[a][0], b))
+func (s *subject) scaleTogether(a, b string) bool {
+	return a == b || (slices.Contains(s.software, a) && s.sharesRootWith(s.paths[a][0], b))
 }
 
 // carriesLoad reports whether the instances of a component do the work that a quantity measures.
-func (s *subject) carries(component string, q *quantity) bool {
+func (s *subject) carriesLoad(component string, q *quantity) bool {
 	uses := func(i model.Import) bool { return rollout.Is(s.app.Graph, component, i.Prefix) }
-	return s.together(q.component, component) || slices.ContainsFunc(s.app.Graph.Component(q.component).Imports, uses)
+	return s.scaleTogether(q.component, component) ||
+		slices.ContainsFunc(s.app.Graph.Component(q.component).Imports, uses)
 }
 
 // invertedCause returns the cause of a rule, and whether the rule works the wrong way round: it adds instances when the
 // load is low, or removes them when it is high.
-func (s *subject) inverted(r reaction) (cause, bool) {
+func (s *subject) invertedCause(r ruleInfo) (ruleCause, bool) {
 	c, ok := s.causeOf(r)
 	if !ok || c.contradictory || len(c.triggers) != 1 {
 		return c, false
 	}
 
-	direction := c.triggers[0].side() * c.triggers[0].strain()
-	return c, (r.grows() && direction < 0) || (r.shrinks() && !r.follows && direction > 0)
+	direction := c.triggers[0].side() * c.triggers[0].overloadSide()
+	return c, (r.grows() && direction < 0) || (r.shrinks() && !r.followsEvent && direction > 0)
 }
 
 // directionStories returns a story that exposes a rule which works the wrong way round. It skips rules that start
 // unrelated work in quiet times, or stop it in busy times.
-func (s *subject) directionStories(r reaction) []story {
-	c, ok := s.inverted(r)
+func (s *subject) directionStories(r ruleInfo) []story {
+	c, ok := s.invertedCause(r)
 	if !ok {
 		return nil
 	}
 
 	q := c.triggers[0].quantity
 	if q.sharer == "" || s.app.Graph.Policy(q.sharer).Job ||
-		(!s.carries(q.sharer, q) && !s.together(r.copies, q.sharer)) {
+		(!s.carriesLoad(q.sharer, q) && !s.scaleTogether(r.copies, q.sharer)) {
 		return nil
 	}
 
 	wrong := claim{
 		kind:   Scaling,
-		expect: scenario.ExpectAtMost{Count: s.floor(q.sharer), Component: q.sharer},
+		expect: scenario.ExpectAtMost{Count: s.minInstances(q.sharer), Component: q.sharer},
 		files:  s.filesOf(r),
 		fix: "exchange the events of the rules, or < and > in the condition. That is a guess from the names: " +
 			`a value that falls under load needs one such as "free" or "idle"`,
@@ -117,39 +118,39 @@ func (s *subject) directionStories(r reaction) []story {
 		wrong.expect = scenario.ExpectAtLeast{Count: len(s.paths[q.sharer]), Component: q.sharer}
 	}
 
-	wrong.text = i18n.Textf(format, r.Name.Text, q.sharer, q.name, number(c.loads[0].Value))
-	return []story{s.trial(wrong, c.episode(), pause(s.adaptation()))}
+	wrong.text = i18n.Textf(format, r.Name.Text, q.sharer, q.name, formatNumber(c.loads[0].Value))
+	return []story{s.claimStory(wrong, c.episode(), pause(s.adaptationTime()))}
 }
 
 // wrongPoolStories returns a story that claims that load on a pool of servers makes that pool grow, if a rule reacts to
 // that load by adding a different component.
-func (s *subject) aimStories(r reaction) []story {
+func (s *subject) wrongPoolStories(r ruleInfo) []story {
 	var q *quantity
 	added := r.copies
 	if r.Scale != nil {
-		q = s.scaledBy(r.Scale)
+		q = s.scaleQuantity(r.Scale)
 		added = r.Scale.Component.Text
 	} else if c, ok := s.causeOf(r); ok && r.grows() && c.triggers[0].side() == highSide {
 		q = c.triggers[0].quantity
 	}
 
-	if q == nil || len(s.paths[added]) == 0 || s.together(q.component, added) || !s.pooled(q) {
+	if q == nil || len(s.paths[added]) == 0 || s.scaleTogether(q.component, added) || !s.isPoolLoad(q) {
 		return nil
 	}
 
-	return []story{s.trial(claim{
+	return []story{s.claimStory(claim{
 		kind:   Scaling,
 		expect: scenario.ExpectAtLeast{Count: len(s.paths[q.component]) + 1, Component: q.component},
 		text:   i18n.Textf("rule %s adds %s, but no %s, whose %s it reads", r.Name.Text, added, q.component, q.name),
 		fix: i18n.Textf("let it add %s, or read a value of %s. That is a guess from the names: "+
 			"if the value is about %[2]s, say so in its name", q.component, added),
-		files: union(s.filesOf(r), q.file()),
-	}, episodeOf(q.load(q.high())), pause(s.adaptation()))}
+		files: appendUnique(s.filesOf(r), q.probeFile()),
+	}, episodeOf(q.load(q.high())), pause(s.adaptationTime()))}
 }
 
 // isPoolLoad guesses whether a quantity is the load of several servers themselves, rather than something that a load
 // balancer or a queue passes on.
-func (s *subject) pooled(q *quantity) bool {
+func (s *subject) isPoolLoad(q *quantity) bool {
 	uses := func(i model.Import) bool { return rollout.Is(s.app.Graph, q.component, i.Prefix) }
 	return len(s.paths[q.component]) > 1 && ownName.MatchString(q.name) && !relayName.MatchString(q.component) &&
 		!slices.Contains(s.stateful, q.component) && slices.ContainsFunc(s.software, func(c string) bool {
@@ -158,8 +159,8 @@ func (s *subject) pooled(q *quantity) bool {
 }
 
 // scaleQuantity returns the quantity of a scale rule, or nil if no story can set it.
-func (s *subject) scaledBy(z *rule.Scale) (found *quantity) {
-	for _, q := range s.loads() {
+func (s *subject) scaleQuantity(z *rule.Scale) (found *quantity) {
+	for _, q := range s.loadQuantities() {
 		if q.name == z.Quantity.Text && (found == nil || q.component == z.Component.Text) {
 			found = q
 		}
@@ -168,7 +169,7 @@ func (s *subject) scaledBy(z *rule.Scale) (found *quantity) {
 }
 
 // instancesPerMachine returns how many instances of a component are added by one copy of its first machine.
-func (s *subject) perMachine(component string) (n int) {
+func (s *subject) instancesPerMachine(component string) (n int) {
 	for _, path := range s.paths[component] {
 		if rootOf(path) == rootOf(s.paths[component][0]) {
 			n++
@@ -178,20 +179,20 @@ func (s *subject) perMachine(component string) (n int) {
 }
 
 // rangeStories returns stories that claim that a scale rule can use its whole range.
-func (s *subject) rangeStories(r reaction) []story {
+func (s *subject) rangeStories(r ruleInfo) []story {
 	z := r.Scale
 	component := r.Scale.Component.Text
 
-	q := s.scaledBy(z)
+	q := s.scaleQuantity(z)
 	declared := len(s.paths[component])
 	if q == nil || z.Min == z.Max {
 		return nil
 	}
 
-	maximum := min(z.Max, declared+furthest)
-	load := q.load(round(z.Target*float64(z.Max)*1.25, 6))
+	maximum := min(z.Max, declared+maxExtraInstances)
+	load := q.load(roundToDigits(z.Target*float64(z.Max)*1.25, 6))
 
-	maximum -= (maximum - declared) % s.perMachine(component)
+	maximum -= (maximum - declared) % s.instancesPerMachine(component)
 	load.Shared = component
 	c := claim{
 		kind:   Scaling,
@@ -199,7 +200,7 @@ func (s *subject) rangeStories(r reaction) []story {
 		rule:   r.Name.Text,
 		text:   i18n.Textf("rule %s does not reach %d %s under load", r.Name.Text, maximum, component),
 		fix:    limitFix,
-		files:  union(s.filesOf(r), s.limitFiles()...),
+		files:  appendUnique(s.filesOf(r), s.limitFiles()...),
 	}
 
 	switch {
@@ -209,25 +210,25 @@ func (s *subject) rangeStories(r reaction) []story {
 		c.text = i18n.Textf("rule %s can neither add nor remove %s, because the files declare its maximum",
 			r.Name.Text, component)
 		c.fix = "declare only the minimum in the instances files, or raise the maximum"
-	case q.percentage() && z.Target*tolerance >= 100:
+	case q.isPercentage() && z.Target*scaleTolerance >= 100:
 		load = q.load(100)
 		c.expect = scenario.ExpectAtLeast{Count: declared + 1, Component: component}
 		c.text = i18n.Textf("rule %s adds no %s with %s at 100 %%", r.Name.Text, component, q.name)
 		c.fix = "choose a target of 90 or less"
-	case q.percentage() && z.Target < 1:
+	case q.isPercentage() && z.Target < 1:
 		load = q.load(2)
-		c.expect = scenario.ExpectAtMost{Count: s.floor(component), Component: component}
+		c.expect = scenario.ExpectAtMost{Count: s.minInstances(component), Component: component}
 		c.text = i18n.Textf("rule %s adds %s with %s at 2 %%", r.Name.Text, component, q.name)
 		c.fix = "write the target as a percentage, such as 70"
-	case q.strain() == lowSide:
+	case q.overloadSide() == lowSide:
 		load = q.load(q.low())
 		c.expect = scenario.ExpectAtLeast{Count: declared + 1, Component: component}
 		c.text = i18n.Textf("rule %s adds no %s when %s runs out", r.Name.Text, component, q.name)
 		c.fix = "scale by a value that rises with the load. That this one falls is a guess from its name"
 	}
 
-	peak := join(episodeOf(load), pause(s.adaptation()))
-	return append([]story{s.trial(c, peak)}, s.peakStories(component, peak)...)
+	peak := joinEpisodes(episodeOf(load), pause(s.adaptationTime()))
+	return append([]story{s.claimStory(c, peak)}, s.peakStories(component, peak)...)
 }
 
 const limitFix i18n.Text = `make its limit agree with "at most" in the rollout file and with autonomic.maximum.vm.number`
@@ -236,7 +237,7 @@ const limitFix i18n.Text = `make its limit agree with "at most" in the rollout f
 func (s *subject) limitFiles() (files []string) {
 	for _, l := range rollout.Of(s.app.Scripts) {
 		if l.Kind == rollout.AtMost {
-			files = union(files, l.File)
+			files = appendUnique(files, l.File)
 		}
 	}
 
@@ -256,13 +257,13 @@ func (s *subject) peakStories(component string, peak episode) []story {
 		return nil
 	}
 
-	st := s.trial(claim{
+	st := s.claimStory(claim{
 		kind:   Release,
 		expect: scenario.ExpectRollout{},
 		files:  s.rolloutFiles(),
 		text:   i18n.Textf("a release of %s under load is not completed", component),
 		fix:    `raise "at most"`,
-	}, peak, push(component))
+	}, peak, pushEpisode(component))
 
 	st.pushed = component
 	return []story{st}
@@ -270,55 +271,55 @@ func (s *subject) peakStories(component string, peak episode) []story {
 
 // growthStories returns stories that claim that a rule keeps adding instances while its cause lasts, and that the
 // opposite rules remove them again.
-func (s *subject) growthStories(r reaction, c cause) (list []story) {
+func (s *subject) growthStories(r ruleInfo, c ruleCause) (list []story) {
 	component := r.copies
 	t := c.triggers[0]
-	if s.together(r.Most.Component.Text, component) {
+	if s.scaleTogether(r.Most.Component.Text, component) {
 		component = r.Most.Component.Text
 	}
 
-	if _, wrong := s.inverted(r); wrong || component == "" || len(s.paths[t.component]) == 0 {
+	if _, wrong := s.invertedCause(r); wrong || component == "" || len(s.paths[t.component]) == 0 {
 		return nil
 	}
 
 	declared := len(s.paths[component])
-	peak := join(c.episode(), pause(min(s.adaptation(), longestRush)))
+	peak := joinEpisodes(c.episode(), pause(min(s.adaptationTime(), maxPeakDuration)))
 
 	want := declared + 1
 	if r.Most.Component.Text == component {
 		want = min(r.Most.Count, declared+2)
 	}
 
-	if s.awaited(t.check.Event + measure.Cleared) { // the rule adds only once for as long as the event lasts
+	if s.isAwaited(t.check.Event + measure.Cleared) { // the rule adds only once for as long as the event lasts
 		want = min(want, declared+1)
 	}
 
 	fix := limitFix
-	if time.Duration(r.SleepPeriod)*time.Second+t.check.For+2*t.check.Every >= longestRush {
+	if time.Duration(r.SleepPeriod)*time.Second+t.check.For+2*t.check.Every >= maxPeakDuration {
 		fix = i18n.Textf(`shorten its sleep period, or "for" and "every" of the probe: it needs more than %s`,
-			rollout.Duration(longestRush))
+			rollout.Duration(maxPeakDuration))
 	}
 
 	for _, other := range s.rules {
-		if _, wrong := s.inverted(other); wrong && other.shrinks() {
+		if _, wrong := s.invertedCause(other); wrong && other.shrinks() {
 			fix = i18n.Textf("rule %s removes instances under load: exchange < and > in its condition",
 				other.Name.Text)
 		}
 	}
 
 	if want > declared {
-		list = append(list, s.trial(claim{
+		list = append(list, s.claimStory(claim{
 			kind:   Scaling,
 			expect: scenario.ExpectAtLeast{Count: want, Component: component},
 			rule:   r.Name.Text,
 			text:   i18n.Textf("rule %s does not reach %d %s, although its event lasts", r.Name.Text, want, component),
 			fix:    s.triggerFix(r, c, fix),
-			files:  union(s.filesOf(r), s.limitFiles()...),
+			files:  appendUnique(s.filesOf(r), s.limitFiles()...),
 		}, peak))
 	}
 
 	for _, other := range s.rules {
-		list = append(list, s.returnStories(other, t, component, peak)...)
+		list = append(list, s.scaleDownStories(other, t, component, peak)...)
 	}
 
 	return append(list, s.peakStories(component, peak)...)
@@ -326,7 +327,7 @@ func (s *subject) growthStories(r reaction, c cause) (list []story) {
 
 // scaleDownStories returns a story that claims that the rule r removes the instances which the trigger grown has added,
 // if r reads the same quantity.
-func (s *subject) returnStories(r reaction, grown trigger, component string, peak episode) []story {
+func (s *subject) scaleDownStories(r ruleInfo, grown trigger, component string, peak episode) []story {
 	c, ok := s.causeOf(r)
 	k := slices.IndexFunc(c.triggers, func(t trigger) bool { return t.quantity == grown.quantity })
 	if !ok || !r.shrinks() || k < 0 || grown.side() == noSide || len(grown.thresholds()) == 0 {
@@ -337,28 +338,28 @@ func (s *subject) returnStories(r reaction, grown trigger, component string, pea
 	fix := s.triggerFix(r, c, `let its command undeploy and delete what was added: compare the names, `+
 		`and the bound of $(EXISTING_INDEX), with those of the copies`)
 	if c.triggers[k].side() == grown.side() {
-		if r.follows || !r.removes {
+		if r.followsEvent || !r.removes {
 			return nil
 		}
 		relief = episodeOf(grown.load(map[side]float64{highSide: grown.low(), lowSide: grown.high()}[grown.side()]))
 		fix = "exchange < and > in its condition, or let it wait for another event"
 	}
 
-	declared, maximum := s.sizes(grown.quantity)
-	return []story{s.trial(claim{
+	declared, maximum := s.instanceRange(grown.quantity)
+	return []story{s.claimStory(claim{
 		kind:   Scaling,
-		expect: scenario.ExpectAtMost{Count: s.floor(component), Component: component},
+		expect: scenario.ExpectAtMost{Count: s.minInstances(component), Component: component},
 		rule:   r.Name.Text,
 		text: i18n.Textf("rule %s does not return to %d %s after the load",
-			r.Name.Text, s.floor(component), component),
+			r.Name.Text, s.minInstances(component), component),
 		fix:   fix,
 		files: s.filesOf(r),
-	}, peak, relief, pause(time.Duration(max(maximum-declared, 10)+2)*(s.pace+15*time.Minute)))}
+	}, peak, relief, pause(time.Duration(max(maximum-declared, 10)+2)*(s.maxRuleDelay+15*time.Minute)))}
 }
 
 // isAwaited reports whether a rule or a gate waits for an event.
-func (s *subject) awaited(event string) bool {
-	return slices.ContainsFunc(s.rules, func(r reaction) bool {
+func (s *subject) isAwaited(event string) bool {
+	return slices.ContainsFunc(s.rules, func(r ruleInfo) bool {
 		return slices.ContainsFunc(r.Events, func(e rule.Word) bool {
 			return strings.TrimPrefix(e.Text, "all ") == event
 		})

@@ -15,7 +15,7 @@ func (s *subject) shrink(kind Kind, st story) story {
 		return st
 	}
 
-	for less := range st.simpler(kind) {
+	for less := range st.simplerVariants(kind) {
 		if _, harms := s.play(less, nil).verdicts[kind]; harms {
 			return s.shrink(kind, less)
 		}
@@ -26,7 +26,7 @@ func (s *subject) shrink(kind Kind, st story) story {
 
 // simplerVariants yields the variants of a story that lack one part. For Recovery, episodes are kept whole, because an
 // application cannot be blamed for a fault whose healing was removed.
-func (st story) simpler(kind Kind) iter.Seq[story] {
+func (st story) simplerVariants(kind Kind) iter.Seq[story] {
 	return func(yield func(story) bool) {
 		if short := st; st.long && kind != Growth {
 			short.long = false
@@ -89,7 +89,7 @@ func (s *subject) confirm(kind Kind, st story) *Finding {
 		f.Fix = "give these schedules the same time-zone, or keep them one more hour apart"
 	}
 
-	for _, step := range storyOf(episodeOf(slices.Concat(st.lead(), s.opening, f.Steps, v.check)...)).steps() {
+	for _, step := range storyOf(episodeOf(slices.Concat(st.leadInSteps(), s.opening, f.Steps, v.check)...)).steps() {
 		f.Story.Acts = append(f.Story.Acts, scenario.Act{Step: step})
 	}
 

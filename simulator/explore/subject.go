@@ -24,26 +24,26 @@ const (
 // subject is the application under test, together with the facts from its files that determine which stories are worth
 // playing. It is immutable.
 type subject struct {
-	app        *model.Application
-	simulation simulator.Options
-	commands   map[string]*command.File
-	paths      map[string][]string // the instance paths of each component
-	software   []string            // the components that have instances and are not machines
-	stateful   []string
-	kinds      []Kind // the kinds of harm that the search is looking for
-	blocked    string // an instance that waits forever, which makes all claims meaningless
-	guessed    bool   // stateful was derived from the files, not named by the user
+	app             *model.Application
+	simulation      simulator.Options
+	commands        map[string]*command.File
+	paths           map[string][]string // the instance paths of each component
+	software        []string            // the components that have instances and are not machines
+	stateful        []string
+	kinds           []Kind // the kinds of harm that the search is looking for
+	blockedInstance string // an instance that waits forever, which makes all claims meaningless
+	statefulGuessed bool   // stateful was derived from the files, not named by the user
 
-	rules      []reaction
+	rules      []ruleInfo
 	jobs       []timedJob // the jobs that change instances and recur within a month
 	rareJobs   []string
 	quantities []*quantity
 
-	pace  time.Duration // the longest time for which a rule may wait
-	cycle time.Duration // the period after which jobs and minimums recur; 0 if there are none
+	maxRuleDelay time.Duration // the longest time for which a rule may wait
+	cycle        time.Duration // the period after which jobs and minimums recur; 0 if there are none
 
-	opening []scenario.Step // the steps that start the application
-	start   time.Duration   // the time at which the opening steps are done
+	opening   []scenario.Step // the steps that start the application
+	startedAt time.Duration   // the time at which the opening steps are done
 }
 
 // effects summarises what a set of commands can do.
@@ -52,13 +52,13 @@ type effects struct {
 	removes             bool
 	creates             []string // the components that they create
 	copies              string   // the last software component that they add, except for jobs
-	follows             bool     // they act on the instance of their event
-	named               []string // the paths that they name
+	followsEvent        bool     // they act on the instance of their event
+	namedPaths          []string // the paths that they name
 	waits               time.Duration
 }
 
 // ruleInfo is a rule together with the effects of its commands.
-type reaction struct {
+type ruleInfo struct {
 	rule.Rule
 	effects
 }
@@ -70,21 +70,21 @@ type timedJob struct {
 }
 
 // newSubject analyses an application, and plays the few stories on which the other stories depend.
-func survey(app *model.Application, o Options) *subject {
-	s := read(app, o)
+func newSubject(app *model.Application, o Options) *subject {
+	s := readSubject(app, o)
 	s.findSharers(o.Enough)
 	return s
 }
 
 // findSharers determines, for each load quantity, which component the rules scale in response to it.
 func (s *subject) findSharers(enough func() bool) {
-	for _, q := range s.loads() {
-		q.sharer = s.sharerOf(q, enough)
+	for _, q := range s.loadQuantities() {
+		q.sharer = s.findScaledComponent(q, enough)
 	}
 }
 
 // readSubject returns a subject that can play stories. It cannot choose stories until findSharers has been called.
-func read(app *model.Application, o Options) *subject {
+func readSubject(app *model.Application, o Options) *subject {
 	s := &subject{
 		app:        app,
 		simulation: o.Simulation,
@@ -100,13 +100,13 @@ func read(app *model.Application, o Options) *subject {
 	for path, i := range model.Walk(app.Instances) {
 		s.paths[i.Component] = append(s.paths[i.Component], path)
 		if !s.isMachine(i) && !model.IsStandIn(i) {
-			s.software = union(s.software, i.Component)
+			s.software = appendUnique(s.software, i.Component)
 		}
 	}
 
 	if s.stateful == nil {
 		s.stateful = s.simulation.Stateful(app)
-		s.guessed = true
+		s.statefulGuessed = true
 	}
 
 	s.readRules()
@@ -136,7 +136,7 @@ func (s *subject) addEffects(e *effects, name string) {
 	if name == rule.Repair {
 		e.starts = true
 		e.stops = true
-		e.follows = true
+		e.followsEvent = true
 		return
 	}
 
@@ -156,11 +156,11 @@ func (s *subject) addEffects(e *effects, name string) {
 
 		starts := strings.Contains(strings.ToLower(in.Verb+in.Status.Text), "start")
 		e.stops = e.stops || (!starts && in.Kind != command.Replicate)
-		e.follows = e.follows || strings.Contains(in.Path.Text, "$(EVENT_")
+		e.followsEvent = e.followsEvent || strings.Contains(in.Path.Text, "$(EVENT_")
 
-		e.named = union(e.named, s.paths[in.Component.Text]...)
+		e.namedPaths = appendUnique(e.namedPaths, s.paths[in.Component.Text]...)
 		if s.instance(in.Path.Text) != nil {
-			e.named = union(e.named, in.Path.Text)
+			e.namedPaths = appendUnique(e.namedPaths, in.Path.Text)
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (s *subject) addCreations(e *effects, in *command.Instruction) {
 	}
 
 	for _, i := range model.Walk(added) {
-		e.creates = union(e.creates, i.Component)
+		e.creates = appendUnique(e.creates, i.Component)
 		if !s.isMachine(i) && !s.app.Graph.Policy(i.Component).Job {
 			e.copies = i.Component
 		}
@@ -184,20 +184,20 @@ func (s *subject) addCreations(e *effects, in *command.Instruction) {
 
 func (s *subject) readRules() {
 	for _, parsed := range simulator.Rules(s.app.Scripts) {
-		r := reaction{Rule: parsed}
+		r := ruleInfo{Rule: parsed}
 		for _, c := range r.Commands {
 			s.addEffects(&r.effects, c.Text)
 		}
 
-		s.pace = max(s.pace, time.Duration(max(r.SleepPeriod, r.TimeWindow))*time.Second, r.waits)
+		s.maxRuleDelay = max(s.maxRuleDelay, time.Duration(max(r.SleepPeriod, r.TimeWindow))*time.Second, r.waits)
 		for _, e := range r.Events {
 			dead, _ := rule.DeadFor(e.Text)
 			waited, _ := rule.Waited(e.Text)
-			s.pace = max(s.pace, dead, waited)
+			s.maxRuleDelay = max(s.maxRuleDelay, dead, waited)
 		}
 
 		if r.Scale != nil {
-			s.pace = max(s.pace, r.Scale.ShrinkAfter)
+			s.maxRuleDelay = max(s.maxRuleDelay, r.Scale.ShrinkAfter)
 			if len(r.Scale.Minimums) > 0 {
 				s.cycle = max(s.cycle, cycleOf(r.Scale.NextChange))
 			}
@@ -216,7 +216,7 @@ func (s *subject) readJobs() {
 
 		s.addEffects(&j.effects, j.Command)
 
-		if cycle := cycleOf(j.next); cycle > 0 {
+		if cycle := cycleOf(j.nextRun); cycle > 0 {
 			s.jobs = append(s.jobs, j)
 			s.cycle = max(s.cycle, cycle)
 		} else {
@@ -226,7 +226,7 @@ func (s *subject) readJobs() {
 }
 
 // nextRun returns the time of a job's next run, or the zero time if there is none.
-func (j timedJob) next(after time.Time) time.Time {
+func (j timedJob) nextRun(after time.Time) time.Time {
 	if at, some := j.Schedule.Next(after); some {
 		return at
 	}
@@ -271,10 +271,10 @@ func (s *subject) findOpening() {
 
 	for _, status := range w.Statuses() {
 		if status.State.Waits() && w.Runs(status.Path, lifecycle.Start) == 0 {
-			s.blocked = cmp.Or(s.blocked, status.Path)
+			s.blockedInstance = cmp.Or(s.blockedInstance, status.Path)
 		}
 	}
 
 	s.opening = []scenario.Step{scenario.Do{Op: accept}, scenario.Do{Op: deploy}, wait}
-	s.start = w.Now()
+	s.startedAt = w.Now()
 }

@@ -16,49 +16,51 @@ import (
 )
 
 // normalValue is a value of a quantity at which nothing is broken.
-type norm struct {
-	value  float64
-	reason i18n.Text
-	rush   bool // a rule adds instances at this value, so a gate may rightly object
+type normalValue struct {
+	value    float64
+	reason   i18n.Text
+	scalesUp bool // a rule adds instances at this value, so a gate may rightly object
 }
 
 // normalValues returns the normal values that nevertheless meet the condition of a trigger.
-func (s *subject) norms(t trigger) (list []norm) {
-	if value, known := t.healthy(); known {
-		list = append(list, norm{value: value, reason: "which seems healthy"})
+func (s *subject) normalValues(t trigger) (list []normalValue) {
+	if value, known := t.healthyValue(); known {
+		list = append(list, normalValue{value: value, reason: "which seems healthy"})
 	}
 
 	for _, r := range s.rules {
 		if r.Scale != nil {
-			if q := s.scaledBy(r.Scale); q != nil && q.alias(t.quantity) {
+			if q := s.scaleQuantity(r.Scale); q != nil && q.isAliasOf(t.quantity) {
 				list = append(list,
-					norm{value: r.Scale.Target, reason: i18n.Textf("the target of rule %s", r.Name.Text)},
-					norm{round(r.Scale.Target*1.05, 6), i18n.Textf("which rule %s tolerates", r.Name.Text), true})
+					normalValue{value: r.Scale.Target, reason: i18n.Textf("the target of rule %s", r.Name.Text)},
+					normalValue{
+						roundToDigits(r.Scale.Target*1.05, 6), i18n.Textf("which rule %s tolerates", r.Name.Text), true,
+					})
 			}
-		} else if c, ok := s.causeOf(r); ok && len(c.triggers) == 1 && c.triggers[0].alias(t.quantity) {
-			list = append(list, normsOf(r, c.triggers[0])...)
+		} else if c, ok := s.causeOf(r); ok && len(c.triggers) == 1 && c.triggers[0].isAliasOf(t.quantity) {
+			list = append(list, normalValuesAround(r, c.triggers[0])...)
 		}
 	}
 
-	return slices.DeleteFunc(list, func(n norm) bool {
-		return t.mixed() || !writable(t.load(n.value)) || !t.holds(t.load(n.value))
+	return slices.DeleteFunc(list, func(n normalValue) bool {
+		return t.hasMixedSources() || !fitsInScenario(t.load(n.value)) || !t.isRaisedBy(t.load(n.value))
 	})
 }
 
 // normalValuesAround returns the normal values around the threshold of a rule that adapts to a load.
-func normsOf(r reaction, t trigger) []norm {
+func normalValuesAround(r ruleInfo, t trigger) []normalValue {
 	threshold, _ := t.check.Threshold()
 	step := threshold / 100 * float64(t.side())
-	before := round(threshold-step, 6)
-	after := round(threshold+step, 6)
+	before := roundToDigits(threshold-step, 6)
+	after := roundToDigits(threshold+step, 6)
 	switch {
-	case t.side()*t.strain() > 0 && r.grows() && r.adds:
-		return []norm{
+	case t.side()*t.overloadSide() > 0 && r.grows() && r.adds:
+		return []normalValue{
 			{value: before, reason: i18n.Textf("too little for rule %s to add instances", r.Name.Text)},
 			{after, i18n.Textf("where rule %s begins to add instances", r.Name.Text), true},
 		}
-	case t.side()*t.strain() < 0 && r.shrinks():
-		return []norm{{value: after, reason: i18n.Textf("a quiet time for rule %s", r.Name.Text)}}
+	case t.side()*t.overloadSide() < 0 && r.shrinks():
+		return []normalValue{{value: after, reason: i18n.Textf("a quiet time for rule %s", r.Name.Text)}}
 	}
 
 	return nil
@@ -68,30 +70,30 @@ func normsOf(r reaction, t trigger) []norm {
 // value. They give that value to only one instance, because the manager repairs none if most are unhealthy.
 func (s *subject) triggerStories() (list []story) {
 	if simulator.WrongSchedule(s.app.Scripts).Text != "" {
-		list = append(list, s.trial(claim{kind: Trigger, expect: scenario.ExpectSchedules{}}))
+		list = append(list, s.claimStory(claim{kind: Trigger, expect: scenario.ExpectSchedules{}}))
 	}
 
 	for _, r := range s.rules {
 		for _, e := range r.Events {
-			for _, t := range s.triggers(e.Text) {
-				norms := s.norms(t)
+			for _, t := range s.triggersOf(e.Text) {
+				norms := s.normalValues(t)
 				if !r.restarts() || len(norms) == 0 || len(s.paths[t.component]) == 0 {
 					continue
 				}
 
-				list = append(list, s.trial(claim{
+				list = append(list, s.claimStory(claim{
 					kind:   Trigger,
 					expect: scenario.ExpectNoRepair{},
 					files:  s.filesOf(r),
 					text: i18n.Textf("%s is raised with %s at %s, %s", e.Text, t.name,
-						number(norms[0].value), norms[0].reason),
+						formatNumber(norms[0].value), norms[0].reason),
 					fix: "repair only at a sign of a defect, such as status != 200, or far beyond the normal values",
-				}, episodeOf(t.loadAt(s.paths[t.component][0], norms[0].value)), pause(s.adaptation())))
+				}, episodeOf(t.loadAt(s.paths[t.component][0], norms[0].value)), pause(s.adaptationTime())))
 			}
 		}
 	}
 
-	return s.wanted(list)
+	return s.filterClaimStories(list)
 }
 
 // gateStories returns stories that claim that a gate lets a sound release pass, and stops a release that raises its
@@ -103,41 +105,42 @@ func (s *subject) gateStories() (list []story) {
 			continue
 		}
 
-		for _, t := range s.triggers(l.Event) {
-			c := claim{kind: Release, files: []string{l.File, t.file()}}
-			load, possible := fulfilling([]trigger{t})
-			switch norms := slices.DeleteFunc(s.norms(t), func(n norm) bool { return n.rush }); {
+		for _, t := range s.triggersOf(l.Event) {
+			c := claim{kind: Release, files: []string{l.File, t.probeFile()}}
+			load, possible := loadForTriggers([]trigger{t})
+			switch norms := slices.DeleteFunc(s.normalValues(t), func(n normalValue) bool { return n.scalesUp }); {
 			case len(norms) > 0:
 				load = t.load(norms[0].value)
 				c.expect = scenario.ExpectRollout{}
 				c.text = i18n.Textf("%s stops a release with %s at %s, %s", l.Cite(), t.name,
-					number(load.Value), norms[0].reason)
+					formatNumber(load.Value), norms[0].reason)
 				c.fix = "let it watch an event that only a bad release raises, or correct the condition of the probe"
-			case writable(load) && (!possible || t.check.For+t.check.Every > l.For):
+			case fitsInScenario(load) && (!possible || t.check.For+t.check.Every > l.For):
 				c.expect = scenario.ExpectRollout{Aborted: true}
-				c.text = i18n.Textf("%s lets a release pass with %s at %s", l.Cite(), t.name, number(load.Value))
+				c.text = i18n.Textf("%s lets a release pass with %s at %s", l.Cite(), t.name, formatNumber(load.Value))
 				c.fix = `watch for longer than "for" and "every" of the probe together, with a condition that can hold`
 			default:
 				continue
 			}
 
-			list = append(list, s.trial(c, episodeOf(load), push(s.software[k])))
+			list = append(list, s.claimStory(c, episodeOf(load), pushEpisode(s.software[k])))
 		}
 	}
 
-	return s.wanted(list)
+	return s.filterClaimStories(list)
 }
 
 // silentRuleStories returns stories that claim that the rules which ran in no other story do run when their events are
 // raised.
-func (s *subject) silentStories(ran []string) (list []story) {
+func (s *subject) silentRuleStories(ran []string) (list []story) {
 	for _, r := range s.rules {
 		silent := claim{kind: Trigger, expect: scenario.ExpectRule{Name: r.Name.Text}, rule: r.Name.Text}
 
-		meant, wrong, right := s.respelled(r)
+		meant, wrong, right := s.correctEventNames(r)
 		c, ok := s.causeOf(meant)
 		byChance := c.contradictory && (r.grows() || r.shrinks()) // the rule may only have run while a load jumped
-		if (slices.Contains(ran, r.Name.Text) && !byChance) || (!ok && !rule.IsPlatform(wrong)) || s.dependent(r, c) {
+		if (slices.Contains(ran, r.Name.Text) && !byChance) ||
+			(!ok && !rule.IsPlatform(wrong)) || s.isUntestable(r, c) {
 			continue
 		}
 
@@ -158,28 +161,29 @@ func (s *subject) silentStories(ran []string) (list []story) {
 
 		raise := c.episode()
 		if !ok && len(s.software) > 0 { // this raises most events of the platform
-			raise = join(s.failedStart(s.paths[s.software[0]][0], always),
-				pause(s.adaptation()), s.death(s.machines()[0]))
+			raise = joinEpisodes(s.failedStart(s.paths[s.software[0]][0], endlessFailures),
+				pause(s.adaptationTime()), s.death(s.faultMachines()[0]))
 		}
 
-		list = append(list, s.trial(silent, s.prelude(r), raise, pause(s.adaptation())))
+		list = append(list, s.claimStory(silent, s.growthPrelude(r), raise, pause(s.adaptationTime())))
 	}
 
-	return s.wanted(list)
+	return s.filterClaimStories(list)
 }
 
 // growthPrelude returns an episode that makes the application grow, so that a rule which removes instances has some to
 // remove. It is empty for other rules.
-func (s *subject) prelude(r reaction) episode {
-	if !r.shrinks() || len(s.scaling()) == 0 {
+func (s *subject) growthPrelude(r ruleInfo) episode {
+	if !r.shrinks() || len(s.scalingQuantities()) == 0 {
 		return episode{}
 	}
-	return join(s.all(s.scaling(), (*quantity).high), pause(s.adaptation()), s.all(s.scaling(), (*quantity).low))
+	return joinEpisodes(s.setAllTo(s.scalingQuantities(), (*quantity).high),
+		pause(s.adaptationTime()), s.setAllTo(s.scalingQuantities(), (*quantity).low))
 }
 
 // isUntestable reports whether a rule needs something that no claim story provides: instances that users or jobs add,
 // or many instances that are unhealthy at once.
-func (s *subject) dependent(r reaction, c cause) bool {
+func (s *subject) isUntestable(r ruleInfo, c ruleCause) bool {
 	var all effects
 	for _, name := range slices.Sorted(maps.Keys(s.commands)) {
 		s.addEffects(&all, name)
@@ -190,7 +194,7 @@ func (s *subject) dependent(r reaction, c cause) bool {
 		return ok
 	}
 
-	return (r.shrinks() && all.adds && len(s.scaling()) == 0) ||
+	return (r.shrinks() && all.adds && len(s.scalingQuantities()) == 0) ||
 		(r.restarts() && slices.ContainsFunc(r.Events, aboutAll)) ||
 		slices.ContainsFunc(c.triggers, func(t trigger) bool {
 			return len(s.paths[t.component]) == 0 && slices.Contains(all.creates, t.component)
@@ -200,7 +204,7 @@ func (s *subject) dependent(r reaction, c cause) bool {
 // correctEventNames returns a copy of a rule in which an event that nothing raises is replaced by the probe event that
 // was probably meant: one with a similar name, or the only unused one. It also returns the wrong and the right name.
 // Other unknown events are kept, because users may intend to raise them by hand.
-func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18n.Text) {
+func (s *subject) correctEventNames(r ruleInfo) (meant ruleInfo, wrong string, right i18n.Text) {
 	var events, unused []string
 	for _, q := range s.quantities {
 		for _, c := range q.checks {
@@ -208,10 +212,10 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 				continue
 			}
 
-			events = union(events, c.Event)
+			events = appendUnique(events, c.Event)
 
-			if !s.awaited(c.Event) && !s.awaited(c.Event+measure.Cleared) {
-				unused = union(unused, c.Event)
+			if !s.isAwaited(c.Event) && !s.isAwaited(c.Event+measure.Cleared) {
+				unused = appendUnique(unused, c.Event)
 			}
 		}
 	}
@@ -223,7 +227,7 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 			wrong, right = e.Text, append(similar, i18n.Textf("an event such as %s", rule.MachineDead))[0]
 		}
 
-		if rule.IsPlatform(e.Text) || strings.HasSuffix(e.Text, measure.Cleared) || len(s.triggers(e.Text)) > 0 {
+		if rule.IsPlatform(e.Text) || strings.HasSuffix(e.Text, measure.Cleared) || len(s.triggersOf(e.Text)) > 0 {
 			continue
 		}
 
@@ -239,7 +243,7 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 
 // triggerFix returns advice on what keeps the events of a rule from making it run, if the files reveal that. Otherwise
 // it returns the given default.
-func (s *subject) triggerFix(r reaction, c cause, otherwise i18n.Text) i18n.Text {
+func (s *subject) triggerFix(r ruleInfo, c ruleCause, otherwise i18n.Text) i18n.Text {
 	window := time.Duration(r.TimeWindow) * time.Second
 	for _, t := range c.triggers {
 		switch needed := time.Duration(r.Occurrences) * t.check.Every; {

@@ -21,7 +21,7 @@ import (
 )
 
 // maxSimulatedTime limits one simulation, in virtual time.
-const longest = time.Hour
+const maxSimulatedTime = time.Hour
 
 // Analyze simulates each loss, and an overload for each scale rule, and returns the report.
 func (s *Subject) Analyze(ctx context.Context) (*Report, error) {
@@ -31,26 +31,26 @@ func (s *Subject) Analyze(ctx context.Context) (*Report, error) {
 	}
 
 	r := &Report{Application: s.App.Descriptor.Name, Environment: s.Environment, Entries: entries, Losses: losses}
-	slices.SortStableFunc(r.Losses, func(a, b Loss) int { return a.rank() - b.rank() })
+	slices.SortStableFunc(r.Losses, func(a, b Loss) int { return a.severityRank() - b.severityRank() })
 	for _, one := range simulator.Rules(s.App.Scripts) {
 		if !slices.Contains(s.Accepted, one.Name.Text) {
 			r.Observing = append(r.Observing, one.Name.Text)
 		}
 		if one.Scale != nil {
-			r.Capacities = append(r.Capacities, s.capacity(ctx, one))
+			r.Capacities = append(r.Capacities, s.measureCapacity(ctx, one))
 		}
 	}
 
-	if s.backup > 0 {
-		r.Backup = &Backup{Hours: s.backup.Hours()}
+	if s.backupInterval > 0 {
+		r.Backup = &Backup{Hours: s.backupInterval.Hours()}
 	}
 
 	r.Guesses = []Guess{GuessStateless}
-	if s.world.Profile == nil {
+	if s.simOptions.Profile == nil {
 		r.Guesses = append(r.Guesses, GuessDurations)
 	}
 
-	if len(entries) > 0 && !s.publishes() {
+	if len(entries) > 0 && !s.publishesPorts() {
 		r.Guesses = append(r.Guesses, GuessEntry)
 	}
 
@@ -58,7 +58,7 @@ func (s *Subject) Analyze(ctx context.Context) (*Report, error) {
 }
 
 // severityRank returns the sort key of a loss. The most harmful losses have the lowest rank.
-func (l Loss) rank() int {
+func (l Loss) severityRank() int {
 	switch {
 	case l.Noticed() || l.Loses(Lost):
 		return 0
@@ -76,14 +76,14 @@ func (s *Subject) Simulate(ctx context.Context, losses []Loss) ([]Loss, error) {
 
 // simulate is like Simulate, but also returns the names of the services at which requests enter.
 func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, entries []string, err error) {
-	b := bench{Subject: s, rules: simulator.Rules(s.App.Scripts), idle: map[string]*simulator.World{}}
-	if entries, err = b.check(ctx); err != nil {
+	sim := lossSimulator{Subject: s, rules: simulator.Rules(s.App.Scripts), idle: map[string]*simulator.World{}}
+	if entries, err = sim.checkBaseline(ctx); err != nil {
 		return nil, nil, cmp.Or(ctx.Err(), err)
 	}
 
 	done = make([]Loss, 0, len(losses))
 	for _, l := range losses {
-		if err = b.try(ctx, &l); err != nil || ctx.Err() != nil {
+		if err = sim.simulateLoss(ctx, &l); err != nil || ctx.Err() != nil {
 			return nil, nil, cmp.Or(ctx.Err(), err)
 		}
 
@@ -101,7 +101,7 @@ func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, ent
 
 // lossSimulator simulates the losses of a subject. It reuses a world that has recovered, because a deployment takes
 // much longer than a loss.
-type bench struct {
+type lossSimulator struct {
 	*Subject
 	rules []rule.Rule
 	idle  map[string]*simulator.World // the recovered worlds, keyed by the names of their accepted rules
@@ -109,7 +109,7 @@ type bench struct {
 
 // deploy returns a world in which everything is started. It only contains the accepted rules, which may act.
 func (s *Subject) deploy(ctx context.Context, accepted []string) *simulator.World {
-	o := s.world
+	o := s.simOptions
 	o.Abandon = func() bool { return ctx.Err() != nil }
 
 	app := *s.App
@@ -121,22 +121,22 @@ func (s *Subject) deploy(ctx context.Context, accepted []string) *simulator.Worl
 	w := simulator.New(&app, o)
 	w.Do(manager.SetJob{Suspend: true}) // the result must not depend on the time of day
 	w.Do(manager.DeployAndStart{})
-	w.Settle(longest)
+	w.Settle(maxSimulatedTime)
 
 	for _, name := range accepted {
 		w.Do(manager.SetRule{Name: name, Do: manager.Accept})
 	}
 
 	if slices.ContainsFunc(simulator.Rules(app.Scripts), func(r rule.Rule) bool { return r.Scale != nil }) {
-		w.Settle(w.Now() + longest) // the rule may add replicas to reach its minimum
+		w.Settle(w.Now() + maxSimulatedTime) // the rule may add replicas to reach its minimum
 	}
 
 	return w
 }
 
 // checkBaseline verifies that the application runs without a fault, and returns the services at which requests enter.
-func (b bench) check(ctx context.Context) (entries []string, err error) {
-	w := b.deploy(ctx, nil)
+func (sim lossSimulator) checkBaseline(ctx context.Context) (entries []string, err error) {
+	w := sim.deploy(ctx, nil)
 	for _, st := range w.Statuses() {
 		if st.State != lifecycle.DeployedStarted {
 			return nil, i18n.Errorf("%s does not start even without a fault; roboconf sim says why", st.Path)
@@ -144,9 +144,9 @@ func (b bench) check(ctx context.Context) (entries []string, err error) {
 	}
 
 	entries = []string{}
-	b.idle[""] = w
+	sim.idle[""] = w
 
-	seen := b.Instruct(w.Visit()).Result()
+	seen := sim.Instruct(w.Visit()).Result()
 	if seen == nil {
 		return entries, nil
 	}
@@ -155,7 +155,7 @@ func (b bench) check(ctx context.Context) (entries []string, err error) {
 	}
 
 	for _, at := range seen.Entries {
-		if service := b.Services.At(at); service != nil && !slices.Contains(entries, service.Name) {
+		if service := sim.Services.At(at); service != nil && !slices.Contains(entries, service.Name) {
 			entries = append(entries, service.Name)
 		}
 	}
@@ -165,31 +165,31 @@ func (b bench) check(ctx context.Context) (entries []string, err error) {
 
 // simulateLoss sets l.Outcome. If the application does not recover, it also tries with all rules accepted, and sets
 // l.OnceAccepted if that is better.
-func (b bench) try(ctx context.Context, l *Loss) (err error) {
+func (sim lossSimulator) simulateLoss(ctx context.Context, l *Loss) (err error) {
 	var all, accepted []string
-	for _, r := range b.rules {
+	for _, r := range sim.rules {
 		repairs := slices.ContainsFunc(r.Commands, func(c rule.Word) bool { return c.Text == rule.Repair })
 
 		// The manager is lost together with the server, and a silent host must be given up by a user before it is
 		// repaired.
-		if l.Kind == Server || (repairs && b.hosting[l.Path] == onHost) {
+		if l.Kind == Server || (repairs && sim.hosting[l.Path] == onHost) {
 			continue
 		}
 
 		all = append(all, r.Name.Text)
 
-		if slices.Contains(b.Accepted, r.Name.Text) {
+		if slices.Contains(sim.Accepted, r.Name.Text) {
 			accepted = append(accepted, r.Name.Text)
 		}
 	}
 
-	l.Outcome, err = b.outcome(ctx, *l, accepted)
+	l.Outcome, err = sim.runLoss(ctx, *l, accepted)
 	if err != nil || !l.NeedsHelp() || len(all) == len(accepted) {
 		return err
 	}
 
-	helped, err := b.outcome(ctx, *l, all)
-	if helped.harm() < l.harm() {
+	helped, err := sim.runLoss(ctx, *l, all)
+	if helped.harmLevel() < l.harmLevel() {
 		l.OnceAccepted = &helped
 	}
 
@@ -198,19 +198,19 @@ func (b bench) try(ctx context.Context, l *Loss) (err error) {
 
 // runLoss injects a loss into a world with the given rules accepted, and returns the outcome. It keeps the world for
 // reuse if it can be restored.
-func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome, error) {
+func (sim lossSimulator) runLoss(ctx context.Context, l Loss, accepted []string) (Outcome, error) {
 	key := strings.Join(accepted, "\n")
-	w := b.idle[key]
-	delete(b.idle, key)
+	w := sim.idle[key]
+	delete(sim.idle, key)
 	if w == nil {
-		w = b.deploy(ctx, accepted)
+		w = sim.deploy(ctx, accepted)
 	}
 
-	v := b.Instruct(w.Visit())
+	v := sim.Instruct(w.Visit())
 
-	for _, at := range b.victims(l) {
+	for _, at := range sim.faultTargets(l) {
 		f := fault.Fault(fault.Crash{Machine: at})
-		if b.hosting[at] == inCluster {
+		if sim.hosting[at] == inCluster {
 			f = fault.Wipe{Machine: at}
 		}
 
@@ -223,14 +223,14 @@ func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome,
 		v.Set(visitor.Process{Path: l.Path})
 		v.Check(w.Now())
 	} else {
-		w.Settle(w.Now() + longest)
+		w.Settle(w.Now() + maxSimulatedTime)
 	}
 
-	o := b.Judge(l, v)
-	o.Stopped = b.stopped(w, l)
+	o := sim.Judge(l, v)
+	o.Stopped = sim.stoppedServices(w, l)
 
-	if l.Kind != Server && b.restore(w, l) {
-		b.idle[key] = w
+	if l.Kind != Server && sim.restore(w, l) {
+		sim.idle[key] = w
 	}
 
 	return o, nil
@@ -238,11 +238,11 @@ func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome,
 
 // restore undoes a loss, and returns true if the world is as good as new. That requires that no rules have run except
 // plain repairs, whose pauses and limits concern only one instance.
-func (b bench) restore(w *simulator.World, l Loss) bool {
+func (sim lossSimulator) restore(w *simulator.World, l Loss) bool {
 	for _, ran := range w.Automation().Rules {
 		plain := func(r rule.Rule) bool { return r.Name.Text == ran.Name && r.SleepPeriod == 0 && r.TimeWindow < 0 }
 		if !ran.Last.IsZero() && (l.Kind == Process || !slices.Equal(ran.Commands, []string{rule.Repair}) ||
-			!slices.ContainsFunc(b.rules, plain)) {
+			!slices.ContainsFunc(sim.rules, plain)) {
 			return false
 		}
 	}
@@ -254,20 +254,20 @@ func (b bench) restore(w *simulator.World, l Loss) bool {
 		} else if w.Break(fault.Heal{Machine: l.Path}) != nil {
 			return false
 		}
-		w.Settle(w.Now() + longest)
+		w.Settle(w.Now() + maxSimulatedTime)
 	}
 
 	return !slices.ContainsFunc(w.Statuses(), down) && !Seen(w.Visit()).Noticed()
 }
 
 // stoppedServices returns the services that have no running replica, not even one that a rule has added.
-func (b bench) stopped(w *simulator.World, l Loss) (names []string) {
+func (sim lossSimulator) stoppedServices(w *simulator.World, l Loss) (names []string) {
 	works := map[string]bool{}
 	added := map[string]bool{}
 	for _, st := range w.Statuses() {
 		works[st.Path] = st.State == lifecycle.DeployedStarted && st.Unreachable == nil &&
 			(!l.Unwatched || st.Path != l.Path)
-		if works[st.Path] && b.Services.At(st.Path) == nil {
+		if works[st.Path] && sim.Services.At(st.Path) == nil {
 			added[st.Component] = true
 		}
 	}
@@ -275,7 +275,7 @@ func (b bench) stopped(w *simulator.World, l Loss) (names []string) {
 	whole := func(c services.Copy) bool {
 		return works[c.Path] && !slices.ContainsFunc(c.Parts, func(at string) bool { return !works[at] })
 	}
-	for _, s := range b.Services.Services {
+	for _, s := range sim.Services.Services {
 		if !s.Job && !s.External && !added[s.Component] && !slices.ContainsFunc(s.Copies, whole) {
 			names = append(names, s.Name)
 		}
@@ -307,8 +307,8 @@ func Seen(v *visitor.Visitor) Outcome {
 }
 
 // measureCapacity simulates a scale rule under more load than its maximum can handle, and returns how far it gets.
-func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
-	const maxSimulated, patience = 50, 20 * time.Minute
+func (s *Subject) measureCapacity(ctx context.Context, r rule.Rule) Capacity {
+	const maxSimulated, growthTimeout = 50, 20 * time.Minute
 	c := Capacity{Rule: r.Name.Text, Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text}
 	c.Target = r.Scale.Target
 	c.Max = r.Scale.Max
@@ -320,7 +320,7 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 	}
 
 	w := s.deploy(ctx, []string{c.Rule})
-	load := scenario.Load{Of: "@" + s.measurer(c), Name: c.Quantity, Shared: c.Component}
+	load := scenario.Load{Of: "@" + s.measuringComponent(c), Name: c.Quantity, Shared: c.Component}
 	load.Value = 2 * c.Target * float64(c.Max)
 
 	c.Reached = c.Declared
@@ -329,7 +329,7 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 		c.Guessed = true
 	}
 
-	for began, grown := w.Now(), w.Now(); c.Reached < c.Max && w.Now() < grown+patience; {
+	for began, grown := w.Now(), w.Now(); c.Reached < c.Max && w.Now() < grown+growthTimeout; {
 		w.Run(w.Now() + time.Second)
 		if working := w.Working(c.Component); working > c.Reached {
 			c.Reached = working
@@ -344,7 +344,7 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 
 // measuringComponent returns the component whose probe measures the quantity of a scale rule. It prefers the scaled
 // component itself.
-func (s *Subject) measurer(c Capacity) string {
+func (s *Subject) measuringComponent(c Capacity) string {
 	measures := func(component string) bool {
 		return slices.ContainsFunc(simulator.Checks(s.App.Scripts, component),
 			func(check probe.Check) bool { return check.Quantity() == c.Quantity })

@@ -53,6 +53,6 @@ func Guide(files fs.FS, r *load.Result) func(*visitor.Visitor) {
 }
 
 // isGuessedCallee reports whether a guessed call leads to a service.
-func (s *Subject) isNamed(service string) bool {
+func (s *Subject) isGuessedCallee(service string) bool {
 	return slices.ContainsFunc(s.Services.Guessed, func(d services.Dependency) bool { return d.To == service })
 }

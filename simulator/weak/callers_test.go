@@ -21,7 +21,7 @@ func TestSingleCrash(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		w.Settle(w.Now() + longest)
+		w.Settle(w.Now() + maxSimulatedTime)
 		if !strings.HasPrefix(v.Result().String(), c.want) {
 			t.Errorf("%+v: %s", c, v.Result())
 		}

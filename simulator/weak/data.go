@@ -16,13 +16,13 @@ import (
 )
 
 // dataStore describes how one replica of a service keeps its data.
-type store struct {
-	volume     bool // the data outlive the machine
-	guessed    bool
-	replicated bool
-	disposable bool // the data do not matter in this environment
-	unsaved    Unsaved
-	unread     bool // unsaved is only a guess
+type dataStore struct {
+	volume         bool // the data outlive the machine
+	guessed        bool
+	replicated     bool
+	disposable     bool // the data do not matter in this environment
+	unsaved        Unsaved
+	unsavedGuessed bool // unsaved is only a guess
 }
 
 // storeImage matches the official images of data stores. Their Dockerfiles declare a VOLUME.
@@ -38,16 +38,16 @@ var dataFile = regexp.MustCompile(`(?i)sqlite[\w+]*:(?:///?)?([\w./-]{2,})|` +
 	`(?:uploads?|media)_(?:dir|folder|path|root)=([\w./-]+)$`)
 
 // shellVariable matches a variable that the shell or .env will replace.
-var variable = regexp.MustCompile(`\$\{[^}]*\}|\$\w+`)
+var shellVariable = regexp.MustCompile(`\$\{[^}]*\}|\$\w+`)
 
 // dataOption matches the settings with which servers get the folder of their data.
 var dataOption = regexp.MustCompile(`(--data-?dir|--dbpath|ETCD_DATA_DIR|PGDATA)\b`)
 
 // findStores fills s.stores with the replicas that have, or probably have, data of their own.
 func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
-	s.stores = map[string]store{}
+	s.stores = map[string]dataStore{}
 	g := s.App.Graph
-	stateful := s.world.Stateful(s.App)
+	stateful := s.simOptions.Stateful(s.App)
 	for _, service := range s.Services.Services {
 		if service.Job || service.External {
 			continue
@@ -58,17 +58,17 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 		})
 		hinted := slices.Contains(stateful, service.Component) ||
 			(service.Kind != "" && service.Kind != services.Cache) ||
-			mentions(files, r, g.Component(service.Component), "scripts", dataOption)
+			recipeMatches(files, r, g.Component(service.Component), "scripts", dataOption)
 		for _, c := range service.Copies {
 			machine := model.Find(s.App.Instances, c.Machine)
 			if machine == nil {
 				continue
 			}
 
-			st := store{replicated: peers && len(service.Copies) > 1}
+			st := dataStore{replicated: peers && len(service.Copies) > 1}
 			st.disposable = slices.Contains(disposable, service.Component)
 
-			st.volume = s.world.StorageOf(machine) == simulator.KeptVolume
+			st.volume = s.simOptions.StorageOf(machine) == simulator.KeptVolume
 			st.guessed = !st.volume || len(machine.Children) > 1
 			if folder := s.DataFolder(c); folder != "" {
 				st.volume = slices.ContainsFunc(s.Volumes(machine), func(volume string) bool {
@@ -86,17 +86,17 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 			})
 			if spec := r.Images[service.Component]; spec != nil {
 				official := storeImage.MatchString(spec.Values[image.KeyImage])
-				mounts := slices.ContainsFunc(spec.List(image.KeyVolumes), holdsData)
+				mounts := slices.ContainsFunc(spec.List(image.KeyVolumes), isDataMount)
 				st.volume = st.volume || mounts || official
 				st.guessed = st.guessed && !mounts
-				if some, bare := namedData(spec, s.Volumes(machine)); some {
+				if some, bare := findNamedData(spec, s.Volumes(machine)); some {
 					writes = true
 					st.volume = !bare
 					st.guessed = st.guessed || bare
 				}
 			}
 
-			st.unsaved, st.unread = s.unsavedOf(files, r, c)
+			st.unsaved, st.unsavedGuessed = s.unsavedOf(files, r, c)
 			if st.volume || hinted || st.unsaved != "" || writes || s.DataFolder(c) != "" {
 				s.stores[c.Path] = st
 			}
@@ -112,12 +112,12 @@ func Persistent(r *load.Result) []string {
 			return true
 		}
 
-		if some, bare := namedData(spec, nil); some {
+		if some, bare := findNamedData(spec, nil); some {
 			return bare
 		}
 
 		return !storeImage.MatchString(spec.Values[image.KeyImage]) &&
-			!slices.ContainsFunc(spec.List(image.KeyVolumes), holdsData)
+			!slices.ContainsFunc(spec.List(image.KeyVolumes), isDataMount)
 	})
 }
 
@@ -126,7 +126,7 @@ func Persistent(r *load.Result) []string {
 func (s *Subject) Volumes(machine *model.Instance) []string {
 	list, own := model.WithDockerNames(machine.Data)[model.DockerVolumes]
 	if !own {
-		list = model.WithDockerNames(s.world.Targets[machine.Component])[model.DockerVolumes]
+		list = model.WithDockerNames(s.simOptions.Targets[machine.Component])[model.DockerVolumes]
 	}
 	return image.Items(list)
 }
@@ -134,7 +134,7 @@ func (s *Subject) Volumes(machine *model.Instance) []string {
 // findNamedData reports whether the environment or the command of an image names data on its disk, and whether some of
 // those data are outside of its mounts. The working folder is not known, so a relative path counts as being inside any
 // mount with data.
-func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
+func findNamedData(spec *image.Spec, volumes []string) (hasData, outsideMounts bool) {
 	mounts := append(spec.List(image.KeyVolumes), volumes...)
 	for _, key := range slices.Sorted(maps.Keys(spec.Values)) {
 		found := dataFile.FindStringSubmatch(key + "=" + spec.Values[key])
@@ -144,23 +144,23 @@ func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 		}
 
 		file := path.Clean(strings.Join(found[1:], ""))
-		some = true
-		bare = bare || !slices.ContainsFunc(mounts, func(mount string) bool {
+		hasData = true
+		outsideMounts = outsideMounts || !slices.ContainsFunc(mounts, func(mount string) bool {
 			v, err := parseMount(mount)
-			return err == nil && (model.Within(file, v.Target) || (!path.IsAbs(file) && holdsData(mount)))
+			return err == nil && (model.Within(file, v.Target) || (!path.IsAbs(file) && isDataMount(mount)))
 		})
 	}
 
-	return some, bare
+	return hasData, outsideMounts
 }
 
 // parseMount parses a mount, treating each variable in it as a folder.
 func parseMount(mount string) (image.Volume, error) {
-	return image.ParseVolume(variable.ReplaceAllString(mount, "/variable"))
+	return image.ParseVolume(shellVariable.ReplaceAllString(mount, "/variable"))
 }
 
 // isDataMount reports whether a mount is writable and probably contains data rather than code.
-func holdsData(mount string) bool {
+func isDataMount(mount string) bool {
 	v, err := parseMount(mount)
 	return err == nil && !v.ReadOnly && !strings.Contains(v.Target, "node_modules") &&
 		(v.Kind != image.Bind || dataFolder.MatchString(v.Source) || dataFolder.MatchString(v.Target))
@@ -199,22 +199,22 @@ func (s *Subject) dataOf(l Loss) (list []Data) {
 		copies := s.Services.Named(name).Copies
 		for _, c := range copies {
 			st, ok := s.stores[c.Path]
-			if !ok || st.disposable || !l.hits(c) {
+			if !ok || st.disposable || !l.affects(c) {
 				continue
 			}
 
 			d := Data{Service: name, Fate: Lost, Guessed: st.guessed}
 			switch {
-			case l.Kind == Server && s.backup > 0 && !s.NoBackupYet && (st.volume || s.usesDataDir(name)):
+			case l.Kind == Server && s.backupInterval > 0 && !s.NoBackupYet && (st.volume || s.usesDataDir(name)):
 				d.Fate = SinceBackup
 			case l.Kind == Process, l.Kind == Machine && st.volume && s.hosting[c.Machine] != onHost:
 				d.Fate = Kept
 				if st.unsaved != "" {
 					d.Fate = SinceSave
 					d.Unsaved = st.unsaved
-					d.Guessed = st.unread
+					d.Guessed = st.unsavedGuessed
 				}
-			case st.replicated && slices.ContainsFunc(copies, func(c services.Copy) bool { return !l.hits(c) }):
+			case st.replicated && slices.ContainsFunc(copies, func(c services.Copy) bool { return !l.affects(c) }):
 				d.Fate = Replicated
 			}
 
@@ -230,6 +230,6 @@ func (s *Subject) usesDataDir(service string) bool {
 }
 
 // affects reports whether a loss includes a replica, or a part of it.
-func (l Loss) hits(c services.Copy) bool {
+func (l Loss) affects(c services.Copy) bool {
 	return l.Kind == Server || model.Within(c.Path, l.Path) || slices.Contains(c.Parts, l.Path)
 }

@@ -26,7 +26,7 @@ func (s *Subject) Losses() (list []Loss) {
 		}
 
 		declared, _ := json.Marshal([]any{i.Component, i.Data, i.Overrides, i.Children}) // plain values
-		for _, l := range append(s.processes(at), Loss{Kind: Machine, Path: at, Name: at}) {
+		for _, l := range append(s.processLosses(at), Loss{Kind: Machine, Path: at, Name: at}) {
 			like := likeness{l.Kind, model.Parent(at), l.Path[len(at):], string(declared), s.hosting[at]}
 			if k, known := first[like]; known {
 				list[k].Alike = append(list[k].Alike, l.Path)
@@ -49,7 +49,7 @@ func (s *Subject) Losses() (list []Loss) {
 	for k, l := range list {
 		list[k].Services = []string{}
 		for _, service := range s.Services.Services {
-			if slices.ContainsFunc(service.Copies, l.hits) {
+			if slices.ContainsFunc(service.Copies, l.affects) {
 				list[k].Services = append(list[k].Services, service.Name)
 			}
 		}
@@ -59,7 +59,7 @@ func (s *Subject) Losses() (list []Loss) {
 }
 
 // processLosses returns the losses of the programs on a machine.
-func (s *Subject) processes(machine string) (list []Loss) {
+func (s *Subject) processLosses(machine string) (list []Loss) {
 	g := s.App.Graph
 	for _, service := range s.Services.Services {
 		for _, c := range service.Copies {
@@ -102,7 +102,7 @@ func (s *Subject) CanBeBalanced(service *services.Service) bool {
 }
 
 // faultTargets returns the paths of the instances into which a fault is injected to cause a loss.
-func (s *Subject) victims(l Loss) (paths []string) {
+func (s *Subject) faultTargets(l Loss) (paths []string) {
 	if l.Kind == Server {
 		for _, root := range s.App.Instances {
 			paths = append(paths, "/"+root.Name)
@@ -127,7 +127,7 @@ func (s *Subject) guessesOf(l Loss, entries []string) (list []Guess) {
 	case l.Visitors == Unknown:
 		list = append(list, GuessCallers)
 	case slices.ContainsFunc(l.Services, inFront):
-	case slices.ContainsFunc(l.Services, s.isNamed):
+	case slices.ContainsFunc(l.Services, s.isGuessedCallee):
 		list = append(list, GuessHost)
 	case l.Noticed():
 		list = append(list, GuessNeeded)
@@ -149,7 +149,7 @@ func (s *Subject) guessesOf(l Loss, entries []string) (list []Guess) {
 }
 
 // publishesPorts reports whether the files publish a port, and so say where requests enter.
-func (s *Subject) publishes() bool {
+func (s *Subject) publishesPorts() bool {
 	for _, i := range model.Walk(s.App.Instances) {
 		if model.WithDockerNames(i.Data)[model.DockerPorts]+s.App.Traits[i.Component].Ports != "" {
 			return true

@@ -23,7 +23,7 @@ func (s *Subject) Play(l Loss, real bool) (begin, end []scenario.Step, err error
 		return nil, nil, i18n.Errorf("a rule could replace the machine with its data; freeze the rules first")
 	}
 
-	for _, at := range s.victims(l) {
+	for _, at := range s.faultTargets(l) {
 		f := fault.Fault(fault.Crash{Machine: at})
 		undo := scenario.Step(scenario.Break{Fault: fault.Heal{Machine: at}})
 		if l.Kind == Process {

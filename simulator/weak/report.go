@@ -80,7 +80,7 @@ func (o Outcome) Noticed() bool { return o.Visitors == Partial || o.Visitors == 
 func (o Outcome) NeedsHelp() bool { return o.Lasting || o.Stopped != nil }
 
 // harmLevel rates an outcome from 0 for harmless to 3 for a lasting failure or split data.
-func (o Outcome) harm() int {
+func (o Outcome) harmLevel() int {
 	switch {
 	case o.Lasting || o.Split:
 		return 3
@@ -125,7 +125,7 @@ func (l Loss) Loses(f Fate) bool {
 }
 
 // Weak reports whether a loss is a weak point.
-func (l Loss) Weak() bool { return l.harm() > 0 || l.Loses(Lost) || l.Loses(SinceSave) }
+func (l Loss) Weak() bool { return l.harmLevel() > 0 || l.Loses(Lost) || l.Loses(SinceSave) }
 
 // Severe reports whether a loss makes requests fail until a user intervenes, splits data, or destroys data.
 func (l Loss) Severe() bool { return l.Lasting || l.Split || l.Loses(Lost) }
@@ -135,12 +135,13 @@ func (l Loss) Same(other Loss) bool { return l.Kind == other.Kind && l.Path == o
 
 // Better reports whether a loss does less harm than another one, now or once the rules are accepted.
 func (l Loss) Better(than Loss) bool {
-	return l.harm() < than.harm() || (l.OnceAccepted != nil && than.OnceAccepted == nil && l.harm() == than.harm()) ||
-		l.saves(than)
+	return l.harmLevel() < than.harmLevel() ||
+		(l.OnceAccepted != nil && than.OnceAccepted == nil && l.harmLevel() == than.harmLevel()) ||
+		l.savesDataOf(than)
 }
 
 // savesDataOf reports whether l preserves some data that other destroys.
-func (l Loss) saves(other Loss) bool {
+func (l Loss) savesDataOf(other Loss) bool {
 	return slices.ContainsFunc(other.Data, func(d Data) bool {
 		stillLost := func(now Data) bool { return now.Service == d.Service && now.Fate == Lost }
 		return d.Fate == Lost && !slices.ContainsFunc(l.Data, stillLost)

@@ -71,13 +71,13 @@ type Subject struct {
 	// OneServer means that the environment runs on a single server, and can therefore have backups.
 	OneServer bool
 
-	world     simulator.Options
-	durations string             // the text of the profile
-	hosting   map[string]hosting // by the path of the machine
-	stores    map[string]store   // by the path of the replica
-	splits    [][]string         // see findSplits
-	balancers []string
-	backup    time.Duration // the longest time between two backups; 0 without backups
+	simOptions     simulator.Options
+	profileText    string               // the text of the profile
+	hosting        map[string]hosting   // by the path of the machine
+	stores         map[string]dataStore // by the path of the replica
+	splits         [][]string           // see findSplits
+	balancers      []string
+	backupInterval time.Duration // the longest time between two backups; 0 without backups
 
 	unconnected []string // see findUnconnected
 }
@@ -104,12 +104,12 @@ func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 	}
 
 	s := &Subject{Options: o, App: r.App, balancers: Balancers(files, r)}
-	s.world = simulator.Options{Seed: o.Seed, Limits: o.Limits, Targets: defaultTargets(files, r)}
+	s.simOptions = simulator.Options{Seed: o.Seed, Limits: o.Limits, Targets: defaultTargets(files, r)}
 
 	var err error
-	s.durations = textOf(files, check.ProfileFile)
-	if s.durations != "" {
-		s.world.Profile, err = profile.Parse(check.ProfileFile, s.durations)
+	s.profileText = readText(files, check.ProfileFile)
+	if s.profileText != "" {
+		s.simOptions.Profile, err = profile.Parse(check.ProfileFile, s.profileText)
 		if err != nil {
 			return nil, err
 		}
@@ -135,12 +135,13 @@ func (s *Subject) Digest() [sha256.Size]byte {
 	g := s.App.Graph
 	declared, _ := json.Marshal([]any{g.Components(), g.Facets(), g.Policies(), s.App.Instances}) // plain values
 	return sha256.Sum256(fmt.Appendln(declared, s.Options, s.App.Descriptor.Name, s.App.Scripts, s.App.Traits,
-		s.OneServer, s.world.Targets, s.durations, s.hosting, s.stores, s.balancers, s.backup, s.unconnected,
+		s.OneServer, s.simOptions.Targets, s.profileText, s.hosting,
+		s.stores, s.balancers, s.backupInterval, s.unconnected,
 		s.splits))
 }
 
 // readText returns the text of a file, or "" if it cannot be read. roboconf check reports such a file.
-func textOf(files fs.FS, name string) string {
+func readText(files fs.FS, name string) string {
 	text, _, _ := textfile.Read(files, name)
 	return text
 }
@@ -148,15 +149,16 @@ func textOf(files fs.FS, name string) string {
 // retryEnabled matches the settings with which a load balancer repeats a request at another backend: "option
 // redispatch" in the manual of HAProxy, and an upstream of nginx, whose proxy_next_upstream is "error timeout" by
 // default.
-var retrying = regexp.MustCompile(`(?m)^\s*(option\s+redispatch|proxy_next_upstream\s+error|upstream\s+\S+\s*\{)`)
+var retryEnabled = regexp.MustCompile(`(?m)^\s*(option\s+redispatch|proxy_next_upstream\s+error|upstream\s+\S+\s*\{)`)
 
 // retryDisabled matches the settings that turn such retries off.
-var notRetrying = regexp.MustCompile(`(?m)^\s*(proxy_next_upstream\s+off|retries\s+0\b|no\s+option\s+redispatch)`)
+var retryDisabled = regexp.MustCompile(`(?m)^\s*(proxy_next_upstream\s+off|retries\s+0\b|no\s+option\s+redispatch)`)
 
 // Balancers returns the components whose templates let them repeat a request at another backend.
 func Balancers(files fs.FS, r *load.Result) (components []string) {
 	for _, c := range r.App.Graph.Components() {
-		if mentions(files, r, c, "templates", retrying) && !mentions(files, r, c, "templates", notRetrying) {
+		if recipeMatches(files, r, c, "templates", retryEnabled) &&
+			!recipeMatches(files, r, c, "templates", retryDisabled) {
 			components = append(components, c.Name)
 		}
 	}
@@ -164,11 +166,11 @@ func Balancers(files fs.FS, r *load.Result) (components []string) {
 }
 
 // recipeMatches reports whether a file in the given folder of a component's recipe matches a pattern.
-func mentions(files fs.FS, r *load.Result, c *model.Component, folder string, pattern *regexp.Regexp) bool {
+func recipeMatches(files fs.FS, r *load.Result, c *model.Component, folder string, pattern *regexp.Regexp) bool {
 	for _, owner := range r.App.Graph.Supers(c) {
 		if recipe := r.Resources[owner.Name]; recipe != nil {
 			return slices.ContainsFunc(recipe, func(file string) bool {
-				return path.Dir(file) == folder && pattern.MatchString(textOf(files, r.RecipePath(owner.Name, file)))
+				return path.Dir(file) == folder && pattern.MatchString(readText(files, r.RecipePath(owner.Name, file)))
 			})
 		}
 	}
@@ -185,7 +187,7 @@ func defaultTargets(files fs.FS, r *load.Result) map[string]map[string]string {
 		for _, owner := range g.Supers(c) {
 			if all[c.Name] == nil && slices.Contains(r.Resources[owner.Name], file) {
 				all[c.Name] = map[string]string{}
-				for _, e := range properties.Parse(textOf(files, r.RecipePath(owner.Name, file))).Entries {
+				for _, e := range properties.Parse(readText(files, r.RecipePath(owner.Name, file))).Entries {
 					all[c.Name][e.Key] = e.Value
 				}
 			}
@@ -223,7 +225,7 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 	if !s.OneServer {
 		err = s.readTargets(files, e)
 	} else if e.Map[targetkeys.Backup] != "" {
-		s.backup, err = longestGap(cmp.Or(e.Map[targetkeys.BackupSchedule], "0 0 * * *")) // daily by default
+		s.backupInterval, err = longestGap(cmp.Or(e.Map[targetkeys.BackupSchedule], "0 0 * * *")) // daily by default
 	}
 
 	return targetkeys.Items(e.Map[config.KeyDisposable]), err

@@ -26,21 +26,21 @@ const (
 )
 
 // directivePattern returns a pattern that matches a setting in a file, in a command, or in a command's array of words.
-func directive(name, value string) *regexp.Regexp {
+func directivePattern(name, value string) *regexp.Regexp {
 	return regexp.MustCompile(`(?i)` + name + `[\s"',=\\]+` + value + `\b`)
 }
 
 var (
-	redisName     = regexp.MustCompile(`(?i)^(redis|valkey|keydb)([-_]?(db|server|stack|primary|master))*\d*([:@]|$)`)
-	redisProgram  = regexp.MustCompile(`\b(redis|valkey|keydb)-server\s+[-/"$]`)
-	mosquittoName = regexp.MustCompile(`(?i)^(eclipse-)?mosquitto([:@]|$)`)
-	comment       = regexp.MustCompile(`(?m)^\s*#.*`)
-	appends       = directive("appendonly", "yes")
-	appendsNot    = directive("(appendonly|AOF_ENABLED)", "no")
-	dumpsNot      = regexp.MustCompile(`\bsave("?,)?\s*(""|'')`)
-	countsChanges = directive("autosave_on_changes", "true")
-	savesEach     = directive("autosave_interval", "1")
-	unreadSetting = regexp.MustCompile(`\.(conf|sh)\b|appendonly\W+\$|(?m)^(build|env-files)=`)
+	redisName          = regexp.MustCompile(`(?i)^(redis|valkey|keydb)([-_]?(db|server|stack|primary|master))*\d*([:@]|$)`)
+	redisProgram       = regexp.MustCompile(`\b(redis|valkey|keydb)-server\s+[-/"$]`)
+	mosquittoName      = regexp.MustCompile(`(?i)^(eclipse-)?mosquitto([:@]|$)`)
+	commentLine        = regexp.MustCompile(`(?m)^\s*#.*`)
+	appendOnlyEnabled  = directivePattern("appendonly", "yes")
+	appendOnlyDisabled = directivePattern("(appendonly|AOF_ENABLED)", "no")
+	dumpsDisabled      = regexp.MustCompile(`\bsave("?,)?\s*(""|'')`)
+	autosaveOnChanges  = directivePattern("autosave_on_changes", "true")
+	autosaveEachChange = directivePattern("autosave_interval", "1")
+	unreadSetting      = regexp.MustCompile(`\.(conf|sh)\b|appendonly\W+\$|(?m)^(build|env-files)=`)
 )
 
 // unsavedOf returns why a crash of a replica loses writes, or "" if nothing indicates that. guess is true if the server
@@ -59,12 +59,14 @@ func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (reaso
 
 	switch {
 	case mosquittoName.MatchString(path.Base(name)) &&
-		(!countsChanges.MatchString(text) || !savesEach.MatchString(text)):
+		(!autosaveOnChanges.MatchString(text) || !autosaveEachChange.MatchString(text)):
 		return MosquittoAutosave, spec != nil
-	case !redisName.MatchString(path.Base(name)) && !redisProgram.MatchString(text), appends.MatchString(text),
-		strings.Contains(name, "bitnami") && !appendsNot.MatchString(text): // its REDIS_AOF_ENABLED is yes by default
+	case !redisName.MatchString(path.Base(name)) && !redisProgram.MatchString(text),
+		appendOnlyEnabled.MatchString(text),
+		// its REDIS_AOF_ENABLED is yes by default
+		strings.Contains(name, "bitnami") && !appendOnlyDisabled.MatchString(text):
 		return "", false
-	case dumpsNot.MatchString(text):
+	case dumpsDisabled.MatchString(text):
 		return RedisNoDumps, unreadSetting.MatchString(text)
 	}
 
@@ -85,16 +87,16 @@ func settingsOf(files fs.FS, r *load.Result, component string) string {
 	for _, owner := range g.Supers(g.Component(component)) {
 		for _, file := range r.Resources[owner.Name] {
 			if dir := path.Dir(file); dir == "templates" || dir == "scripts" || path.Ext(file) == ".conf" {
-				texts = append(texts, textOf(files, r.RecipePath(owner.Name, file)))
+				texts = append(texts, readText(files, r.RecipePath(owner.Name, file)))
 			}
 		}
 	}
 
-	return comment.ReplaceAllString(strings.Join(texts, "\n"), "") + "\n"
+	return commentLine.ReplaceAllString(strings.Join(texts, "\n"), "") + "\n"
 }
 
 // durabilityAdvice says how to make the server persist each write.
-func (d Data) fix() i18n.Text {
+func (d Data) durabilityAdvice() i18n.Text {
 	if d.Unsaved == MosquittoAutosave {
 		return i18n.Textf("%s saves at intervals, or never; set persistence true, autosave_on_changes true and "+
 			"autosave_interval 1", d.Service)

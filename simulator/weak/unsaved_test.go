@@ -31,7 +31,7 @@ func TestWritesThatAreOnlyInMemory(t *testing.T) {
 
 			seen++
 
-			if l.DataWords().String() != want || !l.Weak() || r.Notes(l)[0] != l.Data[0].fix() {
+			if l.DataWords().String() != want || !l.Weak() || r.Notes(l)[0] != l.Data[0].durabilityAdvice() {
 				t.Errorf("%q: %s: %s, %v", recipe, l.Title(), l.DataWords(), r.Notes(l))
 			}
 		}

@@ -47,11 +47,11 @@ func shop(t testing.TB, o Options, edits ...edit) *Subject {
 	files := fstest.MapFS{}
 	disk := os.DirFS("testdata/shop")
 	for _, name := range load.Dir(disk, load.Options{}, nil).All {
-		files[name] = &fstest.MapFile{Data: []byte(textOf(disk, name))}
+		files[name] = &fstest.MapFile{Data: []byte(readText(disk, name))}
 	}
 
 	for _, e := range edits {
-		files[e.file] = &fstest.MapFile{Data: []byte(strings.Replace(textOf(files, e.file), e.old, e.with, 1))}
+		files[e.file] = &fstest.MapFile{Data: []byte(strings.Replace(readText(files, e.file), e.old, e.with, 1))}
 	}
 
 	if files[prod] != nil {

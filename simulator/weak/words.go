@@ -66,8 +66,8 @@ func (o Outcome) Words() i18n.Text {
 	return "unnoticed"
 }
 
-func guessed(text i18n.Text, is bool) i18n.Text {
-	if is {
+func markIfGuessed(text i18n.Text, isGuess bool) i18n.Text {
+	if isGuess {
 		return i18n.Textf("%s (?)", text)
 	}
 	return text
@@ -76,7 +76,7 @@ func guessed(text i18n.Text, is bool) i18n.Text {
 // Effect returns the Words of a loss, with a question mark if they depend on a guess about calls.
 func (l Loss) Effect() i18n.Text {
 	ofCalls := func(g Guess) bool { return g == GuessNeeded || g == GuessUnneeded || g == GuessHost }
-	return guessed(l.Words(), slices.ContainsFunc(l.Guesses, ofCalls))
+	return markIfGuessed(l.Words(), slices.ContainsFunc(l.Guesses, ofCalls))
 }
 
 // DataWords describes the worst that happens to data, or returns "" if the loss affects none.
@@ -84,9 +84,9 @@ func (l Loss) DataWords() i18n.Text {
 	var lost, recent []i18n.Text
 	for _, d := range l.Data {
 		if d.Fate == Lost || d.Unsaved == RedisNoDumps {
-			lost = append(lost, guessed(i18n.Raw(d.Service), d.Guessed))
+			lost = append(lost, markIfGuessed(i18n.Raw(d.Service), d.Guessed))
 		} else if d.Fate == SinceSave {
-			recent = append(recent, guessed(i18n.Raw(d.Service), d.Guessed))
+			recent = append(recent, markIfGuessed(i18n.Raw(d.Service), d.Guessed))
 		}
 	}
 
@@ -98,9 +98,9 @@ func (l Loss) DataWords() i18n.Text {
 	case l.Loses(SinceBackup):
 		return "data of the last backup"
 	case l.Loses(Replicated):
-		return guessed("data on other copies", true)
+		return markIfGuessed("data on other copies", true)
 	case l.Kind == Machine && l.Data != nil && !l.Split:
-		return guessed("data kept on a volume", slices.Contains(l.Guesses, GuessData))
+		return markIfGuessed("data kept on a volume", slices.Contains(l.Guesses, GuessData))
 	}
 
 	return ""
@@ -111,9 +111,9 @@ func (g Gain) Words() i18n.Text {
 	before := g.Before
 	after := g.After
 	switch {
-	case after.harm() < before.harm():
+	case after.harmLevel() < before.harmLevel():
 		return i18n.Textf("%s: %s -> %s", before.Title(), before.Words(), after.Words())
-	case after.saves(before):
+	case after.savesDataOf(before):
 		return i18n.Textf("%s: %s -> %s", before.Title(), before.DataWords(), after.DataWords())
 	}
 
@@ -124,7 +124,7 @@ func (g Gain) Words() i18n.Text {
 func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 	for _, d := range l.Data {
 		if d.Fate == SinceSave {
-			lines = append(lines, d.fix())
+			lines = append(lines, d.durabilityAdvice())
 		}
 	}
 
@@ -249,7 +249,7 @@ func (c Capacity) Words() i18n.Text {
 		text = i18n.Textf("%s; a limit keeps the rule from its maximum of %d", text, c.Max)
 	}
 
-	return i18n.Textf("%s; %s without the rule %s", guessed(text, c.Guessed),
+	return i18n.Textf("%s; %s without the rule %s", markIfGuessed(text, c.Guessed),
 		status.Figure(c.Target*float64(c.Declared)), c.Rule)
 }
 
