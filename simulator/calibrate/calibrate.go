@@ -22,7 +22,7 @@ const (
 	Configured             // the target configured the machine
 )
 
-// Event is an event of an instance, as the manager saw it.
+// Event is something that happened to an instance, as the manager saw it.
 type Event struct {
 	At        time.Time
 	What      What
@@ -33,17 +33,17 @@ type Event struct {
 	Operation string // the operation that caused it; "" if it is not known
 }
 
-// Line is a measured duration: a line of a profile.
+// Line is one measured duration, which becomes a line of a profile.
 type Line struct {
-	Subject string // a component, or the path of an instance that differs from the others; "network"
-	What    string // an operation, an act of a target, "latency"
+	Subject string // a component, the path of an instance that differs from the others, or "network"
+	What    string // an operation, an action of a target, or "latency"
 	// Min and Max are a range around the mean, within the measured values, so that a single long run has little
 	// influence.
 	Min, Max time.Duration
 	Runs     int
 }
 
-// recipes maps a change of state to the recipe that causes it.
+// recipeForTransition maps a change of state to the recipe that causes it.
 var recipes = map[[2]lifecycle.State]lifecycle.Operation{
 	{lifecycle.Deploying, lifecycle.DeployedStopped}: lifecycle.Deploy,
 	{lifecycle.Starting, lifecycle.DeployedStarted}:  lifecycle.Start,
@@ -52,8 +52,8 @@ var recipes = map[[2]lifecycle.State]lifecycle.Operation{
 	{lifecycle.Undeploying, lifecycle.NotDeployed}:   lifecycle.Undeploy,
 }
 
-// legs is the number of messages between the manager and the agent from the first message of the agent until the
-// manager learns that the first recipe began: each request and each answer passes two links.
+// hopsUntilFirstRecipe is the number of network hops between the first message of an agent and the moment at which the
+// manager learns that the first recipe has begun. The request and the answer each pass two links.
 const legs = 4
 
 // sample is one measured duration.
@@ -62,17 +62,17 @@ type sample struct {
 	took                  time.Duration
 }
 
-// watcher measures durations, event by event.
+// sampler measures durations from a stream of events.
 type watcher struct {
 	since   map[string]time.Time // time of the last state change of each instance
 	created map[string]time.Time // machines whose agent has sent no message yet
-	spoke   map[string]Event     // machines on which no recipe has started yet
+	spoke   map[string]Event     // the start event of each machine on which no recipe has begun yet
 	samples []sample
-	answers []sample // latencies of the network, which belong to no instance
+	answers []sample // the network latencies, which belong to no instance
 }
 
-// Learn returns the durations that the events show, components sorted by name, then the network. The oldest event comes
-// first. Failed operations, and those without their start or end, are ignored.
+// Learn returns the durations that the events reveal: the components sorted by name, and then the network. events must
+// be sorted oldest first. Failed operations, and operations whose start or end is missing, are ignored.
 func Learn(events []Event) []Line {
 	w := watcher{since: map[string]time.Time{}, created: map[string]time.Time{}, spoke: map[string]Event{}}
 	for _, e := range events {
@@ -87,6 +87,7 @@ func Learn(events []Event) []Line {
 	return lines
 }
 
+// observe records the samples that an event completes.
 func (w *watcher) see(e Event) {
 	began, known := w.since[e.Path]
 	switch {
@@ -121,7 +122,8 @@ func (w *watcher) see(e Event) {
 	}
 }
 
-// machine measures the acts of a target.
+// observeMachine records how long a machine took to boot or to terminate. began is the time of its previous change of
+// state, and is only valid if known is true.
 func (w *watcher) machine(e Event, began time.Time, known bool) {
 	made, booting := w.created[e.Path]
 	switch {
@@ -137,8 +139,8 @@ func (w *watcher) machine(e Event, began time.Time, known bool) {
 	}
 }
 
-// answer measures how long an agent takes until it starts the first request, if the request was sent before the first
-// message of the agent.
+// observeLatency records how long an agent took to begin its first request, provided that the request was issued before
+// the agent's first message.
 func (w *watcher) answer(e Event) {
 	for path := e.Path; path != ""; {
 		path = model.Parent(path)
@@ -156,10 +158,11 @@ func (w *watcher) add(e Event, what string, took time.Duration) {
 	w.samples = append(w.samples, sample{e.Path, e.Component, what, took})
 }
 
-// order is the order of the lines about one subject.
+// actionOrder is the order of the lines for one subject.
 var order = []string{"create", "configure", "boot", "deploy", "start", "stop", "undeploy", "terminate"}
 
-// summary combines the samples of one component. Instances that differ from the others get their own lines.
+// summarize combines the samples of each component into lines. Instances that differ from the others get their own
+// lines.
 func summary(all []sample) []Line {
 	type about struct{ component, what string }
 	groups := map[about][]sample{}
@@ -178,11 +181,11 @@ func summary(all []sample) []Line {
 	return lines
 }
 
-// minDifference is the least difference for which an instance gets its own line.
+// minDifference is the smallest difference from the median for which an instance gets its own line.
 const minDifference = 500 * time.Millisecond
 
-// split returns the line of a component, then the lines of instances that took more than twice or less than half of the
-// median.
+// linesWithOutliers returns the line of a component, followed by the lines of the instances that took more than twice
+// or less than half of the median.
 func split(component, what string, all []sample) []Line {
 	by := map[string][]sample{}
 	for _, s := range all {
@@ -210,6 +213,7 @@ func split(component, what string, all []sample) []Line {
 	return append([]Line{line(component, what, common)}, own...)
 }
 
+// newLine returns a line whose range is centred on the mean of the samples, and lies within their extremes.
 func line(subject, what string, all []sample) Line {
 	m := mean(all)
 
@@ -232,7 +236,7 @@ func mean(all []sample) time.Duration {
 	return sum / time.Duration(len(all))
 }
 
-// neat rounds a duration to three digits, because users read it.
+// roundForDisplay rounds a duration to three digits, because users read it. The result is at most profile.Longest.
 func neat(d time.Duration) time.Duration {
 	unit := time.Millisecond
 	for d >= 1000*unit {

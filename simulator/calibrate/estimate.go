@@ -9,15 +9,15 @@ import (
 	"github.com/roboconf/workbench/simulator/profile"
 )
 
-// What an agent takes for a service that reacts at once. Most of it are its own waits: until the program is idle after
-// a reload, and until the port is quiet before a stop.
+// serviceTimes are the times that an agent needs for a service that reacts immediately. They mostly consist of the
+// agent's own waits: until the program is idle after a reload, and until the port is quiet before a stop.
 var serviceTimes = map[lifecycle.Operation]time.Duration{
 	lifecycle.Update: 50 * time.Millisecond,
 	lifecycle.Stop:   100 * time.Millisecond,
 }
 
-// Estimate adds lines without runs for the recipes that a rollout needs and that were not measured. A script is taken
-// to last no longer than the start of its component.
+// Estimate returns the measured lines, plus estimated lines for the recipes that a rollout needs but that were not
+// measured. An estimated line has no runs. A script is assumed to take no longer than the start of its component.
 func Estimate(g *model.Graph, measured []Line) (lines []Line) {
 	var defaults *profile.Profile
 	for _, l := range measured {

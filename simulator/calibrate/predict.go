@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// Started returns how long the first operation took until all its instances were started; false if they never were.
+// Started returns how long the first operation took until all of its instances were started. The result is false if
+// they never were.
 func Started(events []Event) (time.Duration, bool) {
 	var first, last *Event
 	open := map[string]bool{}
@@ -42,7 +43,8 @@ func Started(events []Event) (time.Duration, bool) {
 // seeds is the number of simulations; the prediction is their median.
 const seeds = 9
 
-// Predict returns how long the simulation takes until everything is started; false if it never is.
+// Predict returns the median time that simulations take until everything is started. The result is false if one of them
+// never gets there.
 func Predict(app *model.Application, p *profile.Profile) (time.Duration, bool) {
 	var all []time.Duration
 	for seed := range uint64(seeds) {

@@ -10,12 +10,13 @@ import (
 	"github.com/roboconf/workbench/simulator/profile"
 )
 
-// mark starts the comment of measured lines. They are replaced each time; all other lines are the user's and stay.
+// measuredMark starts the comment of a measured line. Measured lines are replaced each time, and all other lines belong
+// to the user and are kept.
 const mark = "# measured"
 
-// Rewrite puts measured durations into the text of a profile and returns the list of changes. If the user has a line
-// for the same subject, that line stays and the measured value is only reported. A text with mistakes is refused,
-// because its meaning is not certain.
+// Rewrite puts measured durations into the text of a profile, and returns the new text and a list of the changes. If
+// the user has a line for the same subject, that line is kept and the measured value is only reported. A text with
+// mistakes is rejected, because its meaning is uncertain.
 func Rewrite(file, text string, learned []Line) (next string, told []string, err error) {
 	before, err := profile.Parse(file, text)
 	if err != nil {
@@ -72,14 +73,14 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 	return strings.Join(slices.Insert(own, at, block.String()), ""), told, nil
 }
 
-// covers reports whether a profile has a line that applies to the subject and the operation of another one.
+// hasRuleFor reports whether a profile has a rule that applies to the subject and the operation of l.
 func covers(p *profile.Profile, l Line) bool {
 	op, _ := lifecycle.ParseOperation(l.What) // only recipes are estimated
 	return p.Recipe("", []string{l.Subject}, op) != (*profile.Profile)(nil).Recipe("", nil, op)
 }
 
-// apartFrom returns the lines of the user, and the position of the measured ones among them; the end if there were
-// none.
+// userLines returns the lines that the user wrote, and the index among them at which the measured lines were. If there
+// were none, that index is the end.
 func apartFrom(text string) (own []string, at int) {
 	at = -1
 	for line := range strings.Lines(text) {
@@ -99,7 +100,7 @@ func apartFrom(text string) (own []string, at int) {
 	return own, at
 }
 
-// quoted returns a subject as a profile has it.
+// quoteSubject quotes a subject if the syntax of a profile requires that.
 func quoted(subject string) string {
 	if strings.ContainsAny(subject, " \t#") {
 		return `"` + subject + `"`

@@ -1,6 +1,6 @@
 // Package fault names the faults that a simulation can have.
 //
-// They are those of runtime/fault, which real deployments use too.
+// They are aliases for the faults of runtime/fault, which real deployments use too.
 package fault
 
 import (
@@ -33,7 +33,7 @@ type (
 	Slow          = fault.Slow
 )
 
-// Table has the words of each fault.
+// Table returns the phrase table with which faults are parsed and formatted.
 var Table func() *phrase.Table = fault.Table
 
 // Read parses a fault such as "partition /vm".

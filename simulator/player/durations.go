@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/simulator/profile"
 )
 
-// Durations returns the script with which simulated recipes take as long as the profile in the folder of an
-// application says (docs/guides/simulation.md). Recipes without a line in the profile take no time.
+// Durations returns a mock script that makes simulated recipes take as long as the profile in the application folder
+// dir says (docs/guides/simulation.md). Recipes without a line in the profile take no time.
 func Durations(dir string, app *model.Application) (mock.Script, error) {
 	p, err := ReadProfile(dir)
 	if err != nil {
@@ -23,7 +23,7 @@ func Durations(dir string, app *model.Application) (mock.Script, error) {
 	return mockScript(p, app), nil
 }
 
-// ReadProfile reads the profile of the application in a folder. Without the file it is empty.
+// ReadProfile reads the profile of the application in dir. It returns an empty profile if the file does not exist.
 func ReadProfile(dir string) (*profile.Profile, error) {
 	file := filepath.Join(dir, ".roboconf", "profile")
 	text, _, err := textfile.ReadFile(file)
@@ -34,7 +34,7 @@ func ReadProfile(dir string) (*profile.Profile, error) {
 	return profile.Parse(file, text)
 }
 
-// mockScript converts a profile. Components inherit the lines of the components that they extend.
+// mockScript converts a profile into a mock script. Components inherit the lines of the components that they extend.
 func mockScript(p *profile.Profile, app *model.Application) mock.Script {
 	s := mock.Script{}
 	add := func(subject string, from ...string) {

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// expectation returns a function that reports how the application differs from what a step expects; an error if that
-// cannot be known here.
+// checkFor returns a function whose error says how the application differs from what a step expects. It returns an
+// error itself if the step cannot be checked on a real application.
 func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 	switch s := s.(type) {
 	case scenario.Expect:
@@ -62,6 +62,7 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 	return nil, i18n.Errorf("%T is no step that is known here", s)
 }
 
+// readLocked returns the result of read, which it calls with mu held.
 func (p *play) count(what func() int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

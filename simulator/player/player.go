@@ -1,7 +1,7 @@
 // Package player runs scenarios on a real application.
 //
-// Steps mean the same as in the simulator. The simulator knows results at once; here they are awaited, up to a limit,
-// and compared with the state of the manager.
+// Steps mean the same as in the simulator. The simulator knows their results immediately, whereas this package waits
+// for them, up to a limit, and compares them with the state of the manager.
 package player
 
 import (
@@ -32,9 +32,10 @@ type Application interface {
 	Statuses() []manager.Status
 	// Barrier returns whether the application has settled.
 	Barrier() barrier.Result
-	// Feed has the events of the manager.
+	// Feed returns the events of the manager.
 	Feed() *feed.Feed
-	// Unnoticed returns until when the manager must not report a silent agent; zero if none is silent.
+	// Unnoticed returns the time before which the manager cannot be expected to report a silent agent. It is zero if no
+	// agent is silent.
 	Unnoticed() time.Time
 }
 
@@ -43,14 +44,14 @@ type Options struct {
 	// Quiet is how long nothing may happen before the application counts as settled. It must be longer than the manager
 	// needs to notice a silent agent; 5 s when zero.
 	Quiet time.Duration
-	// Limit is how long an expectation may take to become true, 30 s when zero. Settle is the same for a settle without
-	// its own limit, 10 minutes when zero.
+	// Limit is how long an expectation may take to become true, and defaults to 30 s. Settle is the limit of a settle
+	// step that has none of its own, and defaults to 10 minutes.
 	Limit, Settle time.Duration
 	// OnStep receives each step before it is executed.
 	OnStep func(string)
 }
 
-// play is one run of a scenario.
+// playback is the state of one run of a scenario.
 type play struct {
 	app Application
 	o   Options
@@ -64,19 +65,20 @@ type play struct {
 	refused int
 }
 
-// run is a recipe of an instance.
+// recipeRun identifies one recipe of one instance.
 type run struct {
 	path string
 	op   lifecycle.Operation
 }
 
-// begins are the recipes that begin with a state. The manager has no events about other recipes.
+// recipeForState maps a transient state to the recipe that begins with it. The manager has no events about other
+// recipes.
 var begins = map[lifecycle.State]lifecycle.Operation{
 	lifecycle.Deploying: lifecycle.Deploy, lifecycle.Starting: lifecycle.Start,
 	lifecycle.Stopping: lifecycle.Stop, lifecycle.Undeploying: lifecycle.Undeploy,
 }
 
-// take counts an event.
+// countEvent updates the counters with an event of the manager.
 func (p *play) take(e feed.Event) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -100,8 +102,8 @@ func (p *play) take(e feed.Event) error {
 
 		p.moves++
 
-		// No recipe creates a machine, which is reported by the manager itself (LC-81); instances that follow their
-		// parent run none (LC-22, LC-23).
+		// Creating a machine runs no recipe, and is reported by the manager itself (LC-81). Instances that follow their
+		// parent run no recipe either (LC-22, LC-23).
 		if op, ok := begins[e.To]; ok && e.Why != "" && e.Why != message.WhyAncestor {
 			p.runs[run{e.Path, op}]++
 		}
@@ -110,14 +112,14 @@ func (p *play) take(e feed.Event) error {
 	return nil
 }
 
-// noteActivity notes that something is going on, because its event may arrive later.
+// noteActivity records that something is in progress, because its event may arrive later.
 func (p *play) noteActivity() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.moved = time.Now()
 }
 
-// resetCounts resets the counters.
+// resetCounts resets the counters, so that only later events are counted.
 func (p *play) resetCounts() {
 	now := p.app.Feed().Revision()
 
@@ -130,8 +132,8 @@ func (p *play) resetCounts() {
 	clear(p.runs)
 }
 
-// Play runs a scenario to its end. It returns the steps that failed, with their reasons. It returns an error only if
-// ctx ends.
+// Play runs a scenario to its end. It returns the steps that failed, with their reasons. It only returns an error if
+// ctx is cancelled.
 func Play(ctx context.Context, story *scenario.Story, cast Application, o Options) (failed []string, err error) {
 	o.Quiet = cmp.Or(o.Quiet, 5*time.Second)
 	o.Limit = cmp.Or(o.Limit, 30*time.Second)
@@ -144,7 +146,7 @@ func Play(ctx context.Context, story *scenario.Story, cast Application, o Option
 	defer stop()
 
 	sub := cast.Feed().Subscribe(p.seen, 0)
-	work.Go(func() { _ = sub.Follow(following, p.take) }) // it ends with the play or the manager
+	work.Go(func() { _ = sub.Follow(following, p.take) }) // this returns when the playback or the manager stops
 
 	for _, a := range story.Acts {
 		o.OnStep(a.Step.String())
@@ -162,6 +164,7 @@ func Play(ctx context.Context, story *scenario.Story, cast Application, o Option
 	return failed, nil
 }
 
+// runStep executes one step, and returns an error if it fails or its expectation is not met in time.
 func (p *play) act(ctx context.Context, s scenario.Step) error {
 	switch s := s.(type) {
 	case scenario.Do:
@@ -174,7 +177,7 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 			p.refused++
 		}
 
-		return nil // the scenario says whether that is right
+		return nil // a later step says whether a refusal is expected
 
 	case scenario.Break:
 		p.resetCounts()
@@ -203,13 +206,13 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 	return p.eventually(ctx, p.o.Limit+max(0, time.Until(p.app.Unnoticed())), check)
 }
 
-// final is an error that does not disappear by waiting.
+// finalError is an error that waiting cannot resolve.
 type final struct{ error }
 
-// checkEvery is the interval between two checks of an expectation.
+// checkInterval is the time between two checks of an expectation.
 const checkEvery = 20 * time.Millisecond
 
-// eventually waits until wrong returns nil, up to a limit.
+// eventually calls check repeatedly until it returns nil or a finalError, or until limit has passed.
 func (p *play) eventually(ctx context.Context, limit time.Duration, check func() error) error {
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
@@ -235,7 +238,7 @@ func (p *play) eventually(ctx context.Context, limit time.Duration, check func()
 	}
 }
 
-// upToDate reports whether all events have arrived.
+// checkUpToDate returns an error unless all events of the manager have been counted.
 func (p *play) upToDate() error {
 	now := p.app.Feed().Revision()
 
@@ -249,8 +252,8 @@ func (p *play) upToDate() error {
 	return nil
 }
 
-// notSettled returns what is still going on. Silence counts from since at the earliest, because an event may still be
-// on its way.
+// checkSettled returns an error that says what is still in progress, or nil if nothing has happened for Options.Quiet.
+// That time is counted from since at the earliest, because an event may still be on its way.
 func (p *play) notSettled(since time.Time) error {
 	if b := p.app.Barrier(); b.Progresses() && b.Path != "" { // without a path, a rollout may wait at a gate
 		p.noteActivity()

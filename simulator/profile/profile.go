@@ -10,12 +10,13 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Rule sets the duration and the failures of one simulated act. The zero value takes no time and never fails.
+// Rule sets the duration and the failures of one simulated recipe or action. The zero value takes no time and never
+// fails.
 type Rule struct {
 	Min, Max time.Duration // the duration is random in this range, both ends included
 	// Rate is the probability of a failure, from 0 to 1.
 	Rate float64
-	// First is the number of first runs that fail, independent of Rate.
+	// First is the number of initial runs that fail, regardless of Rate.
 	First   int
 	Exit    int    // exit code of a failure; 1 when zero
 	Message string // the message of a failure; a default message when empty
@@ -41,7 +42,7 @@ func (a Act) String() string { return actNames[a] }
 
 const operations = int(lifecycle.Undeploy) + 1
 
-// Profile is the content of .roboconf/profile; the zero value and nil are the default.
+// Profile is the content of .roboconf/profile. The zero value and nil both give the default durations.
 type Profile struct {
 	recipes  map[recipeKey]Rule
 	machines map[machineKey]Rule
@@ -82,12 +83,12 @@ var (
 
 	// Join is how long a new agent takes to connect to the broker. A profile cannot set it.
 	Join = Rule{Min: 50 * time.Millisecond, Max: 300 * time.Millisecond}
-	// Restart is how long a broker is unreachable during a restart: a moment for the embedded one, some seconds for
-	// RabbitMQ. A profile cannot set it.
+	// Restart is how long a broker is unreachable during a restart: a moment for the embedded broker, and some seconds
+	// for RabbitMQ. A profile cannot set it.
 	Restart = Rule{Min: 100 * time.Millisecond, Max: 5 * time.Second}
 )
 
-// Span returns the duration in the form of a profile.
+// Span formats the duration of the rule as it is written in a profile.
 func (r Rule) Span() string {
 	if r.Min == r.Max {
 		return r.Min.String()
@@ -118,9 +119,9 @@ func (p *Profile) Line(subject, what string) (Rule, bool) {
 	return p.recipe(subject, op)
 }
 
-// Recipe returns the rule of a recipe. kinds are the component of the instance, then the components that it extends,
-// the nearest first. A rule for the path wins over one for a component, which wins over *. For the same subject, a
-// named operation wins over *.
+// Recipe returns the rule for a recipe. kinds lists the component of the instance, followed by the components that it
+// extends, nearest first. A rule for the path takes precedence over a rule for a component, which takes precedence over
+// *. For the same subject, a named operation takes precedence over *.
 func (p *Profile) Recipe(path string, kinds []string, op lifecycle.Operation) Rule {
 	if p != nil && len(p.recipes) > 0 {
 		if r, ok := p.recipe(path, op); ok {
@@ -149,7 +150,7 @@ func (p *Profile) recipe(subject string, op lifecycle.Operation) (Rule, bool) {
 	return r, ok
 }
 
-// Machine returns the rule of an act of a target, with the same priorities as Recipe.
+// Machine returns the rule for an action of a target, with the same precedence as Recipe.
 func (p *Profile) Machine(path string, kinds []string, act Act) Rule {
 	if p != nil && len(p.machines) > 0 {
 		if r, ok := p.machines[machineKey{path, act}]; ok {

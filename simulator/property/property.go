@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Instance is the real state of an instance at a moment, according to its agent; for a machine, according to the
-// manager.
+// Instance is the actual state of an instance at a moment, according to its agent. The state of a machine comes from
+// the manager.
 type Instance struct {
 	Path     string
 	Declared *model.Instance
@@ -22,14 +22,15 @@ type Instance struct {
 	Imports  []message.Import // its current imports
 	Parent   *Instance
 	Children []*Instance
-	// StartedWith are the exports that its start recipe got last, sorted by name; nil if that is not known.
+	// StartedWith are the exports that its latest start recipe received, sorted by name. It is nil if they are not
+	// known.
 	StartedWith []model.Variable
 	Service     bool // it was last started as a service
-	// Kept are the exports that a job still publishes while it is not started, because it runs again (LC-174).
+	// Kept are the exports that a job still publishes while it is not started, because it is running again (LC-174).
 	Kept []model.Variable
 	// Succeeded is set for a job that was ever started. Importers may then have its stored exports (LC-176).
 	Succeeded bool
-	// Weight is what it publishes in place of its own weight, if that is set (LC-161).
+	// Weight, if set, is what the instance publishes instead of its own weight (LC-161).
 	Weight model.Value
 }
 
@@ -42,7 +43,7 @@ type Broken struct {
 	words i18n.Text
 }
 
-// Violation returns a violated property that can be translated.
+// Violation returns a Broken whose texts can be translated.
 func Violation(property i18n.Text, path string, what i18n.Text) Broken {
 	return Broken{Property: i18n.Key(property), Path: path, Text: what.String(), words: what}
 }
@@ -58,7 +59,8 @@ func (b Broken) Words() i18n.Text {
 // String describes the violation.
 func (b Broken) String() string { return b.Property + ": " + b.Path + " " + b.Text }
 
-// Hierarchy checks LC-43 for an instance and its parent. It must hold whenever their agent runs no recipe.
+// Hierarchy checks LC-43 for an instance and its parent, and returns the violation and true if it is broken. The
+// property must be true whenever their agent is not running a recipe.
 func Hierarchy(i *Instance) (Broken, bool) {
 	p := i.Parent
 	if i.Machine || p == nil || p.Machine {
@@ -78,7 +80,7 @@ func Hierarchy(i *Instance) (Broken, bool) {
 	return Broken{}, false
 }
 
-// Missing returns the prefixes that a component must import and for which has returns false, sorted (LC-50, LC-51).
+// Missing returns the prefixes of a component's mandatory imports for which has returns false, sorted (LC-50, LC-51).
 func Missing(g *model.Graph, component string, has func(prefix string) bool) []string {
 	c := g.Component(component)
 	if c == nil {
@@ -96,12 +98,13 @@ func Missing(g *model.Graph, component string, has func(prefix string) bool) []s
 	return missing
 }
 
-// Holds reports whether an instance has an import with a prefix.
+// Holds reports whether an instance currently has an import with the given prefix.
 func (i *Instance) Holds(prefix string) bool {
 	return slices.ContainsFunc(i.Imports, func(imp message.Import) bool { return imp.Prefix == prefix })
 }
 
-// address returns the address that an instance publishes: that of its nearest machine with an address (LC-62).
+// address returns the address that an instance publishes, which is the address of the nearest machine above it that has
+// one (LC-62).
 func (i *Instance) address() string {
 	for ; i != nil; i = i.Parent {
 		if i.Machine && i.Address != "" {
@@ -111,10 +114,10 @@ func (i *Instance) address() string {
 	return ""
 }
 
-// started reports whether an instance publishes its exports.
+// isStarted reports whether an instance is started, and therefore publishes its exports.
 func (i *Instance) started() bool { return i.State == lifecycle.DeployedStarted }
 
-// values returns the exports of the last start that counts for importers; nil if they are not known.
+// publishedValues returns the exports of the latest start that counts for importers, or nil if they are not known.
 func (i *Instance) values() []model.Variable {
 	if i.Kept != nil {
 		return i.Kept
@@ -122,7 +125,7 @@ func (i *Instance) values() []model.Variable {
 	return i.StartedWith
 }
 
-// prefix returns the text before the first dot; "" if there is none.
+// prefixOf returns the part of a variable name before the first dot, or "" if there is no dot.
 func prefix(full string) string {
 	p, _, dotted := strings.Cut(full, ".")
 	if !dotted {

@@ -10,14 +10,14 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// System is the real state of all instances at a moment.
+// System is the actual state of all instances at a moment.
 type System struct {
 	Graph     *model.Graph
 	App       string
 	Instances []*Instance // parents first
-	// Reachable reports whether the agent of a machine runs and gets messages; nil means that all do.
+	// Reachable reports whether the agent of a machine is running and receives messages. If it is nil, all agents do.
 	Reachable func(machine *Instance) bool
-	// Process reports whether the process of a service exists; nil if that is not known.
+	// Process reports whether the process of a service exists. It is nil if that is not known.
 	Process func(i *Instance) bool
 
 	byPath map[string]*Instance
@@ -26,7 +26,8 @@ type System struct {
 // ProcessMatchesState is the property that a service has a process exactly while it is started.
 const ProcessMatchesState = "a process exactly while started"
 
-// AtRest checks the properties that must hold when all faults are over and only heartbeats are left.
+// AtRest checks the properties that must be true when all faults are over and only heartbeats are left, and returns the
+// violations.
 func (s *System) AtRest() []Broken {
 	var all []Broken
 	published := s.published()
@@ -53,8 +54,8 @@ func (s *System) AtRest() []Broken {
 	return all
 }
 
-// Applied checks that each started program uses exactly what is published for it. That must hold when a rollout is
-// done.
+// Applied checks that each started program uses exactly what is published for it, and returns the violations. That must
+// be true when a rollout is done.
 func (s *System) Applied(uses func(*Instance) []message.Import) (all []Broken) {
 	published := s.published()
 	for _, i := range s.Instances {
@@ -65,7 +66,7 @@ func (s *System) Applied(uses func(*Instance) []message.Import) (all []Broken) {
 	return all
 }
 
-// reached reports whether the machine of an instance runs and is reachable.
+// isReachable reports whether the machine of an instance is running and reachable.
 func (s *System) reached(i *Instance) bool {
 	for i != nil && !i.Machine {
 		i = i.Parent
@@ -73,7 +74,8 @@ func (s *System) reached(i *Instance) bool {
 	return i != nil && i.State == lifecycle.DeployedStarted && (s.Reachable == nil || s.Reachable(i))
 }
 
-// exports are the variables that started instances publish: by prefix, then by path, sorted by name.
+// exportsByPrefix holds the variables that started instances publish, keyed by prefix and then by path, and sorted by
+// name.
 type exports map[string]map[string][]model.Variable
 
 func (s *System) published() exports {
@@ -100,8 +102,8 @@ func (s *System) published() exports {
 	return all
 }
 
-// exchanged checks that an instance has exactly the imports that started instances publish for it, with the values
-// that those were started with (LC-52, LC-53, LC-63).
+// checkImports checks that an instance has exactly the imports that started instances publish for it, with the values
+// that those instances were started with (LC-52, LC-53, LC-63).
 func (s *System) exchanged(i *Instance, imports []message.Import, published exports) []Broken {
 	var all []Broken
 
@@ -124,7 +126,8 @@ func (s *System) exchanged(i *Instance, imports []message.Import, published expo
 	return all
 }
 
-// wanted returns the imported names by prefix. External ones are left out, because another application exports them.
+// declaredImports returns the variable names that an instance imports, keyed by prefix. External imports are left out,
+// because another application exports them.
 func (s *System) wanted(i *Instance) map[string][]string {
 	names := map[string][]string{}
 
@@ -146,13 +149,14 @@ func (s *System) wanted(i *Instance) map[string][]string {
 	return names
 }
 
-// mayImport reports whether an instance may import from another one (LC-53, MOD-117). Both are declared.
+// mayImport reports whether an instance may import from another one (LC-53, MOD-117). Both must be declared.
 func (s *System) mayImport(i, from *Instance) bool {
 	consumers := model.Consumers(s.Graph, from.Declared)
 	return i != from && s.Graph.Admits(consumers, i.Declared.Component) && model.Reaches(consumers, from.Path, i.Path)
 }
 
-// texts returns the imports with one prefix that an instance should have from the allowed paths, as sorted texts.
+// expectedImports returns the imports with one prefix that an instance should have from the allowed paths, as sorted
+// texts.
 func texts(from map[string][]model.Variable, names []string, allowed func(path string) bool) []string {
 	var all []string
 	for path, vars := range from {
@@ -174,8 +178,8 @@ func texts(from map[string][]model.Variable, names []string, allowed func(path s
 	return all
 }
 
-// held returns the imports with one prefix that an instance has. Imports from an unreachable machine are ignored: they
-// are withdrawn or kept, depending on the component.
+// actualImports returns the imports with one prefix that an instance has, as sorted texts. It ignores imports that may
+// outlive their exporter: the ones that a component keeps from an unreachable machine, and the stored exports of jobs.
 func (s *System) held(imports []message.Import, prefix string) []string {
 	var all []string
 	for _, imp := range imports {
@@ -223,9 +227,10 @@ func list(items []string) i18n.Text {
 	return i18n.Raw(strings.Join(items, ", "))
 }
 
-// CanStart returns the instances that can be started if a start of all is requested. It is computed from the model
-// alone, as the least fixpoint of this rule: an instance can start if its parent can, and if another instance that can
-// start exports each mandatory prefix (LC-21, LC-50, LC-53). It begins with the instances that sustain each other.
+// CanStart returns the instances that can be started if a start of all instances is requested. The result is computed
+// from the model alone, as the least fixpoint of this rule: an instance can start if its parent can, and if each of its
+// mandatory prefixes is exported by another instance that can start (LC-21, LC-50, LC-53). The computation begins with
+// the instances that sustain each other.
 func (s *System) CanStart() map[*Instance]bool {
 	givers := s.givers()
 	can := s.sustained(givers)
@@ -242,8 +247,8 @@ func (s *System) CanStart() map[*Instance]bool {
 	return can
 }
 
-// sustained returns the largest set of started instances that satisfy each other's imports. A cycle that could not
-// start by itself keeps running if another instance, which is gone now, let it start (LC-57).
+// selfSustaining returns the largest set of started instances that satisfy each other's imports. A cycle that could not
+// start by itself keeps running if another instance, which is gone now, allowed it to start (LC-57).
 func (s *System) sustained(givers map[string][]*Instance) map[*Instance]bool {
 	set := map[*Instance]bool{}
 	for _, i := range s.Instances {
@@ -266,7 +271,7 @@ func (s *System) sustained(givers map[string][]*Instance) map[*Instance]bool {
 	return set
 }
 
-// givers returns the instances that export a prefix.
+// exportersByPrefix returns the instances that export each prefix.
 func (s *System) givers() map[string][]*Instance {
 	givers := map[string][]*Instance{}
 	for _, i := range s.Instances {
@@ -286,6 +291,7 @@ func (s *System) givers() map[string][]*Instance {
 	return givers
 }
 
+// canStartGiven reports whether an instance can start, given that the instances in can are started.
 func (s *System) canNow(i *Instance, can map[*Instance]bool, givers map[string][]*Instance) bool {
 	if i.Parent != nil && !can[i.Parent] {
 		return false
@@ -301,8 +307,9 @@ func (s *System) canNow(i *Instance, can map[*Instance]bool, givers map[string][
 	return i.Declared != nil && len(Missing(s.Graph, i.Declared.Component, given)) == 0
 }
 
-// Everything checks the end of a run in which a start of everything was requested and nothing failed: each instance
-// that can start is started, and each other one waits in the state that LC-21 requires.
+// Everything checks the end of a run in which a start of all instances was requested and nothing failed, and returns
+// the violations. Each instance that can start must be started, and every other instance must wait in the state that
+// LC-21 requires.
 func (s *System) Everything() []Broken {
 	var all []Broken
 	can := s.CanStart()
@@ -325,7 +332,7 @@ func (s *System) Everything() []Broken {
 	return all
 }
 
-// Same checks that the manager knows the real state of all reachable instances.
+// Same checks that the manager knows the actual state of all reachable instances, and returns the violations.
 func (s *System) Same(known map[string]lifecycle.State) []Broken {
 	var all []Broken
 	for _, i := range s.Instances {

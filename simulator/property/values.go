@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Publication checks LC-63 for the variables that an instance publishes under a prefix: they are those that its start
-// recipe got last. It must hold at every moment.
+// Publication checks LC-63 for the variables that an instance publishes under the prefix name. They must be the values
+// that its latest start recipe received, at every moment. It returns the violation and true if they are not.
 func Publication(i *Instance, name string, vars []model.Variable) (Broken, bool) {
 	values := i.values()
 	from := slices.IndexFunc(values, func(v model.Variable) bool { return prefix(v.Name) == name })
@@ -25,7 +25,8 @@ func Publication(i *Instance, name string, vars []model.Variable) (Broken, bool)
 	return sameValues(i, "[[instance]]publishes", vars, message.WithWeight(values[from:to], i.Weight))
 }
 
-// Recipe checks LC-63 for the variables that the update or stop recipe of an instance gets.
+// Recipe checks LC-63 for the variables that the update or stop recipe of an instance receives. It returns the
+// violation and true if they differ from the values of its start.
 func Recipe(i *Instance, vars []model.Variable) (Broken, bool) {
 	if i.StartedWith == nil {
 		return Broken{}, false
@@ -33,6 +34,7 @@ func Recipe(i *Instance, vars []model.Variable) (Broken, bool) {
 	return sameValues(i, "runs a recipe with", vars, i.StartedWith)
 }
 
+// checkSameValues returns a violation of LC-63 and true if got differs from want.
 func sameValues(i *Instance, verb i18n.Text, got, want []model.Variable) (Broken, bool) {
 	if slices.EqualFunc(got, want, func(x, y model.Variable) bool { return x.Name == y.Name && x.Value == y.Value }) {
 		return Broken{}, false
@@ -41,8 +43,8 @@ func sameValues(i *Instance, verb i18n.Text, got, want []model.Variable) (Broken
 	return Violation(i18n.Raw("LC-63"), i.Path, what), true
 }
 
-// exported returns what importers should hold of a started instance: the values that it was started with, under the
-// prefixes that the graph still has.
+// expectedExports returns what importers should have received from a started instance: the values that it was started
+// with, restricted to the prefixes that the graph still has.
 func (s *System) exported(i *Instance) []model.Variable {
 	declared := model.ResolvedExports(s.Graph, i.Path, i.Declared, i.address(), s.declared)
 	if i.values() == nil {
@@ -53,7 +55,7 @@ func (s *System) exported(i *Instance) []model.Variable {
 	})
 }
 
-// declared returns the declaration of the instance at a path; nil if there is none.
+// findDeclared returns the declaration of the instance at path, or nil if there is none.
 func (s *System) declared(path string) *model.Instance {
 	if i := s.find(path); i != nil {
 		return i.Declared

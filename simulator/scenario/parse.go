@@ -31,14 +31,14 @@ func (e *Error) Words() i18n.Text {
 	return i18n.Textf("%s:%d:%d: %s", e.File, e.Line, e.Column, e.Reason())
 }
 
-// Reason returns the message.
+// Reason returns the message as a translatable text.
 func (e *Error) Reason() i18n.Text { return i18n.Merge(e.Message, e.text) }
 
-// Unwrap returns the mistake in a step; nil for other lines.
+// Unwrap returns the mistake in a step, or nil if the line is not a step.
 func (e *Error) Unwrap() error { return e.cause }
 
-// Parse reads a scenario (docs/guides/simulation.md has the format). file is only used in errors. The scenario is never
-// nil: lines with a mistake are left out, and the error joins an *Error for each of them.
+// Parse parses a scenario in the format of docs/guides/simulation.md. file is only used in errors. The returned
+// scenario is never nil. Lines with a mistake are left out, and the error joins an *Error for each of them.
 func Parse(file, text string) (*Story, error) {
 	s := &Story{}
 	var problems []error
@@ -70,7 +70,7 @@ func Parse(file, text string) (*Story, error) {
 	return s, errors.Join(problems...)
 }
 
-// block counts the lines before the next empty one.
+// blockLength returns the number of lines before the next empty line.
 func block(lines []string) int {
 	n := 0
 	for n < len(lines) && strings.TrimSpace(lines[n]) != "" {
@@ -79,7 +79,7 @@ func block(lines []string) int {
 	return n
 }
 
-// expected joins the lines of a block, each with one line end.
+// joinBlock joins the lines of a block, terminating each with a single newline.
 func expected(lines []string) string {
 	var b strings.Builder
 	for _, l := range lines {
@@ -88,7 +88,7 @@ func expected(lines []string) string {
 	return b.String()
 }
 
-// line is a line without its comment.
+// sourceLine is one line of a scenario file, without its comment.
 type line struct {
 	file   string
 	number int

@@ -16,7 +16,7 @@ type Story struct {
 	Acts []Act
 }
 
-// Act is a step of a scenario with its place in the file.
+// Act is a step of a scenario together with its position in the file.
 type Act struct {
 	Line int // from 1; 0 if it is not from a file
 	Step Step
@@ -35,17 +35,17 @@ type (
 	Do struct{ Op manager.Op }
 	// Break injects a fault.
 	Break struct{ Fault fault.Fault }
-	// Load sets what probes measure: on one instance, or on all instances of a "@component".
+	// Load sets the value that probes measure, either on one instance or on all instances of a "@component".
 	Load struct {
 		Of, Name string
 		Value    float64
-		Over     time.Duration // until the value is reached; 0 for at once
+		Over     time.Duration // the time until the value is reached; 0 for immediately
 		Shared   string        // the component whose started instances share the value
-		Text     string        // in place of a Value
+		Text     string        // a text to measure instead of Value
 		Fails    bool          // the checks fail, so there is no value
-		Curable  bool          // it ends with the next start of its instance
+		Curable  bool          // the load disappears at the next start of its instance
 	}
-	// Push rolls out a release with another recipe of a component.
+	// Push rolls out a release in which a component has a different recipe.
 	Push struct{ Component string }
 	// Run lets virtual time pass.
 	Run struct{ For time.Duration }
@@ -75,11 +75,13 @@ type (
 	ExpectSteady struct{ For time.Duration }
 	// ExpectBounded lets time pass and checks that automation does not add instances without a limit.
 	ExpectBounded struct{ For time.Duration }
-	// ExpectRecovered lets time pass and checks that each instance that should work does so, or is replaced.
+	// ExpectRecovered lets time pass, and checks that each instance that should be working is working or has been
+	// replaced.
 	ExpectRecovered struct{ For time.Duration }
 	// ExpectInvariants checks that no rule or job has broken an invariant of the rollout file.
 	ExpectInvariants struct{}
-	// ExpectData checks that automation has not destroyed the data of a component; "" for all that seem to keep some.
+	// ExpectData checks that automation has not destroyed the data of a component. An empty Component means all
+	// components that appear to keep data.
 	ExpectData struct{ Component string }
 	// ExpectAtLeast checks the number of started instances of a component.
 	ExpectAtLeast struct {
@@ -101,7 +103,8 @@ type (
 	ExpectNoRepair struct{}
 	// ExpectSchedules checks that each job has a next time, and does not run in bursts.
 	ExpectSchedules struct{}
-	// ExpectRollout lets time pass while a rollout runs, and checks that it is done or else Aborted.
+	// ExpectRollout lets time pass while a rollout is running, and checks that it is done or, with Aborted, that it is
+	// aborted.
 	ExpectRollout struct{ Aborted bool }
 	// ExpectRefused checks that the last Do was refused, by the manager or by an agent.
 	ExpectRefused struct{}
@@ -126,6 +129,7 @@ func (s *Story) String() string {
 	return b.String()
 }
 
+// String returns the scenario line of the step. The methods below do the same for the other steps.
 func (s Do) String() string               { return Words(s.Op) }
 func (s Break) String() string            { return s.Fault.Fault() }
 func (s Load) String() string             { return words(s) }

@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// others returns the steps that are neither an operation nor a fault.
+// stepTable returns the phrase table of the steps that are neither operations nor faults.
 var others = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(operation.Kinds.With(phrase.Kinds{"measured": measured, "float64": value}),
 		phrase.Form{
@@ -156,6 +156,7 @@ var others = sync.OnceValue(func() *phrase.Table {
 	)
 })
 
+// loadTargetKind is the kind of argument that names an instance, or all instances of a component.
 var measured = phrase.Kind{
 	Placeholder: "PATH|@COMPONENT",
 	Expected:    "write the path of an instance, or @COMPONENT for all of its instances",
@@ -172,6 +173,7 @@ var value = phrase.Of("a number is needed here, like 300 or 0.75", func(text str
 	return n, err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
 }, func(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) })
 
+// formatStep returns the scenario line of a step, or the name of its type if the table has no form for it.
 func words(s Step) string {
 	text, known := others().Write(s)
 	if !known {
@@ -194,14 +196,14 @@ func Describe(s Step) i18n.Text {
 	return i18n.Raw(s.String())
 }
 
-// Formats returns those of Describe for loads and pushes.
+// Formats returns the format strings that Describe uses for loads and pushes.
 func Formats() []i18n.Text { return others().Formats(Load{}, Push{}) }
 
-// readStep reads a line without comment.
+// readStep parses a line, without its comment, into a step.
 func readStep(text string) (Step, error) {
 	verb, _, _ := strings.Cut(strings.ReplaceAll(strings.TrimSpace(text), "\t", " "), " ")
 	var verbs []string
-	var mistake error // of the last table with the verb: "pause" is both an operation and a fault
+	var mistake error // from the last table with the verb, because "pause" is both an operation and a fault
 	for _, t := range []*phrase.Table{operation.Table(), fault.Table(), others()} {
 		if !slices.Contains(t.Verbs(), verb) {
 			verbs = append(verbs, t.Verbs()...)

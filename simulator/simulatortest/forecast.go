@@ -29,7 +29,7 @@ import (
 type Chapter struct {
 	Ops     []manager.Op
 	State   lifecycle.State
-	Paths   []string // that reach State; none for all
+	Paths   []string // the instances that must reach State; empty for all
 	Gone    string   // a path that must not exist any more
 	Restart bool     // the broker restarts in the middle of the chapter
 }
@@ -42,20 +42,20 @@ const (
 	rounds       = 4
 )
 
-// Forecast is what the simulated runs of a story have in common when their durations are widely random.
+// Forecast is what many simulated runs of a story have in common when their durations vary widely at random.
 type Forecast struct {
-	// Recipes reports that the moves are recipes, not states. The manager misses states while the broker is away
-	// (MS-72).
+	// Recipes is set if the moves are recipe runs rather than changes of state. That is needed because the manager
+	// misses states while the broker is down (MS-72).
 	Recipes bool
 
 	simulate func(t testing.TB, seed uint64) []trace.Move
 
 	mu     sync.Mutex
 	runs   [][]trace.Move
-	orders []*trace.Order // after each round
+	orders []*trace.Order // the common order after each round
 }
 
-// forecasts has the forecasts of this process, by sample and story.
+// forecasts caches the forecasts of this process, keyed by sample and story.
 var forecasts sync.Map
 
 // Simulate returns the forecast of a story of a sample. All tests share it, so no simulation runs twice.
@@ -78,8 +78,8 @@ func Simulate(t testing.TB, sample string, story ...Chapter) *Forecast {
 	return shared.(*Forecast).begin(t)
 }
 
-// SimulateScenario returns the forecast of a scenario, whose expectations must hold in each run. No action takes more
-// than 10 s, because rules decide otherwise when machines are slow.
+// SimulateScenario returns the forecast of a scenario, whose expectations must be met in every run. No action takes
+// more than 10 s, because rules decide differently when machines are slow.
 func SimulateScenario(t testing.TB, files fs.FS, text string) *Forecast {
 	t.Helper()
 
@@ -111,7 +111,7 @@ func loadApp(t testing.TB, files fs.FS) *model.Application {
 	return loaded.App
 }
 
-// begin simulates the first round.
+// simulateFirstRound simulates the first round, fails the test if the runs have no order in common, and returns f.
 func (f *Forecast) begin(t testing.TB) *Forecast {
 	t.Helper()
 	if order, _ := f.round(t, 0); order.Pairs() == 0 {
@@ -127,8 +127,8 @@ func (f *Forecast) Runs(t testing.TB) [][]trace.Move {
 	return runs
 }
 
-// Check compares a real run with the simulated ones. An order may be common to them by chance, so a difference counts
-// only if more rounds of simulations confirm it.
+// Check compares a real run with the simulated runs, and fails the test if it differs. The simulated runs may share an
+// order by chance, so a difference only counts if further rounds of simulations confirm it.
 func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 	t.Helper()
 
@@ -149,7 +149,7 @@ func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 	t.Errorf("not as simulated:\n%s\nthe moves were: %v", strings.Join(differences, "\n"), moves)
 }
 
-// round returns the runs up to a round, and their order. It simulates those that are missing.
+// upToRound returns the common order and the runs of the rounds 0 to n. It simulates the rounds that are missing.
 func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
 	t.Helper()
 
@@ -168,7 +168,7 @@ func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
 	return f.orders[n], f.runs[:(n+1)*runsPerRound]
 }
 
-// run simulates the story once.
+// simulateStory simulates the story once, and returns its moves.
 func (f *Forecast) run(t testing.TB, app *model.Application, story []Chapter, seed uint64) []trace.Move {
 	t.Helper()
 
@@ -201,14 +201,15 @@ func (f *Forecast) run(t testing.TB, app *model.Application, story []Chapter, se
 	return withoutDeploying(w.Trace().Moves())
 }
 
-// withoutDeploying leaves out when deployments begin, because only a real agent fetches files first (MS-65).
+// withoutDeploying removes the moves at which deployments begin, because only a real agent fetches files first (MS-65).
 func withoutDeploying(moves []trace.Move) []trace.Move {
 	deploying := func(m trace.Move) bool { return m.To == lifecycle.Deploying.String() }
 	return slices.DeleteFunc(slices.Clone(moves), deploying)
 }
 
-// endedRecipes returns the recipes of a simulation in the order of their ends: a real recipe may report at any moment
-// of its run, but never before one that it waits for. No sample has a recipe that initializes.
+// endedRecipes returns the recipes of a simulation in the order in which they finished. A real recipe may report at any
+// moment of its run, but never before a recipe that it waits for. Initialize recipes are left out, because no sample
+// has one.
 func endedRecipes(all *trace.Trace) (moves []trace.Move) {
 	for e := range all.Since(0) {
 		if e.Kind == trace.Recipe && e.To == trace.Ended && e.From != lifecycle.Initialize.String() {
@@ -218,8 +219,9 @@ func endedRecipes(all *trace.Trace) (moves []trace.Move) {
 	return moves
 }
 
-// randomProfile returns a profile with durations of any order of magnitude, from a millisecond to a limit. Then an
-// order that only depends on timing occurs both ways. The copies are those that a story makes of /app1.
+// randomProfile returns a profile with durations of any order of magnitude, from a millisecond up to limit, so that an
+// order which only depends on timing occurs both ways. copies are the paths of the replicas that a story makes of
+// /app1.
 func randomProfile(
 	t testing.TB, random *rand.Rand, app *model.Application, limit time.Duration, copies ...string,
 ) *profile.Profile {

@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// Await waits for the end of a chapter in a deployment.
+// Await waits until a real deployment has reached the end of the chapter.
 func (c Chapter) Await(t testing.TB, o *deploymenttest.Observer) {
 	t.Helper()
 
@@ -33,16 +33,18 @@ func (c Chapter) Await(t testing.TB, o *deploymenttest.Observer) {
 	})
 }
 
-// move is a move with its time, which is before the manager hears of it. All clocks are that of this host.
+// timedMove is a move with the time at which it happened, which is before the manager learns of it. All times come from
+// the clock of this host.
 type move struct {
 	trace.Move
 	at time.Time
 }
 
-// copied matches the paths of the instances that stories add to the lamp.
+// addedReplica matches the paths of the instances that stories add to the lamp sample.
 var copied = regexp.MustCompile(`^/app[34]`)
 
-// recorded returns the recorded moves in the order of the manager. That the application itself appears is no move.
+// movesFromEvents returns the moves in the given events, in the order in which the manager saw them. The creation of
+// the application's own instances is not a move.
 func recorded(events []feedtest.Event) (list []move) {
 	for _, e := range events {
 		switch {
@@ -63,7 +65,7 @@ func recorded(events []feedtest.Event) (list []move) {
 	return list
 }
 
-// Moves waits for the moves to the present states, and returns all moves in the order of their times.
+// Moves waits until the events for the current states have arrived, and returns all moves in chronological order.
 func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 	t.Helper()
 
@@ -82,7 +84,7 @@ func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 	return byTime(made)
 }
 
-// MovesOf is Moves for the events of a manager in another process.
+// MovesOf is like Moves, but takes the events of a manager in another process.
 func MovesOf(events []feedtest.Event) []trace.Move { return byTime(recorded(events)) }
 
 func byTime(made []move) (moves []trace.Move) {
@@ -101,8 +103,9 @@ func RecipeMoves(recipes fixture.Recorder) (moves []trace.Move) {
 	return moves
 }
 
-// Lamp returns a story of that sample: it starts, a third Tomcat comes and goes, the database stops and starts. With
-// restarts, the broker restarts while everything starts, and while the database stops.
+// Lamp returns a story for the lamp sample. The application starts, a third Tomcat is added and removed, and the
+// database stops and starts. With restarts, the broker restarts while everything is starting, and while the database is
+// stopping.
 func Lamp(restarts bool) []Chapter {
 	story := []Chapter{
 		Start,
@@ -158,14 +161,15 @@ func CheckLampRecipes(t testing.TB, recipes fixture.Recorder) {
 	want["stop /app3/tomcat"] = 1
 	want["undeploy /app3/tomcat"] = 1
 
-	// What is in a server goes with it, without recipes of its own (lifecycle.md 4, step 3 of stop and of undeploy).
+	// The instances inside a server follow it without running their own recipes (lifecycle.md 4, step 3 of stop and of
+	// undeploy).
 	want["deploy /app3/tomcat/guestbook"] = 1
 	want["start /app3/tomcat/guestbook"] = 1
 	want["start /front/haproxy"] = 2
 	want["stop /front/haproxy"] = 1
 
-	// The number of updates depends on the guest books that start or stop together. Each update is about one more or
-	// less.
+	// The number of updates depends on which guest books start or stop together. Each update must add or remove exactly
+	// one.
 	known := 0
 	for _, r := range recipes.Runs() {
 		size, _ := strconv.Atoi(r.Variables["GuestBook_size"])

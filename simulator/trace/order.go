@@ -29,12 +29,12 @@ func (t *Trace) Moves() []Move {
 type Order struct {
 	runs   int
 	paths  []string                   // sorted
-	lives  map[string]map[string]bool // by path: the sequences of states that occurred, as text
+	lives  map[string]map[string]bool // for each path, the sequences of states that occurred, as text
 	common []occurrence               // moves of every run, in the order of the first run
 	before [][]bool                   // before[i][j]: in every run, common[i] comes before common[j]
 }
 
-// occurrence is the n-th time, from 1, that an instance reaches a state.
+// occurrence identifies the n-th time that an instance reaches a state, counting from 1.
 type occurrence struct {
 	Move
 	n int
@@ -47,8 +47,8 @@ func (o occurrence) String() string {
 	return fmt.Sprintf("%s %s for time %d", o.Path, o.To, o.n)
 }
 
-// Agree returns the partial order that holds in every run: a move is before another one if it is so in each run. The
-// more the runs differ in their times, the fewer accidental orders remain.
+// Agree returns the partial order that all runs share. A move is before another one if that is the case in every run.
+// The more the runs differ in their timing, the fewer accidental orders remain.
 func Agree(runs ...[]Move) *Order {
 	o := &Order{runs: len(runs), lives: map[string]map[string]bool{}}
 	var places []map[occurrence]int
@@ -72,6 +72,8 @@ func Agree(runs ...[]Move) *Order {
 	return o
 }
 
+// computeCommonOrder fills o.common with the moves of the first run that occur in every run, and o.before with their
+// order.
 func (o *Order) agree(first []Move, places []map[occurrence]int) {
 	seen := map[Move]int{}
 	for _, m := range first {
@@ -97,7 +99,7 @@ func (o *Order) agree(first []Move, places []map[occurrence]int) {
 	}
 }
 
-// number returns the position of each move in a run.
+// positionsOf returns the position of each move in a run.
 func number(run []Move) map[occurrence]int {
 	places := make(map[occurrence]int, len(run))
 	seen := map[Move]int{}
@@ -109,7 +111,7 @@ func number(run []Move) map[occurrence]int {
 	return places
 }
 
-// livesOf returns the states that each instance goes through, as text.
+// stateSequences returns the sequence of states that each instance goes through, as text.
 func livesOf(run []Move) map[string]string {
 	lives := map[string][]string{}
 	for _, m := range run {
@@ -142,8 +144,8 @@ func (o *Order) Pairs() int {
 	return n
 }
 
-// Differs describes how a run differs: an instance with a sequence of states that no run had, or moves in an order that
-// no run had. It returns nil if only the times differ.
+// Differs describes how a run differs from the runs of o: an instance has a sequence of states that no run had, or
+// moves occur in an order that no run had. It returns nil if only the timing differs.
 func (o *Order) Differs(run []Move) []string {
 	var list []string
 	lives := livesOf(run)
@@ -166,6 +168,7 @@ func (o *Order) Differs(run []Move) []string {
 	return append(list, o.disorder(number(run))...)
 }
 
+// orderViolations describes each pair of moves whose positions contradict the order.
 func (o *Order) disorder(places map[occurrence]int) []string {
 	var list []string
 	for i, a := range o.common {

@@ -79,7 +79,8 @@ func (e Entry) appendMove(b []byte) []byte {
 
 var blanks = strings.Repeat(" ", moveWidth+1)
 
-// pad ends the column that begins at an offset. A longer text shifts the rest of the line.
+// padColumn pads the column that begins at the offset from to the given width, and adds a space. A longer text shifts
+// the rest of the line.
 func pad(b []byte, from, width int) []byte {
 	return append(b, blanks[:1+max(width-utf8.RuneCount(b[from:]), 0)]...)
 }
@@ -136,12 +137,13 @@ func (e *Entry) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// format is the version of the file format. Only the first entry contains it; files without it have version 1.
+// formatVersion is the version of the file format. Only the first entry contains it, and files without it have version
+// 1.
 const format = 1
 
 // Encoder writes the file format: one JSON object per line and entry.
 type Encoder struct {
-	// Texts adds the values of the texts, so that a reader can translate them.
+	// Texts makes the encoder include the translatable form of each text, so that a reader can translate it.
 	Texts bool
 
 	lines *json.Encoder
@@ -187,7 +189,7 @@ type lineJSON struct {
 // WriteJSON writes one JSON object for each entry, one on each line.
 func (t *Trace) WriteJSON(w io.Writer) error { return t.writeJSON(w, false) }
 
-// WriteTranslatable is WriteJSON with Encoder.Texts.
+// WriteTranslatable is like WriteJSON, but includes the translatable form of each text; see Encoder.Texts.
 func (t *Trace) WriteTranslatable(w io.Writer) error { return t.writeJSON(w, true) }
 
 func (t *Trace) writeJSON(w io.Writer, texts bool) error {

@@ -36,29 +36,29 @@ type Entry struct {
 	At      time.Duration // virtual time, in whole milliseconds
 	Kind    string        // one of the constants above
 	Path    string        // the instance, if any
-	From    string        // previous state, of kind State
-	To      string        // new state, of kind State; "" when the instance is gone
+	From    string        // for the kind State, the previous state
+	To      string        // for the kind State, the new state; "" when the instance is gone
 	Text    string        // the reason, in words
 	Problem bool          // something failed
-	Aborted bool          // a rollout was aborted; trace files do not have it
-	// Words is Text as a value that can be translated. An entry that is added needs one of the two.
+	Aborted bool          // a rollout was aborted; not stored in trace files
+	// Words is the translatable form of Text. An entry that is added needs one of the two.
 	Words i18n.Text
-	// Run is set for the end of a command. Trace files do not have it.
+	// Run is set when a command has finished. It is not stored in trace files.
 	Run Run
-	// Failed is the operation of a lifecycle.Failure, and Detail its reason. Of kind Machine, Detail is the address of
-	// a new machine. Trace files have neither.
+	// Failed is the operation of a lifecycle.Failure, and Detail is its reason. For the kind Machine, Detail is the
+	// address of a new machine. Neither is stored in trace files.
 	Failed string
 	Detail i18n.Text
 }
 
-// Run is a command that has ended.
+// Run describes a command that has finished.
 type Run struct {
 	Command string
 	Origin  string    // see status.Origin
 	Failure i18n.Text // "" if it has succeeded or was skipped
 }
 
-// record is a stored Entry, with less than half of its size.
+// record is the stored form of an Entry, which needs less than half of its size.
 type record struct {
 	at    time.Duration
 	path  string
@@ -66,7 +66,7 @@ type record struct {
 	*class
 }
 
-// class holds the fields that many entries have in common. It is immutable.
+// entryClass holds the fields that many entries have in common, so that they are stored only once. It is immutable.
 type class struct {
 	kind, from, to   string
 	problem, aborted bool
@@ -75,7 +75,7 @@ type class struct {
 	detail           i18n.Text
 }
 
-// chunk is the number of entries in one allocation, so that a long trace grows without copying.
+// chunkSize is the number of entries in one allocation, so that a long trace grows without copying.
 const chunk = 1024
 
 // Trace is a growing list of entries. The zero value is empty. Only one goroutine may use it.
@@ -83,7 +83,7 @@ type Trace struct {
 	chunks  [][]record
 	classes map[class]*class
 	n       int
-	sum     hash.Hash // of the first hashed entries
+	sum     hash.Hash // the running hash of the entries before the index hashed
 	hashed  int
 }
 
@@ -92,7 +92,7 @@ func (t *Trace) Add(e Entry) {
 	if e.Words == "" {
 		e.Words = i18n.Raw(e.Text)
 	}
-	if t.n%chunk == 0 { // the first one begins small, because most traces are short
+	if t.n%chunk == 0 { // the first chunk starts small, because most traces are short
 		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunk), chunk/4)))
 	}
 
@@ -105,7 +105,7 @@ func (t *Trace) Add(e Entry) {
 	t.n++
 }
 
-// shared returns the stored copy of a class.
+// internClass returns the shared copy of a class, and stores it first if it is new.
 func (t *Trace) shared(c class) *class {
 	if known := t.classes[c]; known != nil {
 		return known

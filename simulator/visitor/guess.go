@@ -8,12 +8,12 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// background matches the names of services that take no requests.
+// backgroundName matches the names of services that take no requests.
 var background = regexp.MustCompile(`(?i)worker|cron|scheduler|celery|sidekiq`)
 
-// Unconnected returns the services that may listen, but to which no known call leads from the visitors. Any program
-// may have the host name of an image in its code, so it is not enough that a worker calls one.
-// Visitors also enter at the proxied paths. hasCommand reports whether the image of a component is given a command.
+// Unconnected returns the services that may accept requests, but to which no known call leads from the entry points.
+// Any program may have the host name of an image in its code, so an image that only a worker calls still counts.
+// Requests also enter at the paths in proxied. hasCommand reports whether the image of a component is given a command.
 func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand func(string) bool) (names []string) {
 	calls := map[string][]string{}
 	called := map[string]bool{}
@@ -61,7 +61,8 @@ func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand f
 	return names
 }
 
-// Follow makes a new visitor assume the guessed calls, and promise nothing once a copy of an Unconnected service stops.
+// Follow makes a new visitor assume the guessed calls of m. Once a replica of one of the unconnected services stops,
+// the visitor reports the effect as unknown.
 func (v *Visitor) Follow(m *services.Map, unconnected []string) {
 	for _, d := range m.Guessed {
 		var to []string
@@ -84,13 +85,14 @@ func (v *Visitor) Follow(m *services.Map, unconnected []string) {
 		}
 	}
 
-	// a host may be down from the start
+	// Check again, because a host may be down from the start.
 	v.checked = false
 	v.total = false
 	v.Check(v.since)
 }
 
-// adopt lets a new process, such as a surge copy, make and take the assumed calls of its component.
+// inheritAssumedCalls makes a new process, such as a surge replica, make and receive the same assumed calls as the
+// other processes of its component.
 func (v *Visitor) adopt(n *node) {
 	alike := func(e Endpoint) bool { return v.nodes[e.Path].Component == n.Component }
 	for _, caller := range v.assuming {
@@ -108,6 +110,7 @@ func (v *Visitor) adopt(n *node) {
 	}
 }
 
+// setAssumed replaces the assumed calls of a process.
 func (v *Visitor) setAssumed(n *node, calls []Call) {
 	if n.assumed == nil {
 		v.assuming = append(v.assuming, n)

@@ -1,7 +1,8 @@
 // Package visitor finds the times at which a request to an application may fail.
 //
-// A request enters at any entry, and each process passes it on to any endpoint of each of its calls. Nothing retries,
-// except the balancers that Visitor.Retry names, and the calls of Visitor.Assume.
+// A visitor is a simulated HTTP client. Its request enters at any entry, which is a process that clients call directly.
+// Each process passes the request on to any endpoint of each of its calls. Nothing retries, except the load balancers
+// that Visitor.Retry names and the calls of Visitor.Assume.
 package visitor
 
 import (
@@ -13,13 +14,13 @@ import (
 	"github.com/roboconf/workbench/runtime/api/visit"
 )
 
-// Process is what the program of an instance does at a moment.
+// Process is the state of the program of an instance at a moment.
 type Process struct {
 	Path, Component string
-	Exports         []model.Variable // that it was started with
-	Up              bool             // it answers
+	Exports         []model.Variable // the exports that it was started with
+	Up              bool             // it answers requests
 	Gone            bool             // its instance was removed
-	Because         string           // the path of the instance for which it has stopped, if any
+	Because         string           // the path of the instance because of which it has stopped, if any
 	Calls           []Call
 }
 
@@ -32,22 +33,25 @@ type Endpoint struct {
 // Address is where a process listens, according to its exports with a prefix.
 type Address struct{ Prefix, IP, Port string }
 
-// Call is a service that a process needs for a request. It fails if it has no endpoint.
+// Call is a service that a process needs in order to answer a request. The call fails if it has no endpoint.
 type Call struct {
 	To   []Endpoint
-	Last string // the path of an endpoint that it had last
+	Last string // the path of an endpoint that the call had most recently
 
 	byName bool // see Assume
 }
 
+// node is a process in the call graph. A walk is one traversal of that graph.
 type node struct {
 	Process
-	calls   [][]*node // as in Process.Calls
+	calls [][]*node // the nodes of the endpoints in Process.Calls
+	// the number of callers that use each address
 	callers map[Address]int
 	seen    uint64    // number of the last walk that reached it
 	serves  bool      // result of that walk
-	needs   [][]*node // its calls when it was up last
-	behind  *node     // one of those that was down with it
+	needs   [][]*node // its calls when it was last up
+	behind  *node     // a process in needs that was down at the same time
+	// how long it has been the cause of an interruption
 	blamed  time.Duration
 	proxied bool   // see EnterByProxy
 	assumed []Call // see Assume
@@ -55,26 +59,32 @@ type node struct {
 	unconnected string // the name of its service, if that is Unconnected
 }
 
-// Visitor follows the processes of an application. The zero value has none.
+// Visitor tracks the processes of an application, and measures how long requests fail. The zero value has no processes.
 type Visitor struct {
 	nodes   map[string]*node
 	all     []*node // in the order of their arrival
 	entries []*node
-	defects int // endpoints in use that do not answer, and calls without one; nothing is walked while there is none
+	// defects counts the endpoints in use that do not answer, and the calls without an endpoint. The graph is not
+	// walked while it is zero.
+	defects int
 	walks   uint64
 
 	balancers []string // see Retry
 	rerouted  bool
-	assuming  []*node  // those with assumed calls
+	assuming  []*node  // the nodes that have assumed calls
 	unknown   []string // the Unconnected services of which a process has stopped
 
-	checked            bool
-	since              time.Duration // of the last check
-	cause, first, main *node         // of the present interruption, of one at the start, of most
-	sum                time.Duration
-	total              bool // all requests have failed at some time
+	checked bool
+	since   time.Duration // the time of the last check
+	// cause is the cause of the current interruption, initialCause is the cause of an interruption at the first check,
+	// and mainCause is the node that was the cause for the longest time.
+	cause, first, main *node
+	// the total time for which requests have failed
+	sum   time.Duration
+	total bool // all requests have failed at some time
 }
 
+// ensureNode returns the node for a path, and creates it if it is missing.
 func (v *Visitor) node(path string) *node {
 	n := v.nodes[path]
 	if n == nil {
@@ -89,6 +99,7 @@ func (v *Visitor) node(path string) *node {
 	return n
 }
 
+// answersAt reports whether the process is up, and listens at the given address.
 func (n *node) answers(at Address) bool {
 	return n.Up && !slices.ContainsFunc(n.Exports, func(v model.Variable) bool {
 		local, own := strings.CutPrefix(v.Name, at.Prefix)
@@ -97,7 +108,7 @@ func (n *node) answers(at Address) bool {
 	})
 }
 
-// Set replaces what the visitor knows of a process. Its cost grows only with the calls of that process.
+// Set replaces what the visitor knows about a process. Its cost only grows with the number of calls of that process.
 func (v *Visitor) Set(p Process) {
 	n := v.node(p.Path)
 	arrives := n.Component == n.Path && p.Component != n.Path
@@ -132,7 +143,7 @@ func (v *Visitor) Set(p Process) {
 	}
 }
 
-// misled returns the number of the callers that get no answer from a process.
+// unansweredCallers returns the number of callers that get no answer from the process.
 func (n *node) misled() (count int) {
 	for at, callers := range n.callers { // a sum, so the order does not matter
 		if !n.answers(at) {
@@ -142,6 +153,7 @@ func (n *node) misled() (count int) {
 	return count
 }
 
+// countCalls adds the calls of n to the callers of their endpoints and to v.defects, or subtracts them if sign is -1.
 func (v *Visitor) countCalls(n *node, sign int) {
 	for k, c := range n.Calls {
 		if len(c.To) == 0 {
@@ -158,7 +170,7 @@ func (v *Visitor) countCalls(n *node, sign int) {
 	}
 }
 
-// Enter adds entries. It leaves out those that are down, unless the visitor would have none.
+// Enter adds entries. It skips the ones that are down, unless the visitor would then have none.
 func (v *Visitor) Enter(paths []string) {
 	some := len(v.entries) > 0 || slices.ContainsFunc(paths, func(path string) bool { return v.node(path).Up })
 	for _, path := range paths {
@@ -176,14 +188,15 @@ func (v *Visitor) EnterByProxy(paths []string) {
 	}
 }
 
-// Avoid removes some entries, unless none would be left.
+// Avoid removes the entries for which the given function returns true, unless none would be left.
 func (v *Visitor) Avoid(entry func(path string) bool) {
 	if left := slices.DeleteFunc(slices.Clone(v.entries), func(n *node) bool { return entry(n.Path) }); len(left) > 0 {
 		v.entries = left
 	}
 }
 
-// Assume adds a call that no import declares. It goes by a host name, to any of some processes that answers.
+// Assume adds a call that no import declares. The call uses a host name, so it goes to any of the processes in to that
+// answers.
 func (v *Visitor) Assume(from string, to []string) {
 	n := v.nodes[from]
 	call := Call{byName: true}
@@ -200,10 +213,10 @@ func (v *Visitor) Assume(from string, to []string) {
 	v.setAssumed(n, append(n.assumed, call))
 }
 
-// Retry names the components that try another endpoint when one does not answer.
+// Retry sets the components that try another endpoint when one does not answer.
 func (v *Visitor) Retry(balancers []string) { v.balancers = balancers }
 
-// Rerouted reports whether a request has needed such a second try.
+// Rerouted reports whether a request has been retried at another endpoint.
 func (v *Visitor) Rerouted() bool { return v.rerouted }
 
 // receiver returns the process that gets the requests of an entry.
@@ -225,7 +238,8 @@ func (v *Visitor) LockedOut() bool {
 	return len(v.entries) > 0 && !slices.ContainsFunc(v.entries, func(n *node) bool { return !n.Gone })
 }
 
-// Check sends all possible requests, after the calls of Set for one event.
+// Check evaluates all possible requests at the time now, and updates the visitor's measurements. Call it after the
+// calls of Set for one event.
 func (v *Visitor) Check(now time.Duration) {
 	v.Pass(now - v.since)
 	v.since = now
@@ -245,7 +259,7 @@ func (v *Visitor) Check(now time.Duration) {
 	}
 }
 
-// Pass counts a time in which nothing changes, and which the clock of Check leaves out.
+// Pass accounts for a period in which nothing changes, and which is not included in the times given to Check.
 func (v *Visitor) Pass(d time.Duration) {
 	if v.cause == nil {
 		return
@@ -258,7 +272,7 @@ func (v *Visitor) Pass(d time.Duration) {
 	}
 }
 
-// failure returns a process for lack of which a request fails; nil if all succeed.
+// findFailure returns a process whose absence makes a request fail, or nil if all requests succeed.
 func (v *Visitor) failure() *node {
 	if v.LockedOut() {
 		return v.entries[0]
@@ -280,6 +294,7 @@ func (v *Visitor) failure() *node {
 	return nil
 }
 
+// findFailureBehind is like findFailure for the calls that n makes, directly or indirectly.
 func (v *Visitor) failureBehind(n *node) *node {
 	if v.defects == 0 || n.seen == v.walks {
 		return nil
@@ -309,7 +324,8 @@ func (v *Visitor) failureBehind(n *node) *node {
 	return nil
 }
 
-// reroutes reports whether a process passes the requests of a call on to another endpoint, if one does not answer.
+// tryReroute returns true if a process can retry a call at another endpoint that answers, and records that in
+// v.rerouted.
 func (v *Visitor) reroutes(n *node, call int) bool {
 	if !n.Calls[call].byName && !slices.Contains(v.balancers, n.Component) {
 		return false
@@ -325,7 +341,7 @@ func (v *Visitor) reroutes(n *node, call int) bool {
 	return false
 }
 
-// mayServe reports whether a request to a process that is up can succeed.
+// mayServe reports whether a request to a process that is up can succeed. It caches the result for the current walk.
 func (v *Visitor) mayServe(n *node) bool {
 	if n.seen == v.walks {
 		return n.serves
@@ -344,7 +360,8 @@ func (v *Visitor) mayServe(n *node) bool {
 	return n.serves
 }
 
-// origin follows the reasons for which processes have stopped. A plan may stop one before that which it needs.
+// rootCause follows the reasons for which processes have stopped, and returns the process at their origin. A plan may
+// stop a process before the one that it needs, so rootCause also follows lost calls, and records them in node.behind.
 func (v *Visitor) origin(n *node) *node {
 	isUp := func(n *node) bool { return n.Up }
 	lost := func(call []*node) bool { return len(call) > 0 && !slices.ContainsFunc(call, isUp) }
@@ -361,7 +378,7 @@ func (v *Visitor) origin(n *node) *node {
 	return n
 }
 
-// Result returns what the visitor has seen until its last check; nil if it has no entry.
+// Result returns what the visitor has seen up to its last check, or nil if it has no entry.
 func (v *Visitor) Result() *visit.Result {
 	if len(v.entries) == 0 {
 		return nil

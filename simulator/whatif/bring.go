@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// Bring puts a new world into the state of another run: it requests the same state for each instance, injects the same
-// faults, then crashes the machines that are lost for another reason. faults are lines of a scenario.
+// Bring puts a new world into the state of another run. It requests the same state for each instance, injects the same
+// faults, and then crashes the machines that are lost for another reason. faults are lines of a scenario.
 func Bring(w World, statuses []manager.Status, faults []string) {
 	for _, s := range statuses {
 		if s.Restarting || (s.Requested != nil && *s.Requested == lifecycle.DeployedStarted) {
@@ -47,7 +47,8 @@ func Bring(w World, statuses []manager.Status, faults []string) {
 	w.Settle(w.Now() + Longest)
 }
 
-// Complete adds the instances of another run that a world lacks, such as those that rules added. It comes before Bring.
+// Complete adds the instances of another run that a world lacks, such as the ones that rules have added. Call it before
+// Bring.
 func Complete(w World, instances []*model.Instance) {
 	known := map[string]bool{"": true}
 	for _, s := range w.Statuses() {
@@ -61,8 +62,8 @@ func Complete(w World, instances []*model.Instance) {
 	}
 }
 
-// Steer lets the rules of a world run as those of another run do: the accepted ones, within their limits, unless they
-// are frozen. It comes after Bring, so that no rule reacts to what that does.
+// Steer configures the automation of a world like that of another run: its limits, whether rules are frozen, its
+// suspended jobs and its accepted rules. Call it after Bring, so that no rule reacts to what Bring does.
 func Steer(w World, as manager.Automation) {
 	if as.Limits.Limited {
 		w.Do(as.Limits)
@@ -84,7 +85,7 @@ func Steer(w World, as manager.Automation) {
 	}
 }
 
-// wanted returns the state that was requested for an instance, as far as its current state shows it.
+// requestedState infers from the current state of an instance which state was requested for it.
 func wanted(s lifecycle.State) lifecycle.State {
 	switch s {
 	case lifecycle.NotDeployed, lifecycle.Undeploying:

@@ -21,7 +21,7 @@ type Change struct {
 	// application.
 	Added    *Added
 	Loosened *Loosened
-	Why      explain.Reason // the reason that the change removes
+	Why      explain.Reason // the obstacle that the change removes
 }
 
 // Added is a new instance.
@@ -66,15 +66,15 @@ func (c Fix) String() string {
 	return strings.Join(all, ", then ")
 }
 
-// Limits of the search: the number of changes in a row, and the number of simulations.
+// These are the limits of the search: the number of consecutive changes, and the number of simulations.
 const (
 	deepest = 3
 	trials  = 60
 )
 
-// Shortest returns the fewest changes after which an instance starts. It tries the advice of package explain, then the
-// next advice, each time in a new world from fresh. enough ends the search early; it may be nil. found is false if the
-// instance is already started, or if nothing was found.
+// Shortest returns the shortest list of changes after which the instance at path starts. It searches breadth-first
+// through the advice of package explain, each time in a new world from fresh. enough stops the search early when it
+// returns true, and may be nil. The result is false if the instance is already started, or if nothing was found.
 func Shortest(fresh func() World, graph *model.Graph, path string, enough func() bool) (Fix, bool) {
 	queue := [][]Change{nil}
 	for n := 1; len(queue) > 0 && n <= trials && (enough == nil || !enough()); n++ {
@@ -115,7 +115,7 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 	return Fix{}, false
 }
 
-// follow makes changes one after the other and lets the world settle. It returns false if a change was refused.
+// applyChanges applies changes in order and lets the world settle. It returns false if a change was refused.
 func follow(w World, list []Change) bool {
 	from := w.Trace().Len()
 
@@ -129,7 +129,8 @@ func follow(w World, list []Change) bool {
 	return refusal(w.Trace(), from) == ""
 }
 
-// behind returns the reason that an advice solves: the first about the same instance or import.
+// reasonFor returns the reason that a piece of advice addresses, which is the first reason about the same instance or
+// import.
 func behind(reasons []explain.Reason, a explain.Advice) explain.Reason {
 	for _, r := range reasons {
 		switch {
@@ -147,8 +148,8 @@ func behind(reasons []explain.Reason, a explain.Advice) explain.Reason {
 	return explain.Reason{}
 }
 
-// changes returns the ways to follow an advice that can be simulated. Changes that need a decision of the user, such as
-// a new export, are left out.
+// changesFor returns the ways of following a piece of advice that can be simulated. Changes that need a decision by the
+// user, such as a new export, are left out.
 func changes(graph *model.Graph, statuses []manager.Status, a explain.Advice, path string) []Change {
 	switch a.Verb {
 	case explain.Start, explain.LookInto:
@@ -197,8 +198,8 @@ func do(ops ...manager.Op) Change {
 
 func mend(f fault.Fault) Change { return Change{Steps: []scenario.Step{scenario.Break{Fault: f}}} }
 
-// loosen returns a graph in which the imports with a prefix are optional for a component and the components that it
-// extends.
+// withOptionalImport returns a graph in which the imports with the given prefix are optional for a component and for
+// the components that it extends.
 func loosen(g *model.Graph, component, prefix string) *model.Graph {
 	supers := g.Supers(g.Component(component))
 	components := slices.Clone(g.Components())
@@ -219,8 +220,8 @@ func loosen(g *model.Graph, component, prefix string) *model.Graph {
 	return model.NewGraph(components, g.Facets()).WithPolicies(g.Policies())
 }
 
-// places returns possible parents for an instance of a component: started ones first, then those with the fewest
-// instances. Their number is limited.
+// candidateParents returns up to three possible parents for an instance of a component. Started parents come first,
+// ordered by the number of instances on them.
 func places(graph *model.Graph, statuses []manager.Status, component string) []string {
 	const limit = 3
 
@@ -265,7 +266,7 @@ func places(graph *model.Graph, statuses []manager.Status, component string) []s
 	return paths[:min(len(paths), limit)]
 }
 
-// free returns a name that no instance below a parent has.
+// freeName returns name, or a variant of it, such that no instance below parent has it.
 func free(statuses []manager.Status, parent, name string) string {
 	return model.FreeName(name, func(name string) bool {
 		return slices.ContainsFunc(statuses, func(s manager.Status) bool { return s.Path == parent+"/"+name })

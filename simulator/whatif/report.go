@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// The answer as JSON.
+// These types are the JSON form of an Outcome.
 type (
 	OutcomeJSON struct {
 		Refused i18n.Text            `json:"refused,omitempty"`
@@ -43,7 +43,7 @@ func JSON(o Outcome) OutcomeJSON {
 	return v
 }
 
-// virtual formats a duration of virtual time.
+// formatVirtualTime formats a duration of virtual time.
 func virtual(d time.Duration) string { return strings.TrimSpace(trace.Seconds(d)) }
 
 // Lines describes an outcome. started is the number of started instances before the change.
@@ -60,7 +60,7 @@ func Lines(o Outcome, started int) []i18n.Text {
 	return append(lines, o.Endings()...)
 }
 
-// Endings describes the final values of the rules that scale, and the alarms.
+// Endings describes the final values of the scale rules, and the alerts.
 func (o Outcome) Endings() (lines []i18n.Text) {
 	for _, s := range o.Scales {
 		lines = append(lines, i18n.Textf("At the end: %s; %s.", s.ReadingWords(), s.SizeWords()))
@@ -73,6 +73,7 @@ func (o Outcome) Endings() (lines []i18n.Text) {
 	return lines
 }
 
+// headline returns the first line of the description of an outcome.
 func headline(o Outcome, started int) i18n.Text {
 	switch {
 	case o.Refused != "":

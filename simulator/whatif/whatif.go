@@ -32,13 +32,14 @@ type World interface {
 	Visit() *visitor.Visitor
 }
 
-// Longest is the limit of a trial in virtual time. If the world does not settle, its state at that time is used.
+// Longest is the time limit of one simulation, in virtual time. If the world has not settled by then, its state at that
+// time is used.
 const Longest = time.Hour
 
 // Kind is the kind of effect on an instance.
 type Kind uint8
 
-// The kinds, the most important for users first.
+// These are the kinds of effects, in order of their importance for users.
 const (
 	Stops    Kind = iota // it stops and stays stopped
 	Lost                 // its machine does not answer any more, so its state is not known
@@ -57,11 +58,11 @@ type Effect struct {
 	Path string
 	Kind Kind
 	To   lifecycle.State // at the end
-	// Away is when the instance left the state that it would have without the change. Back is when it reached it again
-	// (Recovers), or when it was started (Starts, Comes).
+	// Away is when the instance left the state that it would have without the change. Back is when it reached that
+	// state again, for Recovers, or when it was started, for Starts and Comes.
 	Away, Back time.Duration
 	Reason     i18n.Text // why it left that state
-	Restarts   bool      // of Hears: an update replaces its process
+	Restarts   bool      // for Hears, whether an update replaces its process
 }
 
 // Text describes the effect. span formats a duration.
@@ -111,8 +112,8 @@ type Outcome struct {
 	Started  int                  // instances that are started at the end
 	Of       int                  // instances at the end
 	Visitor  *visit.Result        // nil if the application has no port
-	Alarms   []i18n.Text          // those that the change causes, and that last
-	Scales   []status.ScaleStatus // at the end, of the rules that have a value
+	Alarms   []i18n.Text          // the lasting alerts that the change causes
+	Scales   []status.ScaleStatus // the final state of the scale rules that have a value
 }
 
 // Do executes steps in a world: operations, faults and loads. The error names the step that failed.
@@ -138,8 +139,8 @@ func Do(w World, steps []scenario.Step) error {
 }
 
 // Try makes a change in one of two equal worlds, lets both settle, and returns the differences, so that events which
-// happen in any case are not reported as effects. Both worlds are changed afterwards. guides tell the visitor
-// what only the files say.
+// happen anyway are not reported as effects. Both worlds are modified. Each guide configures the simulated HTTP client
+// with facts that only the files contain.
 func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Visitor)) Outcome {
 	at := with.Now()
 	from := with.Trace().Len()
@@ -208,6 +209,7 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 	return o
 }
 
+// addAutomation adds to o the alerts that the change causes, and the final state of the scale rules.
 func (o *Outcome) addAutomation(without, with manager.Automation) {
 	for _, alarm := range with.AlarmWords() {
 		if !slices.Contains(without.AlarmWords(), alarm) {
@@ -222,7 +224,7 @@ func (o *Outcome) addAutomation(without, with manager.Automation) {
 	}
 }
 
-// endsAtOnce reports whether a fault ends the work of an instance before its state shows that.
+// stopsImmediately reports whether a fault in change stops the work of an instance before its state shows that.
 func endsAtOnce(change []scenario.Step, path string) bool {
 	return slices.ContainsFunc(change, func(s scenario.Step) bool {
 		b, _ := s.(scenario.Break)
@@ -243,8 +245,8 @@ func endsAtOnce(change []scenario.Step, path string) bool {
 	})
 }
 
-// silenced returns the instances whose agents get no message about the change: those on machines that the change cuts
-// off, and those that still use exports of these.
+// cutOffEffects returns the effects on the instances whose agents get no message about the change: the instances on
+// machines that the change cuts off, and the instances that still use their exports.
 func silenced(without, with []manager.Status) map[string]Effect {
 	known := map[string]bool{}
 	for _, s := range without {
@@ -282,8 +284,8 @@ func silenced(without, with []manager.Status) map[string]Effect {
 	return list
 }
 
-// refusal returns why an operation was refused since an entry; "" if none was. A command that a rule or a job ran in
-// vain is a consequence of the change, not its refusal.
+// refusalSince returns why an operation was refused at or after the trace entry from, or "" if none was. A failed
+// command of a rule or a job is a consequence of the change, and not its refusal.
 func refusal(t *trace.Trace, from int) i18n.Text {
 	for e := range t.Since(from) {
 		if e.Kind == trace.Operation && e.Problem && (e.Run.Origin == "" || e.Run.Origin == manager.FromUser.String()) {
@@ -293,15 +295,16 @@ func refusal(t *trace.Trace, from int) i18n.Text {
 	return ""
 }
 
-// life is the history of an instance since a moment.
+// instanceHistory is what has happened to an instance since a given trace entry.
 type life struct {
-	there   bool            // at the end
-	state   lifecycle.State // at the end
+	there   bool            // whether it exists at the end
+	state   lifecycle.State // its state at the end
 	moves   []trace.Entry
 	updates int
 	last    time.Duration // when something last happened to it
 }
 
+// historiesSince returns the history of each instance from the trace entry from onwards, keyed by path.
 func livesSince(w World, from int) map[string]*life {
 	all := map[string]*life{}
 	of := func(path string) *life {
@@ -334,7 +337,7 @@ func livesSince(w World, from int) map[string]*life {
 	return all
 }
 
-// paths returns the paths of both worlds, in the order of the instances.
+// allPaths returns the instance paths of both worlds, in the order of the instances.
 func paths(without, with World) []string {
 	var list []string
 	known := map[string]bool{}
@@ -350,7 +353,8 @@ func paths(without, with World) []string {
 	return list
 }
 
-// effect compares the history of an instance with and without the change, from the first difference on.
+// compareHistories compares the history of an instance without and with the change, from the first difference on. It
+// returns false if the change has no effect on the instance.
 func effect(had, has *life) (Effect, bool) {
 	if had == nil || !had.there {
 		return Effect{Kind: Comes, To: has.state, Back: has.reached(lifecycle.DeployedStarted)}, true
@@ -397,7 +401,7 @@ func effect(had, has *life) (Effect, bool) {
 	return e, true
 }
 
-// reached returns when an instance last reached a state, 0 if it did not.
+// lastReached returns when the instance last reached a state, or 0 if it never did.
 func (l *life) reached(s lifecycle.State) time.Duration {
 	for i := len(l.moves) - 1; i >= 0; i-- {
 		if l.moves[i].To == s.String() {

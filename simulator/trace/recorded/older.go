@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// olderWords returns the operation of a record of an earlier version, if its text is a line that users can type.
+// olderWords returns the operation in a record that an earlier version wrote as a translatable text, or "" if the
+// record's text is not a line that users can type.
 func olderWords(r api.Record) i18n.Text {
 	if r.Action.Verb != "" {
 		return ""

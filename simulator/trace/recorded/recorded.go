@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// Entry returns the entry of a record, without its time; false if timelines leave it out.
+// Entry converts a history record into a timeline entry without a time. The result is false if timelines do not show
+// the record.
 func Entry(r api.Record) (trace.Entry, bool) {
 	e, shown := entry(r, r.Did())
 	e.Text = e.Words.String()
@@ -49,7 +50,7 @@ func Refusal(r api.Record) i18n.Text {
 	return cmp.Or(i18n.Join(": ", liveWords(did), did.Reason), r.Text)
 }
 
-// liveWords returns an action in the words that users type; "" if the history has the same ones.
+// actionWords returns an action in the words that users type, or "" if the record's own text already uses those words.
 func liveWords(a status.Action) i18n.Text {
 	switch a.Verb {
 	case status.VerbRequest:
