@@ -44,7 +44,7 @@ type Line struct {
 }
 
 // recipeForTransition maps a change of state to the recipe that causes it.
-var recipes = map[[2]lifecycle.State]lifecycle.Operation{
+var recipeForTransition = map[[2]lifecycle.State]lifecycle.Operation{
 	{lifecycle.Deploying, lifecycle.DeployedStopped}: lifecycle.Deploy,
 	{lifecycle.Starting, lifecycle.DeployedStarted}:  lifecycle.Start,
 	{lifecycle.Stopping, lifecycle.DeployedStopped}:  lifecycle.Stop,
@@ -54,7 +54,7 @@ var recipes = map[[2]lifecycle.State]lifecycle.Operation{
 
 // hopsUntilFirstRecipe is the number of network hops between the first message of an agent and the moment at which the
 // manager learns that the first recipe has begun. The request and the answer each pass two links.
-const legs = 4
+const hopsUntilFirstRecipe = 4
 
 // sample is one measured duration.
 type sample struct {
@@ -63,43 +63,43 @@ type sample struct {
 }
 
 // sampler measures durations from a stream of events.
-type watcher struct {
-	since   map[string]time.Time // time of the last state change of each instance
-	created map[string]time.Time // machines whose agent has sent no message yet
-	spoke   map[string]Event     // the start event of each machine on which no recipe has begun yet
-	samples []sample
-	answers []sample // the network latencies, which belong to no instance
+type sampler struct {
+	since          map[string]time.Time // time of the last state change of each instance
+	created        map[string]time.Time // machines whose agent has sent no message yet
+	awaitingRecipe map[string]Event     // the start event of each machine on which no recipe has begun yet
+	samples        []sample
+	latencies      []sample // the network latencies, which belong to no instance
 }
 
 // Learn returns the durations that the events reveal: the components sorted by name, and then the network. events must
 // be sorted oldest first. Failed operations, and operations whose start or end is missing, are ignored.
 func Learn(events []Event) []Line {
-	w := watcher{since: map[string]time.Time{}, created: map[string]time.Time{}, spoke: map[string]Event{}}
+	w := sampler{since: map[string]time.Time{}, created: map[string]time.Time{}, awaitingRecipe: map[string]Event{}}
 	for _, e := range events {
-		w.see(e)
+		w.observe(e)
 	}
 
-	lines := summary(w.samples)
-	if len(w.answers) > 0 {
-		lines = append(lines, line("network", "latency", w.answers))
+	lines := summarize(w.samples)
+	if len(w.latencies) > 0 {
+		lines = append(lines, newLine("network", "latency", w.latencies))
 	}
 
 	return lines
 }
 
 // observe records the samples that an event completes.
-func (w *watcher) see(e Event) {
+func (w *sampler) observe(e Event) {
 	began, known := w.since[e.Path]
 	switch {
 	case e.What == Created:
 		if known {
-			w.add(e, profile.Create.String(), e.At.Sub(began))
+			w.addSample(e, profile.Create.String(), e.At.Sub(began))
 			w.created[e.Path] = e.At
 		}
 		return
 	case e.What == Configured:
 		if made, ok := w.created[e.Path]; ok {
-			w.add(e, profile.Configure.String(), e.At.Sub(made))
+			w.addSample(e, profile.Configure.String(), e.At.Sub(made))
 		}
 		return
 	case e.From == e.To:
@@ -109,29 +109,29 @@ func (w *watcher) see(e Event) {
 	w.since[e.Path] = e.At
 
 	if e.Machine {
-		w.machine(e, began, known)
+		w.observeMachine(e, began, known)
 		return
 	}
 
-	if op, ended := recipes[[2]lifecycle.State{e.From, e.To}]; ended && known {
-		w.add(e, op.String(), e.At.Sub(began))
+	if op, ended := recipeForTransition[[2]lifecycle.State{e.From, e.To}]; ended && known {
+		w.addSample(e, op.String(), e.At.Sub(began))
 	}
 
 	if e.From == lifecycle.NotDeployed {
-		w.answer(e)
+		w.observeLatency(e)
 	}
 }
 
 // observeMachine records how long a machine took to boot or to terminate. began is the time of its previous change of
 // state, and is only valid if known is true.
-func (w *watcher) machine(e Event, began time.Time, known bool) {
+func (w *sampler) observeMachine(e Event, began time.Time, known bool) {
 	made, booting := w.created[e.Path]
 	switch {
 	case e.From == lifecycle.Deploying && e.To == lifecycle.DeployedStarted && booting:
-		w.add(e, profile.Boot.String(), max(0, e.At.Sub(made)-(profile.Join.Min+profile.Join.Max)/2))
-		w.spoke[e.Path] = e
+		w.addSample(e, profile.Boot.String(), max(0, e.At.Sub(made)-(profile.Join.Min+profile.Join.Max)/2))
+		w.awaitingRecipe[e.Path] = e
 	case e.From == lifecycle.Undeploying && e.To == lifecycle.NotDeployed && known:
-		w.add(e, profile.Terminate.String(), e.At.Sub(began))
+		w.addSample(e, profile.Terminate.String(), e.At.Sub(began))
 	}
 
 	if e.From == lifecycle.Deploying {
@@ -141,29 +141,29 @@ func (w *watcher) machine(e Event, began time.Time, known bool) {
 
 // observeLatency records how long an agent took to begin its first request, provided that the request was issued before
 // the agent's first message.
-func (w *watcher) answer(e Event) {
+func (w *sampler) observeLatency(e Event) {
 	for path := e.Path; path != ""; {
 		path = model.Parent(path)
-		if m, ok := w.spoke[path]; ok {
-			delete(w.spoke, path)
+		if m, ok := w.awaitingRecipe[path]; ok {
+			delete(w.awaitingRecipe, path)
 			if m.Operation == e.Operation {
-				w.answers = append(w.answers, sample{took: e.At.Sub(m.At) / legs})
+				w.latencies = append(w.latencies, sample{took: e.At.Sub(m.At) / hopsUntilFirstRecipe})
 			}
 			return
 		}
 	}
 }
 
-func (w *watcher) add(e Event, what string, took time.Duration) {
+func (w *sampler) addSample(e Event, what string, took time.Duration) {
 	w.samples = append(w.samples, sample{e.Path, e.Component, what, took})
 }
 
 // actionOrder is the order of the lines for one subject.
-var order = []string{"create", "configure", "boot", "deploy", "start", "stop", "undeploy", "terminate"}
+var actionOrder = []string{"create", "configure", "boot", "deploy", "start", "stop", "undeploy", "terminate"}
 
 // summarize combines the samples of each component into lines. Instances that differ from the others get their own
 // lines.
-func summary(all []sample) []Line {
+func summarize(all []sample) []Line {
 	type about struct{ component, what string }
 	groups := map[about][]sample{}
 	for _, s := range all {
@@ -173,9 +173,10 @@ func summary(all []sample) []Line {
 
 	var lines []Line
 	for _, key := range slices.SortedFunc(maps.Keys(groups), func(a, b about) int {
-		return cmp.Or(cmp.Compare(a.component, b.component), slices.Index(order, a.what)-slices.Index(order, b.what))
+		return cmp.Or(cmp.Compare(a.component, b.component),
+			slices.Index(actionOrder, a.what)-slices.Index(actionOrder, b.what))
 	}) {
-		lines = append(lines, split(key.component, key.what, groups[key])...)
+		lines = append(lines, linesWithOutliers(key.component, key.what, groups[key])...)
 	}
 
 	return lines
@@ -186,7 +187,7 @@ const minDifference = 500 * time.Millisecond
 
 // linesWithOutliers returns the line of a component, followed by the lines of the instances that took more than twice
 // or less than half of the median.
-func split(component, what string, all []sample) []Line {
+func linesWithOutliers(component, what string, all []sample) []Line {
 	by := map[string][]sample{}
 	for _, s := range all {
 		by[s.path] = append(by[s.path], s)
@@ -204,17 +205,17 @@ func split(component, what string, all []sample) []Line {
 	for _, path := range slices.Sorted(maps.Keys(by)) {
 		m := mean(by[path])
 		if (m > 2*middle || 2*m < middle) && (m-middle).Abs() > minDifference {
-			own = append(own, line(path, what, by[path]))
+			own = append(own, newLine(path, what, by[path]))
 			continue
 		}
 		common = append(common, by[path]...)
 	}
 
-	return append([]Line{line(component, what, common)}, own...)
+	return append([]Line{newLine(component, what, common)}, own...)
 }
 
 // newLine returns a line whose range is centred on the mean of the samples, and lies within their extremes.
-func line(subject, what string, all []sample) Line {
+func newLine(subject, what string, all []sample) Line {
 	m := mean(all)
 
 	minimum := all[0].took
@@ -225,7 +226,13 @@ func line(subject, what string, all []sample) Line {
 	}
 
 	half := min(m-minimum, maximum-m)
-	return Line{Subject: subject, What: what, Min: neat(m - half), Max: neat(m + half), Runs: len(all)}
+	return Line{
+		Subject: subject,
+		What:    what,
+		Min:     roundForDisplay(m - half),
+		Max:     roundForDisplay(m + half),
+		Runs:    len(all),
+	}
 }
 
 func mean(all []sample) time.Duration {
@@ -237,7 +244,7 @@ func mean(all []sample) time.Duration {
 }
 
 // roundForDisplay rounds a duration to three digits, because users read it. The result is at most profile.Longest.
-func neat(d time.Duration) time.Duration {
+func roundForDisplay(d time.Duration) time.Duration {
 	unit := time.Millisecond
 	for d >= 1000*unit {
 		unit *= 10

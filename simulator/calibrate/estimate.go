@@ -38,7 +38,7 @@ func Estimate(g *model.Graph, measured []Line) (lines []Line) {
 			}
 
 			usual := defaults.Recipe("", nil, op)
-			took := neat(min(l.Min+l.Max, usual.Min+usual.Max) / 2)
+			took := roundForDisplay(min(l.Min+l.Max, usual.Min+usual.Max) / 2)
 			if g.Policy(c.Name).Service() {
 				took = serviceTimes[op]
 			}

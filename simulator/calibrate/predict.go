@@ -40,14 +40,14 @@ func Started(events []Event) (time.Duration, bool) {
 	return last.At.Sub(first.At), true
 }
 
-// seeds is the number of simulations; the prediction is their median.
-const seeds = 9
+// predictionRuns is the number of simulations; the prediction is their median.
+const predictionRuns = 9
 
 // Predict returns the median time that simulations take until everything is started. The result is false if one of them
 // never gets there.
 func Predict(app *model.Application, p *profile.Profile) (time.Duration, bool) {
 	var all []time.Duration
-	for seed := range uint64(seeds) {
+	for seed := range uint64(predictionRuns) {
 		took, ok := Started(Simulated(simulator.Run(app, simulator.Options{Seed: seed + 1, Profile: p}).Trace))
 		if !ok {
 			return 0, false
@@ -56,7 +56,7 @@ func Predict(app *model.Application, p *profile.Profile) (time.Duration, bool) {
 	}
 
 	slices.Sort(all)
-	return all[seeds/2], true
+	return all[predictionRuns/2], true
 }
 
 // Simulated returns the state changes of a simulation.

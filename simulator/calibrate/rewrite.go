@@ -12,25 +12,25 @@ import (
 
 // measuredMark starts the comment of a measured line. Measured lines are replaced each time, and all other lines belong
 // to the user and are kept.
-const mark = "# measured"
+const measuredMark = "# measured"
 
 // Rewrite puts measured durations into the text of a profile, and returns the new text and a list of the changes. If
 // the user has a line for the same subject, that line is kept and the measured value is only reported. A text with
 // mistakes is rejected, because its meaning is uncertain.
-func Rewrite(file, text string, learned []Line) (next string, told []string, err error) {
+func Rewrite(file, text string, learned []Line) (next string, changes []string, err error) {
 	before, err := profile.Parse(file, text)
 	if err != nil {
 		return text, nil, err
 	}
 
-	own, at := apartFrom(text)
+	own, at := userLines(text)
 
 	yours, _ := profile.Parse(file, strings.Join(own, "")) // the lines were checked before
 	var block, news strings.Builder
 	table := tabwriter.NewWriter(&block, 0, 0, 2, ' ', 0)
 	list := tabwriter.NewWriter(&news, 0, 0, 2, ' ', 0)
 	for _, l := range learned {
-		if l.Runs == 0 && covers(yours, l) {
+		if l.Runs == 0 && hasRuleFor(yours, l) {
 			continue
 		}
 
@@ -41,7 +41,8 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 			continue
 		}
 
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s, runs: %d\n", quoted(l.Subject), l.What, rule.Span(), mark, l.Runs)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s, runs: %d\n",
+			quoteSubject(l.Subject), l.What, rule.Span(), measuredMark, l.Runs)
 
 		switch was, there := before.Line(l.Subject, l.What); {
 		case !there:
@@ -67,24 +68,24 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 	}
 
 	for line := range strings.Lines(news.String()) {
-		told = append(told, strings.TrimRight(line, " \n"))
+		changes = append(changes, strings.TrimRight(line, " \n"))
 	}
 
-	return strings.Join(slices.Insert(own, at, block.String()), ""), told, nil
+	return strings.Join(slices.Insert(own, at, block.String()), ""), changes, nil
 }
 
 // hasRuleFor reports whether a profile has a rule that applies to the subject and the operation of l.
-func covers(p *profile.Profile, l Line) bool {
+func hasRuleFor(p *profile.Profile, l Line) bool {
 	op, _ := lifecycle.ParseOperation(l.What) // only recipes are estimated
 	return p.Recipe("", []string{l.Subject}, op) != (*profile.Profile)(nil).Recipe("", nil, op)
 }
 
 // userLines returns the lines that the user wrote, and the index among them at which the measured lines were. If there
 // were none, that index is the end.
-func apartFrom(text string) (own []string, at int) {
+func userLines(text string) (own []string, at int) {
 	at = -1
 	for line := range strings.Lines(text) {
-		before, _, found := strings.Cut(line, mark)
+		before, _, found := strings.Cut(line, measuredMark)
 		before = strings.TrimSpace(before)
 		if !found || before == "" || before[0] == '#' {
 			own = append(own, line)
@@ -101,7 +102,7 @@ func apartFrom(text string) (own []string, at int) {
 }
 
 // quoteSubject quotes a subject if the syntax of a profile requires that.
-func quoted(subject string) string {
+func quoteSubject(subject string) string {
 	if strings.ContainsAny(subject, " \t#") {
 		return `"` + subject + `"`
 	}

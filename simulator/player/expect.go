@@ -9,14 +9,14 @@ import (
 
 // checkFor returns a function whose error says how the application differs from what a step expects. It returns an
 // error itself if the step cannot be checked on a real application.
-func (p *play) expectation(s scenario.Step) (check func() error, err error) {
+func (p *playback) checkFor(s scenario.Step) (check func() error, err error) {
 	switch s := s.(type) {
 	case scenario.Expect:
-		return func() error { return p.inState(s) }, nil
+		return func() error { return p.checkState(s) }, nil
 
 	case scenario.ExpectGone:
 		return func() error {
-			if _, there := p.status(s.Path); there {
+			if _, there := p.findStatus(s.Path); there {
 				return i18n.Errorf("it is still there")
 			}
 			return nil
@@ -26,15 +26,15 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 		if s.Op == lifecycle.Update || s.Op == lifecycle.Initialize {
 			return nil, i18n.Errorf("a manager does not hear of that: only the simulation can count it")
 		}
-		return func() error { return p.ran(s) }, nil
+		return func() error { return p.checkRuns(s) }, nil
 
 	case scenario.ExpectImports:
-		return func() error { return p.hasImports(s) }, nil
+		return func() error { return p.checkImports(s) }, nil
 
 	case scenario.ExpectQuiet:
 		return func() error {
-			if n := p.count(func() int { return p.moves }); n > 0 {
-				return final{i18n.Errorf("there were %d moves", n)}
+			if n := p.readLocked(func() int { return p.moves }); n > 0 {
+				return finalError{i18n.Errorf("there were %d moves", n)}
 			}
 			return nil
 		}, nil
@@ -48,11 +48,11 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 		return nil, i18n.Errorf("only a simulation follows what rules and schedules cause")
 
 	case scenario.ExpectAtLeast:
-		return func() error { return p.hasAtLeast(s) }, nil
+		return func() error { return p.checkAtLeast(s) }, nil
 
 	case scenario.ExpectRefused:
 		return func() error {
-			if p.count(func() int { return p.refused }) == 0 {
+			if p.readLocked(func() int { return p.refused }) == 0 {
 				return i18n.Errorf("nothing was refused")
 			}
 			return nil
@@ -63,13 +63,13 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 }
 
 // readLocked returns the result of read, which it calls with mu held.
-func (p *play) count(what func() int) int {
+func (p *playback) readLocked(read func() int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return what()
+	return read()
 }
 
-func (p *play) status(path string) (manager.Status, bool) {
+func (p *playback) findStatus(path string) (manager.Status, bool) {
 	for _, st := range p.app.Statuses() {
 		if st.Path == path {
 			return st, true
@@ -78,8 +78,8 @@ func (p *play) status(path string) (manager.Status, bool) {
 	return manager.Status{}, false
 }
 
-func (p *play) inState(s scenario.Expect) error {
-	switch st, there := p.status(s.Path); {
+func (p *playback) checkState(s scenario.Expect) error {
+	switch st, there := p.findStatus(s.Path); {
 	case !there:
 		return i18n.Errorf("there is no such instance")
 	case st.State != s.State:
@@ -88,7 +88,7 @@ func (p *play) inState(s scenario.Expect) error {
 	return nil
 }
 
-func (p *play) hasAtLeast(s scenario.ExpectAtLeast) error {
+func (p *playback) checkAtLeast(s scenario.ExpectAtLeast) error {
 	n := 0
 	for _, st := range p.app.Statuses() {
 		if st.Component == s.Component && st.State == lifecycle.DeployedStarted && st.Unreachable == nil {
@@ -103,18 +103,18 @@ func (p *play) hasAtLeast(s scenario.ExpectAtLeast) error {
 	return nil
 }
 
-func (p *play) ran(s scenario.ExpectRuns) error {
-	switch n := p.count(func() int { return p.runs[run{s.Path, s.Op}] }); {
+func (p *playback) checkRuns(s scenario.ExpectRuns) error {
+	switch n := p.readLocked(func() int { return p.runs[recipeRun{s.Path, s.Op}] }); {
 	case n > s.Times:
-		return final{i18n.Errorf("it ran %d times", n)}
+		return finalError{i18n.Errorf("it ran %d times", n)}
 	case n < s.Times:
 		return i18n.Errorf("it ran %d times", n)
 	}
 	return nil
 }
 
-func (p *play) hasImports(s scenario.ExpectImports) error {
-	st, there := p.status(s.Path)
+func (p *playback) checkImports(s scenario.ExpectImports) error {
+	st, there := p.findStatus(s.Path)
 	if !there {
 		return i18n.Errorf("there is no such instance")
 	}

@@ -52,34 +52,34 @@ type Options struct {
 }
 
 // playback is the state of one run of a scenario.
-type play struct {
-	app Application
-	o   Options
+type playback struct {
+	app  Application
+	opts Options
 
-	mu      sync.Mutex
-	seen    uint64    // revision of the last event
-	since   uint64    // revision of the last event before the last Do or Break; only later ones are counted
-	moved   time.Time // when something last happened
-	moves   int
-	runs    map[run]int
-	refused int
+	mu           sync.Mutex
+	seen         uint64    // revision of the last event
+	since        uint64    // revision of the last event before the last Do or Break; only later ones are counted
+	lastActivity time.Time // when something last happened
+	moves        int
+	runs         map[recipeRun]int
+	refused      int
 }
 
 // recipeRun identifies one recipe of one instance.
-type run struct {
+type recipeRun struct {
 	path string
 	op   lifecycle.Operation
 }
 
 // recipeForState maps a transient state to the recipe that begins with it. The manager has no events about other
 // recipes.
-var begins = map[lifecycle.State]lifecycle.Operation{
+var recipeForState = map[lifecycle.State]lifecycle.Operation{
 	lifecycle.Deploying: lifecycle.Deploy, lifecycle.Starting: lifecycle.Start,
 	lifecycle.Stopping: lifecycle.Stop, lifecycle.Undeploying: lifecycle.Undeploy,
 }
 
 // countEvent updates the counters with an event of the manager.
-func (p *play) take(e feed.Event) error {
+func (p *playback) countEvent(e feed.Event) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -94,7 +94,7 @@ func (p *play) take(e feed.Event) error {
 		}
 
 	default:
-		p.moved = time.Now()
+		p.lastActivity = time.Now()
 
 		if e.From == e.To || !counts {
 			return nil
@@ -104,8 +104,8 @@ func (p *play) take(e feed.Event) error {
 
 		// Creating a machine runs no recipe, and is reported by the manager itself (LC-81). Instances that follow their
 		// parent run no recipe either (LC-22, LC-23).
-		if op, ok := begins[e.To]; ok && e.Why != "" && e.Why != message.WhyAncestor {
-			p.runs[run{e.Path, op}]++
+		if op, ok := recipeForState[e.To]; ok && e.Why != "" && e.Why != message.WhyAncestor {
+			p.runs[recipeRun{e.Path, op}]++
 		}
 	}
 
@@ -113,14 +113,14 @@ func (p *play) take(e feed.Event) error {
 }
 
 // noteActivity records that something is in progress, because its event may arrive later.
-func (p *play) noteActivity() {
+func (p *playback) noteActivity() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.moved = time.Now()
+	p.lastActivity = time.Now()
 }
 
 // resetCounts resets the counters, so that only later events are counted.
-func (p *play) resetCounts() {
+func (p *playback) resetCounts() {
 	now := p.app.Feed().Revision()
 
 	p.mu.Lock()
@@ -134,23 +134,23 @@ func (p *play) resetCounts() {
 
 // Play runs a scenario to its end. It returns the steps that failed, with their reasons. It only returns an error if
 // ctx is cancelled.
-func Play(ctx context.Context, story *scenario.Story, cast Application, o Options) (failed []string, err error) {
+func Play(ctx context.Context, story *scenario.Story, app Application, o Options) (failed []string, err error) {
 	o.Quiet = cmp.Or(o.Quiet, 5*time.Second)
 	o.Limit = cmp.Or(o.Limit, 30*time.Second)
 	o.Settle = cmp.Or(o.Settle, 10*time.Minute)
 
-	p := &play{app: cast, o: o, runs: map[run]int{}, seen: cast.Feed().Revision()}
+	p := &playback{app: app, opts: o, runs: map[recipeRun]int{}, seen: app.Feed().Revision()}
 	following, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer stop()
 
-	sub := cast.Feed().Subscribe(p.seen, 0)
-	work.Go(func() { _ = sub.Follow(following, p.take) }) // this returns when the playback or the manager stops
+	sub := app.Feed().Subscribe(p.seen, 0)
+	work.Go(func() { _ = sub.Follow(following, p.countEvent) }) // this returns when the playback or the manager stops
 
 	for _, a := range story.Acts {
 		o.OnStep(a.Step.String())
-		err := p.act(ctx, a.Step)
+		err := p.runStep(ctx, a.Step)
 
 		if ctx.Err() != nil {
 			return failed, ctx.Err()
@@ -165,13 +165,13 @@ func Play(ctx context.Context, story *scenario.Story, cast Application, o Option
 }
 
 // runStep executes one step, and returns an error if it fails or its expectation is not met in time.
-func (p *play) act(ctx context.Context, s scenario.Step) error {
+func (p *playback) runStep(ctx context.Context, s scenario.Step) error {
 	switch s := s.(type) {
 	case scenario.Do:
 		p.resetCounts()
 
 		if err := p.app.Do(ctx, s.Op); err != nil {
-			p.o.OnStep("refused: " + err.Error())
+			p.opts.OnStep("refused: " + err.Error())
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			p.refused++
@@ -195,35 +195,35 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 
 	case scenario.Settle:
 		began := time.Now()
-		return p.eventually(ctx, cmp.Or(s.Limit, p.o.Settle), func() error { return p.notSettled(began) })
+		return p.eventually(ctx, cmp.Or(s.Limit, p.opts.Settle), func() error { return p.checkSettled(began) })
 	}
 
-	check, err := p.expectation(s)
+	check, err := p.checkFor(s)
 	if err != nil {
 		return err
 	}
 
-	return p.eventually(ctx, p.o.Limit+max(0, time.Until(p.app.Unnoticed())), check)
+	return p.eventually(ctx, p.opts.Limit+max(0, time.Until(p.app.Unnoticed())), check)
 }
 
 // finalError is an error that waiting cannot resolve.
-type final struct{ error }
+type finalError struct{ error }
 
 // checkInterval is the time between two checks of an expectation.
-const checkEvery = 20 * time.Millisecond
+const checkInterval = 20 * time.Millisecond
 
 // eventually calls check repeatedly until it returns nil or a finalError, or until limit has passed.
-func (p *play) eventually(ctx context.Context, limit time.Duration, check func() error) error {
-	tick := time.NewTicker(checkEvery)
+func (p *playback) eventually(ctx context.Context, limit time.Duration, check func() error) error {
+	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 
 	for end := time.Now().Add(limit); ; {
-		err := p.upToDate()
+		err := p.checkUpToDate()
 		if err == nil {
 			err = check()
 		}
 
-		if err == nil || errors.As(err, new(final)) {
+		if err == nil || errors.As(err, new(finalError)) {
 			return err
 		}
 		if !time.Now().Before(end) {
@@ -239,7 +239,7 @@ func (p *play) eventually(ctx context.Context, limit time.Duration, check func()
 }
 
 // checkUpToDate returns an error unless all events of the manager have been counted.
-func (p *play) upToDate() error {
+func (p *playback) checkUpToDate() error {
 	now := p.app.Feed().Revision()
 
 	p.mu.Lock()
@@ -254,7 +254,7 @@ func (p *play) upToDate() error {
 
 // checkSettled returns an error that says what is still in progress, or nil if nothing has happened for Options.Quiet.
 // That time is counted from since at the earliest, because an event may still be on its way.
-func (p *play) notSettled(since time.Time) error {
+func (p *playback) checkSettled(since time.Time) error {
 	if b := p.app.Barrier(); b.Progresses() && b.Path != "" { // without a path, a rollout may wait at a gate
 		p.noteActivity()
 		return i18n.Errorf("%s is %s", b.Path, b.Cause)
@@ -265,13 +265,13 @@ func (p *play) notSettled(since time.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	for _, last := range []time.Time{p.moved, unnoticed} {
+	for _, last := range []time.Time{p.lastActivity, unnoticed} {
 		if since.Before(last) {
 			since = last
 		}
 	}
 
-	if time.Since(since) < p.o.Quiet {
+	if time.Since(since) < p.opts.Quiet {
 		return i18n.Errorf("it does not come to rest")
 	}
 

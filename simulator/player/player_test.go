@@ -134,7 +134,7 @@ run 1m`)
 // The manager speaks of a machine itself, and no recipe makes one (LC-81); what follows its parent runs none (LC-22,
 // LC-23).
 func TestRecipesAreCounted(t *testing.T) {
-	p := &play{runs: map[run]int{}}
+	p := &playback{runs: map[recipeRun]int{}}
 	for n, e := range []feed.Event{
 		{Path: "/vm", To: lifecycle.Deploying, Cause: "on request"},
 		{Path: "/vm/a", From: lifecycle.DeployedStarted, To: lifecycle.Stopping, Why: message.WhyRequest},
@@ -142,12 +142,12 @@ func TestRecipesAreCounted(t *testing.T) {
 	} {
 		e.What = feed.Changed
 		e.Rev = uint64(n + 1)
-		if err := p.take(e); err != nil {
+		if err := p.countEvent(e); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if want := (run{"/vm/a", lifecycle.Stop}); len(p.runs) != 1 || p.runs[want] != 1 {
+	if want := (recipeRun{"/vm/a", lifecycle.Stop}); len(p.runs) != 1 || p.runs[want] != 1 {
 		t.Errorf("counted are %v", p.runs)
 	}
 }

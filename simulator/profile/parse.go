@@ -30,7 +30,7 @@ func Parse(file, text string) (*Profile, error) {
 	p := &Profile{recipes: map[recipeKey]Rule{}, machines: map[machineKey]Rule{}}
 	lines, mistakes := profiletext.Parse(text)
 	for _, l := range lines {
-		p.add(l)
+		p.addLine(l)
 	}
 
 	var problems []error
@@ -41,7 +41,7 @@ func Parse(file, text string) (*Profile, error) {
 	return p, errors.Join(problems...)
 }
 
-func (p *Profile) add(l profiletext.Line) {
+func (p *Profile) addLine(l profiletext.Line) {
 	r := Rule(l.Rule)
 	op, err := lifecycle.ParseOperation(l.What)
 	switch act := slices.Index(actNames[:], l.What); {

@@ -32,15 +32,15 @@ const (
 	Boot
 	Terminate
 	Query
-	acts
+	numActs
 )
 
-var actNames = [acts]string{"create", "configure", "boot", "terminate", "query"}
+var actNames = [numActs]string{"create", "configure", "boot", "terminate", "query"}
 
 // String returns the name of the act in a profile.
 func (a Act) String() string { return actNames[a] }
 
-const operations = int(lifecycle.Undeploy) + 1
+const numOperations = int(lifecycle.Undeploy) + 1
 
 // Profile is the content of .roboconf/profile. The zero value and nil both give the default durations.
 type Profile struct {
@@ -64,7 +64,7 @@ type machineKey struct {
 const anyOp = -1
 
 var (
-	defaultRecipes = [operations]Rule{
+	defaultRecipes = [numOperations]Rule{
 		lifecycle.Initialize: {},
 		lifecycle.Deploy:     {Min: 1 * time.Second, Max: 4 * time.Second},
 		lifecycle.Start:      {Min: 1 * time.Second, Max: 3 * time.Second},
@@ -72,7 +72,7 @@ var (
 		lifecycle.Stop:       {Min: 500 * time.Millisecond, Max: 2 * time.Second},
 		lifecycle.Undeploy:   {Min: 500 * time.Millisecond, Max: 2 * time.Second},
 	}
-	defaultActs = [acts]Rule{
+	defaultActs = [numActs]Rule{
 		Create:    {Min: 2 * time.Second, Max: 4 * time.Second},
 		Configure: {Min: 200 * time.Millisecond, Max: 500 * time.Millisecond},
 		Boot:      {Min: 3 * time.Second, Max: 6 * time.Second},
@@ -116,7 +116,7 @@ func (p *Profile) Line(subject, what string) (Rule, bool) {
 		return Rule{}, false
 	}
 
-	return p.recipe(subject, op)
+	return p.lookupRecipe(subject, op)
 }
 
 // Recipe returns the rule for a recipe. kinds lists the component of the instance, followed by the components that it
@@ -124,17 +124,17 @@ func (p *Profile) Line(subject, what string) (Rule, bool) {
 // *. For the same subject, a named operation takes precedence over *.
 func (p *Profile) Recipe(path string, kinds []string, op lifecycle.Operation) Rule {
 	if p != nil && len(p.recipes) > 0 {
-		if r, ok := p.recipe(path, op); ok {
+		if r, ok := p.lookupRecipe(path, op); ok {
 			return r
 		}
 
 		for _, k := range kinds {
-			if r, ok := p.recipe(k, op); ok {
+			if r, ok := p.lookupRecipe(k, op); ok {
 				return r
 			}
 		}
 
-		if r, ok := p.recipe("*", op); ok {
+		if r, ok := p.lookupRecipe("*", op); ok {
 			return r
 		}
 	}
@@ -142,7 +142,7 @@ func (p *Profile) Recipe(path string, kinds []string, op lifecycle.Operation) Ru
 	return defaultRecipes[op]
 }
 
-func (p *Profile) recipe(subject string, op lifecycle.Operation) (Rule, bool) {
+func (p *Profile) lookupRecipe(subject string, op lifecycle.Operation) (Rule, bool) {
 	if r, ok := p.recipes[recipeKey{subject, int(op)}]; ok {
 		return r, true
 	}

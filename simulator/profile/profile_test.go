@@ -131,7 +131,7 @@ func TestMistakesHaveAPlace(t *testing.T) {
 
 func TestEveryOperationAndActCanBeWritten(t *testing.T) {
 	names := actNames[:]
-	for op := range operations {
+	for op := range numOperations {
 		names = append(names, lifecycle.Operation(op).String())
 	}
 

@@ -71,7 +71,7 @@ func Hierarchy(i *Instance) (Broken, bool) {
 	above := p.State
 	switch {
 	case (s == lifecycle.DeployedStarted || s == lifecycle.Unresolved) && above != lifecycle.DeployedStarted,
-		s == lifecycle.WaitingForAncestor && !above.Waits() && !p.started() && above != lifecycle.Starting,
+		s == lifecycle.WaitingForAncestor && !above.Waits() && !p.isStarted() && above != lifecycle.Starting,
 		above == lifecycle.NotDeployed && s != lifecycle.NotDeployed:
 		what := i18n.Textf("is %s below %s, which is %s", s.String(), p.Path, above.String())
 		return Violation(i18n.Raw("LC-43"), i.Path, what), true
@@ -115,10 +115,10 @@ func (i *Instance) address() string {
 }
 
 // isStarted reports whether an instance is started, and therefore publishes its exports.
-func (i *Instance) started() bool { return i.State == lifecycle.DeployedStarted }
+func (i *Instance) isStarted() bool { return i.State == lifecycle.DeployedStarted }
 
 // publishedValues returns the exports of the latest start that counts for importers, or nil if they are not known.
-func (i *Instance) values() []model.Variable {
+func (i *Instance) publishedValues() []model.Variable {
 	if i.Kept != nil {
 		return i.Kept
 	}
@@ -126,7 +126,7 @@ func (i *Instance) values() []model.Variable {
 }
 
 // prefixOf returns the part of a variable name before the first dot, or "" if there is no dot.
-func prefix(full string) string {
+func prefixOf(full string) string {
 	p, _, dotted := strings.Cut(full, ".")
 	if !dotted {
 		return ""

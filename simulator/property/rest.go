@@ -30,24 +30,24 @@ const ProcessMatchesState = "a process exactly while started"
 // violations.
 func (s *System) AtRest() []Broken {
 	var all []Broken
-	published := s.published()
+	published := s.publishedExports()
 	for _, i := range s.Instances {
 		if b, broken := Hierarchy(i); broken {
 			all = append(all, b)
 		}
 
-		if i.State.Transitive() && s.reached(i) {
+		if i.State.Transitive() && s.isReachable(i) {
 			what := i18n.Textf("rests in %s", i.State.String())
 			all = append(all, Violation(i18n.Raw("LC-5"), i.Path, what))
 		}
 
-		if i.Service && s.Process != nil && s.reached(i) && s.Process(i) != i.started() {
-			text := i18n.Textf("is %s, has a process: %v", i.State.String(), !i.started())
+		if i.Service && s.Process != nil && s.isReachable(i) && s.Process(i) != i.isStarted() {
+			text := i18n.Textf("is %s, has a process: %v", i.State.String(), !i.isStarted())
 			all = append(all, Violation(ProcessMatchesState, i.Path, text))
 		}
 
-		if !i.Machine && s.reached(i) {
-			all = append(all, s.exchanged(i, i.Imports, published)...)
+		if !i.Machine && s.isReachable(i) {
+			all = append(all, s.checkImports(i, i.Imports, published)...)
 		}
 	}
 
@@ -57,17 +57,17 @@ func (s *System) AtRest() []Broken {
 // Applied checks that each started program uses exactly what is published for it, and returns the violations. That must
 // be true when a rollout is done.
 func (s *System) Applied(uses func(*Instance) []message.Import) (all []Broken) {
-	published := s.published()
+	published := s.publishedExports()
 	for _, i := range s.Instances {
-		if !i.Machine && i.started() && s.reached(i) && !s.Graph.Policy(i.Declared.Component).Job {
-			all = append(all, s.exchanged(i, uses(i), published)...)
+		if !i.Machine && i.isStarted() && s.isReachable(i) && !s.Graph.Policy(i.Declared.Component).Job {
+			all = append(all, s.checkImports(i, uses(i), published)...)
 		}
 	}
 	return all
 }
 
 // isReachable reports whether the machine of an instance is running and reachable.
-func (s *System) reached(i *Instance) bool {
+func (s *System) isReachable(i *Instance) bool {
 	for i != nil && !i.Machine {
 		i = i.Parent
 	}
@@ -76,17 +76,17 @@ func (s *System) reached(i *Instance) bool {
 
 // exportsByPrefix holds the variables that started instances publish, keyed by prefix and then by path, and sorted by
 // name.
-type exports map[string]map[string][]model.Variable
+type exportsByPrefix map[string]map[string][]model.Variable
 
-func (s *System) published() exports {
-	all := exports{}
+func (s *System) publishedExports() exportsByPrefix {
+	all := exportsByPrefix{}
 	for _, i := range s.Instances {
-		if (!i.started() && i.Kept == nil) || i.Declared == nil || !s.reached(i) {
+		if (!i.isStarted() && i.Kept == nil) || i.Declared == nil || !s.isReachable(i) {
 			continue
 		}
 
-		for _, v := range s.exported(i) {
-			p := prefix(v.Name)
+		for _, v := range s.expectedExports(i) {
+			p := prefixOf(v.Name)
 			if p == "" {
 				continue
 			}
@@ -104,10 +104,10 @@ func (s *System) published() exports {
 
 // checkImports checks that an instance has exactly the imports that started instances publish for it, with the values
 // that those instances were started with (LC-52, LC-53, LC-63).
-func (s *System) exchanged(i *Instance, imports []message.Import, published exports) []Broken {
+func (s *System) checkImports(i *Instance, imports []message.Import, published exportsByPrefix) []Broken {
 	var all []Broken
 
-	wanted := s.wanted(i)
+	wanted := s.declaredImports(i)
 	prefixes := make([]string, 0, len(wanted))
 	for p := range wanted {
 		prefixes = append(prefixes, p)
@@ -115,10 +115,10 @@ func (s *System) exchanged(i *Instance, imports []message.Import, published expo
 
 	slices.Sort(prefixes)
 	for _, p := range prefixes {
-		want := texts(published[p], wanted[p], func(path string) bool { return s.mayImport(i, s.find(path)) })
-		got := s.held(imports, p)
+		want := expectedImports(published[p], wanted[p], func(path string) bool { return s.mayImport(i, s.find(path)) })
+		got := s.actualImports(imports, p)
 		if !slices.Equal(want, got) {
-			what := i18n.Textf("holds %s of %s, published are %s", list(got), p, list(want))
+			what := i18n.Textf("holds %s of %s, published are %s", formatList(got), p, formatList(want))
 			all = append(all, Violation(i18n.Raw("LC-56"), i.Path, what))
 		}
 	}
@@ -128,7 +128,7 @@ func (s *System) exchanged(i *Instance, imports []message.Import, published expo
 
 // declaredImports returns the variable names that an instance imports, keyed by prefix. External imports are left out,
 // because another application exports them.
-func (s *System) wanted(i *Instance) map[string][]string {
+func (s *System) declaredImports(i *Instance) map[string][]string {
 	names := map[string][]string{}
 
 	if i.Declared == nil {
@@ -157,7 +157,7 @@ func (s *System) mayImport(i, from *Instance) bool {
 
 // expectedImports returns the imports with one prefix that an instance should have from the allowed paths, as sorted
 // texts.
-func texts(from map[string][]model.Variable, names []string, allowed func(path string) bool) []string {
+func expectedImports(from map[string][]model.Variable, names []string, allowed func(path string) bool) []string {
 	var all []string
 	for path, vars := range from {
 		if !allowed(path) {
@@ -166,12 +166,12 @@ func texts(from map[string][]model.Variable, names []string, allowed func(path s
 
 		var kept []model.Variable
 		for _, v := range vars {
-			if slices.Contains(names, v.Name) || slices.Contains(names, prefix(v.Name)+".*") {
+			if slices.Contains(names, v.Name) || slices.Contains(names, prefixOf(v.Name)+".*") {
 				kept = append(kept, v)
 			}
 		}
 
-		all = append(all, text(path, kept))
+		all = append(all, formatImport(path, kept))
 	}
 
 	slices.Sort(all)
@@ -180,15 +180,15 @@ func texts(from map[string][]model.Variable, names []string, allowed func(path s
 
 // actualImports returns the imports with one prefix that an instance has, as sorted texts. It ignores imports that may
 // outlive their exporter: the ones that a component keeps from an unreachable machine, and the stored exports of jobs.
-func (s *System) held(imports []message.Import, prefix string) []string {
+func (s *System) actualImports(imports []message.Import, prefix string) []string {
 	var all []string
 	for _, imp := range imports {
 		from := s.find(imp.Path)
-		kept := from != nil && !s.reached(from) && from.Declared != nil &&
+		kept := from != nil && !s.isReachable(from) && from.Declared != nil &&
 			s.Graph.Policy(from.Declared.Component).KeepLost
-		stored := from != nil && from.Succeeded && ((!from.started() && from.Kept == nil) || !s.reached(from))
+		stored := from != nil && from.Succeeded && ((!from.isStarted() && from.Kept == nil) || !s.isReachable(from))
 		if imp.Prefix == prefix && !kept && !stored {
-			all = append(all, text(imp.Path, imp.Vars))
+			all = append(all, formatImport(imp.Path, imp.Vars))
 		}
 	}
 
@@ -206,7 +206,7 @@ func (s *System) find(path string) *Instance {
 	return s.byPath[path]
 }
 
-func text(path string, vars []model.Variable) string {
+func formatImport(path string, vars []model.Variable) string {
 	parts := make([]string, len(vars))
 	for n, v := range vars {
 		value := "null"
@@ -220,7 +220,7 @@ func text(path string, vars []model.Variable) string {
 	return path + "{" + strings.Join(parts, " ") + "}"
 }
 
-func list(items []string) i18n.Text {
+func formatList(items []string) i18n.Text {
 	if len(items) == 0 {
 		return "nothing"
 	}
@@ -232,12 +232,12 @@ func list(items []string) i18n.Text {
 // mandatory prefixes is exported by another instance that can start (LC-21, LC-50, LC-53). The computation begins with
 // the instances that sustain each other.
 func (s *System) CanStart() map[*Instance]bool {
-	givers := s.givers()
-	can := s.sustained(givers)
+	exporters := s.exportersByPrefix()
+	can := s.selfSustaining(exporters)
 	for grown := true; grown; {
 		grown = false
 		for _, i := range s.Instances {
-			if !can[i] && s.canNow(i, can, givers) {
+			if !can[i] && s.canStartGiven(i, can, exporters) {
 				can[i] = true
 				grown = true
 			}
@@ -249,10 +249,10 @@ func (s *System) CanStart() map[*Instance]bool {
 
 // selfSustaining returns the largest set of started instances that satisfy each other's imports. A cycle that could not
 // start by itself keeps running if another instance, which is gone now, allowed it to start (LC-57).
-func (s *System) sustained(givers map[string][]*Instance) map[*Instance]bool {
+func (s *System) selfSustaining(exporters map[string][]*Instance) map[*Instance]bool {
 	set := map[*Instance]bool{}
 	for _, i := range s.Instances {
-		if i.started() {
+		if i.isStarted() {
 			set[i] = true
 		}
 	}
@@ -261,7 +261,7 @@ func (s *System) sustained(givers map[string][]*Instance) map[*Instance]bool {
 		shrunk = false
 		for _, i := range s.Instances {
 			stays := i.Declared != nil && s.Graph.Policy(i.Declared.Component).OutlivesImports() && set[i.Parent]
-			if set[i] && !stays && !s.canNow(i, set, givers) {
+			if set[i] && !stays && !s.canStartGiven(i, set, exporters) {
 				delete(set, i)
 				shrunk = true
 			}
@@ -272,8 +272,8 @@ func (s *System) sustained(givers map[string][]*Instance) map[*Instance]bool {
 }
 
 // exportersByPrefix returns the instances that export each prefix.
-func (s *System) givers() map[string][]*Instance {
-	givers := map[string][]*Instance{}
+func (s *System) exportersByPrefix() map[string][]*Instance {
+	exporters := map[string][]*Instance{}
 	for _, i := range s.Instances {
 		if i.Declared == nil {
 			continue
@@ -281,18 +281,18 @@ func (s *System) givers() map[string][]*Instance {
 
 		seen := map[string]bool{}
 		for _, v := range model.EffectiveExports(s.Graph, i.Path, i.Declared, "") {
-			if p := prefix(v.Name); p != "" && !seen[p] {
+			if p := prefixOf(v.Name); p != "" && !seen[p] {
 				seen[p] = true
-				givers[p] = append(givers[p], i)
+				exporters[p] = append(exporters[p], i)
 			}
 		}
 	}
 
-	return givers
+	return exporters
 }
 
 // canStartGiven reports whether an instance can start, given that the instances in can are started.
-func (s *System) canNow(i *Instance, can map[*Instance]bool, givers map[string][]*Instance) bool {
+func (s *System) canStartGiven(i *Instance, can map[*Instance]bool, exporters map[string][]*Instance) bool {
 	if i.Parent != nil && !can[i.Parent] {
 		return false
 	}
@@ -301,7 +301,7 @@ func (s *System) canNow(i *Instance, can map[*Instance]bool, givers map[string][
 	}
 
 	given := func(prefix string) bool {
-		return slices.ContainsFunc(givers[prefix], func(g *Instance) bool { return can[g] && s.mayImport(i, g) })
+		return slices.ContainsFunc(exporters[prefix], func(g *Instance) bool { return can[g] && s.mayImport(i, g) })
 	}
 
 	return i.Declared != nil && len(Missing(s.Graph, i.Declared.Component, given)) == 0
@@ -336,7 +336,7 @@ func (s *System) Everything() []Broken {
 func (s *System) Same(known map[string]lifecycle.State) []Broken {
 	var all []Broken
 	for _, i := range s.Instances {
-		if state, ok := known[i.Path]; (!ok || state != i.State) && (i.Machine || s.reached(i)) {
+		if state, ok := known[i.Path]; (!ok || state != i.State) && (i.Machine || s.isReachable(i)) {
 			what := i18n.Textf("is %s, the manager believes %s", i.State.String(), state.String())
 			all = append(all, Violation(i18n.Raw("LC-142"), i.Path, what))
 		}

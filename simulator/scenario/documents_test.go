@@ -30,7 +30,7 @@ func TestFreshOperations(t *testing.T) {
 	table("Faults", "`roboconf fault` injects one into a deployment on this host. MACHINE is the path of its "+
 		"instance; its link is the connection between "+
 		"its agent and the broker.", fault.Table())
-	table("Time and expectations", "For scenarios only.", others())
+	table("Time and expectations", "For scenarios only.", stepTable())
 
 	var states []string
 	for _, s := range lifecycle.States() {

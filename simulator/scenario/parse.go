@@ -44,21 +44,21 @@ func Parse(file, text string) (*Story, error) {
 	var problems []error
 	lines := slices.Collect(strings.Lines(textfile.Plain(text)))
 	for i := 0; i < len(lines); i++ {
-		l := newLine(file, i+1, lines[i])
+		l := newSourceLine(file, i+1, lines[i])
 		switch strings.Trim(l.text, " \t") {
 		case "":
 		case "----":
-			n := block(lines[i+1:])
+			n := blockLength(lines[i+1:])
 			if len(s.Acts) == 0 || s.Acts[len(s.Acts)-1].HasGolden {
 				problems = append(problems, l.errorAt(strings.Index(l.text, "-"), "---- belongs below a step"))
 			} else {
 				last := &s.Acts[len(s.Acts)-1]
 				last.HasGolden = true
-				last.Golden = expected(lines[i+1 : i+1+n])
+				last.Golden = joinBlock(lines[i+1 : i+1+n])
 			}
 			i += n
 		default:
-			step, err := l.step()
+			step, err := l.parseStep()
 			if err != nil {
 				problems = append(problems, err)
 				continue
@@ -71,7 +71,7 @@ func Parse(file, text string) (*Story, error) {
 }
 
 // blockLength returns the number of lines before the next empty line.
-func block(lines []string) int {
+func blockLength(lines []string) int {
 	n := 0
 	for n < len(lines) && strings.TrimSpace(lines[n]) != "" {
 		n++
@@ -80,7 +80,7 @@ func block(lines []string) int {
 }
 
 // joinBlock joins the lines of a block, terminating each with a single newline.
-func expected(lines []string) string {
+func joinBlock(lines []string) string {
 	var b strings.Builder
 	for _, l := range lines {
 		b.WriteString(strings.TrimRight(l, "\r\n") + "\n")
@@ -89,22 +89,22 @@ func expected(lines []string) string {
 }
 
 // sourceLine is one line of a scenario file, without its comment.
-type line struct {
+type sourceLine struct {
 	file   string
 	number int
 	text   string
 }
 
-func newLine(file string, number int, text string) line {
+func newSourceLine(file string, number int, text string) sourceLine {
 	text, _, _ = strings.Cut(strings.TrimRight(text, "\r\n"), "#")
-	return line{file, number, text}
+	return sourceLine{file, number, text}
 }
 
-func (l line) errorAt(offset int, message i18n.Text) *Error {
+func (l sourceLine) errorAt(offset int, message i18n.Text) *Error {
 	return &Error{l.file, l.number, utf8.RuneCountInString(l.text[:offset]) + 1, message.String(), message, nil}
 }
 
-func (l line) step() (Step, error) {
+func (l sourceLine) parseStep() (Step, error) {
 	step, err := readStep(l.text)
 	if invalid := (*phrase.Mistake)(nil); errors.As(err, &invalid) {
 		located := l.errorAt(invalid.Offset, invalid.Message)

@@ -132,29 +132,29 @@ func (s *Story) String() string {
 // String returns the scenario line of the step. The methods below do the same for the other steps.
 func (s Do) String() string               { return Words(s.Op) }
 func (s Break) String() string            { return s.Fault.Fault() }
-func (s Load) String() string             { return words(s) }
-func (s Run) String() string              { return words(s) }
-func (s Settle) String() string           { return words(s) }
-func (s Expect) String() string           { return words(s) }
-func (s ExpectGone) String() string       { return words(s) }
-func (s ExpectRuns) String() string       { return words(s) }
-func (s ExpectImports) String() string    { return words(s) }
-func (s ExpectQuiet) String() string      { return words(s) }
-func (s ExpectSteady) String() string     { return words(s) }
-func (s ExpectRefused) String() string    { return words(s) }
-func (s Push) String() string             { return words(s) }
-func (s ExpectBounded) String() string    { return words(s) }
-func (s ExpectRecovered) String() string  { return words(s) }
-func (s ExpectInvariants) String() string { return words(s) }
-func (s ExpectData) String() string       { return words(s) }
-func (s ExpectAtLeast) String() string    { return words(s) }
-func (s ExpectAtMost) String() string     { return words(s) }
-func (s ExpectCommands) String() string   { return words(s) }
-func (s ExpectEffects) String() string    { return words(s) }
-func (s ExpectRule) String() string       { return words(s) }
-func (s ExpectNoRepair) String() string   { return words(s) }
-func (s ExpectSchedules) String() string  { return words(s) }
-func (s ExpectRollout) String() string    { return words(s) }
+func (s Load) String() string             { return formatStep(s) }
+func (s Run) String() string              { return formatStep(s) }
+func (s Settle) String() string           { return formatStep(s) }
+func (s Expect) String() string           { return formatStep(s) }
+func (s ExpectGone) String() string       { return formatStep(s) }
+func (s ExpectRuns) String() string       { return formatStep(s) }
+func (s ExpectImports) String() string    { return formatStep(s) }
+func (s ExpectQuiet) String() string      { return formatStep(s) }
+func (s ExpectSteady) String() string     { return formatStep(s) }
+func (s ExpectRefused) String() string    { return formatStep(s) }
+func (s Push) String() string             { return formatStep(s) }
+func (s ExpectBounded) String() string    { return formatStep(s) }
+func (s ExpectRecovered) String() string  { return formatStep(s) }
+func (s ExpectInvariants) String() string { return formatStep(s) }
+func (s ExpectData) String() string       { return formatStep(s) }
+func (s ExpectAtLeast) String() string    { return formatStep(s) }
+func (s ExpectAtMost) String() string     { return formatStep(s) }
+func (s ExpectCommands) String() string   { return formatStep(s) }
+func (s ExpectEffects) String() string    { return formatStep(s) }
+func (s ExpectRule) String() string       { return formatStep(s) }
+func (s ExpectNoRepair) String() string   { return formatStep(s) }
+func (s ExpectSchedules) String() string  { return formatStep(s) }
+func (s ExpectRollout) String() string    { return formatStep(s) }
 
 // Words returns the line of a scenario for an operation.
 func Words(op manager.Op) string { return operation.Words(op) }

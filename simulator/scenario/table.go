@@ -18,8 +18,8 @@ import (
 )
 
 // stepTable returns the phrase table of the steps that are neither operations nor faults.
-var others = sync.OnceValue(func() *phrase.Table {
-	return phrase.New(operation.Kinds.With(phrase.Kinds{"measured": measured, "float64": value}),
+var stepTable = sync.OnceValue(func() *phrase.Table {
+	return phrase.New(operation.Kinds.With(phrase.Kinds{"measured": loadTargetKind, "float64": numberKind}),
 		phrase.Form{
 			Text:  "load {Of:measured} {Name:word} {Value} [over {Over}]",
 			Value: Load{},
@@ -157,7 +157,7 @@ var others = sync.OnceValue(func() *phrase.Table {
 })
 
 // loadTargetKind is the kind of argument that names an instance, or all instances of a component.
-var measured = phrase.Kind{
+var loadTargetKind = phrase.Kind{
 	Placeholder: "PATH|@COMPONENT",
 	Expected:    "write the path of an instance, or @COMPONENT for all of its instances",
 	Blanks:      true,
@@ -168,14 +168,14 @@ var measured = phrase.Kind{
 	Write: reflect.Value.String,
 }
 
-var value = phrase.Of("a number is needed here, like 300 or 0.75", func(text string) (float64, bool) {
+var numberKind = phrase.Of("a number is needed here, like 300 or 0.75", func(text string) (float64, bool) {
 	n, err := strconv.ParseFloat(text, 64)
 	return n, err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
 }, func(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) })
 
 // formatStep returns the scenario line of a step, or the name of its type if the table has no form for it.
-func words(s Step) string {
-	text, known := others().Write(s)
+func formatStep(s Step) string {
+	text, known := stepTable().Write(s)
 	if !known {
 		return fmt.Sprintf("%T", s)
 	}
@@ -190,21 +190,21 @@ func Describe(s Step) i18n.Text {
 	case Break:
 		return fault.Words(s.Fault)
 	case Load, Push:
-		return cmp.Or(others().Text(s), i18n.Raw(s.String()))
+		return cmp.Or(stepTable().Text(s), i18n.Raw(s.String()))
 	}
 
 	return i18n.Raw(s.String())
 }
 
 // Formats returns the format strings that Describe uses for loads and pushes.
-func Formats() []i18n.Text { return others().Formats(Load{}, Push{}) }
+func Formats() []i18n.Text { return stepTable().Formats(Load{}, Push{}) }
 
 // readStep parses a line, without its comment, into a step.
 func readStep(text string) (Step, error) {
 	verb, _, _ := strings.Cut(strings.ReplaceAll(strings.TrimSpace(text), "\t", " "), " ")
 	var verbs []string
 	var mistake error // from the last table with the verb, because "pause" is both an operation and a fault
-	for _, t := range []*phrase.Table{operation.Table(), fault.Table(), others()} {
+	for _, t := range []*phrase.Table{operation.Table(), fault.Table(), stepTable()} {
 		if !slices.Contains(t.Verbs(), verb) {
 			verbs = append(verbs, t.Verbs()...)
 			continue

@@ -39,7 +39,7 @@ var Start = Chapter{Ops: []manager.Op{manager.DeployAndStart{}}, State: lifecycl
 
 const (
 	runsPerRound = 600
-	rounds       = 4
+	maxRounds    = 4
 )
 
 // Forecast is what many simulated runs of a story have in common when their durations vary widely at random.
@@ -72,10 +72,10 @@ func Simulate(t testing.TB, sample string, story ...Chapter) *Forecast {
 
 	app := loadApp(t, files.FS)
 	f := &Forecast{Recipes: restarts}
-	f.simulate = func(t testing.TB, seed uint64) []trace.Move { return f.run(t, app, story, seed) }
+	f.simulate = func(t testing.TB, seed uint64) []trace.Move { return f.simulateStory(t, app, story, seed) }
 	shared, _ := forecasts.LoadOrStore(key, f)
 
-	return shared.(*Forecast).begin(t)
+	return shared.(*Forecast).simulateFirstRound(t)
 }
 
 // SimulateScenario returns the forecast of a scenario, whose expectations must be met in every run. No action takes
@@ -99,7 +99,7 @@ func SimulateScenario(t testing.TB, files fs.FS, text string) *Forecast {
 		return withoutDeploying(r.Trace.Moves())
 	}}
 
-	return f.begin(t)
+	return f.simulateFirstRound(t)
 }
 
 func loadApp(t testing.TB, files fs.FS) *model.Application {
@@ -112,9 +112,9 @@ func loadApp(t testing.TB, files fs.FS) *model.Application {
 }
 
 // simulateFirstRound simulates the first round, fails the test if the runs have no order in common, and returns f.
-func (f *Forecast) begin(t testing.TB) *Forecast {
+func (f *Forecast) simulateFirstRound(t testing.TB) *Forecast {
 	t.Helper()
-	if order, _ := f.round(t, 0); order.Pairs() == 0 {
+	if order, _ := f.upToRound(t, 0); order.Pairs() == 0 {
 		t.Fatal("the simulation orders nothing")
 	}
 	return f
@@ -123,7 +123,7 @@ func (f *Forecast) begin(t testing.TB) *Forecast {
 // Runs returns the simulated runs of the first round.
 func (f *Forecast) Runs(t testing.TB) [][]trace.Move {
 	t.Helper()
-	_, runs := f.round(t, 0)
+	_, runs := f.upToRound(t, 0)
 	return runs
 }
 
@@ -137,8 +137,8 @@ func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 	}
 
 	var differences []string
-	for n := range rounds {
-		order, _ := f.round(t, n)
+	for n := range maxRounds {
+		order, _ := f.upToRound(t, n)
 		differences = order.Differs(moves)
 		if len(differences) == 0 {
 			t.Logf("%d moves keep the order of %d simulated pairs", len(moves), order.Pairs())
@@ -150,7 +150,7 @@ func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 }
 
 // upToRound returns the common order and the runs of the rounds 0 to n. It simulates the rounds that are missing.
-func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
+func (f *Forecast) upToRound(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
 	t.Helper()
 
 	first := seed.First(t)
@@ -169,7 +169,7 @@ func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
 }
 
 // simulateStory simulates the story once, and returns its moves.
-func (f *Forecast) run(t testing.TB, app *model.Application, story []Chapter, seed uint64) []trace.Move {
+func (f *Forecast) simulateStory(t testing.TB, app *model.Application, story []Chapter, seed uint64) []trace.Move {
 	t.Helper()
 
 	random := rand.New(rand.NewPCG(seed, 0))

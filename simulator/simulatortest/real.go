@@ -35,23 +35,23 @@ func (c Chapter) Await(t testing.TB, o *deploymenttest.Observer) {
 
 // timedMove is a move with the time at which it happened, which is before the manager learns of it. All times come from
 // the clock of this host.
-type move struct {
+type timedMove struct {
 	trace.Move
 	at time.Time
 }
 
 // addedReplica matches the paths of the instances that stories add to the lamp sample.
-var copied = regexp.MustCompile(`^/app[34]`)
+var addedReplica = regexp.MustCompile(`^/app[34]`)
 
 // movesFromEvents returns the moves in the given events, in the order in which the manager saw them. The creation of
 // the application's own instances is not a move.
-func recorded(events []feedtest.Event) (list []move) {
+func movesFromEvents(events []feedtest.Event) (list []timedMove) {
 	for _, e := range events {
 		switch {
 		case e.Path == "" || e.What == feed.Finished:
-		case e.What == feed.Created && !copied.MatchString(e.Path), e.What == feed.Changed && e.From == e.To:
+		case e.What == feed.Created && !addedReplica.MatchString(e.Path), e.What == feed.Changed && e.From == e.To:
 		default:
-			m := move{trace.Move{Path: e.Path, To: e.To.String()}, e.Reported}
+			m := timedMove{trace.Move{Path: e.Path, To: e.To.String()}, e.Reported}
 			if e.What == feed.Deleted {
 				m.To = ""
 			}
@@ -69,9 +69,9 @@ func recorded(events []feedtest.Event) (list []move) {
 func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 	t.Helper()
 
-	var made []move
+	var made []timedMove
 	o.Await(t, "the events of the present states", func(a managerd.App) bool {
-		made = recorded(o.Since(0))
+		made = movesFromEvents(o.Since(0))
 		last := map[string]string{}
 		for _, m := range made {
 			last[m.Path] = m.To
@@ -81,14 +81,14 @@ func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 		return !slices.ContainsFunc(a.Statuses, differs)
 	})
 
-	return byTime(made)
+	return sortedByTime(made)
 }
 
 // MovesOf is like Moves, but takes the events of a manager in another process.
-func MovesOf(events []feedtest.Event) []trace.Move { return byTime(recorded(events)) }
+func MovesOf(events []feedtest.Event) []trace.Move { return sortedByTime(movesFromEvents(events)) }
 
-func byTime(made []move) (moves []trace.Move) {
-	slices.SortStableFunc(made, func(a, b move) int { return a.at.Compare(b.at) })
+func sortedByTime(made []timedMove) (moves []trace.Move) {
+	slices.SortStableFunc(made, func(a, b timedMove) int { return a.at.Compare(b.at) })
 	for _, m := range made {
 		moves = append(moves, m.Move)
 	}

@@ -27,11 +27,11 @@ func (t *Trace) Moves() []Move {
 // Order is the partial order of moves that several runs of one scenario have in common. Runs in other environments,
 // with other times, can be compared with it.
 type Order struct {
-	runs   int
-	paths  []string                   // sorted
-	lives  map[string]map[string]bool // for each path, the sequences of states that occurred, as text
-	common []occurrence               // moves of every run, in the order of the first run
-	before [][]bool                   // before[i][j]: in every run, common[i] comes before common[j]
+	runs      int
+	paths     []string                   // sorted
+	sequences map[string]map[string]bool // for each path, the sequences of states that occurred, as text
+	common    []occurrence               // moves of every run, in the order of the first run
+	before    [][]bool                   // before[i][j]: in every run, common[i] comes before common[j]
 }
 
 // occurrence identifies the n-th time that an instance reaches a state, counting from 1.
@@ -50,36 +50,36 @@ func (o occurrence) String() string {
 // Agree returns the partial order that all runs share. A move is before another one if that is the case in every run.
 // The more the runs differ in their timing, the fewer accidental orders remain.
 func Agree(runs ...[]Move) *Order {
-	o := &Order{runs: len(runs), lives: map[string]map[string]bool{}}
-	var places []map[occurrence]int
+	o := &Order{runs: len(runs), sequences: map[string]map[string]bool{}}
+	var positions []map[occurrence]int
 	for _, run := range runs {
-		places = append(places, number(run))
-		for path, life := range livesOf(run) {
-			if o.lives[path] == nil {
-				o.lives[path] = map[string]bool{}
+		positions = append(positions, positionsOf(run))
+		for path, life := range stateSequences(run) {
+			if o.sequences[path] == nil {
+				o.sequences[path] = map[string]bool{}
 			}
-			o.lives[path][life] = true
+			o.sequences[path][life] = true
 		}
 	}
 
-	o.paths = slices.Sorted(maps.Keys(o.lives))
+	o.paths = slices.Sorted(maps.Keys(o.sequences))
 
 	if len(runs) == 0 {
 		return o
 	}
 
-	o.agree(runs[0], places)
+	o.computeCommonOrder(runs[0], positions)
 	return o
 }
 
 // computeCommonOrder fills o.common with the moves of the first run that occur in every run, and o.before with their
 // order.
-func (o *Order) agree(first []Move, places []map[occurrence]int) {
+func (o *Order) computeCommonOrder(first []Move, positions []map[occurrence]int) {
 	seen := map[Move]int{}
 	for _, m := range first {
 		seen[m]++
 		at := occurrence{m, seen[m]}
-		everywhere := !slices.ContainsFunc(places, func(p map[occurrence]int) bool {
+		everywhere := !slices.ContainsFunc(positions, func(p map[occurrence]int) bool {
 			_, ok := p[at]
 			return !ok
 		})
@@ -94,25 +94,25 @@ func (o *Order) agree(first []Move, places []map[occurrence]int) {
 		o.before[i] = make([]bool, len(o.common))
 		for j, b := range o.common {
 			o.before[i][j] = i != j &&
-				!slices.ContainsFunc(places, func(p map[occurrence]int) bool { return p[a] >= p[b] })
+				!slices.ContainsFunc(positions, func(p map[occurrence]int) bool { return p[a] >= p[b] })
 		}
 	}
 }
 
 // positionsOf returns the position of each move in a run.
-func number(run []Move) map[occurrence]int {
-	places := make(map[occurrence]int, len(run))
+func positionsOf(run []Move) map[occurrence]int {
+	positions := make(map[occurrence]int, len(run))
 	seen := map[Move]int{}
 	for i, m := range run {
 		seen[m]++
-		places[occurrence{m, seen[m]}] = i
+		positions[occurrence{m, seen[m]}] = i
 	}
 
-	return places
+	return positions
 }
 
 // stateSequences returns the sequence of states that each instance goes through, as text.
-func livesOf(run []Move) map[string]string {
+func stateSequences(run []Move) map[string]string {
 	lives := map[string][]string{}
 	for _, m := range run {
 		to := m.To
@@ -148,9 +148,9 @@ func (o *Order) Pairs() int {
 // moves occur in an order that no run had. It returns nil if only the timing differs.
 func (o *Order) Differs(run []Move) []string {
 	var list []string
-	lives := livesOf(run)
+	lives := stateSequences(run)
 	for _, path := range slices.Sorted(maps.Keys(lives)) {
-		switch known := o.lives[path]; {
+		switch known := o.sequences[path]; {
 		case known == nil:
 			list = append(list, fmt.Sprintf("%s moves in no other run: %s", path, lives[path]))
 		case !known[lives[path]]:
@@ -165,16 +165,16 @@ func (o *Order) Differs(run []Move) []string {
 		}
 	}
 
-	return append(list, o.disorder(number(run))...)
+	return append(list, o.orderViolations(positionsOf(run))...)
 }
 
 // orderViolations describes each pair of moves whose positions contradict the order.
-func (o *Order) disorder(places map[occurrence]int) []string {
+func (o *Order) orderViolations(positions map[occurrence]int) []string {
 	var list []string
 	for i, a := range o.common {
 		for j, b := range o.common {
-			at, there := places[a]
-			then, too := places[b]
+			at, there := positions[a]
+			then, too := positions[b]
 			if o.before[i][j] && there && too && at > then {
 				list = append(list, fmt.Sprintf("%s comes after %s; in %d runs it came before", a, b, o.runs))
 			}

@@ -37,8 +37,8 @@ func (e Entry) String() string { return string(e.appendText(nil)) }
 
 func (e Entry) appendText(b []byte) []byte {
 	b = append(appendSeconds(b, e.At), ' ')
-	b = pad(append(b, e.Path...), len(b), pathWidth)
-	b = pad(e.appendMove(b), len(b), moveWidth)
+	b = padColumn(append(b, e.Path...), len(b), pathWidth)
+	b = padColumn(e.appendMove(b), len(b), moveWidth)
 	if e.Problem {
 		b = append(b, "! "...)
 	}
@@ -81,7 +81,7 @@ var blanks = strings.Repeat(" ", moveWidth+1)
 
 // padColumn pads the column that begins at the offset from to the given width, and adds a space. A longer text shifts
 // the rest of the line.
-func pad(b []byte, from, width int) []byte {
+func padColumn(b []byte, from, width int) []byte {
 	return append(b, blanks[:1+max(width-utf8.RuneCount(b[from:]), 0)]...)
 }
 
@@ -109,10 +109,10 @@ type entryJSON struct {
 
 // MarshalJSON returns an entry as written by WriteJSON.
 func (e Entry) MarshalJSON() ([]byte, error) {
-	return json.Marshal(e.json())
+	return json.Marshal(e.toJSON())
 }
 
-func (e Entry) json() entryJSON {
+func (e Entry) toJSON() entryJSON {
 	return entryJSON{e.At.Milliseconds(), e.Kind, e.Path, e.From, e.To, cmp.Or(e.Words, i18n.Raw(e.Text)), e.Problem}
 }
 
@@ -139,15 +139,15 @@ func (e *Entry) UnmarshalJSON(data []byte) error {
 
 // formatVersion is the version of the file format. Only the first entry contains it, and files without it have version
 // 1.
-const format = 1
+const formatVersion = 1
 
 // Encoder writes the file format: one JSON object per line and entry.
 type Encoder struct {
 	// Texts makes the encoder include the translatable form of each text, so that a reader can translate it.
 	Texts bool
 
-	lines *json.Encoder
-	begun bool
+	lines      *json.Encoder
+	wroteFirst bool
 }
 
 // NewEncoder returns an encoder for a new file.
@@ -159,10 +159,10 @@ func NewEncoder(w io.Writer) *Encoder {
 
 // Encode writes the next entry.
 func (w *Encoder) Encode(e Entry) error {
-	line := lineJSON{entryJSON: e.json()}
-	if !w.begun {
-		w.begun = true
-		line.Format = format
+	line := lineJSON{entryJSON: e.toJSON()}
+	if !w.wroteFirst {
+		w.wroteFirst = true
+		line.Format = formatVersion
 	}
 
 	if !w.Texts && line.Format == 0 {
@@ -245,8 +245,9 @@ func readFirst(lines *json.Decoder, e *Entry) error {
 		return err
 	}
 
-	if head.Format > format {
-		return i18n.Errorf("its format is %d, this version reads up to %d: use a newer roboconf", head.Format, format)
+	if head.Format > formatVersion {
+		return i18n.Errorf("its format is %d, this version reads up to %d: use a newer roboconf",
+			head.Format, formatVersion)
 	}
 
 	return json.Unmarshal(line, e)

@@ -63,11 +63,11 @@ type record struct {
 	at    time.Duration
 	path  string
 	words i18n.Text
-	*class
+	*entryClass
 }
 
 // entryClass holds the fields that many entries have in common, so that they are stored only once. It is immutable.
-type class struct {
+type entryClass struct {
 	kind, from, to   string
 	problem, aborted bool
 	run              Run
@@ -76,12 +76,12 @@ type class struct {
 }
 
 // chunkSize is the number of entries in one allocation, so that a long trace grows without copying.
-const chunk = 1024
+const chunkSize = 1024
 
 // Trace is a growing list of entries. The zero value is empty. Only one goroutine may use it.
 type Trace struct {
 	chunks  [][]record
-	classes map[class]*class
+	classes map[entryClass]*entryClass
 	n       int
 	sum     hash.Hash // the running hash of the entries before the index hashed
 	hashed  int
@@ -92,27 +92,27 @@ func (t *Trace) Add(e Entry) {
 	if e.Words == "" {
 		e.Words = i18n.Raw(e.Text)
 	}
-	if t.n%chunk == 0 { // the first chunk starts small, because most traces are short
-		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunk), chunk/4)))
+	if t.n%chunkSize == 0 { // the first chunk starts small, because most traces are short
+		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunkSize), chunkSize/4)))
 	}
 
 	last := len(t.chunks) - 1
 	t.chunks[last] = append(t.chunks[last], record{
 		e.At, e.Path, e.Words,
-		t.shared(class{e.Kind, e.From, e.To, e.Problem, e.Aborted, e.Run, e.Failed, e.Detail}),
+		t.internClass(entryClass{e.Kind, e.From, e.To, e.Problem, e.Aborted, e.Run, e.Failed, e.Detail}),
 	})
 
 	t.n++
 }
 
 // internClass returns the shared copy of a class, and stores it first if it is new.
-func (t *Trace) shared(c class) *class {
+func (t *Trace) internClass(c entryClass) *entryClass {
 	if known := t.classes[c]; known != nil {
 		return known
 	}
 
 	if t.classes == nil {
-		t.classes = map[class]*class{}
+		t.classes = map[entryClass]*entryClass{}
 	}
 
 	t.classes[c] = new(c)
@@ -133,7 +133,7 @@ func (t *Trace) Len() int { return t.n }
 
 // At returns the i-th entry.
 func (t *Trace) At(i int) Entry {
-	r := &t.chunks[i/chunk][i%chunk]
+	r := &t.chunks[i/chunkSize][i%chunkSize]
 	return Entry{
 		Seq:     i,
 		At:      r.at,

@@ -110,7 +110,7 @@ func TestHashGrows(t *testing.T) {
 	whole := &Trace{}
 	asked := &Trace{}
 	seen := map[string]bool{}
-	for i := range 3 * chunk {
+	for i := range 3 * chunkSize {
 		e := Entry{At: time.Duration(i) * time.Millisecond, Kind: Note, Text: "x"}
 		whole.Add(e)
 		asked.Add(e)
@@ -176,7 +176,7 @@ func BenchmarkHash(b *testing.B) {
 // Entries that are added to a trace do not appear in its copy, and the other way round.
 func TestCopy(t *testing.T) {
 	one := &Trace{}
-	for range chunk + 3 {
+	for range chunkSize + 3 {
 		one.Add(Entry{Text: "both"})
 	}
 
@@ -184,7 +184,7 @@ func TestCopy(t *testing.T) {
 	one.Add(Entry{Text: "one"})
 	two.Add(Entry{Text: "two"})
 
-	last := chunk + 3
+	last := chunkSize + 3
 	if one.At(last).Text != "one" || two.At(last).Text != "two" ||
 		two.At(last-1).Text != "both" || two.At(last).Seq != last {
 		t.Errorf("%v, %v", one.At(last), two.At(last))

@@ -9,7 +9,7 @@ import (
 )
 
 // backgroundName matches the names of services that take no requests.
-var background = regexp.MustCompile(`(?i)worker|cron|scheduler|celery|sidekiq`)
+var backgroundName = regexp.MustCompile(`(?i)worker|cron|scheduler|celery|sidekiq`)
 
 // Unconnected returns the services that may accept requests, but to which no known call leads from the entry points.
 // Any program may have the host name of an image in its code, so an image that only a worker calls still counts.
@@ -50,7 +50,7 @@ func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand f
 		open := service.Listens && !called[service.Name]
 		if g.Policy(service.Component).Image { // its own command may have a port that no file names
 			open = service.Listens || called[service.Name] ||
-				(!hasCommand(service.Component) && !background.MatchString(service.Name))
+				(!hasCommand(service.Component) && !backgroundName.MatchString(service.Name))
 		}
 
 		if open && !reached[service.Name] && !service.Job && !service.External {
@@ -87,13 +87,13 @@ func (v *Visitor) Follow(m *services.Map, unconnected []string) {
 
 	// Check again, because a host may be down from the start.
 	v.checked = false
-	v.total = false
+	v.totalOutage = false
 	v.Check(v.since)
 }
 
 // inheritAssumedCalls makes a new process, such as a surge replica, make and receive the same assumed calls as the
 // other processes of its component.
-func (v *Visitor) adopt(n *node) {
+func (v *Visitor) inheritAssumedCalls(n *node) {
 	alike := func(e Endpoint) bool { return v.nodes[e.Path].Component == n.Component }
 	for _, caller := range v.assuming {
 		calls := slices.Clone(caller.assumed)

@@ -78,14 +78,14 @@ type Visitor struct {
 	since   time.Duration // the time of the last check
 	// cause is the cause of the current interruption, initialCause is the cause of an interruption at the first check,
 	// and mainCause is the node that was the cause for the longest time.
-	cause, first, main *node
+	cause, initialCause, mainCause *node
 	// the total time for which requests have failed
-	sum   time.Duration
-	total bool // all requests have failed at some time
+	downtime    time.Duration
+	totalOutage bool // all requests have failed at some time
 }
 
 // ensureNode returns the node for a path, and creates it if it is missing.
-func (v *Visitor) node(path string) *node {
+func (v *Visitor) ensureNode(path string) *node {
 	n := v.nodes[path]
 	if n == nil {
 		if v.nodes == nil {
@@ -100,7 +100,7 @@ func (v *Visitor) node(path string) *node {
 }
 
 // answersAt reports whether the process is up, and listens at the given address.
-func (n *node) answers(at Address) bool {
+func (n *node) answersAt(at Address) bool {
 	return n.Up && !slices.ContainsFunc(n.Exports, func(v model.Variable) bool {
 		local, own := strings.CutPrefix(v.Name, at.Prefix)
 		return own && ((local == ".ip" && at.IP != "" && at.IP != v.Value.Text) ||
@@ -110,7 +110,7 @@ func (n *node) answers(at Address) bool {
 
 // Set replaces what the visitor knows about a process. Its cost only grows with the number of calls of that process.
 func (v *Visitor) Set(p Process) {
-	n := v.node(p.Path)
+	n := v.ensureNode(p.Path)
 	arrives := n.Component == n.Path && p.Component != n.Path
 	if n.Up && !p.Up && n.unconnected != "" && !slices.Contains(v.unknown, n.unconnected) {
 		v.unknown = append(v.unknown, n.unconnected)
@@ -120,14 +120,14 @@ func (v *Visitor) Set(p Process) {
 	}
 
 	v.countCalls(n, -1)
-	v.defects -= n.misled()
+	v.defects -= n.unansweredCallers()
 
 	n.calls = make([][]*node, len(p.Calls))
 	n.Process = p
 	for k, c := range p.Calls {
 		n.calls[k] = make([]*node, len(c.To))
 		for j, to := range c.To {
-			n.calls[k][j] = v.node(to.Path)
+			n.calls[k][j] = v.ensureNode(to.Path)
 		}
 	}
 
@@ -135,18 +135,18 @@ func (v *Visitor) Set(p Process) {
 		n.needs = n.calls
 	}
 
-	v.defects += n.misled()
+	v.defects += n.unansweredCallers()
 	v.countCalls(n, 1)
 
 	if arrives {
-		v.adopt(n)
+		v.inheritAssumedCalls(n)
 	}
 }
 
 // unansweredCallers returns the number of callers that get no answer from the process.
-func (n *node) misled() (count int) {
+func (n *node) unansweredCallers() (count int) {
 	for at, callers := range n.callers { // a sum, so the order does not matter
-		if !n.answers(at) {
+		if !n.answersAt(at) {
 			count += callers
 		}
 	}
@@ -163,7 +163,7 @@ func (v *Visitor) countCalls(n *node, sign int) {
 		for j, to := range c.To {
 			callee := n.calls[k][j]
 			callee.callers[to.Address] += sign
-			if !callee.answers(to.Address) {
+			if !callee.answersAt(to.Address) {
 				v.defects += sign
 			}
 		}
@@ -172,9 +172,9 @@ func (v *Visitor) countCalls(n *node, sign int) {
 
 // Enter adds entries. It skips the ones that are down, unless the visitor would then have none.
 func (v *Visitor) Enter(paths []string) {
-	some := len(v.entries) > 0 || slices.ContainsFunc(paths, func(path string) bool { return v.node(path).Up })
+	some := len(v.entries) > 0 || slices.ContainsFunc(paths, func(path string) bool { return v.ensureNode(path).Up })
 	for _, path := range paths {
-		if n := v.node(path); (n.Up || !some) && !slices.Contains(v.entries, n) {
+		if n := v.ensureNode(path); (n.Up || !some) && !slices.Contains(v.entries, n) {
 			v.entries = append(v.entries, n)
 		}
 	}
@@ -184,13 +184,14 @@ func (v *Visitor) Enter(paths []string) {
 func (v *Visitor) EnterByProxy(paths []string) {
 	v.Enter(paths)
 	for _, path := range paths {
-		v.node(path).proxied = true
+		v.ensureNode(path).proxied = true
 	}
 }
 
 // Avoid removes the entries for which the given function returns true, unless none would be left.
-func (v *Visitor) Avoid(entry func(path string) bool) {
-	if left := slices.DeleteFunc(slices.Clone(v.entries), func(n *node) bool { return entry(n.Path) }); len(left) > 0 {
+func (v *Visitor) Avoid(shouldAvoid func(path string) bool) {
+	if left := slices.DeleteFunc(slices.Clone(v.entries),
+		func(n *node) bool { return shouldAvoid(n.Path) }); len(left) > 0 {
 		v.entries = left
 	}
 }
@@ -244,15 +245,15 @@ func (v *Visitor) Check(now time.Duration) {
 	v.Pass(now - v.since)
 	v.since = now
 
-	v.cause = v.origin(v.failure())
+	v.cause = v.rootCause(v.findFailure())
 	if !v.checked {
 		v.checked = true
-		v.first = v.cause
+		v.initialCause = v.cause
 	}
 
-	if v.cause != nil && !v.total {
+	if v.cause != nil && !v.totalOutage {
 		v.walks++
-		v.total = !slices.ContainsFunc(v.entries, func(n *node) bool {
+		v.totalOutage = !slices.ContainsFunc(v.entries, func(n *node) bool {
 			n = v.receiver(n)
 			return n.Up && v.mayServe(n)
 		})
@@ -265,15 +266,15 @@ func (v *Visitor) Pass(d time.Duration) {
 		return
 	}
 
-	v.sum += d
+	v.downtime += d
 	v.cause.blamed += d
-	if v.main == nil || v.cause.blamed > v.main.blamed {
-		v.main = v.cause
+	if v.mainCause == nil || v.cause.blamed > v.mainCause.blamed {
+		v.mainCause = v.cause
 	}
 }
 
 // findFailure returns a process whose absence makes a request fail, or nil if all requests succeed.
-func (v *Visitor) failure() *node {
+func (v *Visitor) findFailure() *node {
 	if v.LockedOut() {
 		return v.entries[0]
 	}
@@ -286,7 +287,7 @@ func (v *Visitor) failure() *node {
 			return n
 		}
 
-		if cause := v.failureBehind(n); cause != nil {
+		if cause := v.findFailureBehind(n); cause != nil {
 			return cause
 		}
 	}
@@ -295,7 +296,7 @@ func (v *Visitor) failure() *node {
 }
 
 // findFailureBehind is like findFailure for the calls that n makes, directly or indirectly.
-func (v *Visitor) failureBehind(n *node) *node {
+func (v *Visitor) findFailureBehind(n *node) *node {
 	if v.defects == 0 || n.seen == v.walks {
 		return nil
 	}
@@ -304,18 +305,18 @@ func (v *Visitor) failureBehind(n *node) *node {
 
 	for k, c := range n.Calls {
 		if len(c.To) == 0 {
-			return v.node(c.Last)
+			return v.ensureNode(c.Last)
 		}
 
 		for j, callee := range n.calls[k] {
-			if !callee.answers(c.To[j].Address) {
-				if v.reroutes(n, k) {
+			if !callee.answersAt(c.To[j].Address) {
+				if v.tryReroute(n, k) {
 					continue
 				}
 				return callee
 			}
 
-			if cause := v.failureBehind(callee); cause != nil {
+			if cause := v.findFailureBehind(callee); cause != nil {
 				return cause
 			}
 		}
@@ -326,13 +327,13 @@ func (v *Visitor) failureBehind(n *node) *node {
 
 // tryReroute returns true if a process can retry a call at another endpoint that answers, and records that in
 // v.rerouted.
-func (v *Visitor) reroutes(n *node, call int) bool {
+func (v *Visitor) tryReroute(n *node, call int) bool {
 	if !n.Calls[call].byName && !slices.Contains(v.balancers, n.Component) {
 		return false
 	}
 
 	for j, callee := range n.calls[call] {
-		if callee.answers(n.Calls[call].To[j].Address) {
+		if callee.answersAt(n.Calls[call].To[j].Address) {
 			v.rerouted = true
 			return true
 		}
@@ -352,7 +353,7 @@ func (v *Visitor) mayServe(n *node) bool {
 	for k, c := range n.Calls {
 		some := false
 		for j, callee := range n.calls[k] {
-			some = some || (callee.answers(c.To[j].Address) && v.mayServe(callee))
+			some = some || (callee.answersAt(c.To[j].Address) && v.mayServe(callee))
 		}
 		n.serves = n.serves && some
 	}
@@ -362,13 +363,13 @@ func (v *Visitor) mayServe(n *node) bool {
 
 // rootCause follows the reasons for which processes have stopped, and returns the process at their origin. A plan may
 // stop a process before the one that it needs, so rootCause also follows lost calls, and records them in node.behind.
-func (v *Visitor) origin(n *node) *node {
+func (v *Visitor) rootCause(n *node) *node {
 	isUp := func(n *node) bool { return n.Up }
 	lost := func(call []*node) bool { return len(call) > 0 && !slices.ContainsFunc(call, isUp) }
 	for v.walks++; n != nil && n.seen != v.walks; {
 		n.seen = v.walks
 		if n.Because != "" {
-			n = v.node(n.Because)
+			n = v.ensureNode(n.Because)
 		} else if at := slices.IndexFunc(n.needs, lost); at >= 0 {
 			n.behind = n.needs[at][0]
 			n = n.behind
@@ -385,7 +386,7 @@ func (v *Visitor) Result() *visit.Result {
 	}
 
 	r := &visit.Result{Lasting: v.cause != nil}
-	cause := v.main
+	cause := v.mainCause
 	for _, n := range v.entries {
 		r.Entries = append(r.Entries, n.Path)
 	}
@@ -394,7 +395,8 @@ func (v *Visitor) Result() *visit.Result {
 		cause = v.cause
 	}
 
-	for v.walks++; !r.Lasting && cause != v.first && cause != nil && cause.behind != nil && cause.seen != v.walks; {
+	for v.walks++; !r.Lasting && cause != v.initialCause &&
+		cause != nil && cause.behind != nil && cause.seen != v.walks; {
 		cause.seen = v.walks
 		cause = cause.behind
 	}
@@ -405,13 +407,13 @@ func (v *Visitor) Result() *visit.Result {
 	}
 
 	r.Interrupted = true
-	r.Partial = !v.total
-	r.Seconds = float64(v.sum.Milliseconds()) / 1000
+	r.Partial = !v.totalOutage
+	r.Seconds = float64(v.downtime.Milliseconds()) / 1000
 	r.Path = cause.Path
 	r.Component = cause.Component
 
 	r.Reason = visit.Stops
-	if cause == v.first {
+	if cause == v.initialCause {
 		r.Reason = visit.Down
 	} else if cause.Up {
 		r.Reason = visit.Restarts

@@ -18,7 +18,7 @@ func Bring(w World, statuses []manager.Status, faults []string) {
 			s.State = lifecycle.DeployedStarted
 		}
 
-		if want := wanted(s.State); want != lifecycle.NotDeployed {
+		if want := requestedState(s.State); want != lifecycle.NotDeployed {
 			w.Do(manager.Request{Path: s.Path, State: want})
 		}
 	}
@@ -64,21 +64,21 @@ func Complete(w World, instances []*model.Instance) {
 
 // Steer configures the automation of a world like that of another run: its limits, whether rules are frozen, its
 // suspended jobs and its accepted rules. Call it after Bring, so that no rule reacts to what Bring does.
-func Steer(w World, as manager.Automation) {
-	if as.Limits.Limited {
-		w.Do(as.Limits)
+func Steer(w World, automation manager.Automation) {
+	if automation.Limits.Limited {
+		w.Do(automation.Limits)
 	}
-	if as.Frozen {
+	if automation.Frozen {
 		w.Do(manager.SetRule{Do: manager.Freeze})
 	}
 
-	for _, j := range as.Jobs {
+	for _, j := range automation.Jobs {
 		if j.Suspended {
 			w.Do(manager.SetJob{Name: j.Name, Suspend: true})
 		}
 	}
 
-	for _, r := range as.Rules {
+	for _, r := range automation.Rules {
 		if r.Accepted {
 			w.Do(manager.SetRule{Name: r.Name, Do: manager.Accept})
 		}
@@ -86,7 +86,7 @@ func Steer(w World, as manager.Automation) {
 }
 
 // requestedState infers from the current state of an instance which state was requested for it.
-func wanted(s lifecycle.State) lifecycle.State {
+func requestedState(s lifecycle.State) lifecycle.State {
 	switch s {
 	case lifecycle.NotDeployed, lifecycle.Undeploying:
 		return lifecycle.NotDeployed

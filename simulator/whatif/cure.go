@@ -68,8 +68,8 @@ func (c Fix) String() string {
 
 // These are the limits of the search: the number of consecutive changes, and the number of simulations.
 const (
-	deepest = 3
-	trials  = 60
+	maxChanges     = 3
+	maxSimulations = 60
 )
 
 // Shortest returns the shortest list of changes after which the instance at path starts. It searches breadth-first
@@ -77,13 +77,13 @@ const (
 // returns true, and may be nil. The result is false if the instance is already started, or if nothing was found.
 func Shortest(fresh func() World, graph *model.Graph, path string, enough func() bool) (Fix, bool) {
 	queue := [][]Change{nil}
-	for n := 1; len(queue) > 0 && n <= trials && (enough == nil || !enough()); n++ {
+	for n := 1; len(queue) > 0 && n <= maxSimulations && (enough == nil || !enough()); n++ {
 		done := queue[0]
 		queue = queue[1:]
 
 		w := fresh()
 		at := w.Now()
-		if !follow(w, done) {
+		if !applyChanges(w, done) {
 			continue
 		}
 
@@ -93,18 +93,18 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 		if started && len(done) > 0 {
 			return Fix{
 				Changes: done,
-				After:   livesSince(w, 0)[path].reached(lifecycle.DeployedStarted) - at,
+				After:   historiesSince(w, 0)[path].lastReached(lifecycle.DeployedStarted) - at,
 				Tried:   n,
 			}, true
 		}
 
-		if started || len(done) == deepest {
+		if started || len(done) == maxChanges {
 			continue
 		}
 
 		for _, a := range answer.Advice {
-			for _, c := range changes(graph, statuses, a, path) {
-				c.Why = behind(answer.Reasons, a)
+			for _, c := range changesFor(graph, statuses, a, path) {
+				c.Why = reasonFor(answer.Reasons, a)
 				if !slices.ContainsFunc(done, func(d Change) bool { return d.String() == c.String() }) {
 					queue = append(queue, append(slices.Clone(done), c))
 				}
@@ -116,7 +116,7 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 }
 
 // applyChanges applies changes in order and lets the world settle. It returns false if a change was refused.
-func follow(w World, list []Change) bool {
+func applyChanges(w World, list []Change) bool {
 	from := w.Trace().Len()
 
 	for _, c := range list {
@@ -126,12 +126,12 @@ func follow(w World, list []Change) bool {
 	}
 
 	w.Settle(w.Now() + Longest)
-	return refusal(w.Trace(), from) == ""
+	return refusalSince(w.Trace(), from) == ""
 }
 
 // reasonFor returns the reason that a piece of advice addresses, which is the first reason about the same instance or
 // import.
-func behind(reasons []explain.Reason, a explain.Advice) explain.Reason {
+func reasonFor(reasons []explain.Reason, a explain.Advice) explain.Reason {
 	for _, r := range reasons {
 		switch {
 		case a.Verb == explain.Add && r.Code == explain.NobodyGives && r.Prefix == a.Prefix,
@@ -140,7 +140,7 @@ func behind(reasons []explain.Reason, a explain.Advice) explain.Reason {
 			return r
 		}
 
-		if deeper := behind(r.Behind, a); deeper.Code != "" {
+		if deeper := reasonFor(r.Behind, a); deeper.Code != "" {
 			return deeper
 		}
 	}
@@ -150,31 +150,31 @@ func behind(reasons []explain.Reason, a explain.Advice) explain.Reason {
 
 // changesFor returns the ways of following a piece of advice that can be simulated. Changes that need a decision by the
 // user, such as a new export, are left out.
-func changes(graph *model.Graph, statuses []manager.Status, a explain.Advice, path string) []Change {
+func changesFor(graph *model.Graph, statuses []manager.Status, a explain.Advice, path string) []Change {
 	switch a.Verb {
 	case explain.Start, explain.LookInto:
-		list := []Change{do(manager.Request{Path: a.Path, State: lifecycle.DeployedStarted})}
+		list := []Change{changeFromOps(manager.Request{Path: a.Path, State: lifecycle.DeployedStarted})}
 		if strings.HasPrefix(path, a.Path+"/") { // it was stopped with its parent, and does not start with it
-			list = append(list, do(manager.DeployAndStart{Path: a.Path}))
+			list = append(list, changeFromOps(manager.DeployAndStart{Path: a.Path}))
 		}
 		return list
 
 	case explain.Deploy:
-		return []Change{do(manager.DeployAndStart{Path: a.Path})}
+		return []Change{changeFromOps(manager.DeployAndStart{Path: a.Path})}
 
 	case explain.Revive: // the machine is off, or no agent can be reached
-		return []Change{mend(fault.Heal{Machine: a.Path}), mend(fault.Heal{})}
+		return []Change{changeFromFault(fault.Heal{Machine: a.Path}), changeFromFault(fault.Heal{})}
 
 	case explain.Loosen:
-		c := do(manager.SetGraph{Graph: loosen(graph, a.Component, a.Prefix)})
+		c := changeFromOps(manager.SetGraph{Graph: withOptionalImport(graph, a.Component, a.Prefix)})
 		c.Loosened = &Loosened{a.Component, a.Prefix}
 		return []Change{c}
 
 	case explain.Add:
 		var list []Change
-		for _, parent := range places(graph, statuses, a.Component) {
-			name := free(statuses, parent, strings.ToLower(a.Component))
-			c := do(manager.Add{
+		for _, parent := range candidateParents(graph, statuses, a.Component) {
+			name := freeName(statuses, parent, strings.ToLower(a.Component))
+			c := changeFromOps(manager.Add{
 				Parent:   parent,
 				Instance: &model.Instance{Name: name, Component: a.Component},
 			}, manager.DeployAndStart{Path: parent + "/" + name})
@@ -188,7 +188,7 @@ func changes(graph *model.Graph, statuses []manager.Status, a explain.Advice, pa
 	return nil
 }
 
-func do(ops ...manager.Op) Change {
+func changeFromOps(ops ...manager.Op) Change {
 	c := Change{}
 	for _, op := range ops {
 		c.Steps = append(c.Steps, scenario.Do{Op: op})
@@ -196,11 +196,13 @@ func do(ops ...manager.Op) Change {
 	return c
 }
 
-func mend(f fault.Fault) Change { return Change{Steps: []scenario.Step{scenario.Break{Fault: f}}} }
+func changeFromFault(f fault.Fault) Change {
+	return Change{Steps: []scenario.Step{scenario.Break{Fault: f}}}
+}
 
 // withOptionalImport returns a graph in which the imports with the given prefix are optional for a component and for
 // the components that it extends.
-func loosen(g *model.Graph, component, prefix string) *model.Graph {
+func withOptionalImport(g *model.Graph, component, prefix string) *model.Graph {
 	supers := g.Supers(g.Component(component))
 	components := slices.Clone(g.Components())
 	for i, c := range components {
@@ -222,7 +224,7 @@ func loosen(g *model.Graph, component, prefix string) *model.Graph {
 
 // candidateParents returns up to three possible parents for an instance of a component. Started parents come first,
 // ordered by the number of instances on them.
-func places(graph *model.Graph, statuses []manager.Status, component string) []string {
+func candidateParents(graph *model.Graph, statuses []manager.Status, component string) []string {
 	const limit = 3
 
 	type place struct {
@@ -267,7 +269,7 @@ func places(graph *model.Graph, statuses []manager.Status, component string) []s
 }
 
 // freeName returns name, or a variant of it, such that no instance below parent has it.
-func free(statuses []manager.Status, parent, name string) string {
+func freeName(statuses []manager.Status, parent, name string) string {
 	return model.FreeName(name, func(name string) bool {
 		return slices.ContainsFunc(statuses, func(s manager.Status) bool { return s.Path == parent+"/"+name })
 	})

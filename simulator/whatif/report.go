@@ -31,26 +31,32 @@ type (
 
 // JSON returns the JSON form of an outcome.
 func JSON(o Outcome) OutcomeJSON {
-	v := OutcomeJSON{Refused: o.Refused, Started: o.Started, Of: o.Of, Lasts: virtual(o.Lasts), Effects: []effectJSON{}}
+	v := OutcomeJSON{
+		Refused: o.Refused,
+		Started: o.Started,
+		Of:      o.Of,
+		Lasts:   formatVirtualTime(o.Lasts),
+		Effects: []effectJSON{},
+	}
 	v.Visitor = o.Visitor
 	v.Alarms = o.Alarms
 	v.Scales = o.Scales
 
 	for _, e := range o.Effects {
-		v.Effects = append(v.Effects, effectJSON{Path: e.Path, State: e.To.String(), Effect: e.Text(virtual)})
+		v.Effects = append(v.Effects, effectJSON{Path: e.Path, State: e.To.String(), Effect: e.Text(formatVirtualTime)})
 	}
 
 	return v
 }
 
 // formatVirtualTime formats a duration of virtual time.
-func virtual(d time.Duration) string { return strings.TrimSpace(trace.Seconds(d)) }
+func formatVirtualTime(d time.Duration) string { return strings.TrimSpace(trace.Seconds(d)) }
 
 // Lines describes an outcome. started is the number of started instances before the change.
 func Lines(o Outcome, started int) []i18n.Text {
 	lines := []i18n.Text{headline(o, started)}
 	for _, e := range o.Effects {
-		lines = append(lines, i18n.Textf("  %s %s", e.Path, e.Text(virtual)))
+		lines = append(lines, i18n.Textf("  %s %s", e.Path, e.Text(formatVirtualTime)))
 	}
 
 	if o.Visitor != nil && len(o.Effects) > 0 {
@@ -90,5 +96,5 @@ func headline(o Outcome, started int) i18n.Text {
 	}
 
 	return i18n.Textf("Before, %d of %d are started; afterwards, %s. It takes %s.",
-		started, o.OfBefore, after, virtual(o.Lasts))
+		started, o.OfBefore, after, formatVirtualTime(o.Lasts))
 }

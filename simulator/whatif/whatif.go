@@ -155,7 +155,7 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 	o := Outcome{OfBefore: before, Settled: with.Settle(at + Longest)}
 	without.Settle(at + Longest)
 
-	o.Refused = refusal(with.Trace(), from)
+	o.Refused = refusalSince(with.Trace(), from)
 	if err != nil {
 		o.Refused = i18n.FromError(err)
 	}
@@ -167,11 +167,11 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 	o.Visitor = guest.Result()
 	o.addAutomation(without.Automation(), with.Automation())
 
-	had := livesSince(without, from)
-	has := livesSince(with, from)
-	astray := silenced(without.Statuses(), with.Statuses())
-	for _, path := range paths(without, with) {
-		e, some := effect(had[path], has[path])
+	had := historiesSince(without, from)
+	has := historiesSince(with, from)
+	astray := cutOffEffects(without.Statuses(), with.Statuses())
+	for _, path := range allPaths(without, with) {
+		e, some := compareHistories(had[path], has[path])
 		if other, led := astray[path]; led && (!some || e.Kind == Hears) {
 			e = other
 			some = true
@@ -185,7 +185,7 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 		e.Away = max(0, e.Away-at)
 		e.Back = max(0, e.Back-at)
 
-		if e.Kind == Recovers && endsAtOnce(change, path) {
+		if e.Kind == Recovers && stopsImmediately(change, path) {
 			e.Away = 0
 		}
 
@@ -225,7 +225,7 @@ func (o *Outcome) addAutomation(without, with manager.Automation) {
 }
 
 // stopsImmediately reports whether a fault in change stops the work of an instance before its state shows that.
-func endsAtOnce(change []scenario.Step, path string) bool {
+func stopsImmediately(change []scenario.Step, path string) bool {
 	return slices.ContainsFunc(change, func(s scenario.Step) bool {
 		b, _ := s.(scenario.Break)
 		switch f := b.Fault.(type) {
@@ -247,7 +247,7 @@ func endsAtOnce(change []scenario.Step, path string) bool {
 
 // cutOffEffects returns the effects on the instances whose agents get no message about the change: the instances on
 // machines that the change cuts off, and the instances that still use their exports.
-func silenced(without, with []manager.Status) map[string]Effect {
+func cutOffEffects(without, with []manager.Status) map[string]Effect {
 	known := map[string]bool{}
 	for _, s := range without {
 		known[s.Path] = s.Machine && s.State == lifecycle.Problem
@@ -286,7 +286,7 @@ func silenced(without, with []manager.Status) map[string]Effect {
 
 // refusalSince returns why an operation was refused at or after the trace entry from, or "" if none was. A failed
 // command of a rule or a job is a consequence of the change, and not its refusal.
-func refusal(t *trace.Trace, from int) i18n.Text {
+func refusalSince(t *trace.Trace, from int) i18n.Text {
 	for e := range t.Since(from) {
 		if e.Kind == trace.Operation && e.Problem && (e.Run.Origin == "" || e.Run.Origin == manager.FromUser.String()) {
 			return e.Words
@@ -296,8 +296,8 @@ func refusal(t *trace.Trace, from int) i18n.Text {
 }
 
 // instanceHistory is what has happened to an instance since a given trace entry.
-type life struct {
-	there   bool            // whether it exists at the end
+type instanceHistory struct {
+	exists  bool            // whether it exists at the end
 	state   lifecycle.State // its state at the end
 	moves   []trace.Entry
 	updates int
@@ -305,11 +305,11 @@ type life struct {
 }
 
 // historiesSince returns the history of each instance from the trace entry from onwards, keyed by path.
-func livesSince(w World, from int) map[string]*life {
-	all := map[string]*life{}
-	of := func(path string) *life {
+func historiesSince(w World, from int) map[string]*instanceHistory {
+	all := map[string]*instanceHistory{}
+	of := func(path string) *instanceHistory {
 		if all[path] == nil {
-			all[path] = &life{}
+			all[path] = &instanceHistory{}
 		}
 		return all[path]
 	}
@@ -330,7 +330,7 @@ func livesSince(w World, from int) map[string]*life {
 
 	for _, s := range w.Statuses() {
 		l := of(s.Path)
-		l.there = true
+		l.exists = true
 		l.state = s.State
 	}
 
@@ -338,7 +338,7 @@ func livesSince(w World, from int) map[string]*life {
 }
 
 // allPaths returns the instance paths of both worlds, in the order of the instances.
-func paths(without, with World) []string {
+func allPaths(without, with World) []string {
 	var list []string
 	known := map[string]bool{}
 	for _, w := range []World{with, without} {
@@ -355,44 +355,44 @@ func paths(without, with World) []string {
 
 // compareHistories compares the history of an instance without and with the change, from the first difference on. It
 // returns false if the change has no effect on the instance.
-func effect(had, has *life) (Effect, bool) {
-	if had == nil || !had.there {
-		return Effect{Kind: Comes, To: has.state, Back: has.reached(lifecycle.DeployedStarted)}, true
+func compareHistories(without, with *instanceHistory) (Effect, bool) {
+	if without == nil || !without.exists {
+		return Effect{Kind: Comes, To: with.state, Back: with.lastReached(lifecycle.DeployedStarted)}, true
 	}
 
-	if has == nil || !has.there {
+	if with == nil || !with.exists {
 		e := Effect{Kind: Goes}
-		if has != nil && len(has.moves) > 0 {
-			e.Away = has.moves[0].At
+		if with != nil && len(with.moves) > 0 {
+			e.Away = with.moves[0].At
 		}
 		return e, true
 	}
 
 	n := 0
-	for n < len(had.moves) && n < len(has.moves) && had.moves[n].To == has.moves[n].To {
+	for n < len(without.moves) && n < len(with.moves) && without.moves[n].To == with.moves[n].To {
 		n++
 	}
 
-	e := Effect{To: has.state, Back: has.last}
-	if n < len(has.moves) {
-		e.Away = has.moves[n].At
-		e.Reason = has.moves[n].Words
+	e := Effect{To: with.state, Back: with.last}
+	if n < len(with.moves) {
+		e.Away = with.moves[n].At
+		e.Reason = with.moves[n].Words
 	}
 
 	started := lifecycle.DeployedStarted
 	switch {
-	case n == len(had.moves) && n == len(has.moves):
+	case n == len(without.moves) && n == len(with.moves):
 		e.Kind = Hears
-		e.Away = has.last
-		return e, has.updates > had.updates && has.state == started
-	case has.state == started && had.state == started:
+		e.Away = with.last
+		return e, with.updates > without.updates && with.state == started
+	case with.state == started && without.state == started:
 		e.Kind = Recovers
-	case has.state == started:
+	case with.state == started:
 		e.Kind = Starts
-	case has.state == lifecycle.Unresolved, has.state == lifecycle.WaitingForAncestor:
+	case with.state == lifecycle.Unresolved, with.state == lifecycle.WaitingForAncestor:
 		e.Kind = Waits
-		e.Reason = has.moves[len(has.moves)-1].Words
-	case had.state == started:
+		e.Reason = with.moves[len(with.moves)-1].Words
+	case without.state == started:
 		e.Kind = Stops
 	default:
 		e.Kind = Moves
@@ -402,7 +402,7 @@ func effect(had, has *life) (Effect, bool) {
 }
 
 // lastReached returns when the instance last reached a state, or 0 if it never did.
-func (l *life) reached(s lifecycle.State) time.Duration {
+func (l *instanceHistory) lastReached(s lifecycle.State) time.Duration {
 	for i := len(l.moves) - 1; i >= 0; i-- {
 		if l.moves[i].To == s.String() {
 			return l.moves[i].At

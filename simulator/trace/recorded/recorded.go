@@ -15,16 +15,16 @@ import (
 // Entry converts a history record into a timeline entry without a time. The result is false if timelines do not show
 // the record.
 func Entry(r api.Record) (trace.Entry, bool) {
-	e, shown := entry(r, r.Did())
+	e, shown := convertRecord(r, r.Did())
 	e.Text = e.Words.String()
 	return e, shown
 }
 
-func entry(r api.Record, did status.Action) (trace.Entry, bool) {
+func convertRecord(r api.Record, action status.Action) (trace.Entry, bool) {
 	switch r.Kind {
 	case "operation":
-		shown := did.Verb != status.VerbInternal && !r.Failed // its refusal follows
-		return trace.Entry{Kind: trace.Operation, Words: cmp.Or(liveWords(did), olderWords(r), r.Text)}, shown
+		shown := action.Verb != status.VerbInternal && !r.Failed // its refusal follows
+		return trace.Entry{Kind: trace.Operation, Words: cmp.Or(actionWords(action), olderWords(r), r.Text)}, shown
 	case "refusal":
 		return trace.Entry{Kind: trace.Operation, Words: i18n.Textf("refused: %s", Refusal(r)), Problem: true}, true
 	case "change", "restart":
@@ -33,7 +33,7 @@ func entry(r api.Record, did status.Action) (trace.Entry, bool) {
 	}
 
 	e := trace.Entry{Kind: trace.State, Path: r.Instance, From: r.From, To: r.To, Words: r.Text}
-	switch did.Verb {
+	switch action.Verb {
 	case status.VerbAdd:
 		e.From = ""
 	case status.VerbRemove:
@@ -47,11 +47,11 @@ func entry(r api.Record, did status.Action) (trace.Entry, bool) {
 // Refusal returns what was requested and why it is refused, for a record of the kind "refusal".
 func Refusal(r api.Record) i18n.Text {
 	did := r.Did()
-	return cmp.Or(i18n.Join(": ", liveWords(did), did.Reason), r.Text)
+	return cmp.Or(i18n.Join(": ", actionWords(did), did.Reason), r.Text)
 }
 
 // actionWords returns an action in the words that users type, or "" if the record's own text already uses those words.
-func liveWords(a status.Action) i18n.Text {
+func actionWords(a status.Action) i18n.Text {
 	switch a.Verb {
 	case status.VerbRequest:
 		return operation.Text(operation.Request{Path: a.Path, State: a.State})
