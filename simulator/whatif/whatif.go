@@ -391,7 +391,9 @@ func compareHistories(without, with *instanceHistory) (Effect, bool) {
 		e.Kind = Starts
 	case with.state == lifecycle.Unresolved, with.state == lifecycle.WaitingForAncestor:
 		e.Kind = Waits
-		e.Reason = with.moves[len(with.moves)-1].Words
+		if len(with.moves) > 0 { // otherwise it was waiting before, and the change only keeps it from starting
+			e.Reason = with.moves[len(with.moves)-1].Words
+		}
 	case without.state == started:
 		e.Kind = Stops
 	default:

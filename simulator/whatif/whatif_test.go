@@ -224,3 +224,19 @@ func TestRulesOfAnotherRun(t *testing.T) {
 		}
 	}
 }
+
+func TestChangeThatKeepsAnInstanceWaiting(t *testing.T) {
+	app := lamp(t)
+	const guestbook = "/app1/tomcat/guestbook"
+	databaseIsStarting := func() *simulator.World {
+		w := after(t, app, "deploy all\nstop /back/mysql")
+		w.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted})
+		return w
+	}
+
+	o := Try(databaseIsStarting(), databaseIsStarting(), steps(t, "crash /back"))
+
+	if got, want := told(o), "waits "+guestbook+" unresolved\n"; !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant the line %s", got, want)
+	}
+}
