@@ -8,8 +8,8 @@ cd "$(dirname "$0")/.."
 dir=$1
 shift
 
-# The compiler trades memory for time. It needs 2 GB for the largest package.
-export GOGC=${GOGC:-400}
+# The compiler collects its garbage only near this limit, which only the largest packages reach.
+export GOGC=off GOMEMLIMIT=${GOMEMLIMIT:-2GiB}
 
 # show_progress TOTAL counts the names of packages that go build -v prints, and passes its other lines on.
 show_progress() {
