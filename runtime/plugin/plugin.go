@@ -20,28 +20,30 @@ import (
 type Plugin interface {
 	// Installer returns the name of the installer in lower case.
 	Installer() string
-	// Preflight returns what is missing on the machine, before an instance is deployed (PL-55); nil when nothing is.
+	// Preflight is called before an instance is deployed (PL-55). It returns an error that says what is missing on the
+	// machine, or nil.
 	Preflight(ctx context.Context) error
 	// Initialize prepares an instance whose files were just written (PL-31, PL-50).
 	Initialize(ctx context.Context, c *Call) error
-	// Run executes one operation. The context has the deadline (PL-70). At its end, the whole process group is
-	// terminated, and killed after Call.Grace. The result is then a failure with "timeout" or "cancelled".
+	// Run executes one operation. The context has the deadline (PL-70). When the context ends, the whole process group
+	// is terminated, and killed after Call.Grace. The result is then a failure with "timeout" or "cancelled".
 	Run(ctx context.Context, c *Call) Result
 }
 
-// Supervisor keeps the processes of services running, as package agent describes it. Only Close must wait for the
-// other calls.
+// Supervisor keeps the processes of services running, as package agent describes it. Its methods may be called
+// concurrently, except that Close must wait for the other calls.
 type Supervisor interface {
-	// Run executes one operation other than Initialize: the recipe with a plugin, and what the service of the instance
-	// needs before and after it. It reports no change of that service until Resume.
+	// Run executes one operation other than Initialize. It runs the recipe with a plugin, and does what the service of
+	// the instance needs before and after the recipe. It reports no change of that service until Resume.
 	Run(ctx context.Context, p Plugin, c *Call) Result
-	// Resume reports the changes of a service again, after the end of Run was reported.
+	// Resume lets the changes of a service be reported again. The caller calls it after it has reported the end of Run.
 	Resume(path string)
 	// Adopt watches the service that an earlier agent process started, and reports its state.
 	Adopt(c *Call)
-	// Drain waits for the open connections of an instance that its importers have dropped, for some seconds at most.
+	// Drain waits, for a few seconds at most, until the open connections of an instance are closed. It is called when
+	// the importers have dropped the instance.
 	Drain(ctx context.Context, c *Call)
-	// Close stops watching. The services keep running, unless end is set.
+	// Close stops watching the services. They keep running, unless end is set.
 	Close(end bool) error
 }
 
@@ -49,31 +51,32 @@ type Supervisor interface {
 type Call struct {
 	Op     lifecycle.Operation
 	View   agent.View
-	Change *agent.Change // updates only
+	Change *agent.Change // set for updates only
 	Dir    string        // absolute path of the instance's directory, which exists
 	Who    Who
-	// NoRestart and Drained are those of agent.Run.
+	// NoRestart and Drained have the same meaning as in agent.Run.
 	NoRestart, Drained bool
-	// DataDir is the folder of the instance that nothing empties, and ConfigDir that of its rendered templates.
+	// DataDir is the folder of the instance that is never emptied. ConfigDir is the folder of its rendered templates.
 	DataDir, ConfigDir string
 	// Environ is the environment of the agent without its secrets (PL-35), as "KEY=value".
 	Environ []string
 	// Output gets the output of the recipe (PL-72) in complete lines, from several goroutines; nil discards it.
 	Output func(Line)
 	// Warn gets problems that are not failures, such as a missing script for an operation (PL-30); nil discards them.
-	Warn  func(text string)
-	Grace time.Duration // between SIGTERM and SIGKILL; 10 s when zero
-	// Context is the path of the JSON file with the data of the call (PL-41); "" for a temporary file.
+	Warn func(text string)
+	// Grace is the time between SIGTERM and SIGKILL. Zero means 10 s.
+	Grace time.Duration
+	// Context is the path of the JSON file with the data of the call (PL-41). If it is "", a temporary file is used.
 	Context string
 	// Log gets the same lines as Output, but up to 4 MiB of each call instead of 1 MiB, for a log file (PL-72). Nil
 	// discards them.
 	Log func(Line)
 	// Secrets are masked in the output of the recipe (PL-72).
 	Secrets []string
-	// RunAs is the user that runs the programs (PL-73); "" for the user of the agent.
+	// RunAs is the user that runs the programs (PL-73), or "" for the user of the agent.
 	RunAs string
-	// Group is the path of a file that contains the process group while a program runs. After a crash, the next agent
-	// process uses it to end the program (process.Reap). "" for none.
+	// Group is the path of a file that contains the process group while a program runs, or "" for no such file. After a
+	// crash, the next agent process uses the file to stop the program (process.Reap).
 	Group string
 }
 
@@ -92,13 +95,14 @@ type Line struct {
 
 // Result is the result of an operation.
 type Result struct {
-	ExitCode int // of the program; 0 after a success and when no program ran
-	// reason of a failure: "exit code 3", "killed by SIGKILL", "timeout after 15m0s", "interpreter not found: ..."; ""
-	// after a success
+	// ExitCode is the exit code of the program. It is 0 after a success, and when no program ran.
+	ExitCode int
+	// Error is the reason of a failure, such as "exit code 3", "killed by SIGKILL", "timeout after 15m0s" or
+	// "interpreter not found: ...". It is "" after a success.
 	Error string
-	// Cause is set for a failure that no script explains, such as that of a template.
+	// Cause is set for a failure that the output of no script explains, such as an error in a template.
 	Cause lifecycle.Cause
-	// NeedsRestart is that of agent.Ended.
+	// NeedsRestart has the same meaning as in agent.Ended.
 	NeedsRestart bool
 	// Text is Error as a value that can be translated. It is optional, see Because.
 	Text i18n.Text
@@ -107,10 +111,10 @@ type Result struct {
 // Fail returns the result of an operation that has failed for a reason.
 func Fail(reason i18n.Text) Result { return Result{}.Because(reason) }
 
-// ResultOf returns the result for an error; a success for nil.
+// ResultOf returns the failure for an error, or a success if err is nil.
 func ResultOf(err error) Result { return Fail(i18n.FromError(err)) }
 
-// Because returns the result with the reason of its failure.
+// Because returns a copy of the result with reason as the reason of its failure.
 func (r Result) Because(reason i18n.Text) Result {
 	r.Error, r.Text = i18n.Split(reason)
 	return r
@@ -161,11 +165,12 @@ func (c *Call) Warning(text string) {
 	}
 }
 
-// Over returns WhyOver in English.
+// Over returns the result of WhyOver in English.
 func Over(ctx context.Context, began time.Time) string { return WhyOver(ctx, began).String() }
 
-// WhyOver describes why the end of a context ended an operation that started at began (PL-70, LC-132): "timeout after
-// 15m0s", "cancelled", "cancelled: why"; "" when the context has not ended.
+// WhyOver describes why the end of a context has interrupted an operation that started at startedAt (PL-70, LC-132).
+// The result is a text such as "timeout after 15m0s", "cancelled" or "cancelled: why". It is "" if the context has not
+// ended.
 func WhyOver(ctx context.Context, began time.Time) i18n.Text {
 	switch cause := context.Cause(ctx); {
 	case ctx.Err() == nil:
@@ -173,7 +178,7 @@ func WhyOver(ctx context.Context, began time.Time) i18n.Text {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) && cause != nil && !errors.Is(cause, context.DeadlineExceeded):
 		return i18n.FromError(cause)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		deadline, _ := ctx.Deadline() // exists, because it was exceeded
+		deadline, _ := ctx.Deadline() // there is a deadline, because it was exceeded
 		return i18n.Textf("timeout after %s", readable(deadline.Sub(began)).String())
 	case cause != nil && !errors.Is(cause, context.Canceled):
 		return i18n.Textf("cancelled: %s", cause)
@@ -182,7 +187,7 @@ func WhyOver(ctx context.Context, began time.Time) i18n.Text {
 	return "[[recipe]]cancelled"
 }
 
-// readable rounds a duration for messages.
+// roundDuration rounds a duration for messages.
 func readable(d time.Duration) time.Duration {
 	if d < time.Second {
 		return max(d, 0).Round(10 * time.Millisecond)

@@ -15,25 +15,27 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Limits of what is examined.
+// These constants limit how much of the output is examined.
 const (
 	maxLines = 60
 	maxLine  = 1000 // bytes
 )
 
-// Output keeps the last lines of a program. The zero value is empty. It is for one goroutine at a time.
+// Output keeps the last lines that a program has printed. The zero value is empty. It is not safe for concurrent use.
 type Output struct {
-	lines   []string
-	lastErr time.Time // when the last line arrived, if it is of the standard error
+	lines []string
+	// lastStderrAt is the time at which the last line of the standard error arrived.
+	lastErr time.Time
 }
 
-// sameMoment is the time within which the order of lines from two pipes is not known.
+// pipeOrderTolerance is the interval within which the order of lines from two pipes is not known.
 const sameMoment = 50 * time.Millisecond
 
 // colours matches the sequences that select colours (ECMA-48, SGR).
 var colours = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
 
-// Add adds a line whose secrets are masked.
+// Add appends a line unless it is blank, and drops the oldest line if there are too many. The caller must have masked
+// the secrets in the line.
 func (o *Output) Add(line string) {
 	if strings.TrimSpace(line) == "" {
 		return
@@ -49,8 +51,8 @@ func (o *Output) Add(line string) {
 	o.lines = append(o.lines, line)
 }
 
-// AddFrom is Add for a program with two pipes. Of lines that arrive at the same moment, those of the standard error
-// count as the last ones, because they usually tell the failure.
+// AddFrom is like Add for a program with two pipes. If lines arrive at the same moment, the lines of the standard error
+// count as the last ones, because they usually describe the failure.
 func (o *Output) AddFrom(stderr bool, line string, at time.Time) {
 	if strings.TrimSpace(line) == "" {
 		return
@@ -73,7 +75,7 @@ func (o *Output) Last() string {
 	}
 
 	last := len(o.lines) - 1
-	if last >= 2 && strings.TrimSpace(o.lines[last]) == "^" { // as libpq prints it: the message, the statement, a mark
+	if last >= 2 && strings.TrimSpace(o.lines[last]) == "^" { // libpq prints the message, the statement and a caret
 		last -= 2
 	}
 
@@ -92,10 +94,10 @@ func (o *Output) Last() string {
 	return strings.ReplaceAll(strings.TrimSpace(colours().ReplaceAllString(o.lines[last], "")), "\x00", "\ufffd")
 }
 
-// Folders are the absolute paths of a recipe, of its rendered templates, and of the working directory of a program.
+// Folders holds the absolute paths of a recipe, of its rendered templates, and of the working directory of a program.
 type Folders struct{ Recipe, Config, Work string }
 
-// places match a file and a line.
+// locationPatterns match a file name with a line number.
 var places = sync.OnceValue(func() []*regexp.Regexp {
 	return []*regexp.Regexp{
 		regexp.MustCompile(`File "([^"]+)", line (\d+)`),         // Python
@@ -106,8 +108,9 @@ var places = sync.OnceValue(func() []*regexp.Regexp {
 	}
 })
 
-// Cause returns the last line, and the last place in the recipe that the output names. File is "" if it names none.
-// Paths in the line are relative to the recipe or its rendered templates, because these folders would fill a row.
+// Cause returns the last line of the output, and the last location in the recipe that the output names. File is "" if
+// the output names none. Paths in the line are made relative to the recipe or its rendered templates, because the names
+// of these folders would fill a row of the screen.
 func (o *Output) Cause(in Folders) lifecycle.Cause {
 	c := lifecycle.Cause{Output: o.Last()}
 	for _, dir := range []string{in.Config, in.Recipe} {
@@ -133,13 +136,14 @@ func (o *Output) Cause(in Folders) lifecycle.Cause {
 	return c
 }
 
-// isFrame reports whether a line is part of a stack that begins with the innermost call, as in Node.js and Ruby.
+// isStackFrame reports whether a line is part of a stack trace that begins with the innermost call, as in Node.js and
+// Ruby.
 func isFrame(line string) bool {
 	text := strings.TrimLeft(line, " \t")
 	return text != line && (strings.HasPrefix(text, "at ") || strings.HasPrefix(text, "from "))
 }
 
-// place returns the file of the recipe that a line names.
+// findLocation returns the file of the recipe and the line number that a line of output names, or "" and 0.
 func (in Folders) place(line string) (file string, n int) {
 	for _, pattern := range places() {
 		for _, found := range pattern.FindAllStringSubmatch(line, -1) {
@@ -149,7 +153,7 @@ func (in Folders) place(line string) (file string, n int) {
 				name, digits = digits, name
 			}
 
-			n, _ = strconv.Atoi(digits) // too large a number is no line
+			n, _ = strconv.Atoi(digits) // a number that is too large matches no line
 			file, n = in.source(name, n)
 			if file != "" {
 				return file, n
@@ -160,7 +164,8 @@ func (in Folders) place(line string) (file string, n int) {
 	return "", 0
 }
 
-// source returns the file of the recipe that a path is, was rendered from, or is a copy of.
+// findSource maps a line of the file at path to a file and a line of the recipe. The file at path may be a file of the
+// recipe, a rendered template, or a copy of a file in files/. Otherwise findSource returns "" and 0.
 func (in Folders) source(path string, line int) (string, int) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(in.Work, path)
@@ -189,7 +194,8 @@ func (in Folders) source(path string, line int) (string, int) {
 	return "", 0
 }
 
-// read returns the content of a small regular file. Those of /proc have the size 0, and reading some of them blocks.
+// readSmallFile returns the content of a regular file that is neither empty nor larger than 1 MiB. Empty files are
+// skipped because the files in /proc have the size 0, and reading some of them blocks.
 func read(path string) ([]byte, bool) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > 1<<20 {
 		return nil, false
@@ -198,6 +204,7 @@ func read(path string) ([]byte, bool) {
 	return text, err == nil
 }
 
+// relativePath returns path relative to dir, with links resolved, and reports whether path is inside dir.
 func below(dir, path string) (string, bool) {
 	dir, _ = filepath.EvalSymlinks(dir) // some programs print resolved paths; "" after an error
 	path, _ = filepath.EvalSymlinks(path)
@@ -205,8 +212,9 @@ func below(dir, path string) (string, bool) {
 	return filepath.ToSlash(name), dir != "" && err == nil && filepath.IsLocal(name)
 }
 
-// sameLine returns the line of a template that a rendered line comes from: the nearest of those with the longest
-// common beginning. It returns 0 if none has one.
+// findTemplateLine returns the number of the template line that a rendered line comes from. Among the template lines
+// that share the longest prefix with the rendered line, it chooses the nearest. It returns 0 if no line shares a
+// prefix.
 func sameLine(template, rendered []byte, line int) (found int) {
 	lines := bytes.Split(rendered, []byte("\n"))
 	if line < 1 || line > len(lines) {

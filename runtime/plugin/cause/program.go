@@ -8,24 +8,25 @@ import (
 	"unicode"
 )
 
-// Kind says how certain it is that a line tells why a program has failed.
+// Kind says how certain it is that a line explains why a program has failed.
 type Kind uint8
 
-// The kinds of findings, from the least certain.
+// These are the kinds of findings, from the least certain to the most certain.
 const (
 	Nothing   Kind = iota // the program has printed nothing
-	LastLine              // its last line that is no part of a stack, and no note of a launcher
+	LastLine              // the last line that is neither part of a stack trace nor a note of a launcher
 	Logged                // a line near the end that is marked as an error
 	Exception             // an exception or a panic near the end
 )
 
-// Finding is the line that tells best why a program has failed. Text has no control characters.
+// Finding is the line of output that best explains why a program has failed. Text has no control characters.
 type Finding struct {
 	Kind Kind
 	Text string
 }
 
-// How many ordinary lines may follow a finding. After more, the program has gone on.
+// These constants limit how many ordinary lines may follow an exception or a logged error. If more lines follow, the
+// program has continued, so that the finding does not explain its failure.
 const (
 	afterException = 12
 	afterLogged    = 4
@@ -33,21 +34,28 @@ const (
 
 const maxFinding = 300 // characters
 
-// Finder reads the output of a program in any language. The zero value has read nothing.
+// Finder searches the output of a program, written in any language, for the reason of its failure. The zero value is
+// ready to use.
 type Finder struct {
+	// These fields hold the most recent line of each sort. An ordinary line is neither an exception nor noise, such as
+	// a stack trace.
 	last, ordinary, logged, exception string
-	sinceLogged, sinceException       int  // ordinary lines
-	expects                           bool // the next line that is not indented is an exception
-	continues                         int  // lines that belong to the exception
+	// These fields count the ordinary lines since the last logged error and since the last exception.
+	sinceLogged, sinceException int
+	// expectsException means that the next line that is not indented is an exception.
+	expects bool
+	// continuationLines is the number of following lines that still belong to the exception.
+	continues int
 }
 
+// patterns holds the regular expressions that classify lines of output.
 type patterns struct{ escapes, exception, ruby, announces, noise, logged, goTime *regexp.Regexp }
 
 var known = sync.OnceValue(func() patterns {
 	anyOf := func(list ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(list, "|")) }
 	return patterns{
 		escapes: regexp.MustCompile("\x1b(\\[[0-?]*[ -/]*[@-~]|\\][^\a\x1b]*(\a|\x1b\\\\)?)"), // ECMA-48: CSI and OSC
-		exception: anyOf( // the groups have the text
+		exception: anyOf( // the groups capture the text of the exception
 			// Python, Node.js, Java, .NET, Rails
 			`^(?:Uncaught |Caused by: |Exception in thread "[^"]*" |Unhandled exception\. |\s*[|⨯] )?`+
 				`((?:[\w$]+(?:\.|::))*[\w$]*(?:Error|Exception)(?: \[\w+\])?(?::.*| \(.*\):)?)$`,
@@ -72,7 +80,7 @@ var known = sync.OnceValue(func() patterns {
 	}
 })
 
-// Add adds a line whose secrets are masked.
+// Add examines the next line of the output. The caller must have masked the secrets in the line.
 func (f *Finder) Add(line string) {
 	p := known()
 	line = strings.TrimRight(p.escapes.ReplaceAllString(line[:min(len(line), maxLine)], ""), " \t\r")
@@ -87,7 +95,7 @@ func (f *Finder) Add(line string) {
 		f.expects = true
 	case f.continues > 0:
 		f.continues--
-		field, _, _ := strings.Cut(strings.TrimSpace(line), " [type=") // the input follows, which may have secrets
+		field, _, _ := strings.Cut(strings.TrimSpace(line), " [type=") // the input follows, and may contain secrets
 		f.exception += ": " + field
 	case text != "":
 		f.found(text)
@@ -108,7 +116,7 @@ func (f *Finder) Add(line string) {
 	}
 }
 
-// exceptionIn returns the exception that a line begins; "" for none.
+// parseException returns the text of the exception that begins on a line, or "" if there is none.
 func exceptionIn(line string) string {
 	if m := known().ruby.FindStringSubmatch(line); m != nil {
 		return m[2] + ": " + m[1]
@@ -121,6 +129,7 @@ func exceptionIn(line string) string {
 	return ""
 }
 
+// recordException stores an exception as the most recent one.
 func (f *Finder) found(exception string) {
 	f.exception = strings.TrimSuffix(exception, ":")
 	f.sinceException = 0
@@ -131,7 +140,7 @@ func (f *Finder) found(exception string) {
 	}
 }
 
-// Finding returns the result for the lines so far.
+// Finding returns the best explanation among the lines that were added so far.
 func (f *Finder) Finding() Finding {
 	goTime := known().goTime
 	switch {
@@ -139,14 +148,14 @@ func (f *Finder) Finding() Finding {
 		return Finding{Exception, plain(f.exception)}
 	case f.logged != "" && f.sinceLogged <= afterLogged && (f.sinceLogged == 0 || !goTime.MatchString(f.ordinary)):
 		return Finding{Logged, plain(goTime.ReplaceAllString(f.logged, ""))}
-	case f.last != "": // log.Fatal has no mark
+	case f.last != "": // log.Fatal does not mark its line as an error
 		return Finding{LastLine, plain(goTime.ReplaceAllString(cmp.Or(f.ordinary, f.last), ""))}
 	}
 
 	return Finding{}
 }
 
-// plain returns a text as a short line without control characters.
+// sanitizeLine turns a text into a single line of limited length without control characters.
 func plain(text string) string {
 	letters := []rune(strings.Join(strings.Fields(text), " "))
 	for n, r := range letters {
@@ -162,7 +171,8 @@ func plain(text string) string {
 	return string(letters)
 }
 
-// missing matches the messages for a variable that is not set. Each has one group, with its name.
+// missingVariablePattern matches the messages about a variable that is not set. Each alternative has one group, which
+// captures the name of the variable.
 var missing = sync.OnceValue(func() *regexp.Regexp {
 	const name = `["'` + "`" + `]?\b([A-Z][A-Z0-9_]{2,})\b["'` + "`" + `]?`
 	return regexp.MustCompile(strings.Join([]string{
@@ -180,7 +190,7 @@ var missing = sync.OnceValue(func() *regexp.Regexp {
 	}, "|"))
 })
 
-// MissingVariable returns the name of the variable that the program lacks; "" if the finding names none.
+// MissingVariable returns the name of the variable that the program lacks, or "" if the finding names none.
 func (f Finding) MissingVariable() string {
 	if m := missing().FindStringSubmatch(f.Text); m != nil {
 		return strings.ToUpper(strings.Join(m[1:], ""))
@@ -188,10 +198,10 @@ func (f Finding) MissingVariable() string {
 	return ""
 }
 
-// DatabaseProblem is why a program cannot use its database.
+// DatabaseProblem is a reason why a program cannot use its database.
 type DatabaseProblem uint8
 
-// The problems that DatabaseProblem knows.
+// These are the problems that Finding.DatabaseProblem recognizes.
 const (
 	NoDatabaseProblem DatabaseProblem = iota
 	RefusedPassword
@@ -199,7 +209,8 @@ const (
 	NoLocalServer
 )
 
-// databaseProblems has a group for each problem, with the words of PostgreSQL, MySQL, SQLite and their drivers.
+// databaseProblemPattern matches the messages of PostgreSQL, MySQL, SQLite and their drivers. It has one group for each
+// DatabaseProblem, in the order of the constants.
 var databaseProblems = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(password authentication failed for user|Access denied for user .*using password)|` +
 		`(no such table|relation \S+ does not exist|Table \S+ doesn't exist)|` +
@@ -216,10 +227,10 @@ func (f Finding) DatabaseProblem() DatabaseProblem {
 	return NoDatabaseProblem
 }
 
-// portInUse matches EADDRINUSE in the words of the C libraries, of Node.js, gunicorn and Spring Boot.
+// portInUsePattern matches the messages for EADDRINUSE of the C libraries, Node.js, gunicorn and Spring Boot.
 var portInUse = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)EADDRINUSE|(address|connection|port \d+) (is |was )?(already )?in use`)
 })
 
-// PortInUse reports whether a line says that a port could not be opened, because another socket has it.
+// PortInUse reports whether a line says that a port could not be opened because another socket uses it.
 func PortInUse(line string) bool { return portInUse().MatchString(line) }

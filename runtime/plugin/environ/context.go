@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// Tree contains the data of templates (PL-45): strings, numbers, booleans, Trees, lists of Trees.
+// Tree contains the data of templates (PL-45). Its values are strings, numbers, booleans, Trees and lists of Trees.
 type Tree = map[string]any
 
 // Context returns the data of a recipe as a tree for templates. It uses the names of the historical Roboconf
@@ -61,8 +61,9 @@ func Context(c *plugin.Call) Tree {
 	return t
 }
 
-// Config returns the data for the files in templates/: the variables of an environment, the exports and the first
-// imports by their full names, a list for each imported prefix, and the names of Context.
+// Config returns the data for the files in templates/. The tree contains the variables of env, the exports and the
+// first import of each prefix under their full names, a list for each imported prefix, and the names that Context
+// defines.
 func Config(c *plugin.Call, env Environ) Tree {
 	t := Context(c)
 	for _, v := range env.Vars {
@@ -99,7 +100,7 @@ func setFullNames(t Tree, vars []model.Variable) {
 	}
 }
 
-// variables returns the variables that have a value.
+// variableTrees returns a tree for each variable that has a value.
 func variables(vars []model.Variable) []Tree {
 	list := make([]Tree, 0, len(vars))
 	for _, v := range vars {
@@ -120,7 +121,7 @@ func byLocalName(vars []model.Variable) Tree {
 	return t
 }
 
-// importLists returns an entry for each prefix with an import, sorted.
+// importLists returns a sorted list with an entry for each prefix that has an import.
 func importLists(all []agent.Imports) []Tree {
 	lists := make([]Tree, 0, len(all))
 	for _, p := range slices.SortedFunc(slices.Values(all), func(a, b agent.Imports) int {
@@ -149,7 +150,7 @@ func importLists(all []agent.Imports) []Tree {
 	return lists
 }
 
-// lastName returns the name of the instance at a path.
+// lastPathElement returns the name of the instance at a path.
 func lastName(path string) string {
 	for i := len(path) - 1; i >= 0; i-- {
 		if path[i] == '/' {
@@ -159,8 +160,8 @@ func lastName(path string) string {
 	return path
 }
 
-// JSON returns the data of a recipe as a JSON file (PL-41): the tree of Context with more data about the call. It
-// ends with a line break.
+// JSON returns the data of a recipe as the content of a JSON file (PL-41). The content is the tree of Context with more
+// data about the call, and ends with a line break.
 func JSON(c *plugin.Call) ([]byte, error) {
 	t := Context(c)
 	t["action"] = c.Op.String()
@@ -174,7 +175,7 @@ func JSON(c *plugin.Call) ([]byte, error) {
 		prefixes[i] = p.Prefix
 	}
 
-	t["prefixes"] = prefixes // all declared ones, also without an import
+	t["prefixes"] = prefixes // all declared prefixes, even without an import
 	text, err := json.MarshalIndent(t, "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("encode the data of the recipe as JSON: %w", err)
@@ -183,8 +184,8 @@ func JSON(c *plugin.Call) ([]byte, error) {
 	return append(text, '\n'), nil
 }
 
-// Write writes the result of JSON to c.Context, or to a new temporary file if that is empty. Only the agent's user
-// can read it. remove deletes the file (PL-41).
+// Write writes the result of JSON to the file c.Context, or to a new temporary file if c.Context is empty. Only the
+// agent's user can read the file. The function remove deletes it (PL-41).
 func Write(c *plugin.Call) (path string, remove func(), err error) {
 	text, err := JSON(c)
 	if err != nil {

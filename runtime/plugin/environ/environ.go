@@ -18,13 +18,13 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// The size limits of an environment (PL-41), in bytes.
+// These constants limit the size of an environment (PL-41), in bytes.
 const (
-	MaxVariable = 64 << 10  // of a variable including its name
-	MaxTotal    = 128 << 10 // of all variables together
+	MaxVariable = 64 << 10  // for one variable, including its name
+	MaxTotal    = 128 << 10 // for all variables together
 )
 
-// The names of PL-35, in the order of its list.
+// These are the variable names of PL-35, in the order of its list.
 const (
 	ancestorStart = "ANCESTOR_"
 
@@ -57,7 +57,8 @@ const (
 
 // Environ contains the environment of a recipe.
 type Environ struct {
-	// Vars are "NAME=value": first those of the agent, then those of the recipe. Each name occurs once.
+	// Vars holds "NAME=value" for the variables of the agent, followed by the variables of the recipe. Each name occurs
+	// once.
 	Vars []string
 	// Warnings report names that became equal when invalid characters were replaced (PL-38).
 	Warnings []string
@@ -73,8 +74,8 @@ func (e Environ) Lookup(name string) (value string, found bool) {
 	return "", false
 }
 
-// Of returns the environment of a call (PL-35 to PL-40). context is the path of the JSON file; "" for none. The error
-// reports a value that an environment cannot contain, or an exceeded limit (PL-41).
+// Of returns the environment of a call (PL-35 to PL-40). contextPath is the path of the JSON file, or "" if there is
+// none. Of returns an error if a value cannot be stored in an environment, or if a limit is exceeded (PL-41).
 func Of(c *plugin.Call, context string) (Environ, error) {
 	b := builder{at: make(map[string]int)}
 	for _, v := range c.Environ {
@@ -110,7 +111,8 @@ func Of(c *plugin.Call, context string) (Environ, error) {
 	return b.environ()
 }
 
-// Configured returns the variables that the user has set for a component, once their secrets are replaced.
+// Configured returns the variables that the user has set for a component. The references to secrets in env must already
+// have been replaced.
 func Configured(env model.Env) map[string]string {
 	decoded := map[string]string{}
 	plain := env.Values()
@@ -126,21 +128,25 @@ func Configured(env model.Env) map[string]string {
 	return decoded
 }
 
-// builder collects variables by the groups of PL-35. Later groups override earlier ones. Within a group the first
-// variable wins.
+// builder collects variables in the groups that PL-35 defines. Later groups override earlier ones. Within a group, the
+// first variable wins.
 type builder struct {
+	// group is the number of the group that is being added.
 	line     int
 	list     []variable
 	at       map[string]int
 	warnings []string
 }
 
+// variable is an environment variable with the number of the group that has set it.
 type variable struct {
 	name, value string
 	line        int
-	from        string // name in the model
+	from        string // the name in the model, for messages
 }
 
+// put adds a variable to the current group, or overrides a variable of an earlier group. If another variable of the
+// same group already has the name, put keeps that variable and records a warning.
 func (b *builder) put(v variable) {
 	v.line = b.line
 	i, taken := b.at[v.name]
@@ -159,8 +165,8 @@ func (b *builder) put(v variable) {
 // setPlain sets a variable whose name is valid in every shell.
 func (b *builder) setPlain(name, value string) { b.put(variable{name: name, value: value, from: name}) }
 
-// set sets a variable with any name: once unchanged, if the system allows it, and once with a name that is valid in
-// every shell (PL-38).
+// set sets a variable whose name may contain any character. It sets the variable under its unchanged name, if the
+// system allows that, and under a name that is valid in every shell (PL-38).
 func (b *builder) set(name, value, from string) {
 	mangled := Mangle(name)
 	b.put(variable{name: mangled, value: value, from: from})
@@ -169,7 +175,7 @@ func (b *builder) set(name, value, from string) {
 	}
 }
 
-// exports sets group 1: the exports by local name, then by full name (PL-36).
+// addExports adds group 1, which has the exports under their local names, then under their full names (PL-36).
 func (b *builder) exports(v *agent.View) {
 	b.line++
 
@@ -185,10 +191,10 @@ func (b *builder) exports(v *agent.View) {
 	}
 }
 
-// Locals returns the exports that get a variable with their local name (PL-36), in their order, without those that
-// have no value. If several exports have the same local name, that of the component itself wins, else the first one
-// with a prefix. The component has all inherited variables under its own name too (MOD-72), so no other rule is
-// needed.
+// Locals returns the exports that get a variable with their local name (PL-36). It keeps their order and omits exports
+// without a value. If several exports have the same local name, the export of the component itself wins, or else the
+// first export with a prefix. The component also has all inherited variables under its own name (MOD-72), so no other
+// rule is needed.
 func Locals(component string, exports []model.Variable) (list []model.Variable) {
 	at := make(map[string]int, len(exports))
 
@@ -221,7 +227,8 @@ func Locals(component string, exports []model.Variable) (list []model.Variable) 
 	return list
 }
 
-// ancestors sets group 2. If several parents have the same component, the nearest one wins.
+// addAncestors adds group 2, which has the exports of the ancestors. If several ancestors have the same component, the
+// nearest one wins.
 func (b *builder) ancestors(list []agent.Ancestor) {
 	b.line++
 	seen := make(map[string]bool, len(list))
@@ -239,7 +246,7 @@ func (b *builder) ancestors(list []agent.Ancestor) {
 	}
 }
 
-// identity sets group 3.
+// addIdentity adds group 3, which has the name, the path and the component of the instance.
 func (b *builder) identity(v *agent.View) {
 	b.line++
 	b.setPlain(instanceName, v.Name)
@@ -249,7 +256,8 @@ func (b *builder) identity(v *agent.View) {
 	b.setPlain(cleanReversed, CleanReversed(v.Path))
 }
 
-// imports sets group 4 (PL-39, PL-40).
+// addImports adds group 4, which has the number of imports of each prefix, and their paths and variables (PL-39,
+// PL-40).
 func (b *builder) imports(list []agent.Imports) {
 	b.line++
 
@@ -266,12 +274,13 @@ func (b *builder) imports(list []agent.Imports) {
 	}
 }
 
+// localVariable is a variable together with its name without the prefix.
 type localVariable struct {
 	model.Variable
 	local string
 }
 
-// imported returns the variables of an import that have a value.
+// importedVariables returns the variables of an import that have a value.
 func imported(vars []model.Variable) (list []localVariable) {
 	for _, v := range vars {
 		if _, local := model.SplitName(v.Name); v.Value.Set {
@@ -281,7 +290,8 @@ func imported(vars []model.Variable) (list []localVariable) {
 	return list
 }
 
-// change sets group 6. The historical platform documented the variables of the import, but did not set them.
+// addChange adds group 6, which describes the import that has caused an update. The historical platform documented the
+// variables of the import, but did not set them.
 func (b *builder) change(c *agent.Change) {
 	b.line++
 	b.setPlain(updateStatus, c.Status.String())
@@ -293,7 +303,7 @@ func (b *builder) change(c *agent.Change) {
 	}
 }
 
-// caller sets group 7, without unknown values.
+// addCaller adds group 7, which identifies the agent and the request. It omits unknown values.
 func (b *builder) caller(c *plugin.Call, context string) {
 	b.line++
 
@@ -312,6 +322,8 @@ func (b *builder) caller(c *plugin.Call, context string) {
 	}
 }
 
+// build returns the collected variables. It returns an error if a value contains a zero byte or a size limit is
+// exceeded.
 func (b *builder) environ() (Environ, error) {
 	e := Environ{Vars: make([]string, 0, len(b.list)), Warnings: b.warnings}
 	total := 0
@@ -373,7 +385,7 @@ func Clean(path string) string {
 	}, strings.TrimPrefix(path, "/"))
 }
 
-// CleanReversed returns Clean of the path with its names in reverse order (PL-37).
+// CleanReversed is like Clean, but reverses the order of the names in the path (PL-37).
 func CleanReversed(path string) string {
 	names := strings.Split(strings.TrimPrefix(path, "/"), "/")
 	for a, z := 0, len(names)-1; a < z; a, z = a+1, z-1 {

@@ -23,14 +23,14 @@ type Plugin struct{}
 // New creates the plugin.
 func New() Plugin { return Plugin{} }
 
-// Installer returns "external". The installer of a call is that of its instance.
+// Installer returns "external". The name of the actual installer comes from the instance of each call.
 func (Plugin) Installer() string { return "external" }
 
 // Preflight always succeeds, because the installer comes with the recipe.
 func (Plugin) Preflight(context.Context) error { return nil }
 
-// Initialize refuses a recipe without its installer, and changes the owner of the recipe to the user that runs it
-// (PL-73).
+// Initialize returns an error if the recipe lacks its installer. Otherwise it changes the owner of the recipe to the
+// user that runs it (PL-73).
 func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 	if err := find(c); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	return script.Execute(ctx, c, root, model.InstallerFile(c.View.Installer), ".", c.Op.String())
 }
 
-// find returns an error unless the recipe has the installer as a regular file.
+// checkInstaller returns an error unless the recipe has the installer as a regular file.
 func find(c *plugin.Call) error {
 	file := model.InstallerFile(c.View.Installer)
 	info, err := os.Lstat(filepath.Join(c.Dir, filepath.FromSlash(file)))

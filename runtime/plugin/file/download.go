@@ -21,13 +21,13 @@ import (
 
 // Download contains the limits of downloads (PL-60).
 type Download struct {
-	Connect time.Duration // to establish a connection; a minute when zero
-	Total   time.Duration // for the whole download; ten minutes when zero
-	Bytes   int64         // 4 GiB when zero
+	Connect time.Duration // the limit for establishing a connection; a minute when zero
+	Total   time.Duration // the limit for the whole download; ten minutes when zero
+	Bytes   int64         // the maximum size of a file; 4 GiB when zero
 }
 
-// fetch downloads a file (PL-60). The file appears when it is complete, and when it has the digest in the address, if
-// there is one.
+// fetch downloads a file to path (PL-60). The file appears only when it is complete. If the address includes a digest,
+// the content must match that digest.
 func (h *executor) fetch(ctx context.Context, address, path string) error {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -70,7 +70,7 @@ func (h *executor) fetch(ctx context.Context, address, path string) error {
 	})
 }
 
-// digestOf parses sha256=HEX.
+// parseDigest returns the digest in a URL fragment of the form sha256=HEX.
 func digestOf(fragment string) (string, error) {
 	text, named := strings.CutPrefix(fragment, "sha256=")
 	if !named {
@@ -84,7 +84,7 @@ func digestOf(fragment string) (string, error) {
 	return strings.ToLower(text), nil
 }
 
-// open opens the file at an address.
+// openURL opens the file at a URL for reading.
 func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) {
 	switch strings.ToLower(u.Scheme) {
 	case "file":
@@ -125,7 +125,7 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 	return answer.Body, nil
 }
 
-// redirect follows up to ten redirections, but none from https to http.
+// checkRedirect allows up to ten redirects, but none from https to http.
 func redirect(next *http.Request, before []*http.Request) error {
 	if len(before) >= 10 {
 		return i18n.Errorf("more than ten redirections")

@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
-// instructions is the name of the file with the instructions.
+// instructionsFile is the name of the file with the instructions.
 const instructions = "instructions.properties"
 
 // Plugin is the installer "file". It has no state between calls, except downloaded files in the directory of the
@@ -86,14 +86,14 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	return plugin.Result{}
 }
 
-// executor executes instructions.
+// executor executes the instructions of one call in the directory of the instance.
 type executor struct {
 	dir      string
 	env      environ.Environ
 	download Download
 }
 
-// do executes one instruction and returns a description of it.
+// execute executes one instruction and returns a description of it.
 func (h *executor) do(ctx context.Context, i instruction) (text string, err error) {
 	from, err := h.expand(i.from)
 	if err != nil {
@@ -120,8 +120,8 @@ func (h *executor) do(ctx context.Context, i instruction) (text string, err erro
 	return "delete " + from, h.remove(h.path(from))
 }
 
-// expand replaces ${NAME} by the value of an environment variable (PL-60). An unknown variable is an error, because
-// ${dir}/x must never become /x.
+// expandVariables replaces ${NAME} by the value of an environment variable (PL-60). An unknown variable is an error,
+// because ${dir}/x must never become /x.
 func (h *executor) expand(text string) (string, error) {
 	var b strings.Builder
 	for {
@@ -146,16 +146,16 @@ func (h *executor) expand(text string) (string, error) {
 	}
 }
 
-// The default target of a download, under the two names that recipes use. It is in the directory of the instance, so
+// Recipes use these two names for the default target of a download. That file is in the directory of the instance, so
 // that two agents on one machine do not overwrite each other's file.
 const (
 	downloaded = "roboconf_tmp_file"
 	older      = "roboconf-tmp-file"
 )
 
-// path returns the path of a file in an instruction. Relative paths start in the directory of the instance. The
-// default target of a download can also be given with the directory for temporary files, where older recipes expect
-// it.
+// resolvePath returns the path of a file that an instruction names. Relative paths start in the directory of the
+// instance. The default target of a download can also be named with the directory for temporary files, where older
+// recipes expect it.
 func (h *executor) path(name string) string {
 	clean := filepath.Clean(filepath.FromSlash(name))
 	for _, known := range [...]string{downloaded, older} {

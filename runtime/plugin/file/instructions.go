@@ -14,7 +14,7 @@ import (
 // instruction is a line of instructions.properties.
 type instruction struct {
 	position int
-	verb     string // download, move, copy, delete
+	verb     string // download, move, copy or delete
 	from, to string
 	key      string
 	line     int
@@ -23,8 +23,8 @@ type instruction struct {
 // actions are the operations that a key can begin with.
 var actions = []string{"deploy", "start", "update", "stop", "undeploy"}
 
-// read returns the instructions of an operation in ascending order of their positions (PL-61). An invalid line is an
-// error even if it belongs to another operation, because its meaning is uncertain.
+// parseInstructions returns the instructions of an operation in ascending order of their positions (PL-61). An invalid
+// line is an error even if it belongs to another operation, because its meaning is uncertain.
 func read(entries []settings.Entry, action string) (list []instruction, err error) {
 	taken := map[string]int{} // line numbers by operation and position
 	for _, e := range entries {
@@ -66,7 +66,8 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 	return list, nil
 }
 
-// parameter parses the value of an instruction. It returns what is wrong with it, or "".
+// parseValue parses the value of an instruction and stores its paths in i. It returns a description of what is wrong
+// with the value, or "" if it is valid.
 func (i *instruction) parameter(value string) string {
 	from, to, arrow := strings.Cut(value, "->")
 	from = strings.TrimSpace(from)

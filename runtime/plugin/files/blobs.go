@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Errors of Put after which the caller must request the file again.
+// After Put has returned one of these errors, the caller must request the file again.
 var (
 	// ErrDigest means that a file does not have the expected digest. Its content was deleted.
 	ErrDigest = errors.New("the content does not have the expected digest")
@@ -35,19 +35,22 @@ var ErrMissing = errors.New("the content is missing")
 // an interrupted transfer can continue, also after a restart. When the store exceeds its limit, the contents that
 // were not used for the longest time are deleted.
 type Blobs struct {
-	dir     string
-	minimum int64 // the limit without large requests
+	dir string
+	// baseLimit is the size limit in bytes before large requests have raised it.
+	minimum int64
 
 	mu    sync.Mutex
 	limit int64
-	size  int64 // of all files in the store
+	size  int64 // the total size of the files in the store
 	now   func() time.Time
 }
 
-// Limit is the default limit of a store in bytes. It grows by the size of the largest request that is message.Large.
+// Limit is the default size limit of a store in bytes. The limit of a store grows by the size of the largest request
+// that counts as message.Large.
 const Limit = 4 * message.MaxFileSize
 
-// OpenBlobs opens the store in a folder, and creates the folder if necessary. limit is in bytes; Limit when zero.
+// OpenBlobs opens the store in a folder, and creates the folder if necessary. limit is the size limit in bytes, and
+// defaults to Limit when it is zero.
 func OpenBlobs(dir string, limit int64) (*Blobs, error) {
 	if limit <= 0 {
 		limit = Limit
@@ -83,8 +86,9 @@ func (b *Blobs) Has(digest string) bool {
 	return err == nil
 }
 
-// Missing returns the digests of the files whose content is neither inlined nor in the store: each once, in their
-// order. Existing contents are marked as used, so that they are not deleted before the files are written.
+// Missing returns the digests of the files whose content is neither inlined nor in the store. Each digest occurs once,
+// in the order of the list. Missing also marks the existing contents as used, so that they are not deleted before the
+// files are written.
 func (b *Blobs) Missing(list []message.File) (digests []string) {
 	seen := make(map[string]bool, len(list))
 	total := int64(0)
@@ -111,9 +115,9 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 	return digests
 }
 
-// Put adds a piece of a content. whole reports whether the content is complete. Bytes that the store already has are
-// skipped, so a transfer can start again from the beginning. Errors are ErrGap, ErrDigest, ErrRefused for invalid
-// pieces, and those of the disk.
+// Put adds a piece of a content, and reports whether the content is now complete. Bytes that the store already has are
+// skipped, so a transfer can start again from the beginning. The error is ErrGap, ErrDigest, ErrRefused for an invalid
+// piece, or an error of the disk.
 func (b *Blobs) Put(c *message.BlobChunk) (whole bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -146,7 +150,7 @@ func (b *Blobs) Put(c *message.BlobChunk) (whole bool, err error) {
 	return false, errors.Join(err, b.shrink(filepath.Base(b.part(c.SHA256))))
 }
 
-// append appends the new bytes of a piece to the earlier ones.
+// appendChunk appends the new bytes of a piece to the incomplete content on disk.
 func (b *Blobs) append(c *message.BlobChunk) (err error) {
 	f, err := os.OpenFile(b.part(c.SHA256), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -179,7 +183,7 @@ func (b *Blobs) append(c *message.BlobChunk) (err error) {
 	return err
 }
 
-// finish verifies a complete content and gives it its final name.
+// finalize verifies a complete content and gives it its final name.
 func (b *Blobs) finish(c *message.BlobChunk) (whole bool, err error) {
 	f, err := os.OpenFile(b.part(c.SHA256), os.O_RDWR, 0)
 	if err != nil {
@@ -203,7 +207,7 @@ func (b *Blobs) finish(c *message.BlobChunk) (whole bool, err error) {
 		return false, errors.Join(fmt.Errorf("%s: %w", c.SHA256, ErrDigest), os.Remove(b.part(c.SHA256)))
 	}
 
-	// otherwise a crash could leave a file with the final name, but without its content
+	// Without this, a crash could leave a file that has the final name but not its content.
 	if err := f.Sync(); err != nil {
 		return false, fmt.Errorf("store %s: %w", c.SHA256, err)
 	}
@@ -265,7 +269,7 @@ func (b *Blobs) Forget(digest string) error {
 	return b.remove(stored{name: digest})
 }
 
-// stored is a file of the store.
+// blobFile describes a file of the store.
 type stored struct {
 	name string
 	size int64
@@ -287,7 +291,8 @@ func (b *Blobs) list() (all []stored, err error) {
 	return all, nil
 }
 
-// shrink deletes the contents that were not used for the longest time until the limit is respected, but never keep.
+// evictOldest deletes the least recently used contents until the store is within its limit. It never deletes the
+// content named keep.
 func (b *Blobs) shrink(keep string) error {
 	if b.size <= b.limit {
 		return nil

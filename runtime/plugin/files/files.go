@@ -25,18 +25,19 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// The limits of MS-65.
+// These constants are the limits of MS-65.
 const (
-	MaxName  = 512                    // bytes of a name
-	MaxFiles = 5000                   // of a request
-	MaxBytes = message.MaxRequestSize // of a request, by default
+	MaxName  = 512                    // the bytes in a name
+	MaxFiles = 5000                   // the files in a request
+	MaxBytes = message.MaxRequestSize // the bytes in a request, by default
 )
 
-// ErrRefused is in every error about invalid files. The request is rejected and nothing was written.
+// ErrRefused is wrapped by every error about invalid files. It means that the request is rejected and that nothing was
+// written.
 var ErrRefused = errors.New("files refused")
 
-// Check checks the files of a request: names, modes, number, sizes (MS-65, PL-22). limit is for the sum of the sizes
-// in bytes; MaxBytes when zero. Errors are ErrRefused.
+// Check checks the names, modes, number and sizes of the files of a request (MS-65, PL-22). limit is the maximum total
+// size in bytes, and defaults to MaxBytes when it is zero. All errors wrap ErrRefused.
 func Check(list []message.File, limit int64) error {
 	if limit <= 0 {
 		limit = MaxBytes
@@ -78,7 +79,7 @@ func Check(list []message.File, limit int64) error {
 	return nil
 }
 
-// publicFolder has the files that other accounts may read (PL-73), such as the source of a program.
+// publicFolder is the folder with the files that other accounts may read (PL-73), such as the source of a program.
 const publicFolder = "files/"
 
 func checkMode(f message.File) error {
@@ -89,7 +90,8 @@ func checkMode(f message.File) error {
 		f.Name, f.Mode, publicFolder)
 }
 
-// place finds two files with the same name, and a file where another file needs a folder.
+// reserveName records a file and its folders in seen, where true marks a file and false a folder. It returns an error
+// if two files have the same name, or if a name is needed for both a file and a folder.
 func place(seen map[string]bool, name string) error {
 	if file, taken := seen[name]; taken {
 		if file {
@@ -147,17 +149,18 @@ func isDigest(s string) bool {
 	return len(s) == 2*sha256.Size && strings.Trim(s, "0123456789abcdef") == ""
 }
 
+// refusalf returns an error that wraps ErrRefused.
 func refuse(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrRefused}, args...)...)
 }
 
-// Opener opens the content of a file by its digest, such as Blobs.Open.
+// Opener is a function that opens the content of a file by its digest, such as Blobs.Open.
 type Opener func(digest string) (io.ReadCloser, error)
 
 // Write creates or empties the directory of an instance, then writes files into it (PL-20, PL-21) and verifies their
-// digests. open returns the contents that are not inlined. Directories get the mode 0700, files 0600 or 0700, and in
-// "files/" 0755 and their own modes (PL-73). It calls Check first. After a later error, the files written so far
-// remain for inspection.
+// digests. open returns the contents that are not inlined. Directories get the mode 0700, and files 0600 or 0700. In
+// "files/", directories get 0755 and files keep their own modes (PL-73). Write calls Check first. After a later error,
+// the files written so far remain for inspection.
 func Write(dir string, list []message.File, limit int64, open Opener) error {
 	if err := Check(list, limit); err != nil {
 		return err
@@ -175,12 +178,13 @@ func Add(dir string, list []message.File, limit int64, open Opener) error {
 	return add(dir, list, limit, open, false)
 }
 
-// Replace is Add for another version of the recipe. It deletes the files of the former version that this one lacks,
-// and keeps those that recipes wrote.
+// Replace is like Add for a new version of the recipe. It deletes the files of the previous version that the new
+// version lacks, and keeps the files that recipes wrote.
 func Replace(dir string, list []message.File, limit int64, open Opener) error {
 	return add(dir, list, limit, open, true)
 }
 
+// addFiles implements Add and, if replace is set, Replace.
 func add(dir string, list []message.File, limit int64, open Opener, replace bool) error {
 	if err := Check(list, limit); err != nil {
 		return err
@@ -205,7 +209,8 @@ func add(dir string, list []message.File, limit int64, open Opener, replace bool
 	return writeAll(root, dir, list, open, replace)
 }
 
-// writeAll writes the files and the packs of a list, and keeps the index.
+// writeAll writes the files and the packs of a list, and updates the index and the manifest. With replace, it skips the
+// files that are unchanged.
 func writeAll(root *os.Root, dir string, list []message.File, open Opener, replace bool) error {
 	plain, packed, err := members(list, open)
 	if err != nil {
@@ -270,7 +275,7 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 	return now.save(dir)
 }
 
-// openOwn opens a directory. It returns an error if a recipe replaced the directory by a link (PL-22).
+// openRootNoFollow opens a directory. It returns an error if a recipe has replaced the directory by a link (PL-22).
 func openOwn(dir string) (*os.Root, error) {
 	above, err := os.OpenRoot(filepath.Dir(dir))
 	if err != nil {
@@ -298,6 +303,7 @@ func Remove(dir string) error {
 	return nil
 }
 
+// writeFile writes a file under a temporary name, verifies its content, and then gives it its final name.
 func write(root *os.Root, f message.File, open Opener) error {
 	folder, mode := modes(f)
 	if err := root.MkdirAll(path.Dir(f.Name), folder); err != nil {
@@ -342,10 +348,10 @@ func write(root *os.Root, f message.File, open Opener) error {
 	return err
 }
 
-// unfinished is the name of a file until it is complete. CheckName reserves it.
+// tempName is the name of a file until it is complete. CheckName reserves it.
 const unfinished = ".unfinished"
 
-// modes returns the mode of a file and of the folders created for it (PL-73).
+// modesFor returns the permissions of the folders that are created for a file, and of the file itself (PL-73).
 func modes(f message.File) (folder, file fs.FileMode) {
 	switch permissions, _ := message.Permissions(f.Mode); {
 	case strings.HasPrefix(f.Name, publicFolder):
@@ -356,6 +362,7 @@ func modes(f message.File) (folder, file fs.FileMode) {
 	return 0o700, 0o600
 }
 
+// openContent returns a reader for the content of a file, which is either inlined or provided by open.
 func content(f message.File, open Opener) (io.ReadCloser, error) {
 	if f.Data != nil || f.Size == 0 {
 		return io.NopCloser(bytes.NewReader(f.Data)), nil

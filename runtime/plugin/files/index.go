@@ -15,11 +15,13 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// index returns the file that names the files of the recipe in a directory, one on a line. It is beside the directory,
-// where recipes do not write. Encode leaves no dot in the name of another directory.
+// indexPath returns the path of the index, which lists the files of the recipe in dir, one on each line. The index is
+// beside the directory, where recipes do not write. Its name cannot be the name of another directory, because Encode
+// leaves no dot in a name.
 func index(dir string) string { return dir + ".files" }
 
-// updateIndex adds files to the index before they are written. With replace, it deletes the others of the index.
+// updateIndex adds files to the index before they are written. With replace, it also deletes the indexed files that are
+// not in list, from the disk and from the index.
 func updateIndex(root *os.Root, dir string, list []message.File, replace bool) error {
 	previous, err := readIndex(root, dir)
 	if err != nil {
@@ -38,7 +40,7 @@ func updateIndex(root *os.Root, dir string, list []message.File, replace bool) e
 
 	for _, name := range previous {
 		if _, stays := slices.BinarySearch(names, name); !stays {
-			for name != "." && root.Remove(name) == nil { // then its folders, as far as they are empty
+			for name != "." && root.Remove(name) == nil { // also removes the folders that become empty
 				name = path.Dir(name)
 			}
 		}
@@ -51,8 +53,8 @@ func updateIndex(root *os.Root, dir string, list []message.File, replace bool) e
 	return os.Rename(index(dir)+".new", index(dir))
 }
 
-// readIndex returns the files of the recipe. Agents of earlier releases wrote no index; only the files that the agent
-// itself would use count then.
+// readIndex returns the names of the files of the recipe. Agents of earlier releases wrote no index. In that case, only
+// the files that the agent itself would use count.
 func readIndex(root *os.Root, dir string) (names []string, err error) {
 	text, err := os.ReadFile(index(dir))
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -67,7 +69,7 @@ func readIndex(root *os.Root, dir string) (names []string, err error) {
 	return names, nil
 }
 
-// unchanged reports whether a file is there with its content, and is executable if it should be.
+// isUnchanged reports whether a file exists with the expected content, and is executable if it should be.
 func unchanged(root *os.Root, f message.File) bool {
 	_, mode := modes(f)
 	info, err := root.Lstat(f.Name)
@@ -86,8 +88,8 @@ func unchanged(root *os.Root, f message.File) bool {
 	return err == nil && hex.EncodeToString(sum.Sum(nil)) == f.SHA256
 }
 
-// postdate gives the unfinished file a later second than the file that it replaces. Python would keep its compiled
-// module for a source with the same second and size (PEP 552), and nginx its ETag.
+// advanceModTime gives the temporary file a modification time in a later second than the file that it replaces. If the
+// second and the size were the same, Python would keep its compiled module (PEP 552), and nginx would keep its ETag.
 func postdate(root *os.Root, name string) {
 	old, err := root.Lstat(name)
 	if err != nil {
@@ -96,6 +98,6 @@ func postdate(root *os.Root, name string) {
 
 	now, err := root.Lstat(unfinished)
 	if err == nil && now.ModTime().Unix() <= old.ModTime().Unix() {
-		_ = root.Chtimes(unfinished, time.Time{}, time.Unix(old.ModTime().Unix()+1, 0)) // only caches are concerned
+		_ = root.Chtimes(unfinished, time.Time{}, time.Unix(old.ModTime().Unix()+1, 0)) // an error only affects caches
 	}
 }

@@ -19,15 +19,16 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// The limits of what the packs of a request have.
+// These constants limit the contents of the packs of a request. A pack is a tar archive, and its members are the files
+// in it.
 const (
 	maxMembers    = 200_000
 	maxMemberSize = 8 << 20
 	maxLinkSize   = 4096
 )
 
-// members returns the files in the packs of a list, without digests and contents, by the digests of the packs. plain
-// are the other files of the list, unless a pack has one with their name.
+// expandPacks reads the packs in a list of files. packed maps the digest of each pack to its members, which have
+// neither digests nor contents. plain holds the other files of the list, except files whose name also occurs in a pack.
 func members(list []message.File, open Opener) (plain []message.File, packed map[string][]message.File, err error) {
 	packed = map[string][]message.File{}
 	seen := map[string]bool{}
@@ -59,8 +60,8 @@ func members(list []message.File, open Opener) (plain []message.File, packed map
 	return plain, packed, nil
 }
 
-// readPack calls visit for the files of a pack. With contents they have Data and SHA256, and the digest of the pack is
-// verified at its end.
+// readPack calls visit for each member of a pack. If withContents is set, the members have Data and SHA256, and the
+// digest of the pack is verified at its end.
 func readPack(pack message.File, open Opener, contents bool, visit func(message.File) error) error {
 	from, err := content(pack, open)
 	if err != nil {
@@ -68,7 +69,7 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 	}
 	defer from.Close()
 
-	// package tar skips contents by seeking
+	// Without a wrapper around the reader, package tar skips contents by seeking.
 	sum := sha256.New()
 	in := io.Reader(from)
 	if contents {
@@ -107,6 +108,8 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 	return nil
 }
 
+// parseMember returns the member of a pack that a tar header describes. It must be a link or a regular file of limited
+// size, with a valid name in files/.
 func memberOf(h *tar.Header) (message.File, error) {
 	f := message.File{Name: h.Name, Size: h.Size, Mode: message.ModeOf(fs.FileMode(h.Mode))}
 	if h.Typeflag == tar.TypeSymlink {
@@ -124,7 +127,7 @@ func memberOf(h *tar.Header) (message.File, error) {
 	return f, errors.Join(CheckName(f.Name), checkMode(f))
 }
 
-// writeLink creates a link, unless it exists. It must lead to a name in the folder of its source.
+// writeLink creates a link, unless it already exists. The target of the link must be inside files/.
 func writeLink(root *os.Root, f message.File, open Opener) error {
 	from, err := content(f, open)
 	if err != nil {

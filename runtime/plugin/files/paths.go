@@ -14,7 +14,7 @@ func Dir(data, installer, instance string) string {
 	return filepath.Join(data, "instances", Encode(strings.ToLower(installer)), EncodePath(instance))
 }
 
-// DataDir returns the folder of an instance that lasts as long as its machine.
+// DataDir returns the data folder of an instance, which lasts as long as the machine.
 func DataDir(data, instance string) string { return filepath.Join(data, "data", EncodePath(instance)) }
 
 // ConfigDir returns the folder of the rendered templates of an instance.
@@ -22,7 +22,8 @@ func ConfigDir(data, instance string) string {
 	return filepath.Join(data, "config", EncodePath(instance))
 }
 
-// EncodePath encodes a path as one file name: its encoded names joined by "+". The result has at most 200 bytes.
+// EncodePath encodes the path of an instance as one file name, by joining its encoded names with "+". The result has at
+// most 200 bytes.
 func EncodePath(instance string) string {
 	names := strings.Split(strings.TrimPrefix(instance, "/"), "/")
 	for i, n := range names {
@@ -47,6 +48,7 @@ func Encode(name string) string {
 	return shorten(b.String())
 }
 
+// shorten returns s if it has at most 200 bytes, and otherwise its first 150 bytes followed by a digest.
 func shorten(s string) string {
 	if len(s) <= 200 {
 		return s

@@ -16,17 +16,21 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Surge has the directories of a temporary copy and of its original, whose programs may write data into files/.
+// Surge holds the directories of a temporary replica (Copy) and of the original instance that it stands in for. The
+// programs of both may write data into files/.
 type Surge struct {
 	Copy, Original string
-	Patched        []string // paths that live reload has written; they are no data
+	// Patched lists the paths that live reload has written. They do not count as data.
+	Patched []string
 }
 
-// record returns the file that names what the copy had before its first start. Its time is that of this start.
+// deployedListPath returns the path of the file that lists what the replica had before its first start. The
+// modification time of that file is the time of the start.
 func (s Surge) record() string { return filepath.Join(s.Copy, ".deployed") }
 
-// open calls a function with both folders files/, if they exist. Each is a root, because the program owns its content.
-// source has the files of the recipe of the original, with their folders.
+// withRoots calls do with the folders files/ of the replica and of the original, if both exist. Each folder is opened
+// as an os.Root, because the program controls its content. source contains the files of the original's recipe, and
+// their folders.
 func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) error) error {
 	var roots [2]*os.Root
 	for k, dir := range [...]string{s.Copy, s.Original} {
@@ -39,7 +43,7 @@ func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) e
 	}
 
 	source := map[string]bool{}
-	for name := range readWritten(s.Original).modes { // any order: it is a set
+	for name := range readWritten(s.Original).modes { // the order does not matter
 		for name = strings.TrimPrefix(name, publicFolder); name != "."; name = path.Dir(name) {
 			source[name] = true
 		}
@@ -54,8 +58,8 @@ func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) e
 	return do(roots[0], roots[1], source)
 }
 
-// Share gives the copy links to what the original has written, so that both use the same files. Only the first call
-// does something.
+// Share creates links in the replica to the files that the original has written, so that both use the same files. Only
+// the first call has an effect.
 func (s Surge) Share() error {
 	if _, err := os.Lstat(s.record()); err == nil {
 		return nil
@@ -82,7 +86,8 @@ func (s Surge) Share() error {
 	})
 }
 
-// HandOver gives the original what the copy has written since Share, for an account. It may be repeated.
+// HandOver copies the files that the replica has written since Share to the original, with uid and gid as their owner.
+// It may be repeated.
 func (s Surge) HandOver(uid, gid int) error {
 	began, err := os.Stat(s.record())
 	if err != nil {
@@ -110,16 +115,18 @@ func (s Surge) HandOver(uid, gid int) error {
 	})
 }
 
-// handover copies files from a temporary copy to its original.
+// handover copies files from a temporary replica to its original.
 type handover struct {
 	from, to *os.Root
+	// source contains the files of the original's recipe, and their folders.
 	source   map[string]bool
 	began    time.Time
 	uid, gid int
 }
 
-// copy copies one file. Of two with one name, one gets its model.OldName. That is the file of the copy if the other one
-// belongs to the recipe, or if the original has written it meanwhile, because its program may have it open.
+// copyFile copies one file to the original. If a different file has the same name there, one of the two gets the name
+// from model.OldName. Normally the original's file is renamed. The replica's file is renamed instead if the original's
+// file belongs to the recipe, or if the original has written it in the meantime, because its program may have it open.
 func (h handover) copy(name string, info fs.FileInfo) error {
 	digest, err := h.stage(name, info)
 	if err == nil {
@@ -143,7 +150,7 @@ func (h handover) copy(name string, info fs.FileInfo) error {
 	return h.to.Rename(unfinished, name)
 }
 
-// stage copies a file to the unfinished one of the original.
+// copyToTemp copies a file of the replica to the temporary file in the original's folder, and returns its digest.
 func (h handover) stage(name string, info fs.FileInfo) (digest string, err error) {
 	in, err := h.from.Open(name)
 	if err != nil {
@@ -170,6 +177,7 @@ func (h handover) makeFolder(name string) error {
 	return errors.Join(h.makeFolder(path.Dir(name)), h.to.Mkdir(name, 0o755), h.own(name))
 }
 
+// chown changes the owner of a file of the original, unless uid is negative.
 func (h handover) own(name string) error {
 	if h.uid < 0 {
 		return nil
@@ -177,8 +185,8 @@ func (h handover) own(name string) error {
 	return h.to.Lchown(name, h.uid, h.gid)
 }
 
-// walkData visits what is below a folder, except for derived files. It follows no link. It does not use fs.WalkDir,
-// which refuses names that are not UTF-8.
+// walkData calls visit for everything below a folder, except for derived files. It follows no links. It does not use
+// fs.WalkDir, which refuses names that are not UTF-8.
 func walkData(root *os.Root, folder string, visit func(name string, info fs.FileInfo) (enter bool, err error)) error {
 	dir, err := root.Open(folder)
 	if err != nil {

@@ -12,16 +12,18 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// written is what the last complete version of a recipe has put into the folder files/. It is kept beside the index,
-// as lines "MODE NAME", and "pack DIGEST" for the packs. Without it, files are only compared with the disk.
+// manifest records what the last complete version of a recipe has put into the folder files/. It is stored beside the
+// index, as lines "MODE NAME" for files and "pack DIGEST" for packs. Without a manifest, files are only compared with
+// the disk.
 type written struct {
-	modes map[string]string // by name
+	modes map[string]string // by file name
 	packs map[string]bool
 	time  time.Time
 }
 
 func writtenFile(dir string) string { return dir + ".written" }
 
+// readManifest returns the manifest of the directory of an instance. It is empty if it cannot be read.
 func readWritten(dir string) written {
 	w := written{modes: map[string]string{}, packs: map[string]bool{}}
 
@@ -43,7 +45,7 @@ func readWritten(dir string) written {
 	return w
 }
 
-// save stores the record; none for a recipe without such files.
+// save stores the manifest, unless the recipe has nothing in files/.
 func (w written) save(dir string) error {
 	if len(w.modes) == 0 {
 		return nil
@@ -65,13 +67,14 @@ func (w written) save(dir string) error {
 	return os.Rename(writtenFile(dir)+".new", writtenFile(dir))
 }
 
-// otherMode reports whether a file had another mode. The disk does not tell, because scripts change modes too.
+// hasModeChanged reports whether the manifest has another mode for a file. The disk cannot answer that, because scripts
+// change modes too.
 func (w written) otherMode(f message.File) bool {
 	return w.modes[f.Name] != "" && w.modes[f.Name] != f.Mode
 }
 
-// intact reports, without reading them, whether the files of a pack are as they were written. It only looks,
-// so it needs no os.Root, which would open each folder of each name.
+// isPackIntact reports whether the members of a pack are still as they were written, judging by their sizes and
+// modification times. It only reads metadata, so it needs no os.Root, which would open each folder of each name.
 func (w written) intact(dir, pack string, members []message.File) bool {
 	if !w.packs[pack] {
 		return false
@@ -87,7 +90,7 @@ func (w written) intact(dir, pack string, members []message.File) bool {
 	return true
 }
 
-// GivePrivate gives an account the files in files/ of an instance that only their owner may read or run.
+// GivePrivate changes the owner of the files in an instance's files/ that only their owner may read or run.
 func GivePrivate(dir string, uid, gid int) error {
 	modes := readWritten(dir).modes
 	if len(modes) == 0 {
@@ -111,8 +114,8 @@ func GivePrivate(dir string, uid, gid int) error {
 	return nil
 }
 
-// SourceOf returns the folder files/ of the instance that has a path, and when its recipe was written. It returns ""
-// for a path of no such folder. data is the folder of the agent.
+// SourceOf returns the folder files/ that contains the path name, and the time at which the recipe of that instance was
+// written. It returns "" if the path is not in such a folder. data is the folder of the agent.
 func SourceOf(data, name string) (folder string, written time.Time) {
 	rest, below := strings.CutPrefix(name, data+"/instances/")
 	parts := strings.SplitN(rest+"/", "/", 3) // see Dir

@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// Prefix begins the variables with the address for a port: ROBOCONF_LISTEN_port has that for $port. Without such a
-	// variable, a service listens on all addresses.
+	// Prefix begins the names of the variables that hold the listen address for a port. For example,
+	// ROBOCONF_LISTEN_port holds the address for $port. Without such a variable, a service listens on all addresses.
 	Prefix = "ROBOCONF_LISTEN_"
-	// PublishedVariable has the ports that the model publishes for a host, separated by commas, or "none". Other
-	// machines have a network or a firewall of their own, and no such value.
+	// PublishedVariable names the variable with the ports that the model publishes for a host, separated by commas, or
+	// "none". Other machines do not have this variable, because they have their own network or firewall.
 	PublishedVariable = "ROBOCONF_PUBLISHED_PORTS"
 )
 
-// shared are the addresses of RFC 6598, which providers and VPNs use for private networks.
+// sharedAddressSpace is the range of RFC 6598, which providers and VPNs use for private networks.
 var shared = netip.MustParsePrefix("100.64.0.0/10")
 
 // IsPublic reports whether a text is an IP address that the internet routes.
@@ -26,9 +26,9 @@ func IsPublic(address string) bool {
 	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !shared.Contains(ip.Unmap())
 }
 
-// Address returns where the services of a host listen, for the address that it exports; "" for all addresses. A name,
-// or a public address that is not local, may be that of a gateway. A private one counts even if it is not local, so
-// that nothing is opened while a VPN is down.
+// Address returns the address on which the services of a host listen, given the address that the host exports. It
+// returns "", which means all addresses, for a name or for a public address that is not local, because these may belong
+// to a gateway. It returns a private address even if that is not local, so that nothing is exposed while a VPN is down.
 func Address(exported string, local func(netip.Addr) bool) string {
 	if ip, err := netip.ParseAddr(exported); err != nil || (IsPublic(exported) && !local(ip)) {
 		return ""
@@ -36,7 +36,7 @@ func Address(exported string, local func(netip.Addr) bool) string {
 	return exported
 }
 
-// Searched reports whether Names applies to a file of a recipe.
+// Searched reports whether a file of a recipe must be searched with Names.
 func Searched(file string) bool {
 	first, _, _ := strings.Cut(file, "/")
 	return first == "recipe.properties" || first == "scripts" || first == "templates"
@@ -44,7 +44,7 @@ func Searched(file string) bool {
 
 var mention = regexp.MustCompile(Prefix + `(\w+)`)
 
-// Names returns the variables with the ports whose address a text asks for.
+// Names returns the NAME of each ROBOCONF_LISTEN_NAME in a text. Each NAME is a variable that holds a port.
 func Names(text []byte) (names []string) {
 	for _, m := range mention.FindAllSubmatch(text, -1) {
 		names = append(names, string(m[1]))
@@ -52,8 +52,8 @@ func Names(text []byte) (names []string) {
 	return names
 }
 
-// Variables returns NAME=address for each of some Names whose port is not published, sorted. lookup reads the
-// environment of the recipe.
+// Variables returns a sorted list with ROBOCONF_LISTEN_NAME=address for each of names whose port is not published.
+// lookup reads the environment of the recipe. The list is empty without an address or without PublishedVariable.
 func Variables(address string, names []string, lookup func(string) (string, bool)) (list []string) {
 	published, _ := lookup(PublishedVariable)
 	if address == "" || published == "" {

@@ -12,8 +12,8 @@ import (
 // Plugin is the installer "logger" (PL-65). It never fails and ignores the files of the recipe.
 type Plugin struct{ log *slog.Logger }
 
-// New creates the plugin. The attributes of log should contain the identity of the agent. With nil, only the output
-// of the call gets a line.
+// New creates the plugin. The attributes of log should contain the identity of the agent. If log is nil, only the
+// output of the call gets a line.
 func New(log *slog.Logger) Plugin {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)

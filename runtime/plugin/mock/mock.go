@@ -27,12 +27,13 @@ import (
 
 // Rule describes a simulated operation. The zero value succeeds immediately.
 type Rule struct {
-	Min, Max time.Duration // random duration between both; Min when Max is less
-	Rate     float64       // probability of a failure, from 0 to 1
-	First    int           // number of first runs on an instance that fail regardless of Rate
-	ExitCode int           // of a failure; 1 when zero
-	Error    string        // message of a failure; "exit code N" when ""
-	Output   []string      // lines printed at the beginning
+	// Min and Max are the bounds of the random duration. The duration is Min if Max is less.
+	Min, Max time.Duration
+	Rate     float64  // probability of a failure, from 0 to 1
+	First    int      // number of first runs on an instance that fail regardless of Rate
+	ExitCode int      // the exit code of a failure; 1 when zero
+	Error    string   // message of a failure; "exit code N" when ""
+	Output   []string // lines printed at the beginning
 }
 
 // Key selects the operations of a rule.
@@ -45,7 +46,7 @@ type Key struct {
 // For each of them, a rule for the operation overrides one for "*".
 type Script map[Key]Rule
 
-// rule returns the rule for an operation; the zero rule if there is none.
+// findRule returns the rule for an operation, or the zero rule if there is none.
 func (s Script) rule(path, component, op string) Rule {
 	for _, subject := range [...]string{path, component, "*"} {
 		for _, operation := range [...]string{op, "*"} {
@@ -58,7 +59,7 @@ func (s Script) rule(path, component, op string) Rule {
 	return Rule{}
 }
 
-// line is the JSON form of a rule.
+// jsonRule is the JSON form of a rule.
 type line struct {
 	Key
 	Rule
@@ -98,7 +99,7 @@ type Options struct {
 	// If it cannot be read, operations take no time.
 	File string
 	Seed uint64
-	// Log gets a line for each operation; nil for no log.
+	// Log gets a line for each operation. It may be nil.
 	Log *slog.Logger
 	// Ran is called before each operation, from the goroutine of the call; it may be nil.
 	Ran func(c *plugin.Call)
@@ -145,8 +146,8 @@ func (p *Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 	return nil
 }
 
-// Run simulates an operation: it prints, waits, then ends as the script says. The end of the context ends it like a
-// real recipe.
+// Run simulates an operation. It prints the output, waits, and then succeeds or fails as the script says. The end of
+// the context interrupts it like a real recipe.
 func (p *Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	return p.pretend(ctx, c, c.Op)
 }
@@ -191,6 +192,7 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 	return r
 }
 
+// loadScript returns the script of the options, or reads it from Options.File if that is set.
 func (p *Plugin) script() Script {
 	if p.o.File == "" {
 		return p.o.Script
@@ -208,7 +210,7 @@ func (p *Plugin) script() Script {
 	return s
 }
 
-// next counts a run and returns its random source.
+// nextRun counts a run of an operation, and returns its number and its random source.
 func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *rand.Rand) {
 	key := op.String() + path
 
@@ -222,7 +224,7 @@ func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *ran
 	return run, rand.New(rand.NewPCG(p.o.Seed, h.Sum64()))
 }
 
-// wait waits for a duration. It returns why it was interrupted, or "".
+// sleep waits for a duration. It returns the reason why it was interrupted, or "".
 func wait(ctx context.Context, d time.Duration) i18n.Text {
 	began := time.Now()
 

@@ -13,22 +13,23 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// Services simulates the processes of services. A service is ready at once, unless its command is "exit N". The zero
-// value has none. Several agents may share it, and it outlives them.
+// Services simulates the processes of services. A service is ready immediately, unless its command is "exit N". The
+// zero value has no services. Several agents may share one Services, which outlives them.
 type Services struct {
 	mu  sync.Mutex
 	all map[string]*service // by path
 }
 
+// service is the simulated service of one instance.
 type service struct {
 	view   agent.View
 	state  agent.ServiceChanged // zero after a stop
 	starts int
 	post   func(fsm.Event) // nil while no agent listens
-	owed   bool            // state is not reported yet
+	owed   bool            // the state has not been reported yet
 }
 
-// Supervisor returns the supervisor of one agent process, which posts its events.
+// Supervisor returns a supervisor for one agent process. It sends the changes of services to post.
 func (s *Services) Supervisor(post func(fsm.Event)) plugin.Supervisor { return supervisor{s, post} }
 
 // Running returns the view with which the service of an instance was started or last updated, and whether it runs.
@@ -46,7 +47,8 @@ func (s *Services) Starts(path string) (n int) {
 	return n
 }
 
-// Report makes a running service change its state by itself. It reports whether the service ran.
+// Report changes the state of a running service, as if the service had done so itself, and tells the agent. It returns
+// false if the service was not running.
 func (s *Services) Report(change agent.ServiceChanged) (ran bool) {
 	s.with(change.Path, func(p *service) {
 		ran = p.runs()
@@ -60,7 +62,7 @@ func (s *Services) Report(change agent.ServiceChanged) (ran bool) {
 	return ran
 }
 
-// Kill kills a running service. It reports whether the service ran.
+// Kill simulates SIGKILL for a running service. It returns false if the service was not running.
 func (s *Services) Kill(path string) bool {
 	return s.Report(agent.ServiceChanged{
 		Path:     path,
@@ -70,7 +72,7 @@ func (s *Services) Kill(path string) bool {
 	})
 }
 
-// End ends the services of an instance and of those below it without a report.
+// End stops the services of an instance and of its descendants, without telling the agent.
 func (s *Services) End(path string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,6 +85,7 @@ func (s *Services) End(path string) {
 	}
 }
 
+// withService calls do with the service at path, which it creates if necessary. It holds the lock during the call.
 func (s *Services) with(path string, do func(*service)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -101,6 +104,7 @@ func (p *service) runs() bool {
 	return p.state.State == agent.ServiceReady || p.state.State == agent.ServiceUnready
 }
 
+// postPendingState sends the state to the agent if that is still due and an agent listens.
 func (p *service) report() {
 	if p.owed && p.post != nil {
 		p.owed = false
@@ -108,11 +112,14 @@ func (p *service) report() {
 	}
 }
 
+// supervisor implements plugin.Supervisor for one agent process with simulated services.
 type supervisor struct {
 	*Services
 	post func(fsm.Event)
 }
 
+// Run runs an operation with a plugin, then starts, updates or stops the simulated service. Changes of the service are
+// not reported until Resume.
 func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	path := c.View.Path
 	serves := c.View.Policy.Service()
@@ -139,7 +146,7 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 	return r
 }
 
-// begin returns the first state of a service.
+// initialState returns the state of a service that has just been started.
 func begin(v agent.View) agent.ServiceChanged {
 	text, exits := strings.CutPrefix(v.Policy.Run, "exit ")
 	if code, err := strconv.Atoi(text); exits && err == nil {
@@ -154,6 +161,7 @@ func begin(v agent.View) agent.ServiceChanged {
 	return agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady}
 }
 
+// Resume reports the changes of a service again, beginning with a change that is still pending.
 func (s supervisor) Resume(path string) {
 	s.with(path, func(p *service) {
 		p.post = s.post
@@ -161,7 +169,8 @@ func (s supervisor) Resume(path string) {
 	})
 }
 
-// Adopt takes an unknown service as running, because the earlier agent process had its own Services.
+// Adopt reports the state of a service to a new agent process. It assumes that an unknown service is running, because
+// the previous agent process had its own Services.
 func (s supervisor) Adopt(c *plugin.Call) {
 	s.with(c.View.Path, func(p *service) {
 		switch {
@@ -179,6 +188,8 @@ func (s supervisor) Adopt(c *plugin.Call) {
 	})
 }
 
+// Drain does nothing, because simulated services have no connections.
 func (supervisor) Drain(context.Context, *plugin.Call) {}
 
+// Close does nothing, so the simulated services keep running.
 func (supervisor) Close(bool) error { return nil }

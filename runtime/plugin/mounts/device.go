@@ -15,12 +15,14 @@ import (
 )
 
 const (
-	// otherNames is how long only the first name of a device counts. The kernel gives a later one to any disk.
+	// fallbackDelay is the time during which only the first name of a device counts, because the kernel may give the
+	// other names to any disk.
 	otherNames = 10 * time.Second
 	pause      = 250 * time.Millisecond
 )
 
-// await returns the device of a volume, without links. It waits until the device appears, at most for patience.
+// waitForDevice returns the path of a volume's device, with links resolved. It waits until the device appears under one
+// of names, and fails after timeout or fallbackDelay, whichever is longer.
 func await(ctx context.Context, names []string, patience time.Duration) (string, error) {
 	for begun := time.Now(); ; {
 		waited := time.Since(begun)
@@ -46,7 +48,8 @@ func await(ctx context.Context, names []string, patience time.Duration) (string,
 	}
 }
 
-// nothingFound is the exit code of blkid for a device without a signature, and for one that it cannot read (blkid(8)).
+// blkidNothingFound is the exit code of blkid for a device without a signature, and for a device that it cannot read
+// (blkid(8)).
 const nothingFound = 2
 
 // isBlank decides from the result of "blkid -p -o export" whether a device has no signature. It returns an error unless
@@ -77,8 +80,8 @@ func isBlank(exitCode int, output string) (bool, error) {
 	return false, i18n.Errorf("it holds %s, not a file system", cmp.Or(found["TYPE"], "something unknown"))
 }
 
-// The first copy of the superblock of ext4 with blocks of 4 KiB, and two of its fields: s_magic and s_block_group_nr
-// (Linux, Documentation/filesystems/ext4/super.rst).
+// These constants locate the first backup of the ext4 superblock with blocks of 4 KiB, and its fields s_magic and
+// s_block_group_nr (Linux, Documentation/filesystems/ext4/super.rst).
 const (
 	backupSuperblock         = 128 << 20
 	magicOffset, groupOffset = 0x38, 0x5a
@@ -111,7 +114,7 @@ func confirmBlank(device io.ReaderAt, size int64) error {
 	return nil
 }
 
-// confirmBlankFile is confirmBlank for a path.
+// confirmBlankFile is like confirmBlank for the device at a path.
 func confirmBlankFile(device string) error {
 	f, err := os.Open(device)
 	if err != nil {

@@ -15,11 +15,12 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// stagingDir holds a volume while it is filled. It is outside of the agent's folder, which is removed with all in it.
+// stagingDir is where a volume is mounted while it is being filled. It is outside of the agent's folder, because that
+// folder is removed with everything in it.
 const stagingDir = "/run/roboconf-volume"
 
-// Mount mounts the volumes that are not mounted yet, in the order of Parse. It waits for each device at most for
-// patience, and formats only blank ones. It may be repeated, also after an interruption.
+// Mount mounts the volumes that are not mounted yet, in the order that Parse returns. timeout limits the wait for each
+// device. Only blank devices are formatted. Mount may be repeated, even after an interruption.
 func Mount(ctx context.Context, volumes []Volume, patience time.Duration, progress func(string)) error {
 	for i, v := range volumes {
 		err := checkFolder(v, volumes[:i])
@@ -35,7 +36,7 @@ func Mount(ctx context.Context, volumes []Volume, patience time.Duration, progre
 	return nil
 }
 
-// checkFolder refuses a volume that would hide another one.
+// checkFolder returns an error if a volume would hide an earlier volume with the same folder.
 func checkFolder(v Volume, earlier []Volume) error {
 	for _, other := range earlier {
 		if other.Folder == v.Folder && other.Name != v.Name {
@@ -45,6 +46,8 @@ func checkFolder(v Volume, earlier []Volume) error {
 	return nil
 }
 
+// mountVolume mounts one volume at its folder, unless it is already mounted there. It first waits for the device,
+// formats it if it is blank, and fills it if it is empty.
 func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, progress func(string)) error {
 	if _, err := os.Stat(v.Devices[0]); err != nil {
 		progress("waiting for the device of the volume " + v.Name)
@@ -90,7 +93,7 @@ func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, 
 	return run(ctx, "mount", device, v.Folder)
 }
 
-// resolve returns a path without links, or as it is if it does not exist.
+// resolveLinks returns a path with its links resolved, or unchanged if it does not exist.
 func resolve(name string) string {
 	if resolved, err := filepath.EvalSymlinks(name); err == nil {
 		return resolved
@@ -98,7 +101,7 @@ func resolve(name string) string {
 	return name
 }
 
-// foldersOf returns where a device is mounted, from a table in the format of fstab(5).
+// findMountPoints returns the folders at which a device is mounted, according to a table in the format of fstab(5).
 func foldersOf(table, device string, resolve func(string) string) (folders []string) {
 	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
 	for line := range strings.Lines(table) {
@@ -111,7 +114,8 @@ func foldersOf(table, device string, resolve func(string) string) (folders []str
 	return folders
 }
 
-// format makes a file system on a blank device. It returns an error if the device has anything but a file system.
+// formatIfBlank creates a file system on a blank device. It returns an error if the device holds anything but a file
+// system.
 func format(ctx context.Context, device string, progress func(string)) error {
 	output, err := command(ctx, "blkid", "-p", "-o", "export", device).CombinedOutput()
 	exitCode := 0
@@ -135,11 +139,11 @@ func format(ctx context.Context, device string, progress func(string)) error {
 
 	progress("formatting " + device + ", which is blank")
 
-	// It is not cancelled, because half a file system would look like a damaged one.
+	// The command cannot be cancelled, because half a file system would look like a damaged one.
 	return run(context.WithoutCancel(ctx), "mkfs.ext4", "-q", "-b", "4096", "-m", "0", device)
 }
 
-// fill gives an empty volume the content, the owner and the mode of its folder, as container engines do.
+// fillIfEmpty gives an empty volume the content, the owner and the mode of its folder, as container engines do.
 func fill(ctx context.Context, device, folder string) (err error) {
 	if err := errors.Join(os.MkdirAll(folder, 0o755), os.MkdirAll(stagingDir, 0o700)); err != nil {
 		return err
@@ -154,12 +158,12 @@ func fill(ctx context.Context, device, folder string) (err error) {
 	return copyIfEmpty(ctx, folder, stagingDir)
 }
 
-// incomplete is the file that marks a volume while it is filled. No recipe has used such a volume.
+// incompleteMarker is the file that marks a volume while it is being filled. No recipe has used such a volume.
 const incomplete = ".roboconf-incomplete"
 
-// copyIfEmpty copies a folder to the root of a volume, unless that has data.
+// copyIfEmpty copies a folder to the root of a volume, unless the volume has data.
 func copyIfEmpty(ctx context.Context, folder, root string) error {
-	// Databases refuse a folder that is not empty. e2fsck makes this one again when it has something for it.
+	// Databases refuse a folder that is not empty. e2fsck creates this folder again when it needs it.
 	if lost := filepath.Join(root, "lost+found"); isEmptyDir(lost) {
 		if err := os.Remove(lost); err != nil {
 			return err
@@ -191,13 +195,14 @@ func isEmptyDir(name string) bool {
 	return err == nil && len(entries) == 0
 }
 
+// newCommand returns a command whose environment has only PATH and the C locale.
 func command(ctx context.Context, program string, arguments ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, arguments...)
 	cmd.Env = []string{"LC_ALL=C", "PATH=" + os.Getenv("PATH")}
 	return cmd
 }
 
-// run runs a program. Its error has the output.
+// run runs a program. If it fails, the error includes its output.
 func run(ctx context.Context, program string, arguments ...string) error {
 	output, err := command(ctx, program, arguments...).CombinedOutput()
 	if text := strings.Join(strings.Fields(string(output)), " "); err != nil && text != "" {

@@ -12,7 +12,8 @@ import (
 // Volume is a block device that holds a folder.
 type Volume struct {
 	Name, Folder string
-	Devices      []string // the paths at which it may appear, the most certain first
+	// Devices lists the paths at which the device may appear, the most reliable first.
+	Devices []string
 }
 
 // Format returns volumes as the value of a setting: "NAME:FOLDER:DEVICE DEVICE, ...".
@@ -24,7 +25,8 @@ func Format(volumes []Volume) string {
 	return strings.Join(items, ", ")
 }
 
-// Parse is the inverse of Format. It sorts the volumes so that one inside the folder of another comes after that.
+// Parse is the inverse of Format. It sorts the volumes so that a nested volume comes after the volume whose folder
+// contains it.
 func Parse(text string) (volumes []Volume, err error) {
 	relative := func(name string) bool { return !path.IsAbs(name) || path.Clean(name) != name || name == "/" }
 	for item := range strings.SplitSeq(text, ",") {

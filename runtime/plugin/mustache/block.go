@@ -6,20 +6,21 @@ import "strings"
 // "this", "../" for the enclosing value, and comments that end with --}}.
 type Language struct {
 	Blocks map[string]Block
-	Escape func(string) string // escapes the value of {{x}}, but not of {{{x}}}; nil for none
+	// Escape escapes the value of {{x}}, but not of {{{x}}}. If it is nil, nothing is escaped.
+	Escape func(string) string
 }
 
 // Block implements a section with an argument, such as {{#each machines}}. It decides how the content is rendered.
 type Block func(Section) error
 
-// Section is a block at its place in a template.
+// Section is one occurrence of a block in a template.
 type Section struct {
 	Argument string
 	r        *renderer
 	n        *node
 }
 
-// Find returns the value of a name at this place.
+// Find returns the value that a name has at the position of the section.
 func (s Section) Find(name string) any { return s.r.find(name) }
 
 // Inside renders the content of the section.
@@ -37,16 +38,17 @@ func (s Section) Write(text string) { s.r.out.WriteString(text) }
 // Empty reports whether a section is skipped for a value.
 func Empty(value any) bool { return empty(value) }
 
-// Show returns the text of a value; "" for trees and lists.
+// Show returns the text of a value, or "" for trees and lists.
 func Show(value any) string { return show(value) }
 
-// turns reports whether a tag is the {{else}} of the current section.
+// isElseTag reports whether a tag is the {{else}} of the current section.
 func (p *parser) turns(sign byte, name string) bool {
 	top := p.stack[len(p.stack)-1]
 	return p.blocks != nil && sign == 0 && name == "else" && len(p.stack) > 1 && !top.turned
 }
 
-// around returns the value of "this", or of a name after "../", which starts at the enclosing value.
+// lookupRelative returns the value of "this", or of a name that begins with "../". Each "../" starts the search one
+// enclosing value further out.
 func (r *renderer) around(name string) any {
 	whole := r.chain
 	defer func() { r.chain = whole }()

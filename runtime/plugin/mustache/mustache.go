@@ -11,14 +11,14 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// The limits of a template, for instance of one that includes itself.
+// These limits stop a template that would never finish, for instance because it includes itself.
 const (
-	maxDepth  = 100      // of nested sections, of nested partials
+	maxDepth  = 100      // for nested sections, and for nested partials
 	maxOutput = 16 << 20 // bytes
 	maxSteps  = 10e6     // because nested sections can multiply
 )
 
-// Tree contains the values of names: strings, integers, booleans, Trees, lists of Trees.
+// Tree maps names to values, which are strings, integers, booleans, Trees and lists of Trees.
 type Tree = map[string]any
 
 // Partial returns the text of a partial by its name.
@@ -27,8 +27,8 @@ type Partial func(name string) (text string, err error)
 // ErrNoPartial is the error for a partial when Render was called with a nil Partial.
 var ErrNoPartial = i18n.Errorf("partials are not supported here")
 
-// Render renders a template. An unknown name has an empty text. An error contains the line of a tag or section that
-// is not closed, a missing partial, or one that includes itself without end.
+// Render renders a template. An unknown name is rendered as an empty text. Render returns an error with a line number
+// for a tag or section that is not closed, for a missing partial, and for a partial that includes itself endlessly.
 func Render(text string, data Tree, partial Partial) (string, error) {
 	return Language{}.Render(text, data, partial)
 }
@@ -65,28 +65,31 @@ const (
 
 // node is a part of a template.
 type node struct {
-	kind   kind
-	text   string // of a literal; the indentation of a partial on a separate line
+	kind kind
+	// text is the text of a literal, or the indentation of a partial that is on a line of its own.
+	text   string
 	name   string
 	line   int
 	inside []node
 
-	argument  string // of a block
-	otherwise []node // after {{else}}
+	argument  string // the argument of a block
+	otherwise []node // the nodes after {{else}}
 	turned    bool   // {{else}} was found
-	bare      bool   // a variable that is not escaped
+	bare      bool   // the variable is not escaped
 }
 
+// renderer holds the state of one call of Render.
 type renderer struct {
 	Language
 	partial Partial
 	parsed  map[string][]node // parsed partials by indentation and name
-	chain   []any             // the current values, the innermost last
+	chain   []any             // the values of the open sections, the innermost last
 	depth   int
 	steps   int
 	out     strings.Builder
 }
 
+// renderNodes renders nodes in order. It returns an error when maxSteps or maxOutput is exceeded.
 func (r *renderer) all(nodes []node) error {
 	for i := range nodes {
 		if err := r.one(&nodes[i]); err != nil {
@@ -134,6 +137,8 @@ func (r *renderer) one(n *node) error {
 	return nil
 }
 
+// renderSection renders the content of a section once for each item of a list, or once for another value. For an empty
+// value, it renders the part after {{else}}.
 func (r *renderer) section(n *node) error {
 	value := r.find(n.name)
 	if empty(value) {
@@ -160,6 +165,7 @@ func (r *renderer) section(n *node) error {
 	return r.with(value, n.inside)
 }
 
+// renderWith renders nodes with value as the innermost scope.
 func (r *renderer) with(value any, nodes []node) error {
 	r.chain = append(r.chain, value)
 	err := r.all(nodes)
@@ -211,8 +217,8 @@ func indent(text, blanks string) string {
 	return b.String()
 }
 
-// find searches a name from the innermost value outwards. For a name with dots, it searches the first part like this
-// and the other parts inside of the result. A tree that contains the whole name as a key takes precedence.
+// lookup searches for a name from the innermost scope outwards. For a name with dots, it searches for the first part in
+// this way, and for the other parts inside the result. A tree that contains the whole name as a key takes precedence.
 func (r *renderer) find(name string) any {
 	if name == "." {
 		return r.chain[len(r.chain)-1]
@@ -240,6 +246,7 @@ func (r *renderer) find(name string) any {
 	return nil
 }
 
+// lookupIn returns the value of a name, which may have dots, inside a tree. It returns nil if there is none.
 func within(value any, name string) any {
 	t, ok := value.(Tree)
 	if !ok {
@@ -258,8 +265,8 @@ func within(value any, name string) any {
 	return nil
 }
 
-// empty reports whether an inverted section is rendered: for no value, false, "" and an empty list. Zero counts as a
-// value, because it is the index of the first import.
+// isEmpty reports whether a value is missing, false, "" or an empty list, so that an inverted section is rendered. Zero
+// is not empty, because it is the index of the first import.
 func empty(value any) bool {
 	switch v := value.(type) {
 	case nil:
@@ -277,7 +284,7 @@ func empty(value any) bool {
 	return false
 }
 
-// show returns the text of a value; "" for trees and lists.
+// formatValue returns the text of a value, or "" for trees and lists.
 func show(value any) string {
 	switch v := value.(type) {
 	case string:

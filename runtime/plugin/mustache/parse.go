@@ -13,8 +13,9 @@ type parser struct {
 	at         int
 	open, shut string
 	stack      []node // the open sections, the innermost last
-	counted    int    // bytes whose line breaks are counted
-	line       int
+	// countedUpTo is the position up to which line breaks have been counted in line.
+	counted int
+	line    int
 }
 
 // parse parses a template. Errors contain the line.
@@ -40,7 +41,7 @@ func (l Language) parse(text string) ([]node, error) {
 	return p.stack[0].inside, nil
 }
 
-// lineAt returns the line of a position, from 1. Positions must be passed in ascending order.
+// lineAt returns the line number of a position, starting at 1. Positions must be passed in ascending order.
 func (p *parser) lineAt(place int) int {
 	if place > p.counted {
 		p.line += strings.Count(p.text[p.counted:place], "\n")
@@ -55,12 +56,13 @@ func (p *parser) literal(text string) {
 	}
 }
 
+// addNode appends a node to the innermost open section.
 func (p *parser) add(n node) {
 	top := &p.stack[len(p.stack)-1]
 	top.inside = append(top.inside, n)
 }
 
-// tag parses the tag that begins at start, with the text before it.
+// parseTag parses the tag that begins at start, and adds the text before it as a literal.
 func (p *parser) tag(start int) error {
 	inner := start + len(p.open)
 	shut := p.shut
@@ -115,7 +117,7 @@ func (p *parser) tag(start int) error {
 
 	if turns {
 		top := &p.stack[len(p.stack)-1]
-		// swapped at the end of the section
+		// The two lists are swapped at the end of the section.
 		top.otherwise = top.inside
 		top.inside = nil
 		top.turned = true
@@ -125,7 +127,8 @@ func (p *parser) tag(start int) error {
 	return p.do(sign, name, blanks, p.lineAt(start))
 }
 
-// alone reports whether a tag is alone on its line. Then the spaces before it and the line break belong to the tag.
+// extendIfStandalone checks whether the tag between *before and *after is alone on its line. If so, it moves both
+// positions outwards to include the blanks around the tag and the line break, and returns true.
 func (p *parser) alone(before, after *int) bool {
 	b := *before
 	a := *after
@@ -154,6 +157,7 @@ func (p *parser) alone(before, after *int) bool {
 	return true
 }
 
+// applyTag handles a tag according to its sign. It opens or closes a section, adds a node, or changes the delimiters.
 func (p *parser) do(sign byte, name, blanks string, line int) error {
 	switch sign {
 	case '!':
@@ -208,6 +212,7 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 	return nil
 }
 
+// unexpectedCloseError returns the error for a closing tag that does not match the innermost open section.
 func (p *parser) unexpected(name string) error {
 	if len(p.stack) == 1 {
 		return i18n.Errorf("the section %s is closed but not open", name)

@@ -18,9 +18,9 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
-// System is the system that gets the packages.
+// System is the operating system on which packages are installed.
 type System struct {
-	// Shared means that it is not the agent's own, so nothing is installed.
+	// Shared means that the system does not belong to the agent alone, so nothing is installed.
 	Shared bool
 	// Root is the folder that stands for "/" in a test, with its own apt-get in the PATH of the call.
 	Root string
@@ -29,7 +29,7 @@ type System struct {
 //go:embed install.sh
 var installScript string
 
-// Install installs the packages of the policy that are missing.
+// Install installs the missing packages among those that the policy of the instance lists.
 func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 	wanted := strings.Fields(c.View.Policy.Packages)
 	if len(wanted) == 0 {
@@ -64,8 +64,8 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 	return plugin.Result{}
 }
 
-// InstallForMachine installs those packages of a machine that are missing. Where that is impossible it only warns,
-// because the system may have the programs from elsewhere.
+// InstallForMachine installs the wanted packages that a machine lacks. Where that is impossible it only warns, because
+// the system may have the programs from another source.
 func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []string) error {
 	missing, err := s.missing(wanted)
 	names := strings.Join(missing, " ")
@@ -88,7 +88,7 @@ func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []
 	return nil
 }
 
-// install runs apt-get.
+// runAptGet installs packages with apt-get.
 func (s System) install(ctx context.Context, c *plugin.Call, names []string) (err error) {
 	c.Print("installing " + strings.Join(names, " "))
 
@@ -108,7 +108,8 @@ func (s System) install(ctx context.Context, c *plugin.Call, names []string) (er
 	return nil
 }
 
-// missing returns the packages that are neither installed nor provided by an installed one; all after an error.
+// findMissing returns the wanted packages that are neither installed nor provided by an installed package. If the
+// status file of dpkg cannot be opened, it returns all of them with the error.
 func (s System) missing(wanted []string) ([]string, error) {
 	f, err := os.Open(s.Root + "/var/lib/dpkg/status")
 	if err != nil {
@@ -119,7 +120,8 @@ func (s System) missing(wanted []string) ([]string, error) {
 	return lacks(f, wanted)
 }
 
-// lacks reads the status file of dpkg, in which Package and Status come first (deb-control(5), dpkg(1)).
+// missingFromStatus returns the wanted packages that the status file of dpkg lists neither as installed nor as
+// provided. It relies on Package and Status coming first in each entry (deb-control(5), dpkg(1)).
 func lacks(status io.Reader, wanted []string) ([]string, error) {
 	missing := slices.Clone(wanted)
 	name := ""

@@ -24,22 +24,23 @@ import (
 type Recipe struct {
 	Name   string // the problem
 	Script string // scripts/start.sh
-	// Limit is the time limit; a minute when zero.
+	// Limit is the time limit. Zero means a minute.
 	Limit time.Duration
 	// Values are the exports of the instance.
 	Values map[string]string
-	// The expected exit code and a part of the error; "" for a success.
+	// Code is the expected exit code. Error is a part of the expected error, or "" for a success.
 	Code  int
 	Error string
 	// Prints and Warns are expected parts of the output and the warnings.
 	Prints, Warns string
-	// Stays means that it leaves a daemon, which must not be killed (PL-71).
+	// Stays means that the recipe leaves a daemon behind, which must not be killed (PL-71).
 	Stays bool
-	// Check makes more checks.
+	// Check makes additional checks of the recorded call.
 	Check func(t *testing.T, c *Record)
 }
 
-// Recipes returns recipes with all kinds of problems. A sample lacks the one that takes many seconds of processor time.
+// Recipes returns recipes with all kinds of problems. If sample is set, it omits the recipe that takes many seconds of
+// CPU time.
 func Recipes(sample bool) []Recipe {
 	all := slices.Concat(endless(), failing(), strange())
 	if !sample {
@@ -49,7 +50,7 @@ func Recipes(sample bool) []Recipe {
 	return all
 }
 
-// endless returns recipes with processes that do not end by themselves.
+// endlessRecipes returns recipes with processes that never exit by themselves.
 func endless() []Recipe {
 	const limit = time.Second
 	return []Recipe{
@@ -185,7 +186,7 @@ func failing() []Recipe {
 	}
 }
 
-// strange returns recipes that succeed, but do unusual things.
+// unusualRecipes returns recipes that succeed, but do unusual things.
 func strange() []Recipe {
 	return []Recipe{
 		{Name: "reads its input", Script: "#!/bin/bash\ncat\nread x || echo end of file\n", Prints: "end of file"},
@@ -227,7 +228,7 @@ func strange() []Recipe {
 	}
 }
 
-// bounded checks that the forwarded output is limited (PL-72).
+// checkOutputBounded checks that the forwarded output is limited (PL-72).
 func bounded(t *testing.T, c *Record) {
 	size := 0
 	for _, l := range c.Lines("") {
@@ -239,7 +240,7 @@ func bounded(t *testing.T, c *Record) {
 	}
 }
 
-// Adverse runs each recipe with a plugin for scripts. It checks the result, the time and the memory of this
+// Adverse runs each recipe with a plugin for scripts. It checks the result, the duration and the memory use of this
 // process, and that no process remains.
 func Adverse(t *testing.T, p plugin.Plugin, recipes []Recipe) {
 	for _, r := range recipes {
@@ -247,9 +248,10 @@ func Adverse(t *testing.T, p plugin.Plugin, recipes []Recipe) {
 	}
 }
 
+// run runs the recipe as a start operation, and checks the outcome against the expectations in r.
 func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 	if r.Limit > 0 {
-		t.Parallel() // they wait most of the time
+		t.Parallel() // these recipes wait most of the time
 	}
 
 	c := NewCall(t, lifecycle.Start, map[string]string{"scripts/start.sh": r.Script})
@@ -311,7 +313,8 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 	}
 }
 
-// alone checks that no process of the recipe remains, or only its daemon, which it kills.
+// checkRemainingProcesses checks that no process of the recipe remains. If the recipe should leave a daemon, it checks
+// that the daemon remains, and kills it.
 func (r *Recipe) alone(t *testing.T, c *Record) {
 	if left := running(c.Who.Request); !r.Stays {
 		if len(left) > 0 {
@@ -331,7 +334,7 @@ func (r *Recipe) alone(t *testing.T, c *Record) {
 	})
 }
 
-// running returns the processes that got a request ID, in any group or session.
+// findProcesses returns the processes that have a request ID in their environment, in any group or session.
 func running(request string) (pids []int) {
 	mark := []byte("ROBOCONF_REQUEST_ID=" + request + "\x00")
 	entries, _ := os.ReadDir("/proc") // Adverse needs Linux
@@ -341,7 +344,7 @@ func running(request string) (pids []int) {
 			continue
 		}
 
-		env, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ")) // empty for a process that has ended
+		env, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ")) // empty for a process that has exited
 		if err == nil && bytes.Contains(env, mark) {
 			pids = append(pids, pid)
 		}
@@ -350,7 +353,7 @@ func running(request string) (pids []int) {
 	return pids
 }
 
-// resident returns the memory of this process in bytes; 0 where it is unknown.
+// residentMemory returns the resident memory of this process in bytes, or 0 where it is unknown.
 func resident() int64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if fields := strings.Fields(string(text)); err == nil && len(fields) > 1 {

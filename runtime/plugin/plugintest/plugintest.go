@@ -83,7 +83,7 @@ func NewCall(t testing.TB, op lifecycle.Operation, files map[string]string) *Rec
 	return r
 }
 
-// Lines returns the output lines of one stream, or of both ("").
+// Lines returns the output lines of one stream, or of both streams if stream is "".
 func (r *Record) Lines(stream string) (list []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -176,7 +176,7 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 	t.Run("nothing is kept outside the directory", func(t *testing.T) { leavesNothing(t, p, files) })
 }
 
-// call returns a new call, with a change if it is an update.
+// newContractCall is like NewCall, but adds a change if the operation is an update.
 func call(t testing.TB, op lifecycle.Operation, files map[string]string) *Record {
 	c := NewCall(t, op, files)
 	if op == lifecycle.Update {
@@ -190,8 +190,8 @@ func call(t testing.TB, op lifecycle.Operation, files map[string]string) *Record
 	return c
 }
 
-// leavesNothing checks that no temporary files or goroutines remain, and that the working directory is unchanged
-// (PL-2, PL-41).
+// checkNoLeaks checks that no temporary files or goroutines remain, and that the working directory is unchanged (PL-2,
+// PL-41).
 func leavesNothing(t *testing.T, p plugin.Plugin, files map[string]string) {
 	temp := t.TempDir()
 	t.Setenv("TMPDIR", temp)

@@ -4,7 +4,7 @@ package process
 
 import "time"
 
-// AsOwner only runs the function, because the rest needs Linux.
+// AsOwner only calls read, because changing the file system ids needs Linux.
 func AsOwner(_ int, read func()) { read() }
 
 // Work returns 0, because it needs /proc.

@@ -13,13 +13,13 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// The limits of PL-72, in bytes.
+// These constants are the limits of PL-72, in bytes.
 const (
-	maxLine    = 16 << 10   // of one line
-	maxForward = 1 << 20    // of one call, passed to Output
-	maxLog     = 4 << 20    // of one call, passed to Log
-	maxChunk   = 64 << 10   // of one read
-	minRoom    = 512        // of a segment, so that small chunks share one
+	maxLine    = 16 << 10   // for one line
+	maxForward = 1 << 20    // for what one call passes to Output
+	maxLog     = 4 << 20    // for what one call passes to Log
+	maxChunk   = 64 << 10   // for one read
+	minRoom    = 512        // the minimum capacity of a segment, so that small chunks share one
 	overhead   = 64         // cost of a segment in addition to its bytes
 	lineCost   = 16         // cost of a line in addition to its text
 	mask       = "********" // replaces a secret
@@ -27,13 +27,16 @@ const (
 
 var streams = [...]string{"out", "err"}
 
-// capture reads the output of a program. Two readers copy everything within limits, and one goroutine passes it on as
-// lines. So a slow Output never blocks the program, and a gigabyte of output needs only a few megabytes of memory.
+// capture reads the output of a program. Two readers copy both streams into a limited buffer, and one goroutine
+// forwards the buffer as lines. So a slow Output never blocks the program, and a gigabyte of output needs only a few
+// megabytes of memory.
 type capture struct {
 	pipes     [2]*os.File
 	readers   sync.WaitGroup
 	forwarder sync.WaitGroup
-	held      [2]bool // the pipe was still open at the end of the drain; written before readers are done
+	// stillOpen tells for each pipe that it was still open at the end of the drain. It is written before the readers
+	// are done.
+	held [2]bool
 
 	mu    sync.Mutex
 	kept  store
@@ -57,6 +60,7 @@ func newCapture(c *Command, out, errs *os.File) *capture {
 	return k
 }
 
+// readPipe copies one stream into the buffer until the pipe is closed or its deadline has passed.
 func (k *capture) read(stream int) {
 	buf := make([]byte, maxChunk)
 	for {
@@ -77,6 +81,7 @@ func (k *capture) read(stream int) {
 	}
 }
 
+// wakeForwarder tells the forwarding goroutine that there is new output. It never blocks.
 func (k *capture) nudge() {
 	select {
 	case k.wake <- struct{}{}:
@@ -84,8 +89,8 @@ func (k *capture) nudge() {
 	}
 }
 
-// close ends the capture after the program has ended. If other processes have the pipes open, it reads them until the
-// end of the drain. It reports whether there are such processes.
+// close finishes the capture after the program has exited. If other processes have the pipes open, it reads the pipes
+// until the drain time is over, and returns true.
 func (k *capture) close(drain time.Duration) (held bool) {
 	until := time.Now().Add(drain)
 	for _, p := range k.pipes {
@@ -95,7 +100,7 @@ func (k *capture) close(drain time.Duration) (held bool) {
 	k.readers.Wait()
 
 	for _, p := range k.pipes {
-		_ = p.Close() // they are only read
+		_ = p.Close() // the pipes are only read, so nothing is lost
 	}
 
 	k.mu.Lock()
@@ -107,7 +112,8 @@ func (k *capture) close(drain time.Duration) (held bool) {
 	return k.held[0] || k.held[1]
 }
 
-// forward passes on the beginning of the output when it arrives, and the end of the output when everything was read.
+// forwardOutput forwards the beginning of the output as it arrives, and the end of the output when everything has been
+// read.
 func (k *capture) forward() {
 	for range k.wake {
 		for {
@@ -147,19 +153,19 @@ type segment struct {
 // cost returns the memory that a segment uses.
 func (s segment) cost() int { return cap(s.data) + overhead }
 
-// store keeps the beginning and the end of the output, half bytes each. Its memory is at most four times as much,
+// outputBuffer keeps the first and the last halfLimit bytes of the output. It uses at most four times that much memory,
 // whatever the sizes of the writes.
 type store struct {
 	half int
-	head []segment // not passed on yet
-	held int       // cost of head
-	used int       // bytes of the beginning, passed on or not
+	head []segment // the part of the beginning that has not been forwarded yet
+	held int       // the memory that head uses
+	used int       // the bytes of the beginning so far, forwarded or not
 	tail []segment
-	size int   // cost of tail
+	size int   // the memory that tail uses
 	lost int64 // bytes left out between head and tail
 }
 
-// add stores a copy of data. It reports whether head has grown.
+// add stores a copy of data. It returns true if head has grown.
 func (s *store) add(stream int, data []byte) (news bool) {
 	if s.size == 0 && s.used < s.half && s.held < 2*s.half {
 		n := min(len(data), s.half-s.used)
@@ -191,9 +197,9 @@ func (s *store) add(stream int, data []byte) (news bool) {
 	return news
 }
 
-// push appends a copy of data: to the last segment if it has room, because many small writes should not need a
-// segment each, otherwise to spare if it has the right size, otherwise to a new segment. It returns the additional
-// cost.
+// appendSegment appends a copy of data to list, and returns the list with the additional memory cost. It uses the last
+// segment if that has room, because many small writes should not need a segment each. Otherwise it reuses spare if that
+// has the right size, or allocates a new segment.
 func push(list []segment, stream int, data, spare []byte) ([]segment, int) {
 	if n := len(list) - 1; n >= 0 && list[n].stream == stream && len(list[n].data)+len(data) <= cap(list[n].data) {
 		list[n].data = append(list[n].data, data...)
@@ -208,15 +214,17 @@ func push(list []segment, stream int, data, spare []byte) ([]segment, int) {
 	return append(list, s), s.cost()
 }
 
-// lines splits streams into lines, masks secrets, replaces invalid characters and passes the lines on. It is used by
-// one goroutine.
+// lineSplitter splits streams into lines, masks secrets, replaces invalid characters and forwards the lines. It is used
+// by one goroutine.
 type lines struct {
 	output, log func(plugin.Line)
 	secrets     *strings.Replacer // nil without secrets
 	longest     int               // length of the longest secret
 	part        [2][]byte         // the incomplete line of each stream
-	drop        [2]bool           // ignore the rest of the current line, because its beginning was already passed on or lost
-	limit       limiter
+	// skipLine tells for each stream that the rest of the current line is ignored, because its beginning was already
+	// forwarded or lost.
+	drop  [2]bool
+	limit limiter
 }
 
 func newLines(c *Command) *lines {
@@ -231,6 +239,7 @@ func newLines(c *Command) *lines {
 	return l
 }
 
+// add takes the next bytes of a stream, and forwards each line that is complete or too long.
 func (l *lines) add(stream int, data []byte) {
 	for len(data) > 0 {
 		piece, rest, whole := cutLine(data)
@@ -257,7 +266,7 @@ func (l *lines) add(stream int, data []byte) {
 	}
 }
 
-// cutLine returns the text up to the end of the line.
+// cutLine splits data at its first line break. complete is false if there is none.
 func cutLine(data []byte) (piece, rest []byte, whole bool) {
 	for i, b := range data {
 		if b == '\n' {
@@ -267,7 +276,7 @@ func cutLine(data []byte) (piece, rest []byte, whole bool) {
 	return data, nil, false
 }
 
-// end passes on a line that is complete or too long.
+// finishLine forwards the current line of a stream, which is either complete or cut.
 func (l *lines) end(stream int, cut bool) {
 	text := strings.TrimSuffix(string(l.part[stream]), "\r")
 	l.part[stream] = l.part[stream][:0]
@@ -298,7 +307,7 @@ func (l *lines) forward(line plugin.Line) {
 	}
 }
 
-// Lines turns a stream of any length into masked lines, like the output of a program.
+// Lines turns a stream of any length into lines with masked secrets, like the output of a program.
 type Lines struct{ lines *lines }
 
 // NewLines returns Lines that pass each line to a function.
@@ -312,7 +321,8 @@ func (l Lines) SetSecrets(secrets []string) { l.lines.secrets, l.lines.longest =
 // Add adds the next bytes.
 func (l Lines) Add(data []byte) { l.lines.add(0, data) }
 
-// Skip tells that bytes are left out. The lines around them are dropped, because they may contain half a secret.
+// Skip records that bytes of the stream were lost. The lines around the gap are dropped, because they may contain half
+// a secret.
 func (l Lines) Skip(lost int64) {
 	lost += int64(l.Pending())
 	l.lines.part[0] = l.lines.part[0][:0]
@@ -322,13 +332,14 @@ func (l Lines) Skip(lost int64) {
 // Pending returns the length of the incomplete line.
 func (l Lines) Pending() int { return len(l.lines.part[0]) }
 
-// Flush passes the incomplete line on.
+// Flush forwards the incomplete line.
 func (l Lines) Flush() {
 	l.lines.close()
 	l.lines.drop[0] = false
 }
 
-// skip handles bytes that were left out: the lines around them are incomplete.
+// skip handles a gap of lost bytes. It forwards the lines before the gap as cut lines, and ignores the rest of the
+// lines after it.
 func (l *lines) skip(lost int64) {
 	if lost == 0 {
 		return
@@ -348,6 +359,7 @@ func (l *lines) skip(lost int64) {
 	l.limit.lost += lost
 }
 
+// close forwards the incomplete lines, and the end of the output that the limiter has kept.
 func (l *lines) close() {
 	for i := range l.part {
 		if len(l.part[i]) > 0 {
@@ -357,7 +369,7 @@ func (l *lines) close() {
 	l.limit.close()
 }
 
-// gap returns the line that replaces lost bytes.
+// gapLine returns the note that replaces lost bytes.
 func gap(lost int64) plugin.Line {
 	return plugin.Line{
 		Stream: streams[0],
@@ -366,16 +378,18 @@ func gap(lost int64) plugin.Line {
 	}
 }
 
-// limiter passes on the first half of maxForward immediately, and the last half at the end. Each line counts lineCost
-// bytes in addition to its text, so that a gigabyte of empty lines does not become millions of lines.
+// limiter forwards the first half of maxForward immediately, and the last half when it is closed. Each line counts
+// lineCost bytes in addition to its text, so that a gigabyte of empty lines does not become millions of lines.
 type limiter struct {
 	output func(plugin.Line)
 	used   int
 	tail   []plugin.Line
-	size   int   // size of tail
+	size   int
 	lost   int64 // bytes of the recipe left out before tail
 }
 
+// add forwards a line if it belongs to the first half. Otherwise it keeps the line in tail, and drops the oldest lines
+// that no longer fit.
 func (l *limiter) add(line plugin.Line) {
 	n := len(line.Text) + lineCost
 	if len(l.tail) == 0 && l.lost == 0 && l.used+n <= maxForward/2 {
@@ -397,6 +411,7 @@ func (l *limiter) add(line plugin.Line) {
 	l.tail = l.tail[first:] // append moves the rest to a new array now and then, so removed lines are freed
 }
 
+// close forwards a note about the lost bytes, followed by the lines in tail.
 func (l *limiter) close() {
 	if l.lost > 0 {
 		l.output(gap(l.lost))
@@ -409,8 +424,8 @@ func (l *limiter) close() {
 	l.tail = nil
 }
 
-// masker returns a replacer for secrets, the longest first, and the length of the longest one. The lines of a secret
-// are also masked separately.
+// newMasker returns a replacer that masks secrets, the longest first, and the length of the longest secret. The lines
+// of a secret are also masked separately.
 func masker(secrets []string) (*strings.Replacer, int) {
 	var pairs []string
 	longest := 0
@@ -439,7 +454,7 @@ func Mask(text string, secrets []string) string {
 	return text
 }
 
-// MaskText is Mask for a text that can be translated.
+// MaskText is like Mask for a text that can be translated.
 func MaskText(text i18n.Text, secrets []string) i18n.Text {
 	return text.Mask(func(s string) string { return Mask(s, secrets) })
 }

@@ -11,15 +11,16 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// ID identifies a daemon, also for later agent processes.
+// ID identifies a daemon in a way that later agent processes can use too.
 type ID struct {
 	PID     int           `json:"pid"`
-	Started string        `json:"started"` // in a form of the system
+	Started string        `json:"started"` // the start time, in a format that depends on the system
 	Boot    string        `json:"boot"`
 	Mark    procmark.Mark `json:"mark"`
 }
 
-// Daemon is a program that outlives this process, with all processes that it starts.
+// Daemon is a program that outlives this process, together with all processes that it starts. Its leader is the process
+// that was started first.
 type Daemon struct {
 	ID
 	done    chan struct{}
@@ -27,13 +28,13 @@ type Daemon struct {
 	release func()
 }
 
-// Success is the result of a daemon that has ended with exit code 0.
+// Success is the result of a daemon that has exited with code 0. It counts as a failure, like every exit of a daemon.
 var Success = plugin.Fail(i18n.Textf("exit %d", 0))
 
-// unknownStatus is the result of a daemon whose exit status another process has taken.
+// unknownStatus is the result of a daemon whose exit status another process has collected.
 var unknownStatus = plugin.Fail("ended with an unknown status")
 
-// Watch returns the daemon with an ID. It may have ended. The caller must release it.
+// Watch starts watching the daemon with an ID, which may have exited already. The caller must call Release.
 func Watch(id ID) *Daemon {
 	ctx, cancel := context.WithCancel(context.Background())
 	d := &Daemon{ID: id, done: make(chan struct{})}
@@ -57,11 +58,11 @@ func Watch(id ID) *Daemon {
 // Release stops watching the daemon, which keeps running.
 func (d *Daemon) Release() { d.release() }
 
-// Done returns a channel that is closed when the first process has ended.
+// Done returns a channel that is closed when the leader has exited.
 func (d *Daemon) Done() <-chan struct{} { return d.done }
 
-// Ended reports whether the first process has ended, and how: "exit 1", "killed by SIGKILL". That is a failure also
-// for the exit code 0.
+// Ended reports whether the leader has exited. The result says how, such as "exit 1" or "killed by SIGKILL". It is a
+// failure even for the exit code 0.
 func (d *Daemon) Ended() (plugin.Result, bool) {
 	select {
 	case <-d.done:
@@ -71,13 +72,13 @@ func (d *Daemon) Ended() (plugin.Result, bool) {
 	}
 }
 
-// Stop terminates all processes of the daemon, and waits until none is left. It kills them after the grace period or
-// at the end of the context, and then reports that.
+// Stop sends SIGTERM to all processes of the daemon, and waits until none is left. After the grace period or at the end
+// of the context, it kills them and returns killed as true.
 func (d *Daemon) Stop(ctx context.Context, grace time.Duration) (killed bool, err error) {
 	return d.StopWith(ctx, "SIGTERM", grace)
 }
 
-// StopWith is Stop with another signal, such as "SIGINT".
+// StopWith is like Stop with another signal, such as "SIGINT".
 func (d *Daemon) StopWith(ctx context.Context, signal string, grace time.Duration) (killed bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()

@@ -14,14 +14,15 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// startTime returns when a process began; "" if there is none. A zombie does not run.
+// startTime returns the start time of a process, or "" if there is no such process. It also reports whether the process
+// is running, which a zombie is not.
 func startTime(pid int) (started string, runs bool) {
 	stat, err := procstat.Read(pid)
 	return stat.StartTime, err == nil && isRunning(stat)
 }
 
-// zombieResult returns the result of a process that its parent has not reaped. The kernel shows 0 to readers that may
-// not trace the process (proc_pid_stat(5)), so 0 tells nothing.
+// zombieResult returns the result of a process that its parent has not reaped. The kernel shows the status 0 to readers
+// that may not trace the process (proc_pid_stat(5)), so 0 counts as unknown.
 func zombieResult(pid int) plugin.Result {
 	if stat, err := procstat.Read(pid); err == nil && stat.ExitStatus != 0 {
 		return statusResult(syscall.WaitStatus(stat.ExitStatus))
@@ -29,8 +30,8 @@ func zombieResult(pid int) plugin.Result {
 	return unknownStatus
 }
 
-// wait waits for the end of the first process. A pidfd needs no thread, and works for the children of others
-// (pidfd_open(2), Linux 5.3).
+// waitForExit waits until the leader exits, and returns its result. It uses a pidfd, which needs no thread and also
+// works for the children of other processes (pidfd_open(2), Linux 5.3).
 func (id ID) wait(ctx context.Context) plugin.Result {
 	const sysPidfdOpen = 434
 	fd, _, errno := syscall.Syscall(sysPidfdOpen, uintptr(id.PID), 0, 0)
@@ -54,14 +55,14 @@ func (id ID) wait(ctx context.Context) plugin.Result {
 
 	result := id.reap()
 	if result == unknownStatus {
-		_ = raw.Control(func(fd uintptr) { result = reapedResult(fd) }) // it fails after a release
+		_ = raw.Control(func(fd uintptr) { result = reapedResult(fd) }) // it fails after Release has closed the file
 	}
 
 	return result
 }
 
-// reapedResult returns the result of a process that another one has reaped. Linux 6.15 keeps it for pidfds: see
-// PIDFD_GET_INFO and struct pidfd_info in linux/pidfd.h.
+// reapedResult returns the result of a process that another process has reaped. Linux 6.15 keeps the status for pidfds;
+// see PIDFD_GET_INFO and struct pidfd_info in linux/pidfd.h.
 func reapedResult(pidfd uintptr) plugin.Result {
 	const getInfo, infoExit = 0xC040FF0B, 1 << 3
 	info := struct {
@@ -78,7 +79,7 @@ func reapedResult(pidfd uintptr) plugin.Result {
 	return statusResult(syscall.WaitStatus(info.status))
 }
 
-// Members returns the running processes of the daemon: those of its session, and those with its mark.
+// Members returns the running processes of the daemon, which are the processes in its session or with its mark.
 func (id ID) Members() (pids []int) {
 	if id.replaced() {
 		return nil
@@ -95,8 +96,8 @@ func (id ID) Members() (pids []int) {
 	return pids
 }
 
-// Main returns the process that gets a signal such as "SIGHUP", and its children in the same session. That is the
-// first process, unless this is a shell that waits for its only child and does not trap the signal.
+// Main returns the process that should get a signal such as "SIGHUP", and its children in the same session. That
+// process is the leader, unless the leader is a shell that waits for its only child and does not trap the signal.
 func (id ID) Main(signal string) (pid int, workers []int) {
 	all := members(id.PID)
 	for pid = id.PID; ; pid = workers[0] {
@@ -113,28 +114,28 @@ func (id ID) Main(signal string) (pid int, workers []int) {
 	}
 }
 
-// Busy reports whether a process computes or waits for a disk.
+// Busy reports whether a process is using the CPU or waiting for a disk.
 func Busy(pid int) bool {
 	stat, err := procstat.Read(pid)
 	return err == nil && (stat.State == 'R' || stat.State == 'D')
 }
 
 func isShell(pid int) bool {
-	program, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe") // that of another account may be hidden
+	program, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe") // the program of another account may be hidden
 	stat, _ := procstat.Read(pid)
 	return slices.ContainsFunc([]string{"sh", "bash", "dash", "busybox"}, func(shell string) bool {
 		return stat.Name == shell || filepath.Base(program) == shell
 	}) || (program == "" && stat.Name == "run.sh")
 }
 
-// traps reports whether a process has a handler for a signal.
+// hasHandler reports whether a process has a handler for a signal.
 func traps(pid int, signal string) bool {
 	stat, _ := procstat.Read(pid)
 	s, known := signalNamed(signal)
 	return known && stat.CaughtSignals&(1<<(s-1)) != 0
 }
 
-// Expects reports whether a process has a handler for a signal, or blocks it as for signalfd(2).
+// Expects reports whether a process has a handler for a signal, or blocks the signal, as users of signalfd(2) do.
 func Expects(pid int, signal string) bool {
 	stat, _ := procstat.Read(pid)
 	s, known := signalNamed(signal)

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// startTime returns when a process began; "" if there is none. A zombie does not run.
+// startTime returns the start time of a process, or "" if there is no such process. It also reports whether the process
+// is running, which a zombie is not.
 func startTime(pid int) (started string, runs bool) {
 	cmd := exec.Command("/bin/ps", "-o", "state=,lstart=", "-p", strconv.Itoa(pid))
 	cmd.Env = []string{"LC_ALL=C", "TZ=UTC"}
@@ -25,7 +26,8 @@ func zombieResult(int) plugin.Result { return unknownStatus }
 
 func (id ID) wait(ctx context.Context) plugin.Result { return id.poll(ctx) }
 
-// Members returns the pid of the first process while its group has processes, because the others need /proc.
+// Members returns the pid of the leader as long as its group has processes. Listing the other processes would need
+// /proc.
 func (id ID) Members() []int {
 	if id.replaced() || !alive(id.PID) {
 		return nil
@@ -33,7 +35,7 @@ func (id ID) Members() []int {
 	return []int{id.PID}
 }
 
-// Main returns the first process.
+// Main returns the leader and no workers.
 func (id ID) Main(string) (pid int, workers []int) { return id.PID, nil }
 
 // Busy returns false, because it needs /proc.

@@ -22,12 +22,14 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// gate runs its arguments after it has read its mark, so not at all if its parent dies before. The option of ulimit
-// for RLIMIT_LOCKS is -x in bash and BusyBox, -w in dash.
+// gateScript reads the mark of the daemon from descriptor 3, sets it, and then runs its arguments. So they do not run
+// at all if the parent dies before it has sent the mark. The option of ulimit for RLIMIT_LOCKS is -x in bash and
+// BusyBox, and -w in dash.
 const gate = `read -r m <&3 || exit; { ulimit -S -x "$m" || ulimit -S -w "$m"; } 2>/dev/null; exec "$@" 3<&-`
 
-// catchIgnored keeps daemons from inheriting ignored signals, as after nohup, because a shell cannot trap those (POSIX,
-// trap). A signal with a handler gets its default action in a new program. This process still does nothing on it.
+// catchIgnoredSignals keeps daemons from inheriting ignored signals, as after nohup, because a shell cannot trap those
+// (POSIX, trap). A signal with a handler gets its default action in a new program. This process still does nothing when
+// it gets such a signal.
 var catchIgnored = sync.OnceFunc(func() {
 	for _, s := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
 		if ossignal.Ignored(s) {
@@ -36,8 +38,9 @@ var catchIgnored = sync.OnceFunc(func() {
 	}
 })
 
-// Spawn starts a daemon of a machine in its own session, with both streams in a file. Its program runs only after
-// record has succeeded, so no crash leaves a daemon that is not recorded.
+// Spawn starts a daemon in its own session, with both output streams going to a file. The mark of the daemon is derived
+// from the mark of its machine. The program runs only after record has succeeded, so no crash leaves a daemon that is
+// not recorded.
 func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) error) (*Daemon, error) {
 	if line := shebang(c.Path); strings.HasSuffix(line, "\r") {
 		return nil, i18n.Errorf(i18n.Textf("interpreter not found: %s", crlf(c.Path, line)))
@@ -83,27 +86,28 @@ func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) er
 
 	if err != nil {
 		_ = open.Close()
-		_ = cmd.Wait() // it ends at the gate
+		_ = cmd.Wait() // the script exits without running the program
 		return nil, err
 	}
 
-	_ = cmd.Process.Release() // ID.wait reaps it
+	_ = cmd.Process.Release() // ID.waitForExit reaps it
 	return Watch(id), nil
 }
 
-// Alive reports whether the first process runs.
+// Alive reports whether the leader is running.
 func (id ID) Alive() bool {
 	started, runs := startTime(id.PID)
 	return runs && started == id.Started && id.Boot == boot.ID()
 }
 
-// replaced reports whether the pid is that of another process now.
+// isPIDReused reports whether the pid can no longer belong to the leader, because another process has it, the machine
+// has rebooted, or it is invalid.
 func (id ID) replaced() bool {
 	started, _ := startTime(id.PID)
 	return id.PID <= 1 || id.Boot != boot.ID() || (started != "" && started != id.Started)
 }
 
-// poll waits for the end of the first process without the help of the system.
+// pollForExit checks at intervals whether the leader has exited, and then returns its result.
 func (id ID) poll(ctx context.Context) plugin.Result {
 	for id.Alive() {
 		if retry.Sleep(ctx, 200*time.Millisecond) != nil {
@@ -114,7 +118,8 @@ func (id ID) poll(ctx context.Context) plugin.Result {
 	return id.reap()
 }
 
-// reap returns the result of the ended first process, if it is a child of this one or still a zombie.
+// reap returns the result of the leader after it has exited. The result is known only if the leader is a child of this
+// process or still a zombie.
 func (id ID) reap() plugin.Result {
 	if id.replaced() {
 		return unknownStatus
@@ -128,6 +133,7 @@ func (id ID) reap() plugin.Result {
 	return zombieResult(id.PID)
 }
 
+// statusResult converts the wait status of a daemon to a result.
 func statusResult(status syscall.WaitStatus) plugin.Result {
 	if status.Signaled() {
 		return plugin.Result{ExitCode: 128 + int(status.Signal())}.Because(i18n.Textf("killed by %s",
@@ -141,15 +147,17 @@ func statusResult(status syscall.WaitStatus) plugin.Result {
 	return plugin.Result{ExitCode: status.ExitStatus()}.Because(i18n.Textf("exit %d", status.ExitStatus()))
 }
 
-// terminate asks all processes to end, also stopped ones. It reports whether there were any.
+// terminate sends a signal to all processes of the daemon to make them exit, and continues stopped processes. It
+// returns false if there were none.
 func (id ID) terminate(signal string) bool {
-	s, _ := signalNamed(signal) // check reports an unknown one
+	s, _ := signalNamed(signal) // validation of the recipe reports an unknown signal
 	return id.signalAll(cmp.Or(s, syscall.SIGTERM), syscall.SIGCONT)
 }
 
-// Kill kills all processes without waiting. It reports whether there were any.
+// Kill kills all processes of the daemon without waiting. It returns false if there were none.
 func (id ID) Kill() bool { return id.signalAll(syscall.SIGKILL) }
 
+// signalAll sends signals to all processes of the daemon. It returns false if there were none.
 func (id ID) signalAll(signals ...syscall.Signal) bool {
 	members := id.Members()
 	if len(members) == 0 {
@@ -157,11 +165,12 @@ func (id ID) signalAll(signals ...syscall.Signal) bool {
 	}
 
 	others := slices.DeleteFunc(members, func(pid int) bool {
-		group, _ := syscall.Getpgid(pid) // an error means that it has ended
+		group, _ := syscall.Getpgid(pid) // an error means that the process has exited
 		return group == id.PID
 	})
 
-	for _, s := range signals { // once for each process, because many take a second SIGTERM as "end at once"
+	// Each process gets a signal only once, because many programs take a second SIGTERM as "exit immediately".
+	for _, s := range signals {
 		_ = syscall.Kill(-id.PID, s)
 		for _, pid := range others {
 			_ = syscall.Kill(pid, s)

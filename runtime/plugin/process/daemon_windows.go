@@ -11,12 +11,12 @@ import (
 
 var errNoDaemons = errors.New("Windows has no services of recipes; use scripts instead of run")
 
-// Spawn fails, so the other functions find no process.
+// Spawn returns an error, because Windows has no daemons. So the other functions of this file find no process.
 func Spawn(Command, *os.File, procmark.Mark, func(ID) error) (*Daemon, error) {
 	return nil, errNoDaemons
 }
 
-// Signal fails.
+// Signal returns an error.
 func Signal(int, string) error { return errNoDaemons }
 
 // Busy returns false.
@@ -34,7 +34,7 @@ func (ID) Kill() bool { return false }
 // Members returns nothing.
 func (ID) Members() []int { return nil }
 
-// Main returns the first process.
+// Main returns the leader and no workers.
 func (id ID) Main(string) (pid int, workers []int) { return id.PID, nil }
 
 func (ID) terminate(string) bool              { return false }

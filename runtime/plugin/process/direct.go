@@ -2,15 +2,15 @@ package process
 
 import "os"
 
-// Direct is a program that starts without a shell, as a container engine starts that of an image.
+// Direct is a program that is started without a shell, in the way a container engine starts the program of an image.
 type Direct struct {
-	Path     string   // of the program
-	Args     []string // with the name of the program
+	Path     string   // the path of the program
+	Args     []string // the arguments, beginning with the name of the program
 	Env      []string
 	Dir      string
 	UID, GID uint32
 	Groups   []uint32
-	// Input is nil for an empty one. If it is a terminal, it becomes the controlling one.
+	// Input may be nil for an empty input. If it is a terminal, it becomes the controlling terminal.
 	Input, Output *os.File
 	Terminal      bool
 }

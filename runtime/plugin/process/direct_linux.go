@@ -17,9 +17,11 @@ import (
 	"github.com/roboconf/workbench/internal/sys/procmark"
 )
 
-// marking is held while this process has the mark of a child, which inherits it.
+// markMu is held while this process carries the mark of a child, so that the child inherits it.
 var marking sync.Mutex
 
+// newCommand returns a command that runs the program in its own session. It changes the user only if this process is
+// root.
 func (d Direct) command(ctx context.Context) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, d.Path)
 	cmd.Args = d.Args
@@ -35,7 +37,7 @@ func (d Direct) command(ctx context.Context) *exec.Cmd {
 }
 
 // Spawn starts the program as a daemon with a mark. It first kills the processes that have this mark, because they are
-// left from an earlier one.
+// left over from an earlier daemon.
 func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error) {
 	catchIgnored()
 	cmd := d.command(context.Background())
@@ -49,7 +51,7 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 	marking.Lock()
 	for stat := range table() {
 		if stat.PID != os.Getpid() && procmark.Of(stat.PID) == mark {
-			_ = syscall.Kill(stat.PID, syscall.SIGKILL) // it may have ended
+			_ = syscall.Kill(stat.PID, syscall.SIGKILL) // it may have exited
 		}
 	}
 
@@ -70,11 +72,11 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 		return nil, err
 	}
 
-	_ = cmd.Process.Release() // ID.wait reaps it
+	_ = cmd.Process.Release() // ID.waitForExit reaps it
 	return Watch(id), nil
 }
 
-// explain returns why the program did not start.
+// explainStartError returns an error that says why the program did not start.
 func (d Direct) explain(err error) error {
 	line := shebang(d.Path)
 
@@ -94,7 +96,7 @@ func (d Direct) explain(err error) error {
 	return i18n.Errorf("run %s: %w", d.Path, err)
 }
 
-// Check runs the program to its end. The error has its exit code and the last line of its output.
+// Check runs the program until it exits. If it fails, the error has its exit code and the last line of its output.
 func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -113,7 +115,7 @@ func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 		return d.explain(err)
 	}
 
-	_ = cmd.Wait() // its state has the result, also if a child keeps the output open
+	_ = cmd.Wait() // ProcessState has the result, even if a child keeps the output open
 
 	switch last := strings.TrimSpace(string(output)); {
 	case cmd.ProcessState.Success():
@@ -127,7 +129,7 @@ func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 	}
 }
 
-// lastOutput keeps the end of an output.
+// tailWriter is a writer that keeps only the end of what is written to it.
 type lastOutput []byte
 
 func (o *lastOutput) Write(p []byte) (int, error) {

@@ -12,11 +12,11 @@ import (
 
 var errNoImages = errors.New("only Linux runs the programs of images")
 
-// Spawn fails.
+// Spawn returns an error, because it needs Linux.
 func (Direct) Spawn(procmark.Mark, func(ID) error) (*Daemon, error) { return nil, errNoImages }
 
-// Check fails.
+// Check returns an error, because it needs Linux.
 func (Direct) Check(context.Context, time.Duration) error { return errNoImages }
 
-// SendStop fails.
+// SendStop returns an error, because it needs Linux.
 func SendStop(int, string) error { return errNoImages }

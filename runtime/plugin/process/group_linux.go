@@ -19,8 +19,8 @@ import (
 // exit, and these still have its sockets.
 func isRunning(stat procstat.Stat) bool { return !stat.HasExited() || stat.Threads > 1 }
 
-// table yields all running processes. One that has ended since the listing may have started another one, so the list
-// is read again then.
+// runningProcesses yields all running processes. If a listed process has exited in the meantime, it may have started
+// another one, so the list is read again.
 func table() iter.Seq[procstat.Stat] {
 	const maxListings = 10
 	return func(yield func(procstat.Stat) bool) {
@@ -44,7 +44,7 @@ func table() iter.Seq[procstat.Stat] {
 	}
 }
 
-// listed returns the pids in /proc.
+// listPIDs returns the pids in /proc.
 func listed() (pids []int) {
 	dir, err := os.Open("/proc")
 	if err != nil {
@@ -52,7 +52,7 @@ func listed() (pids []int) {
 	}
 	defer dir.Close()
 
-	names, _ := dir.Readdirnames(-1) // after an error, it has those before
+	names, _ := dir.Readdirnames(-1) // after an error, names has the entries read so far
 	for _, name := range names {
 		if pid, err := strconv.Atoi(name); err == nil {
 			pids = append(pids, pid)
@@ -62,8 +62,8 @@ func listed() (pids []int) {
 	return pids
 }
 
-// members returns the running processes of a session in all groups, because a shell with job control starts its jobs
-// in their own groups.
+// sessionMembers returns the running processes of a session in all its groups, because a shell with job control starts
+// its jobs in their own groups.
 func members(session int) (list []procstat.Stat) {
 	for stat := range table() {
 		if stat.Session == session || stat.Group == session {
@@ -73,7 +73,7 @@ func members(session int) (list []procstat.Stat) {
 	return list
 }
 
-// strays returns the processes of a session that are not in its first group.
+// strayPIDs returns the processes of a session that are not in the group of its leader.
 func strays(session int) (pids []int) {
 	for _, stat := range members(session) {
 		if stat.Group != session {
@@ -85,13 +85,13 @@ func strays(session int) (pids []int) {
 
 func alive(group int) bool { return len(members(group)) > 0 }
 
-// remember writes the file of Command.Group. It returns a function that removes the file.
+// recordGroup writes the file Command.Group. It returns a function that removes the file.
 func remember(c *Command, pid int) func() {
 	if c.Group == "" {
 		return func() {}
 	}
 
-	stat, _ := procstat.Read(pid) // if it has already ended, Reap finds nothing either
+	stat, _ := procstat.Read(pid) // if the process has already exited, Reap finds nothing either
 	text := fmt.Sprintf("%d %s %s\n", pid, stat.StartTime, boot.ID())
 	if err := os.WriteFile(c.Group, []byte(text), 0o600); err != nil {
 		c.warn("cannot save the process group, so its processes may remain after a crash of the agent: " + err.Error())
@@ -100,10 +100,10 @@ func remember(c *Command, pid int) func() {
 	return func() { _ = os.Remove(c.Group) } // if this fails, Reap finds no such process
 }
 
-// Reap ends the processes that a crashed agent process left (LC-104). file is the Group of its commands. Reap sends
-// SIGTERM, waits for the grace period, then sends SIGKILL. It reports whether there were any processes. It does not
-// touch other processes with the same number, because the start time of the process and the boot of the machine must
-// match.
+// Reap stops the processes that a crashed agent process has left (LC-104). file is the Command.Group of that agent.
+// Reap sends SIGTERM, waits for the grace period, then sends SIGKILL. found tells whether there were any processes.
+// Reap does not touch other processes with the same pid, because the start time of the process and the boot of the
+// machine must match.
 func Reap(file string, grace time.Duration) (found bool, err error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
@@ -127,6 +127,8 @@ func Reap(file string, grace time.Duration) (found bool, err error) {
 	return found, nil
 }
 
+// stopOrphanedGroup terminates the group of the process with this pid and start time, and kills it after the grace
+// period. It returns false if there is no such group.
 func reap(pid int, started string, grace time.Duration) bool {
 	if stat, err := procstat.Read(pid); err == nil && stat.StartTime != started {
 		return false // another process has this number now
@@ -146,7 +148,7 @@ func reap(pid int, started string, grace time.Duration) bool {
 	return true
 }
 
-// gone waits until all processes of a group have ended, up to a time limit.
+// waitForGroupExit waits until all processes of a group have exited. It returns false after the timeout.
 func gone(group int, timeout time.Duration) bool {
 	until := time.Now().Add(timeout)
 	for pause := time.Millisecond; alive(group); pause = min(2*pause, 100*time.Millisecond) {

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// strays returns nothing, because it needs /proc. So only the first group is ended.
+// strayPIDs returns nothing, because it needs /proc. So only the group of the leader is stopped.
 func strays(int) []int { return nil }
 
 func alive(group int) bool { return syscall.Kill(-group, 0) == nil }
 
-// remember does nothing, because only /proc distinguishes processes with the same number.
+// recordGroup does nothing, because only /proc distinguishes processes with the same pid.
 func remember(*Command, int) func() { return func() {} }
 
 // Reap does nothing without /proc.

@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// isolate starts a program in its own session, so in a new process group (PL-71) without a terminal. The program
-// cannot wait for user input.
+// isolate configures cmd to run as the user runAs in its own session, and so in a new process group (PL-71) without a
+// terminal. The program then cannot wait for user input.
 func isolate(cmd *exec.Cmd, runAs string) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cred, err := credential(runAs)
@@ -25,7 +25,7 @@ func isolate(cmd *exec.Cmd, runAs string) error {
 	return err
 }
 
-// credential returns the credential of a user; nil for the user of this process.
+// lookupCredential returns the credential of a user, or nil for the user of this process.
 func credential(runAs string) (*syscall.Credential, error) {
 	if runAs == "" {
 		return nil, nil
@@ -76,7 +76,8 @@ func Own(path, runAs string) error {
 	return nil
 }
 
-// chownAll stays inside a folder, because processes of its owner may delete files or replace them by links meanwhile.
+// chownAll changes the owner of a file, or of a folder with its content. It never leaves the folder, although processes
+// of its owner may delete files or replace them by links in the meantime.
 func chownAll(path string, uid, gid int) error {
 	if info, err := os.Lstat(path); err != nil || !info.IsDir() {
 		return os.Lchown(path, uid, gid)
@@ -91,7 +92,8 @@ func chownAll(path string, uid, gid int) error {
 	return chownBelow(root, ".", uid, gid)
 }
 
-// chownBelow does not use fs.WalkDir, which refuses names that are not UTF-8.
+// chownBelow changes the owner of name and of everything below it. It does not use fs.WalkDir, which refuses names that
+// are not UTF-8.
 func chownBelow(root *os.Root, name string, uid, gid int) error {
 	dir, err := root.OpenFile(name, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
@@ -119,7 +121,8 @@ func chownBelow(root *os.Root, name string, uid, gid int) error {
 	return err
 }
 
-// Owner returns the ids of a user for files; -1, which changes nothing, for "" and for the user of this process.
+// Owner returns the ids that the files of a user must have. For "" and for the user of this process it returns -1, with
+// which chown changes nothing.
 func Owner(runAs string) (uid, gid int, err error) {
 	cred, err := credential(runAs)
 	if cred == nil {
@@ -128,8 +131,8 @@ func Owner(runAs string) (uid, gid int, err error) {
 	return int(cred.Uid), int(cred.Gid), nil
 }
 
-// terminate asks all processes of a group to end. It also continues stopped processes, because they would not handle
-// the signal.
+// terminateGroup asks all processes of a group to exit. It also continues stopped processes, because they would not
+// handle the signal.
 func terminate(group int) {
 	signal(group, syscall.SIGTERM)
 	signal(group, syscall.SIGCONT)
@@ -138,13 +141,15 @@ func terminate(group int) {
 // kill kills all processes of a group.
 func kill(group int) { signal(group, syscall.SIGKILL) }
 
+// signalGroup sends a signal to a group, and to the processes of its session that are in other groups.
 func signal(group int, s syscall.Signal) {
-	_ = syscall.Kill(-group, s) // an error means that the group has ended
+	_ = syscall.Kill(-group, s) // an error means that the group no longer exists
 	for _, pid := range strays(group) {
 		_ = syscall.Kill(pid, s)
 	}
 }
 
+// fatalSignal returns the signal that has killed a process. killed is false if the process exited by itself.
 func bySignal(state *os.ProcessState) (name string, number int, killed bool) {
 	status, ok := state.Sys().(syscall.WaitStatus)
 	if !ok || !status.Signaled() {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// isolate does nothing, because Windows has no process groups.
+// isolate only rejects other users, because Windows has no process groups.
 func isolate(_ *exec.Cmd, runAs string) error {
 	if runAs != "" {
 		return fmt.Errorf("run as %s: Windows needs the password of the user; start the agent as %s", runAs, runAs)
@@ -25,12 +25,12 @@ func terminate(group int) { kill(group) }
 
 func kill(group int) {
 	if p, err := os.FindProcess(group); err == nil {
-		_ = p.Kill() // it may have ended already
+		_ = p.Kill() // it may have exited already
 		_ = p.Release()
 	}
 }
 
-// alive returns false, because only the program itself counts, and it has ended.
+// isGroupAlive returns false, because only the program itself counts, and it has exited.
 func alive(int) bool { return false }
 
 func remember(*Command, int) func() { return func() {} }

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// netBindService is CAP_NET_BIND_SERVICE of capabilities(7).
+// capNetBindService is CAP_NET_BIND_SERVICE of capabilities(7).
 const netBindService = 10
 
 // allowPort lets a program of another account listen on a privileged port, as AmbientCapabilities of systemd does.

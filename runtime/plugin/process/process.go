@@ -1,7 +1,7 @@
 // Package process runs one program of a recipe.
 //
 // The program gets its own session, an empty standard input and a time limit. Its output is read immediately, limited
-// in size and passed on in lines. When the time is over, the whole process group is ended.
+// in size and forwarded in lines. When the time is over, the whole process group is stopped.
 package process
 
 import (
@@ -16,15 +16,15 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// The default durations of PL-70 and PL-71.
+// These are the default durations of PL-70 and PL-71.
 const (
-	Grace = 10 * time.Second // between SIGTERM and SIGKILL
-	Drain = 2 * time.Second  // to read output after the program has ended
+	Grace = 10 * time.Second // the time between SIGTERM and SIGKILL
+	Drain = 2 * time.Second  // the time to read output after the program has exited
 )
 
 // Command is a program to run.
 type Command struct {
-	Path string   // of the program, absolute
+	Path string   // the absolute path of the program
 	Args []string // without the program's name
 	Dir  string   // working directory
 	Env  []string // the complete environment
@@ -39,7 +39,7 @@ type Command struct {
 	Secrets []string
 	RunAs   string // user that runs the program (PL-73); "" for the user of this process
 	Group   string // see plugin.Call.Group
-	// Port is one that a daemon may listen on, although RunAs lacks the privilege; 0 for none.
+	// Port is a port that a daemon may listen on although RunAs lacks the privilege, or 0.
 	Port uint16
 }
 
@@ -58,12 +58,12 @@ func Of(c *plugin.Call) Command {
 	}
 }
 
-// Run runs a program until it ends or the context does. At the end of the context, the whole process group is
-// terminated, then killed (PL-70, PL-71). After a success, background processes continue. Output and Log are not
-// called after Run returns.
+// Run runs a program until it exits or the context ends. At the end of the context, the whole process group is
+// terminated, then killed (PL-70, PL-71). After a success, background processes continue. Output and Log are not called
+// after Run returns.
 //
-// The exit code of the result is that of the program, or 128+N after signal N, and the error has the form of PL-34.
-// If the program could not start or its time is over, the exit code is 0 and the error is not empty.
+// The result has the exit code of the program, or 128+N after signal N, and its error has the form of PL-34. If the
+// program could not start or its time is over, the exit code is 0 and the error is not empty.
 func Run(ctx context.Context, c Command) plugin.Result {
 	begun := time.Now()
 
@@ -105,6 +105,7 @@ func Run(ctx context.Context, c Command) plugin.Result {
 func (c *Command) grace() time.Duration { return orElse(c.Grace, Grace) }
 func (c *Command) drain() time.Duration { return orElse(c.Drain, Drain) }
 
+// durationOr returns d if it is positive, and fallback otherwise.
 func orElse(d, other time.Duration) time.Duration {
 	if d <= 0 {
 		return other
@@ -118,14 +119,15 @@ func (c *Command) warn(text string) {
 	}
 }
 
-// running is a started program.
+// runningProgram is a program that has been started.
 type running struct {
 	cmd     *exec.Cmd
-	waited  chan error // result of Wait
+	waited  chan error // receives the result of Wait
 	capture *capture
 	forget  func() // removes the file with the process group
 }
 
+// startProgram starts a program in its own session, and begins to capture its output.
 func start(ctx context.Context, c Command) (*running, error) {
 	cmd := &exec.Cmd{
 		Path: c.Path,
@@ -152,12 +154,12 @@ func start(ctx context.Context, c Command) (*running, error) {
 	cmd.Stderr = errsEnd
 	cmd, err = launch(ctx, cmd)
 
-	// the program has its own copies
+	// The program has its own copies of the writing ends.
 	_ = outEnd.Close()
 	_ = errsEnd.Close()
 
 	if err != nil {
-		// nothing was written
+		// Nothing was written, so errors do not matter.
 		_ = out.Close()
 		_ = errs.Close()
 		return nil, err
@@ -170,8 +172,8 @@ func start(ctx context.Context, c Command) (*running, error) {
 	return r, nil
 }
 
-// launch starts the program. If the file is still open for writing, it tries again: a process forked by another
-// goroutine may have inherited the open file until it executes its own program.
+// startWithRetry starts a command. If the program's file is still open for writing, it tries again, because a process
+// forked by another goroutine may have inherited the open file until it executes its own program.
 func launch(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
 	for pause := time.Millisecond; ; pause *= 2 {
 		again := *cmd // a command can be started only once
@@ -186,12 +188,12 @@ func launch(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
 	}
 }
 
-// errStays means that a process of the group could not be killed.
+// errUnkillable means that a process of the group could not be killed.
 var errStays = i18n.Errorf("a process of the recipe cannot be killed, because it waits in the kernel, " +
 	"for instance for a disk or a network drive")
 
-// end terminates the group, kills the remaining processes after the grace period, and waits. It returns the result of
-// the program.
+// stop terminates the group, kills the remaining processes after the grace period, and waits until all have exited. It
+// returns the result of Wait for the program, or errUnkillable.
 func (r *running) end(grace time.Duration) error {
 	group := r.cmd.Process.Pid
 	terminate(group)
@@ -218,7 +220,8 @@ func (r *running) end(grace time.Duration) error {
 	return err
 }
 
-// kill kills all processes of a group. If some remain after five seconds, it returns errStays.
+// killAndWait kills all processes of a group. waited tells whether the program has already exited, and err is then its
+// result. killAndWait returns the result of the program, or errUnkillable if processes remain after five seconds.
 func (r *running) kill(group int, waited bool, err error) error {
 	timeout := time.NewTimer(5 * time.Second)
 	defer timeout.Stop()

@@ -8,10 +8,11 @@ import (
 	"unsafe"
 )
 
-// masterFlags lets reads block. They end with the session, whose terminal is revoked then (_exit(2)).
+// masterFlags leaves reads blocking. They return when the session ends, because its terminal is then revoked
+// (_exit(2)).
 const masterFlags = 0
 
-// unlockTerminal returns the name of the other end of a pseudoterminal, which can be opened then (sys/ttycom.h).
+// unlockTerminal allows the other end of a pseudoterminal to be opened, and returns its name (sys/ttycom.h).
 func unlockTerminal(master *os.File) (string, error) {
 	var buffer [128]byte
 	err := errors.Join(ioctl(master, syscall.TIOCPTYGRANT, nil), ioctl(master, syscall.TIOCPTYUNLK, nil),

@@ -10,7 +10,7 @@ import (
 
 const masterFlags = syscall.O_NONBLOCK
 
-// unlockTerminal returns the name of the other end of a pseudoterminal, which can be opened then (pts(4)).
+// unlockTerminal allows the other end of a pseudoterminal to be opened, and returns its name (pts(4)).
 func unlockTerminal(master *os.File) (string, error) {
 	var locked, number uint32
 	err := errors.Join(ioctl(master, syscall.TIOCSPTLCK, unsafe.Pointer(&locked)),

@@ -2,9 +2,9 @@ package process
 
 import "time"
 
-// Usage is what the processes of a daemon use.
+// Usage holds the resources that the processes of a daemon use.
 type Usage struct {
-	PID    int           // of the first one
-	Time   time.Duration // of processors, since its start
-	Memory int64         // resident, in bytes
+	PID    int           // the pid of the leader
+	Time   time.Duration // the CPU time since the start of the daemon
+	Memory int64         // the resident memory in bytes
 }

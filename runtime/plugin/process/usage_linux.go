@@ -7,13 +7,14 @@ import (
 	"github.com/roboconf/workbench/internal/sys/procstat"
 )
 
-// Usage measures the processes of a daemon. Files and shared memory count once, because workers map the same ones
-// (proc_pid_statm(5)). The exact shares would need CAP_SYS_PTRACE, which containers lack.
+// Usage measures the CPU time and the memory of the processes of a daemon. Mapped files and shared memory count once,
+// because workers map the same ones (proc_pid_statm(5)). The exact shares would need CAP_SYS_PTRACE, which containers
+// lack.
 func (id ID) Usage() (u Usage, known bool) {
 	var private, maxShared int64
 	for _, pid := range id.Members() {
 		stat, statErr := procstat.Read(pid)
-		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid)) // it may have ended
+		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid)) // the process may have exited
 		var size, resident, shared int64
 		if _, err := fmt.Sscan(string(text), &size, &resident, &shared); err == nil && statErr == nil {
 			u.Time += stat.CPUTime + stat.ChildCPUTime

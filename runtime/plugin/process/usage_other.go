@@ -2,5 +2,5 @@
 
 package process
 
-// Usage is only known on Linux.
+// Usage returns known as false, because measuring needs Linux.
 func (ID) Usage() (u Usage, known bool) { return u, false }

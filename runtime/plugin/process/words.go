@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// result returns the result of a program that has ended (PL-34).
+// exitResult converts the error of Wait to the result of a program that has exited (PL-34).
 func (c *Command) result(err error) plugin.Result {
 	if err == nil {
 		return plugin.Result{}
@@ -42,7 +42,7 @@ func (c *Command) result(err error) plugin.Result {
 	return plugin.Result{ExitCode: code}.Because(text)
 }
 
-// explain returns why a program could not be started, and how to fix it (PL-34).
+// explainStartError returns why a program could not be started, and how to fix it (PL-34).
 func (c *Command) explain(err error) i18n.Text {
 	name := filepath.Base(c.Path)
 	line := shebang(c.Path)
@@ -72,12 +72,13 @@ func (c *Command) explain(err error) i18n.Text {
 	return i18n.Textf("start %s: %v", name, err)
 }
 
+// crlfAdvice returns the message for a script whose first line ends with CRLF.
 func crlf(path, line string) i18n.Text {
 	return i18n.Textf("the first line of %s ends with CRLF, so the system looks for %q; "+
 		"save the file with LF line ends", filepath.Base(path), interpreter(line))
 }
 
-// shebang returns the first line of a script without "#!" and line feed; "" when there is none.
+// readShebang returns the first line of a script without "#!" and the line feed, or "" if the script has no such line.
 func shebang(path string) string {
 	f, err := os.Open(path)
 	if err != nil {
@@ -95,8 +96,8 @@ func shebang(path string) string {
 	return string(line)
 }
 
-// interpreter returns the program in a shebang line up to a space, including a wrong CR. For "/usr/bin/env bash\r" it
-// is "bash\r".
+// shebangInterpreter returns the program in a shebang line up to a space, including a wrong CR. For "/usr/bin/env
+// bash\r" it returns "bash\r".
 func interpreter(line string) string {
 	words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' || r == '\t' })
 	if len(words) == 0 {
@@ -114,8 +115,8 @@ func missing(path string) bool {
 	return path != "" && errors.Is(err, fs.ErrNotExist)
 }
 
-// bySize returns the secrets and their lines without duplicates, the longest first. Lines of less than four bytes are
-// left out, because they would mask too much text.
+// sortSecrets returns the secrets and their lines without duplicates, the longest first. Lines of less than four bytes
+// are left out, because they would mask too much text.
 func bySize(secrets []string) []string {
 	var list []string
 	for _, s := range secrets {

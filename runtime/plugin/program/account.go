@@ -17,8 +17,8 @@ type Account struct {
 	Home     string
 }
 
-// LookUp finds USER[:GROUP] in the files of a system, as the Dockerfile reference describes for USER: a number needs no
-// entry, a user without one has the group 0, and a named group replaces all groups of the user.
+// LookUp finds USER[:GROUP] in the files of a system, as the Dockerfile reference describes for USER. A number needs no
+// entry, a user without an entry has the group 0, and a named group replaces all groups of the user.
 func LookUp(root fs.FS, name string) (Account, error) {
 	user, group, _ := strings.Cut(name, ":")
 	user = cmp.Or(user, "0")
@@ -62,7 +62,8 @@ func LookUp(root fs.FS, name string) (Account, error) {
 	return a, nil
 }
 
-// table returns the lines of a file such as passwd(5) that have enough fields. An image need not have the file.
+// readEntries returns the fields of those lines of a file such as passwd(5) that have enough fields. It returns nothing
+// if the image lacks the file.
 func table(root fs.FS, file string, fields int) (entries [][]string) {
 	text, _ := fs.ReadFile(root, file)
 	for line := range strings.Lines(string(text)) {
@@ -73,7 +74,7 @@ func table(root fs.FS, file string, fields int) (entries [][]string) {
 	return entries
 }
 
-// find returns the entry with a name or an id; nil if there is none.
+// findEntry returns the entry with a name or an id, or nil if there is none.
 func find(entries [][]string, name string) []string {
 	_, numeric := number(name)
 	for _, entry := range entries {

@@ -14,7 +14,7 @@ import (
 // defaultPath is what an engine sets if an image has no PATH (moby, oci/defaults.go).
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// KeepTags records which tags in the value of a variable are text, see Program.TextTags.
+// KeepTags records which {{name}} tags in the value of a variable are literal text. See Program.TextTags.
 func (p *Program) KeepTags(variable string, indexes []int) {
 	if len(indexes) == 0 {
 		return
@@ -38,7 +38,8 @@ func (p Program) references(variable, value string) (tags []model.VariableTag) {
 	return tags
 }
 
-// fill replaces the references in the value of a variable. One that the instance does not know stays as it is.
+// expandReferences replaces the references in the value of a variable. A reference that the instance does not know
+// stays as it is.
 func (p Program) fill(variable, value string, instance func(name string) (string, bool)) string {
 	for _, tag := range slices.Backward(p.references(variable, value)) {
 		if known, ok := instance(tag.Name); ok {
@@ -49,8 +50,8 @@ func (p Program) fill(variable, value string, instance func(name string) (string
 	return value
 }
 
-// Environ returns the variables of the program, sorted. machine has those of the container, and instance those that a
-// script of the instance gets.
+// Environ returns the sorted environment of the program. machine holds the variables of the container, and instance
+// looks up the variables that a script of the instance gets.
 func (p Program) Environ(machine []string, home string, instance func(name string) (string, bool)) []string {
 	// tini warns unless it is process 1 or has this variable (its README, "Subreaping").
 	vars := map[string]string{"PATH": defaultPath, "TINI_SUBREAPER": "1"}
@@ -60,7 +61,7 @@ func (p Program) Environ(machine []string, home string, instance func(name strin
 		}
 	}
 
-	vars["HOME"] = home // the engine has set that of root
+	vars["HOME"] = home // the engine has set the home of root
 	if p.TTY {
 		vars["TERM"] = "xterm"
 	}
@@ -83,8 +84,9 @@ func (p Program) Environ(machine []string, home string, instance func(name strin
 	return list
 }
 
-// Configure gives a program the variables that the user has set, which win over all others. Those whose names begin
-// with secretPrefix only replace their {{name}}.
+// Configure gives a program the variables that the user has set, which override all others. A variable whose name
+// begins with secretPrefix is not added to the environment. It only replaces its {{name}} in the command, the health
+// check and the files, which are changed in place.
 func (p *Program) Configure(variables map[string]string, secretPrefix string) {
 	p.Configured = map[string]string{}
 	var pairs []string
@@ -113,8 +115,8 @@ func (p *Program) Configure(variables map[string]string, secretPrefix string) {
 	}
 }
 
-// EnvOf returns Program.Env for the variables of a machine; nil unless it has exactly one program. Values that refer to
-// the instance are left out, because only the agent knows them.
+// EnvOf returns the Env of the program that the variables of a machine describe, or nil unless they describe exactly
+// one program. Values that refer to the instance are left out, because only the agent knows them.
 func EnvOf(machine []string) []string {
 	programs := slices.DeleteFunc(slices.Clone(machine), func(v string) bool {
 		return !strings.HasPrefix(v, VariablePrefix)
@@ -124,7 +126,7 @@ func EnvOf(machine []string) []string {
 	}
 
 	_, value, _ := strings.Cut(programs[0], "=")
-	p, _ := Decode(value) // the agent reports a damaged one
+	p, _ := Decode(value) // the agent reports a damaged value
 	return slices.DeleteFunc(p.Env, func(variable string) bool {
 		name, value, _ := strings.Cut(variable, "=")
 		return len(p.references(name, value)) > 0

@@ -6,16 +6,17 @@ import (
 	"strconv"
 )
 
-// PageVariable is the variable of a machine with its Page. Only machines behind the proxy of one server have it.
+// PageVariable names the variable of a machine that holds its Page. Only machines behind the proxy of a single server
+// have it.
 const PageVariable = "ROBOCONF_CHECK_PAGE"
 
 // Page is a request that must not get a server error before a program counts as ready.
 type Page struct {
-	// Port is the one that gets the visitors. It is 0 for a program behind another server, which may speak any
-	// protocol.
+	// Port is the port that gets the HTTP requests of the site's users. It is 0 for a program behind another server,
+	// because such a program may speak any protocol.
 	Port       uint16
 	Host, Path string
-	Secure     bool // visitors use HTTPS
+	Secure     bool // the users of the site use HTTPS
 }
 
 // String returns the value of PageVariable.
@@ -28,7 +29,7 @@ func (p Page) String() string {
 	return scheme + net.JoinHostPort(p.Host, strconv.Itoa(int(p.Port))) + p.Path
 }
 
-// ParsePage reads the value of PageVariable. It reports false for any other text.
+// ParsePage parses the value of PageVariable. It returns false for any other text.
 func ParsePage(text string) (Page, bool) {
 	address, err := url.Parse(text)
 	if err != nil || address.Hostname() == "" {

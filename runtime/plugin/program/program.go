@@ -1,7 +1,7 @@
 // Package program describes how the agent runs the program of a container image.
 //
 // The description is made with the plan, from the image and the keys of its recipe. The machine gets it in a variable,
-// so that another description is another machine.
+// so that a changed description replaces the machine.
 package program
 
 import (
@@ -13,30 +13,32 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// LabVariable is true on the machines of a lab, unless the model sets it.
+// LabVariable names the variable that is true on the machines of a lab, unless the model sets it.
 const LabVariable = "ROBOCONF_LAB"
 
-// VariablePrefix begins the name of Variable.
+// VariablePrefix begins the names that Variable returns.
 const VariablePrefix = "ROBOCONF_PROGRAM_"
 
-// Variable returns the variable of a machine that has the program of a component, see Encode.
+// Variable returns the name of the machine's variable that holds the program of a component. See Encode.
 func Variable(component string) string { return fmt.Sprintf("%s%X", VariablePrefix, component) }
 
-// PeersVariable is the variable of a machine with the names of the machines that are created with it, separated by
-// commas.
+// PeersVariable names the variable of a machine that lists the machines that are created with it, separated by commas.
 const PeersVariable = "ROBOCONF_PEERS"
 
-// MaxEncoded limits the value of Variable, because Linux allows 128 KiB for one (MAX_ARG_STRLEN in execve(2)).
+// MaxEncoded limits the size of an encoded program, because Linux allows 128 KiB for one variable (MAX_ARG_STRLEN in
+// execve(2)).
 const MaxEncoded = 120 << 10
 
-// Program is the command of an image with all that it gets. Fields are only ever added.
+// Program is the command of an image with its environment, its files and its other settings. Fields are only ever
+// added.
 type Program struct {
 	// Args are the entry point and the command. The first one is searched in the PATH of Env.
 	Args []string `json:"args,omitempty"`
 	// Env has the variables of the image and of the recipe as NAME=VALUE. In a value, {{name}} stands for a variable of
-	// the instance, if it has that one.
+	// the instance, if the instance has that variable.
 	Env []string `json:"env,omitempty"`
-	// TextTags has the {{name}} in Env that are text: by the name of the variable, their indexes among its tags.
+	// TextTags marks the {{name}} tags in Env that are literal text. It maps the name of a variable to the indexes of
+	// these tags among all tags of its value.
 	TextTags map[string][]int `json:"textTags,omitempty"`
 	// Unset are variables of the image that the program does not get.
 	Unset []string `json:"unset,omitempty"`
@@ -49,12 +51,12 @@ type Program struct {
 	Stdin      bool     `json:"stdin,omitempty"`  // its input stays open
 	Always     bool     `json:"always,omitempty"` // exit code 0 is a failure too
 	Health     *Health  `json:"health,omitempty"`
-	// Ports are the TCP ports that it should listen on. Without Health, it is ready when one of them accepts
-	// connections.
+	// Ports are the TCP ports that the program should listen on. Without Health, the program is ready when one of them
+	// accepts connections.
 	Ports []uint16 `json:"ports,omitempty"`
 	Files []File   `json:"files,omitempty"`
 	Web   *Web     `json:"web,omitempty"`
-	// Localhost has the HOST:PORT to which the agent relays a port of the loopback addresses.
+	// Localhost maps a port of the loopback addresses to the HOST:PORT to which the agent relays it.
 	Localhost map[uint16]string `json:"localhost,omitempty"`
 
 	Configured map[string]string `json:"-"` // see Configure
@@ -63,7 +65,8 @@ type Program struct {
 // Web says how a program should serve HTTP. The agent relays the port to where the program really listens.
 type Web struct {
 	Port uint16 `json:"port"`
-	// Path and Host are those of the request whose answer shows that the program is ready, unless it has another check.
+	// Path and Host describe the request whose response shows that the program is ready, unless the program has another
+	// check.
 	Path string `json:"path"`
 	Host string `json:"host"`
 }
@@ -78,7 +81,7 @@ type Health struct {
 	StartInterval time.Duration `json:"startInterval"`
 }
 
-// File is written before the program starts: a secret or a config of Compose.
+// File is a secret or a config of Compose, which is written before the program starts.
 type File struct {
 	Path    string `json:"path"`
 	Content []byte `json:"content"`
@@ -86,7 +89,8 @@ type File struct {
 	Mode    uint32 `json:"mode"`
 }
 
-// Encode returns the value of Variable for a program. It has no character with a meaning in properties.
+// Encode encodes a program as the value of the variable that Variable names. The result has no character with a special
+// meaning in properties files.
 func Encode(p Program) (string, error) {
 	text, err := json.Marshal(p)
 	if err != nil {

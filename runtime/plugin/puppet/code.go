@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 )
 
-// states are the values of the parameter runningState (PL-52).
+// runningStates maps each operation to its value of the parameter runningState (PL-52).
 var states = map[lifecycle.Operation]string{
 	lifecycle.Start:    "running",
 	lifecycle.Deploy:   "stopped",
@@ -55,7 +55,8 @@ func Code(class string, c *plugin.Call) (code string, warnings []string, err err
 	return code, p.warnings, nil
 }
 
-// locals returns the exports by local name (PL-36). Those without a value become undef.
+// localExports returns the exports that get a parameter with their local name (PL-36). It keeps the exports without a
+// value, which become undef.
 func locals(component string, exports []model.Variable) []model.Variable {
 	list := make([]model.Variable, len(exports))
 	unset := make(map[string]bool)
@@ -77,12 +78,15 @@ func locals(component string, exports []model.Variable) []model.Variable {
 	return list
 }
 
+// parameters collects the parameters of a Puppet class.
 type parameters struct {
 	list     []string
 	seen     map[string]string
 	warnings []string
 }
 
+// add adds a parameter that comes from the variable from. If the name is already taken, in any letter case, it records
+// a warning instead.
 func (p *parameters) add(name, from, value string) {
 	if first, taken := p.seen[strings.ToLower(name)]; taken {
 		p.warnings = append(p.warnings,
@@ -93,7 +97,7 @@ func (p *parameters) add(name, from, value string) {
 	p.list = append(p.list, name+" => "+value)
 }
 
-// hash returns the value for a prefix: its imports by path, or undef (PL-52).
+// importsHash returns the Puppet value for a prefix, which is a hash of its imports by path, or undef (PL-52).
 func hash(imports []agent.Import) string {
 	if len(imports) == 0 {
 		return "undef"
@@ -112,7 +116,8 @@ func hash(imports []agent.Import) string {
 	return b.String()
 }
 
-// entry returns 'PATH' => { name => 'value', ... }. If two variables get the same name, the first is used.
+// importEntry returns 'PATH' => { name => 'value', ... } for an import. If two variables get the same name, the first
+// is used.
 func entry(imp agent.Import) string {
 	vars := make([]string, 0, len(imp.Vars))
 	seen := make(map[string]bool, len(imp.Vars))
@@ -133,7 +138,8 @@ func entry(imp agent.Import) string {
 	return Quote(imp.Path) + " => { " + strings.Join(vars, ", ") + " }"
 }
 
-// key returns a name in a hash. It is quoted if Puppet would not accept it as a word; both forms are the same key.
+// hashKey returns a name as a key of a hash. The name is quoted if Puppet would not accept it as a word; both forms are
+// the same key.
 func key(name string) string {
 	if name[0] == '_' || keywords[name] {
 		return Quote(name)
@@ -141,7 +147,7 @@ func key(name string) string {
 	return name
 }
 
-// keywords have another meaning where a word is expected.
+// keywords are the words that Puppet reserves, so that they must be quoted as keys.
 var keywords = map[string]bool{
 	"and":         true,
 	"application": true,
@@ -173,6 +179,7 @@ var keywords = map[string]bool{
 	"unless":      true,
 }
 
+// changeHash returns the Puppet hash that describes the import that was added or removed.
 func diff(c *agent.Change) string {
 	added := "{ " + entry(c.Import) + " }"
 	removed := "undef"

@@ -42,7 +42,7 @@ func New(o Options) Plugin { return Plugin{o} }
 // Installer returns "puppet".
 func (Plugin) Installer() string { return "puppet" }
 
-// usual is the path of the program in the official Puppet packages.
+// defaultProgramPath is the path of the program in the official Puppet packages.
 const usual = "/opt/puppetlabs/bin/puppet"
 
 // program returns the path of puppet.
@@ -111,7 +111,8 @@ func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 	return nil
 }
 
-// installed reports whether a folder contains the module AUTHOR-NAME in the given version; "" for any.
+// isModuleInstalled reports whether a folder contains the module AUTHOR-NAME in the given version, or in any version if
+// version is "".
 func installed(dir, name, version string) bool {
 	short := name[strings.LastIndexAny(name, "-/")+1:]
 	if short == "" || short == "." || short == ".." {
@@ -132,7 +133,7 @@ func installed(dir, name, version string) bool {
 	return same && (version == "" || about.Version == version)
 }
 
-// module returns the module to apply, and all modules of the recipe that have the prefix (PL-50).
+// findModule returns the module to apply, and all modules of the recipe whose names have modulePrefix (PL-50).
 func module(dir string) (name string, all []string, err error) {
 	entries, err := os.ReadDir(dir) // sorted
 	if err != nil {
@@ -194,7 +195,8 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	}))
 }
 
-// manifest returns the class of an operation: that of the operation, else that of the module (PL-51).
+// findClass returns the class to apply for an operation. That is the class named after the operation if it exists, or
+// else the main class of the module (PL-51).
 func manifest(dir, module string, op lifecycle.Operation) (class string, found bool) {
 	for _, m := range [...][2]string{{op.String() + ".pp", module + "::" + op.String()}, {"init.pp", module}} {
 		if info, err := os.Lstat(filepath.Join(dir, module, "manifests", m[0])); err == nil && info.Mode().IsRegular() {
@@ -217,7 +219,7 @@ func (p Plugin) run(ctx context.Context, c *plugin.Call, args []string) plugin.R
 	return process.Run(ctx, cmd)
 }
 
-// judge interprets the exit codes of --detailed-exitcodes (PL-54).
+// interpretExitCode converts a result according to the exit codes of --detailed-exitcodes (PL-54).
 func (p Plugin) judge(c *plugin.Call, r plugin.Result) plugin.Result {
 	switch r.ExitCode {
 	case 2: // changes were made
@@ -237,7 +239,7 @@ func (p Plugin) judge(c *plugin.Call, r plugin.Result) plugin.Result {
 	return r
 }
 
-// value returns the value of an environment variable.
+// lookupEnv returns the value of a variable in an environment.
 func value(environ []string, name string) (found string) {
 	for _, v := range environ {
 		if text, ok := strings.CutPrefix(v, name+"="); ok {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// refusedTime is how long a client waits for a program that is expected to listen.
+	// redialTimeout is how long a client waits for a program that is expected to listen.
 	refusedTime  = 15 * time.Second
 	refusedPause = 20 * time.Millisecond
 )
@@ -21,19 +21,21 @@ const (
 // requestLine matches the beginning of a request of HTTP/1 (RFC 9112, 3).
 var requestLine = regexp.MustCompile(`^[A-Z]{3,10} /\S* HTTP/1\.[01]\r\n`)
 
-// Gate holds the new connections and the new HTTP requests of some relays, or of a balancer that waits at a socket.
+// Gate makes new connections and new HTTP requests wait while a program restarts. It serves several relays, or a
+// balancer that waits at a socket.
 type Gate struct {
 	// Expected reports whether a program whose port is closed may open it soon.
 	Expected func() bool
 
 	mu      sync.Mutex
 	holders int
-	opened  chan struct{}          // is closed when the last holder leaves
-	socket  net.Listener           // from HoldAtSocket; is closed when the last holder leaves
-	asked   map[*visitor]time.Time // since when they wait for an answer of the program
+	opened  chan struct{} // closed when the last holder releases the gate
+	socket  net.Listener  // set by HoldAtSocket; closed when the last holder releases the gate
+	// unanswered holds the time since which each client has been waiting for a response of the program.
+	asked map[*visitor]time.Time
 }
 
-// Hold closes the gate until Release.
+// Hold closes the gate, so that new requests wait until Release is called.
 func (g *Gate) Hold() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -67,7 +69,7 @@ func (g *Gate) addHolder() {
 	}
 }
 
-// Release ends one Hold or HoldAtSocket.
+// Release undoes one Hold or HoldAtSocket. The gate opens when no holder is left.
 func (g *Gate) Release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -79,12 +81,12 @@ func (g *Gate) Release() {
 
 	close(g.opened)
 	if g.socket != nil {
-		_ = g.socket.Close() // it is closed also after an error
+		_ = g.socket.Close() // the socket is closed even after an error
 		g.socket = nil
 	}
 }
 
-// Answered reports whether the program has begun to answer all that passed within some time.
+// Answered reports whether the program has begun to answer all requests that passed the gate within the given time.
 func (g *Gate) Answered(within time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -98,7 +100,7 @@ func (g *Gate) Answered(within time.Duration) bool {
 	return true
 }
 
-// enter waits until the gate is open, or the context ends. From then on, the visitor counts as unanswered.
+// enter waits until the gate is open or the context ends. From then on, the client counts as unanswered.
 func (g *Gate) enter(ctx context.Context, v *visitor) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -123,13 +125,14 @@ func (g *Gate) enter(ctx context.Context, v *visitor) {
 	g.asked[v] = time.Now()
 }
 
+// leave stops counting a client as unanswered.
 func (g *Gate) leave(v *visitor) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.asked, v)
 }
 
-// await waits for the end of the present hold.
+// waitUntilOpen waits until the current hold, if there is one, is released or the context ends.
 func (g *Gate) await(ctx context.Context) {
 	g.mu.Lock()
 	opened := g.opened
@@ -143,7 +146,7 @@ func (g *Gate) await(ctx context.Context) {
 	}
 }
 
-// ListenBehind makes an address lead to another port of this machine, through a gate.
+// ListenBehind listens on an address, and relays its connections through a gate to another port of this machine.
 func (r *Relay) ListenBehind(g *Gate, at netip.AddrPort, port uint16) error {
 	return r.listen([]netip.AddrPort{at}, func(ctx context.Context, client *net.TCPConn, answered chan struct{}) {
 		v := &visitor{gate: g, client: client, target: netip.AddrPortFrom(calledBy(client), port)}
@@ -151,20 +154,26 @@ func (r *Relay) ListenBehind(g *Gate, at netip.AddrPort, port uint16) error {
 	})
 }
 
-// visitor is a client behind a gate. If its request was held while the program ended, it gets a new connection.
+// gatedClient is a client whose requests pass through a gate. If the program exits while a request of the client is
+// held, the client gets a new connection to the program.
 type visitor struct {
 	gate   *Gate
 	client *net.TCPConn
 	target netip.AddrPort
 
-	mu      sync.Mutex
-	inHTTP  bool
-	waiting bool         // it has a request that no program has got
-	lost    *net.TCPConn // its connection, if the program has closed that
-	over    bool         // the client has been told of the end
+	mu sync.Mutex
+	// isHTTP means that the client has sent an HTTP request.
+	inHTTP bool
+	// hasHeldRequest means that the client has sent a request that no program has received yet.
+	waiting bool
+	// closedServer is the connection to the program, once the program has closed it.
+	lost *net.TCPConn
+	// endSent means that the end of the connection has been forwarded to the client.
+	over bool
 }
 
-// serve passes on what the client sends.
+// serve connects to the program and forwards what the client sends. It calls answered when the client has been sent
+// everything.
 func (v *visitor) serve(ctx context.Context, answered func()) {
 	defer answered()
 	defer v.gate.leave(v)
@@ -186,7 +195,7 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 		}
 
 		own := server
-		context.AfterFunc(ctx, func() { _ = own.Close() }) // the context ends with the visitor
+		context.AfterFunc(ctx, func() { _ = own.Close() }) // the context ends when the client is done
 		answers.Go(func() { v.answer(ctx, own, answered) })
 
 		return nil
@@ -206,7 +215,7 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 
 		if n > 0 {
 			if _, err := server.Write(buffer[:n]); err != nil {
-				return // as in pass
+				return // see copyStream
 			}
 		}
 
@@ -217,7 +226,8 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 	}
 }
 
-// admit waits until a request may pass, and reports whether it needs a new connection.
+// admitRequest waits until a request may pass the gate. It returns true if the request needs a new connection to the
+// program.
 func (v *visitor) admit(ctx context.Context) (lost bool) {
 	v.mu.Lock()
 	v.waiting = true
@@ -236,7 +246,8 @@ func (v *visitor) admit(ctx context.Context) (lost bool) {
 	return lost
 }
 
-// answer passes on what one process sends. Its end waits for that of a hold, because the client may send a request.
+// forwardResponses forwards what one connection to the program sends. When that connection ends during a hold, it waits
+// for the release before it tells an HTTP client, because the client may still send a request.
 func (v *visitor) answer(ctx context.Context, server *net.TCPConn, answered func()) {
 	var err error
 	for buffer := make([]byte, bufferSize); err == nil; {
@@ -271,7 +282,7 @@ func (v *visitor) answer(ctx context.Context, server *net.TCPConn, answered func
 	}
 }
 
-// end tells the client of an error, unless it has got its whole answer.
+// abort forwards an error to the client, unless the client has already received its whole response.
 func (v *visitor) end(err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -281,7 +292,8 @@ func (v *visitor) end(err error) {
 	}
 }
 
-// dial connects to the program. One that reloads itself closes its port without a hold.
+// dial waits at the gate, then connects to the program. It retries a refused connection while the program is expected
+// to listen, because a program that reloads itself closes its port without a hold.
 func (v *visitor) dial(ctx context.Context) (*net.TCPConn, error) {
 	for left := refusedTime; ; left -= refusedPause {
 		v.gate.enter(ctx, v)

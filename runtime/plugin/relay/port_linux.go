@@ -2,8 +2,8 @@ package relay
 
 import "syscall"
 
-// lateSourcePort lets connect choose the port of a bound socket. bind would choose it among those that no connection of
-// the last minute had, which allows only some hundred a second (ip(7), IP_BIND_ADDRESS_NO_PORT).
+// deferSourcePort lets connect choose the port of a bound socket. bind would choose among the ports that no connection
+// has used in the last minute, which allows only a few hundred connections a second (ip(7), IP_BIND_ADDRESS_NO_PORT).
 func lateSourcePort(_, _ string, c syscall.RawConn) error {
 	const bindAddressNoPort = 24
 	return c.Control(func(fd uintptr) {

@@ -28,20 +28,21 @@ type Relay struct {
 	copying   sync.WaitGroup
 }
 
-// handler serves a client. It closes answered as a link does.
+// handler serves a client. It closes answered when the client has been sent everything that the target wrote.
 type handler func(ctx context.Context, client *net.TCPConn, answered chan struct{})
 
-// connector opens the connection for a client that has called an address.
+// connector opens the connection to the target for a client that has connected to the local address called.
 type connector func(ctx context.Context, called netip.Addr) (*net.TCPConn, error)
 
-// link is the connection of one client.
+// clientConn tracks the connection of one client.
 type link struct {
 	cancel   context.CancelFunc
 	answered chan struct{} // closed when the client has been sent all that the target wrote
 }
 
-// Listen makes exactly these addresses lead to one of the same machine. It returns an error unless those of IPv4 could
-// be opened; one of IPv6 may be tentative, or belong to a target that accepts only IPv6 (ipv6(7), IPV6_V6ONLY).
+// Listen relays exactly these addresses to a target on the same machine, and stops listening on all others. It returns
+// an error only if an IPv4 address cannot be opened, because an IPv6 address may be tentative, or belong to a target
+// that accepts only IPv6 (ipv6(7), IPV6_V6ONLY).
 func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error {
 	return r.listen(addresses, connector(func(ctx context.Context, called netip.Addr) (*net.TCPConn, error) {
 		// Programs trust clients with a loopback address, so the connection comes from the address that the client
@@ -60,8 +61,8 @@ func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error 
 	}).serve)
 }
 
-// Forward makes a port of the loopback addresses lead to the HOST:PORT of another machine. The name is resolved for
-// each connection, because that machine may be replaced.
+// Forward relays a port of the loopback addresses to the HOST:PORT of another machine. The name is resolved for each
+// connection, because that machine may be replaced.
 func (r *Relay) Forward(port uint16, to string) error {
 	addresses := []netip.AddrPort{
 		netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port),
@@ -72,6 +73,8 @@ func (r *Relay) Forward(port uint16, to string) error {
 	}).serve)
 }
 
+// listen opens the addresses that are not open yet, closes all others, and serves new clients with handle. It ignores
+// errors of IPv6 addresses.
 func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -85,7 +88,7 @@ func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 
 	for at, l := range r.listeners {
 		if !slices.Contains(addresses, at) {
-			_ = l.Close() // nothing is lost but the connections that wait
+			_ = l.Close() // only connections that are not accepted yet are lost
 			delete(r.listeners, at)
 		}
 	}
@@ -106,20 +109,20 @@ func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 	return err
 }
 
-// Pause frees the addresses until the next Listen. Open connections go on.
+// Pause frees the addresses until the next Listen. Open connections continue.
 func (r *Relay) Pause() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	for _, l := range r.listeners {
-		_ = l.Close() // as in Listen
+		_ = l.Close() // see listen
 	}
 
 	clear(r.listeners)
 }
 
-// Close frees the addresses, and ends each connection when its client has got the rest of the answer, or when the
-// context ends. It must not run beside Listen.
+// Close frees the addresses, and closes each connection when its client has received the rest of the response, or when
+// the context ends. It must not run concurrently with Listen.
 func (r *Relay) Close(ctx context.Context) {
 	r.Pause()
 	r.accepting.Wait()
@@ -142,6 +145,7 @@ func (r *Relay) Close(ctx context.Context) {
 	r.copying.Wait()
 }
 
+// acceptLoop serves each client of a listener in a new goroutine, until the listener is closed.
 func (r *Relay) accept(listener *net.TCPListener) {
 	for {
 		client, err := listener.AcceptTCP()
@@ -170,7 +174,7 @@ func (r *Relay) accept(listener *net.TCPListener) {
 	}
 }
 
-// serve copies both directions of a connection until both have ended.
+// serve connects a client to the target, and copies both directions until both have ended.
 func (connect connector) serve(ctx context.Context, client *net.TCPConn, answered chan struct{}) {
 	defer client.Close()
 
@@ -199,11 +203,12 @@ func (connect connector) serve(ctx context.Context, client *net.TCPConn, answere
 	request.Wait()
 }
 
+// localAddr returns the address of this machine to which a client has connected.
 func calledBy(client *net.TCPConn) netip.Addr {
 	return client.LocalAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
 }
 
-// dial connects from an address, or from any if that one is not valid.
+// dial connects to the address to. It uses from as the source address if from is valid.
 func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, error) {
 	d := net.Dialer{Control: lateSourcePort}
 	if from.IsValid() {
@@ -218,7 +223,7 @@ func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, er
 	return c.(*net.TCPConn), nil
 }
 
-// pass copies one direction with its end.
+// copyStream copies one direction of a connection, and then forwards its end.
 func pass(to, from *net.TCPConn) {
 	buffer := make([]byte, bufferSize) // io.Copy would hold a pipe for each direction
 	for {
@@ -236,17 +241,18 @@ func pass(to, from *net.TCPConn) {
 	}
 }
 
-// passEnd passes a close on as a close of that direction, and an error as a reset.
+// forwardEnd closes the writing side of a connection if err is io.EOF, and resets the connection for any other error.
 func passEnd(to *net.TCPConn, err error) {
 	if err == io.EOF {
-		_ = to.CloseWrite() // it may have ended
+		_ = to.CloseWrite() // the connection may be closed already
 	} else {
 		reset(to)
 	}
 }
 
-// reset ends a connection so that its peer sees an error, and does not take a part of an answer for all of it.
+// resetConn closes a connection so that its peer sees an error, and does not mistake a partial response for a complete
+// one. It ignores errors, because the connection may be closed already.
 func reset(c *net.TCPConn) {
 	_ = c.SetLinger(0)
 	_ = c.Close()
-} // it may be closed already
+}

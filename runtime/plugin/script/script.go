@@ -25,7 +25,7 @@ import (
 // Name is the name of the installer.
 const Name = "script"
 
-// The folders of a recipe.
+// These are the folders of a recipe that the plugin uses.
 const (
 	scripts   = "scripts"
 	templates = "roboconf-templates"
@@ -65,7 +65,7 @@ func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 	return process.Own(c.Dir, c.RunAs)
 }
 
-// executable makes a file executable for everyone who can read it.
+// makeExecutable makes a file executable for everyone who can read it.
 func executable(root *os.Root, name string) error {
 	info, err := root.Stat(name)
 	if err != nil {
@@ -127,13 +127,14 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	return r
 }
 
-// File returns the script or the template of an operation in the directory of an instance; "" for none.
+// File returns the name of the script or the template for an operation in the directory of an instance, or "" if there
+// is none.
 func File(dir string, op lifecycle.Operation) string {
 	file, _, _ := choose(os.DirFS(dir), op.String()) // Run reports errors
 	return file
 }
 
-// choose returns the file for an operation, and all files that match it (PL-30).
+// chooseScript returns the file to run for an operation, and all files that match the operation (PL-30).
 func choose(recipe fs.FS, action string) (file string, rivals []string, err error) {
 	named, err := names(recipe, scripts)
 	if err != nil {
@@ -172,7 +173,7 @@ func choose(recipe fs.FS, action string) (file string, rivals []string, err erro
 	return "", nil, err
 }
 
-// names returns the regular files in a folder, sorted.
+// listFiles returns the sorted names of the regular files in a folder.
 func names(recipe fs.FS, folder string) (list []string, err error) {
 	entries, err := fs.ReadDir(recipe, folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -188,8 +189,8 @@ func names(recipe fs.FS, folder string) (list []string, err error) {
 	return list, nil
 }
 
-// generate generates a script from a template. It is in the folder of the scripts, so that relative paths work
-// (PL-33).
+// generateScript renders a template to a script. The script is written to the folder of the scripts, so that relative
+// paths work (PL-33).
 func generate(c *plugin.Call, root *os.Root, template string) (file string, err error) {
 	text, err := root.ReadFile(template)
 	if err != nil {
@@ -230,8 +231,8 @@ func generate(c *plugin.Call, root *os.Root, template string) (file string, err 
 	return file, process.Own(filepath.Join(c.Dir, scripts), c.RunAs)
 }
 
-// Partial reads a file from the folder of the template: with its exact name, else with the suffix of a template.
-// Names cannot leave the folder.
+// Partial reads a partial from the folder of the template. It tries the exact name first, then the name with the suffix
+// of a template. Names cannot leave the folder.
 func Partial(folder *os.Root, name string) (string, error) {
 	var first error
 	for _, ending := range [...]string{"", ".template", ".mustache"} {

@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
-// prepare creates the folders and the account of an instance.
+// prepareInstance creates the account and the folders of an instance, and gives the account access to the recipe.
 func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result {
 	if name := c.View.Policy.User; name != "" {
 		if err := s.makeAccount(ctx, c, name); err != nil {
@@ -45,7 +45,7 @@ func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name strin
 	_, err := user.Lookup(name)
 	switch _, unknown := errors.AsType[user.UnknownUserError](err); {
 	case err == nil:
-		_, _, err = process.Owner(name) // fails for another account than that of an agent that is not root
+		_, _, err = process.Owner(name) // fails for another account if the agent is not root
 		return err
 	case !unknown:
 		return err
@@ -78,8 +78,8 @@ func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name strin
 	return nil
 }
 
-// makeFolders creates the folders for data and configuration, for the account of the service. Others can pass them
-// but not list them, because servers such as nginx give their workers another account.
+// makeFolders creates the folders for data and configuration, owned by the account of the service. Other accounts can
+// traverse them but not list them, because servers such as nginx give their workers another account.
 func (s *Supervisor) makeFolders(c *plugin.Call) error {
 	if c.DataDir == "" {
 		return nil
@@ -98,8 +98,8 @@ func (s *Supervisor) makeFolders(c *plugin.Call) error {
 	return err
 }
 
-// share lets other accounts read the folder files/ of a recipe, and that of the service or job read its scripts.
-// Only private files in files/ change their owner, because the agent runs the other scripts.
+// grantAccess lets other accounts read the folder files/ of a recipe, and lets the account of a service or job read its
+// scripts. Only the private files in files/ change their owner, because the agent runs the other scripts.
 func (s *Supervisor) share(c *plugin.Call) error {
 	folder := s.folder(c.View.Path)
 	if err := os.MkdirAll(folder, 0o711); err != nil {
@@ -109,7 +109,7 @@ func (s *Supervisor) share(c *plugin.Call) error {
 	for _, dir := range [...]string{c.Dir, filepath.Dir(c.DataDir), filepath.Dir(c.ConfigDir), folder} {
 		for ; len(dir) >= len(s.o.Dir); dir = filepath.Dir(dir) {
 			if info, err := os.Stat(dir); err == nil && info.Mode()&0o011 != 0o011 && os.Getuid() == 0 {
-				_ = os.Chmod(dir, info.Mode()|0o011) // reachable reports what follows
+				_ = os.Chmod(dir, info.Mode()|0o011) // checkTraversable reports the consequence of an error
 			}
 		}
 	}
@@ -140,7 +140,7 @@ func (s *Supervisor) share(c *plugin.Call) error {
 	})
 }
 
-// reachable returns an error if an account cannot pass the folders above a path.
+// checkTraversable returns an error if an account cannot traverse the folders above a path.
 func reachable(path, name string, uid int) error {
 	path, err := filepath.EvalSymlinks(path)
 	for ; err == nil && path != filepath.Dir(path); path = filepath.Dir(path) {

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// clients has the servers of the official images of databases, each with the line of a shell that opens its client.
-// They follow docker-entrypoint.sh in docker-library/postgres, docker-library/mysql, docker-library/mongo,
-// MariaDB/mariadb-docker and redis/docker-library-redis.
+// databaseClients lists the servers of the official database images, each with a function that returns the shell
+// command for its client. The commands follow docker-entrypoint.sh in docker-library/postgres, docker-library/mysql,
+// docker-library/mongo, MariaDB/mariadb-docker and redis/docker-library-redis.
 var clients = []struct {
 	server string
 	line   func(env []string) string
@@ -21,8 +21,9 @@ var clients = []struct {
 	{"mongod", mongoClient},
 }
 
-// clientOf returns the default of exec.client for the program of an image; "" if it is none of the clients. Their entry
-// points run the server from PATH if the command begins with an option, and that of Redis also for a file *.conf.
+// defaultClientCommand returns the default of exec.client for the program of an image, or "" if the program is not in
+// databaseClients. The entry points of these images run the server from PATH if the command begins with an option. The
+// entry point of Redis also does so for a file *.conf.
 func clientOf(args, env []string, inPath func(name string) bool) string {
 	if len(args) < 2 || path.Base(args[0]) != "docker-entrypoint.sh" {
 		return ""
@@ -68,8 +69,8 @@ func mongoClient(env []string) string {
 	return line + "$MONGO_INITDB_DATABASE"
 }
 
-// expansion returns the word of a shell that expands to a variable; "" if that is empty. As for file_env of the entry
-// points, NAME_FILE may name a file with the value.
+// shellExpansion returns the shell word that expands to the value of a variable, or "" if the variable is empty.
+// NAME_FILE may name a file with the value, as in the function file_env of the entry points.
 func expansion(env []string, name string) string {
 	has := func(prefix string) bool {
 		return slices.ContainsFunc(env, func(v string) bool { return v != prefix && strings.HasPrefix(v, prefix) })

@@ -20,16 +20,20 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/script"
 )
 
-// command is the program of a service with all that it gets.
+// commandSpec describes how the program of a service is run, including its environment.
 type command struct {
 	process.Command
-	call     *plugin.Call // without what belongs to one operation
-	image    *image       // nil unless its component is one
-	digest   string       // of the variables of the instance and the rendered files
-	previous *record      // of the process that a Restart replaces
+	// call is the call of the instance, without the fields that belong to a single operation.
+	call  *plugin.Call
+	image *image // nil unless the component is a container image
+	// digest is a hash of the variables of the instance and of the rendered files.
+	digest string
+	// previous is the record of the process that Restart replaces, or nil for any other start.
+	previous *record
 }
 
-// recipeEnv returns the variables of templates, checks and reloads. Those of an image win over those of its instance.
+// recipeEnv returns the environment for templates, checks and reloads. The variables of an image override the variables
+// of its instance.
 func (want command) recipeEnv() []string {
 	all := slices.Clip(want.Env)
 
@@ -47,7 +51,7 @@ func (want command) recipeEnv() []string {
 	return all
 }
 
-// owner returns the account of the program, as process.Owner does.
+// owner returns the user and group ids of the program in the same form as process.Owner.
 func (want command) owner() (uid, gid int, err error) {
 	if i := want.image; i != nil && i.direct.UID != 0 && os.Getuid() == 0 {
 		return int(i.direct.UID), int(i.direct.GID), nil
@@ -55,10 +59,11 @@ func (want command) owner() (uid, gid int, err error) {
 	return process.Owner(want.RunAs)
 }
 
-// account returns the user of the service; "" for that of the agent.
+// serviceAccount returns the user that runs the service, or "" for the user of the agent.
 func account(c *plugin.Call) string { return cmp.Or(c.View.Policy.User, c.RunAs) }
 
-// command returns the command of the service of an instance, without a digest.
+// buildSpec returns the commandSpec of the service of an instance, without a digest. For an image, it also opens the
+// relays of its ports.
 func (s *Supervisor) command(of *plugin.Call) (command, error) {
 	c := &plugin.Call{
 		Op:        lifecycle.Start,
@@ -94,9 +99,10 @@ func (s *Supervisor) command(of *plugin.Call) (command, error) {
 	return want, err
 }
 
-// inherited returns the variables that a service gets besides those of its instance. Later ones win.
+// inheritedEnv returns the sorted variables that a service gets besides the variables of its instance. They are the
+// agent's variables on top of defaults, with USER, LOGNAME and HOME adapted to the account of the service.
 func inherited(c *plugin.Call) []string {
-	vars := map[string]string{"PYTHONUNBUFFERED": "1"} // Python keeps 8 KiB of output for a file (python(1))
+	vars := map[string]string{"PYTHONUNBUFFERED": "1"} // otherwise Python buffers 8 KiB of output to a file (python(1))
 	for _, v := range c.Environ {
 		name, value, _ := strings.Cut(v, "=")
 		vars[name] = value
@@ -120,8 +126,9 @@ func inherited(c *plugin.Call) []string {
 	return list
 }
 
-// configure renders the templates of an instance, and returns the command of its service. A recipe without a service
-// may have a folder templates for its own use, so errors are only warnings then.
+// renderConfig renders the templates of an instance, writes its context file, and returns the commandSpec of its
+// service with the digest. A recipe without a service may have a folder templates for its own use, so its errors are
+// only warnings.
 func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
 	serves := c.View.Policy.Service() || c.View.Policy.Image
 	if !serves && !strings.EqualFold(c.View.Installer, script.Name) {
@@ -151,10 +158,10 @@ func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
 	}
 
 	own := *want.call
-	own.Environ = nil // that of the agent differs for each of its processes
+	own.Environ = nil // the agent's environment differs between agent processes
 
-	env, _ := environ.Of(&own, "")                                // it is a part of the valid one
-	if want.image != nil && c.View.Policy.Run == model.RunImage { // it gets only the variables that it names
+	env, _ := environ.Of(&own, "")                                // cannot fail, because it is a subset of a valid environment
+	if want.image != nil && c.View.Policy.Run == model.RunImage { // an image gets only the variables that it names
 		env.Vars = want.image.Environ(nil, "", env.Lookup)
 	}
 
@@ -180,7 +187,8 @@ func (want command) writeContext() error {
 	return os.Rename(path, want.call.Context)
 }
 
-// locate gives a failure without a place that of the command.
+// locateFailure sets the location of a failure that has none yet to where the recipe defines the command: the run
+// script or the key run. The command of an image has no such location.
 func (want command) locate(r plugin.Result) plugin.Result {
 	if r.Cause.File == "" && want.call.View.Policy.Run == model.RunScript {
 		r.Cause.File = model.RunScript
@@ -193,15 +201,15 @@ func (want command) locate(r plugin.Result) plugin.Result {
 	return at(r, want.call, "run")
 }
 
-// folders returns those in which the output of the command may name files.
+// causeFolders returns the folders whose files the output of the program may name.
 func (want command) folders() cause.Folders {
-	if want.image != nil { // its working folder has no file of the recipe
+	if want.image != nil { // the working folder of an image has no file of the recipe
 		return cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir}
 	}
 	return cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir, Work: want.Dir}
 }
 
-// expand replaces the variables in a text.
+// expandVariables replaces $NAME and ${NAME} in a text by their values in recipeEnv.
 func (want command) expand(text string) string {
 	return os.Expand(text, func(name string) string {
 		value, _ := environ.Environ{Vars: want.recipeEnv()}.Lookup(name)

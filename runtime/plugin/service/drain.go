@@ -10,20 +10,24 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// The times of draining. An importer may still send requests after its update has ended: "systemctl reload nginx"
-// returns before nginx has read its files, and its old workers go on for another 100 ms (ngx_process_cycle.c).
+// These durations control draining. An importer may still send requests after its update has ended. For example,
+// "systemctl reload nginx" returns before nginx has read its files, and its old workers continue for another 100 ms
+// (ngx_process_cycle.c).
 const (
-	quietTime  = 300 * time.Millisecond // without a new connection
-	unusedTime = 50 * time.Millisecond  // the same for a port that shows no connection of the last minute
-	drainTime  = 5 * time.Second        // in all, because clients may keep idle connections or not be importers
+	// quietTime is how long no new connection must arrive.
+	quietTime = 300 * time.Millisecond
+	// unusedQuietTime replaces quietTime for a port that shows no connection from the last minute.
+	unusedTime = 50 * time.Millisecond
+	// drainTimeout limits the whole drain, because clients may keep idle connections, or may not be importers.
+	drainTime  = 5 * time.Second
 	drainPause = 10 * time.Millisecond
-	// A connection that found the listen queue full shows nowhere until its SYN is sent again: after 1 s, then after 2
-	// s (RFC 6298).
+	// overflowQuietTime replaces quietTime after a listen queue has overflowed. A connection that found the queue full
+	// is invisible until its SYN is sent again, after 1 s and then after 2 s (RFC 6298).
 	overflowTime = 2200 * time.Millisecond
 )
 
-// Drain implements plugin.Supervisor. It waits until the exported port has no open connection, and has got no new one
-// for a moment. A short connection is seen afterwards too, in the state TIME_WAIT.
+// Drain waits until the exported port has no open connection and has had no new one for a moment, or until drainTimeout
+// is over. It also notices short connections, because they remain visible in the state TIME_WAIT.
 func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 	port := exportedPort(&c.View)
 	if port == 0 {

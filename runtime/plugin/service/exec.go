@@ -14,16 +14,17 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
-// ExecContext is what a command of roboconf exec gets from an instance, and where roboconf forward reaches it.
+// ExecContext describes the environment that a command of roboconf exec gets from an instance, and the address at which
+// roboconf forward reaches the instance.
 type ExecContext struct {
 	Dir           string
-	Args          []string         // of its service
-	Env           []string         `json:"-"` // it need not be UTF-8
-	Account       *program.Account // nil for that of the agent
+	Args          []string         // the arguments of the service
+	Env           []string         `json:"-"` // not in JSON, because it need not be UTF-8
+	Account       *program.Account // nil for the account of the agent
 	Recipe        string           // the folder of the recipe
-	Setup, Client string           // its keys exec.setup and exec.client
+	Setup, Client string           // the values of the keys exec.setup and exec.client
 
-	Address string // of the machine
+	Address string // the address of the machine
 	Port    uint16 // 0 if none is known
 	URL     string
 }
@@ -59,7 +60,7 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 
 	uid, gid, err := process.Owner(want.RunAs)
 	if uid >= 0 {
-		// an account of a directory service gets only its own group
+		// An account from a directory service gets only its own group.
 		known, _ := program.LookUp(os.DirFS("/"), want.RunAs)
 		in.Account = &program.Account{UID: uint32(uid), GID: uint32(gid), Groups: known.Groups}
 	}
@@ -67,7 +68,8 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 	return in, err
 }
 
-// complete adds the account and the port of an image. It creates what is missing before the first start.
+// completeExecContext adds the account, the arguments, the client and the port of an image to an ExecContext. It also
+// creates the working folder and the files of the program if they are missing, as before the first start.
 func (i *image) complete(in *ExecContext) error {
 	in.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
 	in.Args = i.Args

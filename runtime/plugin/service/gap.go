@@ -7,23 +7,25 @@ import (
 	"github.com/roboconf/workbench/runtime/agent"
 )
 
-// reloadTime is how long a program may close its port in a lab, as a development server does after a save.
+// labReloadTime is how long a program may close its port in a lab, as a development server does after a save.
 const reloadTime = 4 * time.Second
 
-// gap follows the closed port of a program that has been ready. It is pure.
+// portGap tracks for how long the port of a program that has been ready is closed. It does no I/O.
 type gap struct {
 	inLab  bool
-	output int64         // the size of the output when the port was last open
-	began  time.Duration // the age at which it was found closed; 0 while it is open
+	output int64 // the size of the output when the port was last open
+	// closedAt is the age of the program when the port was found closed, or 0 while the port is open.
+	began time.Duration
 }
 
-// open notes an open port, with the size that the output had before.
+// markOpen records that the port is open. outputSize is the size that the output had before the port was checked.
 func (g *gap) open(output int64) {
 	g.output = output
 	g.began = 0
 }
 
-// closed returns the state, which is 0 during a reload, and an error that only newer output may explain.
+// markClosed records that the port is closed. It returns the state of the program, which is 0 during a reload in a lab,
+// and an error whose cause may only be searched for in newer output.
 func (g *gap) closed(age time.Duration, output int64, problem i18n.Text) (agent.ServiceState, error) {
 	if g.began == 0 {
 		g.began = age

@@ -19,22 +19,23 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
-// The files with which a balancer holds requests, in the folder of its configuration.
+// A balancer holds requests by means of these files in the folder of its configuration.
 const (
-	// holdPorts is written by a service that can hold requests. It has the ports of its backends.
+	// holdPortsFile is written by a service that can hold requests. It lists the ports of its backends.
 	holdPorts = "hold.ports"
-	// holdSocket is a Unix socket of the agent. The service connects to it before it passes a request on, and waits
-	// until that fails. The agent accepts nothing, and the kernel resets the queue when the socket is closed
+	// holdSocketFile is a Unix socket of the agent. The service connects to it before it forwards a request, and waits
+	// until the connection fails. The agent accepts nothing, and the kernel resets the queue when the socket is closed
 	// (net/unix/af_unix.c, unix_release_sock). So an agent that dies holds no request.
 	holdSocket = "hold.sock"
 )
 
-// requestTime is how long Hold waits for the end of a request. It counts from the request, so an idle WebSocket or a
-// stream of events delays nothing. The restart of the backend waits for a slower request, in awaitRequests.
+// quickRequestTime is how long Hold waits for the end of a request. It counts from the request, so an idle WebSocket or
+// a stream of events delays nothing. The restart of the backend waits for slower requests in awaitRequests.
 const requestTime = time.Second
 
-// Hold makes new requests wait at the published ports and in the balancers of the machine, and returns when the quick
-// ones are answered. release lets them go, and may be called several times. After an error, nothing is held.
+// Hold makes new requests wait at the published ports and in the balancers of the machine. It returns when the quick
+// requests that are under way have been answered. release lets the waiting requests continue, and may be called several
+// times. After an error, nothing is held.
 func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 	s.visitors.Hold()
 	var held []*service
@@ -81,9 +82,9 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 	return release, nil
 }
 
-// listenForBalancer opens the holdSocket at path, and gives it to the account of the balancer.
+// listenForBalancer opens the holdSocketFile at path, and gives it to the account of the balancer.
 func listenForBalancer(path, account string) (net.Listener, error) {
-	_ = os.Remove(path) // an agent that was killed leaves it
+	_ = os.Remove(path) // an agent that was killed leaves the file behind
 
 	socket, err := net.Listen("unix", path)
 	if err != nil {
@@ -97,8 +98,8 @@ func listenForBalancer(path, account string) (net.Listener, error) {
 	return socket, nil
 }
 
-// awaitAnswers waits until no recent request is at a backend. A request that has just passed the socket may have no
-// connection yet, but it has one when its thread sleeps.
+// awaitBackendResponses waits until no recent request of the balancers is open at a backend. A request that has just
+// passed the hold socket may have no connection yet, but it has one by the time its thread sleeps.
 func awaitAnswers(ctx context.Context, balancers []*service, ports []string) {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
@@ -118,7 +119,7 @@ func awaitAnswers(ctx context.Context, balancers []*service, ports []string) {
 
 func threadsOf(pids []int) (threads []int) {
 	for _, pid := range pids {
-		entries, _ := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/task") // it may have ended
+		entries, _ := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/task") // the process may have exited
 		for _, e := range entries {
 			id, _ := strconv.Atoi(e.Name()) // the kernel writes a number
 			threads = append(threads, id)
@@ -140,8 +141,8 @@ type connection struct {
 	sinceSent, sinceReceived time.Duration
 }
 
-// connections returns those of the machine. The tables in /proc are the second choice, because they have no times, and
-// a line for each request of the last minute.
+// listConnections returns the TCP connections of the machine. It uses the tables in /proc only if sock_diag fails,
+// because they have no times, and have a line for each request of the last minute.
 func connections() []connection {
 	list, err := diagnoseConnections()
 	if err == nil {

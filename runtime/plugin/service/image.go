@@ -23,18 +23,19 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/relay"
 )
 
-// image is the program of a container image, with what it gets on this machine.
+// image is the program of a container image, with the environment and the account that it gets on this machine.
 type image struct {
 	program.Program
-	instance []string       // the variables of a script
-	direct   process.Direct // without its path and its streams
+	instance []string       // the variables that a script of the instance would get
+	direct   process.Direct // without the path and the streams
 }
 
 // errNoImage is the failure of a component whose machine was not made from its image.
 var errNoImage = i18n.Errorf("its machine does not run its image; add the instance to the files, and apply them, " +
 	"or give the image a machine component of its own")
 
-// imageOf completes the command of a component that is an image. instance has the variables of a script.
+// addImage completes the commandSpec of a component that is an image, and opens the relays for its localhost ports and
+// its published ports. instance holds the variables that a script would get.
 func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	c := want.call
 	encoded, ok := s.o.Programs[program.Variable(c.View.Component)]
@@ -58,7 +59,7 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 		return err
 	}
 
-	added, _ := os.Getgroups() // by the option group-add
+	added, _ := os.Getgroups() // added by the engine's option group-add
 	machine := s.o.Environ
 	if run := c.View.Policy.Run; run != model.RunImage && run != "" {
 		p.Args = append([]string{want.Path}, want.Args...)
@@ -80,7 +81,7 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	return nil
 }
 
-// forward opens the ports of localhost that lead to other machines. They stay open as long as the agent runs.
+// forwardLocalPorts opens the ports of localhost that lead to other machines. They stay open as long as the agent runs.
 func (s *Supervisor) forward(ports map[uint16]string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,7 +96,7 @@ func (s *Supervisor) forward(ports map[uint16]string) error {
 	return nil
 }
 
-// addedGroups returns the groups of the agent, except that of root.
+// nonRootGroups returns the given group ids, except the group of root.
 func addedGroups(ids []int) (groups []uint32) {
 	for _, id := range ids {
 		if id != 0 {
@@ -105,7 +106,7 @@ func addedGroups(ids []int) (groups []uint32) {
 	return groups
 }
 
-// command returns a program that runs like that of the image.
+// newProcess describes a process that runs args with the environment, the folder and the account of the image.
 func (i *image) command(args []string) (d process.Direct, err error) {
 	if len(args) == 0 {
 		return d, i18n.Errorf("the image has no command; write one into the recipe, with the key command")
@@ -159,7 +160,7 @@ func (i *image) writeFiles() error {
 	return nil
 }
 
-// runJob runs the program of an image to its end.
+// runJob runs the program of an image as a job, and waits until it exits or the context ends.
 func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) plugin.Result {
 	began := time.Now()
 
@@ -186,11 +187,11 @@ func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) p
 	return r
 }
 
-// peersTime limits the wait for the names of other machines.
+// peersTimeout limits the wait for the names of other machines.
 const peersTime = 30 * time.Second
 
 // awaitPeers waits until the names of the machines that were created with this one resolve, because programs such as
-// nginx resolve names once, and end if one is missing.
+// nginx resolve names once, and exit if one is missing. It only waits before the first start on the machine.
 func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
 	done := filepath.Join(s.o.Dir, "peers-found")
 	if _, err := os.Stat(done); err == nil || len(s.o.Peers) == 0 {
@@ -219,7 +220,8 @@ func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
 	_ = os.WriteFile(done, nil, 0o600) // otherwise the next start waits too
 }
 
-// resolves reports whether the engine knows a name. It passes others on to a server that may not answer.
+// canResolve reports whether the container engine knows a name. It gives up quickly, because the engine forwards
+// unknown names to a server that may not answer.
 func resolves(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()

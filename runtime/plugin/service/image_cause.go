@@ -12,26 +12,28 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
-// causePart is how much of the output is searched for an exception, in bytes. A stack of Java has hundreds of lines.
+// causeSearchBytes is how much of the output is searched for an exception. A stack trace of Java has hundreds of lines.
 const causePart = 128 << 10
 
-// advised is a problem of a web port with its fix. The cause in the output of the program goes between them.
+// adviceError is a problem of a web port with advice on how to fix it. If the output of the program shows a cause, the
+// message for the user puts the cause between the problem and the fix.
 type advised struct {
 	problem, fix i18n.Text
-	// output is the size of the output after which the cause may be; ownCause for a problem that needs none.
+	// outputOffset is the offset in the output after which the cause may be, or noCauseNeeded.
 	output int64
-	// guess means that the fix is only worth giving if the program has printed no exception.
+	// isGuess means that the fix is only worth giving if the program has printed no exception.
 	guess bool
-	// otherCheck means that the fix changes the check.
+	// fixChangesCheck means that the fix changes the readiness check, not the program.
 	otherCheck bool
 }
 
+// noCauseNeeded is the outputOffset of a problem that is its own cause, so that no output is searched.
 const ownCause = math.MaxInt64
 
 func (a advised) Error() string    { return a.Words().String() }
 func (a advised) Words() i18n.Text { return i18n.Join("; ", a.problem, a.fix) }
 
-// problemOf returns the text of an error without its fix.
+// problemWithoutFix returns the text of an error without the advice of an adviceError.
 func problemOf(err error) i18n.Text {
 	if a, ok := errors.AsType[advised](err); ok {
 		return a.problem
@@ -39,10 +41,10 @@ func problemOf(err error) i18n.Text {
 	return i18n.FromError(err)
 }
 
-// noServer is the fix for a program that was taken for a server.
+// notAServerAdvice is the fix for a program that was mistaken for a server.
 const noServer i18n.Text = "if it is no server, remove web and ports from its recipe, or name it worker: in a Procfile"
 
-// finding returns what the output of the program tells about a failure, since it had a size.
+// findCause searches the output of the program after an offset for the reason of a failure.
 func (v *service) finding(size int64) cause.Finding {
 	var f cause.Finder
 	v.flush()
@@ -50,7 +52,8 @@ func (v *service) finding(size int64) cause.Finding {
 	return f.Finding()
 }
 
-// explainEnd puts the cause into the result of the program of an image that has ended by itself with an exit code.
+// explainExit adds the cause from the output, and a fix if one is known, to the result of an image's program that has
+// exited by itself.
 func (v *service) explainEnd(r plugin.Result) plugin.Result {
 	want, _ := v.current()
 	f := v.finding(0)
@@ -74,8 +77,8 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 	return r
 }
 
-// explainEarlyEnd explains exit code 0 of a program that has never listened on its web port or another one. final means
-// that another start would do the same.
+// explainEarlyExit explains the exit code 0 of a program that has never listened on any port. background means that it
+// left processes behind. final means that another start would have the same result.
 func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Result, final bool) {
 	r = r.Because("ended with exit code 0 and never listened on a port")
 	r.Cause.Output = ""
@@ -93,12 +96,14 @@ func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Re
 	return r, true
 }
 
-// explainUnready returns why the program of an image is not ready, with the error that its output has.
+// explainUnready returns why the program of an image is not ready, including an error from its output if there is one.
+// It also returns the relevant line of the output.
 func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 	want, _ := v.current()
 	a, isWeb := errors.AsType[advised](err)
 
-	// The code is the cause after a save, and also if a program that serves visitors seems to be no web server.
+	// Advice to change the check is dropped when the code must be the cause. That is so after a save, and if a program
+	// that serves a site's users seems not to be a web server.
 	_, servesVisitors := pageOf(v.o.Environ)
 	if a.otherCheck && (want.previous != nil || (a.guess && servesVisitors)) {
 		err = i18n.Errorf(a.problem)
@@ -106,7 +111,7 @@ func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 	}
 	f := v.finding(a.output)
 	switch last := v.tail.recent().Last(); {
-	case !isWeb && f.Kind < cause.Exception && servesVisitors && last != "": // a rollback removes its log
+	case !isWeb && f.Kind < cause.Exception && servesVisitors && last != "": // a rollback will remove its log
 		return i18n.Textf("%v; its last output is: %s", err, last), last
 	case !isWeb && f.Kind < cause.Exception:
 		return i18n.FromError(err), last
@@ -122,7 +127,7 @@ func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 	return message, f.Text
 }
 
-// fixFor says what to do about a problem with the database or a missing variable; "" for other findings.
+// fixFor returns advice for a problem with the database or a missing variable, and "" for other findings.
 func (want command) fixFor(f cause.Finding) i18n.Text {
 	switch problem := f.DatabaseProblem(); {
 	case problem == cause.RefusedPassword:

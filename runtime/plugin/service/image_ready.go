@@ -15,51 +15,57 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// The times of the checks of an image.
+// These durations control the checks of an image.
 const (
-	idleTime    = 150 * time.Millisecond // that a program without ports has to be idle before it counts as started
-	longestBusy = 5 * time.Second        // until it counts as started although it computes
-	// openTime is how long a program without a health check has to listen. Many connect to a database only then, and
-	// end.
+	// minIdleTime is how long a program without ports has to be idle before it counts as started.
+	idleTime = 150 * time.Millisecond
+	// maxBusyTime is the age at which a program without ports counts as started although it still uses the CPU.
+	longestBusy = 5 * time.Second
+	// minListenTime is how long a program without a health check has to listen before it counts as ready. Many programs
+	// connect to their database only after they listen, and exit if that fails.
 	openTime = time.Second
-	// otherPortTime is how long a program may be silent while it listens elsewhere than it should.
+	// wrongPortTimeout is how long a program may be silent while it listens at other addresses than it should.
 	otherPortTime = 20 * time.Second
-	longestStart  = 15 * time.Minute // also for a program that keeps printing
-	// portTime is how long a healthy program may have no open port. The entry points of databases first run a server
-	// that passes the check, but listens on a socket or on the loopback address alone (docker-library/postgres).
+	// maxStartTime limits the start even of a program that keeps printing.
+	longestStart = 15 * time.Minute
+	// healthyPortTimeout is how long a healthy program may have no open port. The entry points of databases first run a
+	// server that passes the check, but listens only on a socket or on the loopback address (docker-library/postgres).
 	portTime = 15 * time.Second
 )
 
-// observation is what is known of the program of an image at one moment.
+// observation is what is known about the program of an image at one moment.
 type observation struct {
-	age, silence, idle time.Duration // since its start, its last output, and its last use of a processor
-	// reachable is set if one of its ports is open to other machines. elsewhere has the other addresses that it listens
-	// on.
+	// These fields hold the time since the program's start, since its last output, and since its last use of the CPU.
+	age, silence, idle time.Duration
+	// reachable is set if one of the program's ports is open to other machines. otherAddresses has the other addresses
+	// that it listens on.
 	reachable bool
 	elsewhere []string
-	output    int64 // its size, before the ports were looked at
+	// outputSize is the size of the output before the ports were checked.
+	output int64
 }
 
-// readiness decides whether the program of an image is ready. It is pure.
+// readiness decides from observations whether the program of an image is ready. It does no I/O.
 type readiness struct {
 	program program.Program
 	timeout time.Duration // timeout.start
 
 	gap        gap
 	wasReady   bool
-	failed     int           // counted checks in a row
-	last       error         // of the last health check
-	checked    time.Duration // the age at the last one
-	counted    time.Duration // the same for those that count
+	failed     int           // the consecutive failures of checks that count
+	last       error         // the result of the last health check
+	checked    time.Duration // the age of the program at the last health check
+	counted    time.Duration // the age at the last check of the regular interval
 	healthy    bool
-	healthyAge time.Duration // since when
+	healthyAge time.Duration // the age at which the program became healthy
 	closedAge  time.Duration // the last age without an open port
 
-	servesVisitors bool // its machine has a program.Page
+	servesVisitors bool // the machine has a program.Page
 }
 
-// dueCheck reports whether the health check has to run, and whether its failure counts. It runs at the intervals of the
-// image. Until the program is ready, it also runs as soon as a port is open.
+// scheduleCheck decides whether the health check has to run now, and whether its failure counts. The check runs at the
+// intervals of the image, and scheduleCheck records the time of such a run. Until the program is ready, the check also
+// runs as soon as a port is open.
 func (r *readiness) dueCheck(o observation) (due, counts bool) {
 	h := r.program.Health
 	if h == nil {
@@ -80,7 +86,7 @@ func (r *readiness) dueCheck(o observation) (due, counts bool) {
 	return !r.wasReady && o.reachable && !r.healthy && o.age-r.checked >= min(o.age/5, 2*time.Second), false
 }
 
-// checkEnded takes the result of a health check that ended at an age.
+// recordCheck records the result of a health check that finished at the given age of the program.
 func (r *readiness) checkEnded(age time.Duration, err error, counts bool) {
 	r.checked = age
 	r.last = err
@@ -100,7 +106,8 @@ func (r *readiness) checkEnded(age time.Duration, err error, counts bool) {
 	}
 }
 
-// state returns the state of the program, and why it is not ready. The state is 0 while it may still be starting.
+// evaluate takes an observation into account, and returns the state of the program and the reason why it is not ready.
+// The state is 0 while the program may still be starting.
 func (r *readiness) state(o observation) (agent.ServiceState, error) {
 	p := r.program
 	switch {
@@ -134,7 +141,8 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 	return agent.ServiceReady, nil
 }
 
-// healthError names the command of the check, since its last line of output may not tell much.
+// healthError returns the error for a failing health check. It names the command of the check, because the last line of
+// its output may not say much.
 func (r *readiness) healthError() error {
 	args := r.program.Health.Args
 	if len(args) == 3 && args[1] == "-c" {
@@ -143,6 +151,7 @@ func (r *readiness) healthError() error {
 	return i18n.Errorf("its health check fails: %w; the check is: %s", r.last, strings.Join(args, " "))
 }
 
+// portError returns the error for a program that does not listen where it should.
 func (r *readiness) portError(o observation) error {
 	var ports []string
 	for _, port := range r.program.Ports {
@@ -166,7 +175,8 @@ func (r *readiness) portError(o observation) error {
 	return i18n.Errorf("nothing listens on port %s; if that is right, write ready = none into its recipe", list)
 }
 
-// checkImage checks the program of an image until the context ends.
+// monitorImage checks the program of an image and updates the state of the service, until the context ends or the
+// program exits.
 func (v *service) checkImage(ctx context.Context) {
 	want, rec := v.current()
 	r := readiness{program: want.image.Program, wasReady: rec.Ready, healthy: rec.Ready, gap: gap{inLab: want.inLab()}}
@@ -239,6 +249,6 @@ func (i *image) checkHealth(ctx context.Context) error {
 	return d.Check(ctx, i.Health.Timeout)
 }
 
-// isTool reports whether exit code 0 is the expected end of a program: it has neither ports nor a health check, and is
-// not always started again.
+// isOneShot reports whether exit code 0 is the expected end of a program. That is so if the program has neither ports
+// nor a health check, and is not always restarted.
 func (i *image) isTool() bool { return i != nil && !i.Always && i.Health == nil && len(i.Ports) == 0 }

@@ -22,14 +22,14 @@ func (want command) inLab() bool {
 	return slices.Contains(want.call.Environ, program.LabVariable+"=true")
 }
 
-// showsErrors reports whether the service gets requests also while it fails its check. That holds in a lab, for the
-// user's own program behind a balancer.
+// servesWhileUnready reports whether the service gets requests even while it fails its check, so that the user sees its
+// errors. That is the case in a lab, for the user's own program behind a balancer.
 func (want command) showsErrors() bool {
 	return want.inLab() && want.backend("port") != "" &&
 		(want.image != nil || settings.Value(want.call.Dir, "source") != "")
 }
 
-// backend returns a variable that the instance exports for balancers.
+// backendExport returns the value of a variable that the instance exports for balancers, or "".
 func (want command) backend(name string) string {
 	for _, e := range want.call.View.Exports {
 		if e.Name == agent.BackendPrefix+"."+name {
@@ -44,8 +44,8 @@ func (v *service) acceptsRequests() bool {
 	return (&checker{v: v}).accepts(context.Background()) == nil
 }
 
-// accepts returns why a balancer cannot connect. It connects only until it knows the socket, because a program at a
-// breakpoint empties no queue.
+// checkAccepting returns an error if a balancer cannot connect to the service. It connects only until it knows the
+// socket, because a program at a breakpoint does not empty its listen queue.
 func (k *checker) accepts(ctx context.Context) error {
 	switch want, rec := k.v.current(); {
 	case want.web() != nil:
@@ -57,27 +57,28 @@ func (k *checker) accepts(ctx context.Context) error {
 	}
 }
 
-// checksOnce reports whether the check of the recipe ends with its first success.
+// checksOnce reports whether the check of the recipe is no longer run after its first success.
 func (want command) checksOnce() bool {
 	kind := want.call.View.Policy.Ready.Kind
 	return (kind == model.ReadyHTTP || kind == model.ReadyExec) && want.showsErrors()
 }
 
-// startingInLab is starting for a service that shows its errors. It goes on until the check passes. The pauses grow,
-// because the program logs each request.
+// awaitStartupInLab is the variant of awaitStartup for a service that serves while it is unready. It continues until
+// the check passes, even after it has reported the service as unready. The pauses grow, because the program logs each
+// request.
 func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 	want, rec := v.current()
 
 	maximum := limit(want.call.Dir, lifecycle.Start, 0)
 	deadline := rec.Began.Add(cmp.Or(maximum, startTimeout))
 	hinted := false
-	var failing time.Time // since when it listens, and fails its check
+	var failing time.Time // since when the service listens but fails its check
 	for {
 		err := k.accepts(ctx)
 		listens := err == nil
 		age := time.Since(rec.Began)
 
-		// a script would take processor time from the start
+		// The check waits for the port, because a script would take CPU time from the starting program.
 		if listens || age > min(hintAfter, deadline.Sub(rec.Began)) {
 			err = k.check(ctx)
 		}
@@ -120,8 +121,8 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 	}
 }
 
-// patienceWithErrors returns how long a service that listens may fail its check and still count as starting. It sends a
-// request of its own, because the script of a check tells no status.
+// errorGracePeriod returns how long a service that listens may fail its check and still count as starting. It sends its
+// own request, because the script of a check does not reveal the HTTP status.
 func (v *service) patienceWithErrors(ctx context.Context, k *checker) time.Duration {
 	want, _ := v.current()
 	hosts := strings.Fields(strings.NewReplacer(",", " ", "*", " ").Replace(want.backend("host")) + " localhost")
@@ -137,8 +138,8 @@ func (v *service) patienceWithErrors(ctx context.Context, k *checker) time.Durat
 	return errorTime
 }
 
-// recheck checks a service that has been ready. One that shows its errors gets no further request, which would fill its
-// log, and fail while a debugger has stopped it.
+// recheck checks a service that has been ready. A service that serves while it is unready gets no further request as
+// long as it accepts connections, because requests would fill its log, and would fail while a debugger has stopped it.
 func (k *checker) recheck(ctx context.Context) error {
 	if want, _ := k.v.current(); want.checksOnce() && k.accepts(ctx) == nil {
 		return nil

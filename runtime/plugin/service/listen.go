@@ -12,14 +12,15 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/listen"
 )
 
-// withListen returns the inherited variables of a call, with those of package listen that its recipe names.
+// envWithListenAddresses returns the inherited variables of a call, together with the ROBOCONF_LISTEN_ variables that
+// its recipe mentions.
 func (s *Supervisor) withListen(c *plugin.Call) []string {
 	if published, _ := (environ.Environ{Vars: c.Environ}).Lookup(listen.PublishedVariable); published == "" {
 		return c.Environ
 	}
 
 	address := listen.Address(s.o.Address, func(ip netip.Addr) bool { return addresses(s.o.Address)[0] == ip })
-	env, _ := environ.Of(c, "") // the operation reports it
+	env, _ := environ.Of(c, "") // the operation reports an error
 	others := slices.DeleteFunc(slices.Clone(c.Environ), isListenVariable)
 
 	return append(others, listen.Variables(address, listenNames(os.DirFS(c.Dir)), env.Lookup)...)
@@ -27,7 +28,8 @@ func (s *Supervisor) withListen(c *plugin.Call) []string {
 
 func isListenVariable(v string) bool { return strings.HasPrefix(v, listen.Prefix) }
 
-// listenNames returns listen.Names of a recipe. A file that cannot be read cannot be run either.
+// listenNames applies listen.Names to the files of a recipe. It ignores files that cannot be read, because they cannot
+// be run either.
 func listenNames(recipe fs.FS) (names []string) {
 	_ = fs.WalkDir(recipe, ".", func(file string, d fs.DirEntry, err error) error {
 		switch {

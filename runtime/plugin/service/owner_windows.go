@@ -1,4 +1,4 @@
 package service
 
-// ownedBy returns true, because services have no other accounts on Windows.
+// isOwnedBy returns true, because services have no other accounts on Windows.
 func ownedBy(string, int) bool { return true }

@@ -15,29 +15,32 @@ import (
 
 const pageAdvice i18n.Text = "to check another page, change web.check in the file of the environment"
 
-// pageCheck holds a program back until it answers its program.Page without a server error. It is pure.
+// pageCheck keeps a program from becoming ready until it answers its program.Page without a server error. It does no
+// I/O.
 type pageCheck struct {
 	page    program.Page
 	timeout time.Duration // timeout.start
 
 	passed bool
 	last   answer
-	since  time.Duration // the age of the program when it first gave that answer
+	since  time.Duration // the age of the program when it first gave lastResponse
 }
 
-// newPageCheck returns the check of a machine with some variables. It has passed already if the machine has none.
+// newPageCheck returns the check for the page in the variables of a machine. The check has already passed if the
+// machine has no page, or if the program has been ready before.
 func newPageCheck(variables []string, timeout time.Duration, wasReady bool) *pageCheck {
 	page, wanted := pageOf(variables)
 	return &pageCheck{page: page, timeout: timeout, passed: wasReady || !wanted}
 }
 
-// pageOf returns the page of a machine with some variables. It reports false if the machine has none.
+// pageFromEnv returns the page in the variables of a machine. It returns false if the machine has none.
 func pageOf(variables []string) (program.Page, bool) {
 	value, _ := environ.Environ{Vars: variables}.Lookup(program.PageVariable)
 	return program.ParsePage(value)
 }
 
-// judge takes an answer, and returns the state of the program. The state is 0 while it may still be starting.
+// evaluate records a response, and returns the state of the program. The state is 0 while the program may still be
+// starting.
 func (c *pageCheck) judge(age time.Duration, a answer) (agent.ServiceState, error) {
 	if a.kind != c.last.kind || a.status != c.last.status {
 		c.last = a
@@ -54,8 +57,8 @@ func (c *pageCheck) judge(age time.Duration, a answer) (agent.ServiceState, erro
 		return agent.ServiceUnready, err
 	}
 
-	// A server of another protocol gives no answer, but neither does one that fails during its start. That one ends
-	// soon.
+	// A server of another protocol gives no response, but neither does a server that fails during its start. The
+	// failing server exits soon, so the check waits for a while.
 	if (a.kind == closed || a.kind == refused) && lasted < errorTime {
 		return 0, nil
 	}
@@ -64,7 +67,8 @@ func (c *pageCheck) judge(age time.Duration, a answer) (agent.ServiceState, erro
 	return agent.ServiceReady, nil
 }
 
-// problemOf says what is wrong with an answer, and for how long that can be part of a normal start.
+// classifyResponse returns what is wrong with a response, or "", and for how long that problem can be part of a normal
+// start.
 func (c *pageCheck) problemOf(a answer) (problem i18n.Text, patience time.Duration) {
 	request := "GET " + c.page.Path
 	mustSpeakHTTP := c.page.Port != 0
@@ -85,7 +89,8 @@ func (c *pageCheck) problemOf(a answer) (problem i18n.Text, patience time.Durati
 	return "", 0
 }
 
-// socket returns the one to ask among those of the program. expected are the ports that its image and recipe name.
+// chooseSocket returns the listening socket of the program to which the request is sent. expected are the ports that
+// its image and its recipe name.
 func (c *pageCheck) socket(listeners []netip.AddrPort, expected []uint16) (netip.AddrPort, bool) {
 	if c.page.Port != 0 {
 		expected = []uint16{c.page.Port}
@@ -102,7 +107,7 @@ func (c *pageCheck) socket(listeners []netip.AddrPort, expected []uint16) (netip
 	return netip.AddrPort{}, false
 }
 
-// checkPage requests the page of a program that has passed its other checks.
+// checkPage requests the page from a program that has passed its other checks, and returns the resulting state.
 func (v *service) checkPage(ctx context.Context, c *pageCheck) (agent.ServiceState, error) {
 	want, rec := v.current()
 	at, listens := c.socket(listenersOf(v.daemon.Members(), rec.Foreign), want.image.Ports)

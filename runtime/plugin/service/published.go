@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/relay"
 )
 
-// publish opens the ports that the engine of a lab publishes for the program. They stay open as long as the agent runs.
+// openPublishedPorts opens the ports that the engine of a lab publishes for the program. They stay open as long as the
+// agent runs.
 func (s *Supervisor) publish() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -35,7 +36,7 @@ func (s *Supervisor) services() []*service {
 	return slices.Collect(maps.Values(s.watched))
 }
 
-// mayListen reports whether a process runs that is not known to have failed.
+// mayListen reports whether any service is running and is not known to be unready.
 func (s *Supervisor) mayListen() bool {
 	return slices.ContainsFunc(s.services(), func(v *service) bool {
 		v.mu.Lock()

@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 )
 
-// pipeFile is the named pipe that the program of an image writes to. A file would not do, because programs open
-// /dev/stdout again, which empties it (docker-library/nginx links its logs there).
+// pipeFile is the named pipe that the program of an image writes to. A regular file would not work, because programs
+// reopen /dev/stdout, which truncates it (docker-library/nginx links its logs there).
 const pipeFile = "output.pipe"
 
-// pump copies what a program writes to a pipe or a terminal into the file of its output.
+// pump copies what a program writes to a pipe or a terminal into the output file of its service.
 type pump struct {
 	from, to *os.File
 	done     chan struct{}
@@ -20,14 +20,15 @@ type pump struct {
 	buffer []byte
 }
 
-// flush copies what the program has written so far.
+// flushPumps copies what the program has written so far into the output file.
 func (v *service) flush() {
 	for _, p := range v.pumps {
 		p.flush()
 	}
 }
 
-// closeOutput stops copying and sending the output. With last, it sends the rest, because the process has ended.
+// closeOutput stops copying and sending the output. final means that the process has exited, so that the rest of the
+// output is sent first.
 func (v *service) closeOutput(last bool) {
 	for _, p := range v.pumps {
 		p.flush()

@@ -10,12 +10,13 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// connect gives a program its streams, and begins to copy its output. The caller closes them after the start.
+// connectStreams sets the input and the output of d, and begins to copy the output. The caller must call closeStreams
+// after it has started the program.
 func (v *service) connect(d *process.Direct, p program.Program) (closeStreams func(), err error) {
 	closeStreams = func() {
 		_ = d.Output.Close()
 		_ = d.Input.Close()
-	} // either may be nil
+	} // either file may be nil
 
 	if p.TTY {
 		var master *os.File
@@ -32,7 +33,7 @@ func (v *service) connect(d *process.Direct, p program.Program) (closeStreams fu
 		}
 	}
 
-	if err == nil { // only its owner can open it again (runc, fixStdioPermissions)
+	if err == nil { // only the owner can reopen the output (runc, fixStdioPermissions)
 		err = d.Output.Chown(int(d.UID), int(d.GID))
 	}
 
@@ -60,7 +61,8 @@ func openPipe(name string) (*os.File, error) {
 	return os.NewFile(uintptr(fd), name), nil
 }
 
-// readPipes begins to copy the output of the program, and what is written to that of the first process.
+// pumpPipes begins to copy the output pipe of the program, and the console pipe, which gets what is written to the
+// output of process 1.
 func (v *service) readPipes() {
 	for _, name := range []string{filepath.Join(v.folder, pipeFile), v.o.Console} {
 		if from, err := os.OpenFile(name, os.O_RDWR|syscall.O_NONBLOCK, 0); err == nil { // it need not exist
@@ -69,20 +71,21 @@ func (v *service) readPipes() {
 	}
 }
 
+// startPump starts a goroutine that copies from a pipe or a terminal to the output file.
 func (v *service) addPump(from *os.File) {
-	// without it, output is dropped
+	// If the file cannot be opened, the output is dropped.
 	to, _ := os.OpenFile(filepath.Join(v.folder, outputFile), os.O_WRONLY|os.O_APPEND, 0)
 	p := &pump{from: from, to: to, done: make(chan struct{}), buffer: make([]byte, 16<<10)}
 	v.pumps = append(v.pumps, p)
 	go func() {
 		defer close(p.done)
 		if raw, err := from.SyscallConn(); err == nil {
-			_ = raw.Read(p.copy) // it ends when the file is closed
+			_ = raw.Read(p.copy) // returns when the file is closed
 		}
 	}()
 }
 
-// copy copies what can be read without waiting. It reports whether nothing more can come.
+// copyAvailable copies what can be read without waiting. It returns true if nothing more can come.
 func (p *pump) copy(fd uintptr) (ended bool) {
 	for !p.closed.Load() {
 		p.mu.Lock()

@@ -23,19 +23,20 @@ import (
 )
 
 const (
-	moment       = 500 * time.Millisecond // that a service without a check must stay alive
+	// minAliveTime is how long a service without a check must stay alive before it counts as ready.
+	moment       = 500 * time.Millisecond
 	checkTimeout = 5 * time.Second
 )
 
-// checker checks one service. It is for one goroutine.
+// checker runs the readiness check of one service. It is not safe for concurrent use.
 type checker struct {
 	v         *service
-	addresses []netip.Addr   // where it may listen
-	own       netip.AddrPort // where it was found to listen
-	socket    descriptor     // of that address, if it can be seen
+	addresses []netip.Addr   // where the service may listen
+	own       netip.AddrPort // where the service was found to listen
+	socket    descriptor     // the descriptor for listenAddr, if it is visible
 }
 
-// check returns why the service is not ready.
+// check runs the readiness check once. It returns an error that says why the service is not ready.
 func (k *checker) check(ctx context.Context) error {
 	want, rec := k.v.current()
 
@@ -81,8 +82,9 @@ func (k *checker) check(ctx context.Context) error {
 	return nil
 }
 
-// listens returns an error unless the service itself accepts connections. While it has the socket that did so, no
-// further connection is made, because servers such as MariaDB log each one as a problem.
+// checkListening returns an error unless the service itself accepts connections on a port. As long as the service keeps
+// the socket that accepted one, no further connection is made, because servers such as MariaDB log each one as a
+// problem.
 func (k *checker) listens(ctx context.Context, port uint16, foreign []string) error {
 	if k.socket.open() {
 		return nil
@@ -110,11 +112,12 @@ func (k *checker) listens(ctx context.Context, port uint16, foreign []string) er
 	return i18n.Errorf("port %d: %s", port, reason)
 }
 
-// owns reports whether the service has the socket of an address that accepts connections.
+// verifyOwner returns true if the socket that listens at an address belongs to the service, and remembers the
+// descriptor if it is visible. foreign holds the inodes of the sockets that listened before the service started.
 func (k *checker) owns(at netip.AddrPort, foreign []string) bool {
 	inodes := listeners(at)
 	if len(inodes) == 0 {
-		return true // the system does not tell
+		return true // the system does not reveal the owner
 	}
 
 	found, hidden := holder([]int{k.v.daemon.PID}, inodes)
@@ -130,7 +133,7 @@ func (k *checker) owns(at netip.AddrPort, foreign []string) bool {
 	return hidden && slices.ContainsFunc(inodes, func(inode string) bool { return !slices.Contains(foreign, inode) })
 }
 
-// foreign returns the sockets that listen on the port of a service before it starts.
+// findForeignSockets returns the inodes of the sockets that already listen on the port of a service before it starts.
 func (want command) foreign(ctx context.Context, machine string) (inodes []string) {
 	if want.previous != nil {
 		return want.previous.Foreign
@@ -158,8 +161,9 @@ func (want command) foreign(ctx context.Context, machine string) (inodes []strin
 	return inodes
 }
 
-// addresses returns where a service may listen: the address of the machine, then those of the loopback interface.
-// In a cloud, the first may be that of a gateway; the addresses of the interfaces replace it then.
+// candidateAddresses returns the addresses at which a service may listen: the address of the machine, then the loopback
+// addresses. In a cloud, the address of the machine may belong to a gateway. It is then replaced by the addresses of
+// the interfaces.
 func addresses(machine string) []netip.Addr {
 	loopback := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
 	own, _ := netip.ParseAddr(machine) // a name is no address of an interface
@@ -182,7 +186,7 @@ func addresses(machine string) []netip.Addr {
 	return append(local, loopback...)
 }
 
-// exportedPort returns the port that an instance exports; 0 for none.
+// exportedPort returns the port that an instance exports, or 0 if it exports none.
 func exportedPort(v *agent.View) uint16 {
 	for _, e := range environ.Locals(v.Component, v.Exports) {
 		if _, local := model.SplitName(e.Name); local == "port" {
@@ -195,7 +199,7 @@ func exportedPort(v *agent.View) uint16 {
 	return 0
 }
 
-// port returns the port that is checked; 0 if the check needs none.
+// readinessPort returns the port that the readiness check uses, or 0 if the check needs none.
 func (want command) port() (uint16, error) {
 	ready := want.call.View.Policy.Ready
 	port := exportedPort(&want.call.View)
@@ -218,6 +222,7 @@ func (want command) port() (uint16, error) {
 	return port, nil
 }
 
+// runExecCheck runs a command line as a readiness check. It returns an error unless the exit code is 0.
 func (want command) exec(ctx context.Context, line string) error {
 	m, err := want.measure(ctx, "exec", line, "exit")
 	if err == nil && m.Float() != 0 {
@@ -234,6 +239,7 @@ func (want command) exec(ctx context.Context, line string) error {
 	return nil
 }
 
+// checkTCP returns an error unless an address accepts a TCP connection.
 func connect(ctx context.Context, at netip.AddrPort) error {
 	m, err := measureOnce(ctx, "tcp", at.String(), "connects", checkTimeout, handler.Instance{})
 	if err == nil && m.Float() == 0 {
@@ -242,15 +248,16 @@ func connect(ctx context.Context, at netip.AddrPort) error {
 	return err
 }
 
-// reason returns the last part of the text of a network error.
+// lastErrorPart returns the part of a network error's text that follows its last colon.
 func reason(text string) string {
 	return strings.TrimSpace(text[strings.LastIndex(text, ": ")+1:])
 }
 
-// measure runs the handler of a probe like a program of the service.
+// runProbe runs the handler of a probe once, with the folder, the environment and the account of the service.
 func (want command) measure(ctx context.Context, kind, source, name string) (probe.Measurement, error) {
 	v := &want.call.View
-	maximum, _ := model.ParseDuration(settings.Value(want.call.Dir, model.KeyReadyTimeout)) // check reports a wrong one
+	// validation reports an invalid value
+	maximum, _ := model.ParseDuration(settings.Value(want.call.Dir, model.KeyReadyTimeout))
 	return measureOnce(ctx, kind, source, name, cmp.Or(maximum, checkTimeout), handler.Instance{
 		Path:      v.Path,
 		Component: v.Component,
@@ -261,6 +268,7 @@ func (want command) measure(ctx context.Context, kind, source, name string) (pro
 	})
 }
 
+// measureOnce runs the probe handler of a kind against source, and returns the measurement called name.
 func measureOnce(
 	ctx context.Context, kind, source, name string, limit time.Duration, on handler.Instance,
 ) (probe.Measurement, error) {

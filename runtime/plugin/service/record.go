@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
-// The files in the folder of a service.
+// These are the files in the folder of a service.
 const (
 	recordFile  = "service.json" // exists from before the program runs until the service is stopped
 	outputFile  = "output.log"
@@ -29,26 +29,27 @@ const (
 	contextFile = "context.json"
 )
 
-// record is what a later agent process needs to adopt or end a service. It is not synced, because no process survives
-// a power failure.
+// record is what a later agent process needs to adopt or stop a service. It is not synced to the disk, because no
+// process survives a power failure.
 type record struct {
-	Format  int           `json:"format"` // 1; later ones only add fields
+	Format  int           `json:"format"` // 1; later formats only add fields
 	Path    string        `json:"path"`
 	Process process.ID    `json:"process"`
-	Boot    string        `json:"boot"`   // of the machine, which may be a container
-	Digest  string        `json:"digest"` // of the command that the process has
+	Boot    string        `json:"boot"`   // identifies the boot of the machine, which may be a container
+	Digest  string        `json:"digest"` // the digest of the commandSpec that the process uses
 	Grace   time.Duration `json:"grace"`
 	Began   time.Time     `json:"began"`
-	Ready   bool          `json:"ready,omitempty"` // it has been ready
+	Ready   bool          `json:"ready,omitempty"` // the service has been ready
 	// Recipe is the folder with the files of the instance. Earlier agents stored none.
 	Recipe string `json:"recipe,omitempty"`
 	// StopSignal is set for the program of an image.
 	StopSignal string `json:"stopSignal,omitempty"`
-	// Foreign are the inodes of the sockets that listened on its port, or with a web port on any, before it began.
+	// Foreign holds the inodes of the sockets that listened on the port of the service before it started. For a program
+	// with a web port, it holds the sockets on all ports.
 	Foreign []string `json:"foreign,omitempty"`
 	// Web is the socket on which the program of an image was found to serve HTTP.
 	Web netip.AddrPort `json:"web,omitzero"`
-	// Listen are the variables that have told it where to listen.
+	// Listen holds the variables that told the program where to listen.
 	Listen []string `json:"listen,omitempty"`
 }
 
@@ -81,7 +82,7 @@ func (v *service) removeRecord() error {
 	return nil
 }
 
-// recorded returns the instances below a path that have a record, children before their parents.
+// recordedPathsBelow returns the instances below a path that have a record, children before their parents.
 func (s *Supervisor) recorded(below string) (paths []string) {
 	dir := filepath.Join(s.o.Dir, "services")
 	entries, _ := os.ReadDir(dir) // it is missing before the first service
@@ -96,7 +97,8 @@ func (s *Supervisor) recorded(below string) (paths []string) {
 	return paths
 }
 
-// load returns the service of a record; nil without one, or after a reboot.
+// loadService restores a service from its record, and begins to watch its process and to send its output. It returns
+// nil if there is no record, or if the machine has rebooted. In the second case it removes the record.
 func (s *Supervisor) load(path string, want command) *service {
 	v := newService(s, path, want)
 	var ok bool
@@ -120,7 +122,7 @@ func (s *Supervisor) load(path string, want command) *service {
 	return v
 }
 
-// spawn starts the process of a service and watches it. reported is the state that the state machine assumes.
+// startAndWatch starts the process of a service and watches it. reported is the state that the state machine assumes.
 func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.ServiceState) (*service, plugin.Result) {
 	v, r := s.launch(ctx, want)
 	if !r.Failed() {
@@ -131,7 +133,7 @@ func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.Ser
 	return v, r
 }
 
-// launch starts the process of a service or of a job, and sends its output.
+// startProcess starts the process of a service or of a job, records it, and begins to send its output.
 func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin.Result) {
 	c := want.call
 
@@ -179,7 +181,7 @@ func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin
 	return v, plugin.Result{}
 }
 
-// follow begins to send the output.
+// startTail begins to send the output of the service as events.
 func (v *service) follow() {
 	out := agent.ServiceOutput{Path: v.path, Run: rand.Text()}
 	v.tail = follow(v.folder, v.want.call.Secrets, v.o.Online, func(text string, truncated bool) {

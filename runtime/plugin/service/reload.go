@@ -15,14 +15,20 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
-// How long an update waits.
+// These durations limit the waits of an update.
 const (
-	setUpTime   = 5 * time.Second        // for a program that has just started to handle the signal
-	handleTime  = 30 * time.Millisecond  // for a program without workers to be idle again
-	replaceTime = 500 * time.Millisecond // for an idle program to begin to replace its workers
-	answerTime  = time.Second            // after a changed import, for a service that listens to pass its check
-	listenTime  = 10 * time.Second       // the same for one that does not listen
-	workersTime = 10 * time.Second       // in all, because old workers keep connections such as WebSockets
+	// signalSetupTimeout limits the wait until a program that has just started handles the reload signal.
+	setUpTime = 5 * time.Second
+	// reloadIdleTime is how long a program without workers must be idle before its reload counts as done.
+	handleTime = 30 * time.Millisecond
+	// replaceStartTimeout limits the wait until an idle program begins to replace its workers.
+	replaceTime = 500 * time.Millisecond
+	// recheckTimeout limits the wait until a service that listens passes its check after an import has changed.
+	answerTime = time.Second
+	// relistenTimeout is the corresponding limit for a service that does not listen.
+	listenTime = 10 * time.Second
+	// oldWorkersTimeout limits the whole wait for the old workers, because they keep connections such as WebSockets.
+	workersTime = 10 * time.Second
 )
 
 // reload makes the service apply its new configuration, and waits until it has done that and is ready.
@@ -69,8 +75,8 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 	return v.readyAgain(ctx, c, how)
 }
 
-// awaitHandler waits until the service handles a signal. A program may listen, and so be ready, before it does: Apache
-// then ends on SIGUSR1.
+// awaitSignalHandler waits until the service handles a signal. A program may listen, and so be ready, before it has
+// installed its handler. Apache, for instance, would then exit on SIGUSR1.
 func (v *service) awaitHandler(ctx context.Context, signal string) {
 	ctx, cancel := context.WithTimeout(ctx, setUpTime)
 	defer cancel()
@@ -80,14 +86,16 @@ func (v *service) awaitHandler(ctx context.Context, signal string) {
 	})
 }
 
-// isRefusal reports whether a line says that a configuration is invalid. A signal has no result, so nginx and HAProxy
-// only log that, and keep their workers (nginx, "Controlling nginx"; HAProxy, management.txt, section 4).
+// isConfigRejection reports whether a line of output says that a configuration is invalid. A signal has no result, so
+// nginx and HAProxy only log the error, and keep their workers (nginx, "Controlling nginx"; HAProxy, management.txt,
+// section 4).
 func isRefusal(line string) bool {
 	return strings.Contains(line, "[emerg]") || (strings.Contains(line, "[ALERT]") && strings.Contains(line, "config"))
 }
 
-// awaitWorkers waits until the workers from before a reload have ended, and reports whether the program replaces
-// them. nginx and HAProxy start the new workers first, and the old ones end after their open requests.
+// awaitOldWorkers waits until the workers from before a reload have exited. It returns true if the program replaces its
+// workers, and then remembers the old workers that remain. nginx and HAProxy start the new workers first, and the old
+// ones exit after their open requests.
 func (v *service) awaitWorkers(ctx context.Context, want command, main int, old []int) (replacing bool) {
 	how, replaced := want.call.View.Policy.Reload, sync.OnceFunc(func() { v.meter.Replaced(want.backends()) })
 	ctx, cancel := context.WithTimeout(ctx, workersTime)
@@ -125,15 +133,16 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 	return replacing
 }
 
-// awaitCheck waits until the service passes its check within an update, and returns why it does not. After a changed
-// import it gives up early: a proxy may fail for lack of the very instance that its agent would start or drop next.
+// awaitCheck waits during an update until the service passes its check, and returns the last error if it does not.
+// After a changed import it gives up early, because a proxy may fail for lack of the very instance that its agent would
+// start or drop next.
 func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, limit(c.Dir, lifecycle.Start, startTimeout))
 	defer cancel()
 
 	k := &checker{v: v}
 	began := time.Now()
-	silent := began // when it last did not listen
+	silent := began // when the service was last found not to listen
 	retry.Until(ctx, func() bool {
 		if err = k.check(ctx); !k.own.IsValid() {
 			silent = time.Now()
@@ -145,7 +154,9 @@ func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 	return err
 }
 
-// readyAgain returns the result of a reload. After a changed import, the usual checks decide whether it is unready.
+// awaitReadyAfterReload waits for the check after a reload, and returns the result of the reload. After a changed
+// import, a failing check is no failure of the reload, because the periodic checks decide whether the service is
+// unready.
 func (v *service) readyAgain(ctx context.Context, c *plugin.Call, how string) plugin.Result {
 	err := v.awaitCheck(ctx, c)
 

@@ -18,13 +18,13 @@ const (
 	// slowRequestTime is how long a restart lets a request run, unless timeout.stop is set. It counts from the request,
 	// so an old breakpoint delays nothing.
 	slowRequestTime = 25 * time.Second
-	// followTime is how soon a pong follows its ping, and a body its headers.
+	// followUpTime is the time within which a pong follows its ping, and a body follows its headers.
 	followTime = 100 * time.Millisecond
 )
 
-// unanswered reports whether the client of an incoming connection waits for an answer. A balancer opens a connection
-// for each request, so its later data belong to a WebSocket, and its checks in a lab send nothing. Other clients reuse
-// connections, and only the times tell their requests from the messages of a WebSocket.
+// awaitsResponse reports whether the client of an incoming connection is waiting for a response. A balancer opens a
+// connection for each request, so its later data belong to a WebSocket, and its checks in a lab send nothing. Other
+// clients reuse connections, and only the timing distinguishes their requests from the messages of a WebSocket.
 func (c connection) unanswered(balanced bool, limit time.Duration) bool {
 	if c.sent == 0 {
 		return c.received > 0
@@ -32,20 +32,21 @@ func (c connection) unanswered(balanced bool, limit time.Duration) bool {
 	return c.downloads() || (!balanced && c.sinceReceived < limit && c.sinceSent > c.sinceReceived+followTime)
 }
 
-// downloads reports whether the answer is larger than the client takes at once, unlike an event or a message.
+// isDownloading reports whether the response is larger than the client takes at once, unlike an event or a message.
 func (c connection) downloads() bool { return c.queued > 16<<10 }
 
-// isGateway reports whether a table of routes has an address as its default gateway (net/ipv4/fib_trie.c,
-// fib_route_seq_show). Connections through a published port come from there or from the agent, not from a balancer.
+// isGateway reports whether a routing table has an address as its default gateway (net/ipv4/fib_trie.c,
+// fib_route_seq_show). Connections through a published port come from the gateway or from the agent, not from a
+// balancer.
 func isGateway(routes string, a netip.Addr) bool {
 	return a.Is4() &&
 		strings.Contains(routes, fmt.Sprintf("\t00000000\t%08X\t", binary.NativeEndian.Uint32(a.AsSlice())))
 }
 
-// awaitRequests waits for the answers to the requests that are open at some ports now, and reports whether it gave up
-// on one. Later requests do not count, because without a balancer they may never end.
+// awaitRequests waits until the requests that are open now at the ports of some addresses are answered. It returns true
+// if it gave up on one. Later requests do not count, because without a balancer they may never cease.
 func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, limit time.Duration) (gaveUp bool) {
-	all, _ := diagnoseConnections() // nothing else tells what is answered
+	all, _ := diagnoseConnections() // only sock_diag shows which requests are answered
 
 	routes := sync.OnceValue(func() string {
 		table, _ := os.ReadFile("/proc/net/route") // without it, no gateway is known
@@ -63,7 +64,7 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, limi
 	var waitedAt time.Time
 	ended := len(open) == 0 || retry.Until(ctx, func() bool {
 		waits := false
-		all, _ := diagnoseConnections() // it has just worked
+		all, _ := diagnoseConnections() // the same call has just succeeded
 		for _, c := range all {
 			switch i := slices.IndexFunc(open, func(o connection) bool { return o.id == c.id }); {
 			case i < 0:

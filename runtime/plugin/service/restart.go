@@ -20,27 +20,27 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// The times of a restart for changed files.
+// These durations control a restart for changed files.
 const (
-	// quickStop is how long a process may ignore its signal, unless timeout.stop is set. One that computes gets
-	// busyStop.
+	// quickStopGrace is how long a process may ignore its stop signal, unless timeout.stop is set. A process that is
+	// using the CPU gets busyStopGrace.
 	quickStop = time.Second
 	busyStop  = 4 * time.Second
-	// uncheckedTime is how long the checks wait for the port, because they would take the processor from the program.
+	// maxCheckDelay is how long the checks wait for the port to open, because they would take the CPU from the program.
 	uncheckedTime = 3 * time.Second
-	// visitorsFirst lets the requests that were held reach the program before that of the check.
+	// heldRequestsHeadStart lets the requests that were held reach the program before the request of the check.
 	visitorsFirst = 50 * time.Millisecond
-	// A restart stops waiting for the port of a program that is idle, as nodemon is after a crash, or computes for
-	// ever.
+	// A restart stops waiting for the port of a program that has been idle for idlePortTimeout, as nodemon is after a
+	// crash. If the program keeps using the CPU, the restart stops waiting after maxPortWait.
 	idleWait    = 5 * time.Second
 	longestWait = 30 * time.Second
 )
 
-// Stopped says how the former process of a Restart ended. The fields are those of patch.Outcome.
+// Stopped says how the previous process ended during a Restart. The fields have the same meaning as in patch.Outcome.
 type Stopped struct{ Killed, GaveUp bool }
 
-// Restart replaces the process of a started service, whose state and exports stay. No recipe may run meanwhile. It does
-// nothing and returns false if the failure of the process has been reported.
+// Restart replaces the process of a started service, whose state and exports stay. No recipe may run in the meantime.
+// If the exit of the process has already been reported as a failure, Restart starts nothing and returns false.
 func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted bool, stopped Stopped) {
 	path := c.View.Path
 	var want command
@@ -78,7 +78,8 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted boo
 	return true, stopped
 }
 
-// stopQuickly sends the stop signal after the open requests, because many programs die of it at once.
+// stopQuickly stops the service for a Restart. It sends the stop signal only after the open requests are answered,
+// because many programs exit immediately on that signal.
 func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) {
 	if v.daemon == nil {
 		return stopped, nil
@@ -100,7 +101,7 @@ func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) 
 		defer cancel()
 		defer time.AfterFunc(quickStop, func() {
 			retry.Until(busy, func() bool { return !slices.ContainsFunc(v.daemon.Members(), process.Busy) })
-			awaitRequests(ctx, at, balanced, slowRequestTime) // those that no balancer has held
+			awaitRequests(ctx, at, balanced, slowRequestTime) // the requests that no balancer has held
 			kill()
 		}).Stop()
 	}
@@ -109,10 +110,10 @@ func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) 
 	return stopped, err
 }
 
-// entrances returns the addresses at which other machines call a service.
+// externalAddresses returns the addresses at which other machines connect to the service.
 func (v *service) entrances() (list []netip.AddrPort) {
 	want, _ := v.current()
-	port, _ := want.port() // the check reports a wrong one
+	port, _ := want.port() // the check reports an invalid port
 	ports := []uint16{port}
 	switch {
 	case want.web() != nil:
@@ -130,13 +131,14 @@ func (v *service) entrances() (list []netip.AddrPort) {
 	return list
 }
 
-// accepts reports whether an address of this machine listens.
+// canConnect reports whether an address of this machine accepts a connection.
 func accepts(at netip.AddrPort) bool {
 	c, err := net.DialTimeout("tcp", at.String(), 100*time.Millisecond)
 	return err == nil && c.Close() == nil
 }
 
-// awaitPort reports whether one of some addresses listens before the process or the context ends, or a channel closes.
+// awaitPort waits until one of the addresses accepts a connection, and returns true. It returns false if the process
+// exits, the context ends or the channel abort is closed first.
 func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-chan struct{}) bool {
 	for began := time.Now(); len(at) > 0; {
 		if slices.ContainsFunc(at, accepts) {
@@ -157,7 +159,9 @@ func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-cha
 	return false
 }
 
-// awaitServing returns Serving, or Running if the process does not get there, or Idle if its state tells more.
+// awaitServing waits until the service listens at one of the addresses, and returns patch.Serving. It returns
+// patch.Running if the process runs but does not listen in time. It returns patch.Idle if the wait was interrupted, so
+// that the caller must consult the state of the service.
 func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.State {
 	began := time.Now()
 	for seen := (activity{busyAt: began}); len(at) > 0; {
@@ -180,7 +184,7 @@ func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.S
 	return patch.Running
 }
 
-// deferChecks waits until the process of a Restart listens where the former one did.
+// deferChecks delays the checks after a Restart until the new process listens where the previous one did.
 func (v *service) deferChecks(ctx context.Context) {
 	want, _ := v.current()
 	if want.previous == nil || want.call.View.Policy.Ready.Kind == model.ReadyNone {
@@ -195,12 +199,14 @@ func (v *service) deferChecks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, uncheckedTime)
 	defer cancel()
 
-	if v.awaitPort(ctx, at, nil) && slices.ContainsFunc(v.entrances(), accepts) { // otherwise they need the relay
+	// otherwise the held requests need the relay
+	if v.awaitPort(ctx, at, nil) && slices.ContainsFunc(v.entrances(), accepts) {
 		_ = retry.Sleep(ctx, visitorsFirst)
 	}
 }
 
-// Await waits until a service listens, or with checked until it has its first state, and returns what it does.
+// Await waits until a service listens, and returns its outcome. If checked is set, it waits until the service has its
+// first state instead.
 func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch.Outcome {
 	v := s.find(path)
 	o := patch.Outcome{Path: path}
@@ -253,13 +259,13 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 // LastLines returns the end of the output of the last process of an instance.
 func (s *Supervisor) LastLines(c *plugin.Call) (lines []string) {
 	const limit = 20
-	want, _ := s.command(c) // it has the secrets of an image if that has run
+	want, _ := s.command(c) // it has the secrets of an image, if the image has run
 	t := tail{folder: s.folder(c.View.Path), secrets: want.call.Secrets}
 	t.scan(0, lastPart, func(line string) { lines = append(lines, line) })
 	return lines[max(0, len(lines)-limit):]
 }
 
-// RunBeside runs a command like the program of an image, to its end.
+// RunBeside runs a command in the environment of an image's program, and waits until it exits.
 func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patch.Command, limit time.Duration) error {
 	want, err := s.command(c)
 	if err != nil {

@@ -17,31 +17,36 @@ import (
 )
 
 const (
-	failures  = 3               // checks in a row that make a service unready
-	hintAfter = 5 * time.Second // before the output says what a start waits for
+	// failureThreshold is the number of consecutive failed checks that make a service unready.
+	failures = 3
+	// hintAfter is the time after which a note in the output says what a start is waiting for.
+	hintAfter = 5 * time.Second
 )
 
 // service is one process of an instance, from its start until it is stopped.
 type service struct {
 	o            *Options
 	path, folder string
-	daemon       *process.Daemon // nil for a service that is gone
+	daemon       *process.Daemon // nil for a service without a process
 	tail         *tail
 	pumps        []*pump // for the program of an image
 	web          webPort
 	gate         relay.Gate // holds the requests of a balancer
 	meter        traffic.Meter
 	endChecks    func()
-	settled      chan struct{} // closed with the first state
-	lingering    []int         // workers that the last reload did not end
-	moved        bool          // it listens on a former address, and counts as ended, so that the agent restarts it
+	settled      chan struct{} // closed when the service gets its first state
+	lingering    []int         // the old workers that were still running after the last reload
+	// addressChanged means that the process listens on a previous address. It counts as exited, so that the agent
+	// restarts it.
+	moved bool
 
-	mu       sync.Mutex
-	want     command
-	record   record
-	state    agent.ServiceChanged // zero until the first check succeeds or the time is over
+	mu     sync.Mutex
+	want   command
+	record record
+	state  agent.ServiceChanged // zero until the first check succeeds or the time is over
+	// reported is the last state that the state machine knows.
 	reported agent.ServiceState
-	held     bool // a recipe runs, so nothing is reported
+	held     bool // a recipe is running, so nothing is reported
 }
 
 func newService(s *Supervisor, path string, want command) *service {
@@ -56,7 +61,7 @@ func newService(s *Supervisor, path string, want command) *service {
 	}
 }
 
-// gone returns a service without a process, which reports its end.
+// newExitedService returns a service without a process, which only reports that it has exited for a reason.
 func gone(s *Supervisor, path string, reason plugin.Result) *service {
 	v := newService(s, path, command{})
 	v.set(exit(path, reason))
@@ -69,6 +74,7 @@ func (v *service) hold() {
 	v.held = true
 }
 
+// resumeReports undoes pauseReports, and reports the current state if it is new.
 func (v *service) resume() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -76,14 +82,14 @@ func (v *service) resume() {
 	v.report()
 }
 
-// set changes the state.
+// setState changes the state of the service, and reports it if it is new.
 func (v *service) set(state agent.ServiceChanged) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.change(state)
 }
 
-// restate is set, but also reports another reason for the same state.
+// setStateAndReason is like setState, but also reports an unchanged state if its reason has changed.
 func (v *service) restate(state agent.ServiceChanged) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -95,7 +101,8 @@ func (v *service) restate(state agent.ServiceChanged) {
 	v.change(state)
 }
 
-// change is set for a caller that holds mu.
+// setStateLocked is like setState for a caller that holds mu. It also notes in the record that the service has been
+// ready.
 func (v *service) change(state agent.ServiceChanged) {
 	if v.state.State == 0 {
 		close(v.settled)
@@ -106,11 +113,11 @@ func (v *service) change(state agent.ServiceChanged) {
 
 	if state.State == agent.ServiceReady && !v.record.Ready {
 		v.record.Ready = true
-		_ = v.record.write(v.folder) // otherwise a later agent process treats it as starting
+		_ = v.record.write(v.folder) // after an error, a later agent process treats the service as starting
 	}
 }
 
-// report posts a new state. The caller holds mu.
+// reportLocked posts the state if it is new and reports are not paused. The caller must hold mu.
 func (v *service) report() {
 	if !v.held && v.state.State != 0 && v.state.State != v.reported {
 		v.reported = v.state.State
@@ -126,7 +133,7 @@ func (v *service) exited() bool {
 	return ended
 }
 
-// applied notes that the process has got the values of another command without a restart.
+// recordAppliedSpec records that the process has taken on a new commandSpec without a restart.
 func (v *service) applied(want command) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -135,6 +142,7 @@ func (v *service) applied(want command) error {
 	return v.record.write(v.folder)
 }
 
+// snapshot returns the current commandSpec and record of the service.
 func (v *service) current() (command, record) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -156,7 +164,7 @@ func (v *service) awaitReady(ctx context.Context) plugin.Result {
 	return plugin.Result{ExitCode: v.state.ExitCode, Cause: v.state.Cause}.Because(v.state.Error)
 }
 
-// begin starts the goroutine that checks the service and notices its end.
+// startMonitoring starts the goroutines that check the service and notice its exit.
 func (v *service) begin() {
 	if v.daemon == nil || v.moved {
 		return
@@ -196,7 +204,8 @@ func (v *service) begin() {
 	})
 }
 
-// check checks the service until the context ends: often until it is ready, then at longer intervals.
+// runChecks checks the service and updates its state until the context ends. It checks often until the service is
+// ready, and then at longer intervals.
 func (v *service) check(ctx context.Context) {
 	k := &checker{v: v}
 
@@ -232,8 +241,8 @@ func (v *service) check(ctx context.Context) {
 	}
 }
 
-// starting waits until the service is ready for the first time, or timeout.start is over. It returns false if the
-// context ends before.
+// awaitStartup waits until the service is ready for the first time, or timeout.start is over, and sets the state
+// accordingly. It returns false if the context ends or the process exits before that.
 func (v *service) starting(ctx context.Context, k *checker) bool {
 	want, rec := v.current()
 	if want.checksOnce() {
@@ -266,7 +275,7 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	return true
 }
 
-// notYet makes a new process unready, unless it has got its first state meanwhile.
+// markUnreadyIfStarting makes a new process unready, unless it has got its first state in the meantime.
 func (v *service) notYet(err error) {
 	state := v.unready(err)
 
@@ -278,12 +287,12 @@ func (v *service) notYet(err error) {
 	}
 }
 
-// ready returns the state after a passed check.
+// readyState returns the state after a passed check.
 func (v *service) ready() agent.ServiceChanged {
 	return agent.ServiceChanged{Path: v.path, State: agent.ServiceReady, Note: v.web.current().note}
 }
 
-// unready returns the state after a failed check.
+// unreadyState returns the state after a failed check.
 func (v *service) unready(err error) agent.ServiceChanged {
 	want, _ := v.current()
 	reason := i18n.FromError(err)
@@ -304,7 +313,8 @@ func (v *service) unready(err error) agent.ServiceChanged {
 	}
 }
 
-// ended ends what the first process has left, then reports its end.
+// handleExit is called when the first process of the service has exited. It stops the processes that remain, then
+// reports the exit.
 func (v *service) ended(ctx context.Context) {
 	v.web.relay.Pause()
 
@@ -337,26 +347,26 @@ func (v *service) ended(ctx context.Context) {
 	v.set(end)
 }
 
-// succeeded reports whether the first process has ended with exit code 0.
+// exitedWithZero reports whether the first process of the service has exited with code 0.
 func (v *service) succeeded() bool {
 	r, _ := v.daemon.Ended()
 	return r == process.Success
 }
 
-// result returns how the first process has ended, with the cause.
+// exitResult returns how the first process of the service has exited, with the cause from its output.
 func (v *service) result() plugin.Result {
 	want, _ := v.current()
 	r, _ := v.daemon.Ended()
 	v.flush()
 
 	output := v.tail.recent()
-	if r.ExitCode > 128 { // after a signal, a place in the output is that of an earlier problem
+	if r.ExitCode > 128 { // after a signal, a location in the output belongs to an earlier problem
 		r.Cause.Output = output.Last()
 	} else {
 		r.Cause = output.Cause(want.folders())
 	}
 
-	const lastSignal = 128 + 64 // as a shell reports it; PHP and npm end with higher codes
+	const lastSignal = 128 + 64 // as a shell reports it; PHP and npm exit with higher codes
 	if want.image != nil && r.ExitCode > 0 && (r.ExitCode <= 128 || r.ExitCode > lastSignal) {
 		r = v.explainEnd(r)
 	}
@@ -364,7 +374,7 @@ func (v *service) result() plugin.Result {
 	return want.locate(r)
 }
 
-// release frees the resources of this process. The service may keep running.
+// release frees the resources that the agent process holds for the service. The service may keep running.
 func (v *service) release() {
 	if v.daemon != nil {
 		v.closeWeb(context.Background(), 0)

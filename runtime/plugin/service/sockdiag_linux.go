@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// From sock_diag(7), linux/inet_diag.h and net/tcp_states.h.
+// These constants come from sock_diag(7), linux/inet_diag.h and net/tcp_states.h.
 const (
 	diagByFamily    = 20 // SOCK_DIAG_BY_FAMILY
 	diagInfo        = 2  // INET_DIAG_INFO, an attribute with a struct tcp_info
-	diagMessageSize = 72 // of struct inet_diag_msg
+	diagMessageSize = 72 // the size of struct inet_diag_msg
 	tcpEstablished  = 1
 	tcpSynSent      = 2
 	tcpListen       = 10
@@ -27,10 +27,12 @@ type diagRequest struct {
 	_                               [48]byte
 }
 
+// queryConnections asks the kernel for the TCP connections that are open or being opened.
 func diagnoseConnections() ([]connection, error) {
 	return diagnose(1<<tcpEstablished|1<<tcpSynSent, parseConnection)
 }
 
+// queryListeners asks the kernel for the listening TCP sockets.
 func diagnoseListeners() ([]socket, error) {
 	return diagnose(1<<tcpListen, func(data []byte) socket {
 		return socket{
@@ -42,7 +44,7 @@ func diagnoseListeners() ([]socket, error) {
 	})
 }
 
-// diagnose asks the kernel for the sockets in some states. It fails without the module tcp_diag.
+// querySockDiag asks the kernel for the TCP sockets whose state is in a bit mask. It fails without the module tcp_diag.
 func diagnose[T any](states uint32, parse func(message []byte) T) (list []T, err error) {
 	fd, err := syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_RAW|syscall.SOCK_CLOEXEC, syscall.NETLINK_INET_DIAG)
 	if err != nil {
@@ -69,7 +71,7 @@ func diagnose[T any](states uint32, parse func(message []byte) T) (list []T, err
 	return list, nil
 }
 
-// readSockets appends the answer to one request.
+// readSockets reads the response to one request, and appends its sockets to list.
 func readSockets[T any](fd int, list []T, parse func([]byte) T) ([]T, error) {
 	buffer := make([]byte, 32<<10)
 	for {
@@ -115,7 +117,7 @@ func parseConnection(data []byte) connection {
 		queued:     binary.NativeEndian.Uint32(data[60:]), // idiag_wqueue
 	}
 
-	// The offsets in struct tcp_info (linux/tcp.h, since 4.6).
+	// These are offsets in struct tcp_info (linux/tcp.h, since 4.6).
 	const lastDataSent, lastDataRecv, dataSegsIn, dataSegsOut = 44, 52, 152, 156
 	for at := diagMessageSize; state == tcpEstablished && at+syscall.SizeofRtAttr+dataSegsOut+4 <= len(data); {
 		if binary.NativeEndian.Uint16(data[at+2:]) == diagInfo {

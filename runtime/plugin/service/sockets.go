@@ -25,7 +25,7 @@ type socket struct {
 	inode  string
 }
 
-// States of sockets (include/net/tcp_states.h).
+// These are the states of sockets (include/net/tcp_states.h).
 const (
 	established = "01"
 	synSent     = "02"
@@ -34,8 +34,8 @@ const (
 	listening   = "0A"
 )
 
-// sockets returns the TCP sockets with a local port (0 for any), or only the listening ones. ok is false on systems
-// that do not tell.
+// listSockets returns the TCP sockets with a local port, or with any port if port is 0. It can be limited to listening
+// sockets. ok is false on systems that do not provide this information.
 func sockets(port int, onlyListening bool) (list []socket, ok bool) {
 	if onlyListening {
 		if all, err := diagnoseListeners(); err == nil {
@@ -45,8 +45,9 @@ func sockets(port int, onlyListening bool) (list []socket, ok bool) {
 	return socketsInProc(port, onlyListening)
 }
 
-// socketsInProc takes milliseconds, because the kernel walks the table of connections of the whole host
-// (net/ipv4/tcp_ipv4.c, established_get_first). The listening sockets come first.
+// socketsInProc is like listSockets, but always reads /proc. It takes milliseconds, because the kernel walks the table
+// of connections of the whole host (net/ipv4/tcp_ipv4.c, established_get_first). The listening sockets come first in
+// that table.
 func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 	for _, name := range [...]string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		f, err := os.Open(name)
@@ -56,7 +57,7 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 
 		ok = true
 		lines := bufio.NewScanner(f)
-		for lines.Scan(); lines.Scan(); { // after the titles
+		for lines.Scan(); lines.Scan(); { // the first line has the column titles
 			w := strings.Fields(lines.Text())
 			if len(w) < 10 || (onlyListening && w[3] != listening) {
 				break
@@ -80,7 +81,8 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 	return list, ok
 }
 
-// listenOverflows returns how many connections have found a listen queue of this system full; 0 if that is not known.
+// listenOverflows returns how many connections have found a listen queue of this system full, or 0 if that is not
+// known.
 func listenOverflows() int64 {
 	text, _ := os.ReadFile("/proc/net/netstat") // a line of names, then one of values, for TcpExt first
 
@@ -95,7 +97,7 @@ func listenOverflows() int64 {
 	return n
 }
 
-// parseAddress parses an address that is printed as words of 32 bits in the order of the processor.
+// parseAddress parses an address that is printed as 32-bit words in the byte order of the CPU.
 func parseAddress(text string) netip.Addr {
 	data, _ := hex.DecodeString(text) // the kernel writes valid digits
 	for word := range slices.Chunk(data[:len(data)/4*4], 4) {
@@ -106,7 +108,7 @@ func parseAddress(text string) netip.Addr {
 	return address.Unmap()
 }
 
-// listeners returns the inodes of the sockets that accept connections to an address.
+// listenerInodes returns the inodes of the sockets that accept connections to an address.
 func listeners(at netip.AddrPort) (inodes []string) {
 	all, _ := sockets(int(at.Port()), true)
 	for _, s := range all {
@@ -117,11 +119,11 @@ func listeners(at netip.AddrPort) (inodes []string) {
 	return inodes
 }
 
-// engineDNS is where Docker answers for the names of containers, in each of them.
+// engineDNS is the address at which Docker resolves the names of containers inside each container.
 var engineDNS = netip.AddrFrom4([4]byte{127, 0, 0, 11})
 
-// openPorts reports whether one of some ports is open to other machines. Otherwise it returns what listens. It makes no
-// connection, because servers log each one.
+// findOpenPort reports whether one of the ports is open to other machines. If none is, it returns the other addresses
+// that listen. It makes no connection, because servers log each one.
 func openPorts(ports []uint16, held program.HeldPorts) (reachable bool, elsewhere []string) {
 	if len(ports) == 0 {
 		return false, nil
@@ -140,14 +142,14 @@ func openPorts(ports []uint16, held program.HeldPorts) (reachable bool, elsewher
 	return false, slices.Compact(elsewhere)
 }
 
-// listens reports whether a socket listens at exactly this address.
+// isListening reports whether a socket listens at exactly this address.
 func listens(at netip.AddrPort) bool {
 	all, _ := sockets(int(at.Port()), true)
 	return slices.ContainsFunc(all, func(s socket) bool { return s.local == at.Addr() })
 }
 
-// listenersOf returns the addresses at which some processes listen. If their descriptors are hidden, these are all
-// sockets but those of the agent and the foreign ones, which were there before.
+// listenAddressesOf returns the addresses at which some processes listen. If their descriptors cannot be read, it
+// returns all listening sockets except the agent's own and the foreign ones, which existed before the processes.
 func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 	all, _ := sockets(0, true)
 	for _, s := range all {
@@ -186,13 +188,14 @@ func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 // descriptor is a link in /proc/PID/fd with its target.
 type descriptor struct{ path, target string }
 
+// isOpen reports whether the descriptor still refers to the same target.
 func (d descriptor) open() bool {
 	target, err := os.Readlink(d.path)
 	return err == nil && target == d.target
 }
 
-// holder returns the descriptor with which one of the processes has one of the sockets. hidden means that those of a
-// process cannot be read, as for other accounts in a container.
+// findDescriptor returns the descriptor with which one of the processes holds one of the sockets. hidden means that the
+// descriptors of a process cannot be read, as for other accounts in a container.
 func holder(pids []int, inodes []string) (found descriptor, hidden bool) {
 	for _, pid := range pids {
 		dir := "/proc/" + strconv.Itoa(pid) + "/fd/"

@@ -12,14 +12,16 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
-// stopping says how the processes of a service are asked to end.
+// stopOptions says how the processes of a service are asked to exit.
 type stopping struct {
-	signal    string
+	signal string
+	// mainFirst means that the main process alone gets the signal, before the remaining processes are stopped.
 	mainFirst bool
 	grace     time.Duration
 }
 
-// stopping reads the recipe again, because a change of these keys restarts nothing.
+// stopOptions returns how to stop the service. It reads the recipe again, because a change of these keys restarts
+// nothing.
 func (r record) stopping() stopping {
 	how := stopping{signal: "SIGTERM", grace: r.Grace}
 	if r.Recipe != "" {
@@ -31,7 +33,7 @@ func (r record) stopping() stopping {
 		}
 	}
 
-	if r.StopSignal != "" { // an image stops as in an engine
+	if r.StopSignal != "" { // an image is stopped as a container engine would stop it
 		how.signal = r.StopSignal
 		how.mainFirst = true
 	}
@@ -39,7 +41,7 @@ func (r record) stopping() stopping {
 	return how
 }
 
-// stop ends all processes, and sends their last output.
+// stop stops all processes of the service, and sends their last output. killed means that they had to be killed.
 func (v *service) stop(ctx context.Context, how stopping) (killed bool, err error) {
 	if v.daemon == nil {
 		return false, nil
@@ -66,8 +68,9 @@ func (v *service) stop(ctx context.Context, how stopping) (killed bool, err erro
 	return v.daemon.Stop(within, how.grace)
 }
 
-// wake connects to a web server that has got its stop signal, until its port closes. The threaded worker of gunicorn
-// sees the signal only after the next connection, or else after a second (workers/gthread.py of 21.2, run).
+// wakeWebServer connects repeatedly to a web server that has received its stop signal, until its port closes. The
+// threaded worker of gunicorn sees the signal only after the next connection, or else after a second
+// (workers/gthread.py of 21.2, run).
 func (v *service) wake(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -91,7 +94,7 @@ func (v *service) signalMain(signal string) error {
 	}
 
 	trapped := signal
-	if signal == "SIGINT" { // a shell catches it while it waits, also without a trap
+	if signal == "SIGINT" { // a shell catches SIGINT while it waits, even without a trap
 		trapped = "SIGTERM"
 	}
 

@@ -32,7 +32,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
-// The defaults of timeout.start and timeout.stop for the process of a service.
+// These are the defaults of timeout.start and timeout.stop for the process of a service.
 const (
 	startTimeout = 2 * time.Minute
 	stopTimeout  = 10 * time.Second
@@ -42,31 +42,34 @@ const (
 type Options struct {
 	Dir     string // the folder of the agent
 	Boot    string // changes when the machine reboots
-	Address string // of the machine
+	Address string // the address of the machine
 	Mark    procmark.Mark
 	// SharedHost means that the machine uses the system of the user's host, which gets no packages and no accounts.
 	SharedHost bool
-	// Programs are the values of program.Variable, by its name. Environ has the other variables of the machine.
+	// Programs maps each name from program.Variable to its encoded program. Environ has the other variables of the
+	// machine.
 	Programs map[string]string
 	Environ  []string
 	// Peers are the names that must resolve before the program of an image starts for the first time.
 	Peers []string
 	Held  program.HeldPorts
-	// Console is a named pipe whose text is added to the output of an image; "" for none.
+	// Console is the path of a named pipe whose text is added to the output of an image, or "".
 	Console string
 	// Post gets the events. It must not block.
 	Post func(fsm.Event)
-	// Online reports whether output can be sent. Otherwise it waits in its file.
+	// Online reports whether output can be sent. While it cannot, the output waits in its file.
 	Online func() bool
-	// Every is the time between the checks of a service that has been ready; 2 s when zero.
+	// Every is the time between the checks of a service that has been ready. Zero means 2 s.
 	Every time.Duration
 }
 
 // Supervisor implements plugin.Supervisor with real processes.
 type Supervisor struct {
-	o         Options
-	overflows atomic.Int64 // of listen queues, at the end of the last drain
-	visitors  relay.Gate   // of the published ports
+	o Options
+	// overflows is the result of listenOverflows at the end of the last drain.
+	overflows atomic.Int64
+	// publishedGate holds the requests at the published ports.
+	visitors relay.Gate
 
 	mu      sync.Mutex
 	watched map[string]*service     // by path
@@ -94,7 +97,7 @@ func New(o Options) *Supervisor {
 	return s
 }
 
-// folder returns where the record and the output of a service are.
+// serviceFolder returns the folder with the record and the output of a service.
 func (s *Supervisor) folder(path string) string {
 	return filepath.Join(s.o.Dir, "services", files.EncodePath(path))
 }
@@ -105,7 +108,9 @@ func (s *Supervisor) find(path string) *service {
 	return s.watched[path]
 }
 
-// Run implements plugin.Supervisor.
+// Run executes one operation on an instance. Depending on the operation, it installs packages, prepares the account and
+// the folders, renders the templates, runs the recipe with p, and starts, updates or stops the service. The state of
+// the service is not reported until Resume.
 func (s *Supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	c.Environ = s.withListen(c)
 
@@ -142,7 +147,7 @@ func hasScript(c *plugin.Call) bool {
 	return strings.EqualFold(c.View.Installer, script.Name) && script.File(c.Dir, c.Op) != ""
 }
 
-// recipe runs the operation with the plugin. A service needs no script, so it gets no warning without one.
+// runRecipe runs the operation with the plugin. A service needs no script, so it gets no warning without one.
 func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	if p := c.View.Policy; (p.Service() || p.Image) &&
 		strings.EqualFold(c.View.Installer, script.Name) && !hasScript(c) {
@@ -157,6 +162,8 @@ func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result 
 	return r
 }
 
+// runStart stops a previous process of the instance, renders its templates and runs its recipe. It then starts the
+// service, or runs the job.
 func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	if err := s.end(ctx, c.View.Path, c); err != nil {
 		return plugin.ResultOf(err)
@@ -183,9 +190,11 @@ func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call)
 	return r
 }
 
+// runUpdate renders the templates and runs the recipe. Unless the recipe has an update script, it then reloads the
+// running service, or restarts it if its configuration has changed.
 func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	v := s.find(c.View.Path)
-	if v != nil && v.tail != nil { // before a rendered file has the secret of a new import
+	if v != nil && v.tail != nil { // must happen before a rendered file has the secret of a new import
 		v.tail.mask(c.Secrets)
 	}
 
@@ -216,7 +225,7 @@ func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call
 	return plugin.ResultOf(v.applied(want))
 }
 
-// restart replaces the process of a service within an update.
+// restartForUpdate replaces the process of a service during an update.
 func (s *Supervisor) restart(ctx context.Context, c *plugin.Call, old *service, want command) plugin.Result {
 	c.Print("restarting, because the environment or a rendered file has changed")
 
@@ -230,7 +239,7 @@ func (s *Supervisor) restart(ctx context.Context, c *plugin.Call, old *service, 
 		return r
 	}
 
-	if c.Change != nil && !c.Drained { // a drained one gets requests again when this returns
+	if c.Change != nil && !c.Drained { // a drained instance gets requests again when this returns
 		if err := v.awaitCheck(ctx, c); err != nil && ctx.Err() == nil && !v.exited() {
 			v.notYet(err)
 			return plugin.Result{}
@@ -240,13 +249,14 @@ func (s *Supervisor) restart(ctx context.Context, c *plugin.Call, old *service, 
 	return v.awaitReady(ctx)
 }
 
+// runStop runs the stop or undeploy recipe, and stops the services of the instance and of its descendants.
 func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	var err error
 	if c.Op == lifecycle.Undeploy {
 		err = s.endBelow(ctx, c.View.Path, c)
 	}
 
-	_ = s.makeFolders(c) // for an instance that an agent of an earlier release deployed; it can end without them
+	_ = s.makeFolders(c) // An agent of an earlier release may not have created the folders.
 	r := recipe(ctx, p, c)
 	if c.Op == lifecycle.Stop && (c.View.Policy.Service() || !r.Failed()) {
 		if r.Failed() {
@@ -263,7 +273,8 @@ func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) 
 	return r
 }
 
-// endBelow ends the services of an instance and of those below it, the deepest first. "" is above all instances.
+// stopServicesBelow stops the services of an instance and of its descendants, the deepest first. The path "" stands for
+// all instances.
 func (s *Supervisor) endBelow(ctx context.Context, path string, c *plugin.Call) (err error) {
 	for _, below := range s.recorded(path) {
 		err = errors.Join(err, s.end(ctx, below, c))
@@ -271,8 +282,9 @@ func (s *Supervisor) endBelow(ctx context.Context, path string, c *plugin.Call) 
 	return errors.Join(err, s.end(ctx, path, c))
 }
 
-// end ends the service of an instance, if it has one, and forgets it. The processes get their time also after the
-// deadline of the context, which a stop script may have used up. Only a cancellation kills them at once.
+// stopService stops the service of an instance, if it has one, and removes its record. The processes get their grace
+// period even after the deadline of the context, which a stop script may have used up. Only a cancellation kills them
+// immediately.
 func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error {
 	if path == "" {
 		return nil
@@ -309,7 +321,7 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 	return v.removeRecord()
 }
 
-// watch adds a service. It reports nothing before Resume.
+// watch adds a service and starts its checks. The service reports nothing before Resume.
 func (s *Supervisor) watch(v *service) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -317,7 +329,7 @@ func (s *Supervisor) watch(v *service) {
 	v.begin()
 }
 
-// forget removes a service and ends its checks. It returns nil if it is not watched.
+// unwatch removes a service, stops its checks and returns it. It returns nil if the service is not watched.
 func (s *Supervisor) forget(path string) *service {
 	s.mu.Lock()
 	v := s.watched[path]
@@ -337,28 +349,29 @@ func (s *Supervisor) forget(path string) *service {
 	return v
 }
 
-// memoryOf returns what the last process of an instance has shown about its web port.
+// webHintsFor returns what the previous process of an instance has revealed about its web port.
 func (s *Supervisor) memoryOf(path string) webMemory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.webs[path]
 }
 
-// Resume implements plugin.Supervisor.
+// Resume lets the service of an instance report its state again.
 func (s *Supervisor) Resume(path string) {
 	if v := s.find(path); v != nil {
 		v.resume()
 	}
 }
 
-// Adopt implements plugin.Supervisor.
+// Adopt watches the service that an earlier agent process started, and reports its state. The service counts as exited
+// if its process is gone, or if it has to listen on another address now.
 func (s *Supervisor) Adopt(c *plugin.Call) {
 	path := c.View.Path
 	if v := s.forget(path); v != nil {
 		v.release()
 	}
 
-	want, _ := s.command(c) // the start has reported what is wrong; without an environment, an exec check fails
+	want, _ := s.command(c) // the start has reported any error; without an environment, an exec check fails
 	v := s.load(path, want)
 	if v == nil {
 		v = gone(s, path, plugin.Fail("its process is gone"))
@@ -370,7 +383,7 @@ func (s *Supervisor) Adopt(c *plugin.Call) {
 	v.resume()
 }
 
-// Close implements plugin.Supervisor.
+// Close stops watching the services, and closes the relays. If end is set, it stops all services first.
 func (s *Supervisor) Close(end bool) (err error) {
 	if end {
 		err = s.endBelow(context.Background(), "", &plugin.Call{})
@@ -400,7 +413,8 @@ func Remove(dir, path string) error {
 	return errors.Join(os.RemoveAll(s.folder(path)), files.Remove(files.ConfigDir(dir, path)))
 }
 
-// at gives a failure without a place that of a key of the recipe.
+// locateAtKey sets the location of a failure to the line of a key in the settings of the recipe, unless the failure
+// already has a location.
 func at(r plugin.Result, c *plugin.Call, key string) plugin.Result {
 	if r.Cause.File != "" {
 		return r
@@ -414,13 +428,13 @@ func at(r plugin.Result, c *plugin.Call, key string) plugin.Result {
 	return r
 }
 
-// limit returns a time limit of the recipe, or a default.
+// recipeTimeout returns the time limit that the recipe in dir sets for an operation, or fallback.
 func limit(dir string, op lifecycle.Operation, otherwise time.Duration) time.Duration {
-	d, _, _ := settings.Timeout(dir, op) // the operation reports a wrong one
+	d, _, _ := settings.Timeout(dir, op) // the operation reports an invalid value
 	return cmp.Or(d, otherwise)
 }
 
-// exit returns the event for a service that has ended.
+// exitedState returns the state of a service that has exited with a result.
 func exit(path string, r plugin.Result) agent.ServiceChanged {
 	return agent.ServiceChanged{
 		Path:     path,

@@ -16,26 +16,26 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
-// The limits of the output of a service, in bytes. A line counts lineCost more than its text.
+// These constants limit the output of a service, in bytes. A line counts lineCost more than its text.
 const (
-	maxFile  = 4 << 20   // of the file
-	keepFile = 512 << 10 // what stays of a full file
+	maxFile  = 4 << 20
+	keepFile = 512 << 10 // what is kept of a full file
 	block    = 64 << 10  // a multiple of the blocks of file systems
-	rate     = 16 << 10  // sent in a second
-	burst    = 512 << 10 // sent at once after a quiet time
+	rate     = 16 << 10  // what may be sent in a second
+	burst    = 512 << 10 // what may be sent at once after a quiet time
 	lineCost = 48
 	maxEvent = 16 << 10
-	lastPart = 8 << 10 // of an ended process, sent in any case
+	lastPart = 8 << 10 // the last output of an exited process, which is always sent
 )
 
-// The pauses between two looks at the file: after new output, and without any.
+// These are the pauses between two reads of the file, after new output and without new output.
 const (
 	busyPause = 50 * time.Millisecond
 	idlePause = 250 * time.Millisecond
 )
 
-// createOutput creates the empty file for the output of a process. It belongs to its account, because programs open it
-// again as /dev/stdout.
+// createOutput creates the empty file for the output of a process. The file belongs to the account of the process,
+// because programs reopen it as /dev/stdout.
 func createOutput(folder, owner string) (*os.File, error) {
 	name := filepath.Join(folder, outputFile)
 	if err := errors.Join(os.RemoveAll(name), os.RemoveAll(filepath.Join(folder, offsetFile))); err != nil {
@@ -61,28 +61,29 @@ type tail struct {
 	online  func() bool
 	send    func(text string, truncated bool)
 
-	mu        sync.Mutex
-	file      *os.File // nil after close, or if it is missing
-	timer     *time.Timer
-	pause     time.Duration
-	lines     process.Lines
-	at, saved int64  // the next byte to read; the value in offsetFile
-	seen      []byte // the bytes before at
-	lost      int64  // bytes that are left out and not told yet
-	credit    int64  // bytes that may be sent now
+	mu    sync.Mutex
+	file  *os.File // nil after close, or if it is missing
+	timer *time.Timer
+	pause time.Duration
+	lines process.Lines
+	// offset is the next byte to read. savedOffset is the value in offsetFile.
+	at, saved int64
+	seen      []byte // the bytes just before offset
+	lost      int64  // the skipped bytes that no note has announced yet
+	credit    int64  // the bytes that may be sent now
 	credited  time.Time
 	skipped   time.Time
-	text      strings.Builder // not sent yet
+	text      strings.Builder // the text that is not sent yet
 	truncated bool
 }
 
-// follow begins where an earlier agent process ended.
+// newTail starts sending the output file in a folder. It continues where an earlier agent process stopped.
 func follow(folder string, secrets []string, online func() bool, send func(string, bool)) *tail {
 	t := &tail{folder: folder, secrets: secrets, online: online, send: send, credit: burst, credited: time.Now()}
 	t.lines = process.NewLines(secrets, t.line)
 
 	if text, err := os.ReadFile(filepath.Join(folder, offsetFile)); err == nil {
-		_, _ = fmt.Sscan(string(text), &t.at) // otherwise from the beginning
+		_, _ = fmt.Sscan(string(text), &t.at) // after an error, the tail starts at the beginning
 	}
 
 	t.mu.Lock()
@@ -96,6 +97,7 @@ func follow(folder string, secrets []string, online func() bool, send func(strin
 	return t
 }
 
+// poll sends new output, and schedules the next poll.
 func (t *tail) tick() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -112,7 +114,7 @@ func (t *tail) tick() {
 	t.timer.Reset(t.pause)
 }
 
-// close ends the tail. With last, it sends the rest, because the process has ended.
+// close stops the tail. final means that the process has exited, so that the rest of the output is sent first.
 func (t *tail) close(last bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -131,7 +133,7 @@ func (t *tail) close(last bool) {
 	t.file = nil
 }
 
-// mask adds secrets. The former ones stay, because the process still has them.
+// addSecrets adds secrets to mask. The previous secrets stay masked, because the process still has them.
 func (t *tail) mask(secrets []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -139,7 +141,7 @@ func (t *tail) mask(secrets []string) {
 	t.lines.SetSecrets(t.secrets)
 }
 
-// note sends a line of the agent.
+// sendNote sends a line of the agent, in brackets, as part of the output.
 func (t *tail) note(text string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -147,7 +149,8 @@ func (t *tail) note(text string) {
 	t.flush()
 }
 
-// read sends what is new, as far as the rate allows. It reports whether anything is new.
+// sendNewOutput sends new output as far as the rate allows, truncates a full file and saves the offset. It returns true
+// if there was new output.
 func (t *tail) read(last bool) bool {
 	info, err := t.file.Stat()
 	if err != nil {
@@ -188,17 +191,18 @@ func (t *tail) read(last bool) bool {
 	return news
 }
 
-// rewritten reports whether the process has emptied the file, as "echo text >/dev/stderr" does.
+// wasTruncated reports whether the process has emptied the file, as "echo text >/dev/stderr" does.
 func (t *tail) rewritten(size int64) bool {
 	if size < t.at {
 		return true
 	}
 
 	var now [32]byte
-	n, _ := t.file.ReadAt(now[:len(t.seen)], t.at-int64(len(t.seen))) // less differs too
+	n, _ := t.file.ReadAt(now[:len(t.seen)], t.at-int64(len(t.seen))) // a short read counts as a difference too
 	return !bytes.Equal(now[:n], t.seen)
 }
 
+// skipTo advances the offset without sending the bytes in between, and counts them as lost.
 func (t *tail) skipTo(at int64) {
 	if at > t.at {
 		t.lost = t.lost + at - t.at
@@ -207,7 +211,8 @@ func (t *tail) skipTo(at int64) {
 	}
 }
 
-// forward passes the bytes up to an offset on, while there is credit or if all are wanted.
+// forwardUpTo passes the bytes up to an offset to the line splitter. It stops when the credit is used up, unless
+// ignoreRate is set.
 func (t *tail) forward(to int64, all bool) {
 	if t.at >= to && !all {
 		return
@@ -222,7 +227,7 @@ func (t *tail) forward(to int64, all bool) {
 	for t.at < to && (all || t.credit > 0) {
 		n, _ := t.file.ReadAt(buffer[:min(int64(len(buffer)), to-t.at)], t.at)
 		if n == 0 {
-			return // it was emptied meanwhile
+			return // the file was emptied in the meantime
 		}
 
 		t.at += int64(n)
@@ -232,6 +237,7 @@ func (t *tail) forward(to int64, all bool) {
 	}
 }
 
+// appendLine adds a line to the pending text, and sends the text when it is large enough for an event.
 func (t *tail) line(l plugin.Line) {
 	if l.Left > 0 {
 		t.flush()
@@ -255,8 +261,8 @@ func (t *tail) flush() {
 	}
 }
 
-// shorten removes the beginning of a full file, or else all of it. A line that is written just then is lost in the
-// second case.
+// truncateIfFull removes the beginning of a full file. If the file system cannot do that, it empties the file, and a
+// line that is written at that very moment is lost.
 func (t *tail) shorten(size int64) {
 	if size <= maxFile {
 		return
@@ -280,7 +286,7 @@ func (t *tail) shorten(size int64) {
 	t.seen = t.seen[:0]
 }
 
-// save stores how much was sent, for the next agent process.
+// saveOffset stores how much was sent, for the next agent process.
 func (t *tail) save() {
 	at := max(t.at-int64(t.lines.Pending()), 0)
 	if at == t.saved {
@@ -288,13 +294,13 @@ func (t *tail) save() {
 	}
 
 	if f, err := os.OpenFile(filepath.Join(t.folder, offsetFile), os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
-		_, _ = fmt.Fprintf(f, "%20d", at) // otherwise some lines are sent again
+		_, _ = fmt.Fprintf(f, "%20d", at) // after an error, some lines are sent again
 		_ = f.Close()
 		t.saved = at
 	}
 }
 
-// size returns that of the file; 0 if it is missing.
+// fileSize returns the size of the output file, or 0 if it is missing.
 func (t *tail) size() int64 {
 	if info, err := os.Stat(filepath.Join(t.folder, outputFile)); err == nil {
 		return info.Size()
@@ -302,10 +308,10 @@ func (t *tail) size() int64 {
 	return 0
 }
 
-// recent returns the last lines of the file, sent or not.
+// recentLines returns the last lines of the file, whether they were sent or not.
 func (t *tail) recent() *cause.Output { return t.since(0, func(string) bool { return true }) }
 
-// since is recent for the wanted lines that were written after the file had a size.
+// linesSince is like recentLines, but returns only the wanted lines after an offset.
 func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 	var out cause.Output
 	t.scan(size, lastPart, func(line string) {
@@ -316,7 +322,8 @@ func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 	return &out
 }
 
-// scan passes on the masked lines that were written after the file had a size, as far as they are in its last bytes.
+// scanLines calls visit for each line after an offset, with its secrets masked. It reads at most the last maxBytes of
+// the file.
 func (t *tail) scan(size, limit int64, take func(line string)) {
 	f, err := os.Open(filepath.Join(t.folder, outputFile))
 	if err != nil {
@@ -337,7 +344,7 @@ func (t *tail) scan(size, limit int64, take func(line string)) {
 	end := t.size()
 	from := max(end-limit, min(size, end))
 	data := make([]byte, end-from)
-	n, _ := f.ReadAt(data, from) // less if it was shortened meanwhile
+	n, _ := f.ReadAt(data, from) // shorter if the file was truncated in the meantime
 
 	if from > size {
 		lines.Skip(from)

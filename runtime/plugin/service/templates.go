@@ -21,18 +21,18 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/script"
 )
 
-// templates is the folder of a recipe whose files are rendered.
+// templatesFolder is the folder of a recipe whose files are rendered.
 const templates = "templates"
 
-// rendered is the result of a template.
+// renderedFile is the result of a template.
 type rendered struct {
 	name string
 	text []byte
 	mode fs.FileMode
 }
 
-// render renders the templates into the folder of the configuration, and writes the results to sum too. If one
-// template is wrong, no file changes.
+// renderTemplates renders the templates into the folder of the configuration, and also writes the results to the hash
+// sum. If one template is invalid, no file changes.
 func render(want command, sum io.Writer) plugin.Result {
 	list, r := renderAll(want)
 	if r.Failed() {
@@ -50,6 +50,7 @@ func render(want command, sum io.Writer) plugin.Result {
 	return r
 }
 
+// renderAll renders all templates of a recipe in memory.
 func renderAll(want command) (list []rendered, r plugin.Result) {
 	root, err := os.OpenRoot(filepath.Join(want.call.Dir, templates))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -80,7 +81,7 @@ func renderAll(want command) (list []rendered, r plugin.Result) {
 	return list, r.Because(i18n.FromError(err))
 }
 
-// renderOne renders a template. A file that is no text stays as it is.
+// renderOne renders one template. A binary file stays as it is.
 func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.Partial) (rendered, error) {
 	info, err := root.Stat(name)
 	if err != nil {
@@ -98,8 +99,8 @@ func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.
 	return f, err
 }
 
-// store replaces the files of the former templates, each at once. Files that the service wrote stay. The
-// folder belongs to the service, so links in it must not lead outside.
+// writeRendered writes the rendered files, each atomically, and removes the files of templates that no longer exist.
+// Files that the service wrote stay. The folder belongs to the service, so links in it must not lead outside.
 func store(want command, list []rendered) error {
 	dir := want.call.ConfigDir
 	uid, gid, err := want.owner()
@@ -141,6 +142,7 @@ func store(want command, list []rendered) error {
 	return err
 }
 
+// write replaces the file atomically, unless its content and its mode are unchanged.
 func (f rendered) write(root *os.Root, uid, gid int) error {
 	const draft = ".unfinished"
 

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/traffic"
 )
 
-// Usage measures the services that run, by path.
+// Usage returns the CPU time and the memory of the running services, by path.
 func (s *Supervisor) Usage() map[string]process.Usage {
 	all := map[string]process.Usage{}
 	for _, v := range s.services() {
@@ -26,7 +26,8 @@ func (s *Supervisor) Usage() map[string]process.Usage {
 	return all
 }
 
-// Backends returns what the balancers among the services have counted.
+// Backends returns the numbers of requests and errors that the balancers among the services have counted for their
+// backends.
 func (s *Supervisor) Backends() (list []message.BackendCount) {
 	for _, v := range s.services() {
 		if want, _ := v.current(); !v.exited() {
@@ -39,7 +40,7 @@ func (s *Supervisor) Backends() (list []message.BackendCount) {
 	return list
 }
 
-// backends returns the paths of the instances of its own application that a balancer imports.
+// backendPaths returns the paths of the instances that a balancer imports from its own application.
 func (want command) backends() (paths []string) {
 	for _, imported := range want.call.View.Imports {
 		for _, from := range imported.From {
@@ -52,7 +53,8 @@ func (want command) backends() (paths []string) {
 	return paths
 }
 
-// balancerMetrics returns the way to the metrics of a service that has backends; nil for other services.
+// metricsDialer returns a function that connects to the metrics of a service that has backends. It returns nil for
+// other services.
 func (want command) balancerMetrics() traffic.Dial {
 	port := want.expand("$metrics_port")
 	if port == "" || want.backends() == nil {

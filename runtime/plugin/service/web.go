@@ -22,29 +22,31 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/relay"
 )
 
-// webPort is the state of the web port of a service.
+// webPort is the state of the web port of a service. The web port is where clients expect the program to serve HTTP. If
+// the program listens elsewhere, the agent relays the web port to it.
 type webPort struct {
-	relay    relay.Relay
-	memory   webMemory   // from the process before; after the end of the checks, for the next one
-	listened atomic.Bool // the program has had a socket
-	taken    atomic.Bool // the relay has had the web port for another port of the program
+	relay relay.Relay
+	// hints comes from the previous process. After the checks have ended, it is meant for the next process.
+	memory   webMemory
+	listened atomic.Bool // the program has had a listening socket
+	taken    atomic.Bool // the relay has occupied the web port to serve another port of the program
 	route    atomic.Pointer[route]
 }
 
-// webMemory is what one process of a service has shown about the next one. See webSearch for its fields.
+// webHints is what one process of a service has revealed about the next one. See webSearch for its fields.
 type webMemory struct {
 	notBefore time.Duration
 	known     netip.AddrPort
 }
 
-// route says how visitors reach the program.
+// route says how HTTP clients reach the program.
 type route struct {
 	target netip.AddrPort
-	note   string // about the relay; "" without one
-	err    error  // why they do not
+	note   string // describes the relay; "" without one
+	err    error  // why clients cannot reach the program
 }
 
-// current returns the last route.
+// currentRoute returns the most recent route.
 func (w *webPort) current() route {
 	if r := w.route.Load(); r != nil {
 		return *r
@@ -52,7 +54,7 @@ func (w *webPort) current() route {
 	return route{err: i18n.Errorf("it listens on no port")}
 }
 
-// web returns the web port of the program of an image; nil for none.
+// webSettings returns how the program of an image should serve HTTP, or nil if it has no web port.
 func (want command) web() *program.Web {
 	if want.image == nil {
 		return nil
@@ -60,13 +62,13 @@ func (want command) web() *program.Web {
 	return want.image.Web
 }
 
-// checksWeb reports whether the answer at the web port decides whether the service is ready.
+// checksWeb reports whether the response at the web port decides whether the service is ready.
 func (want command) checksWeb() bool {
 	return want.web() != nil && want.image.Health == nil && want.call.View.Policy.Ready.Kind == model.ReadyDefault
 }
 
-// newWebSearch returns the search for the present process of the program. It asks for the page that the environment
-// names, unless the recipe has a path of its own.
+// newWebSearch returns the search for the current process of the program. It requests the page that the environment
+// names, unless the recipe has its own path.
 func (v *service) newWebSearch(want command, rec record) *webSearch {
 	s := &webSearch{
 		web:       *want.web(),
@@ -86,7 +88,8 @@ func (v *service) newWebSearch(want command, rec record) *webSearch {
 	return s
 }
 
-// watchWeb keeps the web port connected to the program until the context ends. With checksWeb, it also sets the state.
+// watchWeb keeps the web port connected to the program until the context ends. If checksWeb is true, it also sets the
+// state of the service.
 func (v *service) watchWeb(ctx context.Context) {
 	want, rec := v.current()
 	s := v.newWebSearch(want, rec)
@@ -131,7 +134,7 @@ func (v *service) watchWeb(ctx context.Context) {
 		case !s.decides:
 		case state == agent.ServiceReady:
 			v.set(v.ready())
-		case state == agent.ServiceUnready, want.previous != nil && s.answersError(): // after a save, at once
+		case state == agent.ServiceUnready, want.previous != nil && s.answersError(): // immediately after a save
 			v.restate(v.unready(err))
 		case err != nil && !hinted && !s.served && (o.age > hintAfter || (want.inLab() && s.answersError())):
 			hinted = true
@@ -141,7 +144,7 @@ func (v *service) watchWeb(ctx context.Context) {
 		pause := min(max(o.age/50, 5*time.Millisecond), 250*time.Millisecond)
 		if state != 0 {
 			pause = time.Second
-		} else if s.chosen != nil && s.chosen.asking { // the answer ends the pause
+		} else if s.chosen != nil && s.chosen.asking { // the response ends the pause
 			pause = 250 * time.Millisecond
 		}
 
@@ -155,7 +158,8 @@ func (v *service) watchWeb(ctx context.Context) {
 	}
 }
 
-// ask also finds a refused host name in the output, because Django sends a project's own error page for it.
+// requestPage is like the function requestPage, but also searches the output for a refused host name, because Django
+// sends a project's own error page in that case.
 func (v *service) ask(ctx context.Context, at netip.AddrPort, web program.Web) answer {
 	before := v.tail.size()
 	a := ask(ctx, at, web)
@@ -203,13 +207,14 @@ func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, e
 	return s.state(o)
 }
 
-// recordWeb stores where the program serves. A new place with a relay is also written to the output.
+// recordWeb stores where the program serves HTTP. If the address is new and needs a relay, it also adds note to the
+// output.
 func (v *service) recordWeb(at netip.AddrPort, note string) {
 	v.mu.Lock()
 	changed := v.record.Web != at
 	v.record.Web = at
 	if changed {
-		_ = v.record.write(v.folder) // otherwise a later agent process searches again
+		_ = v.record.write(v.folder) // after an error, a later agent process searches again
 	}
 	v.mu.Unlock()
 
@@ -218,8 +223,8 @@ func (v *service) recordWeb(at netip.AddrPort, note string) {
 	}
 }
 
-// relayed returns the addresses of this machine at which the program lacks the web port. The machine may have several
-// networks, as in a swarm. kubectl port-forward calls the loopback address.
+// addressesToRelay returns the addresses of this machine at which the program does not listen on the web port. The
+// machine may have several networks, as in a swarm. kubectl port-forward connects to the loopback address.
 func (s *webSearch) relayed() (list []netip.AddrPort) {
 	e := s.chosen
 	samePort := e.at.Port() == s.web.Port
@@ -240,14 +245,16 @@ func (s *webSearch) relayed() (list []netip.AddrPort) {
 	return list
 }
 
-// closeWeb ends the relay after the end of the program, when slow clients have got the rest of their answers.
+// closeWeb closes the relay after the program has exited. It waits until slow clients have received the rest of their
+// responses, for timeout at most.
 func (v *service) closeWeb(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	v.web.relay.Close(ctx)
 }
 
-// noteWantedPort lets the next process keep the web port for longer, if this one has ended because the relay had it.
+// handlePortConflict checks whether the program has exited because the relay occupied its web port. If so, it leaves
+// the web port free for longer at the next start.
 func (v *service) noteWantedPort() {
 	_, rec := v.current()
 	age := time.Since(rec.Began)
@@ -257,15 +264,15 @@ func (v *service) noteWantedPort() {
 	}
 }
 
-// activity follows the output and the work of a program.
+// activity tracks when a program last printed something and last used the CPU.
 type activity struct {
 	printed                       int64
-	work                          time.Duration // of the processors, at measuredAt
+	work                          time.Duration // the CPU time at measuredAt
 	printedAt, busyAt, measuredAt time.Time
 }
 
-// update returns for how long the program has printed nothing, and for how long it has used less than a twentieth of a
-// processor.
+// update records the current size of the output and the CPU use of the processes. It returns for how long the program
+// has printed nothing, and for how long it has used less than a twentieth of a CPU.
 func (a *activity) update(printed int64, pids []int) (silence, idle time.Duration) {
 	const period = 400 * time.Millisecond // the kernel counts in steps of 10 ms
 	now := time.Now()

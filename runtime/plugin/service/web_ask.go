@@ -24,21 +24,21 @@ const (
 	maxBody  = 256 << 10
 )
 
-// answerKind says what a socket did with a request. From notHTTP on, it has answered.
+// responseKind says what a socket did with a request. notHTTP and the kinds after it mean that the socket has answered.
 type answerKind uint8
 
 const (
 	notAsked    answerKind = iota
-	refused                // the connection
-	closed                 // without a byte
-	silent                 // for pageTime
-	notHTTP                // it sent something else
-	inHTTP                 // with any status
-	metrics                // in the format of Prometheus
-	hostRefused            // with an error page about the host name
+	refused                // the connection was refused
+	closed                 // the connection was closed without a byte
+	silent                 // nothing arrived within pageTimeout
+	notHTTP                // the response was not HTTP
+	inHTTP                 // an HTTP response with any status
+	metrics                // metrics in the format of Prometheus
+	hostRefused            // an error page about the host name
 )
 
-// answer is the result of one request.
+// response is the result of one request.
 type answer struct {
 	kind   answerKind
 	status int
@@ -46,8 +46,8 @@ type answer struct {
 	onlyV6 bool  // a socket for all addresses was reached with IPv6 alone
 }
 
-// refusedHost matches the error pages for an unknown host name: those of Django with DEBUG and without it
-// (views/defaults.py), of Starlette, Werkzeug, Rails, Vite, Symfony and ASP.NET.
+// refusedHostPattern matches the error pages for an unknown host name. It knows the pages of Django with and without
+// DEBUG (views/defaults.py), Starlette, Werkzeug, Rails, Vite, Symfony and ASP.NET.
 var refusedHost = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)DisallowedHost|<title>Bad Request \(400\)</title>|Invalid host ?(header|name)|` +
 		`Host \S+ is not trusted|Blocked hosts?:|This host \S+ is not allowed|Untrusted Host`)
@@ -64,7 +64,8 @@ func dialAddress(socket netip.AddrPort, onlyV6 bool) netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), socket.Port())
 }
 
-// ask sends the request of a program to one of its sockets. It follows no redirect.
+// requestPage sends a GET request for web.Path to a socket of a program, and classifies the response. It follows no
+// redirect.
 func ask(ctx context.Context, socket netip.AddrPort, web program.Web, headers ...string) answer {
 	d := net.Dialer{Timeout: pageTime}
 	onlyV6 := false
@@ -93,7 +94,8 @@ func ask(ctx context.Context, socket netip.AddrPort, web program.Web, headers ..
 	return a
 }
 
-// readAnswer classifies what a server sends. It calls hurry when the rest is not worth waiting for.
+// readResponse classifies what a server sends. It calls shortenDeadline after the headers, because the body is not
+// worth a long wait.
 func readAnswer(from io.Reader, hurry func()) answer {
 	in := bufio.NewReader(io.LimitReader(from, maxBody))
 	first, err := in.Peek(1)

@@ -13,24 +13,24 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// How long a program has to be idle, without a new socket, before the web port is relayed to another port. A program
-// that opens the web port later would find it taken.
+// These durations say how long a program has to be idle, without opening a new socket, before the web port is relayed
+// to another port. The wait is needed because a program that opens the web port later would find it taken.
 const (
 	usualPortTime   = time.Second
 	unusualPortTime = 6 * time.Second
 	sidePortTime    = 15 * time.Second
-	busyTime        = 30 * time.Second // is added for a program that is never idle
+	busyTime        = 30 * time.Second // added for a program that is never idle
 )
 
-// The times after which a program with a web port is reported as not ready. It is still checked afterwards.
+// After these durations, a program with a web port is reported as not ready. It is still checked afterwards.
 const (
-	errorTime       = 4 * time.Second  // with errors as answers
+	errorTime       = 4 * time.Second  // with errors as responses
 	unavailableTime = 30 * time.Second // with the statuses 502 to 504, which servers send while they start
-	quietStart      = 20 * time.Second // without a socket, output or work
-	idleStart       = 45 * time.Second // without a socket or work
+	quietStart      = 20 * time.Second // without a socket, output or CPU use
+	idleStart       = 45 * time.Second // without a socket or CPU use
 )
 
-// heldTime is how long a socket at the web port counts as a test whether the port is free, unless it answers.
+// portTestTime is how long a socket at the web port may be a mere test of whether the port is free, unless it answers.
 const heldTime = 2 * time.Second
 
 var (
@@ -38,39 +38,42 @@ var (
 	usualPorts = []uint16{
 		80, 1323, 3000, 3001, 4000, 4200, 4321, 4567, 5000, 5001, 5173, 7860, 8000, 8080, 8501, 8888, 9292,
 	}
-	// sidePorts are the usual ones for metrics and profiles.
+	// sidePorts are the usual ports for metrics and profiles.
 	sidePorts = []uint16{2112, 6060, 8081, 9090, 9091, 9100, 9102, 9394, 9404, 9464}
 )
 
-// endpoint is a listening socket of the program. Its times are ages of the program.
+// endpoint is a listening socket of the program. Its times are measured from the start of the program.
 type endpoint struct {
 	at          netip.AddrPort
 	opened      time.Duration
 	asking      bool
 	answer      answer
-	first, last time.Duration // of its answers
-	output      int64         // of the answer before the last one, because an error may be logged after its answer
+	first, last time.Duration // the times of the first and the last response
+	// outputOffset comes from the response before the last one, because an error may be logged after its response.
+	output int64
 }
 
-// webSearch finds the socket on which a program serves HTTP, and decides whether it is ready. It is pure.
+// webSearch finds the socket on which a program serves HTTP, and decides whether the program is ready. It does no I/O.
 type webSearch struct {
 	web     program.Web
-	decides bool          // no other check says whether it is ready
+	decides bool          // no other check says whether the program is ready
 	timeout time.Duration // timeout.start; 0 for the default
 	// notBefore is the age until which the web port is left to the program, because an earlier process wanted it.
 	notBefore time.Duration
 
-	pathOfEnvironment bool // web.Path is that of web.check
+	pathOfEnvironment bool // web.Path comes from web.check in the environment
 
 	endpoints []*endpoint
 	chosen    *endpoint
-	known     netip.AddrPort // that was chosen last, also for an earlier process of the program or the agent
-	serves    bool           // it has been ready, and has listened since
-	served    bool           // it has closed its port after it was ready
-	gap       gap
+	// lastChosen is the address that was chosen last, possibly for an earlier process of the program or of the agent.
+	known  netip.AddrPort
+	serves bool // the program has been ready, and has listened since
+	served bool // the program has closed its port after it was ready
+	gap    gap
 }
 
-// updateEndpoints takes the sockets on which the program listens.
+// updateEndpoints replaces the endpoints by the sockets on which the program listens now. It keeps what is known about
+// the sockets that remain.
 func (s *webSearch) updateEndpoints(age time.Duration, sockets []netip.AddrPort) {
 	s.endpoints = slices.DeleteFunc(s.endpoints, func(e *endpoint) bool { return !slices.Contains(sockets, e.at) })
 	if !slices.Contains(s.endpoints, s.chosen) {
@@ -84,7 +87,8 @@ func (s *webSearch) updateEndpoints(age time.Duration, sockets []netip.AddrPort)
 	}
 }
 
-// due returns the endpoints that get a request now. The pauses grow, because programs log each one.
+// takeDueEndpoints returns the endpoints that get a request now, and marks their requests as pending. The pauses
+// between requests grow, because programs log each one.
 func (s *webSearch) due(age time.Duration) (list []*endpoint) {
 	best := cmp.Or(s.chosen, s.best())
 	for _, e := range s.endpoints {
@@ -105,7 +109,7 @@ func retryPause(failing time.Duration) time.Duration {
 	return min(max(failing/2, 250*time.Millisecond), 30*time.Second)
 }
 
-// answered takes the result of a request.
+// recordResponse stores the result of the pending request.
 func (e *endpoint) answered(age time.Duration, a answer) {
 	if e.answer.kind == notAsked {
 		e.first = age
@@ -117,13 +121,15 @@ func (e *endpoint) answered(age time.Duration, a answer) {
 	e.last = age
 }
 
+// isExpected reports whether an endpoint has the web port, or the address that was chosen last.
 func (s *webSearch) isExpected(e *endpoint) bool { return e.at.Port() == s.web.Port || e.at == s.known }
 
 func (s *webSearch) isDebugger(e *endpoint) bool {
 	return !s.isExpected(e) && slices.Contains(program.DebugPorts, e.at.Port())
 }
 
-// patience returns how long the program has to be idle until an endpoint is chosen; ok is false if it never is.
+// requiredIdleTime returns how long the program has to be idle before an endpoint is chosen. ok is false if the
+// endpoint is never chosen.
 func (s *webSearch) patience(e *endpoint) (d time.Duration, ok bool) {
 	switch kind := e.answer.kind; {
 	case s.isExpected(e):
@@ -140,7 +146,7 @@ func (s *webSearch) patience(e *endpoint) (d time.Duration, ok bool) {
 	return unusualPortTime, true
 }
 
-// best returns the endpoint that is most likely the web server; nil if none can be.
+// bestEndpoint returns the endpoint that is most likely the web server, or nil if none can be.
 func (s *webSearch) best() *endpoint {
 	possible := slices.DeleteFunc(slices.Clone(s.endpoints), func(e *endpoint) bool {
 		_, ok := s.patience(e)
@@ -168,7 +174,8 @@ func oneIf(condition bool) int {
 	return 0
 }
 
-// choose chooses the best endpoint when its time has come. It stays chosen while it listens.
+// chooseEndpoint sets s.chosen to the best endpoint once that has qualified for long enough. The endpoint stays chosen
+// as long as it listens.
 func (s *webSearch) choose(o observation) {
 	e := s.best()
 	if s.chosen != nil || e == nil {
@@ -185,7 +192,8 @@ func (s *webSearch) choose(o observation) {
 	}
 }
 
-// state returns the state of the program, and why it is not ready. The state is 0 while it may still be starting.
+// evaluate takes an observation into account, and returns the state of the program and the reason why it is not ready.
+// The state is 0 while the program may still be starting.
 func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	var overdue bool
 	var err error
@@ -226,6 +234,7 @@ func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	return 0, err
 }
 
+// formatEndpoints returns the sorted addresses of the endpoints, separated by commas.
 func (s *webSearch) list() string {
 	var all []string
 	for _, e := range s.endpoints {
@@ -236,6 +245,7 @@ func (s *webSearch) list() string {
 	return strings.Join(all, ", ")
 }
 
+// portError returns the error for a program that has no endpoint that could be its web server.
 func (s *webSearch) portError() error {
 	a := advised{problem: "it runs, but listens on no port", guess: true}
 	a.fix = i18n.Textf("%s; if it needs more time, set timeout.start", noServer)
@@ -247,7 +257,8 @@ func (s *webSearch) portError() error {
 	return a
 }
 
-// answerError returns why the last answer does not count, and whether that has lasted for too long.
+// responseError returns why the last response of an endpoint does not show that the program is ready, or nil if it
+// does. overdue means that the problem has lasted for too long.
 func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	request := "GET " + s.web.Path
 	lasted := e.last - e.first
@@ -296,11 +307,12 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	return lasted >= errorTime, a
 }
 
+// isUnavailable reports whether a status is 502, 503 or 504.
 func isUnavailable(status int) bool {
 	return status >= http.StatusBadGateway && status <= http.StatusGatewayTimeout
 }
 
-// answersError reports whether the last answer is an error page that servers do not send while they start.
+// respondsWithError reports whether the last response is an error page that servers do not send while they start.
 func (s *webSearch) answersError() bool {
 	return s.chosen != nil && s.chosen.answer.status >= http.StatusInternalServerError &&
 		!isUnavailable(s.chosen.answer.status)

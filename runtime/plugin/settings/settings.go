@@ -22,7 +22,7 @@ import (
 // Entry is a line of a properties file.
 type Entry = javaprops.Entry
 
-// maxFile is the maximum size of a file in bytes.
+// maxFileSize is the maximum size of a properties file in bytes.
 const maxFile = 1 << 20
 
 // Read reads a properties file; found is false when it does not exist.
@@ -60,10 +60,10 @@ func Parse(text string) []Entry {
 	return entries
 }
 
-// File is the name of the settings of a recipe.
+// File is the name of the file with the settings of a recipe.
 const File = "recipe.properties"
 
-// Line returns the line of a key in the settings in the directory of an instance; 0 if it is not there.
+// Line returns the line number of a key in the settings of the recipe in dir, or 0 if the key is not there.
 func Line(dir, key string) (line int) {
 	entries, _, _ := Read(filepath.Join(dir, File)) // Timeout reports errors
 	for _, e := range entries {
@@ -74,7 +74,7 @@ func Line(dir, key string) (line int) {
 	return line
 }
 
-// Value returns the value of a key in the settings in the directory of an instance; "" if it is not there.
+// Value returns the value of a key in the settings of the recipe in dir, or "" if the key is not there.
 func Value(dir, key string) (value string) {
 	entries, _, _ := Read(filepath.Join(dir, File)) // Timeout reports errors
 	for _, e := range entries {

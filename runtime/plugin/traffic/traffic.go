@@ -19,19 +19,20 @@ import (
 // Dial connects to the metrics of a balancer.
 type Dial func() (net.Conn, error)
 
-// Timeout limits one reading.
+// Timeout is the time limit for reading the metrics once.
 const Timeout = time.Second
 
 type count struct{ requests, errors int64 }
 
-// counts has those of each backend, by its key.
+// counts maps the key of each backend to its counters.
 type counts map[string]count
 
 func (c counts) add(key string, n count) {
 	c[key] = count{c[key].requests + n.requests, c[key].errors + n.errors}
 }
 
-// after keeps errors from falling below an earlier reading of the same worker, whose limit included open requests.
+// keepErrorsMonotonic keeps the error counts from falling below an earlier reading of the same worker. They could fall
+// because the limit that parseMetrics applied to that reading included open requests.
 func (c counts) after(earlier counts) counts {
 	for key, n := range c {
 		if was := earlier[key]; n.requests >= was.requests {
@@ -41,13 +42,16 @@ func (c counts) after(earlier counts) counts {
 	return c
 }
 
-// Meter adds up the counters of the workers of a balancer, because each reload starts one that begins at 0. The zero
-// value is ready.
+// Meter adds up the counters of the workers of a balancer, because each reload starts a new worker that counts from 0.
+// The zero value is ready to use.
 type Meter struct {
-	mu       sync.Mutex
+	mu sync.Mutex
+	// previous holds the counts of the workers that were replaced.
 	previous counts
-	present  counts      // as read last; nil if that failed
-	leaving  *connection // to the worker that a reload is replacing
+	// current is the last reading of the current worker, or nil if that reading failed.
+	present counts
+	// oldWorker is the connection to the worker that a reload is replacing.
+	leaving *connection
 }
 
 // Read returns the counts of those backends that the balancer knows.
@@ -55,7 +59,7 @@ func (m *Meter) Read(dial Dial, backends []string) (list []message.BackendCount)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if m.leaving == nil { // otherwise either worker may answer
+	if m.leaving == nil { // during a reload, either worker might answer
 		c := connect(dial)
 		m.present = c.read().after(m.present)
 		c.close()
@@ -86,8 +90,8 @@ func (m *Meter) total() counts {
 	return total
 }
 
-// BeginReload connects to the present worker. With "option idle-close-on-response", that answers once more after it
-// was replaced (HAProxy, configuration manual).
+// BeginReload connects to the current worker before a reload. With "option idle-close-on-response", the worker answers
+// once more on that connection after it has been replaced (HAProxy, configuration manual).
 func (m *Meter) BeginReload(dial Dial) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -101,7 +105,8 @@ func (m *Meter) readLeaving() {
 	}
 }
 
-// Replaced keeps the last counts of the former worker for the backends that stay, and lets it end.
+// Replaced tells the meter that the reload has replaced the worker. It keeps the last counts of the previous worker for
+// the backends that stay, and lets that worker exit.
 func (m *Meter) Replaced(backends []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -118,7 +123,7 @@ func (m *Meter) Replaced(backends []string) {
 	maps.DeleteFunc(m.previous, func(key string, _ count) bool { return stay[key] == 0 })
 }
 
-// EndReload follows BeginReload, whether the worker was replaced or not.
+// EndReload must be called after BeginReload, whether the worker was replaced or not.
 func (m *Meter) EndReload() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -126,7 +131,7 @@ func (m *Meter) EndReload() {
 	m.leaving = nil
 }
 
-// connection leads to one worker. Its socket is nil after a failure.
+// connection is a connection to one worker. Its socket is nil after a failure.
 type connection struct{ socket net.Conn }
 
 func connect(dial Dial) *connection {
@@ -143,7 +148,7 @@ func (c *connection) close() {
 	}
 }
 
-// read returns the counts of the worker; nil if it does not answer.
+// readCounts returns the counts of the worker, or nil if it does not answer.
 func (c *connection) read() counts {
 	if c.socket == nil {
 		return nil
@@ -179,9 +184,9 @@ func get(socket net.Conn) ([]byte, error) {
 	return io.ReadAll(answer.Body)
 }
 
-// parse reads the metrics of servers (HAProxy, addons/promex/README). The responses are only those that a server has
-// sent, so the requests without one are added. Version 3.0 counts a closed connection as two errors, so the number of
-// sessions limits them.
+// parseMetrics returns the counts in the metrics of HAProxy's servers (addons/promex/README). The metrics count only
+// the responses that a server has sent, so the requests without a response are added. Version 3.0 counts a closed
+// connection as two errors, so the errors are limited to the number of sessions.
 func parse(metrics string) counts {
 	all := counts{}
 	sessions := map[string]int64{}
@@ -218,14 +223,15 @@ func parse(metrics string) counts {
 	return all
 }
 
-// keyOf returns what a path has in common with the name that backends.sh of the package gives its server.
+// backendKey returns the same key for the path of an instance and for the name that backends.sh of the package gives
+// its server.
 func keyOf(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '.' && r != '-'
 	}), "_")
 }
 
-// keysOf returns how many paths have each key.
+// countKeys returns how many of the paths have each key.
 func keysOf(paths []string) map[string]int {
 	uses := map[string]int{}
 	for _, path := range paths {
