@@ -166,12 +166,12 @@ func (c *Call) Warning(text string) {
 }
 
 // Over returns the result of WhyOver in English.
-func Over(ctx context.Context, began time.Time) string { return WhyOver(ctx, began).String() }
+func Over(ctx context.Context, startedAt time.Time) string { return WhyOver(ctx, startedAt).String() }
 
 // WhyOver describes why the end of a context has interrupted an operation that started at startedAt (PL-70, LC-132).
 // The result is a text such as "timeout after 15m0s", "cancelled" or "cancelled: why". It is "" if the context has not
 // ended.
-func WhyOver(ctx context.Context, began time.Time) i18n.Text {
+func WhyOver(ctx context.Context, startedAt time.Time) i18n.Text {
 	switch cause := context.Cause(ctx); {
 	case ctx.Err() == nil:
 		return ""
@@ -179,7 +179,7 @@ func WhyOver(ctx context.Context, began time.Time) i18n.Text {
 		return i18n.FromError(cause)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		deadline, _ := ctx.Deadline() // there is a deadline, because it was exceeded
-		return i18n.Textf("timeout after %s", readable(deadline.Sub(began)).String())
+		return i18n.Textf("timeout after %s", roundDuration(deadline.Sub(startedAt)).String())
 	case cause != nil && !errors.Is(cause, context.Canceled):
 		return i18n.Textf("cancelled: %s", cause)
 	}
@@ -188,7 +188,7 @@ func WhyOver(ctx context.Context, began time.Time) i18n.Text {
 }
 
 // roundDuration rounds a duration for messages.
-func readable(d time.Duration) time.Duration {
+func roundDuration(d time.Duration) time.Duration {
 	if d < time.Second {
 		return max(d, 0).Round(10 * time.Millisecond)
 	}

@@ -17,22 +17,22 @@ import (
 
 // These constants limit how much of the output is examined.
 const (
-	maxLines = 60
-	maxLine  = 1000 // bytes
+	maxLines     = 60
+	maxLineBytes = 1000 // bytes
 )
 
 // Output keeps the last lines that a program has printed. The zero value is empty. It is not safe for concurrent use.
 type Output struct {
 	lines []string
 	// lastStderrAt is the time at which the last line of the standard error arrived.
-	lastErr time.Time
+	lastStderrAt time.Time
 }
 
 // pipeOrderTolerance is the interval within which the order of lines from two pipes is not known.
-const sameMoment = 50 * time.Millisecond
+const pipeOrderTolerance = 50 * time.Millisecond
 
-// colours matches the sequences that select colours (ECMA-48, SGR).
-var colours = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
+// colourPattern matches the sequences that select colours (ECMA-48, SGR).
+var colourPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
 
 // Add appends a line unless it is blank, and drops the oldest line if there are too many. The caller must have masked
 // the secrets in the line.
@@ -44,8 +44,8 @@ func (o *Output) Add(line string) {
 	if len(o.lines) == maxLines {
 		o.lines = slices.Delete(o.lines, 0, 1)
 	}
-	if len(line) > maxLine {
-		line = strings.ToValidUTF8(line[:maxLine], "") + "…"
+	if len(line) > maxLineBytes {
+		line = strings.ToValidUTF8(line[:maxLineBytes], "") + "…"
 	}
 
 	o.lines = append(o.lines, line)
@@ -62,8 +62,8 @@ func (o *Output) AddFrom(stderr bool, line string, at time.Time) {
 
 	switch n := len(o.lines); {
 	case stderr:
-		o.lastErr = at
-	case at.Sub(o.lastErr) < sameMoment:
+		o.lastStderrAt = at
+	case at.Sub(o.lastStderrAt) < pipeOrderTolerance:
 		o.lines[n-2], o.lines[n-1] = o.lines[n-1], o.lines[n-2]
 	}
 }
@@ -80,7 +80,7 @@ func (o *Output) Last() string {
 	}
 
 	if strings.HasPrefix(o.lines[last], "Node.js v") {
-		if frame := slices.IndexFunc(o.lines, isFrame); frame > 0 {
+		if frame := slices.IndexFunc(o.lines, isStackFrame); frame > 0 {
 			last = frame - 1
 		}
 
@@ -91,14 +91,14 @@ func (o *Output) Last() string {
 		}
 	}
 
-	return strings.ReplaceAll(strings.TrimSpace(colours().ReplaceAllString(o.lines[last], "")), "\x00", "\ufffd")
+	return strings.ReplaceAll(strings.TrimSpace(colourPattern().ReplaceAllString(o.lines[last], "")), "\x00", "\ufffd")
 }
 
 // Folders holds the absolute paths of a recipe, of its rendered templates, and of the working directory of a program.
 type Folders struct{ Recipe, Config, Work string }
 
 // locationPatterns match a file name with a line number.
-var places = sync.OnceValue(func() []*regexp.Regexp {
+var locationPatterns = sync.OnceValue(func() []*regexp.Regexp {
 	return []*regexp.Regexp{
 		regexp.MustCompile(`File "([^"]+)", line (\d+)`),         // Python
 		regexp.MustCompile(`^([^:]+): (?:line )?(\d+): `),        // bash, dash
@@ -111,23 +111,23 @@ var places = sync.OnceValue(func() []*regexp.Regexp {
 // Cause returns the last line of the output, and the last location in the recipe that the output names. File is "" if
 // the output names none. Paths in the line are made relative to the recipe or its rendered templates, because the names
 // of these folders would fill a row of the screen.
-func (o *Output) Cause(in Folders) lifecycle.Cause {
+func (o *Output) Cause(folders Folders) lifecycle.Cause {
 	c := lifecycle.Cause{Output: o.Last()}
-	for _, dir := range []string{in.Config, in.Recipe} {
+	for _, dir := range []string{folders.Config, folders.Recipe} {
 		if filepath.IsAbs(dir) {
 			c.Output = strings.ReplaceAll(c.Output, dir+"/", "")
 		}
 	}
 
 	for _, line := range slices.Backward(o.lines) {
-		if c.File != "" && !isFrame(line) {
+		if c.File != "" && !isStackFrame(line) {
 			break
 		}
 
-		if file, n := in.place(colours().ReplaceAllString(line, "")); file != "" {
+		if file, n := folders.findLocation(colourPattern().ReplaceAllString(line, "")); file != "" {
 			c.File = file
 			c.Line = n
-			if !isFrame(line) {
+			if !isStackFrame(line) {
 				break
 			}
 		}
@@ -138,14 +138,14 @@ func (o *Output) Cause(in Folders) lifecycle.Cause {
 
 // isStackFrame reports whether a line is part of a stack trace that begins with the innermost call, as in Node.js and
 // Ruby.
-func isFrame(line string) bool {
+func isStackFrame(line string) bool {
 	text := strings.TrimLeft(line, " \t")
 	return text != line && (strings.HasPrefix(text, "at ") || strings.HasPrefix(text, "from "))
 }
 
 // findLocation returns the file of the recipe and the line number that a line of output names, or "" and 0.
-func (in Folders) place(line string) (file string, n int) {
-	for _, pattern := range places() {
+func (folders Folders) findLocation(line string) (file string, n int) {
+	for _, pattern := range locationPatterns() {
 		for _, found := range pattern.FindAllStringSubmatch(line, -1) {
 			name := found[1]
 			digits := found[2]
@@ -154,7 +154,7 @@ func (in Folders) place(line string) (file string, n int) {
 			}
 
 			n, _ = strconv.Atoi(digits) // a number that is too large matches no line
-			file, n = in.source(name, n)
+			file, n = folders.findSource(name, n)
 			if file != "" {
 				return file, n
 			}
@@ -166,28 +166,28 @@ func (in Folders) place(line string) (file string, n int) {
 
 // findSource maps a line of the file at path to a file and a line of the recipe. The file at path may be a file of the
 // recipe, a rendered template, or a copy of a file in files/. Otherwise findSource returns "" and 0.
-func (in Folders) source(path string, line int) (string, int) {
+func (folders Folders) findSource(path string, line int) (string, int) {
 	if !filepath.IsAbs(path) {
-		path = filepath.Join(in.Work, path)
+		path = filepath.Join(folders.Work, path)
 	}
 
-	text, ok := read(path)
+	text, ok := readSmallFile(path)
 	if !ok {
 		return "", 0
 	}
 
-	if name, ok := below(in.Recipe, path); ok && !strings.HasPrefix(filepath.Base(name), ".generated-") {
+	if name, ok := relativePath(folders.Recipe, path); ok && !strings.HasPrefix(filepath.Base(name), ".generated-") {
 		return name, line
 	}
 
-	if name, ok := below(in.Config, path); ok {
-		if template, ok := read(filepath.Join(in.Recipe, "templates", name)); ok {
-			return "templates/" + name, sameLine(template, text, line)
+	if name, ok := relativePath(folders.Config, path); ok {
+		if template, ok := readSmallFile(filepath.Join(folders.Recipe, "templates", name)); ok {
+			return "templates/" + name, findTemplateLine(template, text, line)
 		}
 	}
 
 	name := "files/" + filepath.Base(path)
-	if original, ok := read(filepath.Join(in.Recipe, name)); ok && bytes.Equal(original, text) {
+	if original, ok := readSmallFile(filepath.Join(folders.Recipe, name)); ok && bytes.Equal(original, text) {
 		return name, line
 	}
 
@@ -196,7 +196,7 @@ func (in Folders) source(path string, line int) (string, int) {
 
 // readSmallFile returns the content of a regular file that is neither empty nor larger than 1 MiB. Empty files are
 // skipped because the files in /proc have the size 0, and reading some of them blocks.
-func read(path string) ([]byte, bool) {
+func readSmallFile(path string) ([]byte, bool) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > 1<<20 {
 		return nil, false
 	}
@@ -205,7 +205,7 @@ func read(path string) ([]byte, bool) {
 }
 
 // relativePath returns path relative to dir, with links resolved, and reports whether path is inside dir.
-func below(dir, path string) (string, bool) {
+func relativePath(dir, path string) (string, bool) {
 	dir, _ = filepath.EvalSymlinks(dir) // some programs print resolved paths; "" after an error
 	path, _ = filepath.EvalSymlinks(path)
 	name, err := filepath.Rel(dir, path)
@@ -215,7 +215,7 @@ func below(dir, path string) (string, bool) {
 // findTemplateLine returns the number of the template line that a rendered line comes from. Among the template lines
 // that share the longest prefix with the rendered line, it chooses the nearest. It returns 0 if no line shares a
 // prefix.
-func sameLine(template, rendered []byte, line int) (found int) {
+func findTemplateLine(template, rendered []byte, line int) (found int) {
 	lines := bytes.Split(rendered, []byte("\n"))
 	if line < 1 || line > len(lines) {
 		return 0

@@ -28,11 +28,11 @@ type Finding struct {
 // These constants limit how many ordinary lines may follow an exception or a logged error. If more lines follow, the
 // program has continued, so that the finding does not explain its failure.
 const (
-	afterException = 12
-	afterLogged    = 4
+	maxLinesAfterException = 12
+	maxLinesAfterLogged    = 4
 )
 
-const maxFinding = 300 // characters
+const maxFindingLength = 300 // characters
 
 // Finder searches the output of a program, written in any language, for the reason of its failure. The zero value is
 // ready to use.
@@ -43,15 +43,15 @@ type Finder struct {
 	// These fields count the ordinary lines since the last logged error and since the last exception.
 	sinceLogged, sinceException int
 	// expectsException means that the next line that is not indented is an exception.
-	expects bool
+	expectsException bool
 	// continuationLines is the number of following lines that still belong to the exception.
-	continues int
+	continuationLines int
 }
 
 // patterns holds the regular expressions that classify lines of output.
 type patterns struct{ escapes, exception, ruby, announces, noise, logged, goTime *regexp.Regexp }
 
-var known = sync.OnceValue(func() patterns {
+var compiledPatterns = sync.OnceValue(func() patterns {
 	anyOf := func(list ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(list, "|")) }
 	return patterns{
 		escapes: regexp.MustCompile("\x1b(\\[[0-?]*[ -/]*[@-~]|\\][^\a\x1b]*(\a|\x1b\\\\)?)"), // ECMA-48: CSI and OSC
@@ -82,29 +82,29 @@ var known = sync.OnceValue(func() patterns {
 
 // Add examines the next line of the output. The caller must have masked the secrets in the line.
 func (f *Finder) Add(line string) {
-	p := known()
-	line = strings.TrimRight(p.escapes.ReplaceAllString(line[:min(len(line), maxLine)], ""), " \t\r")
+	p := compiledPatterns()
+	line = strings.TrimRight(p.escapes.ReplaceAllString(line[:min(len(line), maxLineBytes)], ""), " \t\r")
 	if line == "" {
 		return
 	}
 
 	f.last = line
 	indented := line[0] == ' ' || line[0] == '\t'
-	switch text := exceptionIn(line); {
+	switch text := parseException(line); {
 	case p.announces.MatchString(line):
-		f.expects = true
-	case f.continues > 0:
-		f.continues--
+		f.expectsException = true
+	case f.continuationLines > 0:
+		f.continuationLines--
 		field, _, _ := strings.Cut(strings.TrimSpace(line), " [type=") // the input follows, and may contain secrets
 		f.exception += ": " + field
 	case text != "":
-		f.found(text)
-	case isFrame(line) && f.ordinary != "" && (f.exception == "" || f.sinceException > afterLogged):
-		f.found(f.ordinary) // a stack follows it
+		f.recordException(text)
+	case isStackFrame(line) && f.ordinary != "" && (f.exception == "" || f.sinceException > maxLinesAfterLogged):
+		f.recordException(f.ordinary) // a stack follows it
 	case p.noise.MatchString(line):
-		f.expects = f.expects && indented
-	case f.expects:
-		f.found(line)
+		f.expectsException = f.expectsException && indented
+	case f.expectsException:
+		f.recordException(line)
 	default:
 		f.ordinary = line
 		f.sinceLogged++
@@ -117,12 +117,12 @@ func (f *Finder) Add(line string) {
 }
 
 // parseException returns the text of the exception that begins on a line, or "" if there is none.
-func exceptionIn(line string) string {
-	if m := known().ruby.FindStringSubmatch(line); m != nil {
+func parseException(line string) string {
+	if m := compiledPatterns().ruby.FindStringSubmatch(line); m != nil {
 		return m[2] + ": " + m[1]
 	}
 
-	if m := known().exception.FindStringSubmatch(line); m != nil {
+	if m := compiledPatterns().exception.FindStringSubmatch(line); m != nil {
 		return strings.Join(m[1:], "")
 	}
 
@@ -130,33 +130,34 @@ func exceptionIn(line string) string {
 }
 
 // recordException stores an exception as the most recent one.
-func (f *Finder) found(exception string) {
+func (f *Finder) recordException(exception string) {
 	f.exception = strings.TrimSuffix(exception, ":")
 	f.sinceException = 0
-	f.expects = false
+	f.expectsException = false
 
 	if strings.HasPrefix(exception, "pydantic") && strings.Contains(exception, " validation error") {
-		f.continues = 2 // the first field, and what is wrong with it
+		f.continuationLines = 2 // the first field, and what is wrong with it
 	}
 }
 
 // Finding returns the best explanation among the lines that were added so far.
 func (f *Finder) Finding() Finding {
-	goTime := known().goTime
+	goTime := compiledPatterns().goTime
 	switch {
-	case f.exception != "" && f.sinceException <= afterException:
-		return Finding{Exception, plain(f.exception)}
-	case f.logged != "" && f.sinceLogged <= afterLogged && (f.sinceLogged == 0 || !goTime.MatchString(f.ordinary)):
-		return Finding{Logged, plain(goTime.ReplaceAllString(f.logged, ""))}
+	case f.exception != "" && f.sinceException <= maxLinesAfterException:
+		return Finding{Exception, sanitizeLine(f.exception)}
+	case f.logged != "" && f.sinceLogged <= maxLinesAfterLogged &&
+		(f.sinceLogged == 0 || !goTime.MatchString(f.ordinary)):
+		return Finding{Logged, sanitizeLine(goTime.ReplaceAllString(f.logged, ""))}
 	case f.last != "": // log.Fatal does not mark its line as an error
-		return Finding{LastLine, plain(goTime.ReplaceAllString(cmp.Or(f.ordinary, f.last), ""))}
+		return Finding{LastLine, sanitizeLine(goTime.ReplaceAllString(cmp.Or(f.ordinary, f.last), ""))}
 	}
 
 	return Finding{}
 }
 
 // sanitizeLine turns a text into a single line of limited length without control characters.
-func plain(text string) string {
+func sanitizeLine(text string) string {
 	letters := []rune(strings.Join(strings.Fields(text), " "))
 	for n, r := range letters {
 		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
@@ -164,8 +165,8 @@ func plain(text string) string {
 		}
 	}
 
-	if len(letters) > maxFinding {
-		return string(letters[:maxFinding]) + "…"
+	if len(letters) > maxFindingLength {
+		return string(letters[:maxFindingLength]) + "…"
 	}
 
 	return string(letters)
@@ -173,7 +174,7 @@ func plain(text string) string {
 
 // missingVariablePattern matches the messages about a variable that is not set. Each alternative has one group, which
 // captures the name of the variable.
-var missing = sync.OnceValue(func() *regexp.Regexp {
+var missingVariablePattern = sync.OnceValue(func() *regexp.Regexp {
 	const name = `["'` + "`" + `]?\b([A-Z][A-Z0-9_]{2,})\b["'` + "`" + `]?`
 	return regexp.MustCompile(strings.Join([]string{
 		`KeyError: (?:key not found: )?` + name + `$`,      // Python, Ruby
@@ -192,7 +193,7 @@ var missing = sync.OnceValue(func() *regexp.Regexp {
 
 // MissingVariable returns the name of the variable that the program lacks, or "" if the finding names none.
 func (f Finding) MissingVariable() string {
-	if m := missing().FindStringSubmatch(f.Text); m != nil {
+	if m := missingVariablePattern().FindStringSubmatch(f.Text); m != nil {
 		return strings.ToUpper(strings.Join(m[1:], ""))
 	}
 	return ""
@@ -211,7 +212,7 @@ const (
 
 // databaseProblemPattern matches the messages of PostgreSQL, MySQL, SQLite and their drivers. It has one group for each
 // DatabaseProblem, in the order of the constants.
-var databaseProblems = sync.OnceValue(func() *regexp.Regexp {
+var databaseProblemPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(password authentication failed for user|Access denied for user .*using password)|` +
 		`(no such table|relation \S+ does not exist|Table \S+ doesn't exist)|` +
 		`((?:127\.0\.0\.1|::1\]?|localhost)(?::|\W+port )(?:5432|3306|6379|27017)\b)`)
@@ -219,7 +220,7 @@ var databaseProblems = sync.OnceValue(func() *regexp.Regexp {
 
 // DatabaseProblem returns the problem that the finding names.
 func (f Finding) DatabaseProblem() DatabaseProblem {
-	for n, group := range databaseProblems().FindStringSubmatch(f.Text) {
+	for n, group := range databaseProblemPattern().FindStringSubmatch(f.Text) {
 		if n > 0 && group != "" {
 			return DatabaseProblem(n)
 		}
@@ -228,9 +229,9 @@ func (f Finding) DatabaseProblem() DatabaseProblem {
 }
 
 // portInUsePattern matches the messages for EADDRINUSE of the C libraries, Node.js, gunicorn and Spring Boot.
-var portInUse = sync.OnceValue(func() *regexp.Regexp {
+var portInUsePattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)EADDRINUSE|(address|connection|port \d+) (is |was )?(already )?in use`)
 })
 
 // PortInUse reports whether a line says that a port could not be opened because another socket uses it.
-func PortInUse(line string) bool { return portInUse().MatchString(line) }
+func PortInUse(line string) bool { return portInUsePattern().MatchString(line) }

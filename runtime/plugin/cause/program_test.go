@@ -182,7 +182,7 @@ func FuzzFinding(f *testing.F) {
 		got := findingOf(output)
 		got.MissingVariable()
 		if !utf8.ValidString(got.Text) || strings.ContainsFunc(got.Text, unicode.IsControl) ||
-			utf8.RuneCountInString(got.Text) > maxFinding+1 {
+			utf8.RuneCountInString(got.Text) > maxFindingLength+1 {
 			t.Errorf("%q gives %q", output, got.Text)
 		}
 	})

@@ -34,7 +34,7 @@ func Context(c *plugin.Call) Tree {
 			"application":       c.Who.App,
 			"scope":             c.Who.Scope,
 		},
-		"exports":     variables(v.Exports),
+		"exports":     variableTrees(v.Exports),
 		"importLists": importLists(v.Imports),
 	}
 
@@ -42,9 +42,9 @@ func Context(c *plugin.Call) Tree {
 	for i, a := range v.Ancestors {
 		ancestors[i] = Tree{
 			"component": a.Component,
-			"name":      lastName(a.Path),
+			"name":      lastPathElement(a.Path),
 			"path":      a.Path,
-			"exports":   variables(a.Exports),
+			"exports":   variableTrees(a.Exports),
 		}
 	}
 
@@ -77,8 +77,12 @@ func Config(c *plugin.Call, env Environ) Tree {
 		list := make([]Tree, len(p.From))
 		for i, imp := range p.From {
 			list[i] = Tree{
-				"instancePath": imp.Path, "instanceName": lastName(imp.Path), "cleanPath": Clean(imp.Path), "index": i,
-				"first": i == 0, "last": i == len(p.From)-1,
+				"instancePath": imp.Path,
+				"instanceName": lastPathElement(imp.Path),
+				"cleanPath":    Clean(imp.Path),
+				"index":        i,
+				"first":        i == 0,
+				"last":         i == len(p.From)-1,
 			}
 			maps.Copy(list[i], byLocalName(imp.Vars))
 			setFullNames(list[i], imp.Vars)
@@ -95,13 +99,13 @@ func Config(c *plugin.Call, env Environ) Tree {
 }
 
 func setFullNames(t Tree, vars []model.Variable) {
-	for _, v := range imported(vars) {
+	for _, v := range importedVariables(vars) {
 		t[v.Name] = v.Value.Text
 	}
 }
 
 // variableTrees returns a tree for each variable that has a value.
-func variables(vars []model.Variable) []Tree {
+func variableTrees(vars []model.Variable) []Tree {
 	list := make([]Tree, 0, len(vars))
 	for _, v := range vars {
 		if _, local := model.SplitName(v.Name); v.Value.Set {
@@ -113,7 +117,7 @@ func variables(vars []model.Variable) []Tree {
 
 func byLocalName(vars []model.Variable) Tree {
 	t := make(Tree, len(vars))
-	for _, v := range imported(vars) {
+	for _, v := range importedVariables(vars) {
 		if _, taken := t[v.local]; !taken {
 			t[v.local] = v.Value.Text
 		}
@@ -134,9 +138,9 @@ func importLists(all []agent.Imports) []Tree {
 		imports := make([]Tree, len(p.From))
 		for i, imp := range p.From {
 			imports[i] = Tree{
-				"exportedVars": variables(imp.Vars),
+				"exportedVars": variableTrees(imp.Vars),
 				"instancePath": imp.Path,
-				"instanceName": lastName(imp.Path),
+				"instanceName": lastPathElement(imp.Path),
 				"index":        i,
 				"first":        i == 0,
 				"last":         i == len(p.From)-1,
@@ -151,7 +155,7 @@ func importLists(all []agent.Imports) []Tree {
 }
 
 // lastPathElement returns the name of the instance at a path.
-func lastName(path string) string {
+func lastPathElement(path string) string {
 	for i := len(path) - 1; i >= 0; i-- {
 		if path[i] == '/' {
 			return path[i+1:]

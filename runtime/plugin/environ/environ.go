@@ -26,7 +26,7 @@ const (
 
 // These are the variable names of PL-35, in the order of its list.
 const (
-	ancestorStart = "ANCESTOR_"
+	ancestorPrefix = "ANCESTOR_"
 
 	instanceName  = "ROBOCONF_INSTANCE_NAME"
 	instancePath  = "ROBOCONF_INSTANCE_PATH"
@@ -34,17 +34,17 @@ const (
 	cleanPath     = "ROBOCONF_CLEAN_INSTANCE_PATH"
 	cleanReversed = "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH"
 
-	sizeEnd = "_size"
-	nameEnd = "_name"
+	sizeSuffix = "_size"
+	nameSuffix = "_name"
 
 	filesDir  = "ROBOCONF_FILES_DIR"
 	dataDir   = "ROBOCONF_DATA_DIR"
 	configDir = "ROBOCONF_CONFIG_DIR"
 
 	updateStatus     = "ROBOCONF_UPDATE_STATUS"
-	changedStart     = "ROBOCONF_IMPORT_CHANGED_"
-	changedPath      = changedStart + "INSTANCE_PATH"
-	changedComponent = changedStart + "COMPONENT"
+	changedPrefix    = "ROBOCONF_IMPORT_CHANGED_"
+	changedPath      = changedPrefix + "INSTANCE_PATH"
+	changedComponent = changedPrefix + "COMPONENT"
 
 	applicationName = "ROBOCONF_APPLICATION_NAME"
 	scopedPath      = "ROBOCONF_SCOPED_INSTANCE_PATH"
@@ -76,26 +76,26 @@ func (e Environ) Lookup(name string) (value string, found bool) {
 
 // Of returns the environment of a call (PL-35 to PL-40). contextPath is the path of the JSON file, or "" if there is
 // none. Of returns an error if a value cannot be stored in an environment, or if a limit is exceeded (PL-41).
-func Of(c *plugin.Call, context string) (Environ, error) {
-	b := builder{at: make(map[string]int)}
+func Of(c *plugin.Call, contextPath string) (Environ, error) {
+	b := builder{indexByName: make(map[string]int)}
 	for _, v := range c.Environ {
 		if key, value, ok := strings.Cut(v, "="); ok && key != "" {
-			b.put(variable{name: key, value: value, from: key})
+			b.put(variable{name: key, value: value, origin: key})
 		}
 	}
 
-	b.exports(&c.View)
-	b.ancestors(c.View.Ancestors)
-	b.identity(&c.View)
-	b.imports(c.View.Imports)
-	b.line++
+	b.addExports(&c.View)
+	b.addAncestors(c.View.Ancestors)
+	b.addIdentity(&c.View)
+	b.addImports(c.View.Imports)
+	b.group++
 
 	configured := Configured(c.View.Policy.Variables)
 	for _, name := range slices.Sorted(maps.Keys(configured)) {
 		b.setPlain(name, configured[name])
 	}
 
-	b.line++
+	b.group++
 	b.setPlain(filesDir, filepath.Join(c.Dir, "files"))
 
 	if c.DataDir != "" {
@@ -104,11 +104,11 @@ func Of(c *plugin.Call, context string) (Environ, error) {
 	}
 
 	if c.Op == lifecycle.Update && c.Change != nil {
-		b.change(c.Change)
+		b.addChange(c.Change)
 	}
 
-	b.caller(c, context)
-	return b.environ()
+	b.addCaller(c, contextPath)
+	return b.build()
 }
 
 // Configured returns the variables that the user has set for a component. The references to secrets in env must already
@@ -132,52 +132,54 @@ func Configured(env model.Env) map[string]string {
 // first variable wins.
 type builder struct {
 	// group is the number of the group that is being added.
-	line     int
-	list     []variable
-	at       map[string]int
-	warnings []string
+	group       int
+	list        []variable
+	indexByName map[string]int
+	warnings    []string
 }
 
 // variable is an environment variable with the number of the group that has set it.
 type variable struct {
 	name, value string
-	line        int
-	from        string // the name in the model, for messages
+	group       int
+	origin      string // the name in the model, for messages
 }
 
 // put adds a variable to the current group, or overrides a variable of an earlier group. If another variable of the
 // same group already has the name, put keeps that variable and records a warning.
 func (b *builder) put(v variable) {
-	v.line = b.line
-	i, taken := b.at[v.name]
+	v.group = b.group
+	i, taken := b.indexByName[v.name]
 	switch {
 	case !taken:
-		b.at[v.name] = len(b.list)
+		b.indexByName[v.name] = len(b.list)
 		b.list = append(b.list, v)
-	case b.list[i].line < v.line:
+	case b.list[i].group < v.group:
 		b.list[i] = v
-	case b.list[i].from != v.from:
+	case b.list[i].origin != v.origin:
 		b.warnings = append(b.warnings, fmt.Sprintf("%s and %s both have the name %s in the environment: "+
-			"the recipe gets the first one", b.list[i].from, v.from, v.name))
+			"the recipe gets the first one", b.list[i].origin, v.origin, v.name))
 	}
 }
 
 // setPlain sets a variable whose name is valid in every shell.
-func (b *builder) setPlain(name, value string) { b.put(variable{name: name, value: value, from: name}) }
+func (b *builder) setPlain(name, value string) {
+	b.put(variable{name: name, value: value, origin: name})
+}
 
 // set sets a variable whose name may contain any character. It sets the variable under its unchanged name, if the
 // system allows that, and under a name that is valid in every shell (PL-38).
 func (b *builder) set(name, value, from string) {
 	mangled := Mangle(name)
-	b.put(variable{name: mangled, value: value, from: from})
+	b.put(variable{name: mangled, value: value, origin: from})
 	if name != mangled && name != "" && !strings.ContainsAny(name, "=\x00") {
-		b.put(variable{name: name, value: value, from: from})
+		b.put(variable{name: name, value: value, origin: from})
 	}
 }
 
 // addExports adds group 1, which has the exports under their local names, then under their full names (PL-36).
-func (b *builder) exports(v *agent.View) {
-	b.line++
+func (b *builder) addExports(v *agent.View) {
+	b.group++
 
 	for _, e := range Locals(v.Component, v.Exports) {
 		_, local := model.SplitName(e.Name)
@@ -229,8 +231,8 @@ func Locals(component string, exports []model.Variable) (list []model.Variable) 
 
 // addAncestors adds group 2, which has the exports of the ancestors. If several ancestors have the same component, the
 // nearest one wins.
-func (b *builder) ancestors(list []agent.Ancestor) {
-	b.line++
+func (b *builder) addAncestors(list []agent.Ancestor) {
+	b.group++
 	seen := make(map[string]bool, len(list))
 	for _, a := range list {
 		if seen[a.Component] {
@@ -241,14 +243,14 @@ func (b *builder) ancestors(list []agent.Ancestor) {
 
 		for _, e := range Locals(a.Component, a.Exports) {
 			_, local := model.SplitName(e.Name)
-			b.set(ancestorStart+a.Component+"_"+local, e.Value.Text, e.Name+" of "+a.Path)
+			b.set(ancestorPrefix+a.Component+"_"+local, e.Value.Text, e.Name+" of "+a.Path)
 		}
 	}
 }
 
 // addIdentity adds group 3, which has the name, the path and the component of the instance.
-func (b *builder) identity(v *agent.View) {
-	b.line++
+func (b *builder) addIdentity(v *agent.View) {
+	b.group++
 	b.setPlain(instanceName, v.Name)
 	b.setPlain(instancePath, v.Path)
 	b.setPlain(componentName, v.Component)
@@ -258,16 +260,16 @@ func (b *builder) identity(v *agent.View) {
 
 // addImports adds group 4, which has the number of imports of each prefix, and their paths and variables (PL-39,
 // PL-40).
-func (b *builder) imports(list []agent.Imports) {
-	b.line++
+func (b *builder) addImports(list []agent.Imports) {
+	b.group++
 
 	for _, p := range list {
-		b.set(p.Prefix+sizeEnd, strconv.Itoa(len(p.From)), "the number of imports of "+p.Prefix)
+		b.set(p.Prefix+sizeSuffix, strconv.Itoa(len(p.From)), "the number of imports of "+p.Prefix)
 
 		for i, imp := range p.From {
 			start := p.Prefix + "_" + strconv.Itoa(i)
-			b.set(start+nameEnd, imp.Path, "the path of "+imp.Path)
-			for _, v := range imported(imp.Vars) {
+			b.set(start+nameSuffix, imp.Path, "the path of "+imp.Path)
+			for _, v := range importedVariables(imp.Vars) {
 				b.set(start+"_"+v.local, v.Value.Text, v.Name+" of "+imp.Path)
 			}
 		}
@@ -281,7 +283,7 @@ type localVariable struct {
 }
 
 // importedVariables returns the variables of an import that have a value.
-func imported(vars []model.Variable) (list []localVariable) {
+func importedVariables(vars []model.Variable) (list []localVariable) {
 	for _, v := range vars {
 		if _, local := model.SplitName(v.Name); v.Value.Set {
 			list = append(list, localVariable{v, local})
@@ -292,20 +294,20 @@ func imported(vars []model.Variable) (list []localVariable) {
 
 // addChange adds group 6, which describes the import that has caused an update. The historical platform documented the
 // variables of the import, but did not set them.
-func (b *builder) change(c *agent.Change) {
-	b.line++
+func (b *builder) addChange(c *agent.Change) {
+	b.group++
 	b.setPlain(updateStatus, c.Status.String())
 	b.setPlain(changedPath, c.Path)
 	b.setPlain(changedComponent, c.Prefix)
 
-	for _, v := range imported(c.Vars) {
-		b.set(changedStart+v.local, v.Value.Text, v.Name+" of "+c.Path)
+	for _, v := range importedVariables(c.Vars) {
+		b.set(changedPrefix+v.local, v.Value.Text, v.Name+" of "+c.Path)
 	}
 }
 
 // addCaller adds group 7, which identifies the agent and the request. It omits unknown values.
-func (b *builder) caller(c *plugin.Call, context string) {
-	b.line++
+func (b *builder) addCaller(c *plugin.Call, contextPath string) {
+	b.group++
 
 	for _, v := range [...][2]string{
 		{applicationName, c.Who.App},
@@ -314,7 +316,7 @@ func (b *builder) caller(c *plugin.Call, context string) {
 		{action, c.Op.String()},
 		{requestID, c.Who.Request},
 		{traceParent, c.Who.Trace},
-		{contextFile, context},
+		{contextFile, contextPath},
 	} {
 		if v[1] != "" {
 			b.setPlain(v[0], v[1])
@@ -324,7 +326,7 @@ func (b *builder) caller(c *plugin.Call, context string) {
 
 // build returns the collected variables. It returns an error if a value contains a zero byte or a size limit is
 // exceeded.
-func (b *builder) environ() (Environ, error) {
+func (b *builder) build() (Environ, error) {
 	e := Environ{Vars: make([]string, 0, len(b.list)), Warnings: b.warnings}
 	total := 0
 	for _, v := range b.list {
@@ -333,10 +335,10 @@ func (b *builder) environ() (Environ, error) {
 		switch {
 		case strings.IndexByte(v.value, 0) >= 0:
 			return e, fmt.Errorf("set %s for the recipe: the value of %s contains a zero byte, which is not allowed "+
-				"in an environment", v.name, v.from)
+				"in an environment", v.name, v.origin)
 		case n > MaxVariable:
 			return e, fmt.Errorf("set %s for the recipe: %s has %d bytes, the limit of a variable is %d; "+
-				"export something shorter, such as the address of a file", v.name, v.from, n, MaxVariable)
+				"export something shorter, such as the address of a file", v.name, v.origin, n, MaxVariable)
 		}
 
 		e.Vars = append(e.Vars, v.name+"="+v.value)

@@ -32,7 +32,7 @@ func (Plugin) Preflight(context.Context) error { return nil }
 // Initialize returns an error if the recipe lacks its installer. Otherwise it changes the owner of the recipe to the
 // user that runs it (PL-73).
 func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
-	if err := find(c); err != nil {
+	if err := checkInstaller(c); err != nil {
 		return err
 	}
 	return process.Own(c.Dir, c.RunAs)
@@ -52,7 +52,7 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 
 	defer root.Close()
 
-	if err := find(c); err != nil {
+	if err := checkInstaller(c); err != nil {
 		return plugin.ResultOf(err)
 	}
 
@@ -60,7 +60,7 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 }
 
 // checkInstaller returns an error unless the recipe has the installer as a regular file.
-func find(c *plugin.Call) error {
+func checkInstaller(c *plugin.Call) error {
 	file := model.InstallerFile(c.View.Installer)
 	info, err := os.Lstat(filepath.Join(c.Dir, filepath.FromSlash(file)))
 	switch {

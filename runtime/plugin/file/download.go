@@ -28,29 +28,29 @@ type Download struct {
 
 // fetch downloads a file to path (PL-60). The file appears only when it is complete. If the address includes a digest,
 // the content must match that digest.
-func (h *executor) fetch(ctx context.Context, address, path string) error {
+func (e *executor) fetch(ctx context.Context, address, path string) error {
 	u, err := url.Parse(address)
 	if err != nil {
 		return i18n.Errorf("read the address: %w", err)
 	}
 
-	digest, err := digestOf(u.Fragment)
+	digest, err := parseDigest(u.Fragment)
 	if err != nil {
 		return err
 	}
 
 	u.Fragment = ""
-	total := cmp.Or(h.download.Total, 10*time.Minute)
+	total := cmp.Or(e.download.Total, 10*time.Minute)
 	ctx, cancel := context.WithTimeoutCause(ctx, total, i18n.Errorf("timeout after %v", total))
 	defer cancel()
 
-	from, err := h.open(ctx, u)
+	from, err := e.openURL(ctx, u)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
 
-	limit := cmp.Or(h.download.Bytes, 4<<30)
+	limit := cmp.Or(e.download.Bytes, 4<<30)
 	sum := sha256.New()
 	return atomicfile.WriteFunc(path, 0o644, func(w io.Writer) error {
 		n, err := io.Copy(io.MultiWriter(w, sum), io.LimitReader(from, limit+1))
@@ -71,7 +71,7 @@ func (h *executor) fetch(ctx context.Context, address, path string) error {
 }
 
 // parseDigest returns the digest in a URL fragment of the form sha256=HEX.
-func digestOf(fragment string) (string, error) {
+func parseDigest(fragment string) (string, error) {
 	text, named := strings.CutPrefix(fragment, "sha256=")
 	if !named {
 		return "", nil
@@ -85,7 +85,7 @@ func digestOf(fragment string) (string, error) {
 }
 
 // openURL opens the file at a URL for reading.
-func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) {
+func (e *executor) openURL(ctx context.Context, u *url.URL) (io.ReadCloser, error) {
 	switch strings.ToLower(u.Scheme) {
 	case "file":
 		if u.Host != "" && u.Host != "localhost" {
@@ -102,7 +102,7 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 		return nil, err
 	}
 
-	connect := cmp.Or(h.download.Connect, time.Minute)
+	connect := cmp.Or(e.download.Connect, time.Minute)
 	transport := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         (&net.Dialer{Timeout: connect}).DialContext,
@@ -110,7 +110,7 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 		DisableKeepAlives:   true,
 	}
 
-	answer, err := (&http.Client{Transport: transport, CheckRedirect: redirect}).Do(request)
+	answer, err := (&http.Client{Transport: transport, CheckRedirect: checkRedirect}).Do(request)
 	if err != nil {
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
@@ -126,7 +126,7 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 }
 
 // checkRedirect allows up to ten redirects, but none from https to http.
-func redirect(next *http.Request, before []*http.Request) error {
+func checkRedirect(next *http.Request, before []*http.Request) error {
 	if len(before) >= 10 {
 		return i18n.Errorf("more than ten redirections")
 	}

@@ -18,11 +18,11 @@ import (
 )
 
 // instructionsFile is the name of the file with the instructions.
-const instructions = "instructions.properties"
+const instructionsFile = "instructions.properties"
 
 // Plugin is the installer "file". It has no state between calls, except downloaded files in the directory of the
 // instance.
-type Plugin struct{ o Options }
+type Plugin struct{ options Options }
 
 // Options configure the plugin.
 type Options struct {
@@ -45,17 +45,17 @@ func (Plugin) Initialize(context.Context, *plugin.Call) error { return nil }
 // (PL-61). An invalid instruction is reported before any is executed. An operation without instructions succeeds with
 // a warning (PL-60).
 func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
-	entries, found, err := settings.Read(filepath.Join(c.Dir, instructions))
+	entries, found, err := settings.Read(filepath.Join(c.Dir, instructionsFile))
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
 
 	if !found {
-		c.Warning("the recipe has no " + instructions)
+		c.Warning("the recipe has no " + instructionsFile)
 		return plugin.Result{}
 	}
 
-	list, err := read(entries, c.Op.String())
+	list, err := parseInstructions(entries, c.Op.String())
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
@@ -66,18 +66,18 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	}
 
 	began := time.Now()
-	hand := executor{dir: c.Dir, env: env, download: p.o.Download}
+	hand := executor{dir: c.Dir, env: env, download: p.options.Download}
 	for _, i := range list {
 		if ctx.Err() != nil {
 			return plugin.Fail(plugin.WhyOver(ctx, began))
 		}
 
-		text, err := hand.do(ctx, i)
+		text, err := hand.execute(ctx, i)
 		if ctx.Err() != nil && err != nil {
 			return plugin.Fail(plugin.WhyOver(ctx, began))
 		}
 		if err != nil {
-			return plugin.Fail(i18n.Textf("%s, line %d: %s: %v", instructions, i.line, i.key, err))
+			return plugin.Fail(i18n.Textf("%s, line %d: %s: %v", instructionsFile, i.line, i.key, err))
 		}
 
 		c.Print(text)
@@ -94,13 +94,13 @@ type executor struct {
 }
 
 // execute executes one instruction and returns a description of it.
-func (h *executor) do(ctx context.Context, i instruction) (text string, err error) {
-	from, err := h.expand(i.from)
+func (e *executor) execute(ctx context.Context, i instruction) (text string, err error) {
+	from, err := e.expandVariables(i.from)
 	if err != nil {
 		return "", err
 	}
 
-	to, err := h.expand(i.to)
+	to, err := e.expandVariables(i.to)
 	if err != nil {
 		return "", err
 	}
@@ -108,21 +108,21 @@ func (h *executor) do(ctx context.Context, i instruction) (text string, err erro
 	switch i.verb {
 	case "download":
 		if to == "" {
-			to = downloaded
+			to = defaultDownloadName
 		}
-		return "download " + from + " -> " + to, h.fetch(ctx, from, h.path(to))
+		return "download " + from + " -> " + to, e.fetch(ctx, from, e.resolvePath(to))
 	case "move":
-		return "move " + from + " -> " + to, move(h.path(from), h.path(to))
+		return "move " + from + " -> " + to, move(e.resolvePath(from), e.resolvePath(to))
 	case "copy":
-		return "copy " + from + " -> " + to, copyFile(h.path(from), h.path(to))
+		return "copy " + from + " -> " + to, copyFile(e.resolvePath(from), e.resolvePath(to))
 	}
 
-	return "delete " + from, h.remove(h.path(from))
+	return "delete " + from, e.remove(e.resolvePath(from))
 }
 
 // expandVariables replaces ${NAME} by the value of an environment variable (PL-60). An unknown variable is an error,
 // because ${dir}/x must never become /x.
-func (h *executor) expand(text string) (string, error) {
+func (e *executor) expandVariables(text string) (string, error) {
 	var b strings.Builder
 	for {
 		before, rest, found := strings.Cut(text, "${")
@@ -136,7 +136,7 @@ func (h *executor) expand(text string) (string, error) {
 			return "", i18n.Errorf("${%s: the closing } is missing", rest)
 		}
 
-		value, told := h.env.Lookup(name)
+		value, told := e.env.Lookup(name)
 		if !told {
 			return "", i18n.Errorf("${%s}: the variable is not defined", name)
 		}
@@ -149,18 +149,18 @@ func (h *executor) expand(text string) (string, error) {
 // Recipes use these two names for the default target of a download. That file is in the directory of the instance, so
 // that two agents on one machine do not overwrite each other's file.
 const (
-	downloaded = "roboconf_tmp_file"
-	older      = "roboconf-tmp-file"
+	defaultDownloadName = "roboconf_tmp_file"
+	legacyDownloadName  = "roboconf-tmp-file"
 )
 
 // resolvePath returns the path of a file that an instruction names. Relative paths start in the directory of the
 // instance. The default target of a download can also be named with the directory for temporary files, where older
 // recipes expect it.
-func (h *executor) path(name string) string {
+func (e *executor) resolvePath(name string) string {
 	clean := filepath.Clean(filepath.FromSlash(name))
-	for _, known := range [...]string{downloaded, older} {
+	for _, known := range [...]string{defaultDownloadName, legacyDownloadName} {
 		if clean == known || clean == filepath.Join(os.TempDir(), known) {
-			return filepath.Join(h.dir, "."+downloaded)
+			return filepath.Join(e.dir, "."+defaultDownloadName)
 		}
 	}
 
@@ -168,13 +168,13 @@ func (h *executor) path(name string) string {
 		return clean
 	}
 
-	return filepath.Join(h.dir, clean)
+	return filepath.Join(e.dir, clean)
 }
 
 // remove deletes a file, or a folder with its content. A missing file is not an error. It never deletes the directory
 // of the instance.
-func (h *executor) remove(path string) error {
-	if rel, err := filepath.Rel(path, h.dir); err == nil && filepath.IsLocal(rel) {
+func (e *executor) remove(path string) error {
+	if rel, err := filepath.Rel(path, e.dir); err == nil && filepath.IsLocal(rel) {
 		return i18n.Errorf("%s is not deleted: the directory of the instance is in it", path)
 	}
 

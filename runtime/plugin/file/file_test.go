@@ -23,8 +23,8 @@ import (
 
 func TestContract(t *testing.T) {
 	plugintest.Run(t, New(Options{}), map[string]string{
-		"a":          "text",
-		instructions: "start.1.copy = a -> b\nstop.1.delete = b\n",
+		"a":              "text",
+		instructionsFile: "start.1.copy = a -> b\nstop.1.delete = b\n",
 	})
 }
 
@@ -32,10 +32,10 @@ func run(t *testing.T, op lifecycle.Operation, text string) (*plugintest.Record,
 	t.Helper()
 
 	c := plugintest.NewCall(t, op, map[string]string{
-		"a":          "text of a",
-		"dir/x":      "x",
-		"dir/deep/y": "y",
-		instructions: text,
+		"a":              "text of a",
+		"dir/x":          "x",
+		"dir/deep/y":     "y",
+		instructionsFile: text,
 	})
 
 	c.View.Exports = []model.Variable{{Name: "X.where", Value: model.Text("dir")}}
@@ -83,7 +83,7 @@ start.1.delete = a
 // PL-60: an operation without instructions succeeds with a warning.
 func TestNoInstructions(t *testing.T) {
 	c := plugintest.NewCall(t, lifecycle.Deploy, nil)
-	if r := New(Options{}).Run(t.Context(), &c.Call); r.Failed() || !strings.Contains(c.Warnings(), instructions) {
+	if r := New(Options{}).Run(t.Context(), &c.Call); r.Failed() || !strings.Contains(c.Warnings(), instructionsFile) {
 		t.Errorf("%+v %q", r, c.Warnings())
 	}
 }
@@ -258,7 +258,7 @@ func TestBadDownloads(t *testing.T) {
 		"file:///none/x":                                 "no such file",
 	} {
 		c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
-			instructions: "deploy.1.download = " + address + " -> out",
+			instructionsFile: "deploy.1.download = " + address + " -> out",
 		})
 		r := New(Options{Download{Total: 300 * time.Millisecond}}).Run(t.Context(), &c.Call)
 		if !strings.Contains(r.Error, want) {
@@ -271,7 +271,7 @@ func TestBadDownloads(t *testing.T) {
 	}
 
 	c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
-		instructions: "deploy.1.download = " + url + "/page -> out",
+		instructionsFile: "deploy.1.download = " + url + "/page -> out",
 	})
 	if r := New(Options{Download{Bytes: 3}}).Run(t.Context(),
 		&c.Call); !strings.Contains(r.Error, "more than 3 bytes") {
@@ -282,7 +282,7 @@ func TestBadDownloads(t *testing.T) {
 	defer cancel()
 
 	c = plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
-		instructions: "deploy.1.download = " + url + "/slow -> out",
+		instructionsFile: "deploy.1.download = " + url + "/slow -> out",
 	})
 	if r := New(Options{}).Run(ctx, &c.Call); !strings.HasPrefix(r.Error, "timeout after ") {
 		t.Errorf("PL-70: %+v", r)
@@ -304,7 +304,7 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 
-		_, err := read(settings.Parse(text), "deploy")
+		_, err := parseInstructions(settings.Parse(text), "deploy")
 		flawed := false
 		for _, i := range recipe.ReadInstructions(properties.Parse(text)) {
 			flawed = flawed || i.Flaw != recipe.Sound

@@ -25,11 +25,11 @@ var actions = []string{"deploy", "start", "update", "stop", "undeploy"}
 
 // parseInstructions returns the instructions of an operation in ascending order of their positions (PL-61). An invalid
 // line is an error even if it belongs to another operation, because its meaning is uncertain.
-func read(entries []settings.Entry, action string) (list []instruction, err error) {
+func parseInstructions(entries []settings.Entry, action string) (list []instruction, err error) {
 	taken := map[string]int{} // line numbers by operation and position
 	for _, e := range entries {
 		reject := func(format i18n.Text, args ...any) error {
-			return i18n.Errorf("%s, line %d: %s: %v", instructions, e.Line, e.Key, i18n.Textf(format, args...))
+			return i18n.Errorf("%s, line %d: %s: %v", instructionsFile, e.Line, e.Key, i18n.Textf(format, args...))
 		}
 
 		words := strings.Split(strings.ToLower(e.Key), ".")
@@ -46,7 +46,7 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 		}
 
 		i := instruction{position: position, verb: words[2], key: e.Key, line: e.Line}
-		if reason := i.parameter(e.Value); reason != "" {
+		if reason := i.parseValue(e.Value); reason != "" {
 			return nil, reject("%s", reason)
 		}
 
@@ -68,7 +68,7 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 
 // parseValue parses the value of an instruction and stores its paths in i. It returns a description of what is wrong
 // with the value, or "" if it is valid.
-func (i *instruction) parameter(value string) string {
+func (i *instruction) parseValue(value string) string {
 	from, to, arrow := strings.Cut(value, "->")
 	from = strings.TrimSpace(from)
 	to = strings.TrimSpace(to)

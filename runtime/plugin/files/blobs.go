@@ -37,7 +37,7 @@ var ErrMissing = errors.New("the content is missing")
 type Blobs struct {
 	dir string
 	// baseLimit is the size limit in bytes before large requests have raised it.
-	minimum int64
+	baseLimit int64
 
 	mu    sync.Mutex
 	limit int64
@@ -56,13 +56,13 @@ func OpenBlobs(dir string, limit int64) (*Blobs, error) {
 		limit = Limit
 	}
 
-	b := &Blobs{dir: dir, minimum: limit, limit: limit, now: time.Now}
+	b := &Blobs{dir: dir, baseLimit: limit, limit: limit, now: time.Now}
 
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the blob store: %w", err)
 	}
 
-	all, err := b.list()
+	all, err := b.listFiles()
 	if err != nil {
 		return nil, err
 	}
@@ -74,15 +74,15 @@ func OpenBlobs(dir string, limit int64) (*Blobs, error) {
 	return b, nil
 }
 
-func (b *Blobs) whole(digest string) string { return filepath.Join(b.dir, digest) }
-func (b *Blobs) part(digest string) string  { return filepath.Join(b.dir, digest+".part") }
+func (b *Blobs) completePath(digest string) string { return filepath.Join(b.dir, digest) }
+func (b *Blobs) partialPath(digest string) string  { return filepath.Join(b.dir, digest+".part") }
 
 // Has reports whether the store contains a complete content.
 func (b *Blobs) Has(digest string) bool {
 	if !isDigest(digest) {
 		return false
 	}
-	_, err := os.Lstat(b.whole(digest))
+	_, err := os.Lstat(b.completePath(digest))
 	return err == nil
 }
 
@@ -100,7 +100,7 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 		switch {
 		case f.Data != nil || f.Size == 0 || again:
 		case b.Has(f.SHA256):
-			_ = os.Chtimes(b.whole(f.SHA256), time.Time{}, b.now()) // errors only affect the order of deletion
+			_ = os.Chtimes(b.completePath(f.SHA256), time.Time{}, b.now()) // errors only affect the order of deletion
 		default:
 			digests = append(digests, f.SHA256)
 		}
@@ -109,7 +109,7 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 	if message.Large(list) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.limit = max(b.limit, b.minimum+total)
+		b.limit = max(b.limit, b.baseLimit+total)
 	}
 
 	return digests
@@ -118,41 +118,41 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 // Put adds a piece of a content, and reports whether the content is now complete. Bytes that the store already has are
 // skipped, so a transfer can start again from the beginning. The error is ErrGap, ErrDigest, ErrRefused for an invalid
 // piece, or an error of the disk.
-func (b *Blobs) Put(c *message.BlobChunk) (whole bool, err error) {
+func (b *Blobs) Put(c *message.BlobChunk) (complete bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
 	size := int64(len(c.Data))
 	switch {
 	case !isDigest(c.SHA256):
-		return false, refuse("%.80q is not a SHA-256 digest", c.SHA256)
+		return false, refusalf("%.80q is not a SHA-256 digest", c.SHA256)
 	case c.Total < 0 || c.Total > b.limit:
-		return false, refuse("a content of %d bytes exceeds the limit of the store, %d bytes", c.Total, b.limit)
+		return false, refusalf("a content of %d bytes exceeds the limit of the store, %d bytes", c.Total, b.limit)
 	case c.Offset < 0 || size > message.MaxChunk || c.Offset > c.Total-size:
-		return false, refuse("a piece of %d bytes at %d of %d", size, c.Offset, c.Total)
+		return false, refusalf("a piece of %d bytes at %d of %d", size, c.Offset, c.Total)
 	case size == 0 && c.Total > 0:
-		return false, refuse("an empty piece")
+		return false, refusalf("an empty piece")
 	}
 
 	if b.Has(c.SHA256) {
 		return true, nil
 	}
 
-	if err := b.append(c); err != nil {
+	if err := b.appendChunk(c); err != nil {
 		return false, fmt.Errorf("store a piece of %s: %w", c.SHA256, err)
 	}
 
-	whole, err = b.finish(c)
-	if whole {
-		return true, b.shrink(c.SHA256)
+	complete, err = b.finalize(c)
+	if complete {
+		return true, b.evictOldest(c.SHA256)
 	}
 
-	return false, errors.Join(err, b.shrink(filepath.Base(b.part(c.SHA256))))
+	return false, errors.Join(err, b.evictOldest(filepath.Base(b.partialPath(c.SHA256))))
 }
 
 // appendChunk appends the new bytes of a piece to the incomplete content on disk.
-func (b *Blobs) append(c *message.BlobChunk) (err error) {
-	f, err := os.OpenFile(b.part(c.SHA256), os.O_WRONLY|os.O_CREATE, 0o600)
+func (b *Blobs) appendChunk(c *message.BlobChunk) (err error) {
+	f, err := os.OpenFile(b.partialPath(c.SHA256), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
@@ -184,8 +184,8 @@ func (b *Blobs) append(c *message.BlobChunk) (err error) {
 }
 
 // finalize verifies a complete content and gives it its final name.
-func (b *Blobs) finish(c *message.BlobChunk) (whole bool, err error) {
-	f, err := os.OpenFile(b.part(c.SHA256), os.O_RDWR, 0)
+func (b *Blobs) finalize(c *message.BlobChunk) (complete bool, err error) {
+	f, err := os.OpenFile(b.partialPath(c.SHA256), os.O_RDWR, 0)
 	if err != nil {
 		return false, fmt.Errorf("read %s: %w", c.SHA256, err)
 	}
@@ -204,7 +204,7 @@ func (b *Blobs) finish(c *message.BlobChunk) (whole bool, err error) {
 
 	if hex.EncodeToString(sum.Sum(nil)) != c.SHA256 {
 		b.size -= info.Size()
-		return false, errors.Join(fmt.Errorf("%s: %w", c.SHA256, ErrDigest), os.Remove(b.part(c.SHA256)))
+		return false, errors.Join(fmt.Errorf("%s: %w", c.SHA256, ErrDigest), os.Remove(b.partialPath(c.SHA256)))
 	}
 
 	// Without this, a crash could leave a file that has the final name but not its content.
@@ -212,11 +212,11 @@ func (b *Blobs) finish(c *message.BlobChunk) (whole bool, err error) {
 		return false, fmt.Errorf("store %s: %w", c.SHA256, err)
 	}
 
-	if err := os.Rename(b.part(c.SHA256), b.whole(c.SHA256)); err != nil {
+	if err := os.Rename(b.partialPath(c.SHA256), b.completePath(c.SHA256)); err != nil {
 		return false, fmt.Errorf("store %s: %w", c.SHA256, err)
 	}
 
-	_ = os.Chtimes(b.whole(c.SHA256), time.Time{}, b.now()) // errors only affect the order of deletion
+	_ = os.Chtimes(b.completePath(c.SHA256), time.Time{}, b.now()) // errors only affect the order of deletion
 	return true, nil
 }
 
@@ -245,7 +245,7 @@ func (b *Blobs) Open(digest string) (io.ReadCloser, error) {
 		return nil, fmt.Errorf("%.80q: %w", digest, ErrMissing)
 	}
 
-	f, err := os.Open(b.whole(digest))
+	f, err := os.Open(b.completePath(digest))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", digest, ErrMissing)
 	}
@@ -253,7 +253,7 @@ func (b *Blobs) Open(digest string) (io.ReadCloser, error) {
 		return nil, fmt.Errorf("open %s: %w", digest, err)
 	}
 
-	_ = os.Chtimes(b.whole(digest), time.Time{}, b.now()) // errors only affect the order of deletion
+	_ = os.Chtimes(b.completePath(digest), time.Time{}, b.now()) // errors only affect the order of deletion
 	return f, nil
 }
 
@@ -266,17 +266,17 @@ func (b *Blobs) Forget(digest string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	return b.remove(stored{name: digest})
+	return b.removeFile(blobFile{name: digest})
 }
 
 // blobFile describes a file of the store.
-type stored struct {
-	name string
-	size int64
-	used time.Time
+type blobFile struct {
+	name     string
+	size     int64
+	lastUsed time.Time
 }
 
-func (b *Blobs) list() (all []stored, err error) {
+func (b *Blobs) listFiles() (all []blobFile, err error) {
 	entries, err := os.ReadDir(b.dir)
 	if err != nil {
 		return nil, fmt.Errorf("list the blob store: %w", err)
@@ -284,7 +284,7 @@ func (b *Blobs) list() (all []stored, err error) {
 
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && info.Mode().IsRegular() {
-			all = append(all, stored{e.Name(), info.Size(), info.ModTime()})
+			all = append(all, blobFile{e.Name(), info.Size(), info.ModTime()})
 		}
 	}
 
@@ -293,17 +293,19 @@ func (b *Blobs) list() (all []stored, err error) {
 
 // evictOldest deletes the least recently used contents until the store is within its limit. It never deletes the
 // content named keep.
-func (b *Blobs) shrink(keep string) error {
+func (b *Blobs) evictOldest(keep string) error {
 	if b.size <= b.limit {
 		return nil
 	}
 
-	all, err := b.list()
+	all, err := b.listFiles()
 	if err != nil {
 		return err
 	}
 
-	slices.SortFunc(all, func(x, y stored) int { return cmp.Or(x.used.Compare(y.used), cmp.Compare(x.name, y.name)) })
+	slices.SortFunc(all, func(x, y blobFile) int {
+		return cmp.Or(x.lastUsed.Compare(y.lastUsed), cmp.Compare(x.name, y.name))
+	})
 	b.size = 0
 	for _, f := range all {
 		b.size += f.size
@@ -315,14 +317,14 @@ func (b *Blobs) shrink(keep string) error {
 		}
 
 		if f.name != keep {
-			err = errors.Join(err, b.remove(f))
+			err = errors.Join(err, b.removeFile(f))
 		}
 	}
 
 	return err
 }
 
-func (b *Blobs) remove(f stored) error {
+func (b *Blobs) removeFile(f blobFile) error {
 	path := filepath.Join(b.dir, f.name)
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {

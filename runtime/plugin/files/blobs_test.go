@@ -197,7 +197,7 @@ func TestStoreIsBounded(t *testing.T) {
 		}
 	}
 
-	all, err := b.list()
+	all, err := b.listFiles()
 	sum := int64(0)
 	for _, f := range all {
 		sum += f.size

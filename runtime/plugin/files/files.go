@@ -44,7 +44,7 @@ func Check(list []message.File, limit int64) error {
 	}
 
 	if len(list) > MaxFiles {
-		return refuse("%d files, more than %d", len(list), MaxFiles)
+		return refusalf("%d files, more than %d", len(list), MaxFiles)
 	}
 
 	total := int64(0)
@@ -59,19 +59,19 @@ func Check(list []message.File, limit int64) error {
 		}
 
 		if f.Size < 0 || f.Size > limit-total {
-			return refuse("%s: all files together have more than %d bytes", f.Name, limit)
+			return refusalf("%s: all files together have more than %d bytes", f.Name, limit)
 		}
 
 		total += f.Size
 
 		if f.Data != nil && int64(len(f.Data)) != f.Size {
-			return refuse("%s should have %d bytes, but has %d", f.Name, f.Size, len(f.Data))
+			return refusalf("%s should have %d bytes, but has %d", f.Name, f.Size, len(f.Data))
 		}
 		if !isDigest(f.SHA256) {
-			return refuse("%s has no valid SHA-256 digest", f.Name)
+			return refusalf("%s has no valid SHA-256 digest", f.Name)
 		}
 
-		if err := place(seen, f.Name); err != nil {
+		if err := reserveName(seen, f.Name); err != nil {
 			return err
 		}
 	}
@@ -86,24 +86,24 @@ func checkMode(f message.File) error {
 	if f.Mode == "0644" || f.Mode == "0755" || (message.IsMode(f.Mode) && strings.HasPrefix(f.Name, publicFolder)) {
 		return nil
 	}
-	return refuse("%s has the mode %q; only 0644 and 0755 are allowed, and in %s links, packs and modes such as 0600",
+	return refusalf("%s has the mode %q; only 0644 and 0755 are allowed, and in %s links, packs and modes such as 0600",
 		f.Name, f.Mode, publicFolder)
 }
 
 // reserveName records a file and its folders in seen, where true marks a file and false a folder. It returns an error
 // if two files have the same name, or if a name is needed for both a file and a folder.
-func place(seen map[string]bool, name string) error {
+func reserveName(seen map[string]bool, name string) error {
 	if file, taken := seen[name]; taken {
 		if file {
-			return refuse("two files are named %s", name)
+			return refusalf("two files are named %s", name)
 		}
-		return refuse("%s is a file and a folder", name)
+		return refusalf("%s is a file and a folder", name)
 	}
 
 	seen[name] = true
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 		if seen[dir] {
-			return refuse("%s is a file and a folder", dir)
+			return refusalf("%s is a file and a folder", dir)
 		}
 		seen[dir] = false
 	}
@@ -132,7 +132,7 @@ func CheckName(name string) error {
 		reason = "it begins with a drive"
 	case path.Clean(name) != name || name == ".":
 		reason = "it contains an empty part, . or .."
-	case name == unfinished || strings.HasPrefix(name, unfinished+"/"):
+	case name == tempName || strings.HasPrefix(name, tempName+"/"):
 		reason = "it is reserved for the agent"
 	case name == ".." || strings.HasPrefix(name, "../"):
 		reason = "it leaves the folder"
@@ -140,7 +140,7 @@ func CheckName(name string) error {
 		return nil
 	}
 
-	return refuse("name %.80q: %s", name, reason)
+	return refusalf("name %.80q: %s", name, reason)
 }
 
 func isLetter(b byte) bool { return b|0x20 >= 'a' && b|0x20 <= 'z' }
@@ -150,7 +150,7 @@ func isDigest(s string) bool {
 }
 
 // refusalf returns an error that wraps ErrRefused.
-func refuse(format string, args ...any) error {
+func refusalf(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrRefused}, args...)...)
 }
 
@@ -175,17 +175,17 @@ func Write(dir string, list []message.File, limit int64, open Opener) error {
 
 // Add writes files like Write, but keeps the existing ones. A file with the same name is replaced atomically.
 func Add(dir string, list []message.File, limit int64, open Opener) error {
-	return add(dir, list, limit, open, false)
+	return addFiles(dir, list, limit, open, false)
 }
 
 // Replace is like Add for a new version of the recipe. It deletes the files of the previous version that the new
 // version lacks, and keeps the files that recipes wrote.
 func Replace(dir string, list []message.File, limit int64, open Opener) error {
-	return add(dir, list, limit, open, true)
+	return addFiles(dir, list, limit, open, true)
 }
 
 // addFiles implements Add and, if replace is set, Replace.
-func add(dir string, list []message.File, limit int64, open Opener, replace bool) error {
+func addFiles(dir string, list []message.File, limit int64, open Opener, replace bool) error {
 	if err := Check(list, limit); err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func add(dir string, list []message.File, limit int64, open Opener, replace bool
 		return fmt.Errorf("create the directory of the instance: %w", err)
 	}
 
-	root, err := openOwn(dir)
+	root, err := openRootNoFollow(dir)
 	if err != nil {
 		return fmt.Errorf("open the directory of the instance: %w", err)
 	}
@@ -212,25 +212,25 @@ func add(dir string, list []message.File, limit int64, open Opener, replace bool
 // writeAll writes the files and the packs of a list, and updates the index and the manifest. With replace, it skips the
 // files that are unchanged.
 func writeAll(root *os.Root, dir string, list []message.File, open Opener, replace bool) error {
-	plain, packed, err := members(list, open)
+	plain, packed, err := expandPacks(list, open)
 	if err != nil {
 		return err
 	}
 
 	all := slices.Clone(plain)
 
-	previous := readWritten(dir)
-	now := written{modes: map[string]string{}, packs: map[string]bool{}}
+	previous := readManifest(dir)
+	next := manifest{modes: map[string]string{}, packs: map[string]bool{}}
 	if !replace {
-		now.modes = maps.Clone(previous.modes)
+		next.modes = maps.Clone(previous.modes)
 	}
 
 	for digest, files := range packed { // updateIndex sorts them
 		all = append(all, files...)
-		now.packs[digest] = true
+		next.packs[digest] = true
 	}
 
-	if err := os.RemoveAll(writtenFile(dir)); err != nil {
+	if err := os.RemoveAll(manifestPath(dir)); err != nil {
 		return fmt.Errorf("replace the files of the recipe: %w", err)
 	}
 
@@ -241,8 +241,8 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 	put := func(f message.File) (err error) {
 		if f.Mode == message.ModeLink {
 			err = writeLink(root, f, open)
-		} else if !replace || previous.otherMode(f) || !unchanged(root, f) { // a program may watch its files
-			err = write(root, f, open)
+		} else if !replace || previous.hasModeChanged(f) || !isUnchanged(root, f) { // a program may watch its files
+			err = writeFile(root, f, open)
 		}
 
 		if err != nil {
@@ -259,7 +259,7 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 	}
 
 	for _, f := range list {
-		if f.Mode == message.ModePack && (!replace || !previous.intact(dir, f.SHA256, packed[f.SHA256])) {
+		if f.Mode == message.ModePack && (!replace || !previous.isPackIntact(dir, f.SHA256, packed[f.SHA256])) {
 			if err := readPack(f, open, true, put); err != nil {
 				return err
 			}
@@ -268,15 +268,15 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 
 	for _, f := range all {
 		if strings.HasPrefix(f.Name, publicFolder) {
-			now.modes[f.Name] = f.Mode
+			next.modes[f.Name] = f.Mode
 		}
 	}
 
-	return now.save(dir)
+	return next.save(dir)
 }
 
 // openRootNoFollow opens a directory. It returns an error if a recipe has replaced the directory by a link (PL-22).
-func openOwn(dir string) (*os.Root, error) {
+func openRootNoFollow(dir string) (*os.Root, error) {
 	above, err := os.OpenRoot(filepath.Dir(dir))
 	if err != nil {
 		return nil, err
@@ -297,30 +297,31 @@ func openOwn(dir string) (*os.Root, error) {
 
 // Remove deletes the directory of an instance after its undeployment (PL-21). A missing directory is not an error.
 func Remove(dir string) error {
-	if err := errors.Join(os.RemoveAll(dir), os.RemoveAll(index(dir)), os.RemoveAll(writtenFile(dir))); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.RemoveAll(indexPath(dir)),
+		os.RemoveAll(manifestPath(dir))); err != nil {
 		return fmt.Errorf("delete the directory of the instance: %w", err)
 	}
 	return nil
 }
 
 // writeFile writes a file under a temporary name, verifies its content, and then gives it its final name.
-func write(root *os.Root, f message.File, open Opener) error {
-	folder, mode := modes(f)
+func writeFile(root *os.Root, f message.File, open Opener) error {
+	folder, mode := modesFor(f)
 	if err := root.MkdirAll(path.Dir(f.Name), folder); err != nil {
 		return err
 	}
 
-	from, err := content(f, open)
+	from, err := openContent(f, open)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
 
-	if err := root.RemoveAll(unfinished); err != nil { // left by a crash
+	if err := root.RemoveAll(tempName); err != nil { // left by a crash
 		return err
 	}
 
-	to, err := root.OpenFile(unfinished, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	to, err := root.OpenFile(tempName, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
@@ -337,22 +338,22 @@ func write(root *os.Root, f message.File, open Opener) error {
 
 	err = errors.Join(err, to.Chmod(mode), to.Close()) // the umask may have removed bits
 	if err == nil {
-		postdate(root, f.Name)
-		err = root.Rename(unfinished, f.Name)
+		advanceModTime(root, f.Name)
+		err = root.Rename(tempName, f.Name)
 	}
 
 	if err != nil {
-		_ = root.Remove(unfinished) // the next call removes it otherwise
+		_ = root.Remove(tempName) // the next call removes it otherwise
 	}
 
 	return err
 }
 
 // tempName is the name of a file until it is complete. CheckName reserves it.
-const unfinished = ".unfinished"
+const tempName = ".unfinished"
 
 // modesFor returns the permissions of the folders that are created for a file, and of the file itself (PL-73).
-func modes(f message.File) (folder, file fs.FileMode) {
+func modesFor(f message.File) (folder, file fs.FileMode) {
 	switch permissions, _ := message.Permissions(f.Mode); {
 	case strings.HasPrefix(f.Name, publicFolder):
 		return 0o755, permissions
@@ -363,7 +364,7 @@ func modes(f message.File) (folder, file fs.FileMode) {
 }
 
 // openContent returns a reader for the content of a file, which is either inlined or provided by open.
-func content(f message.File, open Opener) (io.ReadCloser, error) {
+func openContent(f message.File, open Opener) (io.ReadCloser, error) {
 	if f.Data != nil || f.Size == 0 {
 		return io.NopCloser(bytes.NewReader(f.Data)), nil
 	}

@@ -18,7 +18,7 @@ import (
 // indexPath returns the path of the index, which lists the files of the recipe in dir, one on each line. The index is
 // beside the directory, where recipes do not write. Its name cannot be the name of another directory, because Encode
 // leaves no dot in a name.
-func index(dir string) string { return dir + ".files" }
+func indexPath(dir string) string { return dir + ".files" }
 
 // updateIndex adds files to the index before they are written. With replace, it also deletes the indexed files that are
 // not in list, from the disk and from the index.
@@ -46,17 +46,17 @@ func updateIndex(root *os.Root, dir string, list []message.File, replace bool) e
 		}
 	}
 
-	if err := os.WriteFile(index(dir)+".new", []byte(strings.Join(names, "\n")), 0o600); err != nil {
+	if err := os.WriteFile(indexPath(dir)+".new", []byte(strings.Join(names, "\n")), 0o600); err != nil {
 		return err
 	}
 
-	return os.Rename(index(dir)+".new", index(dir))
+	return os.Rename(indexPath(dir)+".new", indexPath(dir))
 }
 
 // readIndex returns the names of the files of the recipe. Agents of earlier releases wrote no index. In that case, only
 // the files that the agent itself would use count.
 func readIndex(root *os.Root, dir string) (names []string, err error) {
-	text, err := os.ReadFile(index(dir))
+	text, err := os.ReadFile(indexPath(dir))
 	if !errors.Is(err, fs.ErrNotExist) {
 		return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), err
 	}
@@ -70,8 +70,8 @@ func readIndex(root *os.Root, dir string) (names []string, err error) {
 }
 
 // isUnchanged reports whether a file exists with the expected content, and is executable if it should be.
-func unchanged(root *os.Root, f message.File) bool {
-	_, mode := modes(f)
+func isUnchanged(root *os.Root, f message.File) bool {
+	_, mode := modesFor(f)
 	info, err := root.Lstat(f.Name)
 	if err != nil || !info.Mode().IsRegular() || info.Size() != f.Size || info.Mode()&mode != mode {
 		return false
@@ -90,14 +90,14 @@ func unchanged(root *os.Root, f message.File) bool {
 
 // advanceModTime gives the temporary file a modification time in a later second than the file that it replaces. If the
 // second and the size were the same, Python would keep its compiled module (PEP 552), and nginx would keep its ETag.
-func postdate(root *os.Root, name string) {
+func advanceModTime(root *os.Root, name string) {
 	old, err := root.Lstat(name)
 	if err != nil {
 		return
 	}
 
-	now, err := root.Lstat(unfinished)
+	now, err := root.Lstat(tempName)
 	if err == nil && now.ModTime().Unix() <= old.ModTime().Unix() {
-		_ = root.Chtimes(unfinished, time.Time{}, time.Unix(old.ModTime().Unix()+1, 0)) // an error only affects caches
+		_ = root.Chtimes(tempName, time.Time{}, time.Unix(old.ModTime().Unix()+1, 0)) // an error only affects caches
 	}
 }

@@ -27,7 +27,7 @@ func TestReplaceKeepsWhatRecipesWrote(t *testing.T) {
 		}
 
 		if !indexed {
-			_ = os.Remove(index(dir))
+			_ = os.Remove(indexPath(dir))
 		}
 
 		_ = os.WriteFile(filepath.Join(dir, "files/own"), nil, 0o600)

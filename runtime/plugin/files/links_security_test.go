@@ -38,10 +38,10 @@ func TestWhatRecipesLeaveLeadsNowhere(t *testing.T) {
 		},
 		"the unfinished file is a link": func(dir, outside string) error {
 			return errors.Join(os.Mkdir(dir, 0o700),
-				os.Symlink(filepath.Join(outside, "start.sh"), filepath.Join(dir, unfinished)))
+				os.Symlink(filepath.Join(outside, "start.sh"), filepath.Join(dir, tempName)))
 		},
 		"the unfinished file is a folder": func(dir, _ string) error {
-			return os.MkdirAll(filepath.Join(dir, unfinished, "x"), 0o700)
+			return os.MkdirAll(filepath.Join(dir, tempName, "x"), 0o700)
 		},
 		"a pipe": func(dir, _ string) error {
 			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700),

@@ -29,7 +29,7 @@ const (
 
 // expandPacks reads the packs in a list of files. packed maps the digest of each pack to its members, which have
 // neither digests nor contents. plain holds the other files of the list, except files whose name also occurs in a pack.
-func members(list []message.File, open Opener) (plain []message.File, packed map[string][]message.File, err error) {
+func expandPacks(list []message.File, open Opener) (plain []message.File, packed map[string][]message.File, err error) {
 	packed = map[string][]message.File{}
 	seen := map[string]bool{}
 	for _, f := range list {
@@ -41,9 +41,9 @@ func members(list []message.File, open Opener) (plain []message.File, packed map
 		err := readPack(f, open, false, func(member message.File) error {
 			packed[f.SHA256] = append(packed[f.SHA256], member)
 			if len(seen) > 2*maxMembers {
-				return refuse("more than %d files", maxMembers)
+				return refusalf("more than %d files", maxMembers)
 			}
-			return place(seen, member.Name)
+			return reserveName(seen, member.Name)
 		})
 		if err != nil {
 			return nil, nil, fmt.Errorf("read the pack with %s: %w", f.Name, err)
@@ -52,7 +52,7 @@ func members(list []message.File, open Opener) (plain []message.File, packed map
 
 	plain = slices.DeleteFunc(plain, func(f message.File) bool { return seen[f.Name] })
 	for _, f := range plain {
-		if err := place(seen, f.Name); err != nil {
+		if err := reserveName(seen, f.Name); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -62,8 +62,8 @@ func members(list []message.File, open Opener) (plain []message.File, packed map
 
 // readPack calls visit for each member of a pack. If withContents is set, the members have Data and SHA256, and the
 // digest of the pack is verified at its end.
-func readPack(pack message.File, open Opener, contents bool, visit func(message.File) error) error {
-	from, err := content(pack, open)
+func readPack(pack message.File, open Opener, withContents bool, visit func(message.File) error) error {
+	from, err := openContent(pack, open)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 	// Without a wrapper around the reader, package tar skips contents by seeking.
 	sum := sha256.New()
 	in := io.Reader(from)
-	if contents {
+	if withContents {
 		in = bufio.NewReaderSize(io.TeeReader(from, sum), 64<<10)
 	}
 
@@ -82,8 +82,8 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 			return err
 		}
 
-		f, err := memberOf(header)
-		if err == nil && contents {
+		f, err := parseMember(header)
+		if err == nil && withContents {
 			if f.Data == nil {
 				f.Data = make([]byte, f.Size)
 				_, err = io.ReadFull(archive, f.Data)
@@ -101,7 +101,7 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 		}
 	}
 
-	if contents && hex.EncodeToString(sum.Sum(nil)) != pack.SHA256 {
+	if withContents && hex.EncodeToString(sum.Sum(nil)) != pack.SHA256 {
 		return ErrDigest
 	}
 
@@ -110,18 +110,18 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 
 // parseMember returns the member of a pack that a tar header describes. It must be a link or a regular file of limited
 // size, with a valid name in files/.
-func memberOf(h *tar.Header) (message.File, error) {
+func parseMember(h *tar.Header) (message.File, error) {
 	f := message.File{Name: h.Name, Size: h.Size, Mode: message.ModeOf(fs.FileMode(h.Mode))}
 	if h.Typeflag == tar.TypeSymlink {
 		f.Mode = message.ModeLink
 		f.Data = []byte(h.Linkname)
 		f.Size = int64(len(h.Linkname))
 	} else if h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > maxMemberSize {
-		return f, refuse("%.80q is neither a link nor a file of at most %d bytes", h.Name, maxMemberSize)
+		return f, refusalf("%.80q is neither a link nor a file of at most %d bytes", h.Name, maxMemberSize)
 	}
 
 	if !strings.HasPrefix(f.Name, publicFolder) {
-		return f, refuse("%.80q is not in %s", f.Name, publicFolder)
+		return f, refusalf("%.80q is not in %s", f.Name, publicFolder)
 	}
 
 	return f, errors.Join(CheckName(f.Name), checkMode(f))
@@ -129,7 +129,7 @@ func memberOf(h *tar.Header) (message.File, error) {
 
 // writeLink creates a link, unless it already exists. The target of the link must be inside files/.
 func writeLink(root *os.Root, f message.File, open Opener) error {
-	from, err := content(f, open)
+	from, err := openContent(f, open)
 	if err != nil {
 		return err
 	}
@@ -142,20 +142,20 @@ func writeLink(root *os.Root, f message.File, open Opener) error {
 
 	target := string(text)
 	if path.IsAbs(target) || !strings.HasPrefix(path.Join(path.Dir(f.Name), target)+"/", publicFolder) {
-		return refuse("the link leads to %.80q, outside of %s", target, publicFolder)
+		return refusalf("the link leads to %.80q, outside of %s", target, publicFolder)
 	}
 
 	if now, err := root.Readlink(f.Name); err == nil && now == target {
 		return nil
 	}
 
-	if err := cmp.Or(root.MkdirAll(path.Dir(f.Name), 0o755), root.RemoveAll(unfinished)); err != nil {
+	if err := cmp.Or(root.MkdirAll(path.Dir(f.Name), 0o755), root.RemoveAll(tempName)); err != nil {
 		return err
 	}
 
-	if err := root.Symlink(target, unfinished); err != nil {
+	if err := root.Symlink(target, tempName); err != nil {
 		return err
 	}
 
-	return root.Rename(unfinished, f.Name)
+	return root.Rename(tempName, f.Name)
 }

@@ -26,15 +26,15 @@ type Surge struct {
 
 // deployedListPath returns the path of the file that lists what the replica had before its first start. The
 // modification time of that file is the time of the start.
-func (s Surge) record() string { return filepath.Join(s.Copy, ".deployed") }
+func (s Surge) deployedListPath() string { return filepath.Join(s.Copy, ".deployed") }
 
 // withRoots calls do with the folders files/ of the replica and of the original, if both exist. Each folder is opened
 // as an os.Root, because the program controls its content. source contains the files of the original's recipe, and
 // their folders.
-func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) error) error {
+func (s Surge) withRoots(do func(copied, original *os.Root, source map[string]bool) error) error {
 	var roots [2]*os.Root
 	for k, dir := range [...]string{s.Copy, s.Original} {
-		root, err := openOwn(filepath.Join(dir, publicFolder))
+		root, err := openRootNoFollow(filepath.Join(dir, publicFolder))
 		if err != nil {
 			return ignoreMissing(err)
 		}
@@ -43,7 +43,7 @@ func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) e
 	}
 
 	source := map[string]bool{}
-	for name := range readWritten(s.Original).modes { // the order does not matter
+	for name := range readManifest(s.Original).modes { // the order does not matter
 		for name = strings.TrimPrefix(name, publicFolder); name != "."; name = path.Dir(name) {
 			source[name] = true
 		}
@@ -61,11 +61,11 @@ func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) e
 // Share creates links in the replica to the files that the original has written, so that both use the same files. Only
 // the first call has an effect.
 func (s Surge) Share() error {
-	if _, err := os.Lstat(s.record()); err == nil {
+	if _, err := os.Lstat(s.deployedListPath()); err == nil {
 		return nil
 	}
 
-	return s.open(func(copied, original *os.Root, source map[string]bool) error {
+	return s.withRoots(func(copied, original *os.Root, source map[string]bool) error {
 		var deployed []byte
 		listErr := walkData(copied, ".", func(name string, _ fs.FileInfo) (bool, error) {
 			deployed = append(append(deployed, name...), 0)
@@ -82,19 +82,19 @@ func (s Surge) Share() error {
 			return err
 		}
 
-		return os.WriteFile(s.record(), deployed, 0o600)
+		return os.WriteFile(s.deployedListPath(), deployed, 0o600)
 	})
 }
 
 // HandOver copies the files that the replica has written since Share to the original, with uid and gid as their owner.
 // It may be repeated.
 func (s Surge) HandOver(uid, gid int) error {
-	began, err := os.Stat(s.record())
+	began, err := os.Stat(s.deployedListPath())
 	if err != nil {
 		return ignoreMissing(err)
 	}
 
-	text, err := os.ReadFile(s.record())
+	text, err := os.ReadFile(s.deployedListPath())
 	if err != nil {
 		return err
 	}
@@ -104,13 +104,13 @@ func (s Surge) HandOver(uid, gid int) error {
 		deployed[name] = true
 	}
 
-	return s.open(func(copied, original *os.Root, source map[string]bool) error {
-		h := handover{from: copied, to: original, source: source, began: began.ModTime(), uid: uid, gid: gid}
+	return s.withRoots(func(copied, original *os.Root, source map[string]bool) error {
+		h := handover{from: copied, to: original, source: source, startedAt: began.ModTime(), uid: uid, gid: gid}
 		return walkData(copied, ".", func(name string, info fs.FileInfo) (bool, error) {
-			if !info.Mode().IsRegular() || (deployed[name] && !info.ModTime().After(h.began)) {
+			if !info.Mode().IsRegular() || (deployed[name] && !info.ModTime().After(h.startedAt)) {
 				return true, nil
 			}
-			return false, h.copy(name, info)
+			return false, h.copyFile(name, info)
 		})
 	})
 }
@@ -119,27 +119,27 @@ func (s Surge) HandOver(uid, gid int) error {
 type handover struct {
 	from, to *os.Root
 	// source contains the files of the original's recipe, and their folders.
-	source   map[string]bool
-	began    time.Time
-	uid, gid int
+	source    map[string]bool
+	startedAt time.Time
+	uid, gid  int
 }
 
 // copyFile copies one file to the original. If a different file has the same name there, one of the two gets the name
 // from model.OldName. Normally the original's file is renamed. The replica's file is renamed instead if the original's
 // file belongs to the recipe, or if the original has written it in the meantime, because its program may have it open.
-func (h handover) copy(name string, info fs.FileInfo) error {
-	digest, err := h.stage(name, info)
+func (h handover) copyFile(name string, info fs.FileInfo) error {
+	digest, err := h.copyToTemp(name, info)
 	if err == nil {
 		err = h.makeFolder(path.Dir(name))
 	}
 
-	if err != nil || unchanged(h.to, message.File{Name: name, Size: info.Size(), SHA256: digest}) {
-		return errors.Join(err, h.to.RemoveAll(unfinished))
+	if err != nil || isUnchanged(h.to, message.File{Name: name, Size: info.Size(), SHA256: digest}) {
+		return errors.Join(err, h.to.RemoveAll(tempName))
 	}
 
 	switch has, err := h.to.Lstat(name); {
 	case err != nil:
-	case h.source[name] || !has.Mode().IsRegular() || has.ModTime().After(h.began):
+	case h.source[name] || !has.Mode().IsRegular() || has.ModTime().After(h.startedAt):
 		name = model.OldName(name, info.ModTime())
 	default:
 		if err := h.to.Rename(name, model.OldName(name, has.ModTime())); err != nil {
@@ -147,38 +147,38 @@ func (h handover) copy(name string, info fs.FileInfo) error {
 		}
 	}
 
-	return h.to.Rename(unfinished, name)
+	return h.to.Rename(tempName, name)
 }
 
 // copyToTemp copies a file of the replica to the temporary file in the original's folder, and returns its digest.
-func (h handover) stage(name string, info fs.FileInfo) (digest string, err error) {
+func (h handover) copyToTemp(name string, info fs.FileInfo) (digest string, err error) {
 	in, err := h.from.Open(name)
 	if err != nil {
 		return "", err
 	}
 	defer in.Close()
 
-	_ = h.to.Remove(unfinished) // only a crash leaves one
+	_ = h.to.Remove(tempName) // only a crash leaves one
 
-	out, err := h.to.OpenFile(unfinished, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm())
+	out, err := h.to.OpenFile(tempName, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm())
 	if err != nil {
 		return "", err
 	}
 
 	sum := sha256.New()
 	_, err = io.Copy(io.MultiWriter(out, sum), in)
-	return hex.EncodeToString(sum.Sum(nil)), errors.Join(err, out.Sync(), out.Close(), h.own(unfinished))
+	return hex.EncodeToString(sum.Sum(nil)), errors.Join(err, out.Sync(), out.Close(), h.chown(tempName))
 }
 
 func (h handover) makeFolder(name string) error {
 	if _, err := h.to.Lstat(name); err == nil || name == "." {
 		return err
 	}
-	return errors.Join(h.makeFolder(path.Dir(name)), h.to.Mkdir(name, 0o755), h.own(name))
+	return errors.Join(h.makeFolder(path.Dir(name)), h.to.Mkdir(name, 0o755), h.chown(name))
 }
 
 // chown changes the owner of a file of the original, unless uid is negative.
-func (h handover) own(name string) error {
+func (h handover) chown(name string) error {
 	if h.uid < 0 {
 		return nil
 	}

@@ -55,6 +55,6 @@ func TestTheOriginalGetsWhatItsCopyWrote(t *testing.T) {
 	expect(s.Original, map[string]string{
 		"uploads/a": "before", "uploads/b": "copy", "rows": "copy", "first/of/all": "copy", "equal": "copy",
 		"replaced": "copy before", "both": "original copy", "seed": "source copy",
-		"web.pid": "before", "built": "", "new.py": "", unfinished: "",
+		"web.pid": "before", "built": "", "new.py": "", tempName: "",
 	})
 }

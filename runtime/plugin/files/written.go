@@ -15,74 +15,74 @@ import (
 // manifest records what the last complete version of a recipe has put into the folder files/. It is stored beside the
 // index, as lines "MODE NAME" for files and "pack DIGEST" for packs. Without a manifest, files are only compared with
 // the disk.
-type written struct {
-	modes map[string]string // by file name
-	packs map[string]bool
-	time  time.Time
+type manifest struct {
+	modes   map[string]string // by file name
+	packs   map[string]bool
+	savedAt time.Time
 }
 
-func writtenFile(dir string) string { return dir + ".written" }
+func manifestPath(dir string) string { return dir + ".written" }
 
 // readManifest returns the manifest of the directory of an instance. It is empty if it cannot be read.
-func readWritten(dir string) written {
-	w := written{modes: map[string]string{}, packs: map[string]bool{}}
+func readManifest(dir string) manifest {
+	m := manifest{modes: map[string]string{}, packs: map[string]bool{}}
 
-	info, err := os.Stat(writtenFile(dir))
+	info, err := os.Stat(manifestPath(dir))
 	if err != nil {
-		return w
+		return m
 	}
 
-	text, _ := os.ReadFile(writtenFile(dir))
-	w.time = info.ModTime()
+	text, _ := os.ReadFile(manifestPath(dir))
+	m.savedAt = info.ModTime()
 	for line := range strings.Lines(string(text)) {
 		if mode, name, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); mode == message.ModePack {
-			w.packs[name] = true
+			m.packs[name] = true
 		} else {
-			w.modes[name] = mode
+			m.modes[name] = mode
 		}
 	}
 
-	return w
+	return m
 }
 
 // save stores the manifest, unless the recipe has nothing in files/.
-func (w written) save(dir string) error {
-	if len(w.modes) == 0 {
+func (m manifest) save(dir string) error {
+	if len(m.modes) == 0 {
 		return nil
 	}
 
 	var text []byte
-	for digest := range w.packs { // the order does not matter
+	for digest := range m.packs { // the order does not matter
 		text = fmt.Appendf(text, "%s %s\n", message.ModePack, digest)
 	}
 
-	for name, mode := range w.modes {
+	for name, mode := range m.modes {
 		text = fmt.Appendf(text, "%s %s\n", mode, name)
 	}
 
-	if err := os.WriteFile(writtenFile(dir)+".new", text, 0o600); err != nil {
+	if err := os.WriteFile(manifestPath(dir)+".new", text, 0o600); err != nil {
 		return err
 	}
 
-	return os.Rename(writtenFile(dir)+".new", writtenFile(dir))
+	return os.Rename(manifestPath(dir)+".new", manifestPath(dir))
 }
 
 // hasModeChanged reports whether the manifest has another mode for a file. The disk cannot answer that, because scripts
 // change modes too.
-func (w written) otherMode(f message.File) bool {
-	return w.modes[f.Name] != "" && w.modes[f.Name] != f.Mode
+func (m manifest) hasModeChanged(f message.File) bool {
+	return m.modes[f.Name] != "" && m.modes[f.Name] != f.Mode
 }
 
 // isPackIntact reports whether the members of a pack are still as they were written, judging by their sizes and
 // modification times. It only reads metadata, so it needs no os.Root, which would open each folder of each name.
-func (w written) intact(dir, pack string, members []message.File) bool {
-	if !w.packs[pack] {
+func (m manifest) isPackIntact(dir, pack string, members []message.File) bool {
+	if !m.packs[pack] {
 		return false
 	}
 
 	for _, f := range members {
 		info, err := os.Lstat(filepath.Join(dir, f.Name))
-		if err != nil || info.Size() != f.Size || info.ModTime().After(w.time) {
+		if err != nil || info.Size() != f.Size || info.ModTime().After(m.savedAt) {
 			return false
 		}
 	}
@@ -92,12 +92,12 @@ func (w written) intact(dir, pack string, members []message.File) bool {
 
 // GivePrivate changes the owner of the files in an instance's files/ that only their owner may read or run.
 func GivePrivate(dir string, uid, gid int) error {
-	modes := readWritten(dir).modes
+	modes := readManifest(dir).modes
 	if len(modes) == 0 {
 		return nil
 	}
 
-	root, err := openOwn(dir)
+	root, err := openRootNoFollow(dir)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func SourceOf(data, name string) (folder string, written time.Time) {
 	}
 
 	dir := filepath.Join(data, "instances", parts[0], parts[1])
-	if info, err := os.Stat(writtenFile(dir)); err == nil {
+	if info, err := os.Stat(manifestPath(dir)); err == nil {
 		written = info.ModTime()
 	}
 

@@ -18,19 +18,19 @@ const (
 )
 
 // sharedAddressSpace is the range of RFC 6598, which providers and VPNs use for private networks.
-var shared = netip.MustParsePrefix("100.64.0.0/10")
+var sharedAddressSpace = netip.MustParsePrefix("100.64.0.0/10")
 
 // IsPublic reports whether a text is an IP address that the internet routes.
 func IsPublic(address string) bool {
 	ip, _ := netip.ParseAddr(address) // the zero value is not global
-	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !shared.Contains(ip.Unmap())
+	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !sharedAddressSpace.Contains(ip.Unmap())
 }
 
 // Address returns the address on which the services of a host listen, given the address that the host exports. It
 // returns "", which means all addresses, for a name or for a public address that is not local, because these may belong
 // to a gateway. It returns a private address even if that is not local, so that nothing is exposed while a VPN is down.
-func Address(exported string, local func(netip.Addr) bool) string {
-	if ip, err := netip.ParseAddr(exported); err != nil || (IsPublic(exported) && !local(ip)) {
+func Address(exported string, isLocal func(netip.Addr) bool) string {
+	if ip, err := netip.ParseAddr(exported); err != nil || (IsPublic(exported) && !isLocal(ip)) {
 		return ""
 	}
 	return exported
@@ -42,11 +42,11 @@ func Searched(file string) bool {
 	return first == "recipe.properties" || first == "scripts" || first == "templates"
 }
 
-var mention = regexp.MustCompile(Prefix + `(\w+)`)
+var variablePattern = regexp.MustCompile(Prefix + `(\w+)`)
 
 // Names returns the NAME of each ROBOCONF_LISTEN_NAME in a text. Each NAME is a variable that holds a port.
 func Names(text []byte) (names []string) {
-	for _, m := range mention.FindAllSubmatch(text, -1) {
+	for _, m := range variablePattern.FindAllSubmatch(text, -1) {
 		names = append(names, string(m[1]))
 	}
 	return names

@@ -29,11 +29,11 @@ type Folder struct {
 
 // File is the log of one call. Its methods may be called from several goroutines.
 type File struct {
-	mu   sync.Mutex
-	f    *os.File
-	w    *bufio.Writer
-	err  error // the first error; later lines are lost
-	done func() error
+	mu         sync.Mutex
+	f          *os.File
+	w          *bufio.Writer
+	err        error // the first error; later lines are lost
+	afterClose func() error
 }
 
 // Create creates the log of a call that begins now. The files of an instance sort by time.
@@ -55,7 +55,7 @@ func (d Folder) Create(instance string, op lifecycle.Operation, now time.Time) (
 			return nil, fmt.Errorf("create the log of %s %s: %w", op, instance, err)
 		}
 
-		return &File{f: f, w: bufio.NewWriterSize(f, 4<<10), done: func() error { return d.rotate(dir) }}, nil
+		return &File{f: f, w: bufio.NewWriterSize(f, 4<<10), afterClose: func() error { return d.rotate(dir) }}, nil
 	}
 
 	return nil, fmt.Errorf("create the log of %s %s: %w", op, instance, os.ErrExist)
@@ -98,7 +98,7 @@ func (l *File) Close(r plugin.Result) error {
 	}
 
 	_, err := fmt.Fprintf(l.w, "-- %s --\n", end)
-	if err := errors.Join(l.err, err, l.w.Flush(), l.f.Close(), l.done()); err != nil {
+	if err := errors.Join(l.err, err, l.w.Flush(), l.f.Close(), l.afterClose()); err != nil {
 		return fmt.Errorf("write %s: %w", l.f.Name(), err)
 	}
 

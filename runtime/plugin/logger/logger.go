@@ -29,17 +29,17 @@ func (Plugin) Preflight(context.Context) error { return nil }
 
 // Initialize logs the operation.
 func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
-	p.write(ctx, c, lifecycle.Initialize)
+	p.logOperation(ctx, c, lifecycle.Initialize)
 	return nil
 }
 
 // Run logs the operation and succeeds.
 func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
-	p.write(ctx, c, c.Op)
+	p.logOperation(ctx, c, c.Op)
 	return plugin.Result{}
 }
 
-func (p Plugin) write(ctx context.Context, c *plugin.Call, op lifecycle.Operation) {
+func (p Plugin) logOperation(ctx context.Context, c *plugin.Call, op lifecycle.Operation) {
 	p.log.InfoContext(ctx, "recipe", "app", c.Who.App, "agent", c.Who.Scope, "instance",
 		c.View.Path, "component", c.View.Component, "operation", op.String())
 	c.Print(op.String() + " " + c.View.Path)

@@ -47,7 +47,7 @@ type Key struct {
 type Script map[Key]Rule
 
 // findRule returns the rule for an operation, or the zero rule if there is none.
-func (s Script) rule(path, component, op string) Rule {
+func (s Script) findRule(path, component, op string) Rule {
 	for _, subject := range [...]string{path, component, "*"} {
 		for _, operation := range [...]string{op, "*"} {
 			if r, ok := s[Key{subject, operation}]; ok {
@@ -60,19 +60,19 @@ func (s Script) rule(path, component, op string) Rule {
 }
 
 // jsonRule is the JSON form of a rule.
-type line struct {
+type jsonRule struct {
 	Key
 	Rule
 }
 
 // MarshalJSON encodes a script as a sorted list.
 func (s Script) MarshalJSON() ([]byte, error) {
-	list := make([]line, 0, len(s))
+	list := make([]jsonRule, 0, len(s))
 	for key, rule := range s {
-		list = append(list, line{key, rule})
+		list = append(list, jsonRule{key, rule})
 	}
 
-	slices.SortFunc(list, func(x, y line) int {
+	slices.SortFunc(list, func(x, y jsonRule) int {
 		return cmp.Or(strings.Compare(x.Subject, y.Subject), strings.Compare(x.Operation, y.Operation))
 	})
 
@@ -81,7 +81,7 @@ func (s Script) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON decodes the result of MarshalJSON.
 func (s *Script) UnmarshalJSON(data []byte) error {
-	var list []line
+	var list []jsonRule
 	err := json.Unmarshal(data, &list)
 
 	*s = make(Script, len(list))
@@ -108,7 +108,7 @@ type Options struct {
 // Plugin simulates recipes. Its methods can be called from several goroutines.
 type Plugin struct {
 	installer string
-	o         Options
+	options   Options
 
 	mu   sync.Mutex
 	runs map[string]int // number of runs by operation and instance
@@ -119,7 +119,7 @@ func New(installer string, o Options) *Plugin {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Plugin{installer: strings.ToLower(installer), o: o, runs: map[string]int{}}
+	return &Plugin{installer: strings.ToLower(installer), options: o, runs: map[string]int{}}
 }
 
 // All creates a mock for each installer.
@@ -140,7 +140,7 @@ func (p *Plugin) Preflight(context.Context) error { return nil }
 
 // Initialize simulates the operation "initialize".
 func (p *Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
-	if r := p.pretend(ctx, c, lifecycle.Initialize); r.Failed() {
+	if r := p.simulate(ctx, c, lifecycle.Initialize); r.Failed() {
 		return i18n.Errorf("simulate the initialization of %s: %s", c.View.Path, r.Reason())
 	}
 	return nil
@@ -149,31 +149,31 @@ func (p *Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 // Run simulates an operation. It prints the output, waits, and then succeeds or fails as the script says. The end of
 // the context interrupts it like a real recipe.
 func (p *Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
-	return p.pretend(ctx, c, c.Op)
+	return p.simulate(ctx, c, c.Op)
 }
 
-func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Operation) plugin.Result {
-	if p.o.Ran != nil {
-		p.o.Ran(c)
+func (p *Plugin) simulate(ctx context.Context, c *plugin.Call, op lifecycle.Operation) plugin.Result {
+	if p.options.Ran != nil {
+		p.options.Ran(c)
 	}
 
-	rule := p.script().rule(c.View.Path, c.View.Component, op.String())
-	run, chance := p.next(c.View.Path, op)
-	p.o.Log.Info("simulated recipe", "instance", c.View.Path,
+	rule := p.loadScript().findRule(c.View.Path, c.View.Component, op.String())
+	run, random := p.nextRun(c.View.Path, op)
+	p.options.Log.Info("simulated recipe", "instance", c.View.Path,
 		"installer", p.installer, "operation", op.String(), "run", run)
 
 	for _, text := range rule.Output {
 		c.Print(text)
 	}
 
-	lasts := rule.Min
+	duration := rule.Min
 	if rule.Max > rule.Min {
-		lasts += time.Duration(chance.Int64N(int64(rule.Max-rule.Min) + 1))
+		duration += time.Duration(random.Int64N(int64(rule.Max-rule.Min) + 1))
 	}
 
-	fails := run <= rule.First || chance.Float64() < rule.Rate
+	fails := run <= rule.First || random.Float64() < rule.Rate
 
-	if reason := wait(ctx, lasts); reason != "" {
+	if reason := sleep(ctx, duration); reason != "" {
 		return plugin.Fail(reason)
 	}
 
@@ -193,25 +193,25 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 }
 
 // loadScript returns the script of the options, or reads it from Options.File if that is set.
-func (p *Plugin) script() Script {
-	if p.o.File == "" {
-		return p.o.Script
+func (p *Plugin) loadScript() Script {
+	if p.options.File == "" {
+		return p.options.Script
 	}
 
 	var s Script
-	data, err := os.ReadFile(p.o.File)
+	data, err := os.ReadFile(p.options.File)
 	if err == nil {
 		err = json.Unmarshal(data, &s)
 	}
 	if err != nil {
-		p.o.Log.Warn("simulated recipes take no time", "error", err)
+		p.options.Log.Warn("simulated recipes take no time", "error", err)
 	}
 
 	return s
 }
 
 // nextRun counts a run of an operation, and returns its number and its random source.
-func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *rand.Rand) {
+func (p *Plugin) nextRun(path string, op lifecycle.Operation) (run int, random *rand.Rand) {
 	key := op.String() + path
 
 	p.mu.Lock()
@@ -221,11 +221,11 @@ func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *ran
 
 	h := fnv.New64a()
 	fmt.Fprint(h, key, " ", run)
-	return run, rand.New(rand.NewPCG(p.o.Seed, h.Sum64()))
+	return run, rand.New(rand.NewPCG(p.options.Seed, h.Sum64()))
 }
 
 // sleep waits for a duration. It returns the reason why it was interrupted, or "".
-func wait(ctx context.Context, d time.Duration) i18n.Text {
+func sleep(ctx context.Context, d time.Duration) i18n.Text {
 	began := time.Now()
 
 	if d > 0 && retry.Sleep(ctx, d) == nil {

@@ -16,17 +16,17 @@ import (
 // Services simulates the processes of services. A service is ready immediately, unless its command is "exit N". The
 // zero value has no services. Several agents may share one Services, which outlives them.
 type Services struct {
-	mu  sync.Mutex
-	all map[string]*service // by path
+	mu     sync.Mutex
+	byPath map[string]*service // by path
 }
 
 // service is the simulated service of one instance.
 type service struct {
-	view   agent.View
-	state  agent.ServiceChanged // zero after a stop
-	starts int
-	post   func(fsm.Event) // nil while no agent listens
-	owed   bool            // the state has not been reported yet
+	view          agent.View
+	state         agent.ServiceChanged // zero after a stop
+	starts        int
+	post          func(fsm.Event) // nil while no agent listens
+	reportPending bool            // the state has not been reported yet
 }
 
 // Supervisor returns a supervisor for one agent process. It sends the changes of services to post.
@@ -34,28 +34,28 @@ func (s *Services) Supervisor(post func(fsm.Event)) plugin.Supervisor { return s
 
 // Running returns the view with which the service of an instance was started or last updated, and whether it runs.
 func (s *Services) Running(path string) (v agent.View, runs bool) {
-	s.with(path, func(p *service) {
+	s.withService(path, func(p *service) {
 		v = p.view
-		runs = p.runs()
+		runs = p.isRunning()
 	})
 	return v, runs
 }
 
 // Starts returns how often the service of an instance was started.
 func (s *Services) Starts(path string) (n int) {
-	s.with(path, func(p *service) { n = p.starts })
+	s.withService(path, func(p *service) { n = p.starts })
 	return n
 }
 
 // Report changes the state of a running service, as if the service had done so itself, and tells the agent. It returns
 // false if the service was not running.
 func (s *Services) Report(change agent.ServiceChanged) (ran bool) {
-	s.with(change.Path, func(p *service) {
-		ran = p.runs()
+	s.withService(change.Path, func(p *service) {
+		ran = p.isRunning()
 		if ran {
 			p.state = change
-			p.owed = true
-			p.report()
+			p.reportPending = true
+			p.postPendingState()
 		}
 	})
 
@@ -77,37 +77,37 @@ func (s *Services) End(path string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	for at, p := range s.all {
+	for at, p := range s.byPath {
 		if at == path || strings.HasPrefix(at, path+"/") {
 			p.state = agent.ServiceChanged{}
-			p.owed = false
+			p.reportPending = false
 		}
 	}
 }
 
 // withService calls do with the service at path, which it creates if necessary. It holds the lock during the call.
-func (s *Services) with(path string, do func(*service)) {
+func (s *Services) withService(path string, do func(*service)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.all == nil {
-		s.all = map[string]*service{}
+	if s.byPath == nil {
+		s.byPath = map[string]*service{}
 	}
-	if s.all[path] == nil {
-		s.all[path] = &service{}
+	if s.byPath[path] == nil {
+		s.byPath[path] = &service{}
 	}
 
-	do(s.all[path])
+	do(s.byPath[path])
 }
 
-func (p *service) runs() bool {
+func (p *service) isRunning() bool {
 	return p.state.State == agent.ServiceReady || p.state.State == agent.ServiceUnready
 }
 
 // postPendingState sends the state to the agent if that is still due and an agent listens.
-func (p *service) report() {
-	if p.owed && p.post != nil {
-		p.owed = false
+func (p *service) postPendingState() {
+	if p.reportPending && p.post != nil {
+		p.reportPending = false
 		p.post(p.state)
 	}
 }
@@ -124,7 +124,7 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 	path := c.View.Path
 	serves := c.View.Policy.Service()
 	if serves {
-		s.with(path, func(p *service) { p.post = nil })
+		s.withService(path, func(p *service) { p.post = nil })
 	}
 
 	r := p.Run(ctx, c)
@@ -133,21 +133,21 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 		s.End(path)
 	case !serves || r.Failed():
 	case c.Op == lifecycle.Start:
-		s.with(path, func(p *service) {
-			p.state = begin(c.View)
+		s.withService(path, func(p *service) {
+			p.state = initialState(c.View)
 			p.view = c.View
 			p.starts++
-			p.owed = true
+			p.reportPending = true
 		})
 	case c.Op == lifecycle.Update:
-		s.with(path, func(p *service) { p.view = c.View })
+		s.withService(path, func(p *service) { p.view = c.View })
 	}
 
 	return r
 }
 
 // initialState returns the state of a service that has just been started.
-func begin(v agent.View) agent.ServiceChanged {
+func initialState(v agent.View) agent.ServiceChanged {
 	text, exits := strings.CutPrefix(v.Policy.Run, "exit ")
 	if code, err := strconv.Atoi(text); exits && err == nil {
 		return agent.ServiceChanged{
@@ -163,19 +163,19 @@ func begin(v agent.View) agent.ServiceChanged {
 
 // Resume reports the changes of a service again, beginning with a change that is still pending.
 func (s supervisor) Resume(path string) {
-	s.with(path, func(p *service) {
+	s.withService(path, func(p *service) {
 		p.post = s.post
-		p.report()
+		p.postPendingState()
 	})
 }
 
 // Adopt reports the state of a service to a new agent process. It assumes that an unknown service is running, because
 // the previous agent process had its own Services.
 func (s supervisor) Adopt(c *plugin.Call) {
-	s.with(c.View.Path, func(p *service) {
+	s.withService(c.View.Path, func(p *service) {
 		switch {
 		case p.starts == 0:
-			p.state = begin(c.View)
+			p.state = initialState(c.View)
 			p.view = c.View
 			p.starts = 1
 		case p.state.State == 0:
@@ -183,8 +183,8 @@ func (s supervisor) Adopt(c *plugin.Call) {
 		}
 
 		p.post = s.post
-		p.owed = true
-		p.report()
+		p.reportPending = true
+		p.postPendingState()
 	})
 }
 

@@ -17,17 +17,17 @@ import (
 const (
 	// fallbackDelay is the time during which only the first name of a device counts, because the kernel may give the
 	// other names to any disk.
-	otherNames = 10 * time.Second
-	pause      = 250 * time.Millisecond
+	fallbackDelay = 10 * time.Second
+	pollInterval  = 250 * time.Millisecond
 )
 
 // waitForDevice returns the path of a volume's device, with links resolved. It waits until the device appears under one
 // of names, and fails after timeout or fallbackDelay, whichever is longer.
-func await(ctx context.Context, names []string, patience time.Duration) (string, error) {
+func waitForDevice(ctx context.Context, names []string, timeout time.Duration) (string, error) {
 	for begun := time.Now(); ; {
 		waited := time.Since(begun)
 		candidates := names[:1]
-		if waited >= otherNames {
+		if waited >= fallbackDelay {
 			candidates = names
 		}
 
@@ -37,12 +37,12 @@ func await(ctx context.Context, names []string, patience time.Duration) (string,
 			}
 		}
 
-		if waited >= max(patience, otherNames) {
+		if waited >= max(timeout, fallbackDelay) {
 			return "", i18n.Errorf("the machine has no device %s; see in its cloud that the volume is attached, "+
 				"then push again", strings.Join(names, " or "))
 		}
 
-		if retry.Sleep(ctx, pause) != nil {
+		if retry.Sleep(ctx, pollInterval) != nil {
 			return "", context.Cause(ctx)
 		}
 	}
@@ -50,13 +50,13 @@ func await(ctx context.Context, names []string, patience time.Duration) (string,
 
 // blkidNothingFound is the exit code of blkid for a device without a signature, and for a device that it cannot read
 // (blkid(8)).
-const nothingFound = 2
+const blkidNothingFound = 2
 
 // isBlank decides from the result of "blkid -p -o export" whether a device has no signature. It returns an error unless
 // the device is blank or holds exactly one file system.
 func isBlank(exitCode int, output string) (bool, error) {
 	output = strings.TrimSpace(output)
-	if exitCode == nothingFound && output == "" {
+	if exitCode == blkidNothingFound && output == "" {
 		return true, nil
 	}
 

@@ -21,11 +21,11 @@ const stagingDir = "/run/roboconf-volume"
 
 // Mount mounts the volumes that are not mounted yet, in the order that Parse returns. timeout limits the wait for each
 // device. Only blank devices are formatted. Mount may be repeated, even after an interruption.
-func Mount(ctx context.Context, volumes []Volume, patience time.Duration, progress func(string)) error {
+func Mount(ctx context.Context, volumes []Volume, timeout time.Duration, progress func(string)) error {
 	for i, v := range volumes {
 		err := checkFolder(v, volumes[:i])
 		if err == nil {
-			err = mount(ctx, v, volumes, patience, progress)
+			err = mountVolume(ctx, v, volumes, timeout, progress)
 		}
 
 		if err != nil {
@@ -48,12 +48,12 @@ func checkFolder(v Volume, earlier []Volume) error {
 
 // mountVolume mounts one volume at its folder, unless it is already mounted there. It first waits for the device,
 // formats it if it is blank, and fills it if it is empty.
-func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, progress func(string)) error {
+func mountVolume(ctx context.Context, v Volume, all []Volume, timeout time.Duration, progress func(string)) error {
 	if _, err := os.Stat(v.Devices[0]); err != nil {
 		progress("waiting for the device of the volume " + v.Name)
 	}
 
-	device, err := await(ctx, v.Devices, patience)
+	device, err := waitForDevice(ctx, v.Devices, timeout)
 	if err != nil {
 		return err
 	}
@@ -63,14 +63,14 @@ func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, 
 		return err
 	}
 
-	at := foldersOf(string(table), device, resolve)
-	if slices.Contains(at, resolve(v.Folder)) {
+	mountPoints := findMountPoints(string(table), device, resolveLinks)
+	if slices.Contains(mountPoints, resolveLinks(v.Folder)) {
 		return nil
 	}
 
-	for _, folder := range at {
-		own := func(other Volume) bool { return other.Name == v.Name && resolve(other.Folder) == folder }
-		if folder == resolve(stagingDir) {
+	for _, folder := range mountPoints {
+		own := func(other Volume) bool { return other.Name == v.Name && resolveLinks(other.Folder) == folder }
+		if folder == resolveLinks(stagingDir) {
 			err = run(ctx, "umount", stagingDir)
 		} else if !slices.ContainsFunc(all, own) {
 			err = i18n.Errorf("%s is in use at %s", device, folder)
@@ -81,11 +81,11 @@ func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, 
 		}
 	}
 
-	if err := format(ctx, device, progress); err != nil {
+	if err := formatIfBlank(ctx, device, progress); err != nil {
 		return err
 	}
 
-	if err := fill(ctx, device, v.Folder); err != nil {
+	if err := fillIfEmpty(ctx, device, v.Folder); err != nil {
 		return err
 	}
 
@@ -94,7 +94,7 @@ func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, 
 }
 
 // resolveLinks returns a path with its links resolved, or unchanged if it does not exist.
-func resolve(name string) string {
+func resolveLinks(name string) string {
 	if resolved, err := filepath.EvalSymlinks(name); err == nil {
 		return resolved
 	}
@@ -102,7 +102,7 @@ func resolve(name string) string {
 }
 
 // findMountPoints returns the folders at which a device is mounted, according to a table in the format of fstab(5).
-func foldersOf(table, device string, resolve func(string) string) (folders []string) {
+func findMountPoints(table, device string, resolve func(string) string) (folders []string) {
 	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
 	for line := range strings.Lines(table) {
 		fields := strings.Fields(line)
@@ -116,8 +116,8 @@ func foldersOf(table, device string, resolve func(string) string) (folders []str
 
 // formatIfBlank creates a file system on a blank device. It returns an error if the device holds anything but a file
 // system.
-func format(ctx context.Context, device string, progress func(string)) error {
-	output, err := command(ctx, "blkid", "-p", "-o", "export", device).CombinedOutput()
+func formatIfBlank(ctx context.Context, device string, progress func(string)) error {
+	output, err := newCommand(ctx, "blkid", "-p", "-o", "export", device).CombinedOutput()
 	exitCode := 0
 	if exit, ran := errors.AsType[*exec.ExitError](err); ran {
 		exitCode = exit.ExitCode()
@@ -144,7 +144,7 @@ func format(ctx context.Context, device string, progress func(string)) error {
 }
 
 // fillIfEmpty gives an empty volume the content, the owner and the mode of its folder, as container engines do.
-func fill(ctx context.Context, device, folder string) (err error) {
+func fillIfEmpty(ctx context.Context, device, folder string) (err error) {
 	if err := errors.Join(os.MkdirAll(folder, 0o755), os.MkdirAll(stagingDir, 0o700)); err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func fill(ctx context.Context, device, folder string) (err error) {
 }
 
 // incompleteMarker is the file that marks a volume while it is being filled. No recipe has used such a volume.
-const incomplete = ".roboconf-incomplete"
+const incompleteMarker = ".roboconf-incomplete"
 
 // copyIfEmpty copies a folder to the root of a volume, unless the volume has data.
 func copyIfEmpty(ctx context.Context, folder, root string) error {
@@ -170,7 +170,7 @@ func copyIfEmpty(ctx context.Context, folder, root string) error {
 		}
 	}
 
-	mark := filepath.Join(root, incomplete)
+	mark := filepath.Join(root, incompleteMarker)
 	if _, err := os.Lstat(mark); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	} else if err != nil && !isEmptyDir(root) {
@@ -196,7 +196,7 @@ func isEmptyDir(name string) bool {
 }
 
 // newCommand returns a command whose environment has only PATH and the C locale.
-func command(ctx context.Context, program string, arguments ...string) *exec.Cmd {
+func newCommand(ctx context.Context, program string, arguments ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, arguments...)
 	cmd.Env = []string{"LC_ALL=C", "PATH=" + os.Getenv("PATH")}
 	return cmd
@@ -204,7 +204,7 @@ func command(ctx context.Context, program string, arguments ...string) *exec.Cmd
 
 // run runs a program. If it fails, the error includes its output.
 func run(ctx context.Context, program string, arguments ...string) error {
-	output, err := command(ctx, program, arguments...).CombinedOutput()
+	output, err := newCommand(ctx, program, arguments...).CombinedOutput()
 	if text := strings.Join(strings.Fields(string(output)), " "); err != nil && text != "" {
 		return i18n.Errorf("%s: %s", program, strings.TrimPrefix(text, program+": "))
 	} else if err != nil {

@@ -68,16 +68,16 @@ func TestADeviceThatCannotBeReadIsNotBlank(t *testing.T) {
 }
 
 func TestADeviceMayAppearLate(t *testing.T) {
-	dir := resolve(t.TempDir())
+	dir := resolveLinks(t.TempDir())
 	certain := filepath.Join(dir, "by-id")
 	other := filepath.Join(dir, "vdb")
 	synctest.Test(t, func(t *testing.T) {
 		expect := func(want string, after time.Duration) {
 			t.Helper()
 			begun := time.Now()
-			got, err := await(t.Context(), []string{certain, other}, time.Minute)
+			got, err := waitForDevice(t.Context(), []string{certain, other}, time.Minute)
 			if took := time.Since(begun); got != want ||
-				(err != nil) != (want == "") || took < after || took > after+pause {
+				(err != nil) != (want == "") || took < after || took > after+pollInterval {
 				t.Errorf("got %q, %v after %v; want %q after %v", got, err, took, want, after)
 			}
 		}
@@ -85,7 +85,7 @@ func TestADeviceMayAppearLate(t *testing.T) {
 		expect("", time.Minute)
 		time.AfterFunc(40*time.Second, func() { write(t, other, "") })
 		expect(other, 40*time.Second)
-		expect(other, otherNames)
+		expect(other, fallbackDelay)
 		time.AfterFunc(3*time.Second, func() { write(t, certain, "") })
 		expect(certain, 3*time.Second)
 	})
@@ -94,7 +94,7 @@ func TestADeviceMayAppearLate(t *testing.T) {
 func TestFoldersOf(t *testing.T) {
 	const table = "proc /proc proc rw 0 0\n/dev/a /srv/my\\040data ext4 rw 0 0\n/dev/ab /b ext4 rw 0 0\n" +
 		"/dev/link /again ext4 rw 0 0\n"
-	got := foldersOf(table, "/dev/a", strings.NewReplacer("link", "a").Replace)
+	got := findMountPoints(table, "/dev/a", strings.NewReplacer("link", "a").Replace)
 	if want := []string{"/srv/my data", "/again"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

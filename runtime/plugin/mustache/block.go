@@ -21,46 +21,46 @@ type Section struct {
 }
 
 // Find returns the value that a name has at the position of the section.
-func (s Section) Find(name string) any { return s.r.find(name) }
+func (s Section) Find(name string) any { return s.r.lookup(name) }
 
 // Inside renders the content of the section.
-func (s Section) Inside() error { return s.r.all(s.n.inside) }
+func (s Section) Inside() error { return s.r.renderNodes(s.n.children) }
 
 // Otherwise renders the content after {{else}}.
-func (s Section) Otherwise() error { return s.r.all(s.n.otherwise) }
+func (s Section) Otherwise() error { return s.r.renderNodes(s.n.otherwise) }
 
 // With renders the content of the section with value as the innermost value.
-func (s Section) With(value any) error { return s.r.with(value, s.n.inside) }
+func (s Section) With(value any) error { return s.r.renderWith(value, s.n.children) }
 
 // Write adds text without escaping.
 func (s Section) Write(text string) { s.r.out.WriteString(text) }
 
 // Empty reports whether a section is skipped for a value.
-func Empty(value any) bool { return empty(value) }
+func Empty(value any) bool { return isEmpty(value) }
 
 // Show returns the text of a value, or "" for trees and lists.
-func Show(value any) string { return show(value) }
+func Show(value any) string { return formatValue(value) }
 
 // isElseTag reports whether a tag is the {{else}} of the current section.
-func (p *parser) turns(sign byte, name string) bool {
+func (p *parser) isElseTag(sign byte, name string) bool {
 	top := p.stack[len(p.stack)-1]
-	return p.blocks != nil && sign == 0 && name == "else" && len(p.stack) > 1 && !top.turned
+	return p.blocks != nil && sign == 0 && name == "else" && len(p.stack) > 1 && !top.hasElse
 }
 
 // lookupRelative returns the value of "this", or of a name that begins with "../". Each "../" starts the search one
 // enclosing value further out.
-func (r *renderer) around(name string) any {
-	whole := r.chain
-	defer func() { r.chain = whole }()
+func (r *renderer) lookupRelative(name string) any {
+	whole := r.scopes
+	defer func() { r.scopes = whole }()
 
 	for rest, up := strings.CutPrefix(name, "../"); up; rest, up = strings.CutPrefix(name, "../") {
 		name = rest
-		r.chain = r.chain[:max(1, len(r.chain)-1)]
+		r.scopes = r.scopes[:max(1, len(r.scopes)-1)]
 	}
 
 	if name == "this" || name == "" {
 		name = "."
 	}
 
-	return r.find(name)
+	return r.lookup(name)
 }

@@ -44,38 +44,38 @@ func (l Language) Render(text string, data Tree, partial Partial) (string, error
 		return "", err
 	}
 
-	r := renderer{Language: l, partial: partial, parsed: map[string][]node{}, chain: []any{data}}
-	if err := r.all(nodes); err != nil {
+	r := renderer{Language: l, partial: partial, parsed: map[string][]node{}, scopes: []any{data}}
+	if err := r.renderNodes(nodes); err != nil {
 		return "", err
 	}
 
 	return r.out.String(), nil
 }
 
-type kind uint8
+type nodeKind uint8
 
 const (
-	literal kind = iota
-	variable
-	section
-	inverted
-	include
-	block
+	literalNode nodeKind = iota
+	variableNode
+	sectionNode
+	invertedNode
+	partialNode
+	blockNode
 )
 
 // node is a part of a template.
 type node struct {
-	kind kind
+	kind nodeKind
 	// text is the text of a literal, or the indentation of a partial that is on a line of its own.
-	text   string
-	name   string
-	line   int
-	inside []node
+	text     string
+	name     string
+	line     int
+	children []node
 
 	argument  string // the argument of a block
 	otherwise []node // the nodes after {{else}}
-	turned    bool   // {{else}} was found
-	bare      bool   // the variable is not escaped
+	hasElse   bool   // {{else}} was found
+	unescaped bool   // the variable is not escaped
 }
 
 // renderer holds the state of one call of Render.
@@ -83,16 +83,16 @@ type renderer struct {
 	Language
 	partial Partial
 	parsed  map[string][]node // parsed partials by indentation and name
-	chain   []any             // the values of the open sections, the innermost last
+	scopes  []any             // the values of the open sections, the innermost last
 	depth   int
 	steps   int
 	out     strings.Builder
 }
 
 // renderNodes renders nodes in order. It returns an error when maxSteps or maxOutput is exceeded.
-func (r *renderer) all(nodes []node) error {
+func (r *renderer) renderNodes(nodes []node) error {
 	for i := range nodes {
-		if err := r.one(&nodes[i]); err != nil {
+		if err := r.renderNode(&nodes[i]); err != nil {
 			return err
 		}
 
@@ -109,26 +109,26 @@ func (r *renderer) all(nodes []node) error {
 	return nil
 }
 
-func (r *renderer) one(n *node) error {
+func (r *renderer) renderNode(n *node) error {
 	switch n.kind {
-	case literal:
+	case literalNode:
 		r.out.WriteString(n.text)
-	case variable:
-		text := show(r.find(n.name))
-		if r.Escape != nil && !n.bare {
+	case variableNode:
+		text := formatValue(r.lookup(n.name))
+		if r.Escape != nil && !n.unescaped {
 			text = r.Escape(text)
 		}
 		r.out.WriteString(text)
-	case inverted:
-		if empty(r.find(n.name)) {
-			return r.all(n.inside)
+	case invertedNode:
+		if isEmpty(r.lookup(n.name)) {
+			return r.renderNodes(n.children)
 		}
-		return r.all(n.otherwise)
-	case section:
-		return r.section(n)
-	case include:
-		return r.include(n)
-	case block:
+		return r.renderNodes(n.otherwise)
+	case sectionNode:
+		return r.renderSection(n)
+	case partialNode:
+		return r.renderPartial(n)
+	case blockNode:
 		if err := r.Blocks[n.name](Section{n.argument, r, n}); err != nil {
 			return errorAt(n.line, "%s: %w", n.name, err)
 		}
@@ -139,41 +139,41 @@ func (r *renderer) one(n *node) error {
 
 // renderSection renders the content of a section once for each item of a list, or once for another value. For an empty
 // value, it renders the part after {{else}}.
-func (r *renderer) section(n *node) error {
-	value := r.find(n.name)
-	if empty(value) {
-		return r.all(n.otherwise)
+func (r *renderer) renderSection(n *node) error {
+	value := r.lookup(n.name)
+	if isEmpty(value) {
+		return r.renderNodes(n.otherwise)
 	}
 
 	switch list := value.(type) {
 	case []Tree:
 		for _, item := range list {
-			if err := r.with(item, n.inside); err != nil {
+			if err := r.renderWith(item, n.children); err != nil {
 				return err
 			}
 		}
 		return nil
 	case []any:
 		for _, item := range list {
-			if err := r.with(item, n.inside); err != nil {
+			if err := r.renderWith(item, n.children); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 
-	return r.with(value, n.inside)
+	return r.renderWith(value, n.children)
 }
 
 // renderWith renders nodes with value as the innermost scope.
-func (r *renderer) with(value any, nodes []node) error {
-	r.chain = append(r.chain, value)
-	err := r.all(nodes)
-	r.chain = r.chain[:len(r.chain)-1]
+func (r *renderer) renderWith(value any, nodes []node) error {
+	r.scopes = append(r.scopes, value)
+	err := r.renderNodes(nodes)
+	r.scopes = r.scopes[:len(r.scopes)-1]
 	return err
 }
 
-func (r *renderer) include(n *node) error {
+func (r *renderer) renderPartial(n *node) error {
 	r.depth++
 	if r.depth > maxDepth {
 		return errorAt(n.line, "the partial %s includes itself more than %d times", n.name, maxDepth)
@@ -195,7 +195,7 @@ func (r *renderer) include(n *node) error {
 		r.parsed[key] = nodes
 	}
 
-	if err := r.all(nodes); err != nil {
+	if err := r.renderNodes(nodes); err != nil {
 		return errorAt(n.line, "partial %s: %w", n.name, err)
 	}
 
@@ -219,17 +219,17 @@ func indent(text, blanks string) string {
 
 // lookup searches for a name from the innermost scope outwards. For a name with dots, it searches for the first part in
 // this way, and for the other parts inside the result. A tree that contains the whole name as a key takes precedence.
-func (r *renderer) find(name string) any {
+func (r *renderer) lookup(name string) any {
 	if name == "." {
-		return r.chain[len(r.chain)-1]
+		return r.scopes[len(r.scopes)-1]
 	}
 	if r.Blocks != nil && (name == "this" || strings.HasPrefix(name, "../")) {
-		return r.around(name)
+		return r.lookupRelative(name)
 	}
 
 	first, rest, dotted := strings.Cut(name, ".")
-	for i := len(r.chain) - 1; i >= 0; i-- {
-		t, ok := r.chain[i].(Tree)
+	for i := len(r.scopes) - 1; i >= 0; i-- {
+		t, ok := r.scopes[i].(Tree)
 		if !ok {
 			continue
 		}
@@ -239,7 +239,7 @@ func (r *renderer) find(name string) any {
 		}
 
 		if v, ok := t[first]; ok && dotted {
-			return within(v, rest)
+			return lookupIn(v, rest)
 		}
 	}
 
@@ -247,7 +247,7 @@ func (r *renderer) find(name string) any {
 }
 
 // lookupIn returns the value of a name, which may have dots, inside a tree. It returns nil if there is none.
-func within(value any, name string) any {
+func lookupIn(value any, name string) any {
 	t, ok := value.(Tree)
 	if !ok {
 		return nil
@@ -259,7 +259,7 @@ func within(value any, name string) any {
 
 	first, rest, dotted := strings.Cut(name, ".")
 	if v, ok := t[first]; ok && dotted {
-		return within(v, rest)
+		return lookupIn(v, rest)
 	}
 
 	return nil
@@ -267,7 +267,7 @@ func within(value any, name string) any {
 
 // isEmpty reports whether a value is missing, false, "" or an empty list, so that an inverted section is rendered. Zero
 // is not empty, because it is the index of the first import.
-func empty(value any) bool {
+func isEmpty(value any) bool {
 	switch v := value.(type) {
 	case nil:
 		return true
@@ -285,7 +285,7 @@ func empty(value any) bool {
 }
 
 // formatValue returns the text of a value, or "" for trees and lists.
-func show(value any) string {
+func formatValue(value any) string {
 	switch v := value.(type) {
 	case string:
 		return v

@@ -8,28 +8,28 @@ import (
 
 // parser parses a template from left to right.
 type parser struct {
-	blocks     map[string]Block
-	text       string
-	at         int
-	open, shut string
-	stack      []node // the open sections, the innermost last
+	blocks                map[string]Block
+	text                  string
+	pos                   int
+	openDelim, closeDelim string
+	stack                 []node // the open sections, the innermost last
 	// countedUpTo is the position up to which line breaks have been counted in line.
-	counted int
-	line    int
+	countedUpTo int
+	line        int
 }
 
 // parse parses a template. Errors contain the line.
 func (l Language) parse(text string) ([]node, error) {
-	p := parser{blocks: l.Blocks, text: text, open: "{{", shut: "}}", stack: []node{{}}, line: 1}
-	for p.at < len(text) {
-		n := strings.Index(text[p.at:], p.open)
+	p := parser{blocks: l.Blocks, text: text, openDelim: "{{", closeDelim: "}}", stack: []node{{}}, line: 1}
+	for p.pos < len(text) {
+		n := strings.Index(text[p.pos:], p.openDelim)
 		if n < 0 {
-			p.literal(text[p.at:])
+			p.addLiteral(text[p.pos:])
 			break
 		}
 
-		start := p.at + n
-		if err := p.tag(start); err != nil {
+		start := p.pos + n
+		if err := p.parseTag(start); err != nil {
 			return nil, errorAt(p.lineAt(start), "%w", err)
 		}
 	}
@@ -38,34 +38,34 @@ func (l Language) parse(text string) ([]node, error) {
 		return nil, errorAt(top.line, "the section %s is not closed", top.name)
 	}
 
-	return p.stack[0].inside, nil
+	return p.stack[0].children, nil
 }
 
 // lineAt returns the line number of a position, starting at 1. Positions must be passed in ascending order.
-func (p *parser) lineAt(place int) int {
-	if place > p.counted {
-		p.line += strings.Count(p.text[p.counted:place], "\n")
-		p.counted = place
+func (p *parser) lineAt(pos int) int {
+	if pos > p.countedUpTo {
+		p.line += strings.Count(p.text[p.countedUpTo:pos], "\n")
+		p.countedUpTo = pos
 	}
 	return p.line
 }
 
-func (p *parser) literal(text string) {
+func (p *parser) addLiteral(text string) {
 	if text != "" {
-		p.add(node{kind: literal, text: text})
+		p.addNode(node{kind: literalNode, text: text})
 	}
 }
 
 // addNode appends a node to the innermost open section.
-func (p *parser) add(n node) {
+func (p *parser) addNode(n node) {
 	top := &p.stack[len(p.stack)-1]
-	top.inside = append(top.inside, n)
+	top.children = append(top.children, n)
 }
 
 // parseTag parses the tag that begins at start, and adds the text before it as a literal.
-func (p *parser) tag(start int) error {
-	inner := start + len(p.open)
-	shut := p.shut
+func (p *parser) parseTag(start int) error {
+	inner := start + len(p.openDelim)
+	closeDelim := p.closeDelim
 
 	sign := byte(0)
 	if inner < len(p.text) {
@@ -74,12 +74,12 @@ func (p *parser) tag(start int) error {
 
 	switch sign {
 	case '{':
-		shut = "}" + shut
+		closeDelim = "}" + closeDelim
 	case '=':
-		shut = "=" + shut
+		closeDelim = "=" + closeDelim
 	case '!':
 		if p.blocks != nil && strings.HasPrefix(p.text[inner:], "!--") {
-			shut = "--" + shut
+			closeDelim = "--" + closeDelim
 		}
 	}
 
@@ -91,52 +91,52 @@ func (p *parser) tag(start int) error {
 		sign = 0
 	}
 
-	n = strings.Index(p.text[inner:], shut)
+	n = strings.Index(p.text[inner:], closeDelim)
 	if n < 0 {
-		return i18n.Errorf("the tag %s is not closed by %s", p.open, shut)
+		return i18n.Errorf("the tag %s is not closed by %s", p.openDelim, closeDelim)
 	}
 
 	name := strings.TrimSpace(p.text[inner : inner+n])
-	end := inner + n + len(shut)
+	end := inner + n + len(closeDelim)
 	before := start
 	after := end
-	turns := p.turns(sign, name)
-	alone := (turns || (strings.IndexByte("#^/!>=", sign) >= 0 && sign != 0)) && p.alone(&before, &after)
-	p.literal(p.text[p.at:before])
+	isElse := p.isElseTag(sign, name)
+	alone := (isElse || (strings.IndexByte("#^/!>=", sign) >= 0 && sign != 0)) && p.extendIfStandalone(&before, &after)
+	p.addLiteral(p.text[p.pos:before])
 
 	blanks := ""
 	if alone {
 		blanks = p.text[before:start]
 	}
 
-	p.at = after
+	p.pos = after
 
 	if name == "" && sign != '!' {
 		return i18n.Errorf("a tag has no name")
 	}
 
-	if turns {
+	if isElse {
 		top := &p.stack[len(p.stack)-1]
 		// The two lists are swapped at the end of the section.
-		top.otherwise = top.inside
-		top.inside = nil
-		top.turned = true
+		top.otherwise = top.children
+		top.children = nil
+		top.hasElse = true
 		return nil
 	}
 
-	return p.do(sign, name, blanks, p.lineAt(start))
+	return p.applyTag(sign, name, blanks, p.lineAt(start))
 }
 
 // extendIfStandalone checks whether the tag between *before and *after is alone on its line. If so, it moves both
 // positions outwards to include the blanks around the tag and the line break, and returns true.
-func (p *parser) alone(before, after *int) bool {
+func (p *parser) extendIfStandalone(before, after *int) bool {
 	b := *before
 	a := *after
 	for b > 0 && (p.text[b-1] == ' ' || p.text[b-1] == '\t') {
 		b--
 	}
 
-	if (b > 0 && p.text[b-1] != '\n') || b < p.at {
+	if (b > 0 && p.text[b-1] != '\n') || b < p.pos {
 		return false
 	}
 
@@ -158,19 +158,19 @@ func (p *parser) alone(before, after *int) bool {
 }
 
 // applyTag handles a tag according to its sign. It opens or closes a section, adds a node, or changes the delimiters.
-func (p *parser) do(sign byte, name, blanks string, line int) error {
+func (p *parser) applyTag(sign byte, name, blanks string, line int) error {
 	switch sign {
 	case '!':
 
 	case '#', '^':
-		k := section
+		k := sectionNode
 		if sign == '^' {
-			k = inverted
+			k = invertedNode
 		}
 
 		argument := ""
-		if word, rest, _ := strings.Cut(name, " "); k == section && p.blocks[word] != nil {
-			k = block
+		if word, rest, _ := strings.Cut(name, " "); k == sectionNode && p.blocks[word] != nil {
+			k = blockNode
 			name = word
 			argument = strings.TrimSpace(rest)
 		}
@@ -184,36 +184,36 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 	case '/':
 		top := p.stack[len(p.stack)-1]
 		if len(p.stack) == 1 || top.name != name {
-			return p.unexpected(name)
+			return p.unexpectedCloseError(name)
 		}
 
-		if top.turned {
-			top.inside, top.otherwise = top.otherwise, top.inside
+		if top.hasElse {
+			top.children, top.otherwise = top.otherwise, top.children
 		}
 
 		p.stack = p.stack[:len(p.stack)-1]
-		p.add(top)
+		p.addNode(top)
 
 	case '>':
-		p.add(node{kind: include, name: name, text: blanks, line: line})
+		p.addNode(node{kind: partialNode, name: name, text: blanks, line: line})
 
 	case '=':
 		words := strings.Fields(name)
 		if len(words) != 2 || strings.Contains(name, "=") {
 			return i18n.Errorf("new delimiters must be two words without an equals sign")
 		}
-		p.open = words[0]
-		p.shut = words[1]
+		p.openDelim = words[0]
+		p.closeDelim = words[1]
 
 	default:
-		p.add(node{kind: variable, name: name, line: line, bare: sign != 0})
+		p.addNode(node{kind: variableNode, name: name, line: line, unescaped: sign != 0})
 	}
 
 	return nil
 }
 
 // unexpectedCloseError returns the error for a closing tag that does not match the innermost open section.
-func (p *parser) unexpected(name string) error {
+func (p *parser) unexpectedCloseError(name string) error {
 	if len(p.stack) == 1 {
 		return i18n.Errorf("the section %s is closed but not open", name)
 	}

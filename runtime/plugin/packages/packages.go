@@ -36,7 +36,7 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.Result{}
 	}
 
-	missing, err := s.missing(wanted)
+	missing, err := s.findMissing(wanted)
 	names := strings.Join(missing, " ")
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && s.Shared:
@@ -54,7 +54,7 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 		err = i18n.Errorf(i18n.Textf("only root can do that; give its account sudo (embedded.sudo.password, "+
 			"if that asks for one), or run there: sudo apt-get install %s", names))
 	default:
-		err = s.install(ctx, c, missing)
+		err = s.runAptGet(ctx, c, missing)
 	}
 
 	if err != nil {
@@ -67,7 +67,7 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 // InstallForMachine installs the wanted packages that a machine lacks. Where that is impossible it only warns, because
 // the system may have the programs from another source.
 func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []string) error {
-	missing, err := s.missing(wanted)
+	missing, err := s.findMissing(wanted)
 	names := strings.Join(missing, " ")
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -78,7 +78,7 @@ func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []
 	case s.Shared, os.Getuid() != 0 && s.Root == "":
 		c.Warning("the agent may not install packages; run there: sudo apt-get install " + names)
 	default:
-		err = s.install(ctx, c, missing)
+		err = s.runAptGet(ctx, c, missing)
 	}
 
 	if err != nil {
@@ -89,7 +89,7 @@ func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []
 }
 
 // runAptGet installs packages with apt-get.
-func (s System) install(ctx context.Context, c *plugin.Call, names []string) (err error) {
+func (s System) runAptGet(ctx context.Context, c *plugin.Call, names []string) (err error) {
 	c.Print("installing " + strings.Join(names, " "))
 
 	cmd := process.Of(c)
@@ -110,19 +110,19 @@ func (s System) install(ctx context.Context, c *plugin.Call, names []string) (er
 
 // findMissing returns the wanted packages that are neither installed nor provided by an installed package. If the
 // status file of dpkg cannot be opened, it returns all of them with the error.
-func (s System) missing(wanted []string) ([]string, error) {
+func (s System) findMissing(wanted []string) ([]string, error) {
 	f, err := os.Open(s.Root + "/var/lib/dpkg/status")
 	if err != nil {
 		return wanted, err
 	}
 	defer f.Close()
 
-	return lacks(f, wanted)
+	return missingFromStatus(f, wanted)
 }
 
 // missingFromStatus returns the wanted packages that the status file of dpkg lists neither as installed nor as
 // provided. It relies on Package and Status coming first in each entry (deb-control(5), dpkg(1)).
-func lacks(status io.Reader, wanted []string) ([]string, error) {
+func missingFromStatus(status io.Reader, wanted []string) ([]string, error) {
 	missing := slices.Clone(wanted)
 	name := ""
 	installed := false

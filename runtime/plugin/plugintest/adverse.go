@@ -42,16 +42,16 @@ type Recipe struct {
 // Recipes returns recipes with all kinds of problems. If sample is set, it omits the recipe that takes many seconds of
 // CPU time.
 func Recipes(sample bool) []Recipe {
-	all := slices.Concat(endless(), failing(), strange())
+	all := slices.Concat(endlessRecipes(), failingRecipes(), unusualRecipes())
 	if !sample {
 		script := "#!/bin/bash\nhead -c 1000000000 /dev/zero | tr '\\0' '\\n'\necho end\n"
-		all = append(all, Recipe{Name: "prints 1 GB", Script: script, Prints: "end", Check: bounded})
+		all = append(all, Recipe{Name: "prints 1 GB", Script: script, Prints: "end", Check: checkOutputBounded})
 	}
 	return all
 }
 
 // endlessRecipes returns recipes with processes that never exit by themselves.
-func endless() []Recipe {
+func endlessRecipes() []Recipe {
 	const limit = time.Second
 	return []Recipe{
 		{
@@ -134,8 +134,8 @@ func endless() []Recipe {
 	}
 }
 
-// failing returns recipes that fail immediately.
-func failing() []Recipe {
+// failingRecipes returns recipes that fail immediately.
+func failingRecipes() []Recipe {
 	return []Recipe{
 		{
 			Name:   "exits with 1",
@@ -187,7 +187,7 @@ func failing() []Recipe {
 }
 
 // unusualRecipes returns recipes that succeed, but do unusual things.
-func strange() []Recipe {
+func unusualRecipes() []Recipe {
 	return []Recipe{
 		{Name: "reads its input", Script: "#!/bin/bash\ncat\nread x || echo end of file\n", Prints: "end of file"},
 		{
@@ -229,7 +229,7 @@ func strange() []Recipe {
 }
 
 // checkOutputBounded checks that the forwarded output is limited (PL-72).
-func bounded(t *testing.T, c *Record) {
+func checkOutputBounded(t *testing.T, c *Record) {
 	size := 0
 	for _, l := range c.Lines("") {
 		size += len(l) + 1
@@ -272,7 +272,7 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 		t.Fatal(err)
 	}
 
-	before := resident()
+	before := residentMemory()
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -294,7 +294,7 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 		t.Errorf("took %v", took)
 	}
 
-	switch grown := resident() - before; {
+	switch grown := residentMemory() - before; {
 	case r.Limit > 0: // other tests run at the same time
 	case grown > maxGrowth:
 		t.Errorf("the memory grew by %d MiB", grown>>20)
@@ -306,7 +306,7 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 		t.Error("the file of ROBOCONF_CONTEXT_FILE stays")
 	}
 
-	r.alone(t, c)
+	r.checkRemainingProcesses(t, c)
 
 	if r.Check != nil {
 		r.Check(t, c)
@@ -315,8 +315,8 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 
 // checkRemainingProcesses checks that no process of the recipe remains. If the recipe should leave a daemon, it checks
 // that the daemon remains, and kills it.
-func (r *Recipe) alone(t *testing.T, c *Record) {
-	if left := running(c.Who.Request); !r.Stays {
+func (r *Recipe) checkRemainingProcesses(t *testing.T, c *Record) {
+	if left := findProcesses(c.Who.Request); !r.Stays {
 		if len(left) > 0 {
 			t.Errorf("processes %v are left", left)
 		}
@@ -325,7 +325,7 @@ func (r *Recipe) alone(t *testing.T, c *Record) {
 
 	seen := false // a process that executes another program has no environment for a moment
 	wait.True(t, "its daemon was seen, then ended", func() bool {
-		left := running(c.Who.Request)
+		left := findProcesses(c.Who.Request)
 		for _, pid := range left {
 			seen = true
 			_ = syscall.Kill(pid, syscall.SIGKILL) // started by this test
@@ -335,7 +335,7 @@ func (r *Recipe) alone(t *testing.T, c *Record) {
 }
 
 // findProcesses returns the processes that have a request ID in their environment, in any group or session.
-func running(request string) (pids []int) {
+func findProcesses(request string) (pids []int) {
 	mark := []byte("ROBOCONF_REQUEST_ID=" + request + "\x00")
 	entries, _ := os.ReadDir("/proc") // Adverse needs Linux
 	for _, e := range entries {
@@ -354,7 +354,7 @@ func running(request string) (pids []int) {
 }
 
 // residentMemory returns the resident memory of this process in bytes, or 0 where it is unknown.
-func resident() int64 {
+func residentMemory() int64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if fields := strings.Fields(string(text)); err == nil && len(fields) > 1 {
 		pages, _ := strconv.ParseInt(fields[1], 10, 64) // the kernel writes numbers

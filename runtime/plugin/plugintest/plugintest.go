@@ -117,7 +117,7 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 
 	t.Run("every operation succeeds, twice", func(t *testing.T) {
 		for _, op := range Operations {
-			c := call(t, op, files)
+			c := newContractCall(t, op, files)
 			for range 2 { // PL-74: any operation may be repeated
 				if err := p.Initialize(t.Context(), &c.Call); err != nil {
 					t.Fatalf("initialize: %v", err)
@@ -131,7 +131,7 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 	})
 
 	t.Run("a call without functions is a call", func(t *testing.T) {
-		c := call(t, lifecycle.Start, files)
+		c := newContractCall(t, lifecycle.Start, files)
 		c.Output = nil
 		c.Warn = nil
 		c.Log = nil
@@ -149,7 +149,7 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 
-		c := call(t, lifecycle.Start, files)
+		c := newContractCall(t, lifecycle.Start, files)
 		if r := p.Run(ctx, &c.Call); r.Failed() && r.Error != "cancelled" {
 			t.Errorf("LC-132: %+v", r)
 		}
@@ -158,7 +158,7 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 	t.Run("instances do not disturb each other", func(t *testing.T) {
 		var all sync.WaitGroup
 		for range 4 {
-			c := call(t, lifecycle.Start, files)
+			c := newContractCall(t, lifecycle.Start, files)
 			all.Go(func() {
 				if err := p.Initialize(t.Context(), &c.Call); err != nil {
 					t.Error(err)
@@ -173,11 +173,11 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 		all.Wait()
 	})
 
-	t.Run("nothing is kept outside the directory", func(t *testing.T) { leavesNothing(t, p, files) })
+	t.Run("nothing is kept outside the directory", func(t *testing.T) { checkNoLeaks(t, p, files) })
 }
 
 // newContractCall is like NewCall, but adds a change if the operation is an update.
-func call(t testing.TB, op lifecycle.Operation, files map[string]string) *Record {
+func newContractCall(t testing.TB, op lifecycle.Operation, files map[string]string) *Record {
 	c := NewCall(t, op, files)
 	if op == lifecycle.Update {
 		c.Change = &agent.Change{
@@ -192,7 +192,7 @@ func call(t testing.TB, op lifecycle.Operation, files map[string]string) *Record
 
 // checkNoLeaks checks that no temporary files or goroutines remain, and that the working directory is unchanged (PL-2,
 // PL-41).
-func leavesNothing(t *testing.T, p plugin.Plugin, files map[string]string) {
+func checkNoLeaks(t *testing.T, p plugin.Plugin, files map[string]string) {
 	temp := t.TempDir()
 	t.Setenv("TMPDIR", temp)
 
@@ -204,7 +204,7 @@ func leavesNothing(t *testing.T, p plugin.Plugin, files map[string]string) {
 	goroutines := runtime.NumGoroutine()
 
 	for _, op := range Operations {
-		c := call(t, op, files)
+		c := newContractCall(t, op, files)
 		if err := p.Initialize(t.Context(), &c.Call); err != nil {
 			t.Fatal(err)
 		}

@@ -61,7 +61,10 @@ func TestSecretsAreMasked(t *testing.T) {
 	})
 
 	got := strings.Split(all.String(), "\n")
-	want := []string{"a " + mask + " b " + mask + " c", mask, mask, mask, strings.Repeat("x", maxLine-3) + mask[:3], ""}
+	want := []string{
+		"a " + secretMask + " b " + secretMask + " c", secretMask, secretMask,
+		secretMask, strings.Repeat("x", maxLine-3) + secretMask[:3], "",
+	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got %.200q", got)
 	}
@@ -166,7 +169,7 @@ func TestSlowReaderDoesNotBlockTheProgram(t *testing.T) {
 func TestStoreIsBounded(t *testing.T) {
 	chance := seed.Rand(t)
 	for _, largest := range []int{1, 100, 5000, maxChunk} {
-		s := store{half: maxLog / 2}
+		s := outputBuffer{halfLimit: maxLog / 2}
 		var total int64
 		chunk := make([]byte, maxChunk)
 		for range 200_000 / (1 + largest/64) {
@@ -216,7 +219,7 @@ func FuzzLines(f *testing.F) {
 			c.Secrets = []string{secret}
 		}
 
-		l := newLines(&c)
+		l := newLineSplitter(&c)
 		for i, data := range [][]byte{out, errs} {
 			for rest := data; len(rest) > 0; {
 				n := min(len(rest), 1+int(piece))

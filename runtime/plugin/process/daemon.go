@@ -46,7 +46,7 @@ func Watch(id ID) *Daemon {
 
 	go func() {
 		defer close(returned)
-		d.result = id.wait(ctx)
+		d.result = id.waitForExit(ctx)
 		if ctx.Err() == nil {
 			close(d.done)
 		}
@@ -100,7 +100,7 @@ func (d *Daemon) StopWith(ctx context.Context, signal string, grace time.Duratio
 	defer cancel()
 
 	if !retry.Until(ctx, func() bool { return !d.Kill() }) { // repeated, because a process may have forked just before
-		return true, errStays
+		return true, errUnkillable
 	}
 
 	select {

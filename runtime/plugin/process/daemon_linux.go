@@ -32,11 +32,11 @@ func zombieResult(pid int) plugin.Result {
 
 // waitForExit waits until the leader exits, and returns its result. It uses a pidfd, which needs no thread and also
 // works for the children of other processes (pidfd_open(2), Linux 5.3).
-func (id ID) wait(ctx context.Context) plugin.Result {
+func (id ID) waitForExit(ctx context.Context) plugin.Result {
 	const sysPidfdOpen = 434
 	fd, _, errno := syscall.Syscall(sysPidfdOpen, uintptr(id.PID), 0, 0)
 	if errno != 0 {
-		return id.poll(ctx)
+		return id.pollForExit(ctx)
 	}
 
 	_ = syscall.SetNonblock(int(fd), true) // otherwise Read fails below
@@ -44,13 +44,13 @@ func (id ID) wait(ctx context.Context) plugin.Result {
 	defer f.Close()
 	defer context.AfterFunc(ctx, func() { _ = f.Close() })()
 
-	if id.replaced() {
+	if id.isPIDReused() {
 		return unknownStatus
 	}
 
 	raw, err := f.SyscallConn()
 	if err != nil || raw.Read(func(uintptr) bool { return !id.Alive() }) != nil {
-		return id.poll(ctx)
+		return id.pollForExit(ctx)
 	}
 
 	result := id.reap()
@@ -81,11 +81,11 @@ func reapedResult(pidfd uintptr) plugin.Result {
 
 // Members returns the running processes of the daemon, which are the processes in its session or with its mark.
 func (id ID) Members() (pids []int) {
-	if id.replaced() {
+	if id.isPIDReused() {
 		return nil
 	}
 
-	for stat := range table() {
+	for stat := range runningProcesses() {
 		older := len(stat.StartTime) < len(id.Started) ||
 			(len(stat.StartTime) == len(id.Started) && stat.StartTime < id.Started)
 		if stat.Session == id.PID || (!older && id.Mark != 0 && procmark.Of(stat.PID) == id.Mark) {
@@ -99,7 +99,7 @@ func (id ID) Members() (pids []int) {
 // Main returns the process that should get a signal such as "SIGHUP", and its children in the same session. That
 // process is the leader, unless the leader is a shell that waits for its only child and does not trap the signal.
 func (id ID) Main(signal string) (pid int, workers []int) {
-	all := members(id.PID)
+	all := sessionMembers(id.PID)
 	for pid = id.PID; ; pid = workers[0] {
 		workers = nil
 		for _, stat := range all {
@@ -108,7 +108,7 @@ func (id ID) Main(signal string) (pid int, workers []int) {
 			}
 		}
 
-		if len(workers) != 1 || !isShell(pid) || traps(pid, signal) {
+		if len(workers) != 1 || !isShell(pid) || hasHandler(pid, signal) {
 			return pid, workers
 		}
 	}
@@ -129,7 +129,7 @@ func isShell(pid int) bool {
 }
 
 // hasHandler reports whether a process has a handler for a signal.
-func traps(pid int, signal string) bool {
+func hasHandler(pid int, signal string) bool {
 	stat, _ := procstat.Read(pid)
 	s, known := signalNamed(signal)
 	return known && stat.CaughtSignals&(1<<(s-1)) != 0

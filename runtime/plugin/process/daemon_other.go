@@ -24,12 +24,12 @@ func startTime(pid int) (started string, runs bool) {
 
 func zombieResult(int) plugin.Result { return unknownStatus }
 
-func (id ID) wait(ctx context.Context) plugin.Result { return id.poll(ctx) }
+func (id ID) waitForExit(ctx context.Context) plugin.Result { return id.pollForExit(ctx) }
 
 // Members returns the pid of the leader as long as its group has processes. Listing the other processes would need
 // /proc.
 func (id ID) Members() []int {
-	if id.replaced() || !alive(id.PID) {
+	if id.isPIDReused() || !isGroupAlive(id.PID) {
 		return nil
 	}
 	return []int{id.PID}
@@ -44,5 +44,5 @@ func Busy(int) bool { return false }
 // Expects returns true, because it needs /proc.
 func Expects(int, string) bool { return true }
 
-// allowPort does nothing, because it needs the capabilities of Linux.
-func allowPort(*syscall.SysProcAttr, uint16) {}
+// allowPrivilegedPort does nothing, because it needs the capabilities of Linux.
+func allowPrivilegedPort(*syscall.SysProcAttr, uint16) {}

@@ -25,12 +25,12 @@ import (
 // gateScript reads the mark of the daemon from descriptor 3, sets it, and then runs its arguments. So they do not run
 // at all if the parent dies before it has sent the mark. The option of ulimit for RLIMIT_LOCKS is -x in bash and
 // BusyBox, and -w in dash.
-const gate = `read -r m <&3 || exit; { ulimit -S -x "$m" || ulimit -S -w "$m"; } 2>/dev/null; exec "$@" 3<&-`
+const gateScript = `read -r m <&3 || exit; { ulimit -S -x "$m" || ulimit -S -w "$m"; } 2>/dev/null; exec "$@" 3<&-`
 
 // catchIgnoredSignals keeps daemons from inheriting ignored signals, as after nohup, because a shell cannot trap those
 // (POSIX, trap). A signal with a handler gets its default action in a new program. This process still does nothing when
 // it gets such a signal.
-var catchIgnored = sync.OnceFunc(func() {
+var catchIgnoredSignals = sync.OnceFunc(func() {
 	for _, s := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
 		if ossignal.Ignored(s) {
 			ossignal.Notify(make(chan os.Signal, 1), s)
@@ -42,11 +42,11 @@ var catchIgnored = sync.OnceFunc(func() {
 // from the mark of its machine. The program runs only after record has succeeded, so no crash leaves a daemon that is
 // not recorded.
 func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) error) (*Daemon, error) {
-	if line := shebang(c.Path); strings.HasSuffix(line, "\r") {
-		return nil, i18n.Errorf(i18n.Textf("interpreter not found: %s", crlf(c.Path, line)))
+	if line := readShebang(c.Path); strings.HasSuffix(line, "\r") {
+		return nil, i18n.Errorf(i18n.Textf("interpreter not found: %s", crlfAdvice(c.Path, line)))
 	}
 
-	catchIgnored()
+	catchIgnoredSignals()
 
 	closed, open, err := os.Pipe()
 	if err != nil {
@@ -55,7 +55,7 @@ func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) er
 	defer closed.Close()
 	defer open.Close()
 
-	shell, args := Shell(gate)
+	shell, args := Shell(gateScript)
 	cmd := &exec.Cmd{
 		Path:       shell,
 		Args:       slices.Concat([]string{shell}, args, []string{"run", c.Path}, c.Args),
@@ -70,11 +70,11 @@ func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) er
 		return nil, err
 	}
 
-	allowPort(cmd.SysProcAttr, c.Port)
+	allowPrivilegedPort(cmd.SysProcAttr, c.Port)
 
 	if err := cmd.Start(); err != nil {
 		c.Path = shell
-		return nil, i18n.Errorf(c.explain(err))
+		return nil, i18n.Errorf(c.explainStartError(err))
 	}
 
 	pid := cmd.Process.Pid
@@ -102,13 +102,13 @@ func (id ID) Alive() bool {
 
 // isPIDReused reports whether the pid can no longer belong to the leader, because another process has it, the machine
 // has rebooted, or it is invalid.
-func (id ID) replaced() bool {
+func (id ID) isPIDReused() bool {
 	started, _ := startTime(id.PID)
 	return id.PID <= 1 || id.Boot != boot.ID() || (started != "" && started != id.Started)
 }
 
 // pollForExit checks at intervals whether the leader has exited, and then returns its result.
-func (id ID) poll(ctx context.Context) plugin.Result {
+func (id ID) pollForExit(ctx context.Context) plugin.Result {
 	for id.Alive() {
 		if retry.Sleep(ctx, 200*time.Millisecond) != nil {
 			return unknownStatus
@@ -121,7 +121,7 @@ func (id ID) poll(ctx context.Context) plugin.Result {
 // reap returns the result of the leader after it has exited. The result is known only if the leader is a child of this
 // process or still a zombie.
 func (id ID) reap() plugin.Result {
-	if id.replaced() {
+	if id.isPIDReused() {
 		return unknownStatus
 	}
 

@@ -37,5 +37,5 @@ func (ID) Members() []int { return nil }
 // Main returns the leader and no workers.
 func (id ID) Main(string) (pid int, workers []int) { return id.PID, nil }
 
-func (ID) terminate(string) bool              { return false }
-func (ID) wait(context.Context) plugin.Result { return unknownStatus }
+func (ID) terminate(string) bool                     { return false }
+func (ID) waitForExit(context.Context) plugin.Result { return unknownStatus }

@@ -18,11 +18,11 @@ import (
 )
 
 // markMu is held while this process carries the mark of a child, so that the child inherits it.
-var marking sync.Mutex
+var markMu sync.Mutex
 
 // newCommand returns a command that runs the program in its own session. It changes the user only if this process is
 // root.
-func (d Direct) command(ctx context.Context) *exec.Cmd {
+func (d Direct) newCommand(ctx context.Context) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, d.Path)
 	cmd.Args = d.Args
 	cmd.Dir = d.Dir
@@ -39,8 +39,8 @@ func (d Direct) command(ctx context.Context) *exec.Cmd {
 // Spawn starts the program as a daemon with a mark. It first kills the processes that have this mark, because they are
 // left over from an earlier daemon.
 func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error) {
-	catchIgnored()
-	cmd := d.command(context.Background())
+	catchIgnoredSignals()
+	cmd := d.newCommand(context.Background())
 	cmd.Stdout = d.Output
 	cmd.Stderr = d.Output
 
@@ -48,8 +48,8 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 		cmd.Stdin = d.Input
 	}
 
-	marking.Lock()
-	for stat := range table() {
+	markMu.Lock()
+	for stat := range runningProcesses() {
 		if stat.PID != os.Getpid() && procmark.Of(stat.PID) == mark {
 			_ = syscall.Kill(stat.PID, syscall.SIGKILL) // it may have exited
 		}
@@ -58,10 +58,10 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 	procmark.Set(mark)
 	err := cmd.Start()
 	procmark.Set(mark.Machine())
-	marking.Unlock()
+	markMu.Unlock()
 
 	if err != nil {
-		return nil, d.explain(err)
+		return nil, d.explainStartError(err)
 	}
 
 	id := ID{PID: cmd.Process.Pid, Boot: boot.ID(), Mark: mark}
@@ -77,8 +77,8 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 }
 
 // explainStartError returns an error that says why the program did not start.
-func (d Direct) explain(err error) error {
-	line := shebang(d.Path)
+func (d Direct) explainStartError(err error) error {
+	line := readShebang(d.Path)
 
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err
@@ -86,7 +86,7 @@ func (d Direct) explain(err error) error {
 
 	switch {
 	case strings.HasSuffix(line, "\r"):
-		return i18n.Errorf(i18n.Textf("interpreter not found: %s", crlf(d.Path, line)))
+		return i18n.Errorf(i18n.Textf("interpreter not found: %s", crlfAdvice(d.Path, line)))
 	case errors.Is(err, syscall.ENOENT):
 		return i18n.Errorf("run %s: the image lacks its interpreter or its dynamic loader", d.Path)
 	case errors.Is(err, syscall.ENOEXEC):
@@ -101,18 +101,18 @@ func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	var output lastOutput
-	cmd := d.command(ctx)
+	var output tailWriter
+	cmd := d.newCommand(ctx)
 	cmd.Stdout = &output
 	cmd.Stderr = &output
 	cmd.WaitDelay = time.Second
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 
-	marking.Lock()
+	markMu.Lock()
 	err := cmd.Start()
-	marking.Unlock()
+	markMu.Unlock()
 	if err != nil {
-		return d.explain(err)
+		return d.explainStartError(err)
 	}
 
 	_ = cmd.Wait() // ProcessState has the result, even if a child keeps the output open
@@ -130,9 +130,9 @@ func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 }
 
 // tailWriter is a writer that keeps only the end of what is written to it.
-type lastOutput []byte
+type tailWriter []byte
 
-func (o *lastOutput) Write(p []byte) (int, error) {
+func (o *tailWriter) Write(p []byte) (int, error) {
 	const kept = 300
 	*o = append(*o, p[max(0, len(p)-kept):]...)
 	*o = (*o)[max(0, len(*o)-kept):]

@@ -21,13 +21,13 @@ func isRunning(stat procstat.Stat) bool { return !stat.HasExited() || stat.Threa
 
 // runningProcesses yields all running processes. If a listed process has exited in the meantime, it may have started
 // another one, so the list is read again.
-func table() iter.Seq[procstat.Stat] {
+func runningProcesses() iter.Seq[procstat.Stat] {
 	const maxListings = 10
 	return func(yield func(procstat.Stat) bool) {
 		seen := map[int]bool{}
 		for n, again := 0, true; again && n < maxListings; n++ {
 			again = false
-			for _, pid := range listed() {
+			for _, pid := range listPIDs() {
 				if seen[pid] {
 					continue
 				}
@@ -45,7 +45,7 @@ func table() iter.Seq[procstat.Stat] {
 }
 
 // listPIDs returns the pids in /proc.
-func listed() (pids []int) {
+func listPIDs() (pids []int) {
 	dir, err := os.Open("/proc")
 	if err != nil {
 		return nil
@@ -64,8 +64,8 @@ func listed() (pids []int) {
 
 // sessionMembers returns the running processes of a session in all its groups, because a shell with job control starts
 // its jobs in their own groups.
-func members(session int) (list []procstat.Stat) {
-	for stat := range table() {
+func sessionMembers(session int) (list []procstat.Stat) {
+	for stat := range runningProcesses() {
 		if stat.Session == session || stat.Group == session {
 			list = append(list, stat)
 		}
@@ -74,8 +74,8 @@ func members(session int) (list []procstat.Stat) {
 }
 
 // strayPIDs returns the processes of a session that are not in the group of its leader.
-func strays(session int) (pids []int) {
-	for _, stat := range members(session) {
+func strayPIDs(session int) (pids []int) {
+	for _, stat := range sessionMembers(session) {
 		if stat.Group != session {
 			pids = append(pids, stat.PID)
 		}
@@ -83,10 +83,10 @@ func strays(session int) (pids []int) {
 	return pids
 }
 
-func alive(group int) bool { return len(members(group)) > 0 }
+func isGroupAlive(group int) bool { return len(sessionMembers(group)) > 0 }
 
 // recordGroup writes the file Command.Group. It returns a function that removes the file.
-func remember(c *Command, pid int) func() {
+func recordGroup(c *Command, pid int) func() {
 	if c.Group == "" {
 		return func() {}
 	}
@@ -116,7 +116,7 @@ func Reap(file string, grace time.Duration) (found bool, err error) {
 	words := strings.Fields(string(text))
 	if len(words) == 3 && words[2] == boot.ID() {
 		if pid, err := strconv.Atoi(words[0]); err == nil && pid > 1 {
-			found = reap(pid, words[1], orElse(grace, Grace))
+			found = stopOrphanedGroup(pid, words[1], durationOr(grace, Grace))
 		}
 	}
 
@@ -129,29 +129,29 @@ func Reap(file string, grace time.Duration) (found bool, err error) {
 
 // stopOrphanedGroup terminates the group of the process with this pid and start time, and kills it after the grace
 // period. It returns false if there is no such group.
-func reap(pid int, started string, grace time.Duration) bool {
+func stopOrphanedGroup(pid int, started string, grace time.Duration) bool {
 	if stat, err := procstat.Read(pid); err == nil && stat.StartTime != started {
 		return false // another process has this number now
 	}
 
-	if !alive(pid) {
+	if !isGroupAlive(pid) {
 		return false
 	}
 
-	terminate(pid)
+	terminateGroup(pid)
 
-	if !gone(pid, grace) {
-		kill(pid)
-		gone(pid, 5*time.Second)
+	if !waitForGroupExit(pid, grace) {
+		killGroup(pid)
+		waitForGroupExit(pid, 5*time.Second)
 	}
 
 	return true
 }
 
 // waitForGroupExit waits until all processes of a group have exited. It returns false after the timeout.
-func gone(group int, timeout time.Duration) bool {
+func waitForGroupExit(group int, timeout time.Duration) bool {
 	until := time.Now().Add(timeout)
-	for pause := time.Millisecond; alive(group); pause = min(2*pause, 100*time.Millisecond) {
+	for pause := time.Millisecond; isGroupAlive(group); pause = min(2*pause, 100*time.Millisecond) {
 		if time.Now().After(until) {
 			return false
 		}

@@ -19,7 +19,7 @@ func TestTableHasTheSuccessorOfAnEndedProcess(t *testing.T) {
 
 	first := sleeper()
 	var second *exec.Cmd
-	for stat := range table() {
+	for stat := range runningProcesses() {
 		if second == nil { // the first entry is process 1
 			second = sleeper()
 			_ = first.Process.Kill()

@@ -20,13 +20,13 @@ import (
 // terminal. The program then cannot wait for user input.
 func isolate(cmd *exec.Cmd, runAs string) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	cred, err := credential(runAs)
+	cred, err := lookupCredential(runAs)
 	cmd.SysProcAttr.Credential = cred
 	return err
 }
 
 // lookupCredential returns the credential of a user, or nil for the user of this process.
-func credential(runAs string) (*syscall.Credential, error) {
+func lookupCredential(runAs string) (*syscall.Credential, error) {
 	if runAs == "" {
 		return nil, nil
 	}
@@ -64,7 +64,7 @@ func credential(runAs string) (*syscall.Credential, error) {
 // Own changes the owner of a file, or of a folder with its content, to the user that programs run as (PL-73). It does
 // not follow links. It does nothing for "" and for the user of this process.
 func Own(path, runAs string) error {
-	cred, err := credential(runAs)
+	cred, err := lookupCredential(runAs)
 	if cred == nil || err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func chownBelow(root *os.Root, name string, uid, gid int) error {
 // Owner returns the ids that the files of a user must have. For "" and for the user of this process it returns -1, with
 // which chown changes nothing.
 func Owner(runAs string) (uid, gid int, err error) {
-	cred, err := credential(runAs)
+	cred, err := lookupCredential(runAs)
 	if cred == nil {
 		return -1, -1, err
 	}
@@ -133,24 +133,24 @@ func Owner(runAs string) (uid, gid int, err error) {
 
 // terminateGroup asks all processes of a group to exit. It also continues stopped processes, because they would not
 // handle the signal.
-func terminate(group int) {
-	signal(group, syscall.SIGTERM)
-	signal(group, syscall.SIGCONT)
+func terminateGroup(group int) {
+	signalGroup(group, syscall.SIGTERM)
+	signalGroup(group, syscall.SIGCONT)
 }
 
-// kill kills all processes of a group.
-func kill(group int) { signal(group, syscall.SIGKILL) }
+// killGroup kills all processes of a group.
+func killGroup(group int) { signalGroup(group, syscall.SIGKILL) }
 
 // signalGroup sends a signal to a group, and to the processes of its session that are in other groups.
-func signal(group int, s syscall.Signal) {
+func signalGroup(group int, s syscall.Signal) {
 	_ = syscall.Kill(-group, s) // an error means that the group no longer exists
-	for _, pid := range strays(group) {
+	for _, pid := range strayPIDs(group) {
 		_ = syscall.Kill(pid, s)
 	}
 }
 
 // fatalSignal returns the signal that has killed a process. killed is false if the process exited by itself.
-func bySignal(state *os.ProcessState) (name string, number int, killed bool) {
+func fatalSignal(state *os.ProcessState) (name string, number int, killed bool) {
 	status, ok := state.Sys().(syscall.WaitStatus)
 	if !ok || !status.Signaled() {
 		return "", 0, false
@@ -187,6 +187,6 @@ var signalNames = map[syscall.Signal]string{
 	syscall.SIGCONT:  "SIGCONT",
 }
 
-func isBusy(err error) bool      { return errors.Is(err, syscall.ETXTBSY) }
-func isNoProgram(err error) bool { return errors.Is(err, syscall.ENOEXEC) }
-func isTooBig(err error) bool    { return errors.Is(err, syscall.E2BIG) }
+func isTextFileBusy(err error) bool    { return errors.Is(err, syscall.ETXTBSY) }
+func isExecFormatError(err error) bool { return errors.Is(err, syscall.ENOEXEC) }
+func isArgListTooLong(err error) bool  { return errors.Is(err, syscall.E2BIG) }

@@ -21,9 +21,9 @@ func Own(path, runAs string) error { return nil }
 // Owner returns ids that change nothing.
 func Owner(string) (uid, gid int, err error) { return -1, -1, nil }
 
-func terminate(group int) { kill(group) }
+func terminateGroup(group int) { killGroup(group) }
 
-func kill(group int) {
+func killGroup(group int) {
 	if p, err := os.FindProcess(group); err == nil {
 		_ = p.Kill() // it may have exited already
 		_ = p.Release()
@@ -31,15 +31,15 @@ func kill(group int) {
 }
 
 // isGroupAlive returns false, because only the program itself counts, and it has exited.
-func alive(int) bool { return false }
+func isGroupAlive(int) bool { return false }
 
-func remember(*Command, int) func() { return func() {} }
+func recordGroup(*Command, int) func() { return func() {} }
 
 // Reap does nothing on Windows.
 func Reap(string, time.Duration) (found bool, err error) { return false, nil }
 
-func bySignal(*os.ProcessState) (name string, number int, killed bool) { return "", 0, false }
+func fatalSignal(*os.ProcessState) (name string, number int, killed bool) { return "", 0, false }
 
-func isBusy(error) bool      { return false }
-func isNoProgram(error) bool { return false }
-func isTooBig(error) bool    { return false }
+func isTextFileBusy(error) bool    { return false }
+func isExecFormatError(error) bool { return false }
+func isArgListTooLong(error) bool  { return false }

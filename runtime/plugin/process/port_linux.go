@@ -8,11 +8,11 @@ import (
 )
 
 // capNetBindService is CAP_NET_BIND_SERVICE of capabilities(7).
-const netBindService = 10
+const capNetBindService = 10
 
-// allowPort lets a program of another account listen on a privileged port, as AmbientCapabilities of systemd does.
-// Docker's containers have no such ports, so a recipe that works in one would otherwise fail on a host.
-func allowPort(attr *syscall.SysProcAttr, port uint16) {
+// allowPrivilegedPort lets a program of another account listen on a privileged port, as AmbientCapabilities of systemd
+// does. Docker's containers have no such ports, so a recipe that works in one would otherwise fail on a host.
+func allowPrivilegedPort(attr *syscall.SysProcAttr, port uint16) {
 	if attr.Credential == nil || port == 0 || uint64(port) >= firstUnprivilegedPort() {
 		return
 	}
@@ -20,8 +20,8 @@ func allowPort(attr *syscall.SysProcAttr, port uint16) {
 	status, _ := os.ReadFile("/proc/self/status") // without it, the program reports that it cannot listen
 	_, rest, _ := strings.Cut(string(status), "CapPrm:")
 	mask, _, _ := strings.Cut(rest, "\n")
-	if own, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64); err == nil && own&(1<<netBindService) != 0 {
-		attr.AmbientCaps = []uintptr{netBindService}
+	if own, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64); err == nil && own&(1<<capNetBindService) != 0 {
+		attr.AmbientCaps = []uintptr{capNetBindService}
 	}
 }
 

@@ -21,8 +21,8 @@ func TestOnlyPrivilegedPortsGetTheCapability(t *testing.T) {
 		{nil, 80, false},
 	} {
 		attr := syscall.SysProcAttr{Credential: c.account}
-		allowPort(&attr, c.port)
-		if got := slices.Equal(attr.AmbientCaps, []uintptr{netBindService}); got != c.want {
+		allowPrivilegedPort(&attr, c.port)
+		if got := slices.Equal(attr.AmbientCaps, []uintptr{capNetBindService}); got != c.want {
 			t.Errorf("port %d for %v: got the capabilities %v", c.port, c.account, attr.AmbientCaps)
 		}
 	}

@@ -71,9 +71,9 @@ func Run(ctx context.Context, c Command) plugin.Result {
 		return plugin.Fail(plugin.WhyOver(ctx, begun))
 	}
 
-	r, err := start(ctx, c)
+	r, err := startProgram(ctx, c)
 	if err != nil {
-		return plugin.Fail(c.explain(err))
+		return plugin.Fail(c.explainStartError(err))
 	}
 
 	var ended bool
@@ -81,7 +81,7 @@ func Run(ctx context.Context, c Command) plugin.Result {
 	case err = <-r.waited:
 	case <-ctx.Done():
 		ended = true
-		err = r.end(c.grace())
+		err = r.stop(c.grace())
 	}
 
 	if r.capture.close(c.drain()) && !ended {
@@ -89,26 +89,26 @@ func Run(ctx context.Context, c Command) plugin.Result {
 			"redirect its output to a file")
 	}
 
-	r.forget()
+	r.removeGroupFile()
 
 	if ended {
 		text := plugin.WhyOver(ctx, begun)
-		if errors.Is(err, errStays) {
+		if errors.Is(err, errUnkillable) {
 			text = i18n.Textf("%s; %w", text, err)
 		}
 		return plugin.Fail(text)
 	}
 
-	return c.result(err)
+	return c.exitResult(err)
 }
 
-func (c *Command) grace() time.Duration { return orElse(c.Grace, Grace) }
-func (c *Command) drain() time.Duration { return orElse(c.Drain, Drain) }
+func (c *Command) grace() time.Duration { return durationOr(c.Grace, Grace) }
+func (c *Command) drain() time.Duration { return durationOr(c.Drain, Drain) }
 
 // durationOr returns d if it is positive, and fallback otherwise.
-func orElse(d, other time.Duration) time.Duration {
+func durationOr(d, fallback time.Duration) time.Duration {
 	if d <= 0 {
-		return other
+		return fallback
 	}
 	return d
 }
@@ -120,15 +120,15 @@ func (c *Command) warn(text string) {
 }
 
 // runningProgram is a program that has been started.
-type running struct {
-	cmd     *exec.Cmd
-	waited  chan error // receives the result of Wait
-	capture *capture
-	forget  func() // removes the file with the process group
+type runningProgram struct {
+	cmd             *exec.Cmd
+	waited          chan error // receives the result of Wait
+	capture         *capture
+	removeGroupFile func() // removes the file with the process group
 }
 
 // startProgram starts a program in its own session, and begins to capture its output.
-func start(ctx context.Context, c Command) (*running, error) {
+func startProgram(ctx context.Context, c Command) (*runningProgram, error) {
 	cmd := &exec.Cmd{
 		Path: c.Path,
 		Args: append([]string{c.Path}, c.Args...),
@@ -152,7 +152,7 @@ func start(ctx context.Context, c Command) (*running, error) {
 
 	cmd.Stdout = outEnd
 	cmd.Stderr = errsEnd
-	cmd, err = launch(ctx, cmd)
+	cmd, err = startWithRetry(ctx, cmd)
 
 	// The program has its own copies of the writing ends.
 	_ = outEnd.Close()
@@ -165,7 +165,7 @@ func start(ctx context.Context, c Command) (*running, error) {
 		return nil, err
 	}
 
-	r := &running{cmd: cmd, waited: make(chan error, 1), forget: remember(&c, cmd.Process.Pid)}
+	r := &runningProgram{cmd: cmd, waited: make(chan error, 1), removeGroupFile: recordGroup(&c, cmd.Process.Pid)}
 	r.capture = newCapture(&c, out, errs)
 	go func() { r.waited <- cmd.Wait() }()
 
@@ -174,11 +174,11 @@ func start(ctx context.Context, c Command) (*running, error) {
 
 // startWithRetry starts a command. If the program's file is still open for writing, it tries again, because a process
 // forked by another goroutine may have inherited the open file until it executes its own program.
-func launch(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
+func startWithRetry(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
 	for pause := time.Millisecond; ; pause *= 2 {
 		again := *cmd // a command can be started only once
 		err := again.Start()
-		if err == nil || !isBusy(err) || pause > time.Second {
+		if err == nil || !isTextFileBusy(err) || pause > time.Second {
 			return &again, err
 		}
 
@@ -189,20 +189,20 @@ func launch(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
 }
 
 // errUnkillable means that a process of the group could not be killed.
-var errStays = i18n.Errorf("a process of the recipe cannot be killed, because it waits in the kernel, " +
+var errUnkillable = i18n.Errorf("a process of the recipe cannot be killed, because it waits in the kernel, " +
 	"for instance for a disk or a network drive")
 
 // stop terminates the group, kills the remaining processes after the grace period, and waits until all have exited. It
 // returns the result of Wait for the program, or errUnkillable.
-func (r *running) end(grace time.Duration) error {
+func (r *runningProgram) stop(grace time.Duration) error {
 	group := r.cmd.Process.Pid
-	terminate(group)
+	terminateGroup(group)
 	var err error
 	waited := false
 	timeout := time.NewTimer(grace)
 	defer timeout.Stop()
 
-	for pause := time.Millisecond; !waited || alive(group); pause = min(2*pause, 100*time.Millisecond) {
+	for pause := time.Millisecond; !waited || isGroupAlive(group); pause = min(2*pause, 100*time.Millisecond) {
 		look := time.NewTimer(pause)
 		select {
 		case err = <-r.waited:
@@ -211,7 +211,7 @@ func (r *running) end(grace time.Duration) error {
 		case <-look.C:
 		case <-timeout.C:
 			look.Stop()
-			return r.kill(group, waited, err)
+			return r.killAndWait(group, waited, err)
 		}
 
 		look.Stop()
@@ -222,12 +222,12 @@ func (r *running) end(grace time.Duration) error {
 
 // killAndWait kills all processes of a group. waited tells whether the program has already exited, and err is then its
 // result. killAndWait returns the result of the program, or errUnkillable if processes remain after five seconds.
-func (r *running) kill(group int, waited bool, err error) error {
+func (r *runningProgram) killAndWait(group int, waited bool, err error) error {
 	timeout := time.NewTimer(5 * time.Second)
 	defer timeout.Stop()
 
 	for pause := time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
-		kill(group) // repeated, because a process may have forked just before
+		killGroup(group) // repeated, because a process may have forked just before
 		look := time.NewTimer(pause)
 		select {
 		case err = <-r.waited:
@@ -236,12 +236,12 @@ func (r *running) kill(group int, waited bool, err error) error {
 		case <-look.C:
 		case <-timeout.C:
 			look.Stop()
-			return errStays
+			return errUnkillable
 		}
 
 		look.Stop()
 
-		if waited && !alive(group) {
+		if waited && !isGroupAlive(group) {
 			return err
 		}
 	}

@@ -137,7 +137,7 @@ func TestTimeoutEndsTheGroup(t *testing.T) {
 				t.Fatal("no group was noted")
 			}
 
-			if left := members(group); len(left) > 0 {
+			if left := sessionMembers(group); len(left) > 0 {
 				t.Errorf("left running: %+v", left)
 			}
 
@@ -248,8 +248,8 @@ func TestDaemonKeepsThePipes(t *testing.T) {
 		t.Fatal("the daemon was killed")
 	}
 
-	kill(stat.Session)
-	wait.True(t, "the daemon ends", func() bool { return !alive(stat.Session) })
+	killGroup(stat.Session)
+	wait.True(t, "the daemon ends", func() bool { return !isGroupAlive(stat.Session) })
 }
 
 // LC-104: the next agent process ends the recipe of a crashed one. It does not touch another process with the same
@@ -289,7 +289,7 @@ func TestReap(t *testing.T) {
 			t.Errorf("%s: found %v, %v", what, found, err)
 		}
 
-		if !alive(group) {
+		if !isGroupAlive(group) {
 			t.Fatalf("%s: killed all the same", what)
 		}
 	}
@@ -298,7 +298,7 @@ func TestReap(t *testing.T) {
 		t.Errorf("found %v, %v", found, err)
 	}
 
-	if left := members(group); len(left) > 0 {
+	if left := sessionMembers(group); len(left) > 0 {
 		t.Errorf("left running: %+v", left)
 	}
 

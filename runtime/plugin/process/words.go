@@ -17,7 +17,7 @@ import (
 )
 
 // exitResult converts the error of Wait to the result of a program that has exited (PL-34).
-func (c *Command) result(err error) plugin.Result {
+func (c *Command) exitResult(err error) plugin.Result {
 	if err == nil {
 		return plugin.Result{}
 	}
@@ -27,7 +27,7 @@ func (c *Command) result(err error) plugin.Result {
 		return plugin.Fail(i18n.Textf("wait for %s: %v", c.Path, err))
 	}
 
-	if name, number, killed := bySignal(exit.ProcessState); killed {
+	if name, number, killed := fatalSignal(exit.ProcessState); killed {
 		return plugin.Result{ExitCode: 128 + number}.Because(i18n.Textf("killed by %s", name))
 	}
 
@@ -35,37 +35,37 @@ func (c *Command) result(err error) plugin.Result {
 	text := i18n.Textf("exit code %d", code)
 
 	// With CRLF, "#!/usr/bin/env bash" starts env, which then searches a program whose name ends with CR.
-	if line := shebang(c.Path); (code == 126 || code == 127) && strings.HasSuffix(line, "\r") {
-		text = i18n.Textf("%s: %s", text, crlf(c.Path, line))
+	if line := readShebang(c.Path); (code == 126 || code == 127) && strings.HasSuffix(line, "\r") {
+		text = i18n.Textf("%s: %s", text, crlfAdvice(c.Path, line))
 	}
 
 	return plugin.Result{ExitCode: code}.Because(text)
 }
 
 // explainStartError returns why a program could not be started, and how to fix it (PL-34).
-func (c *Command) explain(err error) i18n.Text {
+func (c *Command) explainStartError(err error) i18n.Text {
 	name := filepath.Base(c.Path)
-	line := shebang(c.Path)
+	line := readShebang(c.Path)
 	switch {
 	case strings.HasSuffix(line, "\r") && errors.Is(err, fs.ErrNotExist):
-		return i18n.Textf("interpreter not found: %s", crlf(c.Path, line))
-	case missing(c.Dir):
+		return i18n.Textf("interpreter not found: %s", crlfAdvice(c.Path, line))
+	case isMissing(c.Dir):
 		return i18n.Textf("start %s: the working directory %s does not exist", name, c.Dir)
 	case errors.Is(err, fs.ErrNotExist) && line != "":
 		return i18n.Textf("interpreter not found: %s, from the first line of %s, is not installed on this machine; "+
-			"install it or use another one", interpreter(line), name)
-	case errors.Is(err, fs.ErrNotExist) && missing(c.Path):
+			"install it or use another one", shebangInterpreter(line), name)
+	case errors.Is(err, fs.ErrNotExist) && isMissing(c.Path):
 		return i18n.Textf("start %s: the file does not exist", c.Path)
 	case errors.Is(err, fs.ErrNotExist):
 		return i18n.Textf("start %s: its program loader is not installed on this machine, "+
 			"because it was built for another system", name)
-	case isNoProgram(err):
+	case isExecFormatError(err):
 		return i18n.Textf("start %s: it is not a program for this machine, and its first line names no interpreter; "+
 			"begin it with a line such as #!/bin/bash", name)
 	case errors.Is(err, fs.ErrPermission):
 		return i18n.Textf("start %s: permission denied; the file or its interpreter is not executable, "+
 			"its disk is mounted with noexec, or the user may not read it", name)
-	case isTooBig(err):
+	case isArgListTooLong(err):
 		return i18n.Textf("start %s: arguments and environment exceed the limit of the system", name)
 	}
 
@@ -73,13 +73,13 @@ func (c *Command) explain(err error) i18n.Text {
 }
 
 // crlfAdvice returns the message for a script whose first line ends with CRLF.
-func crlf(path, line string) i18n.Text {
+func crlfAdvice(path, line string) i18n.Text {
 	return i18n.Textf("the first line of %s ends with CRLF, so the system looks for %q; "+
-		"save the file with LF line ends", filepath.Base(path), interpreter(line))
+		"save the file with LF line ends", filepath.Base(path), shebangInterpreter(line))
 }
 
 // readShebang returns the first line of a script without "#!" and the line feed, or "" if the script has no such line.
-func shebang(path string) string {
+func readShebang(path string) string {
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
@@ -98,7 +98,7 @@ func shebang(path string) string {
 
 // shebangInterpreter returns the program in a shebang line up to a space, including a wrong CR. For "/usr/bin/env
 // bash\r" it returns "bash\r".
-func interpreter(line string) string {
+func shebangInterpreter(line string) string {
 	words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' || r == '\t' })
 	if len(words) == 0 {
 		return ""
@@ -110,14 +110,14 @@ func interpreter(line string) string {
 	return words[0]
 }
 
-func missing(path string) bool {
+func isMissing(path string) bool {
 	_, err := os.Stat(path)
 	return path != "" && errors.Is(err, fs.ErrNotExist)
 }
 
 // sortSecrets returns the secrets and their lines without duplicates, the longest first. Lines of less than four bytes
 // are left out, because they would mask too much text.
-func bySize(secrets []string) []string {
+func sortSecrets(secrets []string) []string {
 	var list []string
 	for _, s := range secrets {
 		if s != "" {

@@ -25,25 +25,25 @@ func LookUp(root fs.FS, name string) (Account, error) {
 
 	a := Account{Home: "/"}
 	login := ""
-	if entry := find(table(root, "etc/passwd", 6), user); entry != nil {
-		a.UID, _ = number(entry[2])
-		a.GID, _ = number(entry[3])
+	if entry := findEntry(readEntries(root, "etc/passwd", 6), user); entry != nil {
+		a.UID, _ = parseID(entry[2])
+		a.GID, _ = parseID(entry[3])
 		a.Home = cmp.Or(entry[5], "/")
 		login = entry[0]
-	} else if uid, ok := number(user); ok {
+	} else if uid, ok := parseID(user); ok {
 		a.UID = uid
 	} else {
 		return a, i18n.Errorf("the image has no user %s", user)
 	}
 
-	groups := table(root, "etc/group", 4)
+	groups := readEntries(root, "etc/group", 4)
 	if group != "" {
 		id := group
-		if entry := find(groups, group); entry != nil {
+		if entry := findEntry(groups, group); entry != nil {
 			id = entry[2]
 		}
 
-		gid, ok := number(id)
+		gid, ok := parseID(id)
 		if !ok {
 			return a, i18n.Errorf("the image has no group %s", group)
 		}
@@ -54,7 +54,7 @@ func LookUp(root fs.FS, name string) (Account, error) {
 
 	a.Groups = []uint32{a.GID}
 	for _, entry := range groups {
-		if gid, ok := number(entry[2]); ok && login != "" && slices.Contains(strings.Split(entry[3], ","), login) {
+		if gid, ok := parseID(entry[2]); ok && login != "" && slices.Contains(strings.Split(entry[3], ","), login) {
 			a.Groups = append(a.Groups, gid)
 		}
 	}
@@ -64,7 +64,7 @@ func LookUp(root fs.FS, name string) (Account, error) {
 
 // readEntries returns the fields of those lines of a file such as passwd(5) that have enough fields. It returns nothing
 // if the image lacks the file.
-func table(root fs.FS, file string, fields int) (entries [][]string) {
+func readEntries(root fs.FS, file string, fields int) (entries [][]string) {
 	text, _ := fs.ReadFile(root, file)
 	for line := range strings.Lines(string(text)) {
 		if entry := strings.Split(strings.TrimSpace(line), ":"); len(entry) >= fields {
@@ -75,8 +75,8 @@ func table(root fs.FS, file string, fields int) (entries [][]string) {
 }
 
 // findEntry returns the entry with a name or an id, or nil if there is none.
-func find(entries [][]string, name string) []string {
-	_, numeric := number(name)
+func findEntry(entries [][]string, name string) []string {
+	_, numeric := parseID(name)
 	for _, entry := range entries {
 		if (numeric && entry[2] == name) || (!numeric && entry[0] == name) {
 			return entry
@@ -85,7 +85,7 @@ func find(entries [][]string, name string) []string {
 	return nil
 }
 
-func number(text string) (uint32, bool) {
+func parseID(text string) (uint32, bool) {
 	n, err := strconv.ParseUint(text, 10, 32)
 	return uint32(n), err == nil
 }

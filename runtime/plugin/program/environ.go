@@ -40,7 +40,7 @@ func (p Program) references(variable, value string) (tags []model.VariableTag) {
 
 // expandReferences replaces the references in the value of a variable. A reference that the instance does not know
 // stays as it is.
-func (p Program) fill(variable, value string, instance func(name string) (string, bool)) string {
+func (p Program) expandReferences(variable, value string, instance func(name string) (string, bool)) string {
 	for _, tag := range slices.Backward(p.references(variable, value)) {
 		if known, ok := instance(tag.Name); ok {
 			value = value[:tag.Start] + known + value[tag.End:]
@@ -68,7 +68,7 @@ func (p Program) Environ(machine []string, home string, instance func(name strin
 
 	for _, v := range p.Env {
 		name, value, _ := strings.Cut(v, "=")
-		vars[name] = p.fill(name, value, instance)
+		vars[name] = p.expandReferences(name, value, instance)
 	}
 
 	for _, name := range p.Unset {

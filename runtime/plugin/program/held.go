@@ -15,7 +15,7 @@ const HeldVariable = "ROBOCONF_HELD_PORTS"
 var DebugPorts = []uint16{1099, 2345, 5005, 5678, 5858, 9229, 9230}
 
 // datastorePorts are the ports of databases and brokers, whose clients are not HTTP clients.
-var storePorts = []uint16{1433, 1883, 2181, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 11211, 26257, 27017}
+var datastorePorts = []uint16{1433, 1883, 2181, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 11211, 26257, 27017}
 
 // HeldPorts maps each port of a program whose requests wait during a restart to a port of the agent. The engine of a
 // lab publishes the port of the agent instead of the port of the program.
@@ -29,15 +29,15 @@ func HeldPortsFor(published []uint16) HeldPorts {
 	// The ports of the agent are above the default of ip_local_port_range (Linux,
 	// Documentation/networking/ip-sysctl.rst).
 	held := HeldPorts{}
-	own := uint16(61000)
+	agentPort := uint16(61000)
 	for _, port := range slices.Compact(slices.Sorted(slices.Values(published))) {
-		if slices.Contains(DebugPorts, port) || slices.Contains(storePorts, port) || len(held) == limit {
+		if slices.Contains(DebugPorts, port) || slices.Contains(datastorePorts, port) || len(held) == limit {
 			continue
 		}
 
-		own++
-		if !slices.Contains(published, own) {
-			held[port] = own
+		agentPort++
+		if !slices.Contains(published, agentPort) {
+			held[port] = agentPort
 		}
 	}
 
@@ -48,9 +48,9 @@ func HeldPortsFor(published []uint16) HeldPorts {
 func ParseHeldPorts(text string) HeldPorts {
 	held := HeldPorts{}
 	for item := range strings.SplitSeq(text, ",") {
-		var own, port uint16
-		if _, err := fmt.Sscanf(item, "%d:%d", &own, &port); err == nil && own != 0 && port != 0 {
-			held[port] = own
+		var agentPort, port uint16
+		if _, err := fmt.Sscanf(item, "%d:%d", &agentPort, &port); err == nil && agentPort != 0 && port != 0 {
+			held[port] = agentPort
 		}
 	}
 
@@ -68,8 +68,8 @@ func (h HeldPorts) String() string {
 
 // Target returns the port of the program to which a port that the engine publishes leads.
 func (h HeldPorts) Target(published uint16) uint16 {
-	for port, own := range h {
-		if own == published {
+	for port, agentPort := range h {
+		if agentPort == published {
 			return port
 		}
 	}

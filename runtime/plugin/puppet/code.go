@@ -13,7 +13,7 @@ import (
 )
 
 // runningStates maps each operation to its value of the parameter runningState (PL-52).
-var states = map[lifecycle.Operation]string{
+var runningStates = map[lifecycle.Operation]string{
 	lifecycle.Start:    "running",
 	lifecycle.Deploy:   "stopped",
 	lifecycle.Stop:     "stopped",
@@ -26,24 +26,24 @@ var states = map[lifecycle.Operation]string{
 // name, of which only the first is used. The error reports a value that a command line cannot contain.
 func Code(class string, c *plugin.Call) (code string, warnings []string, err error) {
 	p := parameters{seen: map[string]string{}}
-	state, known := states[c.Op]
+	state, known := runningStates[c.Op]
 	if !known {
 		state = "undef"
 	}
 
 	p.add("runningState", "runningState", state)
 
-	for _, v := range locals(c.View.Component, c.View.Exports) {
+	for _, v := range localExports(c.View.Component, c.View.Exports) {
 		_, local := model.SplitName(v.Name)
 		p.add(strings.ToLower(environ.Mangle(local)), v.Name, quoteOrUndef(v.Value))
 	}
 
 	for _, i := range c.View.Imports {
-		p.add(strings.ToLower(environ.Mangle(i.Prefix)), "the imports of "+i.Prefix, hash(i.From))
+		p.add(strings.ToLower(environ.Mangle(i.Prefix)), "the imports of "+i.Prefix, importsHash(i.From))
 	}
 
 	if c.Op == lifecycle.Update && c.Change != nil {
-		p.add("importDiff", "importDiff", diff(c.Change))
+		p.add("importDiff", "importDiff", changeHash(c.Change))
 	}
 
 	code = "class{" + Quote(class) + ": " + strings.Join(p.list, ", ") + "}"
@@ -57,7 +57,7 @@ func Code(class string, c *plugin.Call) (code string, warnings []string, err err
 
 // localExports returns the exports that get a parameter with their local name (PL-36). It keeps the exports without a
 // value, which become undef.
-func locals(component string, exports []model.Variable) []model.Variable {
+func localExports(component string, exports []model.Variable) []model.Variable {
 	list := make([]model.Variable, len(exports))
 	unset := make(map[string]bool)
 	for i, v := range exports {
@@ -98,7 +98,7 @@ func (p *parameters) add(name, from, value string) {
 }
 
 // importsHash returns the Puppet value for a prefix, which is a hash of its imports by path, or undef (PL-52).
-func hash(imports []agent.Import) string {
+func importsHash(imports []agent.Import) string {
 	if len(imports) == 0 {
 		return "undef"
 	}
@@ -109,7 +109,7 @@ func hash(imports []agent.Import) string {
 		if i > 0 {
 			b.WriteString(", ")
 		}
-		b.WriteString(entry(imp))
+		b.WriteString(importEntry(imp))
 	}
 
 	b.WriteString(" }")
@@ -118,7 +118,7 @@ func hash(imports []agent.Import) string {
 
 // importEntry returns 'PATH' => { name => 'value', ... } for an import. If two variables get the same name, the first
 // is used.
-func entry(imp agent.Import) string {
+func importEntry(imp agent.Import) string {
 	vars := make([]string, 0, len(imp.Vars))
 	seen := make(map[string]bool, len(imp.Vars))
 	for _, v := range imp.Vars {
@@ -128,7 +128,7 @@ func entry(imp agent.Import) string {
 			continue
 		}
 		seen[name] = true
-		vars = append(vars, key(name)+" => "+quoteOrUndef(v.Value))
+		vars = append(vars, hashKey(name)+" => "+quoteOrUndef(v.Value))
 	}
 
 	if len(vars) == 0 {
@@ -140,7 +140,7 @@ func entry(imp agent.Import) string {
 
 // hashKey returns a name as a key of a hash. The name is quoted if Puppet would not accept it as a word; both forms are
 // the same key.
-func key(name string) string {
+func hashKey(name string) string {
 	if name[0] == '_' || keywords[name] {
 		return Quote(name)
 	}
@@ -180,8 +180,8 @@ var keywords = map[string]bool{
 }
 
 // changeHash returns the Puppet hash that describes the import that was added or removed.
-func diff(c *agent.Change) string {
-	added := "{ " + entry(c.Import) + " }"
+func changeHash(c *agent.Change) string {
+	added := "{ " + importEntry(c.Import) + " }"
 	removed := "undef"
 	if c.Status != lifecycle.DeployedStarted {
 		added, removed = removed, added

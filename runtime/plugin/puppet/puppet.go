@@ -34,7 +34,7 @@ type Options struct {
 }
 
 // Plugin is the installer "puppet". It has no state between calls.
-type Plugin struct{ o Options }
+type Plugin struct{ options Options }
 
 // New creates the plugin.
 func New(o Options) Plugin { return Plugin{o} }
@@ -43,11 +43,11 @@ func New(o Options) Plugin { return Plugin{o} }
 func (Plugin) Installer() string { return "puppet" }
 
 // defaultProgramPath is the path of the program in the official Puppet packages.
-const usual = "/opt/puppetlabs/bin/puppet"
+const defaultProgramPath = "/opt/puppetlabs/bin/puppet"
 
-// program returns the path of puppet.
-func (p Plugin) program() (string, error) {
-	for _, name := range [...]string{p.o.Program, "puppet", usual} {
+// findProgram returns the path of puppet.
+func (p Plugin) findProgram() (string, error) {
+	for _, name := range [...]string{p.options.Program, "puppet", defaultProgramPath} {
 		if name == "" {
 			continue
 		}
@@ -57,25 +57,25 @@ func (p Plugin) program() (string, error) {
 			return filepath.Abs(path)
 		}
 
-		if name == p.o.Program {
+		if name == p.options.Program {
 			return "", i18n.Errorf("puppet not found: %w", err)
 		}
 	}
 
 	return "", i18n.Errorf("puppet not found: it is neither in PATH nor %s; install it on this machine (Debian: "+
-		"puppet-agent)", usual)
+		"puppet-agent)", defaultProgramPath)
 }
 
 // Preflight returns an error if puppet is not installed, before an instance is deployed (PL-55).
 func (p Plugin) Preflight(context.Context) error {
-	_, err := p.program()
+	_, err := p.findProgram()
 	return err
 }
 
 // Initialize installs the modules listed in modules.properties, in their order, into the instance's directory. It
 // skips modules that are already there in the right version (PL-50).
 func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
-	if _, _, err := module(c.Dir); err != nil {
+	if _, _, err := findModule(c.Dir); err != nil {
 		return err
 	}
 
@@ -89,7 +89,7 @@ func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 	}
 
 	for _, m := range wanted {
-		if installed(c.Dir, m.Key, m.Value) {
+		if isModuleInstalled(c.Dir, m.Key, m.Value) {
 			continue
 		}
 
@@ -103,7 +103,7 @@ func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 				m.Line, m.Key)
 		}
 
-		if r := p.run(ctx, c, append(args, m.Key, "--target-dir", c.Dir)); r.Failed() {
+		if r := p.runPuppet(ctx, c, append(args, m.Key, "--target-dir", c.Dir)); r.Failed() {
 			return i18n.Errorf("install the Puppet module %s %s: %s", m.Key, m.Value, r.Reason())
 		}
 	}
@@ -113,7 +113,7 @@ func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 
 // isModuleInstalled reports whether a folder contains the module AUTHOR-NAME in the given version, or in any version if
 // version is "".
-func installed(dir, name, version string) bool {
+func isModuleInstalled(dir, name, version string) bool {
 	short := name[strings.LastIndexAny(name, "-/")+1:]
 	if short == "" || short == "." || short == ".." {
 		return false
@@ -134,7 +134,7 @@ func installed(dir, name, version string) bool {
 }
 
 // findModule returns the module to apply, and all modules of the recipe whose names have modulePrefix (PL-50).
-func module(dir string) (name string, all []string, err error) {
+func findModule(dir string) (name string, all []string, err error) {
 	entries, err := os.ReadDir(dir) // sorted
 	if err != nil {
 		return "", nil, i18n.Errorf("find the Puppet module: %w", err)
@@ -161,7 +161,7 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.Result{}
 	}
 
-	name, all, err := module(c.Dir)
+	name, all, err := findModule(c.Dir)
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
@@ -170,7 +170,7 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		c.Warning(fmt.Sprintf("several modules have the prefix: %s; only %s is applied", strings.Join(all, ", "), name))
 	}
 
-	class, found := manifest(c.Dir, name, c.Op)
+	class, found := findClass(c.Dir, name, c.Op)
 	if !found {
 		c.Warning(fmt.Sprintf("the module %s has no manifest for %s: neither %s.pp nor init.pp", name, c.Op, c.Op))
 		return plugin.Result{}
@@ -186,18 +186,18 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	}
 
 	path := c.Dir
-	if more := value(c.Environ, "MODULEPATH"); more != "" {
+	if more := lookupEnv(c.Environ, "MODULEPATH"); more != "" {
 		path = more + string(os.PathListSeparator) + c.Dir
 	}
 
-	return p.judge(c, p.run(ctx, c, []string{
+	return p.interpretExitCode(c, p.runPuppet(ctx, c, []string{
 		"apply", "--verbose", "--detailed-exitcodes", "--modulepath", path, "--execute", code,
 	}))
 }
 
 // findClass returns the class to apply for an operation. That is the class named after the operation if it exists, or
 // else the main class of the module (PL-51).
-func manifest(dir, module string, op lifecycle.Operation) (class string, found bool) {
+func findClass(dir, module string, op lifecycle.Operation) (class string, found bool) {
 	for _, m := range [...][2]string{{op.String() + ".pp", module + "::" + op.String()}, {"init.pp", module}} {
 		if info, err := os.Lstat(filepath.Join(dir, module, "manifests", m[0])); err == nil && info.Mode().IsRegular() {
 			return m[1], true
@@ -206,8 +206,8 @@ func manifest(dir, module string, op lifecycle.Operation) (class string, found b
 	return "", false
 }
 
-func (p Plugin) run(ctx context.Context, c *plugin.Call, args []string) plugin.Result {
-	path, err := p.program()
+func (p Plugin) runPuppet(ctx context.Context, c *plugin.Call, args []string) plugin.Result {
+	path, err := p.findProgram()
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
@@ -220,12 +220,12 @@ func (p Plugin) run(ctx context.Context, c *plugin.Call, args []string) plugin.R
 }
 
 // interpretExitCode converts a result according to the exit codes of --detailed-exitcodes (PL-54).
-func (p Plugin) judge(c *plugin.Call, r plugin.Result) plugin.Result {
+func (p Plugin) interpretExitCode(c *plugin.Call, r plugin.Result) plugin.Result {
 	switch r.ExitCode {
 	case 2: // changes were made
 		return plugin.Result{}
 	case 6:
-		if !p.o.Strict {
+		if !p.options.Strict {
 			c.Warning("Puppet made changes, but some resources failed (exit code 6)")
 			return plugin.Result{}
 		}
@@ -240,7 +240,7 @@ func (p Plugin) judge(c *plugin.Call, r plugin.Result) plugin.Result {
 }
 
 // lookupEnv returns the value of a variable in an environment.
-func value(environ []string, name string) (found string) {
+func lookupEnv(environ []string, name string) (found string) {
 	for _, v := range environ {
 		if text, ok := strings.CutPrefix(v, name+"="); ok {
 			found = text

@@ -14,8 +14,8 @@ import (
 
 const (
 	// redialTimeout is how long a client waits for a program that is expected to listen.
-	refusedTime  = 15 * time.Second
-	refusedPause = 20 * time.Millisecond
+	redialTimeout  = 15 * time.Second
+	redialInterval = 20 * time.Millisecond
 )
 
 // requestLine matches the beginning of a request of HTTP/1 (RFC 9112, 3).
@@ -32,7 +32,7 @@ type Gate struct {
 	opened  chan struct{} // closed when the last holder releases the gate
 	socket  net.Listener  // set by HoldAtSocket; closed when the last holder releases the gate
 	// unanswered holds the time since which each client has been waiting for a response of the program.
-	asked map[*visitor]time.Time
+	unanswered map[*gatedClient]time.Time
 }
 
 // Hold closes the gate, so that new requests wait until Release is called.
@@ -91,8 +91,8 @@ func (g *Gate) Answered(within time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	for _, at := range g.asked {
-		if time.Since(at) < within {
+	for _, address := range g.unanswered {
+		if time.Since(address) < within {
 			return false
 		}
 	}
@@ -101,13 +101,13 @@ func (g *Gate) Answered(within time.Duration) bool {
 }
 
 // enter waits until the gate is open or the context ends. From then on, the client counts as unanswered.
-func (g *Gate) enter(ctx context.Context, v *visitor) {
+func (g *Gate) enter(ctx context.Context, c *gatedClient) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	for g.holders > 0 && ctx.Err() == nil {
 		opened := g.opened
-		delete(g.asked, v)
+		delete(g.unanswered, c)
 		g.mu.Unlock()
 
 		select {
@@ -118,22 +118,22 @@ func (g *Gate) enter(ctx context.Context, v *visitor) {
 		g.mu.Lock()
 	}
 
-	if g.asked == nil {
-		g.asked = map[*visitor]time.Time{}
+	if g.unanswered == nil {
+		g.unanswered = map[*gatedClient]time.Time{}
 	}
 
-	g.asked[v] = time.Now()
+	g.unanswered[c] = time.Now()
 }
 
 // leave stops counting a client as unanswered.
-func (g *Gate) leave(v *visitor) {
+func (g *Gate) leave(c *gatedClient) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	delete(g.asked, v)
+	delete(g.unanswered, c)
 }
 
 // waitUntilOpen waits until the current hold, if there is one, is released or the context ends.
-func (g *Gate) await(ctx context.Context) {
+func (g *Gate) waitUntilOpen(ctx context.Context) {
 	g.mu.Lock()
 	opened := g.opened
 	g.mu.Unlock()
@@ -147,40 +147,40 @@ func (g *Gate) await(ctx context.Context) {
 }
 
 // ListenBehind listens on an address, and relays its connections through a gate to another port of this machine.
-func (r *Relay) ListenBehind(g *Gate, at netip.AddrPort, port uint16) error {
-	return r.listen([]netip.AddrPort{at}, func(ctx context.Context, client *net.TCPConn, answered chan struct{}) {
-		v := &visitor{gate: g, client: client, target: netip.AddrPortFrom(calledBy(client), port)}
-		v.serve(ctx, sync.OnceFunc(func() { close(answered) }))
+func (r *Relay) ListenBehind(g *Gate, address netip.AddrPort, port uint16) error {
+	return r.listen([]netip.AddrPort{address}, func(ctx context.Context, client *net.TCPConn, answered chan struct{}) {
+		c := &gatedClient{gate: g, client: client, target: netip.AddrPortFrom(localAddr(client), port)}
+		c.serve(ctx, sync.OnceFunc(func() { close(answered) }))
 	})
 }
 
 // gatedClient is a client whose requests pass through a gate. If the program exits while a request of the client is
 // held, the client gets a new connection to the program.
-type visitor struct {
+type gatedClient struct {
 	gate   *Gate
 	client *net.TCPConn
 	target netip.AddrPort
 
 	mu sync.Mutex
 	// isHTTP means that the client has sent an HTTP request.
-	inHTTP bool
+	isHTTP bool
 	// hasHeldRequest means that the client has sent a request that no program has received yet.
-	waiting bool
+	hasHeldRequest bool
 	// closedServer is the connection to the program, once the program has closed it.
-	lost *net.TCPConn
+	closedServer *net.TCPConn
 	// endSent means that the end of the connection has been forwarded to the client.
-	over bool
+	endSent bool
 }
 
 // serve connects to the program and forwards what the client sends. It calls answered when the client has been sent
 // everything.
-func (v *visitor) serve(ctx context.Context, answered func()) {
+func (c *gatedClient) serve(ctx context.Context, answered func()) {
 	defer answered()
-	defer v.gate.leave(v)
-	defer v.client.Close()
+	defer c.gate.leave(c)
+	defer c.client.Close()
 	defer context.AfterFunc(ctx, func() {
-		v.end(ctx.Err())
-		_ = v.client.Close()
+		c.abort(ctx.Err())
+		_ = c.client.Close()
 	})()
 
 	var (
@@ -189,14 +189,14 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 	)
 
 	connect := func() (err error) {
-		if server, err = v.dial(ctx); err != nil {
-			v.end(err)
+		if server, err = c.dial(ctx); err != nil {
+			c.abort(err)
 			return err
 		}
 
 		own := server
 		context.AfterFunc(ctx, func() { _ = own.Close() }) // the context ends when the client is done
-		answers.Go(func() { v.answer(ctx, own, answered) })
+		answers.Go(func() { c.forwardResponses(ctx, own, answered) })
 
 		return nil
 	}
@@ -208,8 +208,8 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 	}
 
 	for buffer := make([]byte, bufferSize); ; {
-		n, err := v.client.Read(buffer)
-		if requestLine.Match(buffer[:n]) && v.admit(ctx) && connect() != nil {
+		n, err := c.client.Read(buffer)
+		if requestLine.Match(buffer[:n]) && c.admitRequest(ctx) && connect() != nil {
 			return
 		}
 
@@ -220,7 +220,7 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 		}
 
 		if err != nil {
-			passEnd(server, err)
+			forwardEnd(server, err)
 			return
 		}
 	}
@@ -228,79 +228,79 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 
 // admitRequest waits until a request may pass the gate. It returns true if the request needs a new connection to the
 // program.
-func (v *visitor) admit(ctx context.Context) (lost bool) {
-	v.mu.Lock()
-	v.waiting = true
-	v.inHTTP = true
-	v.mu.Unlock()
+func (c *gatedClient) admitRequest(ctx context.Context) (needsNewConn bool) {
+	c.mu.Lock()
+	c.hasHeldRequest = true
+	c.isHTTP = true
+	c.mu.Unlock()
 
-	v.gate.enter(ctx, v)
+	c.gate.enter(ctx, c)
 
-	v.mu.Lock()
-	defer v.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
-	lost = v.lost != nil && !v.over
-	v.waiting = false
-	v.lost = nil
+	needsNewConn = c.closedServer != nil && !c.endSent
+	c.hasHeldRequest = false
+	c.closedServer = nil
 
-	return lost
+	return needsNewConn
 }
 
 // forwardResponses forwards what one connection to the program sends. When that connection ends during a hold, it waits
 // for the release before it tells an HTTP client, because the client may still send a request.
-func (v *visitor) answer(ctx context.Context, server *net.TCPConn, answered func()) {
+func (c *gatedClient) forwardResponses(ctx context.Context, server *net.TCPConn, answered func()) {
 	var err error
 	for buffer := make([]byte, bufferSize); err == nil; {
 		var n int
 		n, err = server.Read(buffer)
-		v.gate.leave(v)
+		c.gate.leave(c)
 		if n > 0 {
-			_, err = v.client.Write(buffer[:n])
+			_, err = c.client.Write(buffer[:n])
 		}
 	}
 
-	v.mu.Lock()
-	v.lost = server
+	c.mu.Lock()
+	c.closedServer = server
 
-	if v.inHTTP {
-		v.mu.Unlock()
-		v.gate.await(ctx)
-		v.mu.Lock()
+	if c.isHTTP {
+		c.mu.Unlock()
+		c.gate.waitUntilOpen(ctx)
+		c.mu.Lock()
 	}
 
-	replaced := v.waiting || v.lost != server
-	v.over = v.over || !replaced
-	v.mu.Unlock()
+	replaced := c.hasHeldRequest || c.closedServer != server
+	c.endSent = c.endSent || !replaced
+	c.mu.Unlock()
 
 	if replaced || err != io.EOF {
 		_ = server.Close() // nobody reads it
 	}
 
 	if !replaced {
-		passEnd(v.client, err)
+		forwardEnd(c.client, err)
 		answered()
 	}
 }
 
 // abort forwards an error to the client, unless the client has already received its whole response.
-func (v *visitor) end(err error) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if !v.over {
-		v.over = true
-		passEnd(v.client, err)
+func (c *gatedClient) abort(err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.endSent {
+		c.endSent = true
+		forwardEnd(c.client, err)
 	}
 }
 
 // dial waits at the gate, then connects to the program. It retries a refused connection while the program is expected
 // to listen, because a program that reloads itself closes its port without a hold.
-func (v *visitor) dial(ctx context.Context) (*net.TCPConn, error) {
-	for left := refusedTime; ; left -= refusedPause {
-		v.gate.enter(ctx, v)
-		server, err := dial(ctx, netip.AddrPort{}, v.target.String())
-		if !errors.Is(err, syscall.ECONNREFUSED) || left <= 0 || !v.gate.Expected() {
+func (c *gatedClient) dial(ctx context.Context) (*net.TCPConn, error) {
+	for left := redialTimeout; ; left -= redialInterval {
+		c.gate.enter(ctx, c)
+		server, err := dial(ctx, netip.AddrPort{}, c.target.String())
+		if !errors.Is(err, syscall.ECONNREFUSED) || left <= 0 || !c.gate.Expected() {
 			return server, err
 		}
-		time.Sleep(refusedPause)
+		time.Sleep(redialInterval)
 	}
 }

@@ -17,14 +17,14 @@ const post = "POST /orders HTTP/1.1\r\n\r\n"
 // gated is one visitor behind a gate.
 type gated struct {
 	*bed
-	*visitor
+	*gatedClient
 	outside *net.TCPConn
 }
 
 func newGated(t *testing.T, g *Gate) gated {
 	b := newBed(t)
 	outside, inside := b.connect()
-	return gated{b, &visitor{gate: g, client: inside, target: b.target.Addr().(*net.TCPAddr).AddrPort()}, outside}
+	return gated{b, &gatedClient{gate: g, client: inside, target: b.target.Addr().(*net.TCPAddr).AddrPort()}, outside}
 }
 
 func (g gated) accept() *net.TCPConn {
@@ -43,8 +43,8 @@ func (g gated) receive(c *net.TCPConn, want string) {
 
 func (g gated) await(what string, is func() bool) {
 	wait.True(g.t, what, func() bool {
-		g.visitor.mu.Lock()
-		defer g.visitor.mu.Unlock()
+		g.gatedClient.mu.Lock()
+		defer g.gatedClient.mu.Unlock()
 		return is()
 	})
 }
@@ -73,10 +73,10 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 		for _, sends := range []bool{requestFirst, !requestFirst} {
 			if sends {
 				must(io.WriteString(g.outside, post))
-				g.await("the held request", func() bool { return g.waiting })
+				g.await("the held request", func() bool { return g.hasHeldRequest })
 			} else {
 				must(0, old.CloseWrite())
-				g.await("the end of the process", func() bool { return g.lost != nil })
+				g.await("the end of the process", func() bool { return g.closedServer != nil })
 			}
 		}
 
@@ -104,7 +104,7 @@ func TestEndDuringAHoldReachesASilentClient(t *testing.T) {
 	g.gate.Hold()
 	must(io.WriteString(server, "all"))
 	must(0, server.Close())
-	g.await("the end of the process", func() bool { return g.lost != nil })
+	g.await("the end of the process", func() bool { return g.closedServer != nil })
 	g.gate.Release()
 	if string(must(io.ReadAll(g.outside))) != "all" {
 		t.Error("the answer is cut")
@@ -114,7 +114,7 @@ func TestEndDuringAHoldReachesASilentClient(t *testing.T) {
 func TestClientWaitsOnlyForAnExpectedProgram(t *testing.T) {
 	var refusals atomic.Int32
 	g := newGated(t, &Gate{Expected: func() bool { return refusals.Add(1) < 3 }})
-	g.visitor.target = netip.AddrPortFrom(g.at.Addr(), 0) // nothing can listen there
+	g.gatedClient.target = netip.AddrPortFrom(g.at.Addr(), 0) // nothing can listen there
 	g.serve(t.Context(), func() {})
 	if _, err := io.ReadAll(g.outside); err == nil || refusals.Load() != 3 {
 		t.Errorf("%v after %d refusals", err, refusals.Load())

@@ -4,5 +4,5 @@ package relay
 
 import "syscall"
 
-// lateSourcePort does nothing, because it needs an option of Linux.
-func lateSourcePort(string, string, syscall.RawConn) error { return nil }
+// deferSourcePort does nothing, because it needs an option of Linux.
+func deferSourcePort(string, string, syscall.RawConn) error { return nil }

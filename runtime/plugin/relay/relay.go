@@ -23,7 +23,7 @@ type Relay struct {
 	mu        sync.Mutex
 	handle    handler
 	listeners map[netip.AddrPort]*net.TCPListener
-	links     map[*link]bool
+	conns     map[*clientConn]bool
 	accepting sync.WaitGroup
 	copying   sync.WaitGroup
 }
@@ -35,7 +35,7 @@ type handler func(ctx context.Context, client *net.TCPConn, answered chan struct
 type connector func(ctx context.Context, called netip.Addr) (*net.TCPConn, error)
 
 // clientConn tracks the connection of one client.
-type link struct {
+type clientConn struct {
 	cancel   context.CancelFunc
 	answered chan struct{} // closed when the client has been sent all that the target wrote
 }
@@ -83,25 +83,25 @@ func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 
 	if r.listeners == nil {
 		r.listeners = map[netip.AddrPort]*net.TCPListener{}
-		r.links = map[*link]bool{}
+		r.conns = map[*clientConn]bool{}
 	}
 
-	for at, l := range r.listeners {
-		if !slices.Contains(addresses, at) {
+	for address, l := range r.listeners {
+		if !slices.Contains(addresses, address) {
 			_ = l.Close() // only connections that are not accepted yet are lost
-			delete(r.listeners, at)
+			delete(r.listeners, address)
 		}
 	}
 
-	for _, at := range addresses {
-		if r.listeners[at] != nil {
+	for _, address := range addresses {
+		if r.listeners[address] != nil {
 			continue
 		}
 
-		if l, failed := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at)); failed == nil {
-			r.listeners[at] = l
-			r.accepting.Go(func() { r.accept(l) })
-		} else if at.Addr().Is4() && err == nil {
+		if l, failed := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(address)); failed == nil {
+			r.listeners[address] = l
+			r.accepting.Go(func() { r.acceptLoop(l) })
+		} else if address.Addr().Is4() && err == nil {
 			err = failed
 		}
 	}
@@ -128,13 +128,13 @@ func (r *Relay) Close(ctx context.Context) {
 	r.accepting.Wait()
 
 	r.mu.Lock()
-	var links []*link
-	for l := range r.links {
-		links = append(links, l)
+	var conns []*clientConn
+	for l := range r.conns {
+		conns = append(conns, l)
 	}
 	r.mu.Unlock()
 
-	for _, l := range links {
+	for _, l := range conns {
 		select {
 		case <-l.answered:
 		case <-ctx.Done():
@@ -146,7 +146,7 @@ func (r *Relay) Close(ctx context.Context) {
 }
 
 // acceptLoop serves each client of a listener in a new goroutine, until the listener is closed.
-func (r *Relay) accept(listener *net.TCPListener) {
+func (r *Relay) acceptLoop(listener *net.TCPListener) {
 	for {
 		client, err := listener.AcceptTCP()
 		if errors.Is(err, net.ErrClosed) {
@@ -157,11 +157,11 @@ func (r *Relay) accept(listener *net.TCPListener) {
 		}
 
 		ctx, cancel := context.WithCancel(context.Background())
-		l := &link{cancel, make(chan struct{})}
+		l := &clientConn{cancel, make(chan struct{})}
 
 		r.mu.Lock()
 		handle := r.handle
-		r.links[l] = true
+		r.conns[l] = true
 		r.mu.Unlock()
 
 		r.copying.Go(func() {
@@ -169,7 +169,7 @@ func (r *Relay) accept(listener *net.TCPListener) {
 			cancel()
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			delete(r.links, l)
+			delete(r.conns, l)
 		})
 	}
 }
@@ -178,9 +178,9 @@ func (r *Relay) accept(listener *net.TCPListener) {
 func (connect connector) serve(ctx context.Context, client *net.TCPConn, answered chan struct{}) {
 	defer client.Close()
 
-	server, err := connect(ctx, calledBy(client))
+	server, err := connect(ctx, localAddr(client))
 	if err != nil {
-		reset(client)
+		resetConn(client)
 		close(answered)
 		return
 	}
@@ -191,26 +191,26 @@ func (connect connector) serve(ctx context.Context, client *net.TCPConn, answere
 		case <-answered:
 			_ = client.Close() // the kernel sends the rest
 		default:
-			reset(client)
+			resetConn(client)
 		}
 		_ = server.Close()
 	})()
 
 	var request sync.WaitGroup
-	request.Go(func() { pass(server, client) })
-	pass(client, server)
+	request.Go(func() { copyStream(server, client) })
+	copyStream(client, server)
 	close(answered)
 	request.Wait()
 }
 
 // localAddr returns the address of this machine to which a client has connected.
-func calledBy(client *net.TCPConn) netip.Addr {
+func localAddr(client *net.TCPConn) netip.Addr {
 	return client.LocalAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
 }
 
 // dial connects to the address to. It uses from as the source address if from is valid.
 func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, error) {
-	d := net.Dialer{Control: lateSourcePort}
+	d := net.Dialer{Control: deferSourcePort}
 	if from.IsValid() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(from)
 	}
@@ -224,7 +224,7 @@ func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, er
 }
 
 // copyStream copies one direction of a connection, and then forwards its end.
-func pass(to, from *net.TCPConn) {
+func copyStream(to, from *net.TCPConn) {
 	buffer := make([]byte, bufferSize) // io.Copy would hold a pipe for each direction
 	for {
 		n, err := from.Read(buffer)
@@ -235,24 +235,24 @@ func pass(to, from *net.TCPConn) {
 		}
 
 		if err != nil {
-			passEnd(to, err)
+			forwardEnd(to, err)
 			return
 		}
 	}
 }
 
 // forwardEnd closes the writing side of a connection if err is io.EOF, and resets the connection for any other error.
-func passEnd(to *net.TCPConn, err error) {
+func forwardEnd(to *net.TCPConn, err error) {
 	if err == io.EOF {
 		_ = to.CloseWrite() // the connection may be closed already
 	} else {
-		reset(to)
+		resetConn(to)
 	}
 }
 
 // resetConn closes a connection so that its peer sees an error, and does not mistake a partial response for a complete
 // one. It ignores errors, because the connection may be closed already.
-func reset(c *net.TCPConn) {
+func resetConn(c *net.TCPConn) {
 	_ = c.SetLinger(0)
 	_ = c.Close()
 }

@@ -105,7 +105,7 @@ func TestUnfinishedAnswerIsAnError(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	for name, end := range map[string]func(*bed, *net.TCPConn){
-		"a reset of the target": func(_ *bed, server *net.TCPConn) { reset(server) },
+		"a reset of the target": func(_ *bed, server *net.TCPConn) { resetConn(server) },
 		"the end of the relay":  func(b *bed, _ *net.TCPConn) { b.Close(ended) },
 	} {
 		b := newBed(t)

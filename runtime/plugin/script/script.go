@@ -27,8 +27,8 @@ const Name = "script"
 
 // These are the folders of a recipe that the plugin uses.
 const (
-	scripts   = "scripts"
-	templates = "roboconf-templates"
+	scriptsFolder   = "scripts"
+	templatesFolder = "roboconf-templates"
 )
 
 // Plugin is the installer "script". It has no state between calls.
@@ -52,11 +52,11 @@ func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 	}
 	defer root.Close()
 
-	err = fs.WalkDir(root.FS(), scripts, func(name string, d fs.DirEntry, err error) error {
+	err = fs.WalkDir(root.FS(), scriptsFolder, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
-		return executable(root, name)
+		return makeExecutable(root, name)
 	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("make the scripts of %s executable: %w", c.View.Path, err)
@@ -66,7 +66,7 @@ func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 }
 
 // makeExecutable makes a file executable for everyone who can read it.
-func executable(root *os.Root, name string) error {
+func makeExecutable(root *os.Root, name string) error {
 	info, err := root.Stat(name)
 	if err != nil {
 		return err
@@ -93,14 +93,14 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	defer root.Close()
 
 	action := c.Op.String()
-	file, rivals, err := choose(root.FS(), action)
+	file, matches, err := chooseScript(root.FS(), action)
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
 
-	if len(rivals) > 1 {
+	if len(matches) > 1 {
 		c.Warning(fmt.Sprintf("several scripts exist for %s: %s; only %s runs",
-			action, strings.Join(rivals, ", "), file))
+			action, strings.Join(matches, ", "), file))
 	}
 
 	if file == "" {
@@ -108,18 +108,18 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.Result{}
 	}
 
-	if path.Dir(file) != templates {
-		return Execute(ctx, c, root, file, scripts)
+	if path.Dir(file) != templatesFolder {
+		return Execute(ctx, c, root, file, scriptsFolder)
 	}
 
-	made, err := generate(c, root, file)
+	made, err := generateScript(c, root, file)
 	if err != nil {
 		r := plugin.Fail(i18n.Textf("template %s: %w", file, err))
 		r.Cause.Line = mustache.Line(err)
 		return r
 	}
 
-	r := Execute(ctx, c, root, made, scripts)
+	r := Execute(ctx, c, root, made, scriptsFolder)
 	if !r.Failed() {
 		_ = root.Remove(made) // a remaining file is replaced by the next call
 	}
@@ -130,18 +130,18 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 // File returns the name of the script or the template for an operation in the directory of an instance, or "" if there
 // is none.
 func File(dir string, op lifecycle.Operation) string {
-	file, _, _ := choose(os.DirFS(dir), op.String()) // Run reports errors
+	file, _, _ := chooseScript(os.DirFS(dir), op.String()) // Run reports errors
 	return file
 }
 
 // chooseScript returns the file to run for an operation, and all files that match the operation (PL-30).
-func choose(recipe fs.FS, action string) (file string, rivals []string, err error) {
-	named, err := names(recipe, scripts)
+func chooseScript(recipe fs.FS, action string) (file string, matches []string, err error) {
+	named, err := listFiles(recipe, scriptsFolder)
 	if err != nil {
 		return "", nil, err
 	}
 	if slices.Contains(named, action+".sh") {
-		return path.Join(scripts, action+".sh"), nil, nil
+		return path.Join(scriptsFolder, action+".sh"), nil, nil
 	}
 
 	var group, others []string
@@ -149,9 +149,9 @@ func choose(recipe fs.FS, action string) (file string, rivals []string, err erro
 		rest, starts := strings.CutPrefix(n, action)
 		switch {
 		case starts && (rest == "" || rest[0] == '.'):
-			group = append(group, path.Join(scripts, n))
+			group = append(group, path.Join(scriptsFolder, n))
 		case starts:
-			others = append(others, path.Join(scripts, n))
+			others = append(others, path.Join(scriptsFolder, n))
 		}
 	}
 
@@ -163,10 +163,10 @@ func choose(recipe fs.FS, action string) (file string, rivals []string, err erro
 		return group[0], group, nil
 	}
 
-	named, err = names(recipe, templates)
+	named, err = listFiles(recipe, templatesFolder)
 	for _, n := range [...]string{action + ".template", "default.template"} {
 		if slices.Contains(named, n) {
-			return path.Join(templates, n), nil, nil
+			return path.Join(templatesFolder, n), nil, nil
 		}
 	}
 
@@ -174,7 +174,7 @@ func choose(recipe fs.FS, action string) (file string, rivals []string, err erro
 }
 
 // listFiles returns the sorted names of the regular files in a folder.
-func names(recipe fs.FS, folder string) (list []string, err error) {
+func listFiles(recipe fs.FS, folder string) (list []string, err error) {
 	entries, err := fs.ReadDir(recipe, folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("find a script: %w", err)
@@ -191,13 +191,13 @@ func names(recipe fs.FS, folder string) (list []string, err error) {
 
 // generateScript renders a template to a script. The script is written to the folder of the scripts, so that relative
 // paths work (PL-33).
-func generate(c *plugin.Call, root *os.Root, template string) (file string, err error) {
+func generateScript(c *plugin.Call, root *os.Root, template string) (file string, err error) {
 	text, err := root.ReadFile(template)
 	if err != nil {
 		return "", err
 	}
 
-	folder, err := root.OpenRoot(templates)
+	folder, err := root.OpenRoot(templatesFolder)
 	if err != nil {
 		return "", err
 	}
@@ -209,11 +209,11 @@ func generate(c *plugin.Call, root *os.Root, template string) (file string, err 
 		return "", err
 	}
 
-	if err := root.MkdirAll(scripts, 0o700); err != nil {
+	if err := root.MkdirAll(scriptsFolder, 0o700); err != nil {
 		return "", err
 	}
 
-	file = path.Join(scripts, ".generated-"+c.Op.String())
+	file = path.Join(scriptsFolder, ".generated-"+c.Op.String())
 	if err := root.RemoveAll(file); err != nil { // a failed script is kept until here
 		return "", err
 	}
@@ -228,7 +228,7 @@ func generate(c *plugin.Call, root *os.Root, template string) (file string, err 
 		return "", err
 	}
 
-	return file, process.Own(filepath.Join(c.Dir, scripts), c.RunAs)
+	return file, process.Own(filepath.Join(c.Dir, scriptsFolder), c.RunAs)
 }
 
 // Partial reads a partial from the folder of the template. It tries the exact name first, then the name with the suffix
@@ -260,7 +260,7 @@ func Partial(folder *os.Root, name string) (string, error) {
 
 // Execute runs a file of the recipe in one of its folders, with the environment of a script (PL-31 to PL-35).
 func Execute(ctx context.Context, c *plugin.Call, root *os.Root, file, dir string, args ...string) plugin.Result {
-	if err := executable(root, file); err != nil {
+	if err := makeExecutable(root, file); err != nil {
 		return plugin.ResultOf(i18n.Errorf("make %s executable: %w", file, err))
 	}
 

@@ -18,10 +18,10 @@ import (
 )
 
 // prepareInstance creates the account and the folders of an instance, and gives the account access to the recipe.
-func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result {
+func (s *Supervisor) prepareInstance(ctx context.Context, c *plugin.Call) plugin.Result {
 	if name := c.View.Policy.User; name != "" {
 		if err := s.makeAccount(ctx, c, name); err != nil {
-			return at(plugin.ResultOf(i18n.Errorf("user %s: %w", name, err)), c, "user")
+			return locateAtKey(plugin.ResultOf(i18n.Errorf("user %s: %w", name, err)), c, "user")
 		}
 	}
 
@@ -33,8 +33,8 @@ func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result 
 		return plugin.Result{}
 	}
 
-	if err := s.share(c); err != nil {
-		return at(plugin.ResultOf(err), c, "user")
+	if err := s.grantAccess(c); err != nil {
+		return locateAtKey(plugin.ResultOf(err), c, "user")
 	}
 
 	return plugin.Result{}
@@ -49,7 +49,7 @@ func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name strin
 		return err
 	case !unknown:
 		return err
-	case s.o.SharedHost:
+	case s.options.SharedHost:
 		return i18n.Errorf(i18n.Textf("this host has no such account, and none is created on it for a machine; "+
 			"use containers, or run: sudo useradd --system %s", name))
 	case os.Getuid() != 0:
@@ -85,13 +85,13 @@ func (s *Supervisor) makeFolders(c *plugin.Call) error {
 		return nil
 	}
 
-	uid, _, err := process.Owner(account(c))
+	uid, _, err := process.Owner(serviceAccount(c))
 	for _, dir := range [...]string{c.DataDir, c.ConfigDir} {
 		if err == nil {
 			err = os.MkdirAll(dir, 0o711)
 		}
-		if err == nil && uid >= 0 && !ownedBy(dir, uid) {
-			err = process.Own(dir, account(c))
+		if err == nil && uid >= 0 && !isOwnedBy(dir, uid) {
+			err = process.Own(dir, serviceAccount(c))
 		}
 	}
 
@@ -100,21 +100,21 @@ func (s *Supervisor) makeFolders(c *plugin.Call) error {
 
 // grantAccess lets other accounts read the folder files/ of a recipe, and lets the account of a service or job read its
 // scripts. Only the private files in files/ change their owner, because the agent runs the other scripts.
-func (s *Supervisor) share(c *plugin.Call) error {
-	folder := s.folder(c.View.Path)
+func (s *Supervisor) grantAccess(c *plugin.Call) error {
+	folder := s.serviceFolder(c.View.Path)
 	if err := os.MkdirAll(folder, 0o711); err != nil {
 		return err
 	}
 
 	for _, dir := range [...]string{c.Dir, filepath.Dir(c.DataDir), filepath.Dir(c.ConfigDir), folder} {
-		for ; len(dir) >= len(s.o.Dir); dir = filepath.Dir(dir) {
+		for ; len(dir) >= len(s.options.Dir); dir = filepath.Dir(dir) {
 			if info, err := os.Stat(dir); err == nil && info.Mode()&0o011 != 0o011 && os.Getuid() == 0 {
 				_ = os.Chmod(dir, info.Mode()|0o011) // checkTraversable reports the consequence of an error
 			}
 		}
 	}
 
-	uid, gid, err := process.Owner(account(c))
+	uid, gid, err := process.Owner(serviceAccount(c))
 	if err != nil || uid < 0 || c.Op == lifecycle.Update {
 		return err
 	}
@@ -123,7 +123,7 @@ func (s *Supervisor) share(c *plugin.Call) error {
 		return err
 	}
 
-	if err := reachable(c.Dir, account(c), uid); err != nil ||
+	if err := checkTraversable(c.Dir, serviceAccount(c), uid); err != nil ||
 		(c.View.Policy.Run != model.RunScript && !c.View.Policy.Job) {
 		return err
 	}
@@ -141,10 +141,10 @@ func (s *Supervisor) share(c *plugin.Call) error {
 }
 
 // checkTraversable returns an error if an account cannot traverse the folders above a path.
-func reachable(path, name string, uid int) error {
+func checkTraversable(path, name string, uid int) error {
 	path, err := filepath.EvalSymlinks(path)
 	for ; err == nil && path != filepath.Dir(path); path = filepath.Dir(path) {
-		if info, err := os.Stat(path); err == nil && info.Mode()&0o011 == 0 && !ownedBy(path, uid) {
+		if info, err := os.Stat(path); err == nil && info.Mode()&0o011 == 0 && !isOwnedBy(path, uid) {
 			return i18n.Errorf("user %s cannot reach the files of the instance, because %s is private; "+
 				"use containers, or run: chmod go+x %[2]s", name, path)
 		}

@@ -10,7 +10,7 @@ import (
 // databaseClients lists the servers of the official database images, each with a function that returns the shell
 // command for its client. The commands follow docker-entrypoint.sh in docker-library/postgres, docker-library/mysql,
 // docker-library/mongo, MariaDB/mariadb-docker and redis/docker-library-redis.
-var clients = []struct {
+var databaseClients = []struct {
 	server string
 	line   func(env []string) string
 }{
@@ -24,13 +24,13 @@ var clients = []struct {
 // defaultClientCommand returns the default of exec.client for the program of an image, or "" if the program is not in
 // databaseClients. The entry points of these images run the server from PATH if the command begins with an option. The
 // entry point of Redis also does so for a file *.conf.
-func clientOf(args, env []string, inPath func(name string) bool) string {
+func defaultClientCommand(args, env []string, inPath func(name string) bool) string {
 	if len(args) < 2 || path.Base(args[0]) != "docker-entrypoint.sh" {
 		return ""
 	}
 
 	implied := strings.HasPrefix(args[1], "-") || path.Ext(args[1]) == ".conf"
-	for _, c := range clients {
+	for _, c := range databaseClients {
 		if path.Base(args[1]) == c.server || (implied && inPath(c.server)) {
 			return c.line(env)
 		}
@@ -40,13 +40,13 @@ func clientOf(args, env []string, inPath func(name string) bool) string {
 }
 
 func postgresClient(env []string) string {
-	user := cmp.Or(expansion(env, "POSTGRES_USER"), "postgres")
-	return "psql -U " + user + " " + cmp.Or(expansion(env, "POSTGRES_DB"), user)
+	user := cmp.Or(shellExpansion(env, "POSTGRES_USER"), "postgres")
+	return "psql -U " + user + " " + cmp.Or(shellExpansion(env, "POSTGRES_DB"), user)
 }
 
 func mysqlClient(env []string) string {
 	value := func(name string) string {
-		return cmp.Or(expansion(env, "MARIADB_"+name), expansion(env, "MYSQL_"+name))
+		return cmp.Or(shellExpansion(env, "MARIADB_"+name), shellExpansion(env, "MYSQL_"+name))
 	}
 	user := value("USER")
 	password := value("PASSWORD")
@@ -60,8 +60,8 @@ func mysqlClient(env []string) string {
 
 func mongoClient(env []string) string {
 	line := `"$(command -v mongosh || echo mongo)" `
-	user := expansion(env, "MONGO_INITDB_ROOT_USERNAME")
-	password := expansion(env, "MONGO_INITDB_ROOT_PASSWORD")
+	user := shellExpansion(env, "MONGO_INITDB_ROOT_USERNAME")
+	password := shellExpansion(env, "MONGO_INITDB_ROOT_PASSWORD")
 	if user != "" {
 		line += "--username=" + user + " --password=" + password + " --authenticationDatabase=admin "
 	}
@@ -71,7 +71,7 @@ func mongoClient(env []string) string {
 
 // shellExpansion returns the shell word that expands to the value of a variable, or "" if the variable is empty.
 // NAME_FILE may name a file with the value, as in the function file_env of the entry points.
-func expansion(env []string, name string) string {
+func shellExpansion(env []string, name string) string {
 	has := func(prefix string) bool {
 		return slices.ContainsFunc(env, func(v string) bool { return v != prefix && strings.HasPrefix(v, prefix) })
 	}

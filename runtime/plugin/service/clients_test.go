@@ -29,7 +29,7 @@ func TestClientOfAnImage(t *testing.T) {
 		{"mongod", "", "", `"$(command -v mongosh || echo mongo)" $MONGO_INITDB_DATABASE`},
 	} {
 		inPath := func(name string) bool { return name == c.installed }
-		got := clientOf([]string{"docker-entrypoint.sh", c.command}, strings.Fields(c.env), inPath)
+		got := defaultClientCommand([]string{"docker-entrypoint.sh", c.command}, strings.Fields(c.env), inPath)
 		if strings.TrimSpace(got) != c.want {
 			t.Errorf("%+v: the client is %s", c, got)
 		}

@@ -7,7 +7,7 @@ import (
 
 // removeFilePrefix removes the first bytes of a file while other processes append to it. It needs ext4 or XFS, and a
 // whole number of blocks (fallocate(2)).
-func collapse(f *os.File, bytes int64) error {
+func removeFilePrefix(f *os.File, bytes int64) error {
 	const collapseRange = 0x08
 	return syscall.Fallocate(int(f.Fd()), collapseRange, 0, bytes)
 }

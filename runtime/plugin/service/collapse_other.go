@@ -7,4 +7,4 @@ import (
 	"os"
 )
 
-func collapse(*os.File, int64) error { return errors.ErrUnsupported }
+func removeFilePrefix(*os.File, int64) error { return errors.ErrUnsupported }

@@ -21,7 +21,7 @@ import (
 )
 
 // commandSpec describes how the program of a service is run, including its environment.
-type command struct {
+type commandSpec struct {
 	process.Command
 	// call is the call of the instance, without the fields that belong to a single operation.
 	call  *plugin.Call
@@ -34,16 +34,16 @@ type command struct {
 
 // recipeEnv returns the environment for templates, checks and reloads. The variables of an image override the variables
 // of its instance.
-func (want command) recipeEnv() []string {
-	all := slices.Clip(want.Env)
+func (spec commandSpec) recipeEnv() []string {
+	all := slices.Clip(spec.Env)
 
-	if want.image == nil {
+	if spec.image == nil {
 		return all
 	}
 
-	for _, v := range want.image.instance {
+	for _, v := range spec.image.instanceEnv {
 		name, _, _ := strings.Cut(v, "=")
-		if _, taken := (environ.Environ{Vars: want.Env}).Lookup(name); !taken {
+		if _, taken := (environ.Environ{Vars: spec.Env}).Lookup(name); !taken {
 			all = append(all, v)
 		}
 	}
@@ -52,63 +52,67 @@ func (want command) recipeEnv() []string {
 }
 
 // owner returns the user and group ids of the program in the same form as process.Owner.
-func (want command) owner() (uid, gid int, err error) {
-	if i := want.image; i != nil && i.direct.UID != 0 && os.Getuid() == 0 {
+func (spec commandSpec) owner() (uid, gid int, err error) {
+	if i := spec.image; i != nil && i.direct.UID != 0 && os.Getuid() == 0 {
 		return int(i.direct.UID), int(i.direct.GID), nil
 	}
-	return process.Owner(want.RunAs)
+	return process.Owner(spec.RunAs)
 }
 
 // serviceAccount returns the user that runs the service, or "" for the user of the agent.
-func account(c *plugin.Call) string { return cmp.Or(c.View.Policy.User, c.RunAs) }
+func serviceAccount(c *plugin.Call) string { return cmp.Or(c.View.Policy.User, c.RunAs) }
 
 // buildSpec returns the commandSpec of the service of an instance, without a digest. For an image, it also opens the
 // relays of its ports.
-func (s *Supervisor) command(of *plugin.Call) (command, error) {
+func (s *Supervisor) buildSpec(opCall *plugin.Call) (commandSpec, error) {
 	c := &plugin.Call{
 		Op:        lifecycle.Start,
-		View:      of.View,
-		Dir:       of.Dir,
-		DataDir:   of.DataDir,
-		ConfigDir: of.ConfigDir,
-		Who:       plugin.Who{Domain: of.Who.Domain, App: of.Who.App, Scope: of.Who.Scope},
-		Environ:   inherited(of),
-		Secrets:   of.Secrets,
-		RunAs:     of.RunAs,
-		Context:   filepath.Join(s.folder(of.View.Path), contextFile),
+		View:      opCall.View,
+		Dir:       opCall.Dir,
+		DataDir:   opCall.DataDir,
+		ConfigDir: opCall.ConfigDir,
+		Who:       plugin.Who{Domain: opCall.Who.Domain, App: opCall.Who.App, Scope: opCall.Who.Scope},
+		Environ:   inheritedEnv(opCall),
+		Secrets:   opCall.Secrets,
+		RunAs:     opCall.RunAs,
+		Context:   filepath.Join(s.serviceFolder(opCall.View.Path), contextFile),
 	}
 
-	c.Environ = s.withListen(c)
-	want := command{call: c, Command: process.Command{Dir: c.Dir, RunAs: account(c), Port: exportedPort(&c.View)}}
+	c.Environ = s.envWithListenAddresses(c)
+	spec := commandSpec{
+		call:    c,
+		Command: process.Command{Dir: c.Dir, RunAs: serviceAccount(c), Port: exportedPort(&c.View)},
+	}
 	if info, err := os.Stat(filepath.Join(c.Dir, "files")); err == nil && info.IsDir() {
-		want.Dir = filepath.Join(c.Dir, "files")
+		spec.Dir = filepath.Join(c.Dir, "files")
 	}
 
-	want.Path, want.Args = process.Shell(c.View.Policy.Run)
+	spec.Path, spec.Args = process.Shell(c.View.Policy.Run)
 	if c.View.Policy.Run == model.RunScript {
-		want.Path = filepath.Join(c.Dir, filepath.FromSlash(model.RunScript))
-		want.Args = nil
+		spec.Path = filepath.Join(c.Dir, filepath.FromSlash(model.RunScript))
+		spec.Args = nil
 	}
 
 	env, err := environ.Of(c, c.Context)
-	want.Env = env.Vars
+	spec.Env = env.Vars
 	if err == nil && c.View.Policy.Image {
-		err = s.imageOf(&want, env)
+		err = s.addImage(&spec, env)
 	}
 
-	return want, err
+	return spec, err
 }
 
 // inheritedEnv returns the sorted variables that a service gets besides the variables of its instance. They are the
 // agent's variables on top of defaults, with USER, LOGNAME and HOME adapted to the account of the service.
-func inherited(c *plugin.Call) []string {
+func inheritedEnv(c *plugin.Call) []string {
 	vars := map[string]string{"PYTHONUNBUFFERED": "1"} // otherwise Python buffers 8 KiB of output to a file (python(1))
 	for _, v := range c.Environ {
 		name, value, _ := strings.Cut(v, "=")
 		vars[name] = value
 	}
 
-	if u, err := user.Lookup(account(c)); err == nil && account(c) != "" && u.Uid != fmt.Sprint(os.Getuid()) {
+	if u, err := user.Lookup(serviceAccount(c)); err == nil &&
+		serviceAccount(c) != "" && u.Uid != fmt.Sprint(os.Getuid()) {
 		vars["USER"] = u.Username
 		vars["LOGNAME"] = u.Username
 		vars["HOME"] = u.HomeDir
@@ -129,90 +133,90 @@ func inherited(c *plugin.Call) []string {
 // renderConfig renders the templates of an instance, writes its context file, and returns the commandSpec of its
 // service with the digest. A recipe without a service may have a folder templates for its own use, so its errors are
 // only warnings.
-func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
+func (s *Supervisor) renderConfig(c *plugin.Call) (commandSpec, plugin.Result) {
 	serves := c.View.Policy.Service() || c.View.Policy.Image
 	if !serves && !strings.EqualFold(c.View.Installer, script.Name) {
-		return command{}, plugin.Result{}
+		return commandSpec{}, plugin.Result{}
 	}
 
-	if _, err := os.Stat(filepath.Join(c.Dir, templates)); !serves && err != nil {
-		return command{}, plugin.Result{}
+	if _, err := os.Stat(filepath.Join(c.Dir, templatesFolder)); !serves && err != nil {
+		return commandSpec{}, plugin.Result{}
 	}
 
-	want, err := s.command(c)
+	spec, err := s.buildSpec(c)
 	sum := sha256.New()
 	r := plugin.ResultOf(err)
 	if err == nil {
-		r = render(want, sum)
+		r = renderTemplates(spec, sum)
 	}
 
 	if !serves {
 		if r.Failed() {
 			c.Print("warning: " + r.Error)
 		}
-		return want, plugin.Result{}
+		return spec, plugin.Result{}
 	}
 
 	if r.Failed() {
-		return want, r
+		return spec, r
 	}
 
-	own := *want.call
+	own := *spec.call
 	own.Environ = nil // the agent's environment differs between agent processes
 
 	env, _ := environ.Of(&own, "")                                // cannot fail, because it is a subset of a valid environment
-	if want.image != nil && c.View.Policy.Run == model.RunImage { // an image gets only the variables that it names
-		env.Vars = want.image.Environ(nil, "", env.Lookup)
+	if spec.image != nil && c.View.Policy.Run == model.RunImage { // an image gets only the variables that it names
+		env.Vars = spec.image.Environ(nil, "", env.Lookup)
 	}
 
 	fmt.Fprintf(sum, "%q", env.Vars)
-	want.digest = hex.EncodeToString(sum.Sum(nil))
-	return want, plugin.ResultOf(want.writeContext())
+	spec.digest = hex.EncodeToString(sum.Sum(nil))
+	return spec, plugin.ResultOf(spec.writeContext())
 }
 
 // writeContext writes the file of ROBOCONF_CONTEXT_FILE, which stays while the service runs.
-func (want command) writeContext() error {
-	next := *want.call
+func (spec commandSpec) writeContext() error {
+	next := *spec.call
 	next.Context += ".new"
 
 	path, _, err := environ.Write(&next)
 	if err == nil {
-		err = process.Own(path, want.RunAs)
+		err = process.Own(path, spec.RunAs)
 	}
 
 	if err != nil {
 		return err
 	}
 
-	return os.Rename(path, want.call.Context)
+	return os.Rename(path, spec.call.Context)
 }
 
 // locateFailure sets the location of a failure that has none yet to where the recipe defines the command: the run
 // script or the key run. The command of an image has no such location.
-func (want command) locate(r plugin.Result) plugin.Result {
-	if r.Cause.File == "" && want.call.View.Policy.Run == model.RunScript {
+func (spec commandSpec) locateFailure(r plugin.Result) plugin.Result {
+	if r.Cause.File == "" && spec.call.View.Policy.Run == model.RunScript {
 		r.Cause.File = model.RunScript
 	}
 
-	if want.image != nil && want.call.View.Policy.Run == model.RunImage {
+	if spec.image != nil && spec.call.View.Policy.Run == model.RunImage {
 		return r
 	}
 
-	return at(r, want.call, "run")
+	return locateAtKey(r, spec.call, "run")
 }
 
 // causeFolders returns the folders whose files the output of the program may name.
-func (want command) folders() cause.Folders {
-	if want.image != nil { // the working folder of an image has no file of the recipe
-		return cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir}
+func (spec commandSpec) causeFolders() cause.Folders {
+	if spec.image != nil { // the working folder of an image has no file of the recipe
+		return cause.Folders{Recipe: spec.call.Dir, Config: spec.call.ConfigDir}
 	}
-	return cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir, Work: want.Dir}
+	return cause.Folders{Recipe: spec.call.Dir, Config: spec.call.ConfigDir, Work: spec.Dir}
 }
 
 // expandVariables replaces $NAME and ${NAME} in a text by their values in recipeEnv.
-func (want command) expand(text string) string {
+func (spec commandSpec) expandVariables(text string) string {
 	return os.Expand(text, func(name string) string {
-		value, _ := environ.Environ{Vars: want.recipeEnv()}.Lookup(name)
+		value, _ := environ.Environ{Vars: spec.recipeEnv()}.Lookup(name)
 		return value
 	})
 }

@@ -17,13 +17,13 @@ const (
 	// quietTime is how long no new connection must arrive.
 	quietTime = 300 * time.Millisecond
 	// unusedQuietTime replaces quietTime for a port that shows no connection from the last minute.
-	unusedTime = 50 * time.Millisecond
+	unusedQuietTime = 50 * time.Millisecond
 	// drainTimeout limits the whole drain, because clients may keep idle connections, or may not be importers.
-	drainTime  = 5 * time.Second
-	drainPause = 10 * time.Millisecond
+	drainTimeout = 5 * time.Second
+	drainPause   = 10 * time.Millisecond
 	// overflowQuietTime replaces quietTime after a listen queue has overflowed. A connection that found the queue full
 	// is invisible until its SYN is sent again, after 1 s and then after 2 s (RFC 6298).
-	overflowTime = 2200 * time.Millisecond
+	overflowQuietTime = 2200 * time.Millisecond
 )
 
 // Drain waits until the exported port has no open connection and has had no new one for a moment, or until drainTimeout
@@ -34,7 +34,7 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 		return
 	}
 
-	machine, _ := netip.ParseAddr(s.o.Address) // only a loopback address matters
+	machine, _ := netip.ParseAddr(s.options.Address) // only a loopback address matters
 	known := map[string]bool{}
 	began := time.Now()
 	used := false
@@ -42,7 +42,7 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 	defer func() { s.overflows.Store(listenOverflows()) }()
 
 	for active := began; ; {
-		all, ok := sockets(int(port), false)
+		all, ok := listSockets(int(port), false)
 		open := 0
 		listens := false
 		for _, k := range all {
@@ -64,13 +64,13 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 		}
 
 		quiet := time.Since(active)
-		calm := quiet >= quietTime || (ok && !used && quiet >= unusedTime)
-		if open == 0 && ((ok && !listens) || quiet >= overflowTime || (calm && listenOverflows() == overflows)) {
+		calm := quiet >= quietTime || (ok && !used && quiet >= unusedQuietTime)
+		if open == 0 && ((ok && !listens) || quiet >= overflowQuietTime || (calm && listenOverflows() == overflows)) {
 			return
 		}
 
-		if time.Since(began) >= drainTime {
-			c.Print(fmt.Sprintf("port %d is still in use after %v; open connections: %d", port, drainTime, open))
+		if time.Since(began) >= drainTimeout {
+			c.Print(fmt.Sprintf("port %d is still in use after %v; open connections: %d", port, drainTimeout, open))
 			return
 		}
 

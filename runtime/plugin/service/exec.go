@@ -31,17 +31,17 @@ type ExecContext struct {
 
 // ExecContext returns what the service of an instance would get if it started now. The instance needs no service.
 func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
-	want, err := s.command(c)
+	spec, err := s.buildSpec(c)
 	if err != nil {
 		return ExecContext{}, err
 	}
 
-	in := ExecContext{
-		Dir:     want.Dir,
-		Args:    want.Args,
-		Env:     want.Env,
+	execCtx := ExecContext{
+		Dir:     spec.Dir,
+		Args:    spec.Args,
+		Env:     spec.Env,
 		Recipe:  c.Dir,
-		Address: s.o.Address,
+		Address: s.options.Address,
 		Port:    exportedPort(&c.View),
 		Setup:   settings.Value(c.Dir, "exec.setup"),
 		Client:  settings.Value(c.Dir, "exec.client"),
@@ -49,44 +49,44 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 
 	for _, e := range environ.Locals(c.View.Component, c.View.Exports) {
 		if _, local := model.SplitName(e.Name); local == "url" {
-			in.URL = e.Value.Text
+			execCtx.URL = e.Value.Text
 		}
 	}
 
-	if want.image != nil {
-		err = want.image.complete(&in)
-		return in, err
+	if spec.image != nil {
+		err = spec.image.completeExecContext(&execCtx)
+		return execCtx, err
 	}
 
-	uid, gid, err := process.Owner(want.RunAs)
+	uid, gid, err := process.Owner(spec.RunAs)
 	if uid >= 0 {
 		// An account from a directory service gets only its own group.
-		known, _ := program.LookUp(os.DirFS("/"), want.RunAs)
-		in.Account = &program.Account{UID: uint32(uid), GID: uint32(gid), Groups: known.Groups}
+		known, _ := program.LookUp(os.DirFS("/"), spec.RunAs)
+		execCtx.Account = &program.Account{UID: uint32(uid), GID: uint32(gid), Groups: known.Groups}
 	}
 
-	return in, err
+	return execCtx, err
 }
 
 // completeExecContext adds the account, the arguments, the client and the port of an image to an ExecContext. It also
 // creates the working folder and the files of the program if they are missing, as before the first start.
-func (i *image) complete(in *ExecContext) error {
-	in.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
-	in.Args = i.Args
+func (i *image) completeExecContext(execCtx *ExecContext) error {
+	execCtx.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
+	execCtx.Args = i.Args
 
 	inPath := func(name string) bool {
-		_, err := program.LookPath(name, in.Dir, in.Env)
+		_, err := program.LookPath(name, execCtx.Dir, execCtx.Env)
 		return err == nil
 	}
 
-	in.Client = cmp.Or(in.Client, clientOf(i.Args, in.Env, inPath))
+	execCtx.Client = cmp.Or(execCtx.Client, defaultClientCommand(i.Args, execCtx.Env, inPath))
 
 	switch {
-	case in.Port != 0:
+	case execCtx.Port != 0:
 	case i.Web != nil:
-		in.Port = i.Web.Port
+		execCtx.Port = i.Web.Port
 	case len(i.Ports) > 0:
-		in.Port = i.Ports[0]
+		execCtx.Port = i.Ports[0]
 	}
 
 	i.Files = slices.DeleteFunc(i.Files, func(f program.File) bool {
@@ -94,5 +94,5 @@ func (i *image) complete(in *ExecContext) error {
 		return err == nil
 	})
 
-	return errors.Join(os.MkdirAll(in.Dir, 0o755), i.writeFiles())
+	return errors.Join(os.MkdirAll(execCtx.Dir, 0o755), i.writeFiles())
 }

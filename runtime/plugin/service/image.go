@@ -26,8 +26,8 @@ import (
 // image is the program of a container image, with the environment and the account that it gets on this machine.
 type image struct {
 	program.Program
-	instance []string       // the variables that a script of the instance would get
-	direct   process.Direct // without the path and the streams
+	instanceEnv []string       // the variables that a script of the instance would get
+	direct      process.Direct // without the path and the streams
 }
 
 // errNoImage is the failure of a component whose machine was not made from its image.
@@ -36,9 +36,9 @@ var errNoImage = i18n.Errorf("its machine does not run its image; add the instan
 
 // addImage completes the commandSpec of a component that is an image, and opens the relays for its localhost ports and
 // its published ports. instance holds the variables that a script would get.
-func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
-	c := want.call
-	encoded, ok := s.o.Programs[program.Variable(c.View.Component)]
+func (s *Supervisor) addImage(spec *commandSpec, instance environ.Environ) error {
+	c := spec.call
+	encoded, ok := s.options.Programs[program.Variable(c.View.Component)]
 	if !ok {
 		return errNoImage
 	}
@@ -50,7 +50,7 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 
 	p.Configure(environ.Configured(c.View.Policy.Variables), model.EnvInterpolated)
 
-	if err := cmp.Or(s.forward(p.Localhost), s.publish()); err != nil {
+	if err := cmp.Or(s.forwardLocalPorts(p.Localhost), s.openPublishedPorts()); err != nil {
 		return err
 	}
 
@@ -60,35 +60,35 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	}
 
 	added, _ := os.Getgroups() // added by the engine's option group-add
-	machine := s.o.Environ
+	machine := s.options.Environ
 	if run := c.View.Policy.Run; run != model.RunImage && run != "" {
-		p.Args = append([]string{want.Path}, want.Args...)
+		p.Args = append([]string{spec.Path}, spec.Args...)
 		machine = nil
 		isHome := func(v string) bool { return strings.HasPrefix(v, "HOME=") }
 		p.Env = append(slices.DeleteFunc(slices.Clone(instance.Vars), isHome), p.Env...)
 	}
 
-	want.Dir, want.Env = cmp.Or(p.Dir, "/"), p.Environ(machine, account.Home, instance.Lookup)
+	spec.Dir, spec.Env = cmp.Or(p.Dir, "/"), p.Environ(machine, account.Home, instance.Lookup)
 	c.Secrets = slices.Concat(c.Secrets, p.Secrets)
-	want.image = &image{p, instance.Vars, process.Direct{
-		Env:    want.Env,
-		Dir:    want.Dir,
+	spec.image = &image{p, instance.Vars, process.Direct{
+		Env:    spec.Env,
+		Dir:    spec.Dir,
 		UID:    account.UID,
 		GID:    account.GID,
-		Groups: append(account.Groups, addedGroups(added)...),
+		Groups: append(account.Groups, nonRootGroups(added)...),
 	}}
 
 	return nil
 }
 
 // forwardLocalPorts opens the ports of localhost that lead to other machines. They stay open as long as the agent runs.
-func (s *Supervisor) forward(ports map[uint16]string) error {
+func (s *Supervisor) forwardLocalPorts(ports map[uint16]string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	for port, to := range ports {
-		s.local[port] = cmp.Or(s.local[port], &relay.Relay{})
-		if err := s.local[port].Forward(port, to); err != nil {
+		s.localRelays[port] = cmp.Or(s.localRelays[port], &relay.Relay{})
+		if err := s.localRelays[port].Forward(port, to); err != nil {
 			return i18n.Errorf("relay localhost:%d to %s: %w", port, to, err)
 		}
 	}
@@ -97,7 +97,7 @@ func (s *Supervisor) forward(ports map[uint16]string) error {
 }
 
 // nonRootGroups returns the given group ids, except the group of root.
-func addedGroups(ids []int) (groups []uint32) {
+func nonRootGroups(ids []int) (groups []uint32) {
 	for _, id := range ids {
 		if id != 0 {
 			groups = append(groups, uint32(id))
@@ -107,7 +107,7 @@ func addedGroups(ids []int) (groups []uint32) {
 }
 
 // newProcess describes a process that runs args with the environment, the folder and the account of the image.
-func (i *image) command(args []string) (d process.Direct, err error) {
+func (i *image) newProcess(args []string) (d process.Direct, err error) {
 	if len(args) == 0 {
 		return d, i18n.Errorf("the image has no command; write one into the recipe, with the key command")
 	}
@@ -120,25 +120,25 @@ func (i *image) command(args []string) (d process.Direct, err error) {
 }
 
 // spawnImage starts the program of an image, with its output copied to a file.
-func (v *service) spawnImage(record func(process.ID) error) (*process.Daemon, error) {
-	i := v.want.image
+func (svc *service) spawnImage(record func(process.ID) error) (*process.Daemon, error) {
+	i := svc.spec.image
 	if err := errors.Join(os.MkdirAll(i.direct.Dir, 0o755), i.writeFiles()); err != nil {
 		return nil, err
 	}
 
-	d, err := i.command(i.Args)
+	d, err := i.newProcess(i.Args)
 	if err != nil {
 		return nil, err
 	}
 
-	closeStreams, err := v.connect(&d, i.Program)
+	closeStreams, err := svc.connectStreams(&d, i.Program)
 	if err != nil {
 		return nil, i18n.Errorf("connect the output of the program: %w", err)
 	}
 	defer closeStreams()
 
 	const marks = 1_000_000
-	return d.Spawn(v.o.Mark.Service(1+int(crc32.ChecksumIEEE([]byte(v.path))%marks)), record)
+	return d.Spawn(svc.options.Mark.Service(1+int(crc32.ChecksumIEEE([]byte(svc.path))%marks)), record)
 }
 
 // writeFiles writes the secrets and configs of the program.
@@ -161,26 +161,27 @@ func (i *image) writeFiles() error {
 }
 
 // runJob runs the program of an image as a job, and waits until it exits or the context ends.
-func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) plugin.Result {
+func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, spec commandSpec) plugin.Result {
 	began := time.Now()
 
-	v, r := s.launch(ctx, want)
+	svc, r := s.startProcess(ctx, spec)
 	if r.Failed() {
 		return r
 	}
-	defer v.release()
+	defer svc.release()
 
 	select {
-	case <-v.daemon.Done():
-		r = v.result()
-		if v.succeeded() {
+	case <-svc.daemon.Done():
+		r = svc.exitResult()
+		if svc.exitedWithZero() {
 			r = plugin.Result{}
 		}
 	case <-ctx.Done():
 		r = plugin.Fail(plugin.WhyOver(ctx, began))
 	}
 
-	if _, err := v.stop(context.WithoutCancel(ctx), v.record.stopping()); errors.Join(err, v.removeRecord()) != nil {
+	if _, err := svc.stop(context.WithoutCancel(ctx),
+		svc.record.stopOptions()); errors.Join(err, svc.removeRecord()) != nil {
 		c.Print("not all processes of the job could be ended")
 	}
 
@@ -188,22 +189,22 @@ func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) p
 }
 
 // peersTimeout limits the wait for the names of other machines.
-const peersTime = 30 * time.Second
+const peersTimeout = 30 * time.Second
 
 // awaitPeers waits until the names of the machines that were created with this one resolve, because programs such as
 // nginx resolve names once, and exit if one is missing. It only waits before the first start on the machine.
 func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
-	done := filepath.Join(s.o.Dir, "peers-found")
-	if _, err := os.Stat(done); err == nil || len(s.o.Peers) == 0 {
+	done := filepath.Join(s.options.Dir, "peers-found")
+	if _, err := os.Stat(done); err == nil || len(s.options.Peers) == 0 {
 		return
 	}
 
-	limited, cancel := context.WithTimeout(ctx, peersTime)
+	limited, cancel := context.WithTimeout(ctx, peersTimeout)
 	defer cancel()
 
-	missing := slices.Clone(s.o.Peers)
+	missing := slices.Clone(s.options.Peers)
 	retry.Until(limited, func() bool {
-		for len(missing) > 0 && resolves(limited, missing[0]) {
+		for len(missing) > 0 && canResolve(limited, missing[0]) {
 			missing = missing[1:]
 		}
 		return len(missing) == 0
@@ -222,7 +223,7 @@ func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
 
 // canResolve reports whether the container engine knows a name. It gives up quickly, because the engine forwards
 // unknown names to a server that may not answer.
-func resolves(ctx context.Context, name string) bool {
+func canResolve(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
 	_, err := net.DefaultResolver.LookupNetIP(ctx, "ip4", name+".")

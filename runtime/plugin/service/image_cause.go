@@ -13,50 +13,50 @@ import (
 )
 
 // causeSearchBytes is how much of the output is searched for an exception. A stack trace of Java has hundreds of lines.
-const causePart = 128 << 10
+const causeSearchBytes = 128 << 10
 
 // adviceError is a problem of a web port with advice on how to fix it. If the output of the program shows a cause, the
 // message for the user puts the cause between the problem and the fix.
-type advised struct {
+type adviceError struct {
 	problem, fix i18n.Text
 	// outputOffset is the offset in the output after which the cause may be, or noCauseNeeded.
-	output int64
+	outputOffset int64
 	// isGuess means that the fix is only worth giving if the program has printed no exception.
-	guess bool
+	isGuess bool
 	// fixChangesCheck means that the fix changes the readiness check, not the program.
-	otherCheck bool
+	fixChangesCheck bool
 }
 
 // noCauseNeeded is the outputOffset of a problem that is its own cause, so that no output is searched.
-const ownCause = math.MaxInt64
+const noCauseNeeded = math.MaxInt64
 
-func (a advised) Error() string    { return a.Words().String() }
-func (a advised) Words() i18n.Text { return i18n.Join("; ", a.problem, a.fix) }
+func (a adviceError) Error() string    { return a.Words().String() }
+func (a adviceError) Words() i18n.Text { return i18n.Join("; ", a.problem, a.fix) }
 
 // problemWithoutFix returns the text of an error without the advice of an adviceError.
-func problemOf(err error) i18n.Text {
-	if a, ok := errors.AsType[advised](err); ok {
+func problemWithoutFix(err error) i18n.Text {
+	if a, ok := errors.AsType[adviceError](err); ok {
 		return a.problem
 	}
 	return i18n.FromError(err)
 }
 
 // notAServerAdvice is the fix for a program that was mistaken for a server.
-const noServer i18n.Text = "if it is no server, remove web and ports from its recipe, or name it worker: in a Procfile"
+const notAServerAdvice i18n.Text = "if it is no server, remove web and ports from its recipe, or name it worker: in a Procfile"
 
 // findCause searches the output of the program after an offset for the reason of a failure.
-func (v *service) finding(size int64) cause.Finding {
+func (svc *service) findCause(offset int64) cause.Finding {
 	var f cause.Finder
-	v.flush()
-	v.tail.scan(size, causePart, f.Add)
+	svc.flushPumps()
+	svc.tail.scanLines(offset, causeSearchBytes, f.Add)
 	return f.Finding()
 }
 
 // explainExit adds the cause from the output, and a fix if one is known, to the result of an image's program that has
 // exited by itself.
-func (v *service) explainEnd(r plugin.Result) plugin.Result {
-	want, _ := v.current()
-	f := v.finding(0)
+func (svc *service) explainExit(r plugin.Result) plugin.Result {
+	spec, _ := svc.snapshot()
+	f := svc.findCause(0)
 	switch f.Kind {
 	case cause.Nothing:
 		return r
@@ -70,7 +70,7 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 		r.Cause.Output = f.Text
 	}
 
-	if fix := want.fixFor(f); fix != "" {
+	if fix := spec.fixFor(f); fix != "" {
 		r = r.Because(i18n.Textf("%s; %s", r.Reason(), fix))
 	}
 
@@ -79,10 +79,10 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 
 // explainEarlyExit explains the exit code 0 of a program that has never listened on any port. background means that it
 // left processes behind. final means that another start would have the same result.
-func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Result, final bool) {
+func (svc *service) explainEarlyExit(r plugin.Result, background bool) (_ plugin.Result, final bool) {
 	r = r.Because("ended with exit code 0 and never listened on a port")
 	r.Cause.Output = ""
-	switch f := v.finding(0); {
+	switch f := svc.findCause(0); {
 	case background:
 		r = r.Because("ended with exit code 0 and left processes behind; let it stay in the foreground")
 	case f.Kind >= cause.Logged: // such as a database that does not answer yet
@@ -90,7 +90,7 @@ func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Re
 		r.Cause.Output = f.Text
 		return r, false
 	default:
-		r = r.Because(i18n.Textf("%s; %s", r.Reason(), noServer))
+		r = r.Because(i18n.Textf("%s; %s", r.Reason(), notAServerAdvice))
 	}
 
 	return r, true
@@ -98,54 +98,54 @@ func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Re
 
 // explainUnready returns why the program of an image is not ready, including an error from its output if there is one.
 // It also returns the relevant line of the output.
-func (v *service) explainUnready(err error) (message i18n.Text, output string) {
-	want, _ := v.current()
-	a, isWeb := errors.AsType[advised](err)
+func (svc *service) explainUnready(err error) (message i18n.Text, output string) {
+	spec, _ := svc.snapshot()
+	a, isWeb := errors.AsType[adviceError](err)
 
 	// Advice to change the check is dropped when the code must be the cause. That is so after a save, and if a program
 	// that serves a site's users seems not to be a web server.
-	_, servesVisitors := pageOf(v.o.Environ)
-	if a.otherCheck && (want.previous != nil || (a.guess && servesVisitors)) {
+	_, hasPage := pageFromEnv(svc.options.Environ)
+	if a.fixChangesCheck && (spec.previous != nil || (a.isGuess && hasPage)) {
 		err = i18n.Errorf(a.problem)
 		a.fix = ""
 	}
-	f := v.finding(a.output)
-	switch last := v.tail.recent().Last(); {
-	case !isWeb && f.Kind < cause.Exception && servesVisitors && last != "": // a rollback will remove its log
+	f := svc.findCause(a.outputOffset)
+	switch last := svc.tail.recentLines().Last(); {
+	case !isWeb && f.Kind < cause.Exception && hasPage && last != "": // a rollback will remove its log
 		return i18n.Textf("%v; its last output is: %s", err, last), last
 	case !isWeb && f.Kind < cause.Exception:
 		return i18n.FromError(err), last
 	case f.Kind < cause.Logged:
 		return i18n.FromError(err), ""
-	case f.Kind == cause.Exception && a.guess:
+	case f.Kind == cause.Exception && a.isGuess:
 		a.fix = ""
 	}
-	message = i18n.Textf("%s, after %s", problemOf(err), f.Text)
-	if fix := cmp.Or(want.fixFor(f), a.fix); fix != "" {
+	message = i18n.Textf("%s, after %s", problemWithoutFix(err), f.Text)
+	if fix := cmp.Or(spec.fixFor(f), a.fix); fix != "" {
 		message = i18n.Textf("%s; %s", message, fix)
 	}
 	return message, f.Text
 }
 
 // fixFor returns advice for a problem with the database or a missing variable, and "" for other findings.
-func (want command) fixFor(f cause.Finding) i18n.Text {
+func (spec commandSpec) fixFor(f cause.Finding) i18n.Text {
 	switch problem := f.DatabaseProblem(); {
 	case problem == cause.RefusedPassword:
 		return "a database keeps the password of its first start with its data, so use that one, or change it in the database"
-	case problem == cause.MissingTable && !want.call.View.Policy.Job:
+	case problem == cause.MissingTable && !spec.call.View.Policy.Job:
 		return "write a command that creates missing tables, and may run at each start, into a Procfile as release: COMMAND"
-	case problem == cause.NoLocalServer && want.image != nil && len(want.image.Localhost) == 0:
+	case problem == cause.NoLocalServer && spec.image != nil && len(spec.image.Localhost) == 0:
 		return "no database runs on its own machine; " +
 			"add one with roboconf init --needs, and read its address from the variables; .env may still name localhost"
 	}
 
 	name := f.MissingVariable()
-	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
+	if value, _ := (environ.Environ{Vars: spec.Env}).Lookup(name); name == "" || value != "" {
 		return ""
 	}
 
-	if settings.Line(want.call.Dir, "env-files") == 0 {
-		return i18n.Textf("set %s with roboconf config set --component %s", name, want.call.View.Component)
+	if settings.Line(spec.call.Dir, "env-files") == 0 {
+		return i18n.Textf("set %s with roboconf config set --component %s", name, spec.call.View.Component)
 	}
 
 	return i18n.Textf("set %s in the file .env for the lab, or with roboconf config set", name)

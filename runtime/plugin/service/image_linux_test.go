@@ -22,10 +22,10 @@ func TestTemplatesAndChecksOfAnImage(t *testing.T) {
 	uid := cmp.Or(os.Getuid(), 65532)
 	encoded, err := program.Encode(program.Program{User: strconv.Itoa(uid), Env: []string{"SERVER=own"}})
 	m.must(err)
-	m.o.Programs = map[string]string{program.Variable("App"): encoded}
+	m.options.Programs = map[string]string{program.Variable("App"): encoded}
 	m.run(lifecycle.Deploy)
 
-	want, r := m.configure(&m.call)
+	spec, r := m.renderConfig(&m.call)
 	if r.Failed() {
 		t.Fatal(r)
 	}
@@ -35,12 +35,12 @@ func TestTemplatesAndChecksOfAnImage(t *testing.T) {
 		t.Errorf("got %q, %v", text, err)
 	}
 
-	if !ownedBy(file, uid) || !ownedBy(m.call.ConfigDir, uid) {
+	if !isOwnedBy(file, uid) || !isOwnedBy(m.call.ConfigDir, uid) {
 		t.Error("the user of the image cannot read its configuration")
 	}
 
-	m.must(want.exec(t.Context(), `test "$ROBOCONF_COMPONENT_NAME $SERVER" = "App own"`))
-	if _, ok := (environ.Environ{Vars: want.Env}).Lookup("ROBOCONF_COMPONENT_NAME"); ok {
+	m.must(spec.runExecCheck(t.Context(), `test "$ROBOCONF_COMPONENT_NAME $SERVER" = "App own"`))
+	if _, ok := (environ.Environ{Vars: spec.Env}).Lookup("ROBOCONF_COMPONENT_NAME"); ok {
 		t.Error("the program gets a variable that it has not named")
 	}
 }
@@ -63,8 +63,8 @@ func TestAWebProgramMustAnswerThePageOfItsEnvironment(t *testing.T) {
 			})
 
 			m.must(err)
-			m.o.Programs = map[string]string{program.Variable("App"): encoded}
-			m.o.Environ = []string{
+			m.options.Programs = map[string]string{program.Variable("App"): encoded}
+			m.options.Environ = []string{
 				program.PageVariable + "=" + program.Page{Host: "shop.test", Path: "/orders"}.String(),
 			}
 

@@ -18,19 +18,19 @@ import (
 // These durations control the checks of an image.
 const (
 	// minIdleTime is how long a program without ports has to be idle before it counts as started.
-	idleTime = 150 * time.Millisecond
+	minIdleTime = 150 * time.Millisecond
 	// maxBusyTime is the age at which a program without ports counts as started although it still uses the CPU.
-	longestBusy = 5 * time.Second
+	maxBusyTime = 5 * time.Second
 	// minListenTime is how long a program without a health check has to listen before it counts as ready. Many programs
 	// connect to their database only after they listen, and exit if that fails.
-	openTime = time.Second
+	minListenTime = time.Second
 	// wrongPortTimeout is how long a program may be silent while it listens at other addresses than it should.
-	otherPortTime = 20 * time.Second
+	wrongPortTimeout = 20 * time.Second
 	// maxStartTime limits the start even of a program that keeps printing.
-	longestStart = 15 * time.Minute
+	maxStartTime = 15 * time.Minute
 	// healthyPortTimeout is how long a healthy program may have no open port. The entry points of databases first run a
 	// server that passes the check, but listens only on a socket or on the loopback address (docker-library/postgres).
-	portTime = 15 * time.Second
+	healthyPortTimeout = 15 * time.Second
 )
 
 // observation is what is known about the program of an image at one moment.
@@ -39,10 +39,10 @@ type observation struct {
 	age, silence, idle time.Duration
 	// reachable is set if one of the program's ports is open to other machines. otherAddresses has the other addresses
 	// that it listens on.
-	reachable bool
-	elsewhere []string
+	reachable      bool
+	otherAddresses []string
 	// outputSize is the size of the output before the ports were checked.
-	output int64
+	outputSize int64
 }
 
 // readiness decides from observations whether the program of an image is ready. It does no I/O.
@@ -50,23 +50,23 @@ type readiness struct {
 	program program.Program
 	timeout time.Duration // timeout.start
 
-	gap        gap
-	wasReady   bool
-	failed     int           // the consecutive failures of checks that count
-	last       error         // the result of the last health check
-	checked    time.Duration // the age of the program at the last health check
-	counted    time.Duration // the age at the last check of the regular interval
-	healthy    bool
-	healthyAge time.Duration // the age at which the program became healthy
-	closedAge  time.Duration // the last age without an open port
+	gap             portGap
+	wasReady        bool
+	failures        int           // the consecutive failures of checks that count
+	lastErr         error         // the result of the last health check
+	lastCheckAge    time.Duration // the age of the program at the last health check
+	lastIntervalAge time.Duration // the age at the last check of the regular interval
+	healthy         bool
+	healthyAge      time.Duration // the age at which the program became healthy
+	closedAge       time.Duration // the last age without an open port
 
-	servesVisitors bool // the machine has a program.Page
+	hasPage bool // the machine has a program.Page
 }
 
 // scheduleCheck decides whether the health check has to run now, and whether its failure counts. The check runs at the
 // intervals of the image, and scheduleCheck records the time of such a run. Until the program is ready, the check also
 // runs as soon as a port is open.
-func (r *readiness) dueCheck(o observation) (due, counts bool) {
+func (r *readiness) scheduleCheck(o observation) (due, counts bool) {
 	h := r.program.Health
 	if h == nil {
 		return false, false
@@ -78,29 +78,29 @@ func (r *readiness) dueCheck(o observation) (due, counts bool) {
 		interval = min(interval, h.StartInterval)
 	}
 
-	if o.age-r.counted >= interval {
-		r.counted = o.age
+	if o.age-r.lastIntervalAge >= interval {
+		r.lastIntervalAge = o.age
 		return true, !starting
 	}
 
-	return !r.wasReady && o.reachable && !r.healthy && o.age-r.checked >= min(o.age/5, 2*time.Second), false
+	return !r.wasReady && o.reachable && !r.healthy && o.age-r.lastCheckAge >= min(o.age/5, 2*time.Second), false
 }
 
 // recordCheck records the result of a health check that finished at the given age of the program.
-func (r *readiness) checkEnded(age time.Duration, err error, counts bool) {
-	r.checked = age
-	r.last = err
+func (r *readiness) recordCheck(age time.Duration, err error, counts bool) {
+	r.lastCheckAge = age
+	r.lastErr = err
 
 	switch {
 	case err == nil && !r.healthy:
 		r.healthy = true
 		r.healthyAge = age
-		r.failed = 0
+		r.failures = 0
 	case err == nil:
-		r.failed = 0
+		r.failures = 0
 	case counts:
-		r.failed++
-		r.healthy = r.healthy && r.wasReady && r.failed < r.program.Health.Retries
+		r.failures++
+		r.healthy = r.healthy && r.wasReady && r.failures < r.program.Health.Retries
 	case !r.wasReady:
 		r.healthy = false
 	}
@@ -108,36 +108,36 @@ func (r *readiness) checkEnded(age time.Duration, err error, counts bool) {
 
 // evaluate takes an observation into account, and returns the state of the program and the reason why it is not ready.
 // The state is 0 while the program may still be starting.
-func (r *readiness) state(o observation) (agent.ServiceState, error) {
+func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 	p := r.program
 	switch {
 	case p.Health != nil && r.healthy:
-		if !r.wasReady && len(p.Ports) > 0 && !o.reachable && o.age-r.healthyAge < portTime {
+		if !r.wasReady && len(p.Ports) > 0 && !o.reachable && o.age-r.healthyAge < healthyPortTimeout {
 			return 0, r.portError(o)
 		}
-	case p.Health != nil && r.failed >= max(1, p.Health.Retries):
+	case p.Health != nil && r.failures >= max(1, p.Health.Retries):
 		return agent.ServiceUnready, r.healthError()
-	case p.Health != nil && r.last != nil:
+	case p.Health != nil && r.lastErr != nil:
 		return 0, r.healthError()
 	case p.Health != nil:
 		return 0, i18n.Errorf("its first health check is not due")
 	case len(p.Ports) > 0 && !o.reachable && r.wasReady:
-		return r.gap.closed(o.age, o.output, i18n.FromError(r.portError(o)))
+		return r.gap.markClosed(o.age, o.outputSize, i18n.FromError(r.portError(o)))
 	case len(p.Ports) > 0 && !o.reachable:
 		r.closedAge = o.age
-		if o.silence >= r.timeout || (o.elsewhere != nil && o.silence >= otherPortTime) ||
-			o.age >= max(longestStart, r.timeout) {
+		if o.silence >= r.timeout || (o.otherAddresses != nil && o.silence >= wrongPortTimeout) ||
+			o.age >= max(maxStartTime, r.timeout) {
 			return agent.ServiceUnready, r.portError(o)
 		}
 		return 0, r.portError(o)
-	case len(p.Ports) > 0 && !r.wasReady && o.age-r.closedAge < openTime:
+	case len(p.Ports) > 0 && !r.wasReady && o.age-r.closedAge < minListenTime:
 		return 0, nil
-	case len(p.Ports) == 0 && !r.wasReady && (o.age < moment || (o.idle < idleTime && o.age < longestBusy)):
+	case len(p.Ports) == 0 && !r.wasReady && (o.age < minAliveTime || (o.idle < minIdleTime && o.age < maxBusyTime)):
 		return 0, nil
 	}
 
 	r.wasReady = true
-	r.gap.open(o.output)
+	r.gap.markOpen(o.outputSize)
 	return agent.ServiceReady, nil
 }
 
@@ -148,7 +148,7 @@ func (r *readiness) healthError() error {
 	if len(args) == 3 && args[1] == "-c" {
 		args = args[2:]
 	}
-	return i18n.Errorf("its health check fails: %w; the check is: %s", r.last, strings.Join(args, " "))
+	return i18n.Errorf("its health check fails: %w; the check is: %s", r.lastErr, strings.Join(args, " "))
 }
 
 // portError returns the error for a program that does not listen where it should.
@@ -160,15 +160,15 @@ func (r *readiness) portError(o observation) error {
 
 	list := strings.Join(ports, " or ")
 
-	if o.elsewhere != nil {
+	if o.otherAddresses != nil {
 		return i18n.Errorf("it listens on %s, but is expected at 0.0.0.0, port %s",
-			strings.Join(o.elsewhere, ", "), list)
+			strings.Join(o.otherAddresses, ", "), list)
 	}
 
 	if r.wasReady {
 		return i18n.Errorf("it no longer listens on port %s", list)
 	}
-	if r.servesVisitors { // it must listen, so turning the check off would be bad advice
+	if r.hasPage { // it must listen, so turning the check off would be bad advice
 		return i18n.Errorf("nothing listens on port %s", list)
 	}
 
@@ -177,12 +177,17 @@ func (r *readiness) portError(o observation) error {
 
 // monitorImage checks the program of an image and updates the state of the service, until the context ends or the
 // program exits.
-func (v *service) checkImage(ctx context.Context) {
-	want, rec := v.current()
-	r := readiness{program: want.image.Program, wasReady: rec.Ready, healthy: rec.Ready, gap: gap{inLab: want.inLab()}}
-	r.timeout = limit(want.call.Dir, lifecycle.Start, startTimeout)
-	_, r.servesVisitors = pageOf(v.o.Environ)
-	page := newPageCheck(v.o.Environ, r.timeout, rec.Ready)
+func (svc *service) monitorImage(ctx context.Context) {
+	spec, rec := svc.snapshot()
+	r := readiness{
+		program:  spec.image.Program,
+		wasReady: rec.Ready,
+		healthy:  rec.Ready,
+		gap:      portGap{inLab: spec.inLab()},
+	}
+	r.timeout = recipeTimeout(spec.call.Dir, lifecycle.Start, startTimeout)
+	_, r.hasPage = pageFromEnv(svc.options.Environ)
+	page := newPageCheck(svc.options.Environ, r.timeout, rec.Ready)
 
 	printed := int64(0)
 	printedAt := time.Now()
@@ -190,44 +195,49 @@ func (v *service) checkImage(ctx context.Context) {
 	hinted := rec.Ready
 	for {
 		now := time.Now()
-		if size := v.tail.size(); size != printed {
+		if size := svc.tail.fileSize(); size != printed {
 			printed = size
 			printedAt = now
 		}
 
-		if !r.wasReady && len(r.program.Ports) == 0 && slices.ContainsFunc(v.daemon.Members(), process.Busy) {
+		if !r.wasReady && len(r.program.Ports) == 0 && slices.ContainsFunc(svc.daemon.Members(), process.Busy) {
 			busyAt = now
 		}
 
-		o := observation{age: now.Sub(rec.Began), silence: now.Sub(printedAt), idle: now.Sub(busyAt), output: printed}
-		o.reachable, o.elsewhere = openPorts(r.program.Ports, v.o.Held)
-		if want.web() != nil {
-			o.reachable = v.web.current().err == nil
+		o := observation{
+			age:        now.Sub(rec.Began),
+			silence:    now.Sub(printedAt),
+			idle:       now.Sub(busyAt),
+			outputSize: printed,
+		}
+		o.reachable, o.otherAddresses = findOpenPort(r.program.Ports, svc.options.Held)
+		if spec.webSettings() != nil {
+			o.reachable = svc.web.currentRoute().err == nil
 		}
 
-		if due, counts := r.dueCheck(o); due {
-			err := want.image.checkHealth(ctx)
-			r.checkEnded(time.Since(rec.Began), err, counts)
+		if due, counts := r.scheduleCheck(o); due {
+			err := spec.image.checkHealth(ctx)
+			r.recordCheck(time.Since(rec.Began), err, counts)
 		}
 
-		state, err := r.state(o)
+		state, err := r.evaluate(o)
 		if state == agent.ServiceReady && !page.passed {
-			state, err = v.checkPage(ctx, page)
+			state, err = svc.checkPage(ctx, page)
 		}
 
 		switch {
-		case ctx.Err() != nil || !v.daemon.Alive():
+		case ctx.Err() != nil || !svc.daemon.Alive():
 			return
 		case state == agent.ServiceReady:
 			hinted = true
-			v.set(v.ready())
-		case state == agent.ServiceUnready && r.gap.inLab && r.gap.began > 0: // the next save may have another error
-			v.restate(v.unready(err))
+			svc.setState(svc.readyState())
+		case state == agent.ServiceUnready && r.gap.inLab && r.gap.closedAt > 0: // the next save may have another error
+			svc.setStateAndReason(svc.unreadyState(err))
 		case state == agent.ServiceUnready:
-			v.set(v.unready(err))
+			svc.setState(svc.unreadyState(err))
 		case err != nil && !hinted && o.age > hintAfter:
 			hinted = true
-			v.tail.note("not ready yet: " + err.Error())
+			svc.tail.sendNote("not ready yet: " + err.Error())
 		}
 
 		pause := min(max(o.age/20, 5*time.Millisecond), 250*time.Millisecond)
@@ -242,7 +252,7 @@ func (v *service) checkImage(ctx context.Context) {
 }
 
 func (i *image) checkHealth(ctx context.Context) error {
-	d, err := i.command(i.Health.Args)
+	d, err := i.newProcess(i.Health.Args)
 	if err != nil {
 		return err
 	}
@@ -251,4 +261,6 @@ func (i *image) checkHealth(ctx context.Context) error {
 
 // isOneShot reports whether exit code 0 is the expected end of a program. That is so if the program has neither ports
 // nor a health check, and is not always restarted.
-func (i *image) isTool() bool { return i != nil && !i.Always && i.Health == nil && len(i.Ports) == 0 }
+func (i *image) isOneShot() bool {
+	return i != nil && !i.Always && i.Health == nil && len(i.Ports) == 0
+}

@@ -24,16 +24,16 @@ func firstState(p program.Program, b behaviour) string {
 	for age := time.Duration(0); age < time.Hour; age += 100 * time.Millisecond {
 		o := observation{age: age, silence: max(0, age-b.silent), idle: max(0, age-b.idle), reachable: age >= b.listens}
 		if !o.reachable {
-			o.elsewhere = b.elsewhere
+			o.otherAddresses = b.elsewhere
 		}
 
-		if due, counts := r.dueCheck(o); due && age >= b.healthy {
-			r.checkEnded(age, nil, counts)
+		if due, counts := r.scheduleCheck(o); due && age >= b.healthy {
+			r.recordCheck(age, nil, counts)
 		} else if due {
-			r.checkEnded(age, errors.New("exit 1"), counts)
+			r.recordCheck(age, errors.New("exit 1"), counts)
 		}
 
-		if state, err := r.state(o); state == agent.ServiceReady {
+		if state, err := r.evaluate(o); state == agent.ServiceReady {
 			return fmt.Sprint("ready after ", age)
 		} else if state == agent.ServiceUnready {
 			return fmt.Sprint("after ", age, ": ", err)
@@ -44,7 +44,7 @@ func firstState(p program.Program, b behaviour) string {
 }
 
 func TestAProgramWithVisitorsIsNotAdvisedToSkipItsCheck(t *testing.T) {
-	r := readiness{program: program.Program{Ports: []uint16{8000}}, servesVisitors: true}
+	r := readiness{program: program.Program{Ports: []uint16{8000}}, hasPage: true}
 
 	const want = "nothing listens on port 8000"
 	if got := r.portError(observation{}).Error(); got != want {
@@ -117,8 +117,8 @@ func TestReadyImageIsUnhealthyAfterItsRetries(t *testing.T) {
 		{failed, agent.ServiceUnready},
 		{nil, agent.ServiceReady},
 	} {
-		r.checkEnded(time.Minute, step.result, true)
-		if got, _ := r.state(observation{age: time.Minute}); got != step.want {
+		r.recordCheck(time.Minute, step.result, true)
+		if got, _ := r.evaluate(observation{age: time.Minute}); got != step.want {
 			t.Fatalf("after check %d the state is %d, not %d", n+1, got, step.want)
 		}
 	}
@@ -126,18 +126,18 @@ func TestReadyImageIsUnhealthyAfterItsRetries(t *testing.T) {
 
 func TestShortGapIsNoFailureInALab(t *testing.T) {
 	for inLab, atFirst := range map[bool]agent.ServiceState{true: 0, false: agent.ServiceUnready} {
-		r := readiness{program: program.Program{Ports: []uint16{80}}, wasReady: true, gap: gap{inLab: inLab}}
+		r := readiness{program: program.Program{Ports: []uint16{80}}, wasReady: true, gap: portGap{inLab: inLab}}
 		for _, age := range []time.Duration{time.Minute, time.Hour} {
-			_, _ = r.state(observation{age: age - time.Second, reachable: true, output: 7})
+			_, _ = r.evaluate(observation{age: age - time.Second, reachable: true, outputSize: 7})
 
-			if got, _ := r.state(observation{age: age, output: 8}); got != atFirst {
+			if got, _ := r.evaluate(observation{age: age, outputSize: 8}); got != atFirst {
 				t.Errorf("lab %v: the state is %d at first", inLab, got)
 			}
 
-			got, err := r.state(observation{age: age + reloadTime, output: 9})
-			a, _ := errors.AsType[advised](err)
-			if got != agent.ServiceUnready || a.output != 7 || a.Error() != "it no longer listens on port 80" {
-				t.Errorf("lab %v: state %d, output from %d: %v", inLab, got, a.output, err)
+			got, err := r.evaluate(observation{age: age + labReloadTime, outputSize: 9})
+			a, _ := errors.AsType[adviceError](err)
+			if got != agent.ServiceUnready || a.outputOffset != 7 || a.Error() != "it no longer listens on port 80" {
+				t.Errorf("lab %v: state %d, output from %d: %v", inLab, got, a.outputOffset, err)
 			}
 		}
 	}

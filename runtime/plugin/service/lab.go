@@ -18,20 +18,20 @@ import (
 )
 
 // inLab reports whether the machine belongs to a lab.
-func (want command) inLab() bool {
-	return slices.Contains(want.call.Environ, program.LabVariable+"=true")
+func (spec commandSpec) inLab() bool {
+	return slices.Contains(spec.call.Environ, program.LabVariable+"=true")
 }
 
 // servesWhileUnready reports whether the service gets requests even while it fails its check, so that the user sees its
 // errors. That is the case in a lab, for the user's own program behind a balancer.
-func (want command) showsErrors() bool {
-	return want.inLab() && want.backend("port") != "" &&
-		(want.image != nil || settings.Value(want.call.Dir, "source") != "")
+func (spec commandSpec) servesWhileUnready() bool {
+	return spec.inLab() && spec.backendExport("port") != "" &&
+		(spec.image != nil || settings.Value(spec.call.Dir, "source") != "")
 }
 
 // backendExport returns the value of a variable that the instance exports for balancers, or "".
-func (want command) backend(name string) string {
-	for _, e := range want.call.View.Exports {
+func (spec commandSpec) backendExport(name string) string {
+	for _, e := range spec.call.View.Exports {
 		if e.Name == agent.BackendPrefix+"."+name {
 			return e.Value.Text
 		}
@@ -40,65 +40,65 @@ func (want command) backend(name string) string {
 }
 
 // acceptsRequests reports whether a balancer can connect to the service.
-func (v *service) acceptsRequests() bool {
-	return (&checker{v: v}).accepts(context.Background()) == nil
+func (svc *service) acceptsRequests() bool {
+	return (&checker{service: svc}).checkAccepting(context.Background()) == nil
 }
 
 // checkAccepting returns an error if a balancer cannot connect to the service. It connects only until it knows the
 // socket, because a program at a breakpoint does not empty its listen queue.
-func (k *checker) accepts(ctx context.Context) error {
-	switch want, rec := k.v.current(); {
-	case want.web() != nil:
-		return k.v.web.current().err
-	case k.own.IsValid() && len(listeners(k.own)) > 0:
+func (chk *checker) checkAccepting(ctx context.Context) error {
+	switch spec, rec := chk.service.snapshot(); {
+	case spec.webSettings() != nil:
+		return chk.service.web.currentRoute().err
+	case chk.listenAddr.IsValid() && len(listenerInodes(chk.listenAddr)) > 0:
 		return nil
 	default:
-		return k.listens(ctx, exportedPort(&want.call.View), rec.Foreign)
+		return chk.checkListening(ctx, exportedPort(&spec.call.View), rec.Foreign)
 	}
 }
 
 // checksOnce reports whether the check of the recipe is no longer run after its first success.
-func (want command) checksOnce() bool {
-	kind := want.call.View.Policy.Ready.Kind
-	return (kind == model.ReadyHTTP || kind == model.ReadyExec) && want.showsErrors()
+func (spec commandSpec) checksOnce() bool {
+	kind := spec.call.View.Policy.Ready.Kind
+	return (kind == model.ReadyHTTP || kind == model.ReadyExec) && spec.servesWhileUnready()
 }
 
 // awaitStartupInLab is the variant of awaitStartup for a service that serves while it is unready. It continues until
 // the check passes, even after it has reported the service as unready. The pauses grow, because the program logs each
 // request.
-func (v *service) startingInLab(ctx context.Context, k *checker) bool {
-	want, rec := v.current()
+func (svc *service) awaitStartupInLab(ctx context.Context, chk *checker) bool {
+	spec, rec := svc.snapshot()
 
-	maximum := limit(want.call.Dir, lifecycle.Start, 0)
-	deadline := rec.Began.Add(cmp.Or(maximum, startTimeout))
+	timeout := recipeTimeout(spec.call.Dir, lifecycle.Start, 0)
+	deadline := rec.Began.Add(cmp.Or(timeout, startTimeout))
 	hinted := false
 	var failing time.Time // since when the service listens but fails its check
 	for {
-		err := k.accepts(ctx)
+		err := chk.checkAccepting(ctx)
 		listens := err == nil
 		age := time.Since(rec.Began)
 
 		// The check waits for the port, because a script would take CPU time from the starting program.
 		if listens || age > min(hintAfter, deadline.Sub(rec.Began)) {
-			err = k.check(ctx)
+			err = chk.check(ctx)
 		}
 
 		switch {
-		case ctx.Err() != nil || !v.daemon.Alive():
+		case ctx.Err() != nil || !svc.daemon.Alive():
 			return false
 		case err == nil:
-			v.set(v.ready())
+			svc.setState(svc.readyState())
 			return true
 		case listens && failing.IsZero():
 			failing = time.Now()
 			hinted = true
-			v.tail.note("not ready yet: " + err.Error())
-			if patience := v.patienceWithErrors(ctx, k); maximum == 0 || patience == 0 {
-				deadline = failing.Add(patience)
+			svc.tail.sendNote("not ready yet: " + err.Error())
+			if gracePeriod := svc.errorGracePeriod(ctx, chk); timeout == 0 || gracePeriod == 0 {
+				deadline = failing.Add(gracePeriod)
 			}
 		case !hinted && age > hintAfter:
 			hinted = true
-			v.tail.note("not ready yet: " + err.Error())
+			svc.tail.sendNote("not ready yet: " + err.Error())
 		}
 
 		pause := min(max(age/50, 2*time.Millisecond), 250*time.Millisecond)
@@ -110,9 +110,10 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 		case left > 0:
 			pause = min(pause, left)
 		case failing.IsZero():
-			v.restate(v.unready(i18n.Errorf("not ready after %v: %w", cmp.Or(maximum, startTimeout), err)))
+			svc.setStateAndReason(svc.unreadyState(i18n.Errorf("not ready after %v: %w",
+				cmp.Or(timeout, startTimeout), err)))
 		default:
-			v.restate(v.unready(err))
+			svc.setStateAndReason(svc.unreadyState(err))
 		}
 
 		if retry.Sleep(ctx, pause) != nil {
@@ -123,26 +124,29 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 
 // errorGracePeriod returns how long a service that listens may fail its check and still count as starting. It sends its
 // own request, because the script of a check does not reveal the HTTP status.
-func (v *service) patienceWithErrors(ctx context.Context, k *checker) time.Duration {
-	want, _ := v.current()
-	hosts := strings.Fields(strings.NewReplacer(",", " ", "*", " ").Replace(want.backend("host")) + " localhost")
-	switch a := ask(ctx, k.own, program.Web{Path: cmp.Or(want.backend("health"), "/"), Host: hosts[0]}); {
-	case a.status < http.StatusBadRequest:
+func (svc *service) errorGracePeriod(ctx context.Context, chk *checker) time.Duration {
+	spec, _ := svc.snapshot()
+	hosts := strings.Fields(strings.NewReplacer(",", " ", "*", " ").Replace(spec.backendExport("host")) + " localhost")
+	switch resp := requestPage(ctx, chk.listenAddr, program.Web{
+		Path: cmp.Or(spec.backendExport("health"), "/"),
+		Host: hosts[0],
+	}); {
+	case resp.status < http.StatusBadRequest:
 		return startTimeout
-	case isUnavailable(a.status):
-		return unavailableTime
-	case want.previous != nil: // after a save
+	case isUnavailable(resp.status):
+		return unavailableTimeout
+	case spec.previous != nil: // after a save
 		return 0
 	}
 
-	return errorTime
+	return errorTimeout
 }
 
 // recheck checks a service that has been ready. A service that serves while it is unready gets no further request as
 // long as it accepts connections, because requests would fill its log, and would fail while a debugger has stopped it.
-func (k *checker) recheck(ctx context.Context) error {
-	if want, _ := k.v.current(); want.checksOnce() && k.accepts(ctx) == nil {
+func (chk *checker) recheck(ctx context.Context) error {
+	if spec, _ := chk.service.snapshot(); spec.checksOnce() && chk.checkAccepting(ctx) == nil {
 		return nil
 	}
-	return k.check(ctx)
+	return chk.check(ctx)
 }

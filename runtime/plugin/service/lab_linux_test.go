@@ -19,7 +19,7 @@ import (
 func TestHoldLastsUntilTheLastRelease(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "sleep 999", Ready: atOnce}, nil)
 	m.run(lifecycle.Start)
-	socket := filepath.Join(m.call.ConfigDir, holdSocket)
+	socket := filepath.Join(m.call.ConfigDir, holdSocketFile)
 
 	hold := func() func() {
 		release, err := m.Hold(t.Context())
@@ -32,7 +32,7 @@ func TestHoldLastsUntilTheLastRelease(t *testing.T) {
 		t.Fatal("a service that is no balancer is held")
 	}
 
-	m.must(os.WriteFile(filepath.Join(m.call.ConfigDir, holdPorts), []byte("1\n"), 0o600))
+	m.must(os.WriteFile(filepath.Join(m.call.ConfigDir, holdPortsFile), []byte("1\n"), 0o600))
 	m.must(os.WriteFile(socket, nil, 0o600))
 
 	first := hold()
@@ -59,7 +59,7 @@ func TestConnectionsAreSeenUntilTheAnswer(t *testing.T) {
 
 	seen := func() bool {
 		port := exportedPort(&m.call.View)
-		return slices.ContainsFunc(connections(), func(c connection) bool { return c.remotePort == port })
+		return slices.ContainsFunc(listConnections(), func(c connection) bool { return c.remotePort == port })
 	}
 	if !seen() {
 		t.Fatal("the connection is not seen")
@@ -85,7 +85,8 @@ func TestWhichConnectionsAwaitAnAnswer(t *testing.T) {
 		"second request": {used(9, 2), false, true},
 		"old message":    {used(90, 60), false, false},
 	} {
-		if c.unanswered(true, slowRequestTime) != c.balanced || c.unanswered(false, slowRequestTime) != c.direct {
+		if c.awaitsResponse(true, slowRequestTime) != c.balanced ||
+			c.awaitsResponse(false, slowRequestTime) != c.direct {
 			t.Errorf("%s: want %t behind a balancer, and %t without", name, c.balanced, c.direct)
 		}
 	}
@@ -106,7 +107,7 @@ func TestOnlyAnUnansweredRequestIsGivenUp(t *testing.T) {
 	defer server.Close()
 
 	at := []netip.AddrPort{netip.MustParseAddrPort(l.Addr().String())}
-	_, unsupported := diagnoseConnections()
+	_, unsupported := queryConnections()
 	givesUpAfter := func(from, to net.Conn) bool {
 		_, err := from.Write([]byte{0})
 		m.must(err)
@@ -154,13 +155,13 @@ func TestOnlyALabShowsErrors(t *testing.T) {
 			m.call.Environ = append(m.call.Environ, program.LabVariable+"="+lab)
 			m.run(lifecycle.Start)
 
-			v := m.find(instance)
-			wait.True(t, "it listens", v.acceptsRequests)
-			if got := v.unready(os.ErrInvalid).Listens; got != (lab == "true") {
+			svc := m.findService(instance)
+			wait.True(t, "it listens", svc.acceptsRequests)
+			if got := svc.unreadyState(os.ErrInvalid).Listens; got != (lab == "true") {
 				t.Errorf("it gets requests while it fails: %t", got)
 			}
 
-			if err := (&checker{v: v}).recheck(t.Context()); (err == nil) != (lab == "true") {
+			if err := (&checker{service: svc}).recheck(t.Context()); (err == nil) != (lab == "true") {
 				t.Errorf("a later check of the missing page gives %v", err)
 			}
 		})

@@ -14,12 +14,14 @@ import (
 
 // envWithListenAddresses returns the inherited variables of a call, together with the ROBOCONF_LISTEN_ variables that
 // its recipe mentions.
-func (s *Supervisor) withListen(c *plugin.Call) []string {
+func (s *Supervisor) envWithListenAddresses(c *plugin.Call) []string {
 	if published, _ := (environ.Environ{Vars: c.Environ}).Lookup(listen.PublishedVariable); published == "" {
 		return c.Environ
 	}
 
-	address := listen.Address(s.o.Address, func(ip netip.Addr) bool { return addresses(s.o.Address)[0] == ip })
+	address := listen.Address(s.options.Address, func(ip netip.Addr) bool {
+		return candidateAddresses(s.options.Address)[0] == ip
+	})
 	env, _ := environ.Of(c, "") // the operation reports an error
 	others := slices.DeleteFunc(slices.Clone(c.Environ), isListenVariable)
 
@@ -48,6 +50,6 @@ func listenNames(recipe fs.FS) (names []string) {
 }
 
 // listenVariables returns the variables that tell the program where to listen.
-func (want command) listenVariables() []string {
-	return slices.DeleteFunc(slices.Clone(want.Env), func(v string) bool { return !isListenVariable(v) })
+func (spec commandSpec) listenVariables() []string {
+	return slices.DeleteFunc(slices.Clone(spec.Env), func(v string) bool { return !isListenVariable(v) })
 }

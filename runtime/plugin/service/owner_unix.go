@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-func ownedBy(path string, uid int) bool {
+func isOwnedBy(path string, uid int) bool {
 	info, err := os.Lstat(path)
 	return err == nil && int(info.Sys().(*syscall.Stat_t).Uid) == uid
 }

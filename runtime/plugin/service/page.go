@@ -21,37 +21,37 @@ type pageCheck struct {
 	page    program.Page
 	timeout time.Duration // timeout.start
 
-	passed bool
-	last   answer
-	since  time.Duration // the age of the program when it first gave lastResponse
+	passed       bool
+	lastResponse response
+	since        time.Duration // the age of the program when it first gave lastResponse
 }
 
 // newPageCheck returns the check for the page in the variables of a machine. The check has already passed if the
 // machine has no page, or if the program has been ready before.
 func newPageCheck(variables []string, timeout time.Duration, wasReady bool) *pageCheck {
-	page, wanted := pageOf(variables)
+	page, wanted := pageFromEnv(variables)
 	return &pageCheck{page: page, timeout: timeout, passed: wasReady || !wanted}
 }
 
 // pageFromEnv returns the page in the variables of a machine. It returns false if the machine has none.
-func pageOf(variables []string) (program.Page, bool) {
+func pageFromEnv(variables []string) (program.Page, bool) {
 	value, _ := environ.Environ{Vars: variables}.Lookup(program.PageVariable)
 	return program.ParsePage(value)
 }
 
 // evaluate records a response, and returns the state of the program. The state is 0 while the program may still be
 // starting.
-func (c *pageCheck) judge(age time.Duration, a answer) (agent.ServiceState, error) {
-	if a.kind != c.last.kind || a.status != c.last.status {
-		c.last = a
+func (c *pageCheck) evaluate(age time.Duration, resp response) (agent.ServiceState, error) {
+	if resp.kind != c.lastResponse.kind || resp.status != c.lastResponse.status {
+		c.lastResponse = resp
 		c.since = age
 	}
 	lasted := age - c.since
 
-	problem, patience := c.problemOf(a)
+	problem, gracePeriod := c.classifyResponse(resp)
 	if problem != "" {
-		err := advised{problem: problem, fix: pageAdvice, output: a.output, otherCheck: true}
-		if lasted < patience {
+		err := adviceError{problem: problem, fix: pageAdvice, outputOffset: resp.outputOffset, fixChangesCheck: true}
+		if lasted < gracePeriod {
 			return 0, err
 		}
 		return agent.ServiceUnready, err
@@ -59,7 +59,7 @@ func (c *pageCheck) judge(age time.Duration, a answer) (agent.ServiceState, erro
 
 	// A server of another protocol gives no response, but neither does a server that fails during its start. The
 	// failing server exits soon, so the check waits for a while.
-	if (a.kind == closed || a.kind == refused) && lasted < errorTime {
+	if (resp.kind == connClosed || resp.kind == connRefused) && lasted < errorTimeout {
 		return 0, nil
 	}
 
@@ -69,21 +69,21 @@ func (c *pageCheck) judge(age time.Duration, a answer) (agent.ServiceState, erro
 
 // classifyResponse returns what is wrong with a response, or "", and for how long that problem can be part of a normal
 // start.
-func (c *pageCheck) problemOf(a answer) (problem i18n.Text, patience time.Duration) {
+func (c *pageCheck) classifyResponse(resp response) (problem i18n.Text, gracePeriod time.Duration) {
 	request := "GET " + c.page.Path
 	mustSpeakHTTP := c.page.Port != 0
 
 	switch {
-	case a.kind == silent:
-		return i18n.Textf("it does not answer %s within %v", request, pageTime), 0
-	case a.kind == refused && mustSpeakHTTP:
+	case resp.kind == timedOut:
+		return i18n.Textf("it does not answer %s within %v", request, pageTimeout), 0
+	case resp.kind == connRefused && mustSpeakHTTP:
 		return i18n.Textf("nothing listens on port %d, which gets the visitors", c.page.Port), c.timeout
-	case a.kind == closed && mustSpeakHTTP:
-		return i18n.Textf("it closes the connection of %s without an answer", request), 2 * errorTime
-	case isUnavailable(a.status): // it may be a proxy whose backend is still starting
-		return i18n.Textf("it answers %s with %d", request, a.status), c.timeout
-	case a.status >= http.StatusInternalServerError:
-		return i18n.Textf("it answers %s with %d", request, a.status), errorTime
+	case resp.kind == connClosed && mustSpeakHTTP:
+		return i18n.Textf("it closes the connection of %s without an answer", request), 2 * errorTimeout
+	case isUnavailable(resp.status): // it may be a proxy whose backend is still starting
+		return i18n.Textf("it answers %s with %d", request, resp.status), c.timeout
+	case resp.status >= http.StatusInternalServerError:
+		return i18n.Textf("it answers %s with %d", request, resp.status), errorTimeout
 	}
 
 	return "", 0
@@ -91,7 +91,7 @@ func (c *pageCheck) problemOf(a answer) (problem i18n.Text, patience time.Durati
 
 // chooseSocket returns the listening socket of the program to which the request is sent. expected are the ports that
 // its image and its recipe name.
-func (c *pageCheck) socket(listeners []netip.AddrPort, expected []uint16) (netip.AddrPort, bool) {
+func (c *pageCheck) chooseSocket(listeners []netip.AddrPort, expected []uint16) (netip.AddrPort, bool) {
 	if c.page.Port != 0 {
 		expected = []uint16{c.page.Port}
 	}
@@ -108,10 +108,10 @@ func (c *pageCheck) socket(listeners []netip.AddrPort, expected []uint16) (netip
 }
 
 // checkPage requests the page from a program that has passed its other checks, and returns the resulting state.
-func (v *service) checkPage(ctx context.Context, c *pageCheck) (agent.ServiceState, error) {
-	want, rec := v.current()
-	at, listens := c.socket(listenersOf(v.daemon.Members(), rec.Foreign), want.image.Ports)
-	if route := v.web.current(); want.web() != nil && route.err == nil { // its web port may be relayed
+func (svc *service) checkPage(ctx context.Context, c *pageCheck) (agent.ServiceState, error) {
+	spec, rec := svc.snapshot()
+	at, listens := c.chooseSocket(listenAddressesOf(svc.daemon.Members(), rec.Foreign), spec.image.Ports)
+	if route := svc.web.currentRoute(); spec.webSettings() != nil && route.err == nil { // its web port may be relayed
 		at = route.target
 		listens = true
 	}
@@ -121,12 +121,12 @@ func (v *service) checkPage(ctx context.Context, c *pageCheck) (agent.ServiceSta
 		headers = append(headers, "X-Forwarded-Proto: https")
 	}
 
-	output := v.tail.size()
-	a := answer{kind: refused}
+	output := svc.tail.fileSize()
+	resp := response{kind: connRefused}
 	if listens {
-		a = ask(ctx, at, program.Web{Path: c.page.Path, Host: c.page.Host}, headers...)
+		resp = requestPage(ctx, at, program.Web{Path: c.page.Path, Host: c.page.Host}, headers...)
 	}
-	a.output = output
+	resp.outputOffset = output
 
-	return c.judge(time.Since(rec.Began), a)
+	return c.evaluate(time.Since(rec.Began), resp)
 }

@@ -19,27 +19,32 @@ func TestPageCheckHoldsBackAProgramThatAnswersWithErrors(t *testing.T) {
 
 	for name, tt := range map[string]struct {
 		port         uint16
-		answer       answer
+		answer       response
 		first, later agent.ServiceState // at once, and after ten seconds
 	}{
-		"a page":                     {8000, answer{kind: inHTTP, status: 200}, agent.ServiceReady, agent.ServiceReady},
-		"an API without that page":   {8000, answer{kind: inHTTP, status: 404}, agent.ServiceReady, agent.ServiceReady},
-		"an exception":               {8000, answer{kind: inHTTP, status: 500}, starting, agent.ServiceUnready},
-		"an exception behind nginx":  {0, answer{kind: inHTTP, status: 500}, starting, agent.ServiceUnready},
-		"a backend that starts":      {80, answer{kind: inHTTP, status: 502}, starting, starting},
-		"a hanging program":          {0, answer{kind: silent}, agent.ServiceUnready, agent.ServiceUnready},
-		"a handler that crashes":     {8000, answer{kind: closed}, starting, agent.ServiceUnready},
-		"FastCGI behind nginx":       {0, answer{kind: closed}, starting, agent.ServiceReady},
-		"a dependency without ports": {0, answer{kind: refused}, starting, agent.ServiceReady},
+		"a page": {
+			8000, response{kind: httpResponse, status: 200}, agent.ServiceReady, agent.ServiceReady,
+		},
+		"an API without that page": {
+			8000, response{kind: httpResponse, status: 404}, agent.ServiceReady, agent.ServiceReady,
+		},
+		"an exception":               {8000, response{kind: httpResponse, status: 500}, starting, agent.ServiceUnready},
+		"an exception behind nginx":  {0, response{kind: httpResponse, status: 500}, starting, agent.ServiceUnready},
+		"a backend that starts":      {80, response{kind: httpResponse, status: 502}, starting, starting},
+		"a hanging program":          {0, response{kind: timedOut}, agent.ServiceUnready, agent.ServiceUnready},
+		"a handler that crashes":     {8000, response{kind: connClosed}, starting, agent.ServiceUnready},
+		"FastCGI behind nginx":       {0, response{kind: connClosed}, starting, agent.ServiceReady},
+		"a dependency without ports": {0, response{kind: connRefused}, starting, agent.ServiceReady},
 	} {
 		check := pageCheckAt(tt.port)
-		first, _ := check.judge(time.Minute, tt.answer)
-		later, _ := check.judge(time.Minute+10*time.Second, tt.answer)
+		first, _ := check.evaluate(time.Minute, tt.answer)
+		later, _ := check.evaluate(time.Minute+10*time.Second, tt.answer)
 		if first != tt.first || later != tt.later {
 			t.Errorf("%s: got %v, then %v; want %v, then %v", name, first, later, tt.first, tt.later)
 		}
 
-		if state, err := check.judge(time.Hour, answer{kind: inHTTP, status: 302}); state != agent.ServiceReady ||
+		if state, err := check.evaluate(time.Hour,
+			response{kind: httpResponse, status: 302}); state != agent.ServiceReady ||
 			!check.passed {
 			t.Errorf("%s: it does not recover: %v", name, err)
 		}
@@ -64,7 +69,7 @@ func TestPageCheckAsksNoDebugger(t *testing.T) {
 	}
 
 	for port, want := range map[uint16]uint16{0: 8000, 9000: 9000, 3000: 0} {
-		if at, _ := pageCheckAt(port).socket(listeners, nil); at.Port() != want {
+		if at, _ := pageCheckAt(port).chooseSocket(listeners, nil); at.Port() != want {
 			t.Errorf("for port %d: asks %v, want port %d", port, at, want)
 		}
 	}

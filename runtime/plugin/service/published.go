@@ -12,17 +12,17 @@ import (
 
 // openPublishedPorts opens the ports that the engine of a lab publishes for the program. They stay open as long as the
 // agent runs.
-func (s *Supervisor) publish() error {
+func (s *Supervisor) openPublishedPorts() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	for port, own := range s.o.Held {
-		if s.published[own] == nil {
-			s.published[own] = &relay.Relay{}
+	for port, own := range s.options.Held {
+		if s.publishedRelays[own] == nil {
+			s.publishedRelays[own] = &relay.Relay{}
 		}
 
 		at := netip.AddrPortFrom(netip.IPv4Unspecified(), own)
-		if err := s.published[own].ListenBehind(&s.visitors, at, port); err != nil {
+		if err := s.publishedRelays[own].ListenBehind(&s.publishedGate, at, port); err != nil {
 			return i18n.Errorf("relay the published port to %d: %w", port, err)
 		}
 	}
@@ -30,7 +30,7 @@ func (s *Supervisor) publish() error {
 	return nil
 }
 
-func (s *Supervisor) services() []*service {
+func (s *Supervisor) watchedServices() []*service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Collect(maps.Values(s.watched))
@@ -38,9 +38,9 @@ func (s *Supervisor) services() []*service {
 
 // mayListen reports whether any service is running and is not known to be unready.
 func (s *Supervisor) mayListen() bool {
-	return slices.ContainsFunc(s.services(), func(v *service) bool {
-		v.mu.Lock()
-		defer v.mu.Unlock()
-		return !v.exited() && v.state.State != agent.ServiceUnready
+	return slices.ContainsFunc(s.watchedServices(), func(svc *service) bool {
+		svc.mu.Lock()
+		defer svc.mu.Unlock()
+		return !svc.hasExited() && svc.state.State != agent.ServiceUnready
 	})
 }

@@ -21,16 +21,16 @@ type pump struct {
 }
 
 // flushPumps copies what the program has written so far into the output file.
-func (v *service) flush() {
-	for _, p := range v.pumps {
+func (svc *service) flushPumps() {
+	for _, p := range svc.pumps {
 		p.flush()
 	}
 }
 
 // closeOutput stops copying and sending the output. final means that the process has exited, so that the rest of the
 // output is sent first.
-func (v *service) closeOutput(last bool) {
-	for _, p := range v.pumps {
+func (svc *service) closeOutput(final bool) {
+	for _, p := range svc.pumps {
 		p.flush()
 		p.closed.Store(true)
 		_ = p.from.Close() // it was only read, and may be closed already
@@ -38,7 +38,7 @@ func (v *service) closeOutput(last bool) {
 		_ = p.to.Close()
 	}
 
-	if v.tail != nil {
-		v.tail.close(last)
+	if svc.tail != nil {
+		svc.tail.close(final)
 	}
 }

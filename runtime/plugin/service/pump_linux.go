@@ -12,7 +12,7 @@ import (
 
 // connectStreams sets the input and the output of d, and begins to copy the output. The caller must call closeStreams
 // after it has started the program.
-func (v *service) connect(d *process.Direct, p program.Program) (closeStreams func(), err error) {
+func (svc *service) connectStreams(d *process.Direct, p program.Program) (closeStreams func(), err error) {
 	closeStreams = func() {
 		_ = d.Output.Close()
 		_ = d.Input.Close()
@@ -24,12 +24,12 @@ func (v *service) connect(d *process.Direct, p program.Program) (closeStreams fu
 		if err == nil {
 			d.Input = d.Output
 			d.Terminal = true
-			v.addPump(master)
+			svc.startPump(master)
 		}
 	} else {
-		d.Output, err = openPipe(filepath.Join(v.folder, pipeFile))
+		d.Output, err = openPipe(filepath.Join(svc.folder, pipeFile))
 		if err == nil && p.Stdin {
-			d.Input, err = openPipe(filepath.Join(v.folder, "input.pipe"))
+			d.Input, err = openPipe(filepath.Join(svc.folder, "input.pipe"))
 		}
 	}
 
@@ -42,7 +42,7 @@ func (v *service) connect(d *process.Direct, p program.Program) (closeStreams fu
 		return nil, err
 	}
 
-	v.readPipes()
+	svc.pumpPipes()
 	return closeStreams, nil
 }
 
@@ -63,30 +63,30 @@ func openPipe(name string) (*os.File, error) {
 
 // pumpPipes begins to copy the output pipe of the program, and the console pipe, which gets what is written to the
 // output of process 1.
-func (v *service) readPipes() {
-	for _, name := range []string{filepath.Join(v.folder, pipeFile), v.o.Console} {
+func (svc *service) pumpPipes() {
+	for _, name := range []string{filepath.Join(svc.folder, pipeFile), svc.options.Console} {
 		if from, err := os.OpenFile(name, os.O_RDWR|syscall.O_NONBLOCK, 0); err == nil { // it need not exist
-			v.addPump(from)
+			svc.startPump(from)
 		}
 	}
 }
 
 // startPump starts a goroutine that copies from a pipe or a terminal to the output file.
-func (v *service) addPump(from *os.File) {
+func (svc *service) startPump(from *os.File) {
 	// If the file cannot be opened, the output is dropped.
-	to, _ := os.OpenFile(filepath.Join(v.folder, outputFile), os.O_WRONLY|os.O_APPEND, 0)
+	to, _ := os.OpenFile(filepath.Join(svc.folder, outputFile), os.O_WRONLY|os.O_APPEND, 0)
 	p := &pump{from: from, to: to, done: make(chan struct{}), buffer: make([]byte, 16<<10)}
-	v.pumps = append(v.pumps, p)
+	svc.pumps = append(svc.pumps, p)
 	go func() {
 		defer close(p.done)
 		if raw, err := from.SyscallConn(); err == nil {
-			_ = raw.Read(p.copy) // returns when the file is closed
+			_ = raw.Read(p.copyAvailable) // returns when the file is closed
 		}
 	}()
 }
 
 // copyAvailable copies what can be read without waiting. It returns true if nothing more can come.
-func (p *pump) copy(fd uintptr) (ended bool) {
+func (p *pump) copyAvailable(fd uintptr) (ended bool) {
 	for !p.closed.Load() {
 		p.mu.Lock()
 		n, err := syscall.Read(int(fd), p.buffer)

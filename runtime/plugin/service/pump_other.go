@@ -9,10 +9,10 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-func (v *service) connect(*process.Direct, program.Program) (func(), error) {
+func (svc *service) connectStreams(*process.Direct, program.Program) (func(), error) {
 	return nil, errors.ErrUnsupported
 }
 
-func (v *service) readPipes() {}
+func (svc *service) pumpPipes() {}
 
 func (p *pump) flush() {}

@@ -75,19 +75,19 @@ func readRecord(folder string) (r record, ok bool) {
 	return r, err == nil && json.Unmarshal(text, &r) == nil
 }
 
-func (v *service) removeRecord() error {
-	if err := os.Remove(filepath.Join(v.folder, recordFile)); !errors.Is(err, fs.ErrNotExist) {
+func (svc *service) removeRecord() error {
+	if err := os.Remove(filepath.Join(svc.folder, recordFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
 // recordedPathsBelow returns the instances below a path that have a record, children before their parents.
-func (s *Supervisor) recorded(below string) (paths []string) {
-	dir := filepath.Join(s.o.Dir, "services")
+func (s *Supervisor) recordedPathsBelow(parent string) (paths []string) {
+	dir := filepath.Join(s.options.Dir, "services")
 	entries, _ := os.ReadDir(dir) // it is missing before the first service
 	for _, e := range entries {
-		if r, ok := readRecord(filepath.Join(dir, e.Name())); ok && strings.HasPrefix(r.Path, below+"/") {
+		if r, ok := readRecord(filepath.Join(dir, e.Name())); ok && strings.HasPrefix(r.Path, parent+"/") {
 			paths = append(paths, r.Path)
 		}
 	}
@@ -99,95 +99,97 @@ func (s *Supervisor) recorded(below string) (paths []string) {
 
 // loadService restores a service from its record, and begins to watch its process and to send its output. It returns
 // nil if there is no record, or if the machine has rebooted. In the second case it removes the record.
-func (s *Supervisor) load(path string, want command) *service {
-	v := newService(s, path, want)
+func (s *Supervisor) loadService(path string, spec commandSpec) *service {
+	svc := newService(s, path, spec)
 	var ok bool
-	v.record, ok = readRecord(v.folder)
+	svc.record, ok = readRecord(svc.folder)
 	if !ok {
 		return nil
 	}
 
-	if v.record.Boot != s.o.Boot && !v.record.Process.Alive() {
-		_ = v.removeRecord() // the next call tries again
+	if svc.record.Boot != s.options.Boot && !svc.record.Process.Alive() {
+		_ = svc.removeRecord() // the next call tries again
 		return nil
 	}
 
-	v.daemon = process.Watch(v.record.Process)
+	svc.daemon = process.Watch(svc.record.Process)
 
-	if v.record.StopSignal != "" {
-		v.readPipes()
+	if svc.record.StopSignal != "" {
+		svc.pumpPipes()
 	}
 
-	v.follow()
-	return v
+	svc.startTail()
+	return svc
 }
 
 // startAndWatch starts the process of a service and watches it. reported is the state that the state machine assumes.
-func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.ServiceState) (*service, plugin.Result) {
-	v, r := s.launch(ctx, want)
+func (s *Supervisor) startAndWatch(
+	ctx context.Context, spec commandSpec, reported agent.ServiceState,
+) (*service, plugin.Result) {
+	svc, r := s.startProcess(ctx, spec)
 	if !r.Failed() {
-		v.reported = reported
-		v.web.memory = s.memoryOf(v.path)
-		s.watch(v)
+		svc.reported = reported
+		svc.web.hints = s.webHintsFor(svc.path)
+		s.watch(svc)
 	}
-	return v, r
+	return svc, r
 }
 
 // startProcess starts the process of a service or of a job, records it, and begins to send its output.
-func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin.Result) {
-	c := want.call
+func (s *Supervisor) startProcess(ctx context.Context, spec commandSpec) (*service, plugin.Result) {
+	c := spec.call
 
 	if ctx.Err() != nil {
 		return nil, plugin.Fail(plugin.WhyOver(ctx, time.Now()))
 	}
 
-	v := newService(s, c.View.Path, want)
-	v.record = record{
+	svc := newService(s, c.View.Path, spec)
+	svc.record = record{
 		Format:  1,
-		Path:    v.path,
-		Boot:    s.o.Boot,
-		Digest:  want.digest,
-		Grace:   limit(c.Dir, lifecycle.Stop, stopTimeout),
+		Path:    svc.path,
+		Boot:    s.options.Boot,
+		Digest:  spec.digest,
+		Grace:   recipeTimeout(c.Dir, lifecycle.Stop, stopTimeout),
 		Began:   time.Now(),
-		Foreign: want.foreign(ctx, s.o.Address),
+		Foreign: spec.findForeignSockets(ctx, s.options.Address),
 		Recipe:  c.Dir,
-		Listen:  want.listenVariables(),
+		Listen:  spec.listenVariables(),
 	}
 
-	output, err := createOutput(v.folder, want.RunAs)
+	output, err := createOutput(svc.folder, spec.RunAs)
 	if err != nil {
 		return nil, plugin.ResultOf(i18n.Errorf("create the file for the output of the service: %w", err))
 	}
 	defer output.Close()
 
 	store := func(id process.ID) error {
-		v.record.Process = id
-		return v.record.write(v.folder)
+		svc.record.Process = id
+		return svc.record.write(svc.folder)
 	}
 
-	if want.image != nil {
-		v.record.StopSignal = cmp.Or(want.image.StopSignal, "SIGTERM")
-		v.daemon, err = v.spawnImage(store)
+	if spec.image != nil {
+		svc.record.StopSignal = cmp.Or(spec.image.StopSignal, "SIGTERM")
+		svc.daemon, err = svc.spawnImage(store)
 	} else {
-		v.daemon, err = process.Spawn(want.Command, output, s.o.Mark, store)
+		svc.daemon, err = process.Spawn(spec.Command, output, s.options.Mark, store)
 	}
 
 	if err != nil {
-		v.closeOutput(false)
-		return nil, want.locate(plugin.ResultOf(err))
+		svc.closeOutput(false)
+		return nil, spec.locateFailure(plugin.ResultOf(err))
 	}
 
-	v.follow()
-	return v, plugin.Result{}
+	svc.startTail()
+	return svc, plugin.Result{}
 }
 
 // startTail begins to send the output of the service as events.
-func (v *service) follow() {
-	out := agent.ServiceOutput{Path: v.path, Run: rand.Text()}
-	v.tail = follow(v.folder, v.want.call.Secrets, v.o.Online, func(text string, truncated bool) {
+func (svc *service) startTail() {
+	out := agent.ServiceOutput{Path: svc.path, Run: rand.Text()}
+	svc.tail = newTail(svc.folder, svc.spec.call.Secrets, svc.options.Online, func(text string, truncated bool) {
 		out.Offset += int64(len(out.Text))
 		out.Text = text
 		out.Truncated = truncated
-		v.o.Post(out)
+		svc.options.Post(out)
 	})
 }

@@ -18,45 +18,45 @@ import (
 // These durations limit the waits of an update.
 const (
 	// signalSetupTimeout limits the wait until a program that has just started handles the reload signal.
-	setUpTime = 5 * time.Second
+	signalSetupTimeout = 5 * time.Second
 	// reloadIdleTime is how long a program without workers must be idle before its reload counts as done.
-	handleTime = 30 * time.Millisecond
+	reloadIdleTime = 30 * time.Millisecond
 	// replaceStartTimeout limits the wait until an idle program begins to replace its workers.
-	replaceTime = 500 * time.Millisecond
+	replaceStartTimeout = 500 * time.Millisecond
 	// recheckTimeout limits the wait until a service that listens passes its check after an import has changed.
-	answerTime = time.Second
+	recheckTimeout = time.Second
 	// relistenTimeout is the corresponding limit for a service that does not listen.
-	listenTime = 10 * time.Second
+	relistenTimeout = 10 * time.Second
 	// oldWorkersTimeout limits the whole wait for the old workers, because they keep connections such as WebSockets.
-	workersTime = 10 * time.Second
+	oldWorkersTimeout = 10 * time.Second
 )
 
 // reload makes the service apply its new configuration, and waits until it has done that and is ready.
-func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plugin.Result {
-	how := c.View.Policy.Reload
-	isSignal := strings.HasPrefix(how, "SIG") && !strings.ContainsAny(how, " \t")
+func (svc *service) reload(ctx context.Context, c *plugin.Call, spec commandSpec) plugin.Result {
+	reloadAction := c.View.Policy.Reload
+	isSignal := strings.HasPrefix(reloadAction, "SIG") && !strings.ContainsAny(reloadAction, " \t")
 	if isSignal {
-		v.awaitHandler(ctx, how)
+		svc.awaitSignalHandler(ctx, reloadAction)
 	}
 
-	main, workers := v.daemon.Main(how)
-	printed := v.tail.size()
+	main, workers := svc.daemon.Main(reloadAction)
+	printed := svc.tail.fileSize()
 
-	if before, _ := v.current(); before.balancerMetrics() != nil {
-		v.meter.BeginReload(before.balancerMetrics())
-		defer v.meter.EndReload()
+	if before, _ := svc.snapshot(); before.metricsDialer() != nil {
+		svc.meter.BeginReload(before.metricsDialer())
+		defer svc.meter.EndReload()
 	}
 
 	if isSignal {
-		if err := process.Signal(main, how); err != nil {
-			return plugin.ResultOf(i18n.Errorf("reload with %s: %w", how, err))
+		if err := process.Signal(main, reloadAction); err != nil {
+			return plugin.ResultOf(i18n.Errorf("reload with %s: %w", reloadAction, err))
 		}
 	} else {
 		cmd := process.Of(c)
-		cmd.Path, cmd.Args = process.Shell(how)
-		cmd.Dir = want.Dir
-		cmd.RunAs = want.RunAs
-		cmd.Env = append(want.recipeEnv(), "MAINPID="+strconv.Itoa(main)) // the name that systemd uses
+		cmd.Path, cmd.Args = process.Shell(reloadAction)
+		cmd.Dir = spec.Dir
+		cmd.RunAs = spec.RunAs
+		cmd.Env = append(spec.recipeEnv(), "MAINPID="+strconv.Itoa(main)) // the name that systemd uses
 
 		if r := process.Run(ctx, cmd); r.Failed() {
 			r = r.Because(i18n.Textf("reload: %s", r.Reason()))
@@ -64,70 +64,72 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 		}
 	}
 
-	if !v.awaitWorkers(ctx, want, main, workers) && v.daemon.Alive() {
-		if found := v.tail.since(printed, isRefusal).Cause(want.folders()); found.Output != "" {
+	if !svc.awaitOldWorkers(ctx, spec, main, workers) && svc.daemon.Alive() {
+		if found := svc.tail.linesSince(printed, isConfigRejection).Cause(spec.causeFolders()); found.Output != "" {
 			return plugin.Result{
 				Cause: found,
 			}.Because("the service refused the new configuration and keeps the old one")
 		}
 	}
 
-	return v.readyAgain(ctx, c, how)
+	return svc.awaitReadyAfterReload(ctx, c, reloadAction)
 }
 
 // awaitSignalHandler waits until the service handles a signal. A program may listen, and so be ready, before it has
 // installed its handler. Apache, for instance, would then exit on SIGUSR1.
-func (v *service) awaitHandler(ctx context.Context, signal string) {
-	ctx, cancel := context.WithTimeout(ctx, setUpTime)
+func (svc *service) awaitSignalHandler(ctx context.Context, signal string) {
+	ctx, cancel := context.WithTimeout(ctx, signalSetupTimeout)
 	defer cancel()
 	retry.Until(ctx, func() bool {
-		main, _ := v.daemon.Main(signal)
-		return process.Expects(main, signal) || v.exited()
+		main, _ := svc.daemon.Main(signal)
+		return process.Expects(main, signal) || svc.hasExited()
 	})
 }
 
 // isConfigRejection reports whether a line of output says that a configuration is invalid. A signal has no result, so
 // nginx and HAProxy only log the error, and keep their workers (nginx, "Controlling nginx"; HAProxy, management.txt,
 // section 4).
-func isRefusal(line string) bool {
+func isConfigRejection(line string) bool {
 	return strings.Contains(line, "[emerg]") || (strings.Contains(line, "[ALERT]") && strings.Contains(line, "config"))
 }
 
 // awaitOldWorkers waits until the workers from before a reload have exited. It returns true if the program replaces its
 // workers, and then remembers the old workers that remain. nginx and HAProxy start the new workers first, and the old
 // ones exit after their open requests.
-func (v *service) awaitWorkers(ctx context.Context, want command, main int, old []int) (replacing bool) {
-	how, replaced := want.call.View.Policy.Reload, sync.OnceFunc(func() { v.meter.Replaced(want.backends()) })
-	ctx, cancel := context.WithTimeout(ctx, workersTime)
+func (svc *service) awaitOldWorkers(ctx context.Context, spec commandSpec, main int, old []int) (replacing bool) {
+	reloadAction, replaced := spec.call.View.Policy.Reload,
+		sync.OnceFunc(func() { svc.meter.Replaced(spec.backendPaths()) })
+	ctx, cancel := context.WithTimeout(ctx, oldWorkersTimeout)
 	defer cancel()
 
 	began := time.Now()
-	patience := replaceTime
+	gracePeriod := replaceStartTimeout
 	busy := began
 
 	if len(old) == 0 {
-		patience = handleTime
+		gracePeriod = reloadIdleTime
 	}
 
 	var left []int
 	retry.Until(ctx, func() bool {
-		_, now := v.daemon.Main(how)
+		_, now := svc.daemon.Main(reloadAction)
 		left = slices.DeleteFunc(slices.Clone(now), func(pid int) bool { return !slices.Contains(old, pid) })
 		replacing = len(old) > 0 && len(now) > len(left)
 		if replacing { // a new child may be a short command
 			replaced()
-			return !slices.ContainsFunc(left, func(pid int) bool { return !slices.Contains(v.lingering, pid) })
+			return !slices.ContainsFunc(left, func(pid int) bool { return !slices.Contains(svc.lingeringWorkers, pid) })
 		}
 
 		if process.Busy(main) {
 			busy = time.Now()
 		}
 
-		return v.exited() || time.Since(busy) > patience || (len(old) == 0 && time.Since(began) > replaceTime)
+		return svc.hasExited() || time.Since(busy) > gracePeriod ||
+			(len(old) == 0 && time.Since(began) > replaceStartTimeout)
 	})
 
 	if replacing {
-		v.lingering = left
+		svc.lingeringWorkers = left
 	}
 
 	return replacing
@@ -136,19 +138,19 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 // awaitCheck waits during an update until the service passes its check, and returns the last error if it does not.
 // After a changed import it gives up early, because a proxy may fail for lack of the very instance that its agent would
 // start or drop next.
-func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, limit(c.Dir, lifecycle.Start, startTimeout))
+func (svc *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, recipeTimeout(c.Dir, lifecycle.Start, startTimeout))
 	defer cancel()
 
-	k := &checker{v: v}
+	chk := &checker{service: svc}
 	began := time.Now()
 	silent := began // when the service was last found not to listen
 	retry.Until(ctx, func() bool {
-		if err = k.check(ctx); !k.own.IsValid() {
+		if err = chk.check(ctx); !chk.listenAddr.IsValid() {
 			silent = time.Now()
 		}
-		return err == nil || v.exited() ||
-			(c.Change != nil && (time.Since(silent) > answerTime || time.Since(began) > listenTime))
+		return err == nil || svc.hasExited() ||
+			(c.Change != nil && (time.Since(silent) > recheckTimeout || time.Since(began) > relistenTimeout))
 	})
 
 	return err
@@ -157,13 +159,13 @@ func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 // awaitReadyAfterReload waits for the check after a reload, and returns the result of the reload. After a changed
 // import, a failing check is no failure of the reload, because the periodic checks decide whether the service is
 // unready.
-func (v *service) readyAgain(ctx context.Context, c *plugin.Call, how string) plugin.Result {
-	err := v.awaitCheck(ctx, c)
+func (svc *service) awaitReadyAfterReload(ctx context.Context, c *plugin.Call, reloadAction string) plugin.Result {
+	err := svc.awaitCheck(ctx, c)
 
-	if !v.daemon.Alive() {
-		<-v.daemon.Done()
-		r := v.result()
-		r = r.Because(i18n.Textf("the service ended after reload = %s: %s", how, r.Reason()))
+	if !svc.daemon.Alive() {
+		<-svc.daemon.Done()
+		r := svc.exitResult()
+		r = r.Because(i18n.Textf("the service ended after reload = %s: %s", reloadAction, r.Reason()))
 		return r
 	}
 

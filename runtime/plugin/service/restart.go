@@ -24,16 +24,16 @@ import (
 const (
 	// quickStopGrace is how long a process may ignore its stop signal, unless timeout.stop is set. A process that is
 	// using the CPU gets busyStopGrace.
-	quickStop = time.Second
-	busyStop  = 4 * time.Second
+	quickStopGrace = time.Second
+	busyStopGrace  = 4 * time.Second
 	// maxCheckDelay is how long the checks wait for the port to open, because they would take the CPU from the program.
-	uncheckedTime = 3 * time.Second
+	maxCheckDelay = 3 * time.Second
 	// heldRequestsHeadStart lets the requests that were held reach the program before the request of the check.
-	visitorsFirst = 50 * time.Millisecond
+	heldRequestsHeadStart = 50 * time.Millisecond
 	// A restart stops waiting for the port of a program that has been idle for idlePortTimeout, as nodemon is after a
 	// crash. If the program keeps using the CPU, the restart stops waiting after maxPortWait.
-	idleWait    = 5 * time.Second
-	longestWait = 30 * time.Second
+	idlePortTimeout = 5 * time.Second
+	maxPortWait     = 30 * time.Second
 )
 
 // Stopped says how the previous process ended during a Restart. The fields have the same meaning as in patch.Outcome.
@@ -43,35 +43,35 @@ type Stopped struct{ Killed, GaveUp bool }
 // If the exit of the process has already been reported as a failure, Restart starts nothing and returns false.
 func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted bool, stopped Stopped) {
 	path := c.View.Path
-	var want command
+	var spec commandSpec
 	var r plugin.Result
-	old := s.find(path)
+	old := s.findService(path)
 	if old != nil {
-		old.hold()
+		old.pauseReports()
 
 		if old.reported == agent.ServiceExited {
 			return false, stopped
 		}
 
-		s.forget(path)
+		s.unwatch(path)
 		var err error
 		stopped, err = old.stopQuickly(ctx)
-		want, r = old.want, plugin.ResultOf(err)
-		want.digest = old.record.Digest
-		want.previous = new(old.record)
+		spec, r = old.spec, plugin.ResultOf(err)
+		spec.digest = old.record.Digest
+		spec.previous = new(old.record)
 		old.release()
 	}
 
 	if old == nil || old.reported == agent.ServiceFinished {
-		s.o.Post(agent.ServiceChanged{Path: path, State: agent.ServicePatched})
-		want, r = s.configure(c)
+		s.options.Post(agent.ServiceChanged{Path: path, State: agent.ServicePatched})
+		spec, r = s.renderConfig(c)
 	}
 
 	if !r.Failed() {
-		_, r = s.spawn(ctx, want, agent.ServicePatched)
+		_, r = s.startAndWatch(ctx, spec, agent.ServicePatched)
 	}
 	if r.Failed() {
-		s.watch(gone(s, path, r))
+		s.watch(newExitedService(s, path, r))
 	}
 
 	s.Resume(path)
@@ -80,51 +80,52 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted boo
 
 // stopQuickly stops the service for a Restart. It sends the stop signal only after the open requests are answered,
 // because many programs exit immediately on that signal.
-func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) {
-	if v.daemon == nil {
+func (svc *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) {
+	if svc.daemon == nil {
 		return stopped, nil
 	}
 
-	want, _ := v.current()
-	how := v.record.stopping()
-	at := v.entrances()
-	balanced := want.backend("port") != ""
-	own := limit(v.record.Recipe, lifecycle.Stop, 0)
-	stopped.GaveUp = len(at) > 0 && awaitRequests(ctx, at, balanced, cmp.Or(own, slowRequestTime))
+	spec, _ := svc.snapshot()
+	opts := svc.record.stopOptions()
+	addresses := svc.externalAddresses()
+	balanced := spec.backendExport("port") != ""
+	configuredGrace := recipeTimeout(svc.record.Recipe, lifecycle.Stop, 0)
+	stopped.GaveUp = len(addresses) > 0 &&
+		awaitRequests(ctx, addresses, balanced, cmp.Or(configuredGrace, slowRequestTime))
 
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
 
-	if len(at) > 0 && own == 0 { // a worker may be finishing a task, and no request waits for it
-		how.grace = quickStop + slowRequestTime
-		busy, cancel := context.WithTimeout(ctx, busyStop)
+	if len(addresses) > 0 && configuredGrace == 0 { // a worker may be finishing a task, and no request waits for it
+		opts.grace = quickStopGrace + slowRequestTime
+		busy, cancel := context.WithTimeout(ctx, busyStopGrace)
 		defer cancel()
-		defer time.AfterFunc(quickStop, func() {
-			retry.Until(busy, func() bool { return !slices.ContainsFunc(v.daemon.Members(), process.Busy) })
-			awaitRequests(ctx, at, balanced, slowRequestTime) // the requests that no balancer has held
+		defer time.AfterFunc(quickStopGrace, func() {
+			retry.Until(busy, func() bool { return !slices.ContainsFunc(svc.daemon.Members(), process.Busy) })
+			awaitRequests(ctx, addresses, balanced, slowRequestTime) // the requests that no balancer has held
 			kill()
 		}).Stop()
 	}
 
-	stopped.Killed, err = v.stop(ctx, how)
+	stopped.Killed, err = svc.stop(ctx, opts)
 	return stopped, err
 }
 
 // externalAddresses returns the addresses at which other machines connect to the service.
-func (v *service) entrances() (list []netip.AddrPort) {
-	want, _ := v.current()
-	port, _ := want.port() // the check reports an invalid port
+func (svc *service) externalAddresses() (list []netip.AddrPort) {
+	spec, _ := svc.snapshot()
+	port, _ := spec.readinessPort() // the check reports an invalid port
 	ports := []uint16{port}
 	switch {
-	case want.web() != nil:
-		ports = []uint16{want.web().Port}
-	case want.image != nil:
-		ports = append(ports, want.image.Ports...)
+	case spec.webSettings() != nil:
+		ports = []uint16{spec.webSettings().Port}
+	case spec.image != nil:
+		ports = append(ports, spec.image.Ports...)
 	}
 
 	for _, port := range ports {
 		if port != 0 && !slices.Contains(program.DebugPorts, port) {
-			list = append(list, netip.AddrPortFrom(addresses(v.o.Address)[0], port))
+			list = append(list, netip.AddrPortFrom(candidateAddresses(svc.options.Address)[0], port))
 		}
 	}
 
@@ -132,24 +133,24 @@ func (v *service) entrances() (list []netip.AddrPort) {
 }
 
 // canConnect reports whether an address of this machine accepts a connection.
-func accepts(at netip.AddrPort) bool {
+func canConnect(at netip.AddrPort) bool {
 	c, err := net.DialTimeout("tcp", at.String(), 100*time.Millisecond)
 	return err == nil && c.Close() == nil
 }
 
 // awaitPort waits until one of the addresses accepts a connection, and returns true. It returns false if the process
 // exits, the context ends or the channel abort is closed first.
-func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-chan struct{}) bool {
-	for began := time.Now(); len(at) > 0; {
-		if slices.ContainsFunc(at, accepts) {
+func (svc *service) awaitPort(ctx context.Context, addresses []netip.AddrPort, abort <-chan struct{}) bool {
+	for began := time.Now(); len(addresses) > 0; {
+		if slices.ContainsFunc(addresses, canConnect) {
 			return true
 		}
 
 		select {
 		case <-time.After(min(max(time.Since(began)/20, 5*time.Millisecond), 20*time.Millisecond)):
 			continue
-		case <-over:
-		case <-v.daemon.Done():
+		case <-abort:
+		case <-svc.daemon.Done():
 		case <-ctx.Done():
 		}
 
@@ -162,11 +163,11 @@ func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-cha
 // awaitServing waits until the service listens at one of the addresses, and returns patch.Serving. It returns
 // patch.Running if the process runs but does not listen in time. It returns patch.Idle if the wait was interrupted, so
 // that the caller must consult the state of the service.
-func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.State {
+func (svc *service) awaitServing(ctx context.Context, addresses []netip.AddrPort) patch.State {
 	began := time.Now()
-	for seen := (activity{busyAt: began}); len(at) > 0; {
+	for seen := (activity{busyAt: began}); len(addresses) > 0; {
 		limited, cancel := context.WithTimeout(ctx, time.Second)
-		serves := v.awaitPort(limited, at, v.settled)
+		serves := svc.awaitPort(limited, addresses, svc.firstStateSet)
 		timedOut := limited.Err() != nil
 		cancel()
 
@@ -176,7 +177,8 @@ func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.S
 			return patch.Idle
 		}
 
-		if _, idle := seen.update(0, v.daemon.Members()); idle >= idleWait || time.Since(began) >= longestWait {
+		if _, idle := seen.update(0, svc.daemon.Members()); idle >= idlePortTimeout ||
+			time.Since(began) >= maxPortWait {
 			break
 		}
 	}
@@ -185,40 +187,40 @@ func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.S
 }
 
 // deferChecks delays the checks after a Restart until the new process listens where the previous one did.
-func (v *service) deferChecks(ctx context.Context) {
-	want, _ := v.current()
-	if want.previous == nil || want.call.View.Policy.Ready.Kind == model.ReadyNone {
+func (svc *service) deferChecks(ctx context.Context) {
+	spec, _ := svc.snapshot()
+	if spec.previous == nil || spec.call.View.Policy.Ready.Kind == model.ReadyNone {
 		return
 	}
 
-	at := v.entrances()
-	if web := want.previous.Web; web.IsValid() {
+	at := svc.externalAddresses()
+	if web := spec.previous.Web; web.IsValid() {
 		at = []netip.AddrPort{dialAddress(web, false)}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, uncheckedTime)
+	ctx, cancel := context.WithTimeout(ctx, maxCheckDelay)
 	defer cancel()
 
 	// otherwise the held requests need the relay
-	if v.awaitPort(ctx, at, nil) && slices.ContainsFunc(v.entrances(), accepts) {
-		_ = retry.Sleep(ctx, visitorsFirst)
+	if svc.awaitPort(ctx, at, nil) && slices.ContainsFunc(svc.externalAddresses(), canConnect) {
+		_ = retry.Sleep(ctx, heldRequestsHeadStart)
 	}
 }
 
 // Await waits until a service listens, and returns its outcome. If checked is set, it waits until the service has its
 // first state instead.
 func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch.Outcome {
-	v := s.find(path)
+	svc := s.findService(path)
 	o := patch.Outcome{Path: path}
-	if v == nil {
+	if svc == nil {
 		return o
 	}
 
-	var at []netip.AddrPort
-	if !v.exited() {
-		at = v.entrances()
+	var addresses []netip.AddrPort
+	if !svc.hasExited() {
+		addresses = svc.externalAddresses()
 		if !checked {
-			o.State = v.awaitServing(ctx, at)
+			o.State = svc.awaitServing(ctx, addresses)
 		}
 	}
 
@@ -228,12 +230,12 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 
 	var state agent.ServiceChanged
 	known := func() bool {
-		v.mu.Lock()
-		defer v.mu.Unlock()
-		state = v.state
-		return state.State >= agent.ServiceExited || (state.State != 0 && !v.exited())
+		svc.mu.Lock()
+		defer svc.mu.Unlock()
+		state = svc.state
+		return state.State >= agent.ServiceExited || (state.State != 0 && !svc.hasExited())
 	}
-	if !retry.Until(ctx, func() bool { return known() || s.find(path) != v }) || !known() {
+	if !retry.Until(ctx, func() bool { return known() || s.findService(path) != svc }) || !known() {
 		return o // it was stopped or replaced
 	}
 
@@ -242,7 +244,7 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 	switch state.State {
 	case agent.ServiceReady:
 		o.State = patch.Running
-		if slices.ContainsFunc(at, accepts) {
+		if slices.ContainsFunc(addresses, canConnect) {
 			o.State = patch.Serving
 		}
 	case agent.ServiceFinished:
@@ -259,20 +261,20 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 // LastLines returns the end of the output of the last process of an instance.
 func (s *Supervisor) LastLines(c *plugin.Call) (lines []string) {
 	const limit = 20
-	want, _ := s.command(c) // it has the secrets of an image, if the image has run
-	t := tail{folder: s.folder(c.View.Path), secrets: want.call.Secrets}
-	t.scan(0, lastPart, func(line string) { lines = append(lines, line) })
+	spec, _ := s.buildSpec(c) // it has the secrets of an image, if the image has run
+	t := tail{folder: s.serviceFolder(c.View.Path), secrets: spec.call.Secrets}
+	t.scanLines(0, finalBytes, func(line string) { lines = append(lines, line) })
 	return lines[max(0, len(lines)-limit):]
 }
 
 // RunBeside runs a command in the environment of an image's program, and waits until it exits.
 func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patch.Command, limit time.Duration) error {
-	want, err := s.command(c)
+	spec, err := s.buildSpec(c)
 	if err != nil {
 		return err
 	}
 
-	d := &want.image.direct
+	d := &spec.image.direct
 	if command.User != "" {
 		a, err := program.LookUp(os.DirFS("/"), command.User)
 		if err != nil {
@@ -288,13 +290,13 @@ func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patc
 	d.Dir = cmp.Or(command.Dir, d.Dir)
 	d.Env = append(d.Env, command.Env...)
 
-	run, err := want.image.command(command.Args)
+	run, err := spec.image.newProcess(command.Args)
 	if err == nil {
 		err = run.Check(ctx, limit)
 	}
 
 	if err != nil {
-		return i18n.Errorf(process.MaskText(i18n.FromError(err), want.call.Secrets))
+		return i18n.Errorf(process.MaskText(i18n.FromError(err), spec.call.Secrets))
 	}
 
 	return nil

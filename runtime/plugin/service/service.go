@@ -18,224 +18,224 @@ import (
 
 const (
 	// failureThreshold is the number of consecutive failed checks that make a service unready.
-	failures = 3
+	failureThreshold = 3
 	// hintAfter is the time after which a note in the output says what a start is waiting for.
 	hintAfter = 5 * time.Second
 )
 
 // service is one process of an instance, from its start until it is stopped.
 type service struct {
-	o            *Options
-	path, folder string
-	daemon       *process.Daemon // nil for a service without a process
-	tail         *tail
-	pumps        []*pump // for the program of an image
-	web          webPort
-	gate         relay.Gate // holds the requests of a balancer
-	meter        traffic.Meter
-	endChecks    func()
-	settled      chan struct{} // closed when the service gets its first state
-	lingering    []int         // the old workers that were still running after the last reload
+	options          *Options
+	path, folder     string
+	daemon           *process.Daemon // nil for a service without a process
+	tail             *tail
+	pumps            []*pump // for the program of an image
+	web              webPort
+	gate             relay.Gate // holds the requests of a balancer
+	meter            traffic.Meter
+	stopChecks       func()
+	firstStateSet    chan struct{} // closed when the service gets its first state
+	lingeringWorkers []int         // the old workers that were still running after the last reload
 	// addressChanged means that the process listens on a previous address. It counts as exited, so that the agent
 	// restarts it.
-	moved bool
+	addressChanged bool
 
 	mu     sync.Mutex
-	want   command
+	spec   commandSpec
 	record record
 	state  agent.ServiceChanged // zero until the first check succeeds or the time is over
 	// reported is the last state that the state machine knows.
-	reported agent.ServiceState
-	held     bool // a recipe is running, so nothing is reported
+	reported      agent.ServiceState
+	reportsPaused bool // a recipe is running, so nothing is reported
 }
 
-func newService(s *Supervisor, path string, want command) *service {
+func newService(s *Supervisor, path string, spec commandSpec) *service {
 	return &service{
-		o:         &s.o,
-		path:      path,
-		folder:    s.folder(path),
-		want:      want,
-		held:      true,
-		endChecks: func() {},
-		settled:   make(chan struct{}),
+		options:       &s.options,
+		path:          path,
+		folder:        s.serviceFolder(path),
+		spec:          spec,
+		reportsPaused: true,
+		stopChecks:    func() {},
+		firstStateSet: make(chan struct{}),
 	}
 }
 
 // newExitedService returns a service without a process, which only reports that it has exited for a reason.
-func gone(s *Supervisor, path string, reason plugin.Result) *service {
-	v := newService(s, path, command{})
-	v.set(exit(path, reason))
-	return v
+func newExitedService(s *Supervisor, path string, reason plugin.Result) *service {
+	svc := newService(s, path, commandSpec{})
+	svc.setState(exitedState(path, reason))
+	return svc
 }
 
-func (v *service) hold() {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.held = true
+func (svc *service) pauseReports() {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
+	svc.reportsPaused = true
 }
 
 // resumeReports undoes pauseReports, and reports the current state if it is new.
-func (v *service) resume() {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.held = false
-	v.report()
+func (svc *service) resumeReports() {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
+	svc.reportsPaused = false
+	svc.reportLocked()
 }
 
 // setState changes the state of the service, and reports it if it is new.
-func (v *service) set(state agent.ServiceChanged) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.change(state)
+func (svc *service) setState(state agent.ServiceChanged) {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
+	svc.setStateLocked(state)
 }
 
 // setStateAndReason is like setState, but also reports an unchanged state if its reason has changed.
-func (v *service) restate(state agent.ServiceChanged) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
+func (svc *service) setStateAndReason(state agent.ServiceChanged) {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
 
-	if v.state.State == state.State && v.state.Error != state.Error {
-		v.reported = 0
+	if svc.state.State == state.State && svc.state.Error != state.Error {
+		svc.reported = 0
 	}
 
-	v.change(state)
+	svc.setStateLocked(state)
 }
 
 // setStateLocked is like setState for a caller that holds mu. It also notes in the record that the service has been
 // ready.
-func (v *service) change(state agent.ServiceChanged) {
-	if v.state.State == 0 {
-		close(v.settled)
+func (svc *service) setStateLocked(state agent.ServiceChanged) {
+	if svc.state.State == 0 {
+		close(svc.firstStateSet)
 	}
 
-	v.state = state
-	v.report()
+	svc.state = state
+	svc.reportLocked()
 
-	if state.State == agent.ServiceReady && !v.record.Ready {
-		v.record.Ready = true
-		_ = v.record.write(v.folder) // after an error, a later agent process treats the service as starting
+	if state.State == agent.ServiceReady && !svc.record.Ready {
+		svc.record.Ready = true
+		_ = svc.record.write(svc.folder) // after an error, a later agent process treats the service as starting
 	}
 }
 
 // reportLocked posts the state if it is new and reports are not paused. The caller must hold mu.
-func (v *service) report() {
-	if !v.held && v.state.State != 0 && v.state.State != v.reported {
-		v.reported = v.state.State
-		v.o.Post(v.state)
+func (svc *service) reportLocked() {
+	if !svc.reportsPaused && svc.state.State != 0 && svc.state.State != svc.reported {
+		svc.reported = svc.state.State
+		svc.options.Post(svc.state)
 	}
 }
 
-func (v *service) exited() bool {
-	if v.daemon == nil || v.moved {
+func (svc *service) hasExited() bool {
+	if svc.daemon == nil || svc.addressChanged {
 		return true
 	}
-	_, ended := v.daemon.Ended()
+	_, ended := svc.daemon.Ended()
 	return ended
 }
 
 // recordAppliedSpec records that the process has taken on a new commandSpec without a restart.
-func (v *service) applied(want command) error {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.record.Digest = want.digest
-	v.want = want
-	return v.record.write(v.folder)
+func (svc *service) recordAppliedSpec(spec commandSpec) error {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
+	svc.record.Digest = spec.digest
+	svc.spec = spec
+	return svc.record.write(svc.folder)
 }
 
 // snapshot returns the current commandSpec and record of the service.
-func (v *service) current() (command, record) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.want, v.record
+func (svc *service) snapshot() (commandSpec, record) {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
+	return svc.spec, svc.record
 }
 
 // awaitReady waits for the first state of a new process, and returns it as the result of an update.
-func (v *service) awaitReady(ctx context.Context) plugin.Result {
+func (svc *service) awaitReady(ctx context.Context) plugin.Result {
 	began := time.Now()
 	select {
-	case <-v.settled:
+	case <-svc.firstStateSet:
 	case <-ctx.Done():
 		return plugin.Fail(plugin.WhyOver(ctx, began))
 	}
 
-	v.mu.Lock()
-	defer v.mu.Unlock()
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
 
-	return plugin.Result{ExitCode: v.state.ExitCode, Cause: v.state.Cause}.Because(v.state.Error)
+	return plugin.Result{ExitCode: svc.state.ExitCode, Cause: svc.state.Cause}.Because(svc.state.Error)
 }
 
 // startMonitoring starts the goroutines that check the service and notice its exit.
-func (v *service) begin() {
-	if v.daemon == nil || v.moved {
+func (svc *service) startMonitoring() {
+	if svc.daemon == nil || svc.addressChanged {
 		return
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
-	v.endChecks = func() {
+	svc.stopChecks = func() {
 		cancel()
 		all.Wait()
 	}
 
 	all.Go(func() {
-		v.deferChecks(ctx)
+		svc.deferChecks(ctx)
 
 		running, ended := context.WithCancel(ctx)
 		var checks sync.WaitGroup
-		want, _ := v.current()
-		if want.web() != nil {
-			checks.Go(func() { v.watchWeb(running) })
+		spec, _ := svc.snapshot()
+		if spec.webSettings() != nil {
+			checks.Go(func() { svc.watchWeb(running) })
 		}
-		if !want.checksWeb() {
-			checks.Go(func() { v.check(running) })
+		if !spec.checksWeb() {
+			checks.Go(func() { svc.runChecks(running) })
 		}
 
 		select {
 		case <-ctx.Done():
-		case <-v.daemon.Done():
+		case <-svc.daemon.Done():
 		}
 
 		ended()
 		checks.Wait()
 
 		if ctx.Err() == nil {
-			v.ended(ctx)
+			svc.handleExit(ctx)
 		}
 	})
 }
 
 // runChecks checks the service and updates its state until the context ends. It checks often until the service is
 // ready, and then at longer intervals.
-func (v *service) check(ctx context.Context) {
-	k := &checker{v: v}
+func (svc *service) runChecks(ctx context.Context) {
+	chk := &checker{service: svc}
 
-	want, rec := v.current()
-	if want.image != nil && want.call.View.Policy.Ready.Kind == model.ReadyDefault {
-		v.checkImage(ctx)
+	spec, rec := svc.snapshot()
+	if spec.image != nil && spec.call.View.Policy.Ready.Kind == model.ReadyDefault {
+		svc.monitorImage(ctx)
 		return
 	}
 
-	if !rec.Ready && !v.starting(ctx, k) {
+	if !rec.Ready && !svc.awaitStartup(ctx, chk) {
 		return
 	}
 
 	for failed, pause := 0, !rec.Ready; ; pause = true {
 		if pause {
-			if retry.Sleep(ctx, v.o.Every) != nil {
+			if retry.Sleep(ctx, svc.options.Every) != nil {
 				return
 			}
 		}
 
-		switch err := k.recheck(ctx); {
-		case ctx.Err() != nil || !v.daemon.Alive():
+		switch err := chk.recheck(ctx); {
+		case ctx.Err() != nil || !svc.daemon.Alive():
 			return
 		case err == nil:
 			failed = 0
-			v.set(v.ready())
+			svc.setState(svc.readyState())
 		default:
 			failed++
-			if failed == failures {
-				v.set(v.unready(err))
+			if failed == failureThreshold {
+				svc.setState(svc.unreadyState(err))
 			}
 		}
 	}
@@ -243,142 +243,142 @@ func (v *service) check(ctx context.Context) {
 
 // awaitStartup waits until the service is ready for the first time, or timeout.start is over, and sets the state
 // accordingly. It returns false if the context ends or the process exits before that.
-func (v *service) starting(ctx context.Context, k *checker) bool {
-	want, rec := v.current()
-	if want.checksOnce() {
-		return v.startingInLab(ctx, k)
+func (svc *service) awaitStartup(ctx context.Context, chk *checker) bool {
+	spec, rec := svc.snapshot()
+	if spec.checksOnce() {
+		return svc.awaitStartupInLab(ctx, chk)
 	}
 
-	maximum := limit(want.call.Dir, lifecycle.Start, startTimeout)
-	limited, cancel := context.WithDeadline(ctx, rec.Began.Add(maximum))
+	timeout := recipeTimeout(spec.call.Dir, lifecycle.Start, startTimeout)
+	limited, cancel := context.WithDeadline(ctx, rec.Began.Add(timeout))
 	defer cancel()
 
 	var err error
 	hinted := false
 	retry.Until(limited, func() bool {
-		if err = k.check(ctx); err != nil && ctx.Err() == nil && !hinted && time.Since(rec.Began) > hintAfter {
+		if err = chk.check(ctx); err != nil && ctx.Err() == nil && !hinted && time.Since(rec.Began) > hintAfter {
 			hinted = true
-			v.tail.note("not ready yet: " + err.Error())
+			svc.tail.sendNote("not ready yet: " + err.Error())
 		}
 		return err == nil
 	})
 
 	switch {
-	case ctx.Err() != nil || !v.daemon.Alive():
+	case ctx.Err() != nil || !svc.daemon.Alive():
 		return false
 	case err != nil:
-		v.set(v.unready(i18n.Errorf("not ready after %v: %w", maximum, err)))
+		svc.setState(svc.unreadyState(i18n.Errorf("not ready after %v: %w", timeout, err)))
 	default:
-		v.set(v.ready())
+		svc.setState(svc.readyState())
 	}
 
 	return true
 }
 
 // markUnreadyIfStarting makes a new process unready, unless it has got its first state in the meantime.
-func (v *service) notYet(err error) {
-	state := v.unready(err)
+func (svc *service) markUnreadyIfStarting(err error) {
+	state := svc.unreadyState(err)
 
-	v.mu.Lock()
-	defer v.mu.Unlock()
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
 
-	if v.state.State == 0 {
-		v.change(state)
+	if svc.state.State == 0 {
+		svc.setStateLocked(state)
 	}
 }
 
 // readyState returns the state after a passed check.
-func (v *service) ready() agent.ServiceChanged {
-	return agent.ServiceChanged{Path: v.path, State: agent.ServiceReady, Note: v.web.current().note}
+func (svc *service) readyState() agent.ServiceChanged {
+	return agent.ServiceChanged{Path: svc.path, State: agent.ServiceReady, Note: svc.web.currentRoute().note}
 }
 
 // unreadyState returns the state after a failed check.
-func (v *service) unready(err error) agent.ServiceChanged {
-	want, _ := v.current()
+func (svc *service) unreadyState(err error) agent.ServiceChanged {
+	spec, _ := svc.snapshot()
 	reason := i18n.FromError(err)
 	output := ""
-	if want.image != nil {
-		reason, output = v.explainUnready(err)
+	if spec.image != nil {
+		reason, output = svc.explainUnready(err)
 	} else {
-		output = v.tail.recent().Last()
+		output = svc.tail.recentLines().Last()
 	}
 
 	r := plugin.Result{Cause: lifecycle.Cause{Output: output}}.Because(reason)
 	return agent.ServiceChanged{
-		Path:    v.path,
+		Path:    svc.path,
 		State:   agent.ServiceUnready,
-		Error:   process.MaskText(reason, want.call.Secrets),
-		Cause:   want.locate(at(r, want.call, "ready")).Cause,
-		Listens: want.showsErrors() && v.acceptsRequests(),
+		Error:   process.MaskText(reason, spec.call.Secrets),
+		Cause:   spec.locateFailure(locateAtKey(r, spec.call, "ready")).Cause,
+		Listens: spec.servesWhileUnready() && svc.acceptsRequests(),
 	}
 }
 
 // handleExit is called when the first process of the service has exited. It stops the processes that remain, then
 // reports the exit.
-func (v *service) ended(ctx context.Context) {
-	v.web.relay.Pause()
+func (svc *service) handleExit(ctx context.Context) {
+	svc.web.relay.Pause()
 
-	r := v.result()
+	r := svc.exitResult()
 	final := false
-	want, rec := v.current()
-	background := v.succeeded() && len(v.daemon.Members()) > 0
-	if background && want.image == nil {
+	spec, rec := svc.snapshot()
+	background := svc.exitedWithZero() && len(svc.daemon.Members()) > 0
+	if background && spec.image == nil {
 		r = r.Because(i18n.Textf("%s: it went to the background, but the command of run must stay in the foreground",
 			r.Reason()))
-	} else if v.succeeded() && want.web() != nil && !rec.Ready && !v.web.listened.Load() {
-		r, final = v.explainEarlyEnd(r, background)
+	} else if svc.exitedWithZero() && spec.webSettings() != nil && !rec.Ready && !svc.web.listened.Load() {
+		r, final = svc.explainEarlyExit(r, background)
 	}
 
-	v.noteWantedPort()
+	svc.handlePortConflict()
 
-	if _, err := v.daemon.Stop(ctx, rec.Grace); err != nil {
+	if _, err := svc.daemon.Stop(ctx, rec.Grace); err != nil {
 		r = r.Because(i18n.Textf("%s; %s", r.Reason(), err))
 	}
 
-	v.closeOutput(true)
+	svc.closeOutput(true)
 
-	if v.succeeded() && want.image.isTool() {
-		v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceFinished})
+	if svc.exitedWithZero() && spec.image.isOneShot() {
+		svc.setState(agent.ServiceChanged{Path: svc.path, State: agent.ServiceFinished})
 		return
 	}
 
-	end := exit(v.path, r)
+	end := exitedState(svc.path, r)
 	end.Final = final
-	v.set(end)
+	svc.setState(end)
 }
 
 // exitedWithZero reports whether the first process of the service has exited with code 0.
-func (v *service) succeeded() bool {
-	r, _ := v.daemon.Ended()
+func (svc *service) exitedWithZero() bool {
+	r, _ := svc.daemon.Ended()
 	return r == process.Success
 }
 
 // exitResult returns how the first process of the service has exited, with the cause from its output.
-func (v *service) result() plugin.Result {
-	want, _ := v.current()
-	r, _ := v.daemon.Ended()
-	v.flush()
+func (svc *service) exitResult() plugin.Result {
+	spec, _ := svc.snapshot()
+	r, _ := svc.daemon.Ended()
+	svc.flushPumps()
 
-	output := v.tail.recent()
+	output := svc.tail.recentLines()
 	if r.ExitCode > 128 { // after a signal, a location in the output belongs to an earlier problem
 		r.Cause.Output = output.Last()
 	} else {
-		r.Cause = output.Cause(want.folders())
+		r.Cause = output.Cause(spec.causeFolders())
 	}
 
 	const lastSignal = 128 + 64 // as a shell reports it; PHP and npm exit with higher codes
-	if want.image != nil && r.ExitCode > 0 && (r.ExitCode <= 128 || r.ExitCode > lastSignal) {
-		r = v.explainEnd(r)
+	if spec.image != nil && r.ExitCode > 0 && (r.ExitCode <= 128 || r.ExitCode > lastSignal) {
+		r = svc.explainExit(r)
 	}
 
-	return want.locate(r)
+	return spec.locateFailure(r)
 }
 
 // release frees the resources that the agent process holds for the service. The service may keep running.
-func (v *service) release() {
-	if v.daemon != nil {
-		v.closeWeb(context.Background(), 0)
-		v.closeOutput(false)
-		v.daemon.Release()
+func (svc *service) release() {
+	if svc.daemon != nil {
+		svc.closeWeb(context.Background(), 0)
+		svc.closeOutput(false)
+		svc.daemon.Release()
 	}
 }

@@ -150,7 +150,7 @@ func (m *machine) printed(text string) {
 }
 
 func (m *machine) id() process.ID {
-	r, _ := readRecord(m.folder(instance))
+	r, _ := readRecord(m.serviceFolder(instance))
 	return r.Process
 }
 
@@ -221,7 +221,7 @@ func TestStopFollowsTheRecipe(t *testing.T) {
 			m.printed("up\n")
 			m.printed("trapped\n")
 			m.write("recipe.properties", keys+"\ntimeout.stop = 1m")
-			if got := m.find(instance).record.stopping().grace; got != time.Minute {
+			if got := m.findService(instance).record.stopOptions().grace; got != time.Minute {
 				t.Errorf("a stop may take %v", got)
 			}
 
@@ -316,7 +316,7 @@ func TestAdoptionAndKill(t *testing.T) {
 		t.Error("two processes run")
 	}
 
-	kill := target.KillServiceCommand(m.o.Dir, instance)
+	kill := target.KillServiceCommand(m.options.Dir, instance)
 	m.must(exec.Command(kill[0], kill[1:]...).Run())
 	if c := m.next(agent.ServiceExited); c.ExitCode != 137 || exec.Command(kill[0], kill[1:]...).Run() == nil {
 		t.Errorf("got %+v, or it was killed twice", c)
@@ -333,7 +333,7 @@ func TestAServiceFollowsTheAddressOfItsHost(t *testing.T) {
 		"recipe.properties": "run = " + run, "scripts/stop.sh": "#!/bin/sh\ntouch \"$ROBOCONF_DATA_DIR/stopped\"\n",
 	})
 	m.call.Environ = append(m.call.Environ, "ROBOCONF_PUBLISHED_PORTS=80", "admin=81")
-	m.o.Address = "127.0.0.2"
+	m.options.Address = "127.0.0.2"
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
 
@@ -342,7 +342,7 @@ func TestAServiceFollowsTheAddressOfItsHost(t *testing.T) {
 	m.Adopt(&m.call)
 	m.next(agent.ServiceReady)
 	m.must(m.Close(false))
-	m.o.Address = "127.0.0.3"
+	m.options.Address = "127.0.0.3"
 	m.Adopt(&m.call)
 	m.next(agent.ServiceExited)
 	m.run(lifecycle.Stop)
@@ -350,7 +350,7 @@ func TestAServiceFollowsTheAddressOfItsHost(t *testing.T) {
 	m.next(agent.ServiceReady)
 
 	_, err := os.Stat(filepath.Join(m.call.DataDir, "stopped"))
-	r, _ := readRecord(m.folder(instance))
+	r, _ := readRecord(m.serviceFolder(instance))
 	if err != nil || first.Alive() || strings.Join(r.Listen, " ") != "ROBOCONF_LISTEN_admin=127.0.0.3" {
 		t.Errorf("stop script: %v; the former process runs: %t; %q", err, first.Alive(), r.Listen)
 	}
@@ -507,10 +507,10 @@ func TestFloodIsLimited(t *testing.T) {
 	m.run(lifecycle.Start)
 	m.printed("bytes left out")
 
-	file := filepath.Join(m.folder(instance), outputFile)
+	file := filepath.Join(m.serviceFolder(instance), outputFile)
 	wait.Until(t, "the end of the flood in a small file", func() error {
 		text, err := os.ReadFile(file)
-		if len(text) > maxFile || (len(text) > 0 && !strings.HasSuffix(string(text), "the end\n")) {
+		if len(text) > maxFileSize || (len(text) > 0 && !strings.HasSuffix(string(text), "the end\n")) {
 			return fmt.Errorf("it has %d bytes", len(text))
 		}
 		return err
@@ -526,7 +526,7 @@ func TestFloodIsLimited(t *testing.T) {
 		}
 	}
 
-	if sent > maxFile {
+	if sent > maxFileSize {
 		t.Errorf("%d bytes were sent", sent)
 	}
 }

@@ -28,13 +28,13 @@ type diagRequest struct {
 }
 
 // queryConnections asks the kernel for the TCP connections that are open or being opened.
-func diagnoseConnections() ([]connection, error) {
-	return diagnose(1<<tcpEstablished|1<<tcpSynSent, parseConnection)
+func queryConnections() ([]connection, error) {
+	return querySockDiag(1<<tcpEstablished|1<<tcpSynSent, parseConnection)
 }
 
 // queryListeners asks the kernel for the listening TCP sockets.
-func diagnoseListeners() ([]socket, error) {
-	return diagnose(1<<tcpListen, func(data []byte) socket {
+func queryListeners() ([]socket, error) {
+	return querySockDiag(1<<tcpListen, func(data []byte) socket {
 		return socket{
 			local: addressAt(data, 8),
 			port:  binary.BigEndian.Uint16(data[4:]),
@@ -45,7 +45,7 @@ func diagnoseListeners() ([]socket, error) {
 }
 
 // querySockDiag asks the kernel for the TCP sockets whose state is in a bit mask. It fails without the module tcp_diag.
-func diagnose[T any](states uint32, parse func(message []byte) T) (list []T, err error) {
+func querySockDiag[T any](states uint32, parse func(message []byte) T) (list []T, err error) {
 	fd, err := syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_RAW|syscall.SOCK_CLOEXEC, syscall.NETLINK_INET_DIAG)
 	if err != nil {
 		return nil, err

@@ -4,5 +4,5 @@ package service
 
 import "errors"
 
-func diagnoseConnections() ([]connection, error) { return nil, errors.ErrUnsupported }
-func diagnoseListeners() ([]socket, error)       { return nil, errors.ErrUnsupported }
+func queryConnections() ([]connection, error) { return nil, errors.ErrUnsupported }
+func queryListeners() ([]socket, error)       { return nil, errors.ErrUnsupported }

@@ -36,9 +36,9 @@ const (
 
 // listSockets returns the TCP sockets with a local port, or with any port if port is 0. It can be limited to listening
 // sockets. ok is false on systems that do not provide this information.
-func sockets(port int, onlyListening bool) (list []socket, ok bool) {
+func listSockets(port int, onlyListening bool) (list []socket, ok bool) {
 	if onlyListening {
-		if all, err := diagnoseListeners(); err == nil {
+		if all, err := queryListeners(); err == nil {
 			return slices.DeleteFunc(all, func(s socket) bool { return port != 0 && int(s.port) != port }), true
 		}
 	}
@@ -109,8 +109,8 @@ func parseAddress(text string) netip.Addr {
 }
 
 // listenerInodes returns the inodes of the sockets that accept connections to an address.
-func listeners(at netip.AddrPort) (inodes []string) {
-	all, _ := sockets(int(at.Port()), true)
+func listenerInodes(at netip.AddrPort) (inodes []string) {
+	all, _ := listSockets(int(at.Port()), true)
 	for _, s := range all {
 		if s.local == at.Addr() || s.local.IsUnspecified() {
 			inodes = append(inodes, s.inode)
@@ -124,34 +124,34 @@ var engineDNS = netip.AddrFrom4([4]byte{127, 0, 0, 11})
 
 // findOpenPort reports whether one of the ports is open to other machines. If none is, it returns the other addresses
 // that listen. It makes no connection, because servers log each one.
-func openPorts(ports []uint16, held program.HeldPorts) (reachable bool, elsewhere []string) {
+func findOpenPort(ports []uint16, held program.HeldPorts) (reachable bool, otherAddresses []string) {
 	if len(ports) == 0 {
 		return false, nil
 	}
 
-	all, _ := sockets(0, true)
+	all, _ := listSockets(0, true)
 	for _, s := range all {
 		if slices.Contains(ports, s.port) && !s.local.IsLoopback() {
 			return true, nil
 		} else if s.local != engineDNS && held.Target(s.port) == s.port {
-			elsewhere = append(elsewhere, netip.AddrPortFrom(s.local, s.port).String())
+			otherAddresses = append(otherAddresses, netip.AddrPortFrom(s.local, s.port).String())
 		}
 	}
 
-	slices.Sort(elsewhere)
-	return false, slices.Compact(elsewhere)
+	slices.Sort(otherAddresses)
+	return false, slices.Compact(otherAddresses)
 }
 
 // isListening reports whether a socket listens at exactly this address.
-func listens(at netip.AddrPort) bool {
-	all, _ := sockets(int(at.Port()), true)
+func isListening(at netip.AddrPort) bool {
+	all, _ := listSockets(int(at.Port()), true)
 	return slices.ContainsFunc(all, func(s socket) bool { return s.local == at.Addr() })
 }
 
 // listenAddressesOf returns the addresses at which some processes listen. If their descriptors cannot be read, it
 // returns all listening sockets except the agent's own and the foreign ones, which existed before the processes.
-func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
-	all, _ := sockets(0, true)
+func listenAddressesOf(pids []int, foreign []string) (list []netip.AddrPort) {
+	all, _ := listSockets(0, true)
 	for _, s := range all {
 		if s.local == engineDNS || slices.Contains(foreign, s.inode) {
 			continue
@@ -162,7 +162,7 @@ func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 		hidden := false
 		for _, pid := range pids {
 			process.AsOwner(pid, func() {
-				found, unread := holder([]int{pid}, inodes)
+				found, unread := findDescriptor([]int{pid}, inodes)
 				held = found.path != ""
 				hidden = hidden || unread
 			})
@@ -173,7 +173,7 @@ func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 		}
 
 		if !held && hidden {
-			found, _ := holder([]int{os.Getpid()}, inodes)
+			found, _ := findDescriptor([]int{os.Getpid()}, inodes)
 			held = found.path == ""
 		}
 
@@ -189,14 +189,14 @@ func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 type descriptor struct{ path, target string }
 
 // isOpen reports whether the descriptor still refers to the same target.
-func (d descriptor) open() bool {
+func (d descriptor) isOpen() bool {
 	target, err := os.Readlink(d.path)
 	return err == nil && target == d.target
 }
 
 // findDescriptor returns the descriptor with which one of the processes holds one of the sockets. hidden means that the
 // descriptors of a process cannot be read, as for other accounts in a container.
-func holder(pids []int, inodes []string) (found descriptor, hidden bool) {
+func findDescriptor(pids []int, inodes []string) (found descriptor, hidden bool) {
 	for _, pid := range pids {
 		dir := "/proc/" + strconv.Itoa(pid) + "/fd/"
 		entries, err := os.ReadDir(dir)

@@ -15,7 +15,7 @@ func TestBothListsOfListenersAgree(t *testing.T) {
 		defer l.Close()
 
 		port := l.Addr().(*net.TCPAddr).Port
-		got, _ := sockets(port, true)
+		got, _ := listSockets(port, true)
 		want, _ := socketsInProc(port, true)
 		same := func(a, b socket) bool { return a.local == b.local && a.port == b.port && a.inode == b.inode }
 		if len(want) == 0 || !slices.EqualFunc(got, want, same) {

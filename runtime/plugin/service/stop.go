@@ -13,7 +13,7 @@ import (
 )
 
 // stopOptions says how the processes of a service are asked to exit.
-type stopping struct {
+type stopOptions struct {
 	signal string
 	// mainFirst means that the main process alone gets the signal, before the remaining processes are stopped.
 	mainFirst bool
@@ -22,64 +22,64 @@ type stopping struct {
 
 // stopOptions returns how to stop the service. It reads the recipe again, because a change of these keys restarts
 // nothing.
-func (r record) stopping() stopping {
-	how := stopping{signal: "SIGTERM", grace: r.Grace}
+func (r record) stopOptions() stopOptions {
+	opts := stopOptions{signal: "SIGTERM", grace: r.Grace}
 	if r.Recipe != "" {
-		name := strings.ToUpper(cmp.Or(settings.Value(r.Recipe, model.KeyStopSignal), how.signal))
-		how = stopping{
+		name := strings.ToUpper(cmp.Or(settings.Value(r.Recipe, model.KeyStopSignal), opts.signal))
+		opts = stopOptions{
 			signal:    "SIG" + strings.TrimPrefix(name, "SIG"),
 			mainFirst: strings.EqualFold(settings.Value(r.Recipe, model.KeyStopOrder), model.StopMainFirst),
-			grace:     limit(r.Recipe, lifecycle.Stop, stopTimeout),
+			grace:     recipeTimeout(r.Recipe, lifecycle.Stop, stopTimeout),
 		}
 	}
 
 	if r.StopSignal != "" { // an image is stopped as a container engine would stop it
-		how.signal = r.StopSignal
-		how.mainFirst = true
+		opts.signal = r.StopSignal
+		opts.mainFirst = true
 	}
 
-	return how
+	return opts
 }
 
 // stop stops all processes of the service, and sends their last output. killed means that they had to be killed.
-func (v *service) stop(ctx context.Context, how stopping) (killed bool, err error) {
-	if v.daemon == nil {
+func (svc *service) stop(ctx context.Context, opts stopOptions) (killed bool, err error) {
+	if svc.daemon == nil {
 		return false, nil
 	}
 
-	defer v.closeOutput(true)
-	defer v.closeWeb(ctx, how.grace)
+	defer svc.closeOutput(true)
+	defer svc.closeWeb(ctx, opts.grace)
 
-	if !how.mainFirst {
-		return v.daemon.StopWith(ctx, how.signal, how.grace)
+	if !opts.mainFirst {
+		return svc.daemon.StopWith(ctx, opts.signal, opts.grace)
 	}
 
-	within, cancel := context.WithTimeout(ctx, how.grace)
+	within, cancel := context.WithTimeout(ctx, opts.grace)
 	defer cancel()
 
-	if v.daemon.Alive() && v.signalMain(how.signal) == nil {
-		v.wake(within)
+	if svc.daemon.Alive() && svc.signalMain(opts.signal) == nil {
+		svc.wakeWebServer(within)
 		select {
-		case <-v.daemon.Done():
+		case <-svc.daemon.Done():
 		case <-within.Done():
 		}
 	}
 
-	return v.daemon.Stop(within, how.grace)
+	return svc.daemon.Stop(within, opts.grace)
 }
 
 // wakeWebServer connects repeatedly to a web server that has received its stop signal, until its port closes. The
 // threaded worker of gunicorn sees the signal only after the next connection, or else after a second
 // (workers/gthread.py of 21.2, run).
-func (v *service) wake(ctx context.Context) {
+func (svc *service) wakeWebServer(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 
-	_, rec := v.current()
-	for open := rec.Web.IsValid(); open; open = accepts(dialAddress(rec.Web, false)) {
+	_, rec := svc.snapshot()
+	for open := rec.Web.IsValid(); open; open = canConnect(dialAddress(rec.Web, false)) {
 		select {
 		case <-time.After(10 * time.Millisecond):
-		case <-v.daemon.Done():
+		case <-svc.daemon.Done():
 			return
 		case <-ctx.Done():
 			return
@@ -88,9 +88,9 @@ func (v *service) wake(ctx context.Context) {
 }
 
 // signalMain sends a signal to the main process alone.
-func (v *service) signalMain(signal string) error {
-	if v.record.StopSignal != "" {
-		return process.SendStop(v.daemon.PID, signal)
+func (svc *service) signalMain(signal string) error {
+	if svc.record.StopSignal != "" {
+		return process.SendStop(svc.daemon.PID, signal)
 	}
 
 	trapped := signal
@@ -98,6 +98,6 @@ func (v *service) signalMain(signal string) error {
 		trapped = "SIGTERM"
 	}
 
-	main, _ := v.daemon.Main(trapped)
+	main, _ := svc.daemon.Main(trapped)
 	return process.Signal(main, signal)
 }

@@ -65,18 +65,18 @@ type Options struct {
 
 // Supervisor implements plugin.Supervisor with real processes.
 type Supervisor struct {
-	o Options
+	options Options
 	// overflows is the result of listenOverflows at the end of the last drain.
 	overflows atomic.Int64
 	// publishedGate holds the requests at the published ports.
-	visitors relay.Gate
+	publishedGate relay.Gate
 
-	mu      sync.Mutex
-	watched map[string]*service     // by path
-	webs    map[string]webMemory    // by path
-	local   map[uint16]*relay.Relay // see program.Program.Localhost
+	mu          sync.Mutex
+	watched     map[string]*service     // by path
+	webHints    map[string]webHints     // by path
+	localRelays map[uint16]*relay.Relay // see program.Program.Localhost
 
-	published map[uint16]*relay.Relay // see Options.Held
+	publishedRelays map[uint16]*relay.Relay // see Options.Held
 }
 
 // New returns a supervisor that watches no service yet.
@@ -84,25 +84,25 @@ func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
 
 	s := &Supervisor{
-		o:       o,
-		watched: map[string]*service{},
-		webs:    map[string]webMemory{},
-		local:   map[uint16]*relay.Relay{},
+		options:     o,
+		watched:     map[string]*service{},
+		webHints:    map[string]webHints{},
+		localRelays: map[uint16]*relay.Relay{},
 	}
 
-	s.published = map[uint16]*relay.Relay{}
-	s.visitors.Expected = s.mayListen
+	s.publishedRelays = map[uint16]*relay.Relay{}
+	s.publishedGate.Expected = s.mayListen
 	s.overflows.Store(listenOverflows())
 
 	return s
 }
 
 // serviceFolder returns the folder with the record and the output of a service.
-func (s *Supervisor) folder(path string) string {
-	return filepath.Join(s.o.Dir, "services", files.EncodePath(path))
+func (s *Supervisor) serviceFolder(path string) string {
+	return filepath.Join(s.options.Dir, "services", files.EncodePath(path))
 }
 
-func (s *Supervisor) find(path string) *service {
+func (s *Supervisor) findService(path string) *service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.watched[path]
@@ -112,34 +112,34 @@ func (s *Supervisor) find(path string) *service {
 // the folders, renders the templates, runs the recipe with p, and starts, updates or stops the service. The state of
 // the service is not reported until Resume.
 func (s *Supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
-	c.Environ = s.withListen(c)
+	c.Environ = s.envWithListenAddresses(c)
 
-	if v := s.find(c.View.Path); v != nil {
-		v.hold()
+	if svc := s.findService(c.View.Path); svc != nil {
+		svc.pauseReports()
 	}
 
 	if c.Op == lifecycle.Stop || c.Op == lifecycle.Undeploy {
-		return s.stop(ctx, p, c)
+		return s.runStop(ctx, p, c)
 	}
 
 	if c.Op == lifecycle.Deploy {
-		if r := (packages.System{Shared: s.o.SharedHost}).Install(ctx, c); r.Failed() {
-			return at(r, c, "packages")
+		if r := (packages.System{Shared: s.options.SharedHost}).Install(ctx, c); r.Failed() {
+			return locateAtKey(r, c, "packages")
 		}
 	}
 
-	if r := s.prepare(ctx, c); r.Failed() {
+	if r := s.prepareInstance(ctx, c); r.Failed() {
 		return r
 	}
 
 	switch c.Op {
 	case lifecycle.Start:
-		return s.start(ctx, p, c)
+		return s.runStart(ctx, p, c)
 	case lifecycle.Update:
-		return s.update(ctx, p, c)
+		return s.runUpdate(ctx, p, c)
 	}
 
-	return recipe(ctx, p, c)
+	return runRecipe(ctx, p, c)
 }
 
 // hasScript reports whether the operation has a script.
@@ -148,7 +148,7 @@ func hasScript(c *plugin.Call) bool {
 }
 
 // runRecipe runs the operation with the plugin. A service needs no script, so it gets no warning without one.
-func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
+func runRecipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	if p := c.View.Policy; (p.Service() || p.Image) &&
 		strings.EqualFold(c.View.Installer, script.Name) && !hasScript(c) {
 		return plugin.Result{}
@@ -164,106 +164,108 @@ func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result 
 
 // runStart stops a previous process of the instance, renders its templates and runs its recipe. It then starts the
 // service, or runs the job.
-func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
-	if err := s.end(ctx, c.View.Path, c); err != nil {
+func (s *Supervisor) runStart(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
+	if err := s.stopService(ctx, c.View.Path, c); err != nil {
 		return plugin.ResultOf(err)
 	}
 
-	want, r := s.configure(c)
+	spec, r := s.renderConfig(c)
 	if !r.Failed() {
-		r = recipe(ctx, p, c)
+		r = runRecipe(ctx, p, c)
 	}
 
-	if r.Failed() || (!c.View.Policy.Service() && want.image == nil) {
+	if r.Failed() || (!c.View.Policy.Service() && spec.image == nil) {
 		return r
 	}
 
-	if want.image != nil {
+	if spec.image != nil {
 		s.awaitPeers(ctx, c)
 	}
 
 	if c.View.Policy.Job {
-		return s.runJob(ctx, c, want)
+		return s.runJob(ctx, c, spec)
 	}
 
-	_, r = s.spawn(ctx, want, 0)
+	_, r = s.startAndWatch(ctx, spec, 0)
 	return r
 }
 
 // runUpdate renders the templates and runs the recipe. Unless the recipe has an update script, it then reloads the
 // running service, or restarts it if its configuration has changed.
-func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
-	v := s.find(c.View.Path)
-	if v != nil && v.tail != nil { // must happen before a rendered file has the secret of a new import
-		v.tail.mask(c.Secrets)
+func (s *Supervisor) runUpdate(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
+	svc := s.findService(c.View.Path)
+	if svc != nil && svc.tail != nil { // must happen before a rendered file has the secret of a new import
+		svc.tail.addSecrets(c.Secrets)
 	}
 
-	want, r := s.configure(c)
+	spec, r := s.renderConfig(c)
 	if !r.Failed() {
-		r = recipe(ctx, p, c)
+		r = runRecipe(ctx, p, c)
 	}
 
-	if r.Failed() || v == nil || v.exited() { // the next start has the new values
+	if r.Failed() || svc == nil || svc.hasExited() { // the next start has the new values
 		return r
 	}
 
 	switch {
 	case hasScript(c):
 	case c.View.Policy.Reload != "":
-		r = v.reload(ctx, c, want)
+		r = svc.reload(ctx, c, spec)
 		if r.Failed() {
-			return at(r, c, "reload")
+			return locateAtKey(r, c, "reload")
 		}
-	case want.digest != v.record.Digest && c.NoRestart:
+	case spec.digest != svc.record.Digest && c.NoRestart:
 		return plugin.Result{NeedsRestart: true}
-	case want.digest != v.record.Digest:
-		return s.restart(ctx, c, v, want)
+	case spec.digest != svc.record.Digest:
+		return s.restartForUpdate(ctx, c, svc, spec)
 	default:
 		return r
 	}
 
-	return plugin.ResultOf(v.applied(want))
+	return plugin.ResultOf(svc.recordAppliedSpec(spec))
 }
 
 // restartForUpdate replaces the process of a service during an update.
-func (s *Supervisor) restart(ctx context.Context, c *plugin.Call, old *service, want command) plugin.Result {
+func (s *Supervisor) restartForUpdate(
+	ctx context.Context, c *plugin.Call, old *service, spec commandSpec,
+) plugin.Result {
 	c.Print("restarting, because the environment or a rendered file has changed")
 
-	if err := s.end(ctx, c.View.Path, c); err != nil {
+	if err := s.stopService(ctx, c.View.Path, c); err != nil {
 		return plugin.ResultOf(err)
 	}
 
-	v, r := s.spawn(context.WithoutCancel(ctx), want, old.reported)
+	svc, r := s.startAndWatch(context.WithoutCancel(ctx), spec, old.reported)
 	if r.Failed() {
-		s.watch(gone(s, c.View.Path, r))
+		s.watch(newExitedService(s, c.View.Path, r))
 		return r
 	}
 
 	if c.Change != nil && !c.Drained { // a drained instance gets requests again when this returns
-		if err := v.awaitCheck(ctx, c); err != nil && ctx.Err() == nil && !v.exited() {
-			v.notYet(err)
+		if err := svc.awaitCheck(ctx, c); err != nil && ctx.Err() == nil && !svc.hasExited() {
+			svc.markUnreadyIfStarting(err)
 			return plugin.Result{}
 		}
 	}
 
-	return v.awaitReady(ctx)
+	return svc.awaitReady(ctx)
 }
 
 // runStop runs the stop or undeploy recipe, and stops the services of the instance and of its descendants.
-func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
+func (s *Supervisor) runStop(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	var err error
 	if c.Op == lifecycle.Undeploy {
-		err = s.endBelow(ctx, c.View.Path, c)
+		err = s.stopServicesBelow(ctx, c.View.Path, c)
 	}
 
 	_ = s.makeFolders(c) // An agent of an earlier release may not have created the folders.
-	r := recipe(ctx, p, c)
+	r := runRecipe(ctx, p, c)
 	if c.Op == lifecycle.Stop && (c.View.Policy.Service() || !r.Failed()) {
 		if r.Failed() {
 			c.Print("the stop script failed (" + r.Error + "); ending the service anyway")
 		}
 		r = plugin.Result{}
-		err = s.endBelow(ctx, c.View.Path, c)
+		err = s.stopServicesBelow(ctx, c.View.Path, c)
 	}
 
 	if err != nil {
@@ -275,32 +277,32 @@ func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) 
 
 // stopServicesBelow stops the services of an instance and of its descendants, the deepest first. The path "" stands for
 // all instances.
-func (s *Supervisor) endBelow(ctx context.Context, path string, c *plugin.Call) (err error) {
-	for _, below := range s.recorded(path) {
-		err = errors.Join(err, s.end(ctx, below, c))
+func (s *Supervisor) stopServicesBelow(ctx context.Context, path string, c *plugin.Call) (err error) {
+	for _, below := range s.recordedPathsBelow(path) {
+		err = errors.Join(err, s.stopService(ctx, below, c))
 	}
-	return errors.Join(err, s.end(ctx, path, c))
+	return errors.Join(err, s.stopService(ctx, path, c))
 }
 
 // stopService stops the service of an instance, if it has one, and removes its record. The processes get their grace
 // period even after the deadline of the context, which a stop script may have used up. Only a cancellation kills them
 // immediately.
-func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error {
+func (s *Supervisor) stopService(ctx context.Context, path string, c *plugin.Call) error {
 	if path == "" {
 		return nil
 	}
 
-	v := s.forget(path)
-	if v == nil {
-		v = s.load(path, command{call: c})
-		if v == nil {
+	svc := s.unwatch(path)
+	if svc == nil {
+		svc = s.loadService(path, commandSpec{call: c})
+		if svc == nil {
 			return nil
 		}
 	}
 
-	defer v.release()
+	defer svc.release()
 
-	patient, kill := context.WithCancel(context.WithoutCancel(ctx))
+	graceCtx, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer kill()
 	defer context.AfterFunc(ctx, func() {
 		if errors.Is(ctx.Err(), context.Canceled) {
@@ -308,58 +310,58 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 		}
 	})()
 
-	how := v.record.stopping()
-	killed, err := v.stop(patient, how)
+	opts := svc.record.stopOptions()
+	killed, err := svc.stop(graceCtx, opts)
 	if err != nil {
 		return i18n.Errorf("stop the service of %s: %w", path, err)
 	}
 
-	if killed && patient.Err() == nil {
-		c.Print(fmt.Sprintf("killed %s, which had not ended %v after %s (timeout.stop)", path, how.grace, how.signal))
+	if killed && graceCtx.Err() == nil {
+		c.Print(fmt.Sprintf("killed %s, which had not ended %v after %s (timeout.stop)", path, opts.grace, opts.signal))
 	}
 
-	return v.removeRecord()
+	return svc.removeRecord()
 }
 
 // watch adds a service and starts its checks. The service reports nothing before Resume.
-func (s *Supervisor) watch(v *service) {
+func (s *Supervisor) watch(svc *service) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.watched[v.path] = v
-	v.begin()
+	s.watched[svc.path] = svc
+	svc.startMonitoring()
 }
 
 // unwatch removes a service, stops its checks and returns it. It returns nil if the service is not watched.
-func (s *Supervisor) forget(path string) *service {
+func (s *Supervisor) unwatch(path string) *service {
 	s.mu.Lock()
-	v := s.watched[path]
+	svc := s.watched[path]
 	delete(s.watched, path)
 	s.mu.Unlock()
 
-	if v != nil {
-		v.hold()
-		v.endChecks()
+	if svc != nil {
+		svc.pauseReports()
+		svc.stopChecks()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if v.web.memory != (webMemory{}) {
-			s.webs[path] = v.web.memory
+		if svc.web.hints != (webHints{}) {
+			s.webHints[path] = svc.web.hints
 		}
 	}
 
-	return v
+	return svc
 }
 
 // webHintsFor returns what the previous process of an instance has revealed about its web port.
-func (s *Supervisor) memoryOf(path string) webMemory {
+func (s *Supervisor) webHintsFor(path string) webHints {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.webs[path]
+	return s.webHints[path]
 }
 
 // Resume lets the service of an instance report its state again.
 func (s *Supervisor) Resume(path string) {
-	if v := s.find(path); v != nil {
-		v.resume()
+	if svc := s.findService(path); svc != nil {
+		svc.resumeReports()
 	}
 }
 
@@ -367,40 +369,40 @@ func (s *Supervisor) Resume(path string) {
 // if its process is gone, or if it has to listen on another address now.
 func (s *Supervisor) Adopt(c *plugin.Call) {
 	path := c.View.Path
-	if v := s.forget(path); v != nil {
-		v.release()
+	if svc := s.unwatch(path); svc != nil {
+		svc.release()
 	}
 
-	want, _ := s.command(c) // the start has reported any error; without an environment, an exec check fails
-	v := s.load(path, want)
-	if v == nil {
-		v = gone(s, path, plugin.Fail("its process is gone"))
-	} else if v.moved = !slices.Equal(v.record.Listen, want.listenVariables()); v.moved {
-		v.set(exit(path, plugin.Fail("it has to listen on another address")))
+	spec, _ := s.buildSpec(c) // the start has reported any error; without an environment, an exec check fails
+	svc := s.loadService(path, spec)
+	if svc == nil {
+		svc = newExitedService(s, path, plugin.Fail("its process is gone"))
+	} else if svc.addressChanged = !slices.Equal(svc.record.Listen, spec.listenVariables()); svc.addressChanged {
+		svc.setState(exitedState(path, plugin.Fail("it has to listen on another address")))
 	}
 
-	s.watch(v)
-	v.resume()
+	s.watch(svc)
+	svc.resumeReports()
 }
 
 // Close stops watching the services, and closes the relays. If end is set, it stops all services first.
 func (s *Supervisor) Close(end bool) (err error) {
 	if end {
-		err = s.endBelow(context.Background(), "", &plugin.Call{})
+		err = s.stopServicesBelow(context.Background(), "", &plugin.Call{})
 	}
 
 	for path := range s.watched {
-		s.forget(path).release()
+		s.unwatch(path).release()
 	}
 
-	last, cancel := context.WithTimeout(context.Background(), requestTime)
-	for _, r := range s.published {
+	last, cancel := context.WithTimeout(context.Background(), quickRequestTime)
+	for _, r := range s.publishedRelays {
 		r.Close(last)
 	}
 
 	cancel()
 
-	for _, r := range s.local {
+	for _, r := range s.localRelays {
 		r.Close(last)
 	}
 
@@ -409,13 +411,13 @@ func (s *Supervisor) Close(end bool) (err error) {
 
 // Remove deletes what the agent keeps for an undeployed instance, but not its data.
 func Remove(dir, path string) error {
-	s := Supervisor{o: Options{Dir: dir}}
-	return errors.Join(os.RemoveAll(s.folder(path)), files.Remove(files.ConfigDir(dir, path)))
+	s := Supervisor{options: Options{Dir: dir}}
+	return errors.Join(os.RemoveAll(s.serviceFolder(path)), files.Remove(files.ConfigDir(dir, path)))
 }
 
 // locateAtKey sets the location of a failure to the line of a key in the settings of the recipe, unless the failure
 // already has a location.
-func at(r plugin.Result, c *plugin.Call, key string) plugin.Result {
+func locateAtKey(r plugin.Result, c *plugin.Call, key string) plugin.Result {
 	if r.Cause.File != "" {
 		return r
 	}
@@ -429,13 +431,13 @@ func at(r plugin.Result, c *plugin.Call, key string) plugin.Result {
 }
 
 // recipeTimeout returns the time limit that the recipe in dir sets for an operation, or fallback.
-func limit(dir string, op lifecycle.Operation, otherwise time.Duration) time.Duration {
+func recipeTimeout(dir string, op lifecycle.Operation, fallback time.Duration) time.Duration {
 	d, _, _ := settings.Timeout(dir, op) // the operation reports an invalid value
-	return cmp.Or(d, otherwise)
+	return cmp.Or(d, fallback)
 }
 
 // exitedState returns the state of a service that has exited with a result.
-func exit(path string, r plugin.Result) agent.ServiceChanged {
+func exitedState(path string, r plugin.Result) agent.ServiceChanged {
 	return agent.ServiceChanged{
 		Path:     path,
 		State:    agent.ServiceExited,

@@ -18,14 +18,14 @@ import (
 
 // These constants limit the output of a service, in bytes. A line counts lineCost more than its text.
 const (
-	maxFile  = 4 << 20
-	keepFile = 512 << 10 // what is kept of a full file
-	block    = 64 << 10  // a multiple of the blocks of file systems
-	rate     = 16 << 10  // what may be sent in a second
-	burst    = 512 << 10 // what may be sent at once after a quiet time
-	lineCost = 48
-	maxEvent = 16 << 10
-	lastPart = 8 << 10 // the last output of an exited process, which is always sent
+	maxFileSize    = 4 << 20
+	keptFileSize   = 512 << 10 // what is kept of a full file
+	blockSize      = 64 << 10  // a multiple of the blocks of file systems
+	bytesPerSecond = 16 << 10  // what may be sent in a second
+	burstBytes     = 512 << 10 // what may be sent at once after a quiet time
+	lineCost       = 48
+	maxEventSize   = 16 << 10
+	finalBytes     = 8 << 10 // the last output of an exited process, which is always sent
 )
 
 // These are the pauses between two reads of the file, after new output and without new output.
@@ -67,38 +67,38 @@ type tail struct {
 	pause time.Duration
 	lines process.Lines
 	// offset is the next byte to read. savedOffset is the value in offsetFile.
-	at, saved int64
-	seen      []byte // the bytes just before offset
-	lost      int64  // the skipped bytes that no note has announced yet
-	credit    int64  // the bytes that may be sent now
-	credited  time.Time
-	skipped   time.Time
-	text      strings.Builder // the text that is not sent yet
-	truncated bool
+	offset, savedOffset int64
+	lastBytes           []byte // the bytes just before offset
+	lost                int64  // the skipped bytes that no note has announced yet
+	credit              int64  // the bytes that may be sent now
+	creditedAt          time.Time
+	skippedAt           time.Time
+	pending             strings.Builder // the text that is not sent yet
+	truncated           bool
 }
 
 // newTail starts sending the output file in a folder. It continues where an earlier agent process stopped.
-func follow(folder string, secrets []string, online func() bool, send func(string, bool)) *tail {
-	t := &tail{folder: folder, secrets: secrets, online: online, send: send, credit: burst, credited: time.Now()}
-	t.lines = process.NewLines(secrets, t.line)
+func newTail(folder string, secrets []string, online func() bool, send func(string, bool)) *tail {
+	t := &tail{folder: folder, secrets: secrets, online: online, send: send, credit: burstBytes, creditedAt: time.Now()}
+	t.lines = process.NewLines(secrets, t.appendLine)
 
 	if text, err := os.ReadFile(filepath.Join(folder, offsetFile)); err == nil {
-		_, _ = fmt.Sscan(string(text), &t.at) // after an error, the tail starts at the beginning
+		_, _ = fmt.Sscan(string(text), &t.offset) // after an error, the tail starts at the beginning
 	}
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	t.saved = t.at
+	t.savedOffset = t.offset
 	t.pause = busyPause
 	t.file, _ = os.OpenFile(filepath.Join(folder, outputFile), os.O_RDWR, 0) // without it, there is no output
-	t.timer = time.AfterFunc(t.pause, t.tick)
+	t.timer = time.AfterFunc(t.pause, t.poll)
 
 	return t
 }
 
 // poll sends new output, and schedules the next poll.
-func (t *tail) tick() {
+func (t *tail) poll() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -107,7 +107,7 @@ func (t *tail) tick() {
 	}
 
 	t.pause = min(2*t.pause, idlePause)
-	if t.read(false) {
+	if t.sendNewOutput(false) {
 		t.pause = busyPause
 	}
 
@@ -115,7 +115,7 @@ func (t *tail) tick() {
 }
 
 // close stops the tail. final means that the process has exited, so that the rest of the output is sent first.
-func (t *tail) close(last bool) {
+func (t *tail) close(final bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -125,8 +125,8 @@ func (t *tail) close(last bool) {
 		return
 	}
 
-	if last {
-		t.read(true)
+	if final {
+		t.sendNewOutput(true)
 	}
 
 	_ = t.file.Close() // it was only read and shortened
@@ -134,7 +134,7 @@ func (t *tail) close(last bool) {
 }
 
 // addSecrets adds secrets to mask. The previous secrets stay masked, because the process still has them.
-func (t *tail) mask(secrets []string) {
+func (t *tail) addSecrets(secrets []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.secrets = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.secrets, secrets))))
@@ -142,16 +142,16 @@ func (t *tail) mask(secrets []string) {
 }
 
 // sendNote sends a line of the agent, in brackets, as part of the output.
-func (t *tail) note(text string) {
+func (t *tail) sendNote(text string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.line(plugin.Line{Text: "[" + process.Mask(text, t.secrets) + "]"})
-	t.flush()
+	t.appendLine(plugin.Line{Text: "[" + process.Mask(text, t.secrets) + "]"})
+	t.sendPending()
 }
 
 // sendNewOutput sends new output as far as the rate allows, truncates a full file and saves the offset. It returns true
 // if there was new output.
-func (t *tail) read(last bool) bool {
+func (t *tail) sendNewOutput(final bool) bool {
 	info, err := t.file.Stat()
 	if err != nil {
 		return false
@@ -159,62 +159,63 @@ func (t *tail) read(last bool) bool {
 
 	size := info.Size()
 	now := time.Now()
-	if t.rewritten(size) {
+	if t.wasTruncated(size) {
 		t.lines.Flush()
-		t.at = 0
-		t.seen = t.seen[:0]
+		t.offset = 0
+		t.lastBytes = t.lastBytes[:0]
 	}
 
-	t.credit = min(t.credit+int64(now.Sub(t.credited).Seconds()*rate), burst)
-	t.credited = now
-	news := size > t.at
+	t.credit = min(t.credit+int64(now.Sub(t.creditedAt).Seconds()*bytesPerSecond), burstBytes)
+	t.creditedAt = now
+	hasNew := size > t.offset
 
 	switch {
-	case last:
-		t.forward(size, false)
-		t.skipTo(size - lastPart)
-		t.forward(size, true)
+	case final:
+		t.forwardUpTo(size, false)
+		t.skipTo(size - finalBytes)
+		t.forwardUpTo(size, true)
 		t.lines.Flush()
-	case !t.online() || now.Sub(t.skipped) < time.Second: // a flood gets one note a second
+	case !t.online() || now.Sub(t.skippedAt) < time.Second: // a flood gets one note a second
 	default:
-		if size-t.at > burst {
+		if size-t.offset > burstBytes {
 			t.skipTo(size - max(t.credit, 0)/2)
-			t.skipped = now
+			t.skippedAt = now
 		}
-		t.forward(size, false)
+		t.forwardUpTo(size, false)
 	}
 
-	t.flush()
-	t.shorten(size)
-	t.save()
+	t.sendPending()
+	t.truncateIfFull(size)
+	t.saveOffset()
 
-	return news
+	return hasNew
 }
 
 // wasTruncated reports whether the process has emptied the file, as "echo text >/dev/stderr" does.
-func (t *tail) rewritten(size int64) bool {
-	if size < t.at {
+func (t *tail) wasTruncated(size int64) bool {
+	if size < t.offset {
 		return true
 	}
 
 	var now [32]byte
-	n, _ := t.file.ReadAt(now[:len(t.seen)], t.at-int64(len(t.seen))) // a short read counts as a difference too
-	return !bytes.Equal(now[:n], t.seen)
+	// a short read counts as a difference too
+	n, _ := t.file.ReadAt(now[:len(t.lastBytes)], t.offset-int64(len(t.lastBytes)))
+	return !bytes.Equal(now[:n], t.lastBytes)
 }
 
 // skipTo advances the offset without sending the bytes in between, and counts them as lost.
-func (t *tail) skipTo(at int64) {
-	if at > t.at {
-		t.lost = t.lost + at - t.at
-		t.at = at
-		t.seen = t.seen[:0]
+func (t *tail) skipTo(offset int64) {
+	if offset > t.offset {
+		t.lost = t.lost + offset - t.offset
+		t.offset = offset
+		t.lastBytes = t.lastBytes[:0]
 	}
 }
 
 // forwardUpTo passes the bytes up to an offset to the line splitter. It stops when the credit is used up, unless
 // ignoreRate is set.
-func (t *tail) forward(to int64, all bool) {
-	if t.at >= to && !all {
+func (t *tail) forwardUpTo(to int64, ignoreRate bool) {
+	if t.offset >= to && !ignoreRate {
 		return
 	}
 
@@ -224,52 +225,52 @@ func (t *tail) forward(to int64, all bool) {
 	}
 
 	buffer := make([]byte, 1<<10)
-	for t.at < to && (all || t.credit > 0) {
-		n, _ := t.file.ReadAt(buffer[:min(int64(len(buffer)), to-t.at)], t.at)
+	for t.offset < to && (ignoreRate || t.credit > 0) {
+		n, _ := t.file.ReadAt(buffer[:min(int64(len(buffer)), to-t.offset)], t.offset)
 		if n == 0 {
 			return // the file was emptied in the meantime
 		}
 
-		t.at += int64(n)
+		t.offset += int64(n)
 		t.credit -= int64(n)
-		t.seen = append(t.seen[:0], buffer[max(n-32, 0):n]...)
+		t.lastBytes = append(t.lastBytes[:0], buffer[max(n-32, 0):n]...)
 		t.lines.Add(buffer[:n])
 	}
 }
 
 // appendLine adds a line to the pending text, and sends the text when it is large enough for an event.
-func (t *tail) line(l plugin.Line) {
+func (t *tail) appendLine(l plugin.Line) {
 	if l.Left > 0 {
-		t.flush()
+		t.sendPending()
 	}
 
 	t.credit -= lineCost
 	t.truncated = t.truncated || l.Cut || l.Left > 0
-	t.text.WriteString(strings.ReplaceAll(l.Text, "\x00", "\ufffd"))
-	t.text.WriteByte('\n')
+	t.pending.WriteString(strings.ReplaceAll(l.Text, "\x00", "\ufffd"))
+	t.pending.WriteByte('\n')
 
-	if t.text.Len() >= maxEvent {
-		t.flush()
+	if t.pending.Len() >= maxEventSize {
+		t.sendPending()
 	}
 }
 
-func (t *tail) flush() {
-	if t.text.Len() > 0 {
-		t.send(t.text.String(), t.truncated)
-		t.text.Reset()
+func (t *tail) sendPending() {
+	if t.pending.Len() > 0 {
+		t.send(t.pending.String(), t.truncated)
+		t.pending.Reset()
 		t.truncated = false
 	}
 }
 
 // truncateIfFull removes the beginning of a full file. If the file system cannot do that, it empties the file, and a
 // line that is written at that very moment is lost.
-func (t *tail) shorten(size int64) {
-	if size <= maxFile {
+func (t *tail) truncateIfFull(size int64) {
+	if size <= maxFileSize {
 		return
 	}
 
-	cut := (size - keepFile) / block * block
-	if collapse(t.file, cut) != nil {
+	cut := (size - keptFileSize) / blockSize * blockSize
+	if removeFilePrefix(t.file, cut) != nil {
 		if info, err := t.file.Stat(); err == nil {
 			size = info.Size()
 		}
@@ -282,26 +283,26 @@ func (t *tail) shorten(size int64) {
 	}
 
 	t.skipTo(cut)
-	t.at -= cut
-	t.seen = t.seen[:0]
+	t.offset -= cut
+	t.lastBytes = t.lastBytes[:0]
 }
 
 // saveOffset stores how much was sent, for the next agent process.
-func (t *tail) save() {
-	at := max(t.at-int64(t.lines.Pending()), 0)
-	if at == t.saved {
+func (t *tail) saveOffset() {
+	at := max(t.offset-int64(t.lines.Pending()), 0)
+	if at == t.savedOffset {
 		return
 	}
 
 	if f, err := os.OpenFile(filepath.Join(t.folder, offsetFile), os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
 		_, _ = fmt.Fprintf(f, "%20d", at) // after an error, some lines are sent again
 		_ = f.Close()
-		t.saved = at
+		t.savedOffset = at
 	}
 }
 
 // fileSize returns the size of the output file, or 0 if it is missing.
-func (t *tail) size() int64 {
+func (t *tail) fileSize() int64 {
 	if info, err := os.Stat(filepath.Join(t.folder, outputFile)); err == nil {
 		return info.Size()
 	}
@@ -309,12 +310,12 @@ func (t *tail) size() int64 {
 }
 
 // recentLines returns the last lines of the file, whether they were sent or not.
-func (t *tail) recent() *cause.Output { return t.since(0, func(string) bool { return true }) }
+func (t *tail) recentLines() *cause.Output { return t.linesSince(0, func(string) bool { return true }) }
 
 // linesSince is like recentLines, but returns only the wanted lines after an offset.
-func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
+func (t *tail) linesSince(offset int64, wanted func(line string) bool) *cause.Output {
 	var out cause.Output
-	t.scan(size, lastPart, func(line string) {
+	t.scanLines(offset, finalBytes, func(line string) {
 		if wanted(line) {
 			out.Add(line)
 		}
@@ -324,7 +325,7 @@ func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 
 // scanLines calls visit for each line after an offset, with its secrets masked. It reads at most the last maxBytes of
 // the file.
-func (t *tail) scan(size, limit int64, take func(line string)) {
+func (t *tail) scanLines(offset, maxBytes int64, visit func(line string)) {
 	f, err := os.Open(filepath.Join(t.folder, outputFile))
 	if err != nil {
 		return
@@ -337,16 +338,16 @@ func (t *tail) scan(size, limit int64, take func(line string)) {
 
 	lines := process.NewLines(secrets, func(l plugin.Line) {
 		if l.Left == 0 {
-			take(l.Text)
+			visit(l.Text)
 		}
 	})
 
-	end := t.size()
-	from := max(end-limit, min(size, end))
+	end := t.fileSize()
+	from := max(end-maxBytes, min(offset, end))
 	data := make([]byte, end-from)
 	n, _ := f.ReadAt(data, from) // shorter if the file was truncated in the meantime
 
-	if from > size {
+	if from > offset {
 		lines.Skip(from)
 	}
 

@@ -22,10 +22,10 @@ import (
 )
 
 // templatesFolder is the folder of a recipe whose files are rendered.
-const templates = "templates"
+const templatesFolder = "templates"
 
 // renderedFile is the result of a template.
-type rendered struct {
+type renderedFile struct {
 	name string
 	text []byte
 	mode fs.FileMode
@@ -33,8 +33,8 @@ type rendered struct {
 
 // renderTemplates renders the templates into the folder of the configuration, and also writes the results to the hash
 // sum. If one template is invalid, no file changes.
-func render(want command, sum io.Writer) plugin.Result {
-	list, r := renderAll(want)
+func renderTemplates(spec commandSpec, sum io.Writer) plugin.Result {
+	list, r := renderAll(spec)
 	if r.Failed() {
 		return r
 	}
@@ -43,7 +43,7 @@ func render(want command, sum io.Writer) plugin.Result {
 		fmt.Fprintf(sum, "%q %d %s", f.name, len(f.text), f.text)
 	}
 
-	if err := store(want, list); err != nil {
+	if err := writeRendered(spec, list); err != nil {
 		return plugin.ResultOf(i18n.Errorf("write the rendered templates: %w", err))
 	}
 
@@ -51,8 +51,8 @@ func render(want command, sum io.Writer) plugin.Result {
 }
 
 // renderAll renders all templates of a recipe in memory.
-func renderAll(want command) (list []rendered, r plugin.Result) {
-	root, err := os.OpenRoot(filepath.Join(want.call.Dir, templates))
+func renderAll(spec commandSpec) (list []renderedFile, r plugin.Result) {
+	root, err := os.OpenRoot(filepath.Join(spec.call.Dir, templatesFolder))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, r
 	}
@@ -61,7 +61,7 @@ func renderAll(want command) (list []rendered, r plugin.Result) {
 	}
 	defer root.Close()
 
-	data := environ.Config(want.call, environ.Environ{Vars: want.recipeEnv()})
+	data := environ.Config(spec.call, environ.Environ{Vars: spec.recipeEnv()})
 	partial := func(name string) (string, error) { return script.Partial(root, name) }
 	err = fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
@@ -70,7 +70,7 @@ func renderAll(want command) (list []rendered, r plugin.Result) {
 
 		f, err := renderOne(root, name, data, partial)
 		if err != nil {
-			r.Cause = lifecycle.Cause{File: path.Join(templates, name), Line: mustache.Line(err)}
+			r.Cause = lifecycle.Cause{File: path.Join(templatesFolder, name), Line: mustache.Line(err)}
 			return i18n.Errorf("template %s: %w", r.Cause.File, err)
 		}
 
@@ -82,13 +82,13 @@ func renderAll(want command) (list []rendered, r plugin.Result) {
 }
 
 // renderOne renders one template. A binary file stays as it is.
-func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.Partial) (rendered, error) {
+func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.Partial) (renderedFile, error) {
 	info, err := root.Stat(name)
 	if err != nil {
-		return rendered{}, err
+		return renderedFile{}, err
 	}
 
-	f := rendered{name: name, mode: 0o600 | info.Mode()&0o100}
+	f := renderedFile{name: name, mode: 0o600 | info.Mode()&0o100}
 	f.text, err = root.ReadFile(name)
 	if err != nil || (!utf8.Valid(f.text) && bytes.IndexByte(f.text, 0) >= 0) {
 		return f, err
@@ -101,10 +101,10 @@ func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.
 
 // writeRendered writes the rendered files, each atomically, and removes the files of templates that no longer exist.
 // Files that the service wrote stay. The folder belongs to the service, so links in it must not lead outside.
-func store(want command, list []rendered) error {
-	dir := want.call.ConfigDir
-	uid, gid, err := want.owner()
-	if err == nil && uid >= 0 && len(list) > 0 && !ownedBy(dir, uid) {
+func writeRendered(spec commandSpec, list []renderedFile) error {
+	dir := spec.call.ConfigDir
+	uid, gid, err := spec.owner()
+	if err == nil && uid >= 0 && len(list) > 0 && !isOwnedBy(dir, uid) {
 		err = os.Lchown(dir, uid, gid) // makeFolders does not know the user of an image
 	}
 
@@ -143,7 +143,7 @@ func store(want command, list []rendered) error {
 }
 
 // write replaces the file atomically, unless its content and its mode are unchanged.
-func (f rendered) write(root *os.Root, uid, gid int) error {
+func (f renderedFile) write(root *os.Root, uid, gid int) error {
 	const draft = ".unfinished"
 
 	if info, err := root.Lstat(f.name); err == nil && info.Mode() == f.mode {

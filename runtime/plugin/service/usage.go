@@ -13,13 +13,13 @@ import (
 // Usage returns the CPU time and the memory of the running services, by path.
 func (s *Supervisor) Usage() map[string]process.Usage {
 	all := map[string]process.Usage{}
-	for _, v := range s.services() {
-		if v.exited() {
+	for _, svc := range s.watchedServices() {
+		if svc.hasExited() {
 			continue
 		}
 
-		if usage, known := v.daemon.Usage(); known {
-			all[v.path] = usage
+		if usage, known := svc.daemon.Usage(); known {
+			all[svc.path] = usage
 		}
 	}
 
@@ -29,10 +29,10 @@ func (s *Supervisor) Usage() map[string]process.Usage {
 // Backends returns the numbers of requests and errors that the balancers among the services have counted for their
 // backends.
 func (s *Supervisor) Backends() (list []message.BackendCount) {
-	for _, v := range s.services() {
-		if want, _ := v.current(); !v.exited() {
-			if dial := want.balancerMetrics(); dial != nil {
-				list = append(list, v.meter.Read(dial, want.backends())...)
+	for _, svc := range s.watchedServices() {
+		if spec, _ := svc.snapshot(); !svc.hasExited() {
+			if dial := spec.metricsDialer(); dial != nil {
+				list = append(list, svc.meter.Read(dial, spec.backendPaths())...)
 			}
 		}
 	}
@@ -41,10 +41,10 @@ func (s *Supervisor) Backends() (list []message.BackendCount) {
 }
 
 // backendPaths returns the paths of the instances that a balancer imports from its own application.
-func (want command) backends() (paths []string) {
-	for _, imported := range want.call.View.Imports {
+func (spec commandSpec) backendPaths() (paths []string) {
+	for _, imported := range spec.call.View.Imports {
 		for _, from := range imported.From {
-			if from.Prefix == agent.BackendPrefix && from.App == want.call.Who.App {
+			if from.Prefix == agent.BackendPrefix && from.App == spec.call.Who.App {
 				paths = append(paths, from.Path)
 			}
 		}
@@ -55,14 +55,15 @@ func (want command) backends() (paths []string) {
 
 // metricsDialer returns a function that connects to the metrics of a service that has backends. It returns nil for
 // other services.
-func (want command) balancerMetrics() traffic.Dial {
-	port := want.expand("$metrics_port")
-	if port == "" || want.backends() == nil {
+func (spec commandSpec) metricsDialer() traffic.Dial {
+	port := spec.expandVariables("$metrics_port")
+	if port == "" || spec.backendPaths() == nil {
 		return nil
 	}
 
 	host := "127.0.0.1"
-	if a, err := netip.ParseAddr(want.expand("$ROBOCONF_LISTEN_metrics_port")); err == nil && !a.IsUnspecified() {
+	if a, err := netip.ParseAddr(spec.expandVariables("$ROBOCONF_LISTEN_metrics_port")); err == nil &&
+		!a.IsUnspecified() {
 		host = a.String()
 	}
 

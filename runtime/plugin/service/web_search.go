@@ -24,14 +24,14 @@ const (
 
 // After these durations, a program with a web port is reported as not ready. It is still checked afterwards.
 const (
-	errorTime       = 4 * time.Second  // with errors as responses
-	unavailableTime = 30 * time.Second // with the statuses 502 to 504, which servers send while they start
-	quietStart      = 20 * time.Second // without a socket, output or CPU use
-	idleStart       = 45 * time.Second // without a socket or CPU use
+	errorTimeout       = 4 * time.Second  // with errors as responses
+	unavailableTimeout = 30 * time.Second // with the statuses 502 to 504, which servers send while they start
+	quietStartTimeout  = 20 * time.Second // without a socket, output or CPU use
+	idleStartTimeout   = 45 * time.Second // without a socket or CPU use
 )
 
 // portTestTime is how long a socket at the web port may be a mere test of whether the port is free, unless it answers.
-const heldTime = 2 * time.Second
+const portTestTime = 2 * time.Second
 
 var (
 	// usualPorts are the defaults of web frameworks.
@@ -44,20 +44,20 @@ var (
 
 // endpoint is a listening socket of the program. Its times are measured from the start of the program.
 type endpoint struct {
-	at          netip.AddrPort
-	opened      time.Duration
-	asking      bool
-	answer      answer
-	first, last time.Duration // the times of the first and the last response
+	address                         netip.AddrPort
+	openedAt                        time.Duration
+	requestPending                  bool
+	response                        response
+	firstResponseAt, lastResponseAt time.Duration // the times of the first and the last response
 	// outputOffset comes from the response before the last one, because an error may be logged after its response.
-	output int64
+	outputOffset int64
 }
 
 // webSearch finds the socket on which a program serves HTTP, and decides whether the program is ready. It does no I/O.
 type webSearch struct {
-	web     program.Web
-	decides bool          // no other check says whether the program is ready
-	timeout time.Duration // timeout.start; 0 for the default
+	web              program.Web
+	decidesReadiness bool          // no other check says whether the program is ready
+	timeout          time.Duration // timeout.start; 0 for the default
 	// notBefore is the age until which the web port is left to the program, because an earlier process wanted it.
 	notBefore time.Duration
 
@@ -66,37 +66,38 @@ type webSearch struct {
 	endpoints []*endpoint
 	chosen    *endpoint
 	// lastChosen is the address that was chosen last, possibly for an earlier process of the program or of the agent.
-	known  netip.AddrPort
-	serves bool // the program has been ready, and has listened since
-	served bool // the program has closed its port after it was ready
-	gap    gap
+	lastChosen        netip.AddrPort
+	isServing         bool // the program has been ready, and has listened since
+	hasStoppedServing bool // the program has closed its port after it was ready
+	gap               portGap
 }
 
 // updateEndpoints replaces the endpoints by the sockets on which the program listens now. It keeps what is known about
 // the sockets that remain.
 func (s *webSearch) updateEndpoints(age time.Duration, sockets []netip.AddrPort) {
-	s.endpoints = slices.DeleteFunc(s.endpoints, func(e *endpoint) bool { return !slices.Contains(sockets, e.at) })
+	s.endpoints = slices.DeleteFunc(s.endpoints, func(e *endpoint) bool { return !slices.Contains(sockets, e.address) })
 	if !slices.Contains(s.endpoints, s.chosen) {
 		s.chosen = nil
 	}
 
 	for _, at := range sockets {
-		if !slices.ContainsFunc(s.endpoints, func(e *endpoint) bool { return e.at == at }) {
-			s.endpoints = append(s.endpoints, &endpoint{at: at, opened: age})
+		if !slices.ContainsFunc(s.endpoints, func(e *endpoint) bool { return e.address == at }) {
+			s.endpoints = append(s.endpoints, &endpoint{address: at, openedAt: age})
 		}
 	}
 }
 
 // takeDueEndpoints returns the endpoints that get a request now, and marks their requests as pending. The pauses
 // between requests grow, because programs log each one.
-func (s *webSearch) due(age time.Duration) (list []*endpoint) {
-	best := cmp.Or(s.chosen, s.best())
+func (s *webSearch) takeDueEndpoints(age time.Duration) (list []*endpoint) {
+	best := cmp.Or(s.chosen, s.bestEndpoint())
 	for _, e := range s.endpoints {
-		again := (e == s.chosen && s.decides && !s.serves) || (s.chosen == nil && e.answer.kind <= silent)
-		switch pause := retryPause(e.last - e.first); {
-		case e.asking, e != best && (s.chosen != nil || (best != nil && s.isExpected(best)) || s.isDebugger(e)):
-		case e.answer.kind == notAsked, again && age-e.last >= pause:
-			e.asking = true
+		again := (e == s.chosen && s.decidesReadiness && !s.isServing) ||
+			(s.chosen == nil && e.response.kind <= timedOut)
+		switch pause := retryPause(e.lastResponseAt - e.firstResponseAt); {
+		case e.requestPending, e != best && (s.chosen != nil || (best != nil && s.isExpected(best)) || s.isDebugger(e)):
+		case e.response.kind == notRequested, again && age-e.lastResponseAt >= pause:
+			e.requestPending = true
 			list = append(list, e)
 		}
 	}
@@ -110,36 +111,38 @@ func retryPause(failing time.Duration) time.Duration {
 }
 
 // recordResponse stores the result of the pending request.
-func (e *endpoint) answered(age time.Duration, a answer) {
-	if e.answer.kind == notAsked {
-		e.first = age
+func (e *endpoint) recordResponse(age time.Duration, resp response) {
+	if e.response.kind == notRequested {
+		e.firstResponseAt = age
 	}
 
-	e.asking = false
-	e.output = e.answer.output
-	e.answer = a
-	e.last = age
+	e.requestPending = false
+	e.outputOffset = e.response.outputOffset
+	e.response = resp
+	e.lastResponseAt = age
 }
 
 // isExpected reports whether an endpoint has the web port, or the address that was chosen last.
-func (s *webSearch) isExpected(e *endpoint) bool { return e.at.Port() == s.web.Port || e.at == s.known }
+func (s *webSearch) isExpected(e *endpoint) bool {
+	return e.address.Port() == s.web.Port || e.address == s.lastChosen
+}
 
 func (s *webSearch) isDebugger(e *endpoint) bool {
-	return !s.isExpected(e) && slices.Contains(program.DebugPorts, e.at.Port())
+	return !s.isExpected(e) && slices.Contains(program.DebugPorts, e.address.Port())
 }
 
 // requiredIdleTime returns how long the program has to be idle before an endpoint is chosen. ok is false if the
 // endpoint is never chosen.
-func (s *webSearch) patience(e *endpoint) (d time.Duration, ok bool) {
-	switch kind := e.answer.kind; {
+func (s *webSearch) requiredIdleTime(e *endpoint) (d time.Duration, ok bool) {
+	switch kind := e.response.kind; {
 	case s.isExpected(e):
 		return 0, true
-	case s.isDebugger(e), kind == metrics, kind == refused, kind == closed, kind == silent,
-		kind == notHTTP && e.at.Addr().IsLoopback():
+	case s.isDebugger(e), kind == metricsResponse, kind == connRefused, kind == connClosed, kind == timedOut,
+		kind == notHTTP && e.address.Addr().IsLoopback():
 		return 0, false
-	case kind == notHTTP, slices.Contains(sidePorts, e.at.Port()):
+	case kind == notHTTP, slices.Contains(sidePorts, e.address.Port()):
 		return sidePortTime, true
-	case slices.Contains(usualPorts, e.at.Port()):
+	case slices.Contains(usualPorts, e.address.Port()):
 		return usualPortTime, true
 	}
 
@@ -147,9 +150,9 @@ func (s *webSearch) patience(e *endpoint) (d time.Duration, ok bool) {
 }
 
 // bestEndpoint returns the endpoint that is most likely the web server, or nil if none can be.
-func (s *webSearch) best() *endpoint {
+func (s *webSearch) bestEndpoint() *endpoint {
 	possible := slices.DeleteFunc(slices.Clone(s.endpoints), func(e *endpoint) bool {
-		_, ok := s.patience(e)
+		_, ok := s.requiredIdleTime(e)
 		return !ok
 	})
 	if len(possible) == 0 {
@@ -157,10 +160,10 @@ func (s *webSearch) best() *endpoint {
 	}
 
 	rank := func(e *endpoint) []int {
-		wait, _ := s.patience(e)
+		wait, _ := s.requiredIdleTime(e)
 		return []int{
-			int(wait / time.Second), oneIf(e.at.Port() != s.web.Port), oneIf(!e.at.Addr().IsUnspecified()),
-			oneIf(e.answer.status >= http.StatusBadRequest), int(e.at.Port()), oneIf(e.at.Addr().Is6()),
+			int(wait / time.Second), oneIf(e.address.Port() != s.web.Port), oneIf(!e.address.Addr().IsUnspecified()),
+			oneIf(e.response.status >= http.StatusBadRequest), int(e.address.Port()), oneIf(e.address.Addr().Is6()),
 		}
 	}
 
@@ -176,56 +179,57 @@ func oneIf(condition bool) int {
 
 // chooseEndpoint sets s.chosen to the best endpoint once that has qualified for long enough. The endpoint stays chosen
 // as long as it listens.
-func (s *webSearch) choose(o observation) {
-	e := s.best()
+func (s *webSearch) chooseEndpoint(o observation) {
+	e := s.bestEndpoint()
 	if s.chosen != nil || e == nil {
 		return
 	}
 
-	wait, _ := s.patience(e)
-	stable := o.age - s.endpoints[len(s.endpoints)-1].opened
+	wait, _ := s.requiredIdleTime(e)
+	stable := o.age - s.endpoints[len(s.endpoints)-1].openedAt
 	settled := o.age >= s.notBefore && stable >= wait && (o.idle >= wait || stable >= wait+busyTime)
-	if (s.isExpected(e) && (e.answer.kind > closed || o.age-e.opened >= heldTime)) ||
-		(e.answer.kind >= notHTTP && settled) {
+	if (s.isExpected(e) && (e.response.kind > connClosed || o.age-e.openedAt >= portTestTime)) ||
+		(e.response.kind >= notHTTP && settled) {
 		s.chosen = e
-		s.known = e.at
+		s.lastChosen = e.address
 	}
 }
 
 // evaluate takes an observation into account, and returns the state of the program and the reason why it is not ready.
 // The state is 0 while the program may still be starting.
-func (s *webSearch) state(o observation) (agent.ServiceState, error) {
+func (s *webSearch) evaluate(o observation) (agent.ServiceState, error) {
 	var overdue bool
 	var err error
 
 	if s.chosen != nil {
-		s.gap.open(o.output)
+		s.gap.markOpen(o.outputSize)
 	}
 
 	e := s.chosen
-	best := s.best()
+	best := s.bestEndpoint()
 	switch {
-	case e == nil && (s.serves || s.served) && (best == nil || !s.isExpected(best)):
-		s.serves = false
-		s.served = true
-		return s.gap.closed(o.age, o.output, i18n.Textf("it no longer listens on %s", s.known))
+	case e == nil && (s.isServing || s.hasStoppedServing) && (best == nil || !s.isExpected(best)):
+		s.isServing = false
+		s.hasStoppedServing = true
+		return s.gap.markClosed(o.age, o.outputSize, i18n.Textf("it no longer listens on %s", s.lastChosen))
 	case e == nil && best != nil:
-		return 0, i18n.Errorf("it listens on %s, and may still open port %d", s.list(), s.web.Port)
+		return 0, i18n.Errorf("it listens on %s, and may still open port %d", s.formatEndpoints(), s.web.Port)
 	case e == nil:
 		err = s.portError()
-		overdue = min(o.silence, o.idle) >= quietStart || (o.age >= idleStart && o.idle >= quietStart/4) ||
-			o.silence >= startTimeout || o.age >= longestStart
-	case !s.serves && s.decides:
-		overdue, err = s.answerError(e)
+		overdue = min(o.silence, o.idle) >= quietStartTimeout ||
+			(o.age >= idleStartTimeout && o.idle >= quietStartTimeout/4) ||
+			o.silence >= startTimeout || o.age >= maxStartTime
+	case !s.isServing && s.decidesReadiness:
+		overdue, err = s.responseError(e)
 	}
 
-	if s.timeout > 0 && (s.chosen == nil || s.chosen.answer.kind != hostRefused) {
+	if s.timeout > 0 && (s.chosen == nil || s.chosen.response.kind != hostRefused) {
 		overdue = o.age >= s.timeout
 	}
 
 	switch {
 	case err == nil:
-		s.serves = true
+		s.isServing = true
 		return agent.ServiceReady, nil
 	case overdue:
 		return agent.ServiceUnready, err
@@ -235,10 +239,10 @@ func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 }
 
 // formatEndpoints returns the sorted addresses of the endpoints, separated by commas.
-func (s *webSearch) list() string {
+func (s *webSearch) formatEndpoints() string {
 	var all []string
 	for _, e := range s.endpoints {
-		all = append(all, e.at.String())
+		all = append(all, e.address.String())
 	}
 
 	slices.Sort(all)
@@ -247,10 +251,10 @@ func (s *webSearch) list() string {
 
 // portError returns the error for a program that has no endpoint that could be its web server.
 func (s *webSearch) portError() error {
-	a := advised{problem: "it runs, but listens on no port", guess: true}
-	a.fix = i18n.Textf("%s; if it needs more time, set timeout.start", noServer)
+	a := adviceError{problem: "it runs, but listens on no port", isGuess: true}
+	a.fix = i18n.Textf("%s; if it needs more time, set timeout.start", notAServerAdvice)
 	if len(s.endpoints) > 0 {
-		a.problem = i18n.Textf("it listens on %s, but serves no page there", s.list())
+		a.problem = i18n.Textf("it listens on %s, but serves no page there", s.formatEndpoints())
 		a.fix = i18n.Textf("let it listen on port %d, or write its port into web and ports in its recipe", s.web.Port)
 	}
 
@@ -259,31 +263,36 @@ func (s *webSearch) portError() error {
 
 // responseError returns why the last response of an endpoint does not show that the program is ready, or nil if it
 // does. overdue means that the problem has lasted for too long.
-func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
+func (s *webSearch) responseError(e *endpoint) (overdue bool, err error) {
 	request := "GET " + s.web.Path
-	lasted := e.last - e.first
-	status := e.answer.status
-	a := advised{fix: "if it is no web server, write ready = tcp into its recipe", output: e.output, guess: true}
-	switch e.answer.kind {
-	case notAsked:
+	lasted := e.lastResponseAt - e.firstResponseAt
+	status := e.response.status
+	a := adviceError{
+		fix:          "if it is no web server, write ready = tcp into its recipe",
+		outputOffset: e.outputOffset,
+		isGuess:      true,
+	}
+	switch e.response.kind {
+	case notRequested:
 		return false, i18n.Errorf(i18n.Textf("it has not answered %s yet", request))
-	case refused:
-		a.problem = i18n.Textf("it listens on %s, which cannot be reached", e.at)
+	case connRefused:
+		a.problem = i18n.Textf("it listens on %s, which cannot be reached", e.address)
 		a.fix = "let it listen on 0.0.0.0"
-		return lasted >= errorTime, a
-	case closed:
-		a.problem = i18n.Textf("it listens on %s, but closes the connection of %s without an answer", e.at, request)
-		a.otherCheck = true
-		return lasted >= 2*errorTime, a
-	case silent:
-		a.problem = i18n.Textf("it listens on %s, but does not answer %s within %v", e.at, request, pageTime)
-		a.otherCheck = true
+		return lasted >= errorTimeout, a
+	case connClosed:
+		a.problem = i18n.Textf("it listens on %s, but closes the connection of %s without an answer",
+			e.address, request)
+		a.fixChangesCheck = true
+		return lasted >= 2*errorTimeout, a
+	case timedOut:
+		a.problem = i18n.Textf("it listens on %s, but does not answer %s within %v", e.address, request, pageTimeout)
+		a.fixChangesCheck = true
 		return true, a
 	case hostRefused:
 		name, _, _ := strings.Cut(s.web.Host, ":")
 		a.problem = i18n.Textf("it answers %s with %d, because it refuses the host name %s", request, status, name)
 		a.fix = "add that name to its ALLOWED_HOSTS, or write the name that visitors use as web.host into its recipe"
-		a.output = ownCause
+		a.outputOffset = noCauseNeeded
 		return true, a
 	}
 
@@ -292,8 +301,8 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	}
 
 	a.problem = i18n.Textf("it answers %s with %d", request, status)
-	a.guess = false
-	a.otherCheck = true
+	a.isGuess = false
+	a.fixChangesCheck = true
 
 	a.fix = i18n.Textf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
 	if s.pathOfEnvironment {
@@ -301,10 +310,10 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	}
 
 	if isUnavailable(status) {
-		return lasted >= unavailableTime, a
+		return lasted >= unavailableTimeout, a
 	}
 
-	return lasted >= errorTime, a
+	return lasted >= errorTimeout, a
 }
 
 // isUnavailable reports whether a status is 502, 503 or 504.
@@ -313,7 +322,7 @@ func isUnavailable(status int) bool {
 }
 
 // respondsWithError reports whether the last response is an error page that servers do not send while they start.
-func (s *webSearch) answersError() bool {
-	return s.chosen != nil && s.chosen.answer.status >= http.StatusInternalServerError &&
-		!isUnavailable(s.chosen.answer.status)
+func (s *webSearch) respondsWithError() bool {
+	return s.chosen != nil && s.chosen.response.status >= http.StatusInternalServerError &&
+		!isUnavailable(s.chosen.response.status)
 }

@@ -23,7 +23,7 @@ import (
 type Entry = javaprops.Entry
 
 // maxFileSize is the maximum size of a properties file in bytes.
-const maxFile = 1 << 20
+const maxFileSize = 1 << 20
 
 // Read reads a properties file; found is false when it does not exist.
 func Read(path string) (entries []Entry, found bool, err error) {
@@ -36,12 +36,12 @@ func Read(path string) (entries []Entry, found bool, err error) {
 	}
 	defer f.Close()
 
-	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
+	data, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
 	if err != nil {
 		return nil, false, i18n.Errorf("read settings: %w", err)
 	}
-	if len(data) > maxFile {
-		return nil, false, i18n.Errorf("read settings: %s has more than %d bytes", path, maxFile)
+	if len(data) > maxFileSize {
+		return nil, false, i18n.Errorf("read settings: %s has more than %d bytes", path, maxFileSize)
 	}
 
 	text, _ := textfile.Decode(data)

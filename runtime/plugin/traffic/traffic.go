@@ -33,7 +33,7 @@ func (c counts) add(key string, n count) {
 
 // keepErrorsMonotonic keeps the error counts from falling below an earlier reading of the same worker. They could fall
 // because the limit that parseMetrics applied to that reading included open requests.
-func (c counts) after(earlier counts) counts {
+func (c counts) keepErrorsMonotonic(earlier counts) counts {
 	for key, n := range c {
 		if was := earlier[key]; n.requests >= was.requests {
 			c[key] = count{n.requests, max(n.errors, was.errors)}
@@ -49,9 +49,9 @@ type Meter struct {
 	// previous holds the counts of the workers that were replaced.
 	previous counts
 	// current is the last reading of the current worker, or nil if that reading failed.
-	present counts
+	current counts
 	// oldWorker is the connection to the worker that a reload is replacing.
-	leaving *connection
+	oldWorker *connection
 }
 
 // Read returns the counts of those backends that the balancer knows.
@@ -59,20 +59,20 @@ func (m *Meter) Read(dial Dial, backends []string) (list []message.BackendCount)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if m.leaving == nil { // during a reload, either worker might answer
+	if m.oldWorker == nil { // during a reload, either worker might answer
 		c := connect(dial)
-		m.present = c.read().after(m.present)
+		m.current = c.readCounts().keepErrorsMonotonic(m.current)
 		c.close()
 	}
 
-	if m.present == nil {
+	if m.current == nil {
 		return nil
 	}
 
 	total := m.total()
-	uses := keysOf(backends)
+	uses := countKeys(backends)
 	for _, path := range backends {
-		if n, known := total[keyOf(path)]; known && uses[keyOf(path)] == 1 {
+		if n, known := total[backendKey(path)]; known && uses[backendKey(path)] == 1 {
 			list = append(list, message.BackendCount{Path: path, Requests: n.requests, Errors: n.errors})
 		}
 	}
@@ -83,7 +83,7 @@ func (m *Meter) Read(dial Dial, backends []string) (list []message.BackendCount)
 func (m *Meter) total() counts {
 	total := counts{}
 	maps.Copy(total, m.previous)
-	for key, n := range m.present {
+	for key, n := range m.current {
 		total.add(key, n)
 	}
 
@@ -95,13 +95,13 @@ func (m *Meter) total() counts {
 func (m *Meter) BeginReload(dial Dial) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.leaving = connect(dial)
-	m.readLeaving()
+	m.oldWorker = connect(dial)
+	m.readOldWorker()
 }
 
-func (m *Meter) readLeaving() {
-	if now := m.leaving.read(); now != nil {
-		m.present = now.after(m.present)
+func (m *Meter) readOldWorker() {
+	if now := m.oldWorker.readCounts(); now != nil {
+		m.current = now.keepErrorsMonotonic(m.current)
 	}
 }
 
@@ -111,15 +111,15 @@ func (m *Meter) Replaced(backends []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if m.leaving == nil {
+	if m.oldWorker == nil {
 		return
 	}
 
-	m.readLeaving()
-	m.leaving.close()
-	stay := keysOf(backends)
+	m.readOldWorker()
+	m.oldWorker.close()
+	stay := countKeys(backends)
 	m.previous = m.total()
-	m.present = counts{}
+	m.current = counts{}
 	maps.DeleteFunc(m.previous, func(key string, _ count) bool { return stay[key] == 0 })
 }
 
@@ -127,8 +127,8 @@ func (m *Meter) Replaced(backends []string) {
 func (m *Meter) EndReload() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.leaving.close()
-	m.leaving = nil
+	m.oldWorker.close()
+	m.oldWorker = nil
 }
 
 // connection is a connection to one worker. Its socket is nil after a failure.
@@ -149,21 +149,21 @@ func (c *connection) close() {
 }
 
 // readCounts returns the counts of the worker, or nil if it does not answer.
-func (c *connection) read() counts {
+func (c *connection) readCounts() counts {
 	if c.socket == nil {
 		return nil
 	}
 
-	text, err := get(c.socket)
+	text, err := fetchMetrics(c.socket)
 	if err != nil {
 		c.close()
 		return nil
 	}
 
-	return parse(string(text))
+	return parseMetrics(string(text))
 }
 
-func get(socket net.Conn) ([]byte, error) {
+func fetchMetrics(socket net.Conn) ([]byte, error) {
 	const maxBytes = 16 << 20
 	_ = socket.SetDeadline(time.Now().Add(Timeout)) // the write reports a closed socket
 
@@ -187,7 +187,7 @@ func get(socket net.Conn) ([]byte, error) {
 // parseMetrics returns the counts in the metrics of HAProxy's servers (addons/promex/README). The metrics count only
 // the responses that a server has sent, so the requests without a response are added. Version 3.0 counts a closed
 // connection as two errors, so the errors are limited to the number of sessions.
-func parse(metrics string) counts {
+func parseMetrics(metrics string) counts {
 	all := counts{}
 	sessions := map[string]int64{}
 	unanswered := map[string]int64{}
@@ -205,13 +205,13 @@ func parse(metrics string) counts {
 		responses := metric == "haproxy_server_http_responses_total"
 		switch {
 		case metric == "haproxy_server_sessions_total":
-			sessions[keyOf(name)] += int64(n)
+			sessions[backendKey(name)] += int64(n)
 		case metric == "haproxy_server_connection_errors_total", metric == "haproxy_server_response_errors_total":
-			unanswered[keyOf(name)] += int64(n)
+			unanswered[backendKey(name)] += int64(n)
 		case responses && strings.Contains(labels, `code="5xx"`):
-			all.add(keyOf(name), count{int64(n), int64(n)})
+			all.add(backendKey(name), count{int64(n), int64(n)})
 		case responses && !strings.Contains(labels, `code="1xx"`):
-			all.add(keyOf(name), count{requests: int64(n)})
+			all.add(backendKey(name), count{requests: int64(n)})
 		}
 	}
 
@@ -225,17 +225,17 @@ func parse(metrics string) counts {
 
 // backendKey returns the same key for the path of an instance and for the name that backends.sh of the package gives
 // its server.
-func keyOf(name string) string {
+func backendKey(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '.' && r != '-'
 	}), "_")
 }
 
 // countKeys returns how many of the paths have each key.
-func keysOf(paths []string) map[string]int {
+func countKeys(paths []string) map[string]int {
 	uses := map[string]int{}
 	for _, path := range paths {
-		uses[keyOf(path)]++
+		uses[backendKey(path)]++
 	}
 	return uses
 }

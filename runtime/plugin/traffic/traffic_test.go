@@ -64,7 +64,7 @@ func TestCountsSurviveReloads(t *testing.T) {
 }
 
 func TestClosedConnectionCountsOnce(t *testing.T) {
-	got := parse(`haproxy_server_sessions_total{proxy="_any",server="web:0"} 1
+	got := parseMetrics(`haproxy_server_sessions_total{proxy="_any",server="web:0"} 1
 haproxy_server_response_errors_total{proxy="_any",server="web:0"} 2
 `)
 	if got["web"] != (count{1, 1}) {
@@ -76,7 +76,7 @@ func FuzzParse(f *testing.F) {
 	f.Add(fmt.Sprintf(metrics, 7))
 
 	f.Fuzz(func(t *testing.T, text string) {
-		for key, n := range parse(text) {
+		for key, n := range parseMetrics(text) {
 			if n.errors < 0 || n.errors > n.requests {
 				t.Errorf("%s: %v", key, n)
 			}
