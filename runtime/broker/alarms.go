@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// alarms schedules checks of queues. A queue may be in the list several times; only its earliest alarm counts.
+// alarms schedules the expiry checks of queues. A queue may be in the list several times; only its earliest alarm
+// counts.
 type alarms struct {
 	list    alarmHeap
-	changed chan struct{} // holds one value: the earliest alarm has changed
+	changed chan struct{} // signals that the earliest alarm has changed; capacity 1
 }
 
 type alarm struct {
@@ -22,10 +23,10 @@ func (h alarmHeap) Len() int           { return len(h) }
 func (h alarmHeap) Less(i, j int) bool { return h[i].at < h[j].at }
 func (h alarmHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
 
-// Push implements heap.Interface.
+// Push appends an alarm for package heap.
 func (h *alarmHeap) Push(v any) { *h = append(*h, v.(alarm)) }
 
-// Pop implements heap.Interface.
+// Pop removes and returns the last alarm for package heap.
 func (h *alarmHeap) Pop() any {
 	last := len(*h) - 1
 	v := (*h)[last]
@@ -34,7 +35,8 @@ func (h *alarmHeap) Pop() any {
 	return v
 }
 
-// setAlarm schedules the next check of a queue: when its oldest message expires, or when the queue itself expires.
+// setAlarm schedules the next check of a queue for the time when its oldest message expires, or when the queue itself
+// expires.
 func (b *Broker) setAlarm(q *mailbox) {
 	if q.gone {
 		return
@@ -62,7 +64,7 @@ func (b *Broker) setAlarm(q *mailbox) {
 	}
 }
 
-// watchClock checks queues when their alarms are due, until the broker is closed.
+// runAlarms checks queues when their alarms are due, until the broker is closed.
 func (b *Broker) watchClock() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -90,6 +92,8 @@ func (b *Broker) watchClock() {
 	}
 }
 
+// handleDueAlarms removes the alarms that are due. It deletes the queues that have been unused for too long, and checks
+// the others for expired messages.
 func (b *Broker) ringing(now int64) {
 	for len(b.alarms.list) > 0 && b.alarms.list[0].at <= now {
 		a := heap.Pop(&b.alarms.list).(alarm)

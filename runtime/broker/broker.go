@@ -33,26 +33,27 @@ import (
 
 // Config holds the settings of a broker.
 type Config struct {
-	// Dir is the folder for durable queues, their messages, exchanges and bindings; "" keeps everything in memory.
+	// Dir is the folder for durable queues, their messages, exchanges and bindings. If it is "", everything is kept in
+	// memory.
 	Dir string
 	// TLS, when not nil, is required for every client. With ClientCAs, the common name of a client certificate is a
 	// user name (EXTERNAL).
 	TLS *tls.Config
 	// Users are the initial users. Ensure and Remove change them. There is no default user.
 	Users []User
-	// MemoryLimit is the size of stored messages in bytes above which publishers are blocked; 256 MiB when zero.
+	// MemoryLimit is the size of stored messages in bytes above which publishers are blocked. Zero means 256 MiB.
 	MemoryLimit int64
-	// Heartbeat is the interval proposed to clients; 10 s when zero, none when negative.
+	// Heartbeat is the interval proposed to clients. Zero means 10 s, and a negative value means no heartbeats.
 	Heartbeat time.Duration
-	// MaxBody is the maximum size of a message; 16 MiB when zero.
+	// MaxBody is the maximum size of a message. Zero means 16 MiB.
 	MaxBody int
-	// MaxConnections limits the number of connections; 8192 when zero. An agent uses two.
+	// MaxConnections limits the number of connections. Zero means 8192. An agent uses two connections.
 	MaxConnections int
 	Log            *slog.Logger // nil disables logging
 }
 
-// User is a user with its permissions: regular expressions for names of queues and exchanges, which must match the
-// whole name; "" permits nothing. A user without a password can log in only with a client certificate.
+// User is a user with its permissions. Each permission is a regular expression that must match the whole name of a
+// queue or an exchange, and "" permits nothing. A user without a password can log in only with a client certificate.
 type User struct {
 	Name, Password         string
 	Configure, Write, Read string
@@ -64,10 +65,10 @@ type User struct {
 // Status describes the current content of a broker.
 type Status struct {
 	Connections, Channels int
-	Queues                []QueueStatus // by name
+	Queues                []QueueStatus // sorted by name
 	Messages              int           // in queues, waiting or unacknowledged
-	Bytes                 int64         // of bodies, headers and overhead, once for each message
-	// publishers are blocked, because Bytes exceeds the memory limit or the disk cannot be written
+	Bytes                 int64         // the size of bodies, headers and overhead, once for each message
+	// Blocked means that publishers are blocked, because Bytes exceeds the memory limit or the disk cannot be written.
 	Blocked bool
 	Reason  string // why publishers are blocked
 }
@@ -79,7 +80,7 @@ type QueueStatus struct {
 	Ready     int // messages that wait for a consumer
 	Unacked   int // messages that were delivered and not acknowledged
 	Consumers int
-	Bytes     int64 // of the bodies, waiting or unacknowledged
+	Bytes     int64 // the size of the bodies, waiting or unacknowledged
 }
 
 // ErrClosed is returned after Close.
@@ -92,7 +93,7 @@ type Broker struct {
 
 	mu        sync.Mutex
 	users     map[string]*account
-	rights    uint64 // incremented with each change of a user
+	rights    uint64 // incremented whenever a user changes
 	router    *route.Router
 	queues    map[string]*mailbox
 	numbers   uint64 // number of the newest queue
@@ -100,18 +101,19 @@ type Broker struct {
 	listeners map[net.Listener]struct{}
 	closed    bool
 
-	touched   []*mailbox // to be processed before the lock is released
-	alarms    alarms
-	held      int64 // size of the stored messages
+	touched []*mailbox // the queues to process before the lock is released
+	alarms  alarms
+	held    int64 // the total size of the stored messages
+	// blockReason says why publishers are blocked, or is "".
 	blocked   string
-	blocking  atomic.Bool   // blocked is not empty
-	trouble   string        // error of the disk
-	unblocked chan struct{} // closed when blocked becomes empty
+	blocking  atomic.Bool   // true while blockReason is not empty
+	trouble   string        // the current error of the disk, or ""
+	unblocked chan struct{} // closed when blockReason becomes empty
 
 	disk    *disk // nil if everything is in memory
 	closing chan struct{}
-	serving sync.WaitGroup // connections
-	working sync.WaitGroup // goroutines of the broker itself
+	serving sync.WaitGroup // the goroutines of the connections
+	working sync.WaitGroup // the goroutines of the broker itself
 }
 
 // Open starts a broker and restores the data in its folder. Only one broker at a time can use a folder.
@@ -204,8 +206,8 @@ func (b *Broker) Serve(l net.Listener) error {
 	}
 }
 
-// patient waits for a moment after a temporary error such as too many open files. It returns false for any other
-// error.
+// pauseAfterAcceptError waits for a moment after a temporary error such as too many open files. It returns false for
+// any other error.
 func (b *Broker) patient(err error) bool {
 	var temporary interface{ Temporary() bool }
 	if !errors.As(err, &temporary) || !temporary.Temporary() {
@@ -308,7 +310,7 @@ func (b *Broker) Close() error {
 	return nil
 }
 
-// wait waits until a batch is on disk. Batch 0 needs no wait.
+// waitForBatch waits until a batch of the journal is on disk. Batch 0 needs no wait.
 func (b *Broker) wait(ctx context.Context, batch uint64) error {
 	for batch != 0 && !b.disk.log.Safe(batch) {
 		_, flushed := b.disk.log.Pending()

@@ -14,32 +14,35 @@ type channel struct {
 	closing bool   // the server has closed it; everything until the client's answer is ignored
 	queue   string // the last declared queue, which an empty name refers to
 
-	// The message that is being received.
+	// These fields describe the message that is being received.
 	method   *wire.BasicPublish // nil when there is none
 	publish  wire.BasicPublish
 	headed   bool
 	size     uint64
 	props    []byte
 	body     []byte
-	prefetch uint16 // limit for the whole channel; 0 for none
+	prefetch uint16 // the limit for the whole channel; 0 for none
 
-	// Guarded by the broker's lock.
+	// These fields are guarded by the broker's lock.
 	consumers map[string]*consumer
 	lastTag   uint64
 	lent      unackedList
-	out       int // unacknowledged messages of consumers
-	each      uint16
-	stopped   bool // by channel.flow
-	ended     bool
+	out       int // the number of unacknowledged messages of consumers
+	// consumerPrefetch is the prefetch limit for each new consumer.
+	each    uint16
+	stopped bool // the client has paused deliveries with channel.flow
+	ended   bool
 
 	confirms  bool
 	published uint64 // messages published in confirm mode
 	owed      []owed
-	dirty     bool
-	awaits    uint64
+	// inConfirmList means that the channel is in conn.channelsToConfirm.
+	dirty bool
+	// awaitedBatch is the last batch of the journal for which the channel has registered with confirmLater.
+	awaits uint64
 }
 
-// owed describes published messages up to a number, which are confirmed when a batch is on disk.
+// pendingConfirm describes the published messages up to a sequence number, which are confirmed when a batch is on disk.
 type owed struct {
 	upTo, batch uint64
 	refused     bool
@@ -56,7 +59,8 @@ type consumer struct {
 	out      int
 }
 
-// CanTake reports whether it can receive another message now.
+// CanTake reports whether the consumer can receive another message now. It cannot while its connection or channel is
+// paused, or when a prefetch limit is reached.
 func (c *consumer) CanTake() bool {
 	ch := c.channel
 	if ch.conn.paused || ch.stopped || ch.ended {
@@ -68,7 +72,7 @@ func (c *consumer) CanTake() bool {
 // Priority returns the argument x-priority.
 func (c *consumer) Priority() int { return c.priority }
 
-// held is an unacknowledged message.
+// delivery is a message that was delivered and is not acknowledged yet.
 type held struct {
 	tag      uint64
 	queue    *mailbox
@@ -95,7 +99,7 @@ func (l *unackedList) push(h held) {
 	l.n++
 }
 
-// take removes the message with a tag; ok is false if there is none.
+// take removes and returns the message with a tag. ok is false if there is none.
 func (l *unackedList) take(tag uint64) (h held, ok bool) {
 	i, found := slices.BinarySearchFunc(l.list[l.head:], tag, func(h held, tag uint64) int {
 		switch {
@@ -120,6 +124,7 @@ func (l *unackedList) take(tag uint64) (h held, ok bool) {
 	return h, true
 }
 
+// trim skips the empty entries at the head of the list, and resets a list that has become empty.
 func (l *unackedList) trim() {
 	for l.head < len(l.list) && l.list[l.head].entry == nil {
 		l.list[l.head] = held{}
@@ -135,7 +140,7 @@ func (l *unackedList) trim() {
 	}
 }
 
-// upTo removes all messages up to a tag and returns them in order; 0 removes all.
+// takeUpTo removes all messages up to a tag, and returns them in order. The tag 0 stands for all messages.
 func (l *unackedList) upTo(tag uint64) []held {
 	var out []held
 	for i := l.head; i < len(l.list) && (tag == 0 || l.list[i].tag <= tag); i++ {
@@ -150,7 +155,7 @@ func (l *unackedList) upTo(tag uint64) []held {
 	return out
 }
 
-// touchAll marks the queues of all consumers to be checked for deliveries.
+// markConsumerQueues marks the queues of all consumers to be checked for deliveries.
 func (ch *channel) touchAll() {
 	for _, c := range ch.consumers {
 		ch.conn.b.touch(c.queue)
@@ -165,7 +170,8 @@ func (ch *channel) removeConsumers() {
 	}
 }
 
-// end requeues the unacknowledged messages, the newest first, so that each returns to the front of its queue.
+// release removes the consumers of the channel, and requeues its unacknowledged messages. It requeues the newest first,
+// so that each returns to the front of its queue.
 func (ch *channel) end(now int64) {
 	ch.removeConsumers()
 	for _, h := range slices.Backward(ch.lent.upTo(0)) {
@@ -174,7 +180,7 @@ func (ch *channel) end(now int64) {
 	ch.owed = nil
 }
 
-// drop removes a consumer. An auto-delete queue is deleted with its last consumer.
+// removeConsumer removes a consumer. An auto-delete queue is deleted with its last consumer.
 func (ch *channel) drop(c *consumer) {
 	b := ch.conn.b
 	q := c.queue
@@ -195,7 +201,7 @@ func (ch *channel) drop(c *consumer) {
 	b.touch(q)
 }
 
-// onChannel handles a frame of a channel.
+// handleChannelFrame handles a frame of a channel.
 func (c *conn) onChannel(f wire.Frame) error {
 	c.b.mu.Lock()
 	ch := c.channels[f.Channel]
@@ -225,7 +231,8 @@ func (c *conn) onChannel(f wire.Frame) error {
 	return ch.finish(m.ID(), ch.handle(m))
 }
 
-// finish reports an error on the channel. It returns an error that must close the connection.
+// closeOnError closes the channel if err is a channel error, and tells the client. It returns any other error, which
+// must close the connection.
 func (ch *channel) finish(id wire.ID, err error) error {
 	e, ok := err.(*wire.Error)
 	if !ok {
@@ -288,7 +295,8 @@ func (c *conn) openChannel(number uint16, m wire.Method) error {
 	return nil
 }
 
-// awaitCloseOk waits for the client's answer after the server closed the channel.
+// handleWhileClosing handles a method after the server has closed the channel. It ignores everything but the client's
+// close-ok or close.
 func (ch *channel) awaitCloseOk(m wire.Method) error {
 	switch m.(type) {
 	case *wire.ChannelCloseOk:
@@ -302,13 +310,14 @@ func (ch *channel) awaitCloseOk(m wire.Method) error {
 	return nil
 }
 
+// unregister removes the channel from its connection.
 func (ch *channel) forget() {
 	ch.conn.b.mu.Lock()
 	defer ch.conn.b.mu.Unlock()
 	delete(ch.conn.channels, ch.number)
 }
 
-// handle executes a method. An *wire.Error closes the channel, or the connection if it is Hard.
+// handleMethod executes a method. An *wire.Error closes the channel, or the connection if it is Hard.
 func (ch *channel) handle(m wire.Method) error {
 	switch m := m.(type) {
 	case *wire.BasicPublish:
@@ -340,6 +349,7 @@ func (ch *channel) handle(m wire.Method) error {
 	return ch.handleTopology(m)
 }
 
+// handleTopology executes the methods that handleMethod does not, which mostly concern exchanges, queues and bindings.
 func (ch *channel) handleTopology(m wire.Method) error {
 	switch m := m.(type) {
 	case *wire.ExchangeDeclare:

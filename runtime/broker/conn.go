@@ -15,11 +15,11 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
-// Limits that are proposed to clients or apply to them.
+// These limits are proposed to clients or apply to them.
 const (
 	frameMax      = 128 << 10
 	channelMax    = 2047
-	firstFrame    = 16 << 10 // until the frame size is negotiated
+	firstFrame    = 16 << 10 // the frame size until it is negotiated
 	greetTime     = 10 * time.Second
 	closeTimeout  = 2 * time.Second // for the client's answer to a close
 	journalBehind = 32 << 20        // bytes waiting for the disk above which publishers must wait
@@ -43,13 +43,14 @@ type conn struct {
 	able       struct{ blocked, cancel, refusals bool } // features of the client
 	closing    atomic.Bool                              // the server has sent a close and waits for the answer
 	published  []*channel                               // channels with confirmations to send
-	publishes  bool                                     // the client has published a message
+	publishes  bool                                     // the reading goroutine's copy of isPublisher
 
-	allowed  map[rightKey]bool // cache of permissions
+	allowed map[rightKey]bool // cache of permissions
+	// cachedUsersVersion is the Broker.usersVersion for which permissionCache is valid.
 	rightsOf uint64
 	targets  []*mailbox
 
-	// Guarded by the broker's lock.
+	// These fields are guarded by the broker's lock.
 	userName   string
 	user       *account
 	channels   map[uint16]*channel
@@ -117,7 +118,7 @@ func (c *conn) serve() {
 	last.Stop()
 }
 
-// end removes the connection from the broker.
+// unregister closes the socket and removes the connection from the broker.
 func (c *conn) end() {
 	c.cancel()
 	_ = c.nc.Close() // it may be closed already
@@ -128,8 +129,8 @@ func (c *conn) end() {
 	c.b.mu.Unlock()
 }
 
-// Read is the source of the frames. It is called when all received frames are processed, so it sends the
-// confirmations first.
+// Read reads from the socket for the frame reader, and renews the heartbeat deadline. It is called when all received
+// frames are processed, so it first sends the pending confirmations.
 func (c *conn) Read(p []byte) (int, error) {
 	if len(c.published) > 0 {
 		c.b.mu.Lock()
@@ -146,7 +147,7 @@ func (c *conn) Read(p []byte) (int, error) {
 				return 0, err
 			}
 
-			if c.closing.Load() { // force may have been called meanwhile
+			if c.closing.Load() { // forceClose may have been called in the meantime
 				c.hurry()
 			}
 		}
@@ -155,6 +156,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	return c.nc.Read(p)
 }
 
+// sendAllConfirms sends the confirmations that are ready on all channels. The caller must hold the broker's lock.
 func (c *conn) confirmAll() {
 	for _, ch := range c.published {
 		ch.dirty = false
@@ -193,7 +195,7 @@ func (c *conn) readFrames() error {
 // errClosing ends a connection without an error.
 var errClosing = errors.New("farewell")
 
-// awaitReader waits while the client does not read the answers to its requests.
+// waitForOutboxRoom waits while the outbox is full, because the client does not read the answers to its requests.
 func (c *conn) awaitReader() error {
 	for c.out.stuffed() {
 		select {
@@ -206,7 +208,7 @@ func (c *conn) awaitReader() error {
 	return nil
 }
 
-// frame handles a frame. An *wire.Error that is not Hard was reported on its channel already.
+// handleFrame handles a frame. An *wire.Error that is not Hard is reported on its channel instead of being returned.
 func (c *conn) frame(f wire.Frame) error {
 	if f.Type == wire.FrameHeartbeat {
 		if f.Channel != 0 || len(f.Payload) > 0 {
@@ -228,7 +230,8 @@ func (c *conn) frame(f wire.Frame) error {
 	return c.onChannel(f)
 }
 
-// awaitCloseOk waits for the client's answer after the server closed the connection. It ignores everything else.
+// handleWhileClosing handles a frame after the server has closed the connection. It returns errClosing for the client's
+// close-ok or close, and ignores everything else.
 func (c *conn) awaitCloseOk(f wire.Frame) error {
 	if f.Type != wire.FrameMethod || f.Channel != 0 {
 		return nil
@@ -250,7 +253,7 @@ func (c *conn) awaitCloseOk(f wire.Frame) error {
 	return nil
 }
 
-// control handles methods for the whole connection.
+// handleConnectionFrame handles a frame on channel 0, whose methods concern the whole connection.
 func (c *conn) control(f wire.Frame) error {
 	if f.Type != wire.FrameMethod {
 		return wire.Errorf(wire.UnexpectedFrame, "content on channel 0")
@@ -295,17 +298,17 @@ func (c *conn) send(channel uint16, m wire.Method) {
 	c.out.push(item{kind: itemFrame, frame: frame})
 }
 
-// short truncates a text to the limit of the protocol.
+// truncateShortstr truncates a text to the 255 bytes that the protocol allows for a short string.
 func short(text string) string { return text[:min(len(text), 255)] }
 
-// refuse reports an error that closes the connection.
+// closeWithError releases the resources of the client, and sends it an error that closes the connection.
 func (c *conn) refuse(e *wire.Error) {
 	c.log.Info("a connection is refused", "user", c.userName, "err", e)
 	c.leave()
 	c.bye(e)
 }
 
-// bye sends a close once and sets the deadline for the client's answer.
+// sendClose sends connection.close, unless it was already sent, and sets the deadline for the client's answer.
 func (c *conn) bye(e *wire.Error) {
 	if c.closing.Swap(true) {
 		return
@@ -325,13 +328,14 @@ func (c *conn) hurry() {
 	_ = c.nc.SetReadDeadline(time.Now().Add(closeTimeout)) // an error means that the connection is closed already
 }
 
-// force closes the connection from another goroutine, with or without the broker's lock.
+// forceClose closes the connection from another goroutine, with or without the broker's lock.
 func (c *conn) force(reason string) {
 	c.bye(wire.Errorf(wire.ConnectionForced, "%s", reason))
 	c.cancel()
 }
 
-// leave releases everything that the client used: unacknowledged messages, consumers, exclusive queues.
+// releaseResources requeues the client's unacknowledged messages, removes its consumers and deletes its exclusive
+// queues.
 func (c *conn) leave() {
 	c.b.do(func(now int64) {
 		if c.over {
@@ -357,7 +361,7 @@ func (c *conn) leave() {
 	})
 }
 
-// relieve resumes the deliveries. The writer calls it.
+// resumeDeliveries resumes the deliveries to a client that was reading too slowly. The writer calls it.
 func (c *conn) relieve() {
 	c.b.do(func(int64) {
 		c.paused = false
@@ -367,7 +371,8 @@ func (c *conn) relieve() {
 	})
 }
 
-// notifyBlocked informs a publisher that it is blocked, or no longer. The broker's lock is held.
+// notifyBlocked tells a publisher that it is blocked for a reason, or no longer blocked if reason is "". The caller
+// must hold the broker's lock.
 func (c *conn) notifyBlocked(reason string) {
 	switch {
 	case !c.able.blocked || c.over || (reason != "" && !c.publisher) || c.toldBlock == (reason != ""):
@@ -381,8 +386,8 @@ func (c *conn) notifyBlocked(reason string) {
 	c.toldBlock = reason != ""
 }
 
-// mayPublish blocks while the broker accepts no messages. Clients that only consume are not blocked, because their
-// acknowledgements free memory.
+// waitUntilUnblocked marks the client as a publisher, and waits while the broker accepts no messages. Clients that only
+// consume are not blocked, because their acknowledgements free memory.
 func (c *conn) mayPublish() {
 	if c.publishes && !c.b.blocking.Load() {
 		return
@@ -429,7 +434,8 @@ func (c *conn) awaitDisk() {
 	}
 }
 
-// may returns an error if the user has no permission for a name. The broker's lock is held.
+// checkPermission returns an error if the user lacks a permission for a queue or an exchange. The caller must hold the
+// broker's lock.
 func (c *conn) may(p permission, what, name string) error {
 	if c.rightsOf != c.b.rights || len(c.allowed) > 4096 {
 		c.rightsOf = c.b.rights
@@ -452,7 +458,7 @@ func (c *conn) may(p permission, what, name string) error {
 	return nil
 }
 
-// certified returns the common name of the verified client certificate, or "".
+// certificateName returns the common name of the verified client certificate, or "".
 func (c *conn) certified() string {
 	t, ok := c.nc.(*tls.Conn)
 	if !ok {

@@ -17,6 +17,7 @@ const (
 	away
 )
 
+// nackOutcome returns the outcome of basic.nack or basic.reject.
 func fate(requeue bool) outcome {
 	if requeue {
 		return again
@@ -56,6 +57,7 @@ func (ch *channel) settleTags(tag uint64, multiple bool, what outcome) (err erro
 	return err
 }
 
+// settleDelivery acknowledges, requeues or rejects one delivery. The caller must hold the broker's lock.
 func (ch *channel) settleOne(h held, what outcome, now int64) {
 	b := ch.conn.b
 	switch {
@@ -73,6 +75,7 @@ func (ch *channel) settleOne(h held, what outcome, now int64) {
 	}
 }
 
+// recoverAll handles basic.recover by requeuing all unacknowledged messages of the channel.
 func (ch *channel) recoverAll(requeue, answer bool) error {
 	if !requeue {
 		return wire.Errorf(wire.NotImplemented, "requeue=false")
@@ -91,7 +94,8 @@ func (ch *channel) recoverAll(requeue, answer bool) error {
 	return nil
 }
 
-// qos limits the unacknowledged messages of each later consumer, or with Global of the whole channel, like RabbitMQ.
+// handleQos limits the unacknowledged messages of each later consumer. With Global, it limits those of the whole
+// channel, like RabbitMQ.
 func (ch *channel) qos(m *wire.BasicQos) error {
 	if m.PrefetchSize != 0 {
 		return wire.Errorf(wire.NotImplemented, "prefetch_size!=0 (%d)", m.PrefetchSize)
@@ -219,8 +223,8 @@ func (ch *channel) cancel(m *wire.BasicCancel) error {
 	return nil
 }
 
-// findTo returns a queue if the user has a permission for it. It checks the permission first, so that other users
-// cannot find out whether the queue exists.
+// findPermittedQueue returns a queue if the user has a permission for it. It checks the permission first, so that other
+// users cannot find out whether the queue exists.
 func (ch *channel) findTo(p permission, name string) (*mailbox, error) {
 	name, err := ch.named(name)
 	if err != nil {
@@ -234,7 +238,7 @@ func (ch *channel) findTo(p permission, name string) (*mailbox, error) {
 	return ch.find(name)
 }
 
-// named returns the name of a queue. An empty name means the last declared queue.
+// resolveQueueName returns the name of a queue. An empty name means the last declared queue.
 func (ch *channel) named(name string) (string, error) {
 	if name == "" && ch.queue == "" {
 		return "", wire.Errorf(wire.NotFound, "no previously declared queue")
@@ -246,7 +250,7 @@ func (ch *channel) named(name string) (string, error) {
 	return name, nil
 }
 
-// find returns a queue that this connection may use. The broker's lock is held.
+// findQueue returns a queue that this connection may use. The caller must hold the broker's lock.
 func (ch *channel) find(name string) (*mailbox, error) {
 	q := ch.conn.b.queues[name]
 	if q == nil {
@@ -255,7 +259,7 @@ func (ch *channel) find(name string) (*mailbox, error) {
 	return q, ch.mayUse(q)
 }
 
-// mayUse returns an error for the exclusive queue of another connection.
+// checkExclusiveOwner returns an error for the exclusive queue of another connection.
 func (ch *channel) mayUse(q *mailbox) error {
 	if q.owner == nil || q.owner == ch.conn {
 		return nil
@@ -277,5 +281,5 @@ func (b *Broker) notifyQueueDeleted(q *mailbox) {
 	}
 }
 
-// generated returns a name for a queue that was declared without one.
+// generateQueueName returns a name for a queue that was declared without one.
 func generated() string { return fmt.Sprintf("amq.gen-%s", rand.Text()) }

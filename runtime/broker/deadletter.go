@@ -4,7 +4,7 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
-// The reasons for dead letters in the x-death header.
+// These are the reasons for dead letters in the x-death header.
 const (
 	rejected         = "rejected"
 	expired          = "expired"
@@ -20,6 +20,7 @@ func (b *Broker) discard(q *mailbox, e *entry, reason string, now int64) {
 	b.release(q, e)
 }
 
+// deadLetter publishes a copy of a message to the dead letter exchange of a queue, if the queue has one.
 func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 	if q.decl.deadTo == nil {
 		return
@@ -63,7 +64,7 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 	b.enqueue(m, to, now)
 }
 
-// died returns the properties of a dead letter, in the same form as RabbitMQ.
+// deadLetterProperties returns the properties of a dead letter, in the same form as RabbitMQ.
 func died(p wire.Properties, queue string, m *message, reason string, now int64) wire.Properties {
 	deaths, _ := p.Headers.Find("x-death")
 	list, _ := deaths.([]any)
@@ -117,7 +118,8 @@ func is(t wire.Table, name, want string) bool {
 	return v == want
 }
 
-// circles reports whether a message was in a queue before and was not rejected since. It would circulate for ever.
+// isDeadLetterCycle reports whether a message was in a queue before and was not rejected since. Such a message would
+// circulate forever.
 func circles(queue string, deaths any) bool {
 	list, _ := deaths.([]any)
 	for _, d := range list {

@@ -13,22 +13,22 @@ import (
 // disk stores the durable data of a broker. Its methods append to the journal in the order of decisions, under the
 // broker's lock.
 //
-// Messages stay in memory too. Each knows the segment that contains it. When old segments contain little live data,
-// it is written again at the end and the segments are deleted. So the journal is at most twice the size of the live
-// data, plus a few segments.
+// Messages stay in memory too. Each message knows the segment that contains it. When old segments contain little live
+// data, that data is written again at the end and the segments are deleted. So the journal is at most twice the size of
+// the live data, plus a few segments.
 type disk struct {
 	log      *journal.Log
 	segSize  int64
 	snapshot func() [][]byte
 	live     map[uint64]*living    // by segment
-	alive    int64                 // size of the records of live messages
-	began    map[uint64]uint64     // batch after which the start of a segment is on disk
+	alive    int64                 // the total size of the records of live messages
+	began    map[uint64]uint64     // by segment, the batch after which its start is on disk
 	waiting  map[uint64][]*channel // channels with unsent confirmations, by batch
-	full     chan struct{}         // holds one value: a segment was started
+	full     chan struct{}         // signals that a segment was started; capacity 1
 	buf      []byte
 }
 
-// living is a circular list of the live messages in one segment.
+// liveList is a circular list of the live messages in one segment. A message is live as long as it is in a queue.
 type living struct {
 	root message
 	n    int
@@ -40,6 +40,7 @@ func newLiving() *living {
 	return l
 }
 
+// trackLive records that a live message is stored in a segment, in a record of the given size.
 func (d *disk) add(m *message, segment uint64, size int) {
 	l := d.live[segment]
 	if l == nil {
@@ -56,6 +57,7 @@ func (d *disk) add(m *message, segment uint64, size int) {
 	d.alive += int64(size)
 }
 
+// untrackLive removes a message from the live messages of its segment.
 func (d *disk) drop(m *message) {
 	m.prev.next, m.next.prev = m.next, m.prev
 	m.prev = nil
@@ -69,7 +71,7 @@ func (d *disk) drop(m *message) {
 	}
 }
 
-// append adds a record, and starts a new segment if the current one is full.
+// appendRecord appends the record in d.buf to the journal, and starts a new segment if the current one is full.
 func (d *disk) append(wait bool) journal.Location {
 	at := d.log.Append(d.buf, wait)
 
@@ -86,7 +88,7 @@ func (d *disk) append(wait bool) journal.Location {
 	return at
 }
 
-// define stores a change of exchanges, queues, bindings or users. It returns the batch to wait for.
+// storeDefinition stores a change of exchanges, queues, bindings or users. It returns the batch to wait for.
 func (d *disk) define(rec any) uint64 {
 	d.buf = record.Append(d.buf[:0], rec)
 	return d.append(true).Batch
@@ -137,7 +139,7 @@ func (d *disk) confirmLater(batch uint64, ch *channel) {
 	d.waiting[batch] = append(d.waiting[batch], ch)
 }
 
-// synced is called by the journal when a batch is on disk. It sends the confirmations that waited for it.
+// onBatchSynced is called by the journal when a batch is on disk. It sends the confirmations that waited for it.
 func (b *Broker) synced(batch uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -155,8 +157,8 @@ func (b *Broker) synced(batch uint64) {
 	}
 }
 
-// diskFailed is called by the journal when it cannot write, and with nil when it can again. Publishers are blocked
-// meanwhile.
+// onDiskTrouble is called by the journal with an error when it cannot write, and with nil when it can write again.
+// Publishers are blocked in between.
 func (b *Broker) diskFailed(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -255,7 +257,7 @@ func (b *Broker) lasting(to route.Binding) bool {
 	return q != nil && q.kept
 }
 
-// tidyUp deletes old segments until the broker is closed.
+// runCompaction deletes old segments until the broker is closed.
 func (b *Broker) tidyUp() {
 	for {
 		for b.tidyOldest() {
@@ -269,8 +271,8 @@ func (b *Broker) tidyUp() {
 	}
 }
 
-// tidyOldest deletes the oldest segment if it contains no live messages. If the journal is much larger than the live
-// data, it writes the live messages again first. It returns false when there is nothing to do.
+// compactOldestSegment deletes the oldest segment if it contains no live messages. If the journal is much larger than
+// the live data, it first writes the live messages of that segment again. It returns false when there is nothing to do.
 func (b *Broker) tidyOldest() bool {
 	d := b.disk
 
@@ -318,7 +320,8 @@ func (b *Broker) tidyOldest() bool {
 	return true
 }
 
-// rewrite writes some messages of a segment again. It returns the batch to wait for.
+// rewriteMessages writes up to limit live messages of a segment again at the end of the journal. It returns the batch
+// to wait for.
 func (b *Broker) rewrite(alive *living, limit int) (batch uint64) {
 	for range min(limit, alive.n) {
 		m := alive.root.next

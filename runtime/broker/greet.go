@@ -16,8 +16,8 @@ import (
 // loginDelay delays the answer to wrong credentials. Only the client that sent them waits.
 const loginDelay = time.Second
 
-// greet negotiates the connection up to the open virtual host. It writes directly, because the writer does not run
-// yet.
+// handshake negotiates the connection until the virtual host is open. It writes directly to the socket, because the
+// writer does not run yet.
 func (c *conn) greet() error {
 	if err := c.nc.SetDeadline(time.Now().Add(greetTime)); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (c *conn) greet() error {
 
 	c.deadlineAt = time.Time{} // heartbeats are checked from here on
 
-	if c.closing.Load() { // closed meanwhile
+	if c.closing.Load() { // closed in the meantime
 		c.hurry()
 	}
 
@@ -79,7 +79,7 @@ func (c *conn) secure() error {
 	return nil
 }
 
-// turnAway sends a protocol error to the client and waits briefly for its answer.
+// rejectHandshake sends a protocol error to the client and waits briefly for its answer. It returns err.
 func (c *conn) turnAway(err error) error {
 	var e *wire.Error
 	if !errors.As(err, &e) {
@@ -118,7 +118,7 @@ func (c *conn) writeNow(m wire.Method) error {
 	return err
 }
 
-// hear reads the expected method. The client may also close the connection.
+// expectMethod reads the next method, which must have the type M. The client may also close the connection.
 func hear[M wire.Method](c *conn) (M, error) {
 	var want M
 	for {
@@ -166,6 +166,7 @@ var abilities = wire.Table{
 	{Name: "per_consumer_qos", Value: true},
 }
 
+// authenticate sends connection.start, and checks the credentials in the client's answer.
 func (c *conn) authenticate() error {
 	mechanisms := "PLAIN"
 	if t := c.b.cfg.TLS; t != nil && t.ClientCAs != nil {
@@ -212,7 +213,7 @@ func (c *conn) authenticate() error {
 	return nil
 }
 
-// understand stores the features and the name of the client.
+// storeClientProperties stores the features and the name of the client.
 func (c *conn) understand(properties wire.Table) {
 	v, _ := properties.Find("capabilities")
 	can, _ := v.(wire.Table)
@@ -232,7 +233,7 @@ func (c *conn) understand(properties wire.Table) {
 	}
 }
 
-// credentials returns the user whose identity the client proves; nil if the credentials are wrong.
+// verifyCredentials returns the user whose identity the client proves, or nil if the credentials are wrong.
 func (c *conn) credentials(m *wire.ConnectionStartOk) (name string, user *account, err error) {
 	switch m.Mechanism {
 	case "PLAIN":
@@ -269,6 +270,7 @@ func (c *conn) refuseLogin(name string, m *wire.ConnectionStartOk) error {
 	return breach
 }
 
+// negotiateLimits agrees with the client on the number of channels, the frame size and the heartbeat.
 func (c *conn) tune() error {
 	beat := max(c.b.cfg.Heartbeat, 0)
 	seconds := uint16(min((beat+time.Second-1)/time.Second, 65535))

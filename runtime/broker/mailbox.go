@@ -21,7 +21,7 @@ type mailbox struct {
 
 	unacked      int
 	unackedBytes int64
-	attended     bool  // it has had a consumer
+	attended     bool  // the queue has had a consumer
 	used         int64 // time of the last use
 	gone         bool
 	touched      bool
@@ -43,13 +43,13 @@ type declaration struct {
 
 	settings   queue.Settings
 	quorum     bool
-	expires    int64 // nanoseconds without use; negative for never
+	expires    int64 // nanoseconds without use until the queue is deleted; negative for never
 	deadTo     *string
 	deadKey    *string
 	rejectDead bool // messages that exceed the length limit become dead letters
 }
 
-// refusal returns the error for an invalid argument.
+// invalidArgumentError returns the error for an invalid argument.
 func refusal(name string, value any, reason string) error {
 	return wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for queue: %v: %s", name, value, reason)
 }
@@ -80,6 +80,7 @@ func newDeclaration(arguments wire.Table) (declaration, error) {
 	return d, nil
 }
 
+// applyArgument parses one argument of a queue, and stores it in the declaration.
 func (d *declaration) argument(f wire.Field) (err error) {
 	switch f.Name {
 	case "x-queue-type":
@@ -127,6 +128,7 @@ func (d *declaration) argument(f wire.Field) (err error) {
 	return err
 }
 
+// applyOverflow parses the argument x-overflow, and stores it in the declaration.
 func (d *declaration) overflow(f wire.Field) error {
 	switch f.Value {
 	case "drop-head":
@@ -153,6 +155,7 @@ func count(f wire.Field) (int64, error) {
 	return n, nil
 }
 
+// parseMilliseconds parses an argument in milliseconds, and returns it in nanoseconds.
 func milliseconds(f wire.Field, minimum int64) (int64, error) {
 	n, ok := wire.Int(f.Value)
 	if !ok || n < minimum || n > 1<<32-1 {
@@ -169,7 +172,7 @@ func text(f wire.Field) (*string, error) {
 	return &s, nil
 }
 
-// sameAs returns an error if a queue exists with other properties.
+// checkEquivalent returns an error if the queue has other properties than a declaration.
 func (q *mailbox) sameAs(d declaration) error {
 	differs := func(what string, want, have any) error {
 		return wire.Errorf(wire.PreconditionFailed, "inequivalent arg '%s' for queue '%s' in vhost '/': "+
@@ -193,7 +196,8 @@ func (q *mailbox) sameAs(d declaration) error {
 	return differing(d.arguments, q.decl.arguments, differs)
 }
 
-// differing compares the arguments of two declarations in both directions.
+// compareArguments compares the arguments of two declarations in both directions. It returns the error that differs
+// makes for the first difference.
 func differing(want, have wire.Table, differs func(what string, want, have any) error) error {
 	for _, f := range want {
 		if v, there := have.Find(f.Name); !there || !sameValue(f.Value, v) {

@@ -19,7 +19,8 @@ type message struct {
 
 	refs int // number of queue positions
 
-	// On disk: its segment, the positions stored with it, and its neighbours in the list of the segment.
+	// These fields describe the message on disk: its segment, the size of its record, the positions stored with it, and
+	// its neighbours in the liveList of the segment.
 	segment    uint64
 	recorded   int
 	places     []queuePosition
@@ -34,14 +35,14 @@ type queuePosition struct {
 
 type entry = queue.Entry[*message]
 
-// overhead is the estimated memory of a message besides its content.
+// messageOverhead is the estimated memory of a message besides its content.
 const overhead = 256
 
 func (m *message) cost() int64 {
 	return int64(len(m.body)+len(m.props)+len(m.key)) + overhead
 }
 
-// newMessage parses the properties that the broker needs.
+// newMessage creates a message, and parses the properties that the broker needs.
 func newMessage(exchange, key string, props, body []byte) (*message, error) {
 	digest, err := wire.Scan(props)
 	if err != nil {
@@ -70,7 +71,7 @@ func (m *message) headers() wire.Table {
 	return p.Headers
 }
 
-// deadline returns the expiry time of a message that arrives now; 0 for never.
+// expiryTime returns the time at which the message expires if it arrives now, or 0 for never.
 func (m *message) deadline(now int64) int64 {
 	if m.ttl < 0 || now > math.MaxInt64-m.ttl {
 		return 0

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
-// Limits for the data that waits for a slow client, in bytes.
+// These constants limit the data that waits for a slow client, in bytes.
 const (
 	congested = 256 << 10 // pause deliveries above this size
 	relieved  = 64 << 10  // resume deliveries below this size
@@ -34,7 +34,7 @@ const (
 // item is something to send. Frequent methods are stored as values and encoded by the writer.
 type item struct {
 	kind     kind
-	again    bool // redelivered flag of a delivery; multiple flag of a confirmation
+	again    bool // the redelivered flag of a delivery, or the multiple flag of a confirmation
 	channel  uint16
 	count    uint32 // remaining messages, for basic.get
 	tag      uint64
@@ -56,17 +56,17 @@ type outbox struct {
 	mu     sync.Mutex
 	items  []item
 	size   int           // bytes, including those being sent
-	paused bool          // deliveries are paused and wait for a small size
+	paused bool          // deliveries are paused until the outbox has shrunk
 	closed bool          // accepts no more items
-	wake   chan struct{} // holds one value
-	room   chan struct{} // holds one value: the size is below stuffed again
+	wake   chan struct{} // wakes the writer; capacity 1
+	room   chan struct{} // signals that the size is below maxOutboxSize again; capacity 1
 }
 
 func newOutbox() *outbox {
 	return &outbox{wake: make(chan struct{}, 1), room: make(chan struct{}, 1)}
 }
 
-// push adds an item. It reports whether deliveries must pause; the writer calls relieve later.
+// push adds an item. It returns true if deliveries must pause. In that case, the writer later calls resumeDeliveries.
 func (o *outbox) push(i item) (full bool) {
 	o.mu.Lock()
 	first := len(o.items) == 0
@@ -94,7 +94,7 @@ func (o *outbox) ring() {
 	}
 }
 
-// close ends the writer after everything is sent.
+// close makes the writer stop after everything is sent.
 func (o *outbox) close() {
 	o.mu.Lock()
 	o.closed = true
@@ -108,7 +108,8 @@ func (o *outbox) stuffed() bool {
 	return o.size > stuffed && !o.closed
 }
 
-// take returns the waiting items and reuses last as the new list. done reports that no more will follow.
+// takeItems returns the waiting items, and reuses the slice spare for the next ones. done means that no more will
+// follow.
 func (o *outbox) take(last []item) (items []item, done bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -124,7 +125,7 @@ func (o *outbox) take(last []item) (items []item, done bool) {
 	return items, o.closed && len(items) == 0
 }
 
-// sent subtracts sent bytes. It reports whether paused deliveries can resume.
+// markSent subtracts sent bytes from the size. It returns true if paused deliveries can resume.
 func (o *outbox) sent(bytes int) (relief bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -151,7 +152,7 @@ type writer struct {
 	out      *outbox
 	nc       net.Conn
 	maxFrame int
-	relieve  func()        // resumes deliveries
+	relieve  func()
 	beat     time.Duration // maximum interval between two frames; 0 for no limit
 
 	buf      []byte
@@ -238,7 +239,7 @@ func (w *writer) send(items []item) error {
 	return w.flushed(gone)
 }
 
-// flushed writes the buffer and updates the outbox.
+// flushBuffer writes the buffer, subtracts sentBytes from the outbox, and resumes the deliveries if that is possible.
 func (w *writer) flushed(gone int) error {
 	err := w.flush(w.buf)
 	w.buf = w.buf[:0]
@@ -320,8 +321,8 @@ func (w *writer) method(channel uint16, m wire.Method) (err error) {
 	return err
 }
 
-// content appends the header and the body in frames of the negotiated size. Large bodies are written without copying
-// them.
+// appendContent appends the header and the body in frames of the negotiated size. Large bodies are written without
+// copying them.
 func (w *writer) content(it *item) error {
 	props := it.props
 	if props == nil {

@@ -4,10 +4,12 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
-// atFirst limits the memory that is allocated for a body before its data arrives, because the announced size may be
-// false.
+// maxInitialBody limits the memory that is allocated for a body before its data arrives, because the announced size may
+// be false.
 const atFirst = 64 << 10
 
+// beginPublish handles basic.publish, after which the content of the message follows. It waits while publishers are
+// blocked.
 func (ch *channel) beginPublish(m *wire.BasicPublish) error {
 	if m.Immediate {
 		return wire.Errorf(wire.NotImplemented, "immediate=true")
@@ -21,7 +23,7 @@ func (ch *channel) beginPublish(m *wire.BasicPublish) error {
 	return nil
 }
 
-// content handles a content header or a part of a body. ch is nil when the channel does not exist.
+// handleContentFrame handles a content header or a part of a body. ch is nil when the channel does not exist.
 func (ch *channel) content(c *conn, f wire.Frame) error {
 	if ch == nil {
 		return wire.Errorf(wire.ChannelError, "content on channel %d, which is not open", f.Channel)
@@ -86,7 +88,7 @@ func (ch *channel) part(payload []byte) error {
 	return nil
 }
 
-// received handles a complete message.
+// publishMessage routes a message that has been received completely, then waits if the disk is too far behind.
 func (ch *channel) received(m *wire.BasicPublish) error {
 	c := ch.conn
 	b := ch.conn.b
@@ -107,7 +109,8 @@ func (ch *channel) received(m *wire.BasicPublish) error {
 	return err
 }
 
-// route adds a message to its queues. The broker's lock is held.
+// routeMessage checks the permissions, adds a message to its queues, and registers its confirmation. The caller must
+// hold the broker's lock.
 func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 	c := ch.conn
 	b := ch.conn.b
@@ -150,7 +153,7 @@ func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 	return nil
 }
 
-// isUser checks the property user-id. It must be the name of the publishing user.
+// checkUserID returns an error if the property user-id is set and is not the name of the publishing user.
 func (c *conn) isUser(props []byte) error {
 	d, err := wire.Scan(props)
 	if err != nil || (d.HasUserID && string(d.UserID) != c.userName) {
@@ -168,7 +171,7 @@ func (ch *channel) confirmSelect(m *wire.ConfirmSelect) error {
 	return nil
 }
 
-// owe records a message that must be confirmed. The broker's lock is held.
+// addPendingConfirm records a message that must be confirmed. The caller must hold the broker's lock.
 func (ch *channel) owe(batch uint64, refused bool) {
 	b := ch.conn.b
 	ch.published++
@@ -189,7 +192,7 @@ func (ch *channel) owe(batch uint64, refused bool) {
 	}
 }
 
-// sendConfirms sends the confirmations of stored messages, in order. The broker's lock is held.
+// sendConfirms sends the confirmations of stored messages, in order. The caller must hold the broker's lock.
 func (ch *channel) sendConfirms() {
 	n := 0
 	for n < len(ch.owed) && (ch.owed[n].batch == 0 || ch.conn.b.disk.log.Safe(ch.owed[n].batch)) {

@@ -9,13 +9,14 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/route"
 )
 
-// restoring rebuilds the state of a broker from its journal.
+// restorer rebuilds the state of a broker from its journal.
 type restoring struct {
 	b        *Broker
 	byNumber map[uint64]*mailbox
 	places   map[uint64]map[uint64]*entry // by queue and position
 }
 
+// apply replays one record, which has the given size and is stored in segment.
 func (r *restoring) apply(segment uint64, rec any, size int) {
 	switch rec := rec.(type) {
 	case record.User:
@@ -159,7 +160,7 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 		}
 
 		if old := places[f.Pos]; old != nil {
-			// It was written again; only the last segment counts.
+			// The message was written again, and only the last segment counts.
 			r.move(old.Msg, segment, size)
 			continue
 		}
@@ -184,6 +185,7 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 	}
 }
 
+// moveToSegment records that a message has been written again in another segment.
 func (r *restoring) move(m *message, segment uint64, size int) {
 	if m.segment != segment {
 		r.b.disk.drop(m)
@@ -205,7 +207,7 @@ func (r *restoring) removed(number, pos uint64) {
 	}
 }
 
-// finish inserts the messages into their queues, in order.
+// fillQueues inserts the restored messages into their queues, in order.
 func (r *restoring) finish() {
 	now := time.Now().UnixNano()
 	for number, places := range r.places {

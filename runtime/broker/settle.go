@@ -7,9 +7,9 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
-// The broker's lock must be held for all methods of this file except do.
+// The caller must hold the broker's lock for all methods of this file except update.
 
-// do executes a change of the state under the lock, followed by its consequences.
+// update takes the lock, executes a change of the state, and then processes its consequences, such as deliveries.
 func (b *Broker) do(change func(now int64)) {
 	now := time.Now().UnixNano()
 	b.mu.Lock()
@@ -18,7 +18,7 @@ func (b *Broker) do(change func(now int64)) {
 	b.mu.Unlock()
 }
 
-// touch marks a queue that may now be able to deliver, or that may contain expired or excess messages.
+// markDirty marks a queue that may now be able to deliver, or that may contain expired or excess messages.
 func (b *Broker) touch(q *mailbox) {
 	if !q.touched && !q.gone {
 		q.touched = true
@@ -26,8 +26,8 @@ func (b *Broker) touch(q *mailbox) {
 	}
 }
 
-// settle processes all marked queues until nothing changes. It terminates, because a dead letter that returns to a
-// queue by itself is dropped.
+// processDirtyQueues processes all marked queues until nothing changes, then blocks or unblocks publishers. It
+// terminates, because a dead letter that returns to a queue by itself is dropped.
 func (b *Broker) settle(now int64) {
 	for i := 0; i < len(b.touched); i++ {
 		q := b.touched[i]
@@ -38,11 +38,11 @@ func (b *Broker) settle(now int64) {
 	b.weigh()
 }
 
-// pump delivers as many messages as possible, then removes expired and excess ones.
+// processQueue delivers as many messages as possible, then removes expired and excess messages.
 func (b *Broker) pump(q *mailbox, now int64) {
 	for !q.gone {
-		// A message that expires right now can still be delivered, because a TTL of zero means: deliver immediately
-		// or never.
+		// A message that expires right now can still be delivered, because a message with a TTL of zero is delivered
+		// immediately or never.
 		if e := q.ready.Expired(now - 1); e != nil {
 			b.discard(q, e, expired, now)
 			continue
@@ -134,7 +134,8 @@ func (b *Broker) unmarkUnacked(ch *channel, h held) {
 	}
 }
 
-// counted returns the properties with the number of returns, for queues that count them; nil if they are unchanged.
+// propsWithDeliveryCount returns the properties of a message with the header x-delivery-count, for queues that count
+// how often it was requeued. It returns nil if the properties are unchanged.
 func (q *mailbox) counted(e *entry) []byte {
 	if !q.decl.quorum || e.Returns == 0 {
 		return nil
@@ -149,11 +150,11 @@ func (q *mailbox) counted(e *entry) []byte {
 	return p.Append(nil)
 }
 
-// writes reports whether a message of the queue is stored on disk.
+// storesOnDisk reports whether the queue stores a message on disk.
 func (q *mailbox) writes(e *entry) bool { return q.kept && (e.Msg.persistent || q.decl.quorum) }
 
-// enqueue adds a message to queues. refused reports that a queue did not accept it. batch is what the confirmation
-// must wait for; 0 for nothing.
+// enqueue adds a message to queues. refused means that a queue did not accept it. batch is the batch of the journal
+// that the confirmation must wait for, or 0.
 func (b *Broker) enqueue(m *message, queues []*mailbox, now int64) (refused bool, batch uint64) {
 	var refs []record.Ref
 	for _, q := range queues {
@@ -183,6 +184,7 @@ func (b *Broker) enqueue(m *message, queues []*mailbox, now int64) (refused bool
 	return refused, batch
 }
 
+// retain counts one more queue position of a message. The first position adds its size to the stored bytes.
 func (b *Broker) hold(m *message) {
 	m.refs++
 	if m.refs == 1 {
@@ -198,7 +200,7 @@ func (b *Broker) release(q *mailbox, e *entry) {
 	b.letGo(q, e)
 }
 
-// letGo does the same if the disk needs no record of it.
+// releaseInMemory is like release, but writes no record to the disk.
 func (b *Broker) letGo(q *mailbox, e *entry) {
 	m := e.Msg
 	for i, p := range m.places {
@@ -238,7 +240,7 @@ func (b *Broker) requeue(ch *channel, h held, now int64) {
 	}
 }
 
-// weigh blocks or unblocks publishers.
+// updateBlocking blocks or unblocks publishers according to the memory use and the state of the disk.
 func (b *Broker) weigh() {
 	reason := b.trouble
 	switch {

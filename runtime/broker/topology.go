@@ -23,7 +23,8 @@ func predeclared(name string) bool {
 	return slices.ContainsFunc(route.Predeclared(), func(x route.Exchange) bool { return x.Name == name })
 }
 
-// change executes a change of durable objects, waits until it is on disk, then answers.
+// changeTopology executes a change of durable objects under the lock, waits until it is on disk, then sends answer
+// unless that is nil.
 func (ch *channel) change(answer wire.Method, do func(now int64) (batch uint64, err error)) error {
 	var batch uint64
 	var err error
@@ -46,7 +47,7 @@ func (ch *channel) change(answer wire.Method, do func(now int64) (batch uint64, 
 	return nil
 }
 
-// unless returns the answer, or nil if the client wants none.
+// answerUnlessNoWait returns the answer, or nil if the client wants none.
 func unless(noWait bool, answer wire.Method) wire.Method {
 	if noWait {
 		return nil
@@ -125,7 +126,7 @@ func (ch *channel) exchangeSettings(m *wire.ExchangeDeclare) (route.Settings, er
 	return s, nil
 }
 
-// sameExchange returns an error if an exchange exists with other settings.
+// checkExchangeEquivalent returns an error if an exchange has other settings than s.
 func sameExchange(x *route.Exchange, s route.Settings) error {
 	have := x.Settings
 	for _, d := range []struct {
@@ -174,7 +175,7 @@ func (ch *channel) exchangeDelete(m *wire.ExchangeDelete) error {
 	})
 }
 
-// exchangesGone stores the deletion of exchanges.
+// storeExchangeDeletions stores the deletion of exchanges. It returns the batch to wait for.
 func (b *Broker) exchangesGone(gone []*route.Exchange) (batch uint64) {
 	for _, x := range gone {
 		if x.Settings.Durable && b.disk != nil {
@@ -184,7 +185,8 @@ func (b *Broker) exchangesGone(gone []*route.Exchange) (batch uint64) {
 	return batch
 }
 
-// ends checks the source and destination of a binding. needed says that both must exist.
+// resolveBinding checks the permissions for the source and the destination of a binding, and fills in the names that
+// default to the last declared queue. found tells whether both exist. If mustExist is set, a missing one is an error.
 func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
 	b := ch.conn.b
 	what := "queue"
@@ -380,6 +382,8 @@ func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, 
 	return q, 0, nil
 }
 
+// checkDeclaration returns an error if a new queue has a reserved name or conflicting properties, or if the user lacks
+// the permissions for its dead letters.
 func (ch *channel) mayDeclare(m *wire.QueueDeclare, d declaration) error {
 	if strings.HasPrefix(m.Queue, "amq.") && !strings.HasPrefix(m.Queue, "amq.gen-") {
 		return wire.Errorf(wire.AccessRefused, "queue name '%s' contains reserved prefix 'amq.*'", m.Queue)
@@ -401,6 +405,7 @@ func (ch *channel) mayDeclare(m *wire.QueueDeclare, d declaration) error {
 	return ch.conn.may(write, "exchange", *d.deadTo)
 }
 
+// markUsed restarts the time after which an unused queue expires.
 func (b *Broker) useNow(q *mailbox) {
 	if q.decl.expires >= 0 {
 		q.used = time.Now().UnixNano()
@@ -489,5 +494,5 @@ func (b *Broker) deleteQueue(q *mailbox) (batch uint64) {
 	return max(batch, b.exchangesGone(gone))
 }
 
-// safe waits until a batch is on disk or the broker is closed.
+// waitForBatchOrClose waits until a batch is on disk or the broker is closed.
 func (b *Broker) safe(batch uint64) error { return b.wait(context.Background(), batch) }

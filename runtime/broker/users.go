@@ -16,11 +16,11 @@ import (
 type account struct {
 	name       string
 	salt, hash []byte
-	text       [3]string         // configure, write, read, as given
-	may        [3]*regexp.Regexp // the same, compiled; nil permits nothing
+	text       [3]string         // the expressions for configure, write and read, as given
+	may        [3]*regexp.Regexp // the compiled expressions; nil permits nothing
 	topic      string            // exchange with limited routing keys; "" for none
-	keysText   string            // these routing keys, as given
-	keys       *regexp.Regexp    // the same, compiled
+	keysText   string            // the expression for these routing keys, as given
+	keys       *regexp.Regexp    // the compiled expression for the routing keys
 	kept       bool              // stored on disk; set by Ensure, not for users in Config
 }
 
@@ -84,12 +84,13 @@ func (a *account) compile() error {
 	return nil
 }
 
-// binds reports whether the user may bind a routing key of an exchange that it may read.
+// mayBind reports whether the user may bind a routing key of an exchange that it may read.
 func (a *account) binds(exchange, key string) bool {
 	return a.topic == "" || a.topic != exchange || a.keys.MatchString(key)
 }
 
-// hash uses a single round, because the passwords are long random values that cannot be guessed.
+// hashPassword returns the salted hash of a password. It uses a single round, because the passwords are long random
+// values that cannot be guessed.
 func hash(salt []byte, password string) []byte {
 	sum := sha256.Sum256(append(append([]byte(nil), salt...), password...))
 	return sum[:]
@@ -102,10 +103,10 @@ func (a *account) allows(p permission, name string) bool {
 	return a.may[p] != nil && a.may[p].MatchString(name)
 }
 
-// nobody replaces an unknown user in comparisons, so that the answer takes the same time.
+// dummyAccount replaces an unknown user in comparisons, so that the answer takes the same time.
 var nobody = &account{salt: make([]byte, 16), hash: make([]byte, sha256.Size)}
 
-// login returns the user with a name and password; nil if they are wrong.
+// verifyPassword returns the user with a name and a password, or nil if they are wrong.
 func (b *Broker) login(name, password string) *account {
 	b.mu.Lock()
 	a := b.users[name]
@@ -123,7 +124,7 @@ func (b *Broker) login(name, password string) *account {
 	return a
 }
 
-// known returns a user whose name was proven by a certificate; nil if it does not exist.
+// findUser returns a user whose name was proven by a certificate, or nil if the user does not exist.
 func (b *Broker) known(name string) *account {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -100,7 +100,7 @@ func wrongHost(t *testing.T, b *bench) {
 	}
 }
 
-// permissions tests each operation without one of the permissions that it needs.
+// checkPermissions tests each operation without one of the permissions that it needs.
 func permissions(t *testing.T, b *bench) {
 	admin := b.channel(t)
 	x := b.exchange(t, admin, "topic", nil)
@@ -151,8 +151,8 @@ func permissions(t *testing.T, b *bench) {
 	}
 }
 
-// operation is an operation of a client with the permissions that it needs: letters of configure, read, write; "-"
-// for one that no account has.
+// operation is an operation of a client with the permissions that it needs. need has the initials of configure, read
+// and write, or "-" for a permission that no account has.
 type operation struct {
 	do   func(*amqp.Channel) error
 	need string
@@ -253,7 +253,7 @@ func twoAgents(t *testing.T, b *bench) {
 	}
 
 	one, ownQueue := agent("vm-1")
-	two, otherQueue := agent("vm-10") // its name begins with that of the first
+	two, otherQueue := agent("vm-10") // its name begins with the name of the first agent
 	for _, a := range []struct {
 		Account
 		queue string

@@ -20,7 +20,7 @@ import (
 // Server is a broker under test, with the operations that the tests need.
 type Server struct {
 	Address        string // host:port, without TLS
-	User, Password string // of an administrator
+	User, Password string // the credentials of an administrator
 	// Restart stops the broker in an orderly way and starts it again at the same address. It is called after all
 	// other checks.
 	Restart func(testing.TB)
@@ -197,7 +197,8 @@ func (b *bench) exchange(t testing.TB, ch *amqp.Channel, kind string, args amqp.
 	return name
 }
 
-// forget deletes an object at the end of a test. It uses its own connection, because that of the test may be closed.
+// removeAtCleanup deletes an object at the end of a test. It uses its own connection, because the connection of the
+// test may be closed.
 func (b *bench) forget(t testing.TB, remove func(*amqp.Channel) error) {
 	t.Cleanup(func() {
 		conn, err := b.dialAs(b.User, b.Password)
@@ -225,7 +226,7 @@ func bind(t testing.TB, ch *amqp.Channel, queue, key, exchange string, args amqp
 	}
 }
 
-// send publishes a message and returns the confirmation of the broker.
+// publishConfirmed publishes a message, and returns true if the broker has confirmed it.
 func send(t testing.TB, ch *amqp.Channel, exchange, key string, msg amqp.Publishing) (taken bool) {
 	t.Helper()
 
@@ -325,7 +326,7 @@ func ready(t testing.TB, ch *amqp.Channel, queue string) int {
 	return q.Messages
 }
 
-// code returns the reply code in an error; 0 when there is none.
+// replyCode returns the reply code in an error, or 0 if there is none.
 func code(err error) int {
 	var refused *amqp.Error
 	if errors.As(err, &refused) {
@@ -342,7 +343,7 @@ func refused(t testing.TB, what string, err error, want int) {
 	}
 }
 
-// closes waits for the reason for which the broker closed a connection or channel.
+// expectClosed waits until the broker has closed a connection or a channel, and checks the reply code.
 func closes(t testing.TB, what string, closed <-chan *amqp.Error, want int) {
 	t.Helper()
 

@@ -35,7 +35,7 @@ func otherProtocol(t *testing.T, b *bench) {
 	}
 }
 
-// brokenFrames lists invalid frames with the reply codes that they must cause.
+// checkBrokenFrames sends invalid frames, and checks the reply codes that they cause.
 func brokenFrames(t *testing.T, b *bench) {
 	for _, c := range []struct {
 		name string
@@ -107,7 +107,7 @@ func brokenFrames(t *testing.T, b *bench) {
 	}
 }
 
-// Special codes for closedWith.
+// These codes have a special meaning for expectClose.
 const (
 	anyCode = 0 // brokers use different codes, but it must close the connection
 	silent  = 1 // RabbitMQ closes the connection without a code; any code is accepted too

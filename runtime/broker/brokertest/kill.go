@@ -20,7 +20,7 @@ var killChecks = []check{
 	{"killed connection: what was confirmed is there, what was out comes again (MS-72)", killedKeeps},
 }
 
-// cutter is a TCP proxy that can break its connections.
+// cuttingProxy is a TCP proxy that can break its connections.
 type cutter struct {
 	listener net.Listener
 	to       string
@@ -125,7 +125,7 @@ type outcome struct {
 	publish, ack, open  string
 }
 
-// want is what amqp091-go reports with RabbitMQ. The code that reconnects relies on it.
+// wantOutcome is what amqp091-go reports with RabbitMQ. The code that reconnects relies on it.
 var want = outcome{
 	connection:  amqp.FrameError,
 	channel:     amqp.FrameError,
@@ -223,7 +223,7 @@ func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cutter
 	return nil
 }
 
-// drains reports whether a channel is closed.
+// drainUntilClosed receives from a Go channel until it is closed. It returns false if that does not happen in time.
 func drains[T any](t *testing.T, stream <-chan T) bool {
 	t.Helper()
 
@@ -275,8 +275,8 @@ func killedKeeps(t *testing.T, b *bench) {
 		t.Errorf("%d confirmed, %d there", confirmed, len(texts))
 	}
 
-	// The same for unacknowledged messages of a consumer. They get a new queue, because the broker may still be adding
-	// unconfirmed messages to the first one.
+	// Unacknowledged messages of a consumer must survive too. They get a new queue, because the broker may still be
+	// adding unconfirmed messages to the first one.
 	q = b.queue(t, setup, nil)
 	put(t, setup, q, "a", "b")
 	conn, err = through.dialAs(b.User, b.Password)

@@ -177,7 +177,8 @@ func keptArguments(dlx string) amqp.Table {
 	}
 }
 
-// kept declares the same objects as the agents: an exchange that is bound to a queue with dead letters.
+// declareAgentObjects declares the same objects as the agents, namely an exchange that is bound to a queue with dead
+// letters.
 func (b *bench) kept(t *testing.T, ch *amqp.Channel) (x, q, dlx, letters string) {
 	t.Helper()
 

@@ -166,7 +166,7 @@ func dead(t *testing.T, b *bench, ch *amqp.Channel, args amqp.Table) (queue, exc
 	return b.queue(t, ch, all), exchange, letters
 }
 
-// letter is an entry of the x-death header.
+// deathEntry returns entry i of the x-death header of a delivery.
 func letter(t *testing.T, d amqp.Delivery, i int) amqp.Table {
 	t.Helper()
 

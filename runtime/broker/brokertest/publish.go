@@ -78,7 +78,7 @@ func mandatory(t *testing.T, b *bench) {
 		t.Errorf("confirmed %d", tag)
 	}
 
-	// The same with the library.
+	// The library must report the returned message too.
 	ch := b.channel(t)
 	returns := ch.NotifyReturn(make(chan amqp.Return, 1))
 	c, err := ch.PublishWithDeferredConfirmWithContext(within(t), "amq.topic", "nobody", true, false, amqp.Publishing{
@@ -166,7 +166,7 @@ func properties(t *testing.T, b *bench) {
 		t.Errorf("delivered as %+v", d)
 	}
 
-	// No properties at all.
+	// A message may also have no properties at all.
 	send(t, ch, "", q, amqp.Publishing{Body: []byte("bare")})
 
 	if err := d.Ack(false); err != nil {

@@ -28,7 +28,7 @@ type tuning struct {
 	slowly    bool // send the last frame of the negotiation byte by byte
 }
 
-// The types of frames. Each frame ends with the byte 0xCE.
+// These are the types of frames. Each frame ends with the byte 0xCE.
 const (
 	frameMethod    = 1
 	frameHeader    = 2
@@ -37,7 +37,7 @@ const (
 	frameEnd       = 0xCE
 )
 
-// longstr is a text with a length prefix of four bytes; that of a string has one byte.
+// longstr is a text that is encoded with a length prefix of four bytes. A plain string gets a prefix of one byte.
 type longstr string
 
 // table is an encoded field table without its length.

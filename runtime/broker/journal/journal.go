@@ -1,8 +1,8 @@
 // Package journal stores records on disk in order.
 //
-// Records are bytes. They are appended to segment files. Several records are written and synced together. After a
-// crash, an incomplete record at the end is ignored. The caller deletes old segments when they contain no live data,
-// the oldest first.
+// Records are bytes. They are appended to segment files. Several records are written and synced together as a batch,
+// and batches are numbered in ascending order. After a crash, an incomplete record at the end is ignored. The caller
+// deletes old segments when they contain no live data, the oldest first.
 package journal
 
 import (
@@ -22,9 +22,9 @@ import (
 
 // Options configures a journal.
 type Options struct {
-	// SegmentSize is the size above which Full returns true; 8 MiB when zero.
+	// SegmentSize is the size above which Full returns true. Zero means 8 MiB.
 	SegmentSize int64
-	// Lazy is how long a record without a waiting caller may stay in memory; 10 ms when zero.
+	// Lazy is how long a record without a waiting caller may stay in memory. Zero means 10 ms.
 	Lazy time.Duration
 	// Synced is called when a batch is on disk. Trouble is called with an error when writing fails, which is retried
 	// every second, and with nil when it works again. The journal's goroutine calls both, one after another.
@@ -39,7 +39,7 @@ type Segment struct {
 	Bytes  int64
 }
 
-// Location is the location of a record.
+// Location says in which segment and in which batch a record is written.
 type Location struct {
 	Segment uint64
 	Batch   uint64 // passed to Synced when the record is on disk
@@ -55,7 +55,7 @@ type Log struct {
 	mu       sync.Mutex
 	pending  []chunk
 	spare    []byte
-	waiting  int  // bytes in pending
+	waiting  int
 	urgent   bool // a caller waits for the pending records
 	batch    uint64
 	segments []Segment
@@ -66,8 +66,8 @@ type Log struct {
 	wake, soon chan struct{}
 	stop, done chan struct{}
 	file       file  // owned by the writing goroutine
-	size       int64 // of the complete records in the file
-	failed     error // of the last write, then of Close
+	size       int64 // the size of the complete records in the file
+	failed     error // the error of the last write, and finally of Close
 	closed     sync.Once
 }
 
@@ -82,7 +82,7 @@ type file interface {
 // chunk is data for one segment.
 type chunk struct {
 	segment uint64
-	fresh   bool // starts the segment
+	fresh   bool // the chunk begins a new segment
 	data    []byte
 }
 
@@ -162,7 +162,7 @@ func (l *Log) recover(replay func(uint64, []byte) error) error {
 	return l.own(opened, err)
 }
 
-// own stores an opened file.
+// setFile makes an opened file the current segment file, unless err is set.
 func (l *Log) own(opened *os.File, err error) error {
 	if err != nil {
 		return err
@@ -193,13 +193,14 @@ func (l *Log) Append(record []byte, wait bool) Location {
 	return Location{last.Number, l.batch}
 }
 
+// addChunk begins a new pending chunk for the last segment.
 func (l *Log) push(fresh bool) {
 	data := l.spare[:0]
 	l.spare = nil
 	l.pending = append(l.pending, chunk{l.segments[len(l.segments)-1].Number, fresh, data})
 }
 
-// ring wakes the writer: immediately if a caller waits or much data is pending, otherwise soon.
+// wakeWriter wakes the writer immediately if a caller waits or much data is pending, and otherwise after Options.Lazy.
 func (l *Log) ring(wait bool) {
 	to := l.soon
 	if (wait && !l.urgent) || l.waiting > 1<<20 {

@@ -80,8 +80,8 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 	return whole, nil
 }
 
-// damaged handles a segment that ends with an incomplete record. In the last segment a killed process is the normal
-// cause. In others it is a disk error, so a copy is kept for analysis.
+// handleTruncatedSegment handles a segment that ends with an incomplete record. In the last segment, the normal cause
+// is a killed process. In other segments it is a disk error, so a copy is kept for analysis.
 func (l *Log) damaged(name string, raw []byte, whole int64, last bool) error {
 	if last {
 		l.opts.Log.Info("ignoring an incomplete record at the end of the journal",

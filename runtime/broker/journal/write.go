@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// write runs on the goroutine that owns the file.
+// writeLoop writes the pending records until the journal closes. It runs on the goroutine that owns the file.
 func (l *Log) write() {
 	defer close(l.done)
 	for l.rest() {
@@ -16,7 +16,7 @@ func (l *Log) write() {
 	l.flush()
 }
 
-// rest waits for something to write; it returns false when the journal closes.
+// waitForWork waits until there is something to write. It returns false when the journal closes.
 func (l *Log) rest() bool {
 	select {
 	case <-l.stop:
@@ -78,7 +78,8 @@ func (l *Log) flush() {
 	}
 }
 
-// insist retries until everything is written, and reports problems. It reports whether everything is on disk.
+// writeWithRetry writes chunks, and retries until it succeeds or the journal closes. It reports problems to
+// Options.Trouble. It returns true if the chunks were urgent and are now synced to disk.
 func (l *Log) insist(chunks []chunk, urgent bool) bool {
 	w := &writing{left: chunks, base: l.size}
 	for told := false; ; told = true {
@@ -115,7 +116,7 @@ func (l *Log) isClosing() bool {
 	return l.closing
 }
 
-// pause waits before the next attempt; it returns false when the journal closes.
+// pauseBeforeRetry waits before the next attempt. It returns false when the journal closes.
 func (l *Log) pause() bool {
 	timer := time.NewTimer(time.Second)
 	defer timer.Stop()
@@ -128,7 +129,7 @@ func (l *Log) pause() bool {
 	}
 }
 
-// writing is the progress of a batch.
+// writeProgress tracks which chunks of a batch have been written.
 type writing struct {
 	left, done []chunk // done contains the chunks in the open file
 	base       int64   // position in the file where done begins
@@ -177,7 +178,7 @@ func (l *Log) sync(w *writing) error {
 	return fmt.Errorf("sync the journal: %w", err)
 }
 
-// next closes the current segment and creates a new one.
+// startSegment closes the current segment and creates a new one.
 func (l *Log) next(w *writing, number uint64) error {
 	if err := l.sync(w); err != nil {
 		return err

@@ -19,8 +19,8 @@ func (q *Queue[M, C]) Leave(c C) {
 // Consumers returns the consumers. The caller must neither keep nor change the slice.
 func (q *Queue[M, C]) Consumers() []C { return q.consumers }
 
-// Next removes the oldest message for the next consumer; ok is false when there is no message or no consumer can take
-// one.
+// Next removes the oldest message, and returns it with the consumer whose turn it is. ok is false when there is no
+// message or no consumer can take one.
 func (q *Queue[M, C]) Next() (e *Entry[M], c C, ok bool) {
 	if q.Len() == 0 {
 		return nil, c, false

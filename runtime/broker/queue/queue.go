@@ -7,11 +7,11 @@ package queue
 // Settings contains the limits of a queue. Negative values mean no limit.
 type Settings struct {
 	TTL          int64 // nanoseconds until a message expires
-	MaxLength    int64 // waiting messages
-	MaxBytes     int64 // of their bodies
+	MaxLength    int64 // the number of waiting messages
+	MaxBytes     int64 // the total size of their bodies
 	MaxReturns   int   // how often a message may be requeued before it is removed (x-delivery-limit)
 	Reject       bool  // reject new messages above a limit, instead of removing the oldest
-	SingleActive bool  // only one consumer at a time gets messages: the oldest
+	SingleActive bool  // only the oldest consumer gets messages
 }
 
 // Unlimited returns the settings of a queue without arguments.
@@ -23,7 +23,7 @@ func Unlimited() Settings {
 type Entry[M any] struct {
 	Msg     M
 	Pos     uint64 // position; older messages have smaller ones
-	Size    int64  // of its body, in bytes
+	Size    int64  // the size of the body in bytes
 	Expires int64  // 0 for never
 	Returns int    // how often it was requeued
 	// Delivered says that a consumer has received it before.
@@ -33,13 +33,13 @@ type Entry[M any] struct {
 // Consumer receives the messages of a queue.
 type Consumer interface {
 	comparable
-	// CanTake reports whether it can receive another message now.
+	// CanTake reports whether the consumer can receive another message now.
 	CanTake() bool
-	// Priority returns its priority. Consumers with a higher one come first.
+	// Priority returns the priority of the consumer. Consumers with a higher priority come first.
 	Priority() int
 }
 
-// Queue holds the waiting messages in order. Unacknowledged messages are not in it; Requeue returns them.
+// Queue holds the waiting messages in order. Unacknowledged messages are not in it; Requeue puts them back.
 type Queue[M any, C Consumer] struct {
 	Settings Settings
 
@@ -81,7 +81,7 @@ func (q *Queue[M, C]) Push(now int64, msg M, size, expires int64) *Entry[M] {
 	return e
 }
 
-// Restore inserts a message from disk at its former position.
+// Restore inserts a message from disk at its previous position.
 func (q *Queue[M, C]) Restore(e *Entry[M]) {
 	q.next = max(q.next, e.Pos+1)
 	q.insert(e)
@@ -95,8 +95,8 @@ func (q *Queue[M, C]) insert(e *Entry[M]) {
 	q.bytes += e.Size
 }
 
-// Requeue returns a message to its position and counts that. ok is false when the limit is exceeded; the message is
-// then not in the queue.
+// Requeue puts a message back at its position, and increments its Returns. ok is false when MaxReturns is exceeded, and
+// the message is then not in the queue.
 func (q *Queue[M, C]) Requeue(e *Entry[M]) (ok bool) {
 	e.Delivered = true
 
@@ -109,7 +109,7 @@ func (q *Queue[M, C]) Requeue(e *Entry[M]) (ok bool) {
 	return true
 }
 
-// Overflow removes the oldest message if the queue exceeds its limits; nil otherwise.
+// Overflow removes and returns the oldest message if the queue exceeds its limits. Otherwise it returns nil.
 func (q *Queue[M, C]) Overflow() *Entry[M] {
 	s := q.Settings
 	over := (s.MaxLength >= 0 && int64(q.Len()) > s.MaxLength) || (s.MaxBytes >= 0 && q.bytes > s.MaxBytes)
@@ -120,7 +120,7 @@ func (q *Queue[M, C]) Overflow() *Entry[M] {
 	return q.Pop()
 }
 
-// Pop removes the oldest message; nil when there is none.
+// Pop removes and returns the oldest message, or nil if there is none.
 func (q *Queue[M, C]) Pop() *Entry[M] {
 	e := q.ready.popFront()
 	if e != nil {
@@ -129,7 +129,8 @@ func (q *Queue[M, C]) Pop() *Entry[M] {
 	return e
 }
 
-// Expired removes the oldest message if it has expired; nil otherwise. Only the oldest message can expire.
+// Expired removes and returns the oldest message if it has expired. Otherwise it returns nil. Only the oldest message
+// can expire.
 func (q *Queue[M, C]) Expired(now int64) *Entry[M] {
 	if at := q.Deadline(); at == 0 || at > now {
 		return nil
@@ -137,7 +138,7 @@ func (q *Queue[M, C]) Expired(now int64) *Entry[M] {
 	return q.Pop()
 }
 
-// Deadline returns when the oldest message expires; 0 for never.
+// Deadline returns when the oldest message expires, or 0 for never.
 func (q *Queue[M, C]) Deadline() int64 {
 	if e := q.ready.front(); e != nil {
 		return e.Expires

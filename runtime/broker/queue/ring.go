@@ -46,7 +46,7 @@ func (r *ring[M]) popFront() *Entry[M] {
 	return e
 }
 
-// insert moves the shorter side of the buffer.
+// insert inserts an entry in the order of positions. It moves the entries on the shorter side of the buffer.
 func (r *ring[M]) insert(e *Entry[M]) {
 	lo := 0
 	hi := r.n

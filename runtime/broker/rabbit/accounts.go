@@ -48,7 +48,8 @@ ok = rabbit_auth_backend_internal:set_permissions(U, <<"/">>, %s, %s, %s, Me), %
 	return nil
 }
 
-// topics limits the routing keys that a user may bind. Published messages are checked by their receivers.
+// topicPermissionExpr returns the Erlang expression that limits the routing keys that a user may bind. Published
+// messages are checked by their receivers.
 func topics(u Account) string {
 	if u.Topic == "" {
 		return ""

@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/freeport"
 )
 
-// Names inside the folder.
+// These are the names of the files in the folder, and of the Erlang node.
 const (
 	stateFile   = "server.json"    // ports and credentials
 	processFile = "processes.json" // running processes
@@ -44,7 +44,7 @@ type home struct {
 	dir   string
 	ip    string
 	state state
-	fresh bool // it contained no server before
+	fresh bool // the folder contained no server before
 }
 
 func newHome(opt *Options) (*home, error) {
@@ -135,7 +135,7 @@ func findErlang(name string) (string, error) {
 	return "", fmt.Errorf("find %s: the Erlang installation, which RabbitMQ needs, does not contain it", name)
 }
 
-// read reads the state of an earlier server, or creates a new one.
+// loadState reads the state of an earlier server, or creates a new state.
 func (h *home) read() error {
 	if err := os.MkdirAll(h.dir, 0o700); err != nil {
 		return err
@@ -157,7 +157,7 @@ func (h *home) read() error {
 	return h.forgetPorts()
 }
 
-// forgetPorts chooses three free ports.
+// choosePorts replaces the three ports of the state by free ones.
 func (h *home) forgetPorts() error {
 	h.state.Port = 0
 	h.state.DistPort = 0
@@ -177,7 +177,7 @@ func (h *home) forgetPorts() error {
 	return nil
 }
 
-// portsAreFree returns an error that names an occupied port. The error of RabbitMQ would be hard to find in its log.
+// checkPortsFree returns an error that names an occupied port. The error of RabbitMQ would be hard to find in its log.
 func (h *home) portsAreFree() error {
 	for _, p := range []struct {
 		ip   string
@@ -199,7 +199,7 @@ func (h *home) address() string { return net.JoinHostPort(h.ip, strconv.Itoa(h.s
 // path returns the path of a file or folder of the home.
 func (h *home) path(name string) string { return filepath.Join(h.dir, name) }
 
-// write writes the configuration files. It runs at each start because they depend on the options.
+// writeConfig writes the configuration files. It runs at each start because they depend on the options.
 func (h *home) write(opt *Options) error {
 	for _, dir := range []string{"home", "data", logDir, "generated", "expanded", "tls"} {
 		if err := os.MkdirAll(h.path(dir), 0o700); err != nil {
@@ -328,7 +328,7 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// failure returns an error that contains the end of the logs.
+// errorWithLogs returns an error that contains the end of the logs.
 func (h *home) failure(what string) error {
 	var b strings.Builder
 	for _, file := range []string{filepath.Join(logDir, logName), outFile} {

@@ -1,7 +1,7 @@
 // Package rabbit runs RabbitMQ as a private process of this host.
 //
 // All its files are in one folder. It uses its own ports, credentials and cookie, so it does not affect a RabbitMQ
-// installed as a system service. It ends with its parent process. Tests use it as the reference for the embedded
+// installed as a system service. It exits with its parent process. Tests use it as the reference for the embedded
 // broker.
 package rabbit
 
@@ -15,16 +15,16 @@ type Options struct {
 	// Dir is the folder for settings, data, logs and credentials. It is created if it is missing. Only one Server at
 	// a time can use it; the next one continues with the same data, ports and credentials.
 	Dir string
-	// Program is the path of rabbitmq-server; the result of Find when empty.
+	// Program is the path of rabbitmq-server. It defaults to the result of Find.
 	Program string
-	// IP is the address to listen on; 127.0.0.1 when empty.
+	// IP is the address to listen on. It defaults to 127.0.0.1.
 	IP string
-	// Port is the port for clients. When zero, it is the previous one of Dir, or a free one.
+	// Port is the port for clients. When it is zero, the port that Dir had before is used, or else a free port.
 	Port int
 	// TLS, when not nil, is required for every client.
 	TLS *TLS
-	// MemoryLimit is the size of the process in bytes above which publishers are blocked; 2 GiB when zero. RabbitMQ
-	// itself needs 150 MiB, with a thousand agents 600 MiB.
+	// MemoryLimit is the size of the process in bytes above which publishers are blocked. Zero means 2 GiB. RabbitMQ
+	// itself needs 150 MiB, and 600 MiB with a thousand agents.
 	MemoryLimit int64
 	// Progress, when not nil, is called with a short text for each step of Start.
 	Progress func(string)
@@ -53,8 +53,8 @@ var ErrBusy = errors.New("the folder is used by a running broker")
 // ErrPort means that another program uses the port.
 var ErrPort = errors.New("another program uses the port")
 
-// Account is a user with its permissions: regular expressions for whole names of queues and exchanges; "" permits
-// nothing.
+// Account is a user with its permissions. Each permission is a regular expression for whole names of queues and
+// exchanges, and "" permits nothing.
 type Account struct {
 	Name, Password         string
 	Configure, Write, Read string

@@ -56,7 +56,8 @@ func (h *home) linkPlugins(program string) error {
 	return nil
 }
 
-// closure returns the folders of the wanted plugins and their dependencies; nil if they cannot be determined.
+// findPluginFolders returns the folders of the wanted plugins and of their dependencies, or nil if they cannot be
+// determined.
 func closure(plugins string) []string {
 	entries, err := os.ReadDir(plugins)
 	if err != nil {

@@ -23,11 +23,12 @@ import (
 // child is a child process in its own process group, so that Ctrl-C in a terminal does not reach it.
 type child struct {
 	pid  int
-	done chan struct{} // closed when the process has ended and was waited for
+	done chan struct{} // closed when the process has exited and was waited for
 	err  error         // its exit error, valid once done is closed
 }
 
-// startChild starts a command. On Linux the system ends it with this process, either immediately or with SIGTERM.
+// startChild starts a command. On Linux, the system stops the child when this process exits. It kills the child if
+// killWithParent is set, and sends SIGTERM otherwise.
 func startChild(cmd *exec.Cmd, atOnce bool) (*child, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	dieWithParent(cmd.SysProcAttr, atOnce)
@@ -66,18 +67,19 @@ func (c *child) signal(sig syscall.Signal) {
 	select {
 	case <-c.done:
 	default:
-		syscall.Kill(-c.pid, sig) // an error means that it has ended already
+		syscall.Kill(-c.pid, sig) // an error means that it has already exited
 	}
 }
 
-// process describes a child for the next process. The start time is needed because pids are reused.
+// processRecord identifies a child for the next process that uses the folder. The start time is needed because pids are
+// reused.
 type process struct {
 	Name    string
 	Pid     int
 	Started string // start time as reported by the system
 }
 
-// remember stores the running processes, so that they can be stopped after a crash of this process.
+// recordProcesses stores the running processes, so that they can be stopped after a crash of this process.
 func (s *Server) remember() error {
 	var all []process
 	for name, c := range map[string]*child{"broker": s.broker, "epmd": s.epmd} {
@@ -85,7 +87,7 @@ func (s *Server) remember() error {
 			continue
 		}
 
-		if started, err := startTime(c.pid); err == nil { // otherwise it has ended, which is reported elsewhere
+		if started, err := startTime(c.pid); err == nil { // otherwise it has exited, which is reported elsewhere
 			all = append(all, process{name, c.pid, started})
 		}
 	}
@@ -98,8 +100,8 @@ func (s *Server) remember() error {
 	return atomicfile.Write(s.home.path(processFile), text, 0o600)
 }
 
-// clean stops processes that a killed predecessor left running. This process holds the lock of the folder, so they
-// have no parent. A process that only has the same pid is not touched.
+// stopOrphans stops processes that a killed predecessor left running. This process holds the lock of the folder, so
+// they have no parent. A process that only has the same pid is not touched.
 func clean(ctx context.Context, h *home, log *slog.Logger) error {
 	text, err := os.ReadFile(h.path(processFile))
 	if errors.Is(err, os.ErrNotExist) {
@@ -134,7 +136,7 @@ func (p process) runs() bool {
 	return err == nil && started == p.Started
 }
 
-// end sends SIGTERM, waits 10 s, then sends SIGKILL.
+// stop sends SIGTERM, waits up to 10 s, then sends SIGKILL.
 func (p process) end(ctx context.Context) error {
 	for _, how := range []struct {
 		sig  syscall.Signal

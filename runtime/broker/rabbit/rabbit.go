@@ -30,7 +30,7 @@ type Server struct {
 	done   chan struct{}
 
 	mu      sync.Mutex
-	stopped bool // on purpose
+	stopped bool // Stop or Kill was called
 	asked   int  // number of evaluations, for unique names
 }
 
@@ -166,16 +166,16 @@ func (s *Server) startEpmd(ctx context.Context, out *os.File) error {
 	}, func() error { return s.home.failure("the Erlang port mapper ended immediately") })
 }
 
-// answers waits until the broker answers a client. With TLS it only waits for the listener, which opens at the same
-// time.
+// waitUntilAnswering waits until the broker answers a client. With TLS it only waits for the listener, which opens at
+// the same time.
 func (s *Server) answers(ctx context.Context) error {
 	return poll(ctx, s.broker.done, func() (bool, error) {
 		return speaks(ctx, s.home.address(), s.opt.TLS), nil
 	}, func() error { return s.home.failure("RabbitMQ ended during its start") })
 }
 
-// speaks reports whether a server answers the AMQP protocol header; with TLS, whether it presents its certificate. An
-// open port is not enough: another program may have taken it.
+// isAnswering reports whether a server answers the AMQP protocol header or, with TLS, presents its certificate. An open
+// port is not enough, because another program may have taken it.
 func speaks(ctx context.Context, address string, secure *TLS) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -202,8 +202,8 @@ func speaks(ctx context.Context, address string, secure *TLS) bool {
 	return err == nil && first[0] == 1 // a method frame: connection.start
 }
 
-// presents reports whether a server presents a certificate. The handshake may fail afterwards, because this client has
-// none.
+// presentsCertificate reports whether a server presents the given certificate. The handshake may fail afterwards,
+// because this client has no certificate.
 func presents(ctx context.Context, conn net.Conn, certificate string) (same bool) {
 	own, _ := pem.Decode([]byte(certificate))
 	// clients check dates and names
@@ -214,7 +214,8 @@ func presents(ctx context.Context, conn net.Conn, certificate string) (same bool
 	return same
 }
 
-// poll calls ready until it returns true. If gone is closed meanwhile, it returns the error of failed.
+// pollUntilReady calls ready until it returns true. If exited is closed in the meantime, it returns the error of
+// failed.
 func poll(ctx context.Context, gone <-chan struct{}, ready func() (bool, error), failed func() error) error {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -257,7 +258,7 @@ func (s *Server) Endpoint() Endpoint {
 // Pid returns the process id of the server, for measurements.
 func (s *Server) Pid() int { return s.broker.pid }
 
-// Done returns a channel that is closed when the server has ended. Err returns the reason.
+// Done returns a channel that is closed when the server has exited. Err returns the reason.
 func (s *Server) Done() <-chan struct{} { return s.done }
 
 // Err returns nil while the server runs and after Stop or Kill. After a crash it returns an error with the end of the
@@ -279,8 +280,8 @@ func (s *Server) Err() error {
 	return s.home.failure(fmt.Sprintf("RabbitMQ ended unexpectedly (%v)", s.broker.err))
 }
 
-// Stop asks the server to end, which writes its messages to disk within about a second. If ctx ends first, the server
-// is killed. All processes have ended when Stop returns. A second call waits for the first.
+// Stop asks the server to exit. It writes its messages to disk within about a second. If ctx ends first, the server is
+// killed. All processes have exited when Stop returns. A second call waits for the first.
 func (s *Server) Stop(ctx context.Context) error {
 	s.wanted()
 	s.broker.terminate()
@@ -297,7 +298,7 @@ func (s *Server) Stop(ctx context.Context) error {
 	return err
 }
 
-// Kill kills the server. All processes have ended when it returns. Start continues with the data on disk.
+// Kill kills the server. All processes have exited when it returns. A later Start continues with the data on disk.
 func (s *Server) Kill() {
 	s.wanted()
 	s.broker.kill()
@@ -307,13 +308,14 @@ func (s *Server) Kill() {
 // Crash kills the server like an accident, so that Done and Err report it. It is for tests.
 func (s *Server) Crash() { s.broker.kill() }
 
+// markStopped records that the server is being stopped on purpose, so that Err reports no crash.
 func (s *Server) wanted() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stopped = true
 }
 
-// watch waits for the end of both processes.
+// watchProcesses waits until both processes have exited.
 func (s *Server) watch() {
 	select {
 	case <-s.broker.done:
@@ -324,7 +326,7 @@ func (s *Server) watch() {
 	close(s.done)
 }
 
-// abandon kills the remaining processes, then releases the folder.
+// killAndUnlock kills the remaining processes, then releases the folder.
 func (s *Server) abandon() {
 	for _, c := range []*child{s.broker, s.epmd} {
 		if c != nil {
@@ -333,7 +335,7 @@ func (s *Server) abandon() {
 		}
 	}
 
-	// no process runs; a remaining file would be recognised as outdated
+	// No process runs any more. A file that remains would be recognised as outdated.
 	os.Remove(filepath.Join(s.home.dir, processFile))
 
 	if s.lock != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
-// The kinds of records. These numbers are in stored data: never reuse one.
+// These are the kinds of records. The numbers are in stored data, so they must never be reused.
 const (
 	kindExchange = iota + 1
 	kindExchangeGone
@@ -85,8 +85,8 @@ type Ref struct {
 	Delivered  bool
 }
 
-// Removed stores the removal of a message from a queue, Delivered its first delivery, Returned how often it was
-// requeued.
+// Removed stores the removal of a message from a queue. Delivered stores its first delivery, and Returned how often it
+// was requeued.
 type (
 	Removed   struct{ Queue, Pos uint64 }
 	Delivered struct{ Queue, Pos uint64 }
@@ -96,6 +96,7 @@ type (
 	}
 )
 
+// writer appends the fields of a record to a buffer.
 type writer []byte
 
 func (w *writer) num(n uint64) { *w = binary.AppendUvarint(*w, n) }
@@ -244,6 +245,7 @@ func (w *writer) message(r *Message) {
 // errShort means that a record is incomplete.
 var errShort = errors.New("an incomplete record")
 
+// reader reads the fields of a record. After an error, which stays in err, it returns zero values.
 type reader struct {
 	buf []byte
 	err error

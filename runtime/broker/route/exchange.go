@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
-// The types of exchanges.
+// These are the types of exchanges.
 const (
 	Direct  = "direct"
 	Fanout  = "fanout"
@@ -38,9 +38,10 @@ type Exchange struct {
 
 	bindings map[string]*Binding // by identity
 	keys     map[string][]*Binding
-	all      []*Binding // of a fanout or a headers exchange
+	all      []*Binding // the bindings of a fanout or a headers exchange
 	topics   trie
-	mark     uint64
+	// visitedIn is the last search of the router that has reached the exchange.
+	mark uint64
 }
 
 // Binding connects an exchange with a queue or another exchange.
@@ -50,7 +51,7 @@ type Binding struct {
 	Key                 string
 	Arguments           wire.Table
 
-	match matcher // of a headers exchange
+	match matcher // only for a headers exchange
 }
 
 // identity returns a key that is unique for a binding. Bindings that differ only in their arguments are different.
@@ -62,7 +63,7 @@ func (b Binding) identity() string {
 	return kind + b.Destination + "\x00" + b.Key + "\x00" + string(sorted(b.Arguments).Append(nil))
 }
 
-// sorted returns the entries sorted by name, so that equal tables are encoded equally.
+// sortedTable returns the entries of a table sorted by name, so that equal tables are encoded equally.
 func sorted(t wire.Table) wire.Table {
 	t = slices.Clone(t)
 	slices.SortStableFunc(t, func(a, b wire.Field) int {
@@ -82,7 +83,7 @@ func newExchange(name string, s Settings) *Exchange {
 	return &Exchange{Name: name, Settings: s, bindings: map[string]*Binding{}, keys: map[string][]*Binding{}}
 }
 
-// add adds a binding. It reports whether the binding is new.
+// addBinding adds a binding. It returns false if the binding already exists.
 func (x *Exchange) add(b Binding) bool {
 	id := b.identity()
 	if x.bindings[id] != nil {
@@ -106,7 +107,7 @@ func (x *Exchange) add(b Binding) bool {
 	return true
 }
 
-// remove removes a binding. It reports whether the binding existed.
+// removeBinding removes a binding. It returns false if the binding did not exist.
 func (x *Exchange) remove(b Binding) bool {
 	id := b.identity()
 	at := x.bindings[id]

@@ -10,9 +10,10 @@ import (
 type Router struct {
 	exchanges map[string]*Exchange
 	into      map[dest]map[*Exchange]int // exchanges that send to a destination, with the number of their bindings
-	mark      uint64
-	found     []string
-	seen      map[string]uint64
+	// searchID is incremented by each call of Route, so that exchanges and queues can be marked as visited.
+	mark  uint64
+	found []string
+	seen  map[string]uint64
 }
 
 type dest struct {
@@ -44,7 +45,7 @@ func Predeclared() []Exchange {
 	}
 }
 
-// Exchange returns an exchange by name; nil when it does not exist.
+// Exchange returns an exchange by name, or nil if it does not exist.
 func (r *Router) Exchange(name string) *Exchange { return r.exchanges[name] }
 
 // Exchanges returns all exchanges, sorted by name.
@@ -119,7 +120,7 @@ func (r *Router) Drop(name string, exchange bool) []*Exchange {
 	return gone
 }
 
-// Bind adds a binding if its source exists. It reports whether the binding is new.
+// Bind adds a binding if its source exists. It returns true if the binding is new.
 func (r *Router) Bind(b Binding) bool {
 	x := r.exchanges[b.Source]
 	if x == nil || !x.add(b) {
@@ -135,7 +136,7 @@ func (r *Router) Bind(b Binding) bool {
 	return true
 }
 
-// Unbind removes a binding. It reports whether the binding existed, and which exchanges were deleted with it.
+// Unbind removes a binding. It returns whether the binding existed, and which exchanges were deleted with it.
 func (r *Router) Unbind(b Binding) (was bool, gone []*Exchange) {
 	x := r.exchanges[b.Source]
 	if x == nil || !x.remove(b) {
@@ -151,6 +152,7 @@ func (r *Router) Unbind(b Binding) (was bool, gone []*Exchange) {
 	return true, gone
 }
 
+// uncountBinding removes a binding from the counts in sourcesOf.
 func (r *Router) forget(x *Exchange, b Binding) {
 	to := dest{b.Destination, b.ToExchange}
 	r.into[to][x]--
@@ -182,6 +184,8 @@ func (r *Router) Route(x *Exchange, key string, headers func() wire.Table) []str
 	return r.found
 }
 
+// collectQueues adds the queues that a message reaches through an exchange to r.found. It visits each exchange only
+// once.
 func (r *Router) follow(x *Exchange, key string, headers func() wire.Table) {
 	if x == nil || x.mark == r.mark {
 		return

@@ -32,7 +32,8 @@ func (t *trie) add(pattern string, b *Binding) {
 	at.bound = append(at.bound, b)
 }
 
-// find returns the node of a pattern and creates it if necessary. An empty pattern has no words, like an empty key.
+// findOrCreate returns the node of a pattern, and creates it if necessary. An empty pattern has no words, like an empty
+// key.
 func (t *trie) find(pattern string) *node {
 	at := &t.root
 
@@ -47,6 +48,7 @@ func (t *trie) find(pattern string) *node {
 	return at
 }
 
+// child returns the child of a node for a word of a pattern, and creates it if necessary.
 func (n *node) child(word string) *node {
 	var to *node
 	switch word {
@@ -121,12 +123,13 @@ func (t *trie) each(key string, do func(*Binding)) {
 	}
 }
 
-// begin starts the next step from the nodes found in the last one.
+// beginStep starts the next step of a search from the nodes that the previous step has found.
 func (t *trie) begin() {
 	t.step++
 	t.now, t.next = t.next, t.now[:0]
 }
 
+// advance adds the nodes that a word leads to from n to the result of the current step.
 func (t *trie) forward(n *node, word string) {
 	if n.loops {
 		t.enter(n)
@@ -141,7 +144,7 @@ func (t *trie) forward(n *node, word string) {
 	}
 }
 
-// enter adds a node and those that it reaches without another word.
+// addToStep adds a node to the result of the current step, with the nodes that it reaches without another word.
 func (t *trie) enter(n *node) {
 	for ; n != nil && n.step != t.step; n = n.hash {
 		n.step = t.step

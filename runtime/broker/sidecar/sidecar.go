@@ -25,7 +25,7 @@ import (
 // Port is the port of the broker for clients.
 const Port = 5672
 
-// The first argument of Run.
+// These are the values of the first argument of Run.
 const (
 	serve = "serve"
 	reach = "reach"
@@ -58,7 +58,7 @@ func Run(ctx context.Context, args []string, in io.Reader, out io.Writer, log *s
 
 func socketOf(dir string) string { return filepath.Join(dir, "users.sock") }
 
-// run runs the broker with a listener for clients.
+// runBroker runs the broker with a listener for clients, and a socket for managing users.
 func run(ctx context.Context, dir string, clients net.Listener, log *slog.Logger) error {
 	b, err := broker.Open(broker.Config{Dir: filepath.Join(dir, "broker"), Log: log})
 	if err != nil {
@@ -86,7 +86,7 @@ func run(ctx context.Context, dir string, clients net.Listener, log *slog.Logger
 	return err
 }
 
-// request asks for a change of the users. reply contains the error, if any.
+// request asks for a change of the users. The answer is a reply.
 type request struct {
 	Ensure *broker.User `json:"ensure,omitempty"`
 	Remove string       `json:"remove,omitempty"`
@@ -136,7 +136,7 @@ func do(ctx context.Context, b *broker.Broker, q request) error {
 	return b.Remove(ctx, q.Remove)
 }
 
-// join relays between a connection and input and output until the other side closes it.
+// relayStreams relays between a connection and the streams in and out, until the other side closes the connection.
 func join(ctx context.Context, network, address string, in io.Reader, out io.Writer) error {
 	conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
 	if err != nil {
@@ -182,6 +182,7 @@ func (u Users) Remove(ctx context.Context, name string) error {
 	return nil
 }
 
+// sendWithRetry sends a request until the broker answers or ctx ends, and returns the error in the reply.
 func (u Users) ask(ctx context.Context, q request) error {
 	var answer reply
 	var err error

@@ -8,7 +8,8 @@ import (
 // maxDepth limits the nesting of tables and arrays.
 const maxDepth = 64
 
-// codec encodes or decodes the fields of a method. Each method describes its fields only once for both directions.
+// codec encodes or decodes the fields of a method. Each method describes its fields only once for both directions. The
+// methods octet, short, long, longlong, shortstr, longstr, bits and table are named after the types of AMQP.
 type codec struct {
 	buf    []byte // the rest of the input, or the output
 	encode bool
@@ -21,7 +22,7 @@ func (c *codec) fail(format string, args ...any) {
 	}
 }
 
-// take returns the next n bytes; nil if there are fewer.
+// take consumes and returns the next n bytes, or nil if there are fewer.
 func (c *codec) take(n int) []byte {
 	if c.err != nil || n < 0 || n > len(c.buf) {
 		c.fail("%d bytes expected, %d left", n, len(c.buf))
@@ -65,7 +66,8 @@ func (c *codec) longlong(v *uint64) {
 	}
 }
 
-// shortstr keeps the existing string if it is equal, so that repeated methods need no allocation.
+// shortstr encodes or decodes a short string. It keeps the existing string if that is equal, so that repeated methods
+// need no allocation.
 func (c *codec) shortstr(v *string) {
 	if c.encode {
 		if len(*v) > math.MaxUint8 {
@@ -100,7 +102,7 @@ func (c *codec) longstr(v *[]byte) {
 	*v = append([]byte(nil), c.take(int(n))...)
 }
 
-// bits codes up to eight flags in one byte, the first in the lowest bit.
+// bits encodes or decodes up to eight flags in one byte, the first in the lowest bit.
 func (c *codec) bits(flags ...*bool) {
 	var b uint8
 	if c.encode {
@@ -120,7 +122,7 @@ func (c *codec) bits(flags ...*bool) {
 	}
 }
 
-// Reserved fields are written as zero and ignored when reading.
+// reserved16 handles a reserved field of 16 bits. Reserved fields are written as zero and ignored when reading.
 func (c *codec) reserved16() {
 	var v uint16
 	c.short(&v)

@@ -5,7 +5,7 @@ import "encoding/binary"
 // ClassBasic is the class of all content.
 const ClassBasic = 60
 
-// Flags of the properties in a content header.
+// These flags mark the properties that are present in a content header.
 const (
 	flagContentType = 1 << (15 - iota)
 	flagContentEncoding
@@ -41,7 +41,7 @@ type Properties struct {
 type Digest struct {
 	Persistent bool
 	HasHeaders bool
-	// The next two are slices of the input.
+	// Expiration and UserID are slices of the input.
 	Expiration, UserID       []byte
 	HasExpiration, HasUserID bool
 }
@@ -63,7 +63,7 @@ func AppendHeader(dst []byte, channel uint16, size uint64, properties []byte) []
 	return AppendFrameEnd(append(dst, properties...))
 }
 
-// Scan validates encoded properties without allocations.
+// Scan validates encoded properties, and returns those that a broker needs. It does not allocate.
 func Scan(properties []byte) (Digest, error) {
 	var d Digest
 	var flags uint16
@@ -91,6 +91,7 @@ func Scan(properties []byte) (Digest, error) {
 	return d, nil
 }
 
+// scanProperty reads the property with the given flag, and stores it in d if a broker needs it.
 func (c *codec) scan(bit uint16, d *Digest) {
 	switch bit {
 	case flagHeaders:
@@ -182,6 +183,7 @@ func (p *Properties) strings() [10]stringField {
 	}
 }
 
+// presentFlags returns the flags of the properties that are present.
 func (p *Properties) flags() uint16 {
 	var flags uint16
 	for _, s := range p.strings() {
@@ -206,7 +208,7 @@ func (p *Properties) flags() uint16 {
 	return flags
 }
 
-// fields codes the properties in flags, in the order of the protocol.
+// fields encodes or decodes the properties that flags selects, in the order of the protocol.
 func (p *Properties) fields(c *codec, flags uint16) {
 	all := p.strings()
 	text := func(i int) {

@@ -10,7 +10,7 @@ import (
 	"io"
 )
 
-// Kinds of frames.
+// These are the kinds of frames.
 const (
 	FrameMethod    = 1
 	FrameHeader    = 2
@@ -18,10 +18,10 @@ const (
 	FrameHeartbeat = 8
 )
 
-// Sizes, in bytes.
+// These constants are the end marker of a frame, and sizes in bytes.
 const (
 	frameEnd  = 0xCE
-	Overhead  = 8    // of a frame besides its payload
+	Overhead  = 8    // the size of a frame without its payload
 	MinFrame  = 4096 // every peer accepts frames of this size
 	firstRead = 4 << 10
 	maxRead   = 64 << 10
@@ -30,7 +30,7 @@ const (
 // ProtocolHeader is what a client sends first. A server answers with it if the client sent something else.
 const ProtocolHeader = "AMQP\x00\x00\x09\x01"
 
-// Reply codes. Those of the first group close a channel, those of the second a connection.
+// These are the reply codes. The codes of the first group close a channel, and the codes of the second a connection.
 const (
 	ReplySuccess       = 200
 	ContentTooLarge    = 311
@@ -99,7 +99,7 @@ func (e *Error) Hard() bool {
 	return true
 }
 
-// Frame is a frame. Payload is valid until the next frame is read.
+// Frame is a frame of the protocol. Payload is valid until the next frame is read.
 type Frame struct {
 	Type    uint8
 	Channel uint16
@@ -111,10 +111,12 @@ type Reader struct {
 	// Max is the maximum frame size including overhead. It may be changed between two frames.
 	Max int
 
-	src    io.Reader
-	buf    []byte
-	r, w   int
-	little int // consecutive reads that filled only a small part of the buffer
+	src  io.Reader
+	buf  []byte
+	r, w int
+	// smallReads counts the consecutive reads that filled only a small part of the buffer. It is negative if the last
+	// read filled the buffer completely.
+	little int
 }
 
 // NewReader returns a Reader for a stream.
@@ -212,7 +214,7 @@ func (f *Reader) resize(n int) {
 	f.little = 0
 }
 
-// note records how well the buffer size fits; negative when the buffer was filled completely.
+// recordRead updates smallReads after a read of n bytes.
 func (f *Reader) note(got int) {
 	switch {
 	case f.w == len(f.buf):

@@ -23,6 +23,7 @@ func (id ID) Content() bool {
 // Method is a request or an answer, without its content.
 type Method interface {
 	ID() ID
+	// fields encodes or decodes the fields of the method, depending on the direction of c.
 	fields(c *codec)
 }
 
@@ -62,6 +63,7 @@ func (d *Decoder) Method(payload []byte) (Method, error) {
 	return m, nil
 }
 
+// methodFor returns the value into which a method is decoded, or nil for an unknown id.
 func (d *Decoder) blank(id ID) Method {
 	switch id {
 	case idBasicPublish:
@@ -79,7 +81,7 @@ func (d *Decoder) blank(id ID) Method {
 	return nil
 }
 
-// The ids of the methods that other code refers to.
+// These are the ids of the methods that other code refers to.
 const (
 	idBasicPublish ID = 60<<16 | 40
 	idBasicReturn  ID = 60<<16 | 50

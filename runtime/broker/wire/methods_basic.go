@@ -7,7 +7,7 @@ type BasicQos struct {
 	Global        bool
 }
 
-// ID is 60, 10.
+// ID returns class 60, method 10.
 func (*BasicQos) ID() ID { return 60<<16 | 10 }
 
 func (m *BasicQos) fields(c *codec) {
@@ -19,7 +19,7 @@ func (m *BasicQos) fields(c *codec) {
 // BasicQosOk answers BasicQos.
 type BasicQosOk struct{}
 
-// ID is 60, 11.
+// ID returns class 60, method 11.
 func (*BasicQosOk) ID() ID { return 60<<16 | 11 }
 
 func (*BasicQosOk) fields(*codec) {}
@@ -31,7 +31,7 @@ type BasicConsume struct {
 	Arguments                         Table
 }
 
-// ID is 60, 20.
+// ID returns class 60, method 20.
 func (*BasicConsume) ID() ID { return 60<<16 | 20 }
 
 func (m *BasicConsume) fields(c *codec) {
@@ -47,7 +47,7 @@ type BasicConsumeOk struct {
 	ConsumerTag string
 }
 
-// ID is 60, 21.
+// ID returns class 60, method 21.
 func (*BasicConsumeOk) ID() ID { return 60<<16 | 21 }
 
 func (m *BasicConsumeOk) fields(c *codec) {
@@ -60,7 +60,7 @@ type BasicCancel struct {
 	NoWait      bool
 }
 
-// ID is 60, 30.
+// ID returns class 60, method 30.
 func (*BasicCancel) ID() ID { return 60<<16 | 30 }
 
 func (m *BasicCancel) fields(c *codec) {
@@ -73,7 +73,7 @@ type BasicCancelOk struct {
 	ConsumerTag string
 }
 
-// ID is 60, 31.
+// ID returns class 60, method 31.
 func (*BasicCancelOk) ID() ID { return 60<<16 | 31 }
 
 func (m *BasicCancelOk) fields(c *codec) {
@@ -86,7 +86,7 @@ type BasicPublish struct {
 	Mandatory, Immediate bool
 }
 
-// ID is 60, 40.
+// ID returns class 60, method 40.
 func (*BasicPublish) ID() ID { return idBasicPublish }
 
 func (m *BasicPublish) fields(c *codec) {
@@ -102,7 +102,7 @@ type BasicReturn struct {
 	ReplyText, Exchange, RoutingKey string
 }
 
-// ID is 60, 50.
+// ID returns class 60, method 50.
 func (*BasicReturn) ID() ID { return idBasicReturn }
 
 func (m *BasicReturn) fields(c *codec) {
@@ -120,7 +120,7 @@ type BasicDeliver struct {
 	Exchange, RoutingKey string
 }
 
-// ID is 60, 60.
+// ID returns class 60, method 60.
 func (*BasicDeliver) ID() ID { return idBasicDeliver }
 
 func (m *BasicDeliver) fields(c *codec) {
@@ -137,7 +137,7 @@ type BasicGet struct {
 	NoAck bool
 }
 
-// ID is 60, 70.
+// ID returns class 60, method 70.
 func (*BasicGet) ID() ID { return 60<<16 | 70 }
 
 func (m *BasicGet) fields(c *codec) {
@@ -154,7 +154,7 @@ type BasicGetOk struct {
 	MessageCount         uint32
 }
 
-// ID is 60, 71.
+// ID returns class 60, method 71.
 func (*BasicGetOk) ID() ID { return idBasicGetOk }
 
 func (m *BasicGetOk) fields(c *codec) {
@@ -168,7 +168,7 @@ func (m *BasicGetOk) fields(c *codec) {
 // BasicGetEmpty answers BasicGet when there is no message.
 type BasicGetEmpty struct{}
 
-// ID is 60, 72.
+// ID returns class 60, method 72.
 func (*BasicGetEmpty) ID() ID { return 60<<16 | 72 }
 
 func (*BasicGetEmpty) fields(c *codec) {
@@ -181,7 +181,7 @@ type BasicAck struct {
 	Multiple    bool
 }
 
-// ID is 60, 80.
+// ID returns class 60, method 80.
 func (*BasicAck) ID() ID { return idBasicAck }
 
 func (m *BasicAck) fields(c *codec) {
@@ -195,7 +195,7 @@ type BasicReject struct {
 	Requeue     bool
 }
 
-// ID is 60, 90.
+// ID returns class 60, method 90.
 func (*BasicReject) ID() ID { return 60<<16 | 90 }
 
 func (m *BasicReject) fields(c *codec) {
@@ -208,7 +208,7 @@ type BasicRecoverAsync struct {
 	Requeue bool
 }
 
-// ID is 60, 100.
+// ID returns class 60, method 100.
 func (*BasicRecoverAsync) ID() ID { return 60<<16 | 100 }
 
 func (m *BasicRecoverAsync) fields(c *codec) {
@@ -220,7 +220,7 @@ type BasicRecover struct {
 	Requeue bool
 }
 
-// ID is 60, 110.
+// ID returns class 60, method 110.
 func (*BasicRecover) ID() ID { return 60<<16 | 110 }
 
 func (m *BasicRecover) fields(c *codec) {
@@ -230,7 +230,7 @@ func (m *BasicRecover) fields(c *codec) {
 // BasicRecoverOk answers BasicRecover.
 type BasicRecoverOk struct{}
 
-// ID is 60, 111.
+// ID returns class 60, method 111.
 func (*BasicRecoverOk) ID() ID { return 60<<16 | 111 }
 
 func (*BasicRecoverOk) fields(*codec) {}
@@ -241,7 +241,7 @@ type BasicNack struct {
 	Multiple, Requeue bool
 }
 
-// ID is 60, 120.
+// ID returns class 60, method 120.
 func (*BasicNack) ID() ID { return 60<<16 | 120 }
 
 func (m *BasicNack) fields(c *codec) {
@@ -254,7 +254,7 @@ type ConfirmSelect struct {
 	NoWait bool
 }
 
-// ID is 85, 10.
+// ID returns class 85, method 10.
 func (*ConfirmSelect) ID() ID { return 85<<16 | 10 }
 
 func (m *ConfirmSelect) fields(c *codec) {
@@ -264,7 +264,7 @@ func (m *ConfirmSelect) fields(c *codec) {
 // ConfirmSelectOk answers ConfirmSelect.
 type ConfirmSelectOk struct{}
 
-// ID is 85, 11.
+// ID returns class 85, method 11.
 func (*ConfirmSelectOk) ID() ID { return 85<<16 | 11 }
 
 func (*ConfirmSelectOk) fields(*codec) {}
@@ -272,7 +272,7 @@ func (*ConfirmSelectOk) fields(*codec) {}
 // TxSelect requests transactions, which this broker does not support.
 type TxSelect struct{}
 
-// ID is 90, 10.
+// ID returns class 90, method 10.
 func (*TxSelect) ID() ID { return 90<<16 | 10 }
 
 func (*TxSelect) fields(*codec) {}
@@ -280,7 +280,7 @@ func (*TxSelect) fields(*codec) {}
 // TxCommit commits a transaction.
 type TxCommit struct{}
 
-// ID is 90, 20.
+// ID returns class 90, method 20.
 func (*TxCommit) ID() ID { return 90<<16 | 20 }
 
 func (*TxCommit) fields(*codec) {}
@@ -288,7 +288,7 @@ func (*TxCommit) fields(*codec) {}
 // TxRollback cancels a transaction.
 type TxRollback struct{}
 
-// ID is 90, 30.
+// ID returns class 90, method 30.
 func (*TxRollback) ID() ID { return 90<<16 | 30 }
 
 func (*TxRollback) fields(*codec) {}

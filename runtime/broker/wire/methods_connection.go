@@ -7,7 +7,7 @@ type ConnectionStart struct {
 	Mechanisms, Locales        []byte
 }
 
-// ID is 10, 10.
+// ID returns class 10, method 10.
 func (*ConnectionStart) ID() ID { return 10<<16 | 10 }
 
 func (m *ConnectionStart) fields(c *codec) {
@@ -26,7 +26,7 @@ type ConnectionStartOk struct {
 	Locale           string
 }
 
-// ID is 10, 11.
+// ID returns class 10, method 11.
 func (*ConnectionStartOk) ID() ID { return 10<<16 | 11 }
 
 func (m *ConnectionStartOk) fields(c *codec) {
@@ -41,7 +41,7 @@ type ConnectionSecure struct {
 	Challenge []byte
 }
 
-// ID is 10, 20.
+// ID returns class 10, method 20.
 func (*ConnectionSecure) ID() ID { return 10<<16 | 20 }
 
 func (m *ConnectionSecure) fields(c *codec) {
@@ -53,7 +53,7 @@ type ConnectionSecureOk struct {
 	Response []byte
 }
 
-// ID is 10, 21.
+// ID returns class 10, method 21.
 func (*ConnectionSecureOk) ID() ID { return 10<<16 | 21 }
 
 func (m *ConnectionSecureOk) fields(c *codec) {
@@ -67,7 +67,7 @@ type ConnectionTune struct {
 	Heartbeat  uint16
 }
 
-// ID is 10, 30.
+// ID returns class 10, method 30.
 func (*ConnectionTune) ID() ID { return 10<<16 | 30 }
 
 func (m *ConnectionTune) fields(c *codec) {
@@ -83,7 +83,7 @@ type ConnectionTuneOk struct {
 	Heartbeat  uint16
 }
 
-// ID is 10, 31.
+// ID returns class 10, method 31.
 func (*ConnectionTuneOk) ID() ID { return 10<<16 | 31 }
 
 func (m *ConnectionTuneOk) fields(c *codec) {
@@ -97,7 +97,7 @@ type ConnectionOpen struct {
 	VirtualHost string
 }
 
-// ID is 10, 40.
+// ID returns class 10, method 40.
 func (*ConnectionOpen) ID() ID { return 10<<16 | 40 }
 
 func (m *ConnectionOpen) fields(c *codec) {
@@ -109,7 +109,7 @@ func (m *ConnectionOpen) fields(c *codec) {
 // ConnectionOpenOk answers ConnectionOpen.
 type ConnectionOpenOk struct{}
 
-// ID is 10, 41.
+// ID returns class 10, method 41.
 func (*ConnectionOpenOk) ID() ID { return 10<<16 | 41 }
 
 func (*ConnectionOpenOk) fields(c *codec) {
@@ -123,7 +123,7 @@ type ConnectionClose struct {
 	ClassID, MethodID uint16
 }
 
-// ID is 10, 50.
+// ID returns class 10, method 50.
 func (*ConnectionClose) ID() ID { return 10<<16 | 50 }
 
 func (m *ConnectionClose) fields(c *codec) {
@@ -136,7 +136,7 @@ func (m *ConnectionClose) fields(c *codec) {
 // ConnectionCloseOk answers ConnectionClose.
 type ConnectionCloseOk struct{}
 
-// ID is 10, 51.
+// ID returns class 10, method 51.
 func (*ConnectionCloseOk) ID() ID { return 10<<16 | 51 }
 
 func (*ConnectionCloseOk) fields(*codec) {}
@@ -146,7 +146,7 @@ type ConnectionBlocked struct {
 	Reason string
 }
 
-// ID is 10, 60.
+// ID returns class 10, method 60.
 func (*ConnectionBlocked) ID() ID { return 10<<16 | 60 }
 
 func (m *ConnectionBlocked) fields(c *codec) {
@@ -156,7 +156,7 @@ func (m *ConnectionBlocked) fields(c *codec) {
 // ConnectionUnblocked ends ConnectionBlocked.
 type ConnectionUnblocked struct{}
 
-// ID is 10, 61.
+// ID returns class 10, method 61.
 func (*ConnectionUnblocked) ID() ID { return 10<<16 | 61 }
 
 func (*ConnectionUnblocked) fields(*codec) {}
@@ -167,7 +167,7 @@ type ConnectionUpdateSecret struct {
 	Reason    string
 }
 
-// ID is 10, 70.
+// ID returns class 10, method 70.
 func (*ConnectionUpdateSecret) ID() ID { return 10<<16 | 70 }
 
 func (m *ConnectionUpdateSecret) fields(c *codec) {
@@ -178,7 +178,7 @@ func (m *ConnectionUpdateSecret) fields(c *codec) {
 // ConnectionUpdateSecretOk answers ConnectionUpdateSecret.
 type ConnectionUpdateSecretOk struct{}
 
-// ID is 10, 71.
+// ID returns class 10, method 71.
 func (*ConnectionUpdateSecretOk) ID() ID { return 10<<16 | 71 }
 
 func (*ConnectionUpdateSecretOk) fields(*codec) {}
@@ -186,7 +186,7 @@ func (*ConnectionUpdateSecretOk) fields(*codec) {}
 // ChannelOpen opens a channel.
 type ChannelOpen struct{}
 
-// ID is 20, 10.
+// ID returns class 20, method 10.
 func (*ChannelOpen) ID() ID { return 20<<16 | 10 }
 
 func (*ChannelOpen) fields(c *codec) {
@@ -196,7 +196,7 @@ func (*ChannelOpen) fields(c *codec) {
 // ChannelOpenOk answers ChannelOpen.
 type ChannelOpenOk struct{}
 
-// ID is 20, 11.
+// ID returns class 20, method 11.
 func (*ChannelOpenOk) ID() ID { return 20<<16 | 11 }
 
 func (*ChannelOpenOk) fields(c *codec) {
@@ -208,7 +208,7 @@ type ChannelFlow struct {
 	Active bool
 }
 
-// ID is 20, 20.
+// ID returns class 20, method 20.
 func (*ChannelFlow) ID() ID { return 20<<16 | 20 }
 
 func (m *ChannelFlow) fields(c *codec) {
@@ -220,7 +220,7 @@ type ChannelFlowOk struct {
 	Active bool
 }
 
-// ID is 20, 21.
+// ID returns class 20, method 21.
 func (*ChannelFlowOk) ID() ID { return 20<<16 | 21 }
 
 func (m *ChannelFlowOk) fields(c *codec) {
@@ -234,7 +234,7 @@ type ChannelClose struct {
 	ClassID, MethodID uint16
 }
 
-// ID is 20, 40.
+// ID returns class 20, method 40.
 func (*ChannelClose) ID() ID { return 20<<16 | 40 }
 
 func (m *ChannelClose) fields(c *codec) {
@@ -247,7 +247,7 @@ func (m *ChannelClose) fields(c *codec) {
 // ChannelCloseOk answers ChannelClose.
 type ChannelCloseOk struct{}
 
-// ID is 20, 41.
+// ID returns class 20, method 41.
 func (*ChannelCloseOk) ID() ID { return 20<<16 | 41 }
 
 func (*ChannelCloseOk) fields(*codec) {}

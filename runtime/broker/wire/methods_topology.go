@@ -7,7 +7,7 @@ type ExchangeDeclare struct {
 	Arguments                                      Table
 }
 
-// ID is 40, 10.
+// ID returns class 40, method 10.
 func (*ExchangeDeclare) ID() ID { return 40<<16 | 10 }
 
 func (m *ExchangeDeclare) fields(c *codec) {
@@ -21,7 +21,7 @@ func (m *ExchangeDeclare) fields(c *codec) {
 // ExchangeDeclareOk answers ExchangeDeclare.
 type ExchangeDeclareOk struct{}
 
-// ID is 40, 11.
+// ID returns class 40, method 11.
 func (*ExchangeDeclareOk) ID() ID { return 40<<16 | 11 }
 
 func (*ExchangeDeclareOk) fields(*codec) {}
@@ -32,7 +32,7 @@ type ExchangeDelete struct {
 	IfUnused, NoWait bool
 }
 
-// ID is 40, 20.
+// ID returns class 40, method 20.
 func (*ExchangeDelete) ID() ID { return 40<<16 | 20 }
 
 func (m *ExchangeDelete) fields(c *codec) {
@@ -44,7 +44,7 @@ func (m *ExchangeDelete) fields(c *codec) {
 // ExchangeDeleteOk answers ExchangeDelete.
 type ExchangeDeleteOk struct{}
 
-// ID is 40, 21.
+// ID returns class 40, method 21.
 func (*ExchangeDeleteOk) ID() ID { return 40<<16 | 21 }
 
 func (*ExchangeDeleteOk) fields(*codec) {}
@@ -56,7 +56,7 @@ type ExchangeBind struct {
 	Arguments                       Table
 }
 
-// ID is 40, 30.
+// ID returns class 40, method 30.
 func (*ExchangeBind) ID() ID { return 40<<16 | 30 }
 
 func (m *ExchangeBind) fields(c *codec) {
@@ -71,7 +71,7 @@ func (m *ExchangeBind) fields(c *codec) {
 // ExchangeBindOk answers ExchangeBind.
 type ExchangeBindOk struct{}
 
-// ID is 40, 31.
+// ID returns class 40, method 31.
 func (*ExchangeBindOk) ID() ID { return 40<<16 | 31 }
 
 func (*ExchangeBindOk) fields(*codec) {}
@@ -83,7 +83,7 @@ type ExchangeUnbind struct {
 	Arguments                       Table
 }
 
-// ID is 40, 40.
+// ID returns class 40, method 40.
 func (*ExchangeUnbind) ID() ID { return 40<<16 | 40 }
 
 func (m *ExchangeUnbind) fields(c *codec) {
@@ -98,7 +98,7 @@ func (m *ExchangeUnbind) fields(c *codec) {
 // ExchangeUnbindOk answers ExchangeUnbind.
 type ExchangeUnbindOk struct{}
 
-// ID is 40, 51.
+// ID returns class 40, method 51.
 func (*ExchangeUnbindOk) ID() ID { return 40<<16 | 51 }
 
 func (*ExchangeUnbindOk) fields(*codec) {}
@@ -110,7 +110,7 @@ type QueueDeclare struct {
 	Arguments                                       Table
 }
 
-// ID is 50, 10.
+// ID returns class 50, method 10.
 func (*QueueDeclare) ID() ID { return 50<<16 | 10 }
 
 func (m *QueueDeclare) fields(c *codec) {
@@ -126,7 +126,7 @@ type QueueDeclareOk struct {
 	MessageCount, ConsumerCount uint32
 }
 
-// ID is 50, 11.
+// ID returns class 50, method 11.
 func (*QueueDeclareOk) ID() ID { return 50<<16 | 11 }
 
 func (m *QueueDeclareOk) fields(c *codec) {
@@ -142,7 +142,7 @@ type QueueBind struct {
 	Arguments                   Table
 }
 
-// ID is 50, 20.
+// ID returns class 50, method 20.
 func (*QueueBind) ID() ID { return 50<<16 | 20 }
 
 func (m *QueueBind) fields(c *codec) {
@@ -157,7 +157,7 @@ func (m *QueueBind) fields(c *codec) {
 // QueueBindOk answers QueueBind.
 type QueueBindOk struct{}
 
-// ID is 50, 21.
+// ID returns class 50, method 21.
 func (*QueueBindOk) ID() ID { return 50<<16 | 21 }
 
 func (*QueueBindOk) fields(*codec) {}
@@ -168,7 +168,7 @@ type QueuePurge struct {
 	NoWait bool
 }
 
-// ID is 50, 30.
+// ID returns class 50, method 30.
 func (*QueuePurge) ID() ID { return 50<<16 | 30 }
 
 func (m *QueuePurge) fields(c *codec) {
@@ -182,7 +182,7 @@ type QueuePurgeOk struct {
 	MessageCount uint32
 }
 
-// ID is 50, 31.
+// ID returns class 50, method 31.
 func (*QueuePurgeOk) ID() ID { return 50<<16 | 31 }
 
 func (m *QueuePurgeOk) fields(c *codec) {
@@ -195,7 +195,7 @@ type QueueDelete struct {
 	IfUnused, IfEmpty, NoWait bool
 }
 
-// ID is 50, 40.
+// ID returns class 50, method 40.
 func (*QueueDelete) ID() ID { return 50<<16 | 40 }
 
 func (m *QueueDelete) fields(c *codec) {
@@ -209,7 +209,7 @@ type QueueDeleteOk struct {
 	MessageCount uint32
 }
 
-// ID is 50, 41.
+// ID returns class 50, method 41.
 func (*QueueDeleteOk) ID() ID { return 50<<16 | 41 }
 
 func (m *QueueDeleteOk) fields(c *codec) {
@@ -222,7 +222,7 @@ type QueueUnbind struct {
 	Arguments                   Table
 }
 
-// ID is 50, 50.
+// ID returns class 50, method 50.
 func (*QueueUnbind) ID() ID { return 50<<16 | 50 }
 
 func (m *QueueUnbind) fields(c *codec) {
@@ -236,7 +236,7 @@ func (m *QueueUnbind) fields(c *codec) {
 // QueueUnbindOk answers QueueUnbind.
 type QueueUnbindOk struct{}
 
-// ID is 50, 51.
+// ID returns class 50, method 51.
 func (*QueueUnbindOk) ID() ID { return 50<<16 | 51 }
 
 func (*QueueUnbindOk) fields(*codec) {}

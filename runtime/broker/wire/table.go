@@ -146,7 +146,7 @@ func DecodeTable(raw []byte) (Table, error) {
 	return t, nil
 }
 
-// inner takes the bytes of a table or an array, which have a length prefix.
+// nestedCodec consumes a table or an array, which have a length prefix, and returns a codec for its content.
 func (c *codec) inner(depth int) codec {
 	var n uint32
 	c.long(&n)
@@ -225,7 +225,7 @@ func (c *codec) readValue(depth int) any {
 	return nil
 }
 
-// bytes takes a value with a length prefix, without copying it.
+// takeSized consumes a value with a length prefix, and returns it without copying it.
 func (c *codec) bytes() []byte {
 	var n uint32
 	c.long(&n)
@@ -237,7 +237,7 @@ func (c *codec) bytes() []byte {
 	return c.take(int(n))
 }
 
-// fixed returns the size of a type in bytes; -1 for types with a length prefix and for unknown ones.
+// fixedSize returns the size of a type in bytes, or -1 for types with a length prefix and for unknown types.
 func fixed(kind uint8) int {
 	switch kind {
 	case 'V':
