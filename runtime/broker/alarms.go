@@ -38,13 +38,13 @@ func (h *alarmHeap) Pop() any {
 // setAlarm schedules the next check of a queue for the time when its oldest message expires, or when the queue itself
 // expires.
 func (b *Broker) setAlarm(q *mailbox) {
-	if q.gone {
+	if q.deleted {
 		return
 	}
 
 	at := q.ready.Deadline()
 	if q.decl.expires >= 0 && len(q.ready.Consumers()) == 0 {
-		if end := q.used + q.decl.expires; at == 0 || end < at {
+		if end := q.lastUsed + q.decl.expires; at == 0 || end < at {
 			at = end
 		}
 	}
@@ -65,7 +65,7 @@ func (b *Broker) setAlarm(q *mailbox) {
 }
 
 // runAlarms checks queues when their alarms are due, until the broker is closed.
-func (b *Broker) watchClock() {
+func (b *Broker) runAlarms() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 
@@ -78,8 +78,8 @@ func (b *Broker) watchClock() {
 		}
 
 		next := time.Hour
-		b.do(func(now int64) {
-			b.ringing(now)
+		b.update(func(now int64) {
+			b.handleDueAlarms(now)
 		})
 
 		b.mu.Lock()
@@ -94,21 +94,21 @@ func (b *Broker) watchClock() {
 
 // handleDueAlarms removes the alarms that are due. It deletes the queues that have been unused for too long, and checks
 // the others for expired messages.
-func (b *Broker) ringing(now int64) {
+func (b *Broker) handleDueAlarms(now int64) {
 	for len(b.alarms.list) > 0 && b.alarms.list[0].at <= now {
 		a := heap.Pop(&b.alarms.list).(alarm)
 		q := a.queue
-		if q.gone || q.alarm != a.at {
+		if q.deleted || q.alarm != a.at {
 			continue
 		}
 
 		q.alarm = 0
 
-		if q.decl.expires >= 0 && len(q.ready.Consumers()) == 0 && q.used+q.decl.expires <= now {
+		if q.decl.expires >= 0 && len(q.ready.Consumers()) == 0 && q.lastUsed+q.decl.expires <= now {
 			b.deleteQueue(q)
 			continue
 		}
 
-		b.touch(q)
+		b.markDirty(q)
 	}
 }

@@ -91,34 +91,34 @@ type Broker struct {
 	cfg Config
 	log *slog.Logger
 
-	mu        sync.Mutex
-	users     map[string]*account
-	rights    uint64 // incremented whenever a user changes
-	router    *route.Router
-	queues    map[string]*mailbox
-	numbers   uint64 // number of the newest queue
-	conns     map[*conn]struct{}
-	listeners map[net.Listener]struct{}
-	closed    bool
+	mu              sync.Mutex
+	users           map[string]*account
+	usersVersion    uint64 // incremented whenever a user changes
+	router          *route.Router
+	queues          map[string]*mailbox
+	lastQueueNumber uint64 // number of the newest queue
+	conns           map[*conn]struct{}
+	listeners       map[net.Listener]struct{}
+	closed          bool
 
-	touched []*mailbox // the queues to process before the lock is released
-	alarms  alarms
-	held    int64 // the total size of the stored messages
+	dirtyQueues []*mailbox // the queues to process before the lock is released
+	alarms      alarms
+	storedBytes int64 // the total size of the stored messages
 	// blockReason says why publishers are blocked, or is "".
-	blocked   string
-	blocking  atomic.Bool   // true while blockReason is not empty
-	trouble   string        // the current error of the disk, or ""
-	unblocked chan struct{} // closed when blockReason becomes empty
+	blockReason string
+	isBlocked   atomic.Bool   // true while blockReason is not empty
+	diskError   string        // the current error of the disk, or ""
+	unblocked   chan struct{} // closed when blockReason becomes empty
 
-	disk    *disk // nil if everything is in memory
-	closing chan struct{}
-	serving sync.WaitGroup // the goroutines of the connections
-	working sync.WaitGroup // the goroutines of the broker itself
+	disk        *disk // nil if everything is in memory
+	closing     chan struct{}
+	connGroup   sync.WaitGroup // the goroutines of the connections
+	workerGroup sync.WaitGroup // the goroutines of the broker itself
 }
 
 // Open starts a broker and restores the data in its folder. Only one broker at a time can use a folder.
 func Open(cfg Config) (*Broker, error) {
-	defaults(&cfg)
+	applyDefaults(&cfg)
 
 	b := &Broker{
 		cfg:       cfg,
@@ -148,16 +148,16 @@ func Open(cfg Config) (*Broker, error) {
 		b.users[u.Name] = a
 	}
 
-	b.working.Go(b.watchClock)
+	b.workerGroup.Go(b.runAlarms)
 
 	if b.disk != nil {
-		b.working.Go(b.tidyUp)
+		b.workerGroup.Go(b.runCompaction)
 	}
 
 	return b, nil
 }
 
-func defaults(cfg *Config) {
+func applyDefaults(cfg *Config) {
 	if cfg.MemoryLimit == 0 {
 		cfg.MemoryLimit = 256 << 20
 	}
@@ -200,7 +200,7 @@ func (b *Broker) Serve(l net.Listener) error {
 			b.serveConn(nc)
 		case errors.Is(err, net.ErrClosed):
 			return nil
-		case !b.patient(err):
+		case !b.pauseAfterAcceptError(err):
 			return fmt.Errorf("take connections at %s: %w", l.Addr(), err)
 		}
 	}
@@ -208,7 +208,7 @@ func (b *Broker) Serve(l net.Listener) error {
 
 // pauseAfterAcceptError waits for a moment after a temporary error such as too many open files. It returns false for
 // any other error.
-func (b *Broker) patient(err error) bool {
+func (b *Broker) pauseAfterAcceptError(err error) bool {
 	var temporary interface{ Temporary() bool }
 	if !errors.As(err, &temporary) || !temporary.Temporary() {
 		return false
@@ -234,7 +234,7 @@ func (b *Broker) serveConn(nc net.Conn) {
 	ok := !b.closed && len(b.conns) < b.cfg.MaxConnections
 	if ok {
 		b.conns[c] = struct{}{}
-		b.serving.Add(1)
+		b.connGroup.Add(1)
 	}
 	b.mu.Unlock()
 
@@ -246,7 +246,7 @@ func (b *Broker) serveConn(nc net.Conn) {
 	}
 
 	go func() {
-		defer b.serving.Done()
+		defer b.connGroup.Done()
 		c.serve()
 	}()
 }
@@ -256,7 +256,7 @@ func (b *Broker) Status() Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	s := Status{Connections: len(b.conns), Bytes: b.held, Blocked: b.blocked != "", Reason: b.blocked}
+	s := Status{Connections: len(b.conns), Bytes: b.storedBytes, Blocked: b.blockReason != "", Reason: b.blockReason}
 	for c := range b.conns {
 		s.Channels += len(c.channels)
 	}
@@ -290,14 +290,14 @@ func (b *Broker) Close() error {
 		}
 
 		for c := range b.conns {
-			c.force("broker is shutting down")
+			c.forceClose("broker is shutting down")
 		}
 	}
 
 	b.mu.Unlock()
 
-	b.serving.Wait()
-	b.working.Wait()
+	b.connGroup.Wait()
+	b.workerGroup.Wait()
 
 	if b.disk == nil {
 		return nil
@@ -311,7 +311,7 @@ func (b *Broker) Close() error {
 }
 
 // waitForBatch waits until a batch of the journal is on disk. Batch 0 needs no wait.
-func (b *Broker) wait(ctx context.Context, batch uint64) error {
+func (b *Broker) waitForBatch(ctx context.Context, batch uint64) error {
 	for batch != 0 && !b.disk.log.Safe(batch) {
 		_, flushed := b.disk.log.Pending()
 

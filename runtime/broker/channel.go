@@ -9,41 +9,41 @@ import (
 // channel is a channel of a connection. The connection's goroutine owns it, except the fields under the broker's
 // lock.
 type channel struct {
-	conn    *conn
-	number  uint16
-	closing bool   // the server has closed it; everything until the client's answer is ignored
-	queue   string // the last declared queue, which an empty name refers to
+	conn      *conn
+	number    uint16
+	closing   bool   // the server has closed it; everything until the client's answer is ignored
+	lastQueue string // the last declared queue, which an empty name refers to
 
 	// These fields describe the message that is being received.
-	method   *wire.BasicPublish // nil when there is none
-	publish  wire.BasicPublish
-	headed   bool
-	size     uint64
-	props    []byte
-	body     []byte
-	prefetch uint16 // the limit for the whole channel; 0 for none
+	method    *wire.BasicPublish // nil when there is none
+	publish   wire.BasicPublish
+	hasHeader bool
+	bodySize  uint64
+	props     []byte
+	body      []byte
+	prefetch  uint16 // the limit for the whole channel; 0 for none
 
 	// These fields are guarded by the broker's lock.
 	consumers map[string]*consumer
 	lastTag   uint64
-	lent      unackedList
-	out       int // the number of unacknowledged messages of consumers
+	unacked   unackedList
+	inFlight  int // the number of unacknowledged messages of consumers
 	// consumerPrefetch is the prefetch limit for each new consumer.
-	each    uint16
-	stopped bool // the client has paused deliveries with channel.flow
-	ended   bool
+	consumerPrefetch uint16
+	flowPaused       bool // the client has paused deliveries with channel.flow
+	ended            bool
 
-	confirms  bool
-	published uint64 // messages published in confirm mode
-	owed      []owed
+	confirmMode     bool
+	published       uint64 // messages published in confirm mode
+	pendingConfirms []pendingConfirm
 	// inConfirmList means that the channel is in conn.channelsToConfirm.
-	dirty bool
+	inConfirmList bool
 	// awaitedBatch is the last batch of the journal for which the channel has registered with confirmLater.
-	awaits uint64
+	awaitedBatch uint64
 }
 
 // pendingConfirm describes the published messages up to a sequence number, which are confirmed when a batch is on disk.
-type owed struct {
+type pendingConfirm struct {
 	upTo, batch uint64
 	refused     bool
 }
@@ -56,24 +56,25 @@ type consumer struct {
 	noAck    bool
 	priority int
 	prefetch int // 0 for no limit
-	out      int
+	inFlight int
 }
 
 // CanTake reports whether the consumer can receive another message now. It cannot while its connection or channel is
 // paused, or when a prefetch limit is reached.
 func (c *consumer) CanTake() bool {
 	ch := c.channel
-	if ch.conn.paused || ch.stopped || ch.ended {
+	if ch.conn.paused || ch.flowPaused || ch.ended {
 		return false
 	}
-	return c.noAck || ((c.prefetch == 0 || c.out < c.prefetch) && (ch.prefetch == 0 || ch.out < int(ch.prefetch)))
+	return c.noAck ||
+		((c.prefetch == 0 || c.inFlight < c.prefetch) && (ch.prefetch == 0 || ch.inFlight < int(ch.prefetch)))
 }
 
 // Priority returns the argument x-priority.
 func (c *consumer) Priority() int { return c.priority }
 
 // delivery is a message that was delivered and is not acknowledged yet.
-type held struct {
+type delivery struct {
 	tag      uint64
 	queue    *mailbox
 	entry    *entry
@@ -82,12 +83,12 @@ type held struct {
 
 // unackedList contains the unacknowledged messages of a channel, sorted by tag. Removed ones leave an empty entry.
 type unackedList struct {
-	list []held
+	list []delivery
 	head int
 	n    int
 }
 
-func (l *unackedList) push(h held) {
+func (l *unackedList) push(d delivery) {
 	if l.head > 64 && l.head > len(l.list)/2 {
 		n := copy(l.list, l.list[l.head:])
 		clear(l.list[n:])
@@ -95,17 +96,17 @@ func (l *unackedList) push(h held) {
 		l.head = 0
 	}
 
-	l.list = append(l.list, h)
+	l.list = append(l.list, d)
 	l.n++
 }
 
 // take removes and returns the message with a tag. ok is false if there is none.
-func (l *unackedList) take(tag uint64) (h held, ok bool) {
-	i, found := slices.BinarySearchFunc(l.list[l.head:], tag, func(h held, tag uint64) int {
+func (l *unackedList) take(tag uint64) (d delivery, ok bool) {
+	i, found := slices.BinarySearchFunc(l.list[l.head:], tag, func(d delivery, tag uint64) int {
 		switch {
-		case h.tag < tag:
+		case d.tag < tag:
 			return -1
-		case h.tag > tag:
+		case d.tag > tag:
 			return 1
 		}
 		return 0
@@ -113,21 +114,21 @@ func (l *unackedList) take(tag uint64) (h held, ok bool) {
 
 	at := &l.list
 	if !found || (*at)[l.head+i].entry == nil {
-		return held{}, false
+		return delivery{}, false
 	}
 
-	h = (*at)[l.head+i]
+	d = (*at)[l.head+i]
 	(*at)[l.head+i].entry = nil
 	l.n--
 	l.trim()
 
-	return h, true
+	return d, true
 }
 
 // trim skips the empty entries at the head of the list, and resets a list that has become empty.
 func (l *unackedList) trim() {
 	for l.head < len(l.list) && l.list[l.head].entry == nil {
-		l.list[l.head] = held{}
+		l.list[l.head] = delivery{}
 		l.head++
 	}
 
@@ -141,8 +142,8 @@ func (l *unackedList) trim() {
 }
 
 // takeUpTo removes all messages up to a tag, and returns them in order. The tag 0 stands for all messages.
-func (l *unackedList) upTo(tag uint64) []held {
-	var out []held
+func (l *unackedList) takeUpTo(tag uint64) []delivery {
+	var out []delivery
 	for i := l.head; i < len(l.list) && (tag == 0 || l.list[i].tag <= tag); i++ {
 		if l.list[i].entry != nil {
 			out = append(out, l.list[i])
@@ -156,9 +157,9 @@ func (l *unackedList) upTo(tag uint64) []held {
 }
 
 // markConsumerQueues marks the queues of all consumers to be checked for deliveries.
-func (ch *channel) touchAll() {
+func (ch *channel) markConsumerQueues() {
 	for _, c := range ch.consumers {
-		ch.conn.b.touch(c.queue)
+		ch.conn.broker.markDirty(c.queue)
 	}
 }
 
@@ -166,52 +167,52 @@ func (ch *channel) touchAll() {
 func (ch *channel) removeConsumers() {
 	ch.ended = true
 	for _, c := range ch.consumers {
-		ch.drop(c)
+		ch.removeConsumer(c)
 	}
 }
 
 // release removes the consumers of the channel, and requeues its unacknowledged messages. It requeues the newest first,
 // so that each returns to the front of its queue.
-func (ch *channel) end(now int64) {
+func (ch *channel) release(now int64) {
 	ch.removeConsumers()
-	for _, h := range slices.Backward(ch.lent.upTo(0)) {
-		ch.conn.b.requeue(ch, h, now)
+	for _, d := range slices.Backward(ch.unacked.takeUpTo(0)) {
+		ch.conn.broker.requeue(ch, d, now)
 	}
-	ch.owed = nil
+	ch.pendingConfirms = nil
 }
 
 // removeConsumer removes a consumer. An auto-delete queue is deleted with its last consumer.
-func (ch *channel) drop(c *consumer) {
-	b := ch.conn.b
+func (ch *channel) removeConsumer(c *consumer) {
+	b := ch.conn.broker
 	q := c.queue
 	delete(ch.consumers, c.tag)
 	q.ready.Leave(c)
 
-	if q.only == c {
-		q.only = nil
+	if q.exclusiveConsumer == c {
+		q.exclusiveConsumer = nil
 	}
 
 	if len(q.ready.Consumers()) == 0 {
-		b.useNow(q)
-		if q.decl.autoDelete && q.attended {
+		b.markUsed(q)
+		if q.decl.autoDelete && q.hadConsumer {
 			b.deleteQueue(q)
 		}
 	}
 
-	b.touch(q)
+	b.markDirty(q)
 }
 
 // handleChannelFrame handles a frame of a channel.
-func (c *conn) onChannel(f wire.Frame) error {
-	c.b.mu.Lock()
+func (c *conn) handleChannelFrame(f wire.Frame) error {
+	c.broker.mu.Lock()
 	ch := c.channels[f.Channel]
-	c.b.mu.Unlock()
+	c.broker.mu.Unlock()
 
 	if f.Type != wire.FrameMethod {
-		return ch.content(c, f)
+		return ch.handleContentFrame(c, f)
 	}
 
-	m, err := c.decode.Method(f.Payload)
+	m, err := c.decoder.Method(f.Payload)
 	if err != nil {
 		return err
 	}
@@ -220,7 +221,7 @@ func (c *conn) onChannel(f wire.Frame) error {
 		return c.openChannel(f.Channel, m)
 	}
 	if ch.closing {
-		return ch.awaitCloseOk(m)
+		return ch.handleWhileClosing(m)
 	}
 
 	if ch.method != nil {
@@ -228,12 +229,12 @@ func (c *conn) onChannel(f wire.Frame) error {
 			m.ID().Number(), m.ID().Class())
 	}
 
-	return ch.finish(m.ID(), ch.handle(m))
+	return ch.closeOnError(m.ID(), ch.handleMethod(m))
 }
 
 // closeOnError closes the channel if err is a channel error, and tells the client. It returns any other error, which
 // must close the connection.
-func (ch *channel) finish(id wire.ID, err error) error {
+func (ch *channel) closeOnError(id wire.ID, err error) error {
 	e, ok := err.(*wire.Error)
 	if !ok {
 		return err
@@ -253,14 +254,14 @@ func (ch *channel) finish(id wire.ID, err error) error {
 	ch.body = nil
 	ch.closing = true
 
-	c.b.do(func(now int64) {
+	c.broker.update(func(now int64) {
 		ch.sendConfirms()
-		ch.end(now)
+		ch.release(now)
 	})
 
 	c.send(ch.number, &wire.ChannelClose{
 		ReplyCode: e.Code,
-		ReplyText: short(e.Text),
+		ReplyText: truncateShortstr(e.Text),
 		ClassID:   e.Method.Class(),
 		MethodID:  e.Method.Number(),
 	})
@@ -274,22 +275,22 @@ func (c *conn) openChannel(number uint16, m wire.Method) error {
 		if _, late := m.(*wire.ChannelCloseOk); late {
 			return nil
 		}
-		breach := wire.Errorf(wire.ChannelError, "expected 'channel.open'")
-		breach.Method = m.ID()
-		return breach
+		violation := wire.Errorf(wire.ChannelError, "expected 'channel.open'")
+		violation.Method = m.ID()
+		return violation
 	}
 
 	if number > c.maxChannel {
-		breach := wire.Errorf(wire.NotAllowed, "channel %d is above the agreed %d", number, c.maxChannel)
-		breach.Method = m.ID()
-		return breach
+		violation := wire.Errorf(wire.NotAllowed, "channel %d is above the agreed %d", number, c.maxChannel)
+		violation.Method = m.ID()
+		return violation
 	}
 
 	ch := &channel{conn: c, number: number, consumers: map[string]*consumer{}}
 
-	c.b.mu.Lock()
+	c.broker.mu.Lock()
 	c.channels[number] = ch
-	c.b.mu.Unlock()
+	c.broker.mu.Unlock()
 
 	c.send(number, &wire.ChannelOpenOk{})
 	return nil
@@ -297,7 +298,7 @@ func (c *conn) openChannel(number uint16, m wire.Method) error {
 
 // handleWhileClosing handles a method after the server has closed the channel. It ignores everything but the client's
 // close-ok or close.
-func (ch *channel) awaitCloseOk(m wire.Method) error {
+func (ch *channel) handleWhileClosing(m wire.Method) error {
 	switch m.(type) {
 	case *wire.ChannelCloseOk:
 	case *wire.ChannelClose:
@@ -306,44 +307,44 @@ func (ch *channel) awaitCloseOk(m wire.Method) error {
 		return nil
 	}
 
-	ch.forget()
+	ch.unregister()
 	return nil
 }
 
 // unregister removes the channel from its connection.
-func (ch *channel) forget() {
-	ch.conn.b.mu.Lock()
-	defer ch.conn.b.mu.Unlock()
+func (ch *channel) unregister() {
+	ch.conn.broker.mu.Lock()
+	defer ch.conn.broker.mu.Unlock()
 	delete(ch.conn.channels, ch.number)
 }
 
 // handleMethod executes a method. An *wire.Error closes the channel, or the connection if it is Hard.
-func (ch *channel) handle(m wire.Method) error {
+func (ch *channel) handleMethod(m wire.Method) error {
 	switch m := m.(type) {
 	case *wire.BasicPublish:
 		return ch.beginPublish(m)
 	case *wire.BasicAck:
-		return ch.settleTags(m.DeliveryTag, m.Multiple, ack)
+		return ch.settleTags(m.DeliveryTag, m.Multiple, outcomeAck)
 	case *wire.BasicNack:
-		return ch.settleTags(m.DeliveryTag, m.Multiple, fate(m.Requeue))
+		return ch.settleTags(m.DeliveryTag, m.Multiple, nackOutcome(m.Requeue))
 	case *wire.BasicReject:
-		return ch.settleTags(m.DeliveryTag, false, fate(m.Requeue))
+		return ch.settleTags(m.DeliveryTag, false, nackOutcome(m.Requeue))
 	case *wire.BasicGet:
-		return ch.get(m)
+		return ch.handleGet(m)
 	case *wire.BasicConsume:
-		return ch.consume(m)
+		return ch.handleConsume(m)
 	case *wire.BasicCancel:
-		return ch.cancel(m)
+		return ch.handleCancel(m)
 	case *wire.BasicCancelOk:
 		return nil
 	case *wire.BasicQos:
-		return ch.qos(m)
+		return ch.handleQos(m)
 	case *wire.BasicRecover:
 		return ch.recoverAll(m.Requeue, true)
 	case *wire.BasicRecoverAsync:
 		return ch.recoverAll(m.Requeue, false)
 	case *wire.ConfirmSelect:
-		return ch.confirmSelect(m)
+		return ch.handleConfirmSelect(m)
 	}
 
 	return ch.handleTopology(m)
@@ -353,33 +354,33 @@ func (ch *channel) handle(m wire.Method) error {
 func (ch *channel) handleTopology(m wire.Method) error {
 	switch m := m.(type) {
 	case *wire.ExchangeDeclare:
-		return ch.exchangeDeclare(m)
+		return ch.handleExchangeDeclare(m)
 	case *wire.ExchangeDelete:
-		return ch.exchangeDelete(m)
+		return ch.handleExchangeDelete(m)
 	case *wire.ExchangeBind:
 		to := binding{m.Source, m.Destination, true, m.RoutingKey, m.Arguments}
-		return ch.bind(to, m.NoWait, &wire.ExchangeBindOk{})
+		return ch.handleBind(to, m.NoWait, &wire.ExchangeBindOk{})
 	case *wire.ExchangeUnbind:
 		to := binding{m.Source, m.Destination, true, m.RoutingKey, m.Arguments}
-		return ch.unbind(to, m.NoWait, &wire.ExchangeUnbindOk{})
+		return ch.handleUnbind(to, m.NoWait, &wire.ExchangeUnbindOk{})
 	case *wire.QueueDeclare:
-		return ch.queueDeclare(m)
+		return ch.handleQueueDeclare(m)
 	case *wire.QueueBind:
 		to := binding{m.Exchange, m.Queue, false, m.RoutingKey, m.Arguments}
-		return ch.bind(to, m.NoWait, &wire.QueueBindOk{})
+		return ch.handleBind(to, m.NoWait, &wire.QueueBindOk{})
 	case *wire.QueueUnbind:
 		to := binding{m.Exchange, m.Queue, false, m.RoutingKey, m.Arguments}
-		return ch.unbind(to, false, &wire.QueueUnbindOk{})
+		return ch.handleUnbind(to, false, &wire.QueueUnbindOk{})
 	case *wire.QueuePurge:
-		return ch.queuePurge(m)
+		return ch.handleQueuePurge(m)
 	case *wire.QueueDelete:
-		return ch.queueDelete(m)
+		return ch.handleQueueDelete(m)
 	case *wire.ChannelFlow:
-		return ch.flow(m)
+		return ch.handleFlow(m)
 	case *wire.ChannelFlowOk:
 		return nil
 	case *wire.ChannelClose:
-		return ch.close()
+		return ch.handleClose()
 	case *wire.ChannelOpen:
 		return wire.Errorf(wire.ChannelError, "second 'channel.open' seen")
 	case *wire.TxSelect, *wire.TxCommit, *wire.TxRollback:
@@ -390,20 +391,20 @@ func (ch *channel) handleTopology(m wire.Method) error {
 		m.ID().Number(), m.ID().Class())
 }
 
-func (ch *channel) close() error {
-	ch.conn.b.do(func(now int64) {
+func (ch *channel) handleClose() error {
+	ch.conn.broker.update(func(now int64) {
 		ch.sendConfirms()
-		ch.end(now)
+		ch.release(now)
 		delete(ch.conn.channels, ch.number)
 	})
 	ch.conn.send(ch.number, &wire.ChannelCloseOk{})
 	return nil
 }
 
-func (ch *channel) flow(m *wire.ChannelFlow) error {
-	ch.conn.b.do(func(int64) {
-		ch.stopped = !m.Active
-		ch.touchAll()
+func (ch *channel) handleFlow(m *wire.ChannelFlow) error {
+	ch.conn.broker.update(func(int64) {
+		ch.flowPaused = !m.Active
+		ch.markConsumerQueues()
 	})
 	ch.conn.send(ch.number, &wire.ChannelFlowOk{Active: m.Active})
 	return nil

@@ -17,66 +17,66 @@ import (
 
 // These limits are proposed to clients or apply to them.
 const (
-	frameMax      = 128 << 10
-	channelMax    = 2047
-	firstFrame    = 16 << 10 // the frame size until it is negotiated
-	greetTime     = 10 * time.Second
-	closeTimeout  = 2 * time.Second // for the client's answer to a close
-	journalBehind = 32 << 20        // bytes waiting for the disk above which publishers must wait
+	frameMax          = 128 << 10
+	channelMax        = 2047
+	initialFrameMax   = 16 << 10 // the frame size until it is negotiated
+	handshakeTimeout  = 10 * time.Second
+	closeTimeout      = 2 * time.Second // for the client's answer to a close
+	maxJournalBacklog = 32 << 20        // bytes waiting for the disk above which publishers must wait
 )
 
 // conn is the connection of a client. Its reading goroutine owns it, except the fields under the broker's lock.
 type conn struct {
-	b      *Broker
-	nc     net.Conn
-	log    *slog.Logger
-	frames *wire.Reader
-	decode wire.Decoder
-	out    *outbox
-	ctx    context.Context // ends with the connection
-	cancel context.CancelFunc
+	broker  *Broker
+	nc      net.Conn
+	log     *slog.Logger
+	frames  *wire.Reader
+	decoder wire.Decoder
+	out     *outbox
+	ctx     context.Context // ends with the connection
+	cancel  context.CancelFunc
 
-	maxFrame   int
-	maxChannel uint16
-	beat       time.Duration
-	deadlineAt time.Time
-	able       struct{ blocked, cancel, refusals bool } // features of the client
-	closing    atomic.Bool                              // the server has sent a close and waits for the answer
-	published  []*channel                               // channels with confirmations to send
-	publishes  bool                                     // the reading goroutine's copy of isPublisher
+	maxFrame          int
+	maxChannel        uint16
+	heartbeat         time.Duration
+	deadlineAt        time.Time
+	capabilities      struct{ blocked, cancel, refusals bool } // features of the client
+	closing           atomic.Bool                              // the server has sent a close and waits for the answer
+	channelsToConfirm []*channel                               // channels with confirmations to send
+	hasPublished      bool                                     // the reading goroutine's copy of isPublisher
 
-	allowed map[rightKey]bool // cache of permissions
+	permissionCache map[permissionKey]bool // cache of permissions
 	// cachedUsersVersion is the Broker.usersVersion for which permissionCache is valid.
-	rightsOf uint64
-	targets  []*mailbox
+	cachedUsersVersion uint64
+	targets            []*mailbox
 
 	// These fields are guarded by the broker's lock.
-	userName   string
-	user       *account
-	channels   map[uint16]*channel
-	exclusives map[*mailbox]struct{}
-	paused     bool // the client reads too slowly, so deliveries are paused
-	publisher  bool
-	toldBlock  bool
-	over       bool
+	userName          string
+	user              *account
+	channels          map[uint16]*channel
+	exclusiveQueues   map[*mailbox]struct{}
+	paused            bool // the client reads too slowly, so deliveries are paused
+	isPublisher       bool
+	blockedNoticeSent bool
+	released          bool
 }
 
-type rightKey struct {
+type permissionKey struct {
 	p    permission
 	name string
 }
 
 func newConn(b *Broker, nc net.Conn) *conn {
 	c := &conn{
-		b:          b,
-		nc:         nc,
-		log:        b.log.With("from", nc.RemoteAddr().String()),
-		out:        newOutbox(),
-		channels:   map[uint16]*channel{},
-		exclusives: map[*mailbox]struct{}{},
-		allowed:    map[rightKey]bool{},
-		maxFrame:   frameMax,
-		maxChannel: channelMax,
+		broker:          b,
+		nc:              nc,
+		log:             b.log.With("from", nc.RemoteAddr().String()),
+		out:             newOutbox(),
+		channels:        map[uint16]*channel{},
+		exclusiveQueues: map[*mailbox]struct{}{},
+		permissionCache: map[permissionKey]bool{},
+		maxFrame:        frameMax,
+		maxChannel:      channelMax,
 	}
 
 	c.ctx, c.cancel = context.WithCancel(context.Background())
@@ -85,9 +85,9 @@ func newConn(b *Broker, nc net.Conn) *conn {
 
 // serve handles a connection until it ends.
 func (c *conn) serve() {
-	defer c.end()
+	defer c.unregister()
 
-	if err := c.greet(); err != nil {
+	if err := c.handshake(); err != nil {
 		if !errors.Is(err, io.EOF) {
 			c.log.Info("a client was rejected", "err", err)
 		}
@@ -95,7 +95,13 @@ func (c *conn) serve() {
 	}
 
 	var writing sync.WaitGroup
-	w := &writer{out: c.out, nc: c.nc, maxFrame: c.maxFrame, relieve: c.relieve, beat: c.beat / 2}
+	w := &writer{
+		out:               c.out,
+		nc:                c.nc,
+		maxFrame:          c.maxFrame,
+		resumeDeliveries:  c.resumeDeliveries,
+		heartbeatInterval: c.heartbeat / 2,
+	}
 	writing.Go(func() {
 		if err := w.run(); err != nil {
 			c.log.Debug("cannot send to a client", "err", err)
@@ -109,7 +115,7 @@ func (c *conn) serve() {
 		c.log.Info("a connection is lost", "user", c.userName, "err", err)
 	}
 
-	c.leave()
+	c.releaseResources()
 	c.out.close()
 
 	// The last messages are still sent if the client reads them soon.
@@ -119,36 +125,36 @@ func (c *conn) serve() {
 }
 
 // unregister closes the socket and removes the connection from the broker.
-func (c *conn) end() {
+func (c *conn) unregister() {
 	c.cancel()
 	_ = c.nc.Close() // it may be closed already
 
-	c.b.mu.Lock()
-	c.over = true
-	delete(c.b.conns, c)
-	c.b.mu.Unlock()
+	c.broker.mu.Lock()
+	c.released = true
+	delete(c.broker.conns, c)
+	c.broker.mu.Unlock()
 }
 
 // Read reads from the socket for the frame reader, and renews the heartbeat deadline. It is called when all received
 // frames are processed, so it first sends the pending confirmations.
 func (c *conn) Read(p []byte) (int, error) {
-	if len(c.published) > 0 {
-		c.b.mu.Lock()
-		c.confirmAll()
-		c.b.mu.Unlock()
+	if len(c.channelsToConfirm) > 0 {
+		c.broker.mu.Lock()
+		c.sendAllConfirms()
+		c.broker.mu.Unlock()
 	}
 
-	if c.beat > 0 && !c.closing.Load() {
+	if c.heartbeat > 0 && !c.closing.Load() {
 		// A client that sends nothing for two heartbeats is gone. The deadline is not updated with each call, to save
 		// time.
-		if now := time.Now(); c.deadlineAt.Sub(now) < 2*c.beat {
-			c.deadlineAt = now.Add(2*c.beat + c.beat/2)
+		if now := time.Now(); c.deadlineAt.Sub(now) < 2*c.heartbeat {
+			c.deadlineAt = now.Add(2*c.heartbeat + c.heartbeat/2)
 			if err := c.nc.SetReadDeadline(c.deadlineAt); err != nil {
 				return 0, err
 			}
 
 			if c.closing.Load() { // forceClose may have been called in the meantime
-				c.hurry()
+				c.setCloseDeadline()
 			}
 		}
 	}
@@ -157,35 +163,35 @@ func (c *conn) Read(p []byte) (int, error) {
 }
 
 // sendAllConfirms sends the confirmations that are ready on all channels. The caller must hold the broker's lock.
-func (c *conn) confirmAll() {
-	for _, ch := range c.published {
-		ch.dirty = false
+func (c *conn) sendAllConfirms() {
+	for _, ch := range c.channelsToConfirm {
+		ch.inConfirmList = false
 		ch.sendConfirms()
 	}
-	c.published = c.published[:0]
+	c.channelsToConfirm = c.channelsToConfirm[:0]
 }
 
 // readFrames reads frames until the connection ends.
 func (c *conn) readFrames() error {
 	for {
-		if err := c.awaitReader(); err != nil {
+		if err := c.waitForOutboxRoom(); err != nil {
 			return err
 		}
 
 		f, err := c.frames.Next()
 		if err == nil {
-			err = c.frame(f)
+			err = c.handleFrame(f)
 		}
 
-		var breach *wire.Error
+		var violation *wire.Error
 		switch {
 		case err == nil:
 		case errors.Is(err, errClosing):
 			return nil
 		case c.closing.Load():
 			return err
-		case errors.As(err, &breach):
-			c.refuse(breach)
+		case errors.As(err, &violation):
+			c.closeWithError(violation)
 		default:
 			return err
 		}
@@ -196,8 +202,8 @@ func (c *conn) readFrames() error {
 var errClosing = errors.New("farewell")
 
 // waitForOutboxRoom waits while the outbox is full, because the client does not read the answers to its requests.
-func (c *conn) awaitReader() error {
-	for c.out.stuffed() {
+func (c *conn) waitForOutboxRoom() error {
+	for c.out.isFull() {
 		select {
 		case <-c.out.room:
 		case <-c.ctx.Done():
@@ -209,7 +215,7 @@ func (c *conn) awaitReader() error {
 }
 
 // handleFrame handles a frame. An *wire.Error that is not Hard is reported on its channel instead of being returned.
-func (c *conn) frame(f wire.Frame) error {
+func (c *conn) handleFrame(f wire.Frame) error {
 	if f.Type == wire.FrameHeartbeat {
 		if f.Channel != 0 || len(f.Payload) > 0 {
 			return wire.Errorf(wire.FrameError, "a heartbeat with content, or on a channel")
@@ -221,23 +227,23 @@ func (c *conn) frame(f wire.Frame) error {
 		return wire.Errorf(wire.FrameError, "a frame of the unknown type %d", f.Type)
 	}
 	if c.closing.Load() {
-		return c.awaitCloseOk(f)
+		return c.handleWhileClosing(f)
 	}
 	if f.Channel == 0 {
-		return c.control(f)
+		return c.handleConnectionFrame(f)
 	}
 
-	return c.onChannel(f)
+	return c.handleChannelFrame(f)
 }
 
 // handleWhileClosing handles a frame after the server has closed the connection. It returns errClosing for the client's
 // close-ok or close, and ignores everything else.
-func (c *conn) awaitCloseOk(f wire.Frame) error {
+func (c *conn) handleWhileClosing(f wire.Frame) error {
 	if f.Type != wire.FrameMethod || f.Channel != 0 {
 		return nil
 	}
 
-	m, err := c.decode.Method(f.Payload)
+	m, err := c.decoder.Method(f.Payload)
 	if err != nil {
 		return nil
 	}
@@ -254,37 +260,38 @@ func (c *conn) awaitCloseOk(f wire.Frame) error {
 }
 
 // handleConnectionFrame handles a frame on channel 0, whose methods concern the whole connection.
-func (c *conn) control(f wire.Frame) error {
+func (c *conn) handleConnectionFrame(f wire.Frame) error {
 	if f.Type != wire.FrameMethod {
 		return wire.Errorf(wire.UnexpectedFrame, "content on channel 0")
 	}
 
-	m, err := c.decode.Method(f.Payload)
+	m, err := c.decoder.Method(f.Payload)
 	if err != nil {
 		return err
 	}
 
 	switch m := m.(type) {
 	case *wire.ConnectionClose:
-		c.leave()
+		c.releaseResources()
 		c.send(0, &wire.ConnectionCloseOk{})
 		return errClosing
 	case *wire.ConnectionCloseOk:
 		return errClosing
 	case *wire.ConnectionUpdateSecret:
-		breach := wire.Errorf(wire.NotImplemented, "credentials that are renewed")
-		breach.Method = m.ID()
-		return breach
+		violation := wire.Errorf(wire.NotImplemented, "credentials that are renewed")
+		violation.Method = m.ID()
+		return violation
 	}
 
-	breach := wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong here",
+	violation := wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong here",
 		m.ID().Number(), m.ID().Class())
 	if m.ID().Class() != 10 {
-		breach = wire.Errorf(wire.ChannelError, "method %d of class %d on channel 0", m.ID().Number(), m.ID().Class())
+		violation = wire.Errorf(wire.ChannelError, "method %d of class %d on channel 0",
+			m.ID().Number(), m.ID().Class())
 	}
 
-	breach.Method = m.ID()
-	return breach
+	violation.Method = m.ID()
+	return violation
 }
 
 // send adds a method to the outbox. Encoding cannot fail because of long names, since all names came from the
@@ -299,62 +306,62 @@ func (c *conn) send(channel uint16, m wire.Method) {
 }
 
 // truncateShortstr truncates a text to the 255 bytes that the protocol allows for a short string.
-func short(text string) string { return text[:min(len(text), 255)] }
+func truncateShortstr(text string) string { return text[:min(len(text), 255)] }
 
 // closeWithError releases the resources of the client, and sends it an error that closes the connection.
-func (c *conn) refuse(e *wire.Error) {
+func (c *conn) closeWithError(e *wire.Error) {
 	c.log.Info("a connection is refused", "user", c.userName, "err", e)
-	c.leave()
-	c.bye(e)
+	c.releaseResources()
+	c.sendClose(e)
 }
 
 // sendClose sends connection.close, unless it was already sent, and sets the deadline for the client's answer.
-func (c *conn) bye(e *wire.Error) {
+func (c *conn) sendClose(e *wire.Error) {
 	if c.closing.Swap(true) {
 		return
 	}
 
 	c.send(0, &wire.ConnectionClose{
 		ReplyCode: e.Code,
-		ReplyText: short(e.Text),
+		ReplyText: truncateShortstr(e.Text),
 		ClassID:   e.Method.Class(),
 		MethodID:  e.Method.Number(),
 	})
 
-	c.hurry()
+	c.setCloseDeadline()
 }
 
-func (c *conn) hurry() {
+func (c *conn) setCloseDeadline() {
 	_ = c.nc.SetReadDeadline(time.Now().Add(closeTimeout)) // an error means that the connection is closed already
 }
 
 // forceClose closes the connection from another goroutine, with or without the broker's lock.
-func (c *conn) force(reason string) {
-	c.bye(wire.Errorf(wire.ConnectionForced, "%s", reason))
+func (c *conn) forceClose(reason string) {
+	c.sendClose(wire.Errorf(wire.ConnectionForced, "%s", reason))
 	c.cancel()
 }
 
 // releaseResources requeues the client's unacknowledged messages, removes its consumers and deletes its exclusive
 // queues.
-func (c *conn) leave() {
-	c.b.do(func(now int64) {
-		if c.over {
+func (c *conn) releaseResources() {
+	c.broker.update(func(now int64) {
+		if c.released {
 			return
 		}
 
-		c.over = true
-		c.published = nil
+		c.released = true
+		c.channelsToConfirm = nil
 
 		for _, ch := range c.channels {
 			ch.removeConsumers()
 		}
 
 		for _, ch := range c.channels {
-			ch.end(now)
+			ch.release(now)
 		}
 
-		for q := range c.exclusives {
-			c.b.deleteQueue(q)
+		for q := range c.exclusiveQueues {
+			c.broker.deleteQueue(q)
 		}
 
 		clear(c.channels)
@@ -362,11 +369,11 @@ func (c *conn) leave() {
 }
 
 // resumeDeliveries resumes the deliveries to a client that was reading too slowly. The writer calls it.
-func (c *conn) relieve() {
-	c.b.do(func(int64) {
+func (c *conn) resumeDeliveries() {
+	c.broker.update(func(int64) {
 		c.paused = false
 		for _, ch := range c.channels {
-			ch.touchAll()
+			ch.markConsumerQueues()
 		}
 	})
 }
@@ -375,44 +382,45 @@ func (c *conn) relieve() {
 // must hold the broker's lock.
 func (c *conn) notifyBlocked(reason string) {
 	switch {
-	case !c.able.blocked || c.over || (reason != "" && !c.publisher) || c.toldBlock == (reason != ""):
+	case !c.capabilities.blocked || c.released ||
+		(reason != "" && !c.isPublisher) || c.blockedNoticeSent == (reason != ""):
 		return
 	case reason != "":
-		c.send(0, &wire.ConnectionBlocked{Reason: short(reason)})
+		c.send(0, &wire.ConnectionBlocked{Reason: truncateShortstr(reason)})
 	default:
 		c.send(0, &wire.ConnectionUnblocked{})
 	}
 
-	c.toldBlock = reason != ""
+	c.blockedNoticeSent = reason != ""
 }
 
 // waitUntilUnblocked marks the client as a publisher, and waits while the broker accepts no messages. Clients that only
 // consume are not blocked, because their acknowledgements free memory.
-func (c *conn) mayPublish() {
-	if c.publishes && !c.b.blocking.Load() {
+func (c *conn) waitUntilUnblocked() {
+	if c.hasPublished && !c.broker.isBlocked.Load() {
 		return
 	}
 
-	c.publishes = true
+	c.hasPublished = true
 
-	c.b.mu.Lock()
-	if !c.publisher {
-		c.publisher = true
-		c.notifyBlocked(c.b.blocked)
+	c.broker.mu.Lock()
+	if !c.isPublisher {
+		c.isPublisher = true
+		c.notifyBlocked(c.broker.blockReason)
 	}
 
-	for c.b.blocked != "" && !c.closing.Load() {
-		c.notifyBlocked(c.b.blocked)
-		c.confirmAll()
-		unblocked := c.b.unblocked
-		c.b.mu.Unlock()
+	for c.broker.blockReason != "" && !c.closing.Load() {
+		c.notifyBlocked(c.broker.blockReason)
+		c.sendAllConfirms()
+		unblocked := c.broker.unblocked
+		c.broker.mu.Unlock()
 
 		select {
 		case <-unblocked:
 		case <-c.ctx.Done():
 		}
 
-		c.b.mu.Lock()
+		c.broker.mu.Lock()
 		c.deadlineAt = time.Time{} // the client may have sent something meanwhile
 
 		if c.ctx.Err() != nil {
@@ -420,13 +428,13 @@ func (c *conn) mayPublish() {
 		}
 	}
 
-	c.b.mu.Unlock()
+	c.broker.mu.Unlock()
 }
 
 // awaitDisk waits while too much data waits for the disk.
 func (c *conn) awaitDisk() {
-	for behind, flushed := c.b.disk.log.Pending(); behind > journalBehind &&
-		c.ctx.Err() == nil; behind, flushed = c.b.disk.log.Pending() {
+	for behind, flushed := c.broker.disk.log.Pending(); behind > maxJournalBacklog &&
+		c.ctx.Err() == nil; behind, flushed = c.broker.disk.log.Pending() {
 		select {
 		case <-flushed:
 		case <-c.ctx.Done():
@@ -436,30 +444,30 @@ func (c *conn) awaitDisk() {
 
 // checkPermission returns an error if the user lacks a permission for a queue or an exchange. The caller must hold the
 // broker's lock.
-func (c *conn) may(p permission, what, name string) error {
-	if c.rightsOf != c.b.rights || len(c.allowed) > 4096 {
-		c.rightsOf = c.b.rights
-		c.user = c.b.users[c.userName]
-		clear(c.allowed)
+func (c *conn) checkPermission(p permission, objectKind, name string) error {
+	if c.cachedUsersVersion != c.broker.usersVersion || len(c.permissionCache) > 4096 {
+		c.cachedUsersVersion = c.broker.usersVersion
+		c.user = c.broker.users[c.userName]
+		clear(c.permissionCache)
 	}
 
-	key := rightKey{p, name}
-	ok, seen := c.allowed[key]
+	key := permissionKey{p, name}
+	ok, seen := c.permissionCache[key]
 	if !seen {
 		ok = c.user != nil && c.user.allows(p, name)
-		c.allowed[key] = ok
+		c.permissionCache[key] = ok
 	}
 
 	if !ok {
 		return wire.Errorf(wire.AccessRefused, "%s access to %s '%s' in vhost '/' refused for user '%s'",
-			permissionNames[p], what, name, c.userName)
+			permissionNames[p], objectKind, name, c.userName)
 	}
 
 	return nil
 }
 
 // certificateName returns the common name of the verified client certificate, or "".
-func (c *conn) certified() string {
+func (c *conn) certificateName() string {
 	t, ok := c.nc.(*tls.Conn)
 	if !ok {
 		return ""

@@ -12,45 +12,45 @@ import (
 type outcome uint8
 
 const (
-	ack outcome = iota
-	again
-	away
+	outcomeAck outcome = iota
+	outcomeRequeue
+	outcomeReject
 )
 
 // nackOutcome returns the outcome of basic.nack or basic.reject.
-func fate(requeue bool) outcome {
+func nackOutcome(requeue bool) outcome {
 	if requeue {
-		return again
+		return outcomeRequeue
 	}
-	return away
+	return outcomeReject
 }
 
 // settleTags acknowledges, requeues or rejects deliveries.
 func (ch *channel) settleTags(tag uint64, multiple bool, what outcome) (err error) {
-	b := ch.conn.b
-	b.do(func(now int64) {
+	b := ch.conn.broker
+	b.update(func(now int64) {
 		if !multiple {
-			h, ok := ch.lent.take(tag)
+			d, ok := ch.unacked.take(tag)
 			if !ok {
 				err = wire.Errorf(wire.PreconditionFailed, "unknown delivery tag %d", tag)
 				return
 			}
-			ch.settleOne(h, what, now)
+			ch.settleDelivery(d, what, now)
 			return
 		}
 
-		if tag != 0 && (ch.lent.n == 0 || tag > ch.lastTag || ch.lent.list[ch.lent.head].tag > tag) {
+		if tag != 0 && (ch.unacked.n == 0 || tag > ch.lastTag || ch.unacked.list[ch.unacked.head].tag > tag) {
 			err = wire.Errorf(wire.PreconditionFailed, "unknown delivery tag %d", tag)
 			return
 		}
 
-		all := ch.lent.upTo(tag)
-		if what == again {
+		all := ch.unacked.takeUpTo(tag)
+		if what == outcomeRequeue {
 			slices.Reverse(all)
 		}
 
-		for _, h := range all {
-			ch.settleOne(h, what, now)
+		for _, d := range all {
+			ch.settleDelivery(d, what, now)
 		}
 	})
 
@@ -58,20 +58,20 @@ func (ch *channel) settleTags(tag uint64, multiple bool, what outcome) (err erro
 }
 
 // settleDelivery acknowledges, requeues or rejects one delivery. The caller must hold the broker's lock.
-func (ch *channel) settleOne(h held, what outcome, now int64) {
-	b := ch.conn.b
+func (ch *channel) settleDelivery(d delivery, what outcome, now int64) {
+	b := ch.conn.broker
 	switch {
-	case what == again:
-		b.requeue(ch, h, now)
-	case h.queue.gone:
-		b.unmarkUnacked(ch, h)
-		b.letGo(h.queue, h.entry)
-	case what == away:
-		b.unmarkUnacked(ch, h)
-		b.discard(h.queue, h.entry, rejected, now)
+	case what == outcomeRequeue:
+		b.requeue(ch, d, now)
+	case d.queue.deleted:
+		b.unmarkUnacked(ch, d)
+		b.releaseInMemory(d.queue, d.entry)
+	case what == outcomeReject:
+		b.unmarkUnacked(ch, d)
+		b.discard(d.queue, d.entry, reasonRejected, now)
 	default:
-		b.unmarkUnacked(ch, h)
-		b.release(h.queue, h.entry)
+		b.unmarkUnacked(ch, d)
+		b.release(d.queue, d.entry)
 	}
 }
 
@@ -81,9 +81,9 @@ func (ch *channel) recoverAll(requeue, answer bool) error {
 		return wire.Errorf(wire.NotImplemented, "requeue=false")
 	}
 
-	ch.conn.b.do(func(now int64) {
-		for _, h := range slices.Backward(ch.lent.upTo(0)) {
-			ch.conn.b.requeue(ch, h, now)
+	ch.conn.broker.update(func(now int64) {
+		for _, d := range slices.Backward(ch.unacked.takeUpTo(0)) {
+			ch.conn.broker.requeue(ch, d, now)
 		}
 	})
 
@@ -96,17 +96,17 @@ func (ch *channel) recoverAll(requeue, answer bool) error {
 
 // handleQos limits the unacknowledged messages of each later consumer. With Global, it limits those of the whole
 // channel, like RabbitMQ.
-func (ch *channel) qos(m *wire.BasicQos) error {
+func (ch *channel) handleQos(m *wire.BasicQos) error {
 	if m.PrefetchSize != 0 {
 		return wire.Errorf(wire.NotImplemented, "prefetch_size!=0 (%d)", m.PrefetchSize)
 	}
 
-	ch.conn.b.do(func(int64) {
+	ch.conn.broker.update(func(int64) {
 		if m.Global {
 			ch.prefetch = m.PrefetchCount
-			ch.touchAll()
+			ch.markConsumerQueues()
 		} else {
-			ch.each = m.PrefetchCount
+			ch.consumerPrefetch = m.PrefetchCount
 		}
 	})
 
@@ -114,16 +114,16 @@ func (ch *channel) qos(m *wire.BasicQos) error {
 	return nil
 }
 
-func (ch *channel) get(m *wire.BasicGet) (err error) {
-	b := ch.conn.b
-	b.do(func(now int64) {
+func (ch *channel) handleGet(m *wire.BasicGet) (err error) {
+	b := ch.conn.broker
+	b.update(func(now int64) {
 		var q *mailbox
-		if q, err = ch.findTo(read, m.Queue); err != nil {
+		if q, err = ch.findPermittedQueue(permRead, m.Queue); err != nil {
 			return
 		}
 
-		b.useNow(q)
-		b.pump(q, now) // removes expired messages first
+		b.markUsed(q)
+		b.processQueue(q, now) // removes expired messages first
 
 		e := q.ready.Pop()
 		if e == nil {
@@ -136,29 +136,29 @@ func (ch *channel) get(m *wire.BasicGet) (err error) {
 			kind:    itemGet,
 			channel: ch.number,
 			tag:     ch.lastTag,
-			again:   e.Delivered,
+			flag:    e.Delivered,
 			msg:     e.Msg,
-			props:   q.counted(e),
+			props:   q.propsWithDeliveryCount(e),
 			count:   uint32(q.ready.Len()),
 		})
 
 		if m.NoAck {
 			b.release(q, e)
 		} else {
-			b.markUnacked(ch, held{tag: ch.lastTag, queue: q, entry: e})
+			b.markUnacked(ch, delivery{tag: ch.lastTag, queue: q, entry: e})
 		}
 
-		b.touch(q)
+		b.markDirty(q)
 	})
 
 	return err
 }
 
-func (ch *channel) consume(m *wire.BasicConsume) (err error) {
-	b := ch.conn.b
-	b.do(func(int64) {
+func (ch *channel) handleConsume(m *wire.BasicConsume) (err error) {
+	b := ch.conn.broker
+	b.update(func(int64) {
 		var q *mailbox
-		if q, err = ch.findTo(read, m.Queue); err != nil {
+		if q, err = ch.findPermittedQueue(permRead, m.Queue); err != nil {
 			return
 		}
 
@@ -172,17 +172,17 @@ func (ch *channel) consume(m *wire.BasicConsume) (err error) {
 		}
 
 		ch.consumers[c.tag] = c
-		q.attended = true
+		q.hadConsumer = true
 
 		if m.Exclusive {
-			q.only = c
+			q.exclusiveConsumer = c
 		}
 		if !m.NoWait {
 			ch.conn.send(ch.number, &wire.BasicConsumeOk{ConsumerTag: c.tag})
 		}
 
 		q.ready.Join(c)
-		b.touch(q)
+		b.markDirty(q)
 	})
 
 	return err
@@ -192,11 +192,11 @@ func (ch *channel) newConsumer(m *wire.BasicConsume, q *mailbox) (*consumer, err
 	if ch.consumers[m.ConsumerTag] != nil {
 		return nil, wire.Errorf(wire.NotAllowed, "attempt to reuse consumer tag '%s'", m.ConsumerTag)
 	}
-	if q.only != nil || (m.Exclusive && len(q.ready.Consumers()) > 0) {
+	if q.exclusiveConsumer != nil || (m.Exclusive && len(q.ready.Consumers()) > 0) {
 		return nil, wire.Errorf(wire.AccessRefused, "queue '%s' in vhost '/' in exclusive use", q.name)
 	}
 
-	c := &consumer{channel: ch, tag: m.ConsumerTag, queue: q, noAck: m.NoAck, prefetch: int(ch.each)}
+	c := &consumer{channel: ch, tag: m.ConsumerTag, queue: q, noAck: m.NoAck, prefetch: int(ch.consumerPrefetch)}
 	for _, f := range m.Arguments {
 		n, ok := wire.Int(f.Value)
 		if f.Name != "x-priority" || !ok {
@@ -209,10 +209,10 @@ func (ch *channel) newConsumer(m *wire.BasicConsume, q *mailbox) (*consumer, err
 	return c, nil
 }
 
-func (ch *channel) cancel(m *wire.BasicCancel) error {
-	ch.conn.b.do(func(int64) {
+func (ch *channel) handleCancel(m *wire.BasicCancel) error {
+	ch.conn.broker.update(func(int64) {
 		if c := ch.consumers[m.ConsumerTag]; c != nil {
-			ch.drop(c)
+			ch.removeConsumer(c)
 		}
 	})
 
@@ -225,42 +225,42 @@ func (ch *channel) cancel(m *wire.BasicCancel) error {
 
 // findPermittedQueue returns a queue if the user has a permission for it. It checks the permission first, so that other
 // users cannot find out whether the queue exists.
-func (ch *channel) findTo(p permission, name string) (*mailbox, error) {
-	name, err := ch.named(name)
+func (ch *channel) findPermittedQueue(p permission, name string) (*mailbox, error) {
+	name, err := ch.resolveQueueName(name)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := ch.conn.may(p, "queue", name); err != nil {
+	if err := ch.conn.checkPermission(p, "queue", name); err != nil {
 		return nil, err
 	}
 
-	return ch.find(name)
+	return ch.findQueue(name)
 }
 
 // resolveQueueName returns the name of a queue. An empty name means the last declared queue.
-func (ch *channel) named(name string) (string, error) {
-	if name == "" && ch.queue == "" {
+func (ch *channel) resolveQueueName(name string) (string, error) {
+	if name == "" && ch.lastQueue == "" {
 		return "", wire.Errorf(wire.NotFound, "no previously declared queue")
 	}
 	if name == "" {
-		return ch.queue, nil
+		return ch.lastQueue, nil
 	}
 
 	return name, nil
 }
 
 // findQueue returns a queue that this connection may use. The caller must hold the broker's lock.
-func (ch *channel) find(name string) (*mailbox, error) {
-	q := ch.conn.b.queues[name]
+func (ch *channel) findQueue(name string) (*mailbox, error) {
+	q := ch.conn.broker.queues[name]
 	if q == nil {
 		return nil, wire.Errorf(wire.NotFound, "no queue '%s' in vhost '/'", name)
 	}
-	return q, ch.mayUse(q)
+	return q, ch.checkExclusiveOwner(q)
 }
 
 // checkExclusiveOwner returns an error for the exclusive queue of another connection.
-func (ch *channel) mayUse(q *mailbox) error {
+func (ch *channel) checkExclusiveOwner(q *mailbox) error {
 	if q.owner == nil || q.owner == ch.conn {
 		return nil
 	}
@@ -275,11 +275,11 @@ func (b *Broker) notifyQueueDeleted(q *mailbox) {
 		ch := c.channel
 		delete(ch.consumers, c.tag)
 		q.ready.Leave(c)
-		if ch.conn.able.cancel && !ch.ended {
+		if ch.conn.capabilities.cancel && !ch.ended {
 			ch.conn.send(ch.number, &wire.BasicCancel{ConsumerTag: c.tag, NoWait: true})
 		}
 	}
 }
 
 // generateQueueName returns a name for a queue that was declared without one.
-func generated() string { return fmt.Sprintf("amq.gen-%s", rand.Text()) }
+func generateQueueName() string { return fmt.Sprintf("amq.gen-%s", rand.Text()) }

@@ -6,10 +6,10 @@ import (
 
 // These are the reasons for dead letters in the x-death header.
 const (
-	rejected         = "rejected"
-	expired          = "expired"
-	tooLong          = "maxlen"
-	returnedTooOften = "delivery_limit"
+	reasonRejected      = "rejected"
+	reasonExpired       = "expired"
+	reasonMaxLength     = "maxlen"
+	reasonDeliveryLimit = "delivery_limit"
 )
 
 // discard removes a message for good. If the queue has a dead letter exchange, the message is published there.
@@ -22,11 +22,11 @@ func (b *Broker) discard(q *mailbox, e *entry, reason string, now int64) {
 
 // deadLetter publishes a copy of a message to the dead letter exchange of a queue, if the queue has one.
 func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
-	if q.decl.deadTo == nil {
+	if q.decl.deadLetterExchange == nil {
 		return
 	}
 
-	x := b.router.Exchange(*q.decl.deadTo)
+	x := b.router.Exchange(*q.decl.deadLetterExchange)
 	if x == nil {
 		return
 	}
@@ -37,11 +37,11 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 	}
 
 	key := e.Msg.key
-	if q.decl.deadKey != nil {
-		key = *q.decl.deadKey
+	if q.decl.deadLetterKey != nil {
+		key = *q.decl.deadLetterKey
 	}
 
-	props = died(props, q.name, e.Msg, reason, now)
+	props = deadLetterProperties(props, q.name, e.Msg, reason, now)
 	m := &message{
 		exchange:   x.Name,
 		key:        key,
@@ -55,7 +55,7 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 	var to []*mailbox
 	for _, name := range b.router.Route(x, key, func() wire.Table { return props.Headers }) {
 		target := b.queues[name]
-		if target == nil || (reason != rejected && circles(name, deaths)) {
+		if target == nil || (reason != reasonRejected && isDeadLetterCycle(name, deaths)) {
 			continue
 		}
 		to = append(to, target)
@@ -65,7 +65,7 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 }
 
 // deadLetterProperties returns the properties of a dead letter, in the same form as RabbitMQ.
-func died(p wire.Properties, queue string, m *message, reason string, now int64) wire.Properties {
+func deadLetterProperties(p wire.Properties, queue string, m *message, reason string, now int64) wire.Properties {
 	deaths, _ := p.Headers.Find("x-death")
 	list, _ := deaths.([]any)
 
@@ -87,7 +87,7 @@ func died(p wire.Properties, queue string, m *message, reason string, now int64)
 	rest = append(rest, nil)
 	for _, d := range list {
 		old, ok := d.(wire.Table)
-		if ok && is(old, "queue", queue) && is(old, "reason", reason) {
+		if ok && hasField(old, "queue", queue) && hasField(old, "reason", reason) {
 			n, _ := old.Find("count")
 			times, _ := wire.Int(n)
 			death = old.With("count", times+1)
@@ -113,21 +113,21 @@ func died(p wire.Properties, queue string, m *message, reason string, now int64)
 	return p
 }
 
-func is(t wire.Table, name, want string) bool {
+func hasField(t wire.Table, name, want string) bool {
 	v, _ := t.Find(name)
 	return v == want
 }
 
 // isDeadLetterCycle reports whether a message was in a queue before and was not rejected since. Such a message would
 // circulate forever.
-func circles(queue string, deaths any) bool {
+func isDeadLetterCycle(queue string, deaths any) bool {
 	list, _ := deaths.([]any)
 	for _, d := range list {
 		t, ok := d.(wire.Table)
-		if !ok || is(t, "reason", rejected) {
+		if !ok || hasField(t, "reason", reasonRejected) {
 			return false
 		}
-		if is(t, "queue", queue) {
+		if hasField(t, "queue", queue) {
 			return true
 		}
 	}

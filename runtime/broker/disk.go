@@ -17,52 +17,52 @@ import (
 // data, that data is written again at the end and the segments are deleted. So the journal is at most twice the size of
 // the live data, plus a few segments.
 type disk struct {
-	log      *journal.Log
-	segSize  int64
-	snapshot func() [][]byte
-	live     map[uint64]*living    // by segment
-	alive    int64                 // the total size of the records of live messages
-	began    map[uint64]uint64     // by segment, the batch after which its start is on disk
-	waiting  map[uint64][]*channel // channels with unsent confirmations, by batch
-	full     chan struct{}         // signals that a segment was started; capacity 1
-	buf      []byte
+	log        *journal.Log
+	segSize    int64
+	snapshot   func() [][]byte
+	live       map[uint64]*liveList  // by segment
+	liveBytes  int64                 // the total size of the records of live messages
+	startBatch map[uint64]uint64     // by segment, the batch after which its start is on disk
+	waiting    map[uint64][]*channel // channels with unsent confirmations, by batch
+	rotated    chan struct{}         // signals that a segment was started; capacity 1
+	buf        []byte
 }
 
 // liveList is a circular list of the live messages in one segment. A message is live as long as it is in a queue.
-type living struct {
+type liveList struct {
 	root message
 	n    int
 }
 
-func newLiving() *living {
-	l := &living{}
+func newLiveList() *liveList {
+	l := &liveList{}
 	l.root.next, l.root.prev = &l.root, &l.root
 	return l
 }
 
 // trackLive records that a live message is stored in a segment, in a record of the given size.
-func (d *disk) add(m *message, segment uint64, size int) {
+func (d *disk) trackLive(m *message, segment uint64, size int) {
 	l := d.live[segment]
 	if l == nil {
-		l = newLiving()
+		l = newLiveList()
 		d.live[segment] = l
 	}
 
 	m.segment = segment
-	m.recorded = size
+	m.recordSize = size
 	m.next = &l.root
 	m.prev = l.root.prev
 	m.prev.next, m.next.prev = m, m
 	l.n++
-	d.alive += int64(size)
+	d.liveBytes += int64(size)
 }
 
 // untrackLive removes a message from the live messages of its segment.
-func (d *disk) drop(m *message) {
+func (d *disk) untrackLive(m *message) {
 	m.prev.next, m.next.prev = m.next, m.prev
 	m.prev = nil
 	m.next = nil
-	d.alive -= int64(m.recorded)
+	d.liveBytes -= int64(m.recordSize)
 
 	l := d.live[m.segment]
 	l.n--
@@ -72,15 +72,15 @@ func (d *disk) drop(m *message) {
 }
 
 // appendRecord appends the record in d.buf to the journal, and starts a new segment if the current one is full.
-func (d *disk) append(wait bool) journal.Location {
+func (d *disk) appendRecord(wait bool) journal.Location {
 	at := d.log.Append(d.buf, wait)
 
 	if d.log.Full() {
 		d.log.Rotate(d.snapshot())
 		segments := d.log.Segments()
-		d.began[segments[len(segments)-1].Number] = d.log.Batch()
+		d.startBatch[segments[len(segments)-1].Number] = d.log.Batch()
 		select {
-		case d.full <- struct{}{}:
+		case d.rotated <- struct{}{}:
 		default:
 		}
 	}
@@ -89,13 +89,13 @@ func (d *disk) append(wait bool) journal.Location {
 }
 
 // storeDefinition stores a change of exchanges, queues, bindings or users. It returns the batch to wait for.
-func (d *disk) define(rec any) uint64 {
+func (d *disk) storeDefinition(rec any) uint64 {
 	d.buf = record.Append(d.buf[:0], rec)
-	return d.append(true).Batch
+	return d.appendRecord(true).Batch
 }
 
-// message stores a message with its queue positions. It returns the batch to wait for.
-func (d *disk) message(m *message, refs []record.Ref) uint64 {
+// storeMessage stores a message with its queue positions. It returns the batch to wait for.
+func (d *disk) storeMessage(m *message, refs []record.Ref) uint64 {
 	d.buf = record.Append(d.buf[:0], &record.Message{
 		Exchange:   m.exchange,
 		Key:        m.key,
@@ -105,8 +105,8 @@ func (d *disk) message(m *message, refs []record.Ref) uint64 {
 	})
 
 	size := len(d.buf)
-	at := d.append(true)
-	d.add(m, at.Segment, size)
+	at := d.appendRecord(true)
+	d.trackLive(m, at.Segment, size)
 
 	if cap(d.buf) > 1<<20 {
 		d.buf = nil
@@ -115,32 +115,32 @@ func (d *disk) message(m *message, refs []record.Ref) uint64 {
 	return at.Batch
 }
 
-func (d *disk) removed(q *mailbox, e *entry) {
+func (d *disk) storeRemoval(q *mailbox, e *entry) {
 	d.buf = record.AppendRemoved(d.buf[:0], record.Removed{Queue: q.number, Pos: e.Pos})
-	d.append(false)
+	d.appendRecord(false)
 }
 
-func (d *disk) delivered(q *mailbox, e *entry) {
+func (d *disk) storeDelivery(q *mailbox, e *entry) {
 	d.buf = record.AppendDelivered(d.buf[:0], record.Delivered{Queue: q.number, Pos: e.Pos})
-	d.append(false)
+	d.appendRecord(false)
 }
 
-func (d *disk) returned(q *mailbox, e *entry) {
+func (d *disk) storeRequeue(q *mailbox, e *entry) {
 	d.buf = record.Append(d.buf[:0], record.Returned{Queue: q.number, Pos: e.Pos, Returns: e.Returns})
-	d.append(false)
+	d.appendRecord(false)
 }
 
 // confirmLater makes a channel send its confirmations when a batch is on disk.
 func (d *disk) confirmLater(batch uint64, ch *channel) {
-	if ch.awaits == batch {
+	if ch.awaitedBatch == batch {
 		return
 	}
-	ch.awaits = batch
+	ch.awaitedBatch = batch
 	d.waiting[batch] = append(d.waiting[batch], ch)
 }
 
 // onBatchSynced is called by the journal when a batch is on disk. It sends the confirmations that waited for it.
-func (b *Broker) synced(batch uint64) {
+func (b *Broker) onBatchSynced(batch uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -159,43 +159,43 @@ func (b *Broker) synced(batch uint64) {
 
 // onDiskTrouble is called by the journal with an error when it cannot write, and with nil when it can write again.
 // Publishers are blocked in between.
-func (b *Broker) diskFailed(err error) {
+func (b *Broker) onDiskTrouble(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	b.trouble = ""
+	b.diskError = ""
 	if err != nil {
-		b.trouble = "the disk cannot be written: " + err.Error()
+		b.diskError = "the disk cannot be written: " + err.Error()
 	}
 
-	b.weigh()
+	b.updateBlocking()
 }
 
-// definitions returns the records of all durable objects.
-func (b *Broker) definitions() [][]byte {
+// definitionRecords returns the records of all durable objects.
+func (b *Broker) definitionRecords() [][]byte {
 	var out [][]byte
 	add := func(rec any) { out = append(out, record.Append(nil, rec)) }
-	for _, a := range sortedMap(b.users) {
-		if a.kept {
-			add(a.record())
+	for _, a := range valuesSortedByKey(b.users) {
+		if a.onDisk {
+			add(a.toRecord())
 		}
 	}
 
 	for _, x := range b.router.Exchanges() {
-		if x.Settings.Durable && !predeclared(x.Name) {
+		if x.Settings.Durable && !isPredeclared(x.Name) {
 			add(exchangeRecord(x))
 		}
 	}
 
-	for _, q := range sortedMap(b.queues) {
-		if q.kept {
-			add(q.record())
+	for _, q := range valuesSortedByKey(b.queues) {
+		if q.onDisk {
+			add(q.toRecord())
 		}
 	}
 
 	for _, x := range b.router.Exchanges() {
 		for _, to := range x.Bindings() {
-			if b.lasting(*to) {
+			if b.isDurableBinding(*to) {
 				add(bindingRecord(*to, false))
 			}
 		}
@@ -204,7 +204,7 @@ func (b *Broker) definitions() [][]byte {
 	return out
 }
 
-func sortedMap[V any](m map[string]V) []V {
+func valuesSortedByKey[V any](m map[string]V) []V {
 	names := make([]string, 0, len(m))
 	for name := range m {
 		names = append(names, name)
@@ -241,8 +241,8 @@ func bindingRecord(to route.Binding, gone bool) record.Binding {
 	}
 }
 
-// lasting reports whether a binding connects durable objects.
-func (b *Broker) lasting(to route.Binding) bool {
+// isDurableBinding reports whether a binding connects durable objects.
+func (b *Broker) isDurableBinding(to route.Binding) bool {
 	source := b.router.Exchange(to.Source)
 	if source == nil || !source.Settings.Durable {
 		return false
@@ -254,26 +254,26 @@ func (b *Broker) lasting(to route.Binding) bool {
 	}
 
 	q := b.queues[to.Destination]
-	return q != nil && q.kept
+	return q != nil && q.onDisk
 }
 
 // runCompaction deletes old segments until the broker is closed.
-func (b *Broker) tidyUp() {
+func (b *Broker) runCompaction() {
 	for {
-		for b.tidyOldest() {
+		for b.compactOldestSegment() {
 		}
 
 		select {
 		case <-b.closing:
 			return
-		case <-b.disk.full:
+		case <-b.disk.rotated:
 		}
 	}
 }
 
 // compactOldestSegment deletes the oldest segment if it contains no live messages. If the journal is much larger than
 // the live data, it first writes the live messages of that segment again. It returns false when there is nothing to do.
-func (b *Broker) tidyOldest() bool {
+func (b *Broker) compactOldestSegment() bool {
 	d := b.disk
 
 	b.mu.Lock()
@@ -289,22 +289,22 @@ func (b *Broker) tidyOldest() bool {
 		total += s.Bytes
 	}
 
-	batch := d.began[segments[1].Number]
+	batch := d.startBatch[segments[1].Number]
 
 	alive := d.live[oldest]
-	if alive != nil && total <= 2*d.alive+4*d.segSize {
+	if alive != nil && total <= 2*d.liveBytes+4*d.segSize {
 		b.mu.Unlock()
 		return false
 	}
 
 	for alive != nil && alive.n > 0 {
-		batch = b.rewrite(alive, 256)
+		batch = b.rewriteMessages(alive, 256)
 		b.mu.Unlock() // lets other goroutines use the lock
 		b.mu.Lock()
 	}
 	b.mu.Unlock()
 
-	if err := b.safe(batch); err != nil {
+	if err := b.waitForBatchOrClose(batch); err != nil {
 		return false
 	}
 
@@ -314,7 +314,7 @@ func (b *Broker) tidyOldest() bool {
 	}
 
 	b.mu.Lock()
-	delete(d.began, oldest)
+	delete(d.startBatch, oldest)
 	b.mu.Unlock()
 
 	return true
@@ -322,41 +322,41 @@ func (b *Broker) tidyOldest() bool {
 
 // rewriteMessages writes up to limit live messages of a segment again at the end of the journal. It returns the batch
 // to wait for.
-func (b *Broker) rewrite(alive *living, limit int) (batch uint64) {
+func (b *Broker) rewriteMessages(alive *liveList, limit int) (batch uint64) {
 	for range min(limit, alive.n) {
 		m := alive.root.next
-		refs := make([]record.Ref, 0, len(m.places))
-		for _, p := range m.places {
-			refs = append(refs, ref(p.queue, p.entry))
+		refs := make([]record.Ref, 0, len(m.positions))
+		for _, p := range m.positions {
+			refs = append(refs, newRef(p.queue, p.entry))
 		}
-		b.disk.drop(m)
-		batch = b.disk.message(m, refs)
+		b.disk.untrackLive(m)
+		batch = b.disk.storeMessage(m, refs)
 	}
 
 	return batch
 }
 
-func ref(q *mailbox, e *entry) record.Ref {
+func newRef(q *mailbox, e *entry) record.Ref {
 	return record.Ref{Queue: q.number, Pos: e.Pos, Expires: e.Expires, Returns: e.Returns, Delivered: e.Delivered}
 }
 
 // openDisk replays the journal and opens it for writing.
 func (b *Broker) openDisk() error {
 	d := &disk{
-		live:     map[uint64]*living{},
-		began:    map[uint64]uint64{},
-		waiting:  map[uint64][]*channel{},
-		full:     make(chan struct{}, 1),
-		snapshot: b.definitions,
-		segSize:  segmentSize,
+		live:       map[uint64]*liveList{},
+		startBatch: map[uint64]uint64{},
+		waiting:    map[uint64][]*channel{},
+		rotated:    make(chan struct{}, 1),
+		snapshot:   b.definitionRecords,
+		segSize:    segmentSize,
 	}
 
 	b.disk = d
-	r := &restoring{b: b, places: map[uint64]map[uint64]*entry{}, byNumber: map[uint64]*mailbox{}}
+	r := &restorer{b: b, entries: map[uint64]map[uint64]*entry{}, byNumber: map[uint64]*mailbox{}}
 	log, err := journal.Open(b.cfg.Dir, journal.Options{
 		SegmentSize: segmentSize,
-		Synced:      b.synced,
-		Trouble:     b.diskFailed,
+		Synced:      b.onBatchSynced,
+		Trouble:     b.onDiskTrouble,
 		Log:         b.log,
 	}, func(segment uint64, raw []byte) error {
 		rec, err := record.Decode(raw)
@@ -373,7 +373,7 @@ func (b *Broker) openDisk() error {
 	}
 
 	d.log = log
-	r.finish()
+	r.fillQueues()
 	return nil
 }
 

@@ -18,16 +18,16 @@ const loginDelay = time.Second
 
 // handshake negotiates the connection until the virtual host is open. It writes directly to the socket, because the
 // writer does not run yet.
-func (c *conn) greet() error {
-	if err := c.nc.SetDeadline(time.Now().Add(greetTime)); err != nil {
+func (c *conn) handshake() error {
+	if err := c.nc.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return err
 	}
 
-	if err := c.secure(); err != nil {
+	if err := c.startTLS(); err != nil {
 		return err
 	}
 
-	c.frames = wire.NewReader(c, firstFrame)
+	c.frames = wire.NewReader(c, initialFrameMax)
 	hello, err := c.frames.Bytes(len(wire.ProtocolHeader))
 	if err != nil {
 		return err
@@ -38,9 +38,9 @@ func (c *conn) greet() error {
 		return errors.Join(fmt.Errorf("the protocol header %q is not that of AMQP 0-9-1", hello), err)
 	}
 
-	for _, step := range []func() error{c.authenticate, c.tune, c.openHost} {
+	for _, step := range []func() error{c.authenticate, c.negotiateLimits, c.openVirtualHost} {
 		if err := step(); err != nil {
-			return c.turnAway(err)
+			return c.rejectHandshake(err)
 		}
 	}
 
@@ -51,7 +51,7 @@ func (c *conn) greet() error {
 	c.deadlineAt = time.Time{} // heartbeats are checked from here on
 
 	if c.closing.Load() { // closed in the meantime
-		c.hurry()
+		c.setCloseDeadline()
 	}
 
 	c.frames.Max = c.maxFrame
@@ -59,28 +59,28 @@ func (c *conn) greet() error {
 	return nil
 }
 
-// secure starts TLS if it is configured.
-func (c *conn) secure() error {
-	if c.b.cfg.TLS == nil {
+// startTLS starts TLS if it is configured.
+func (c *conn) startTLS() error {
+	if c.broker.cfg.TLS == nil {
 		return nil
 	}
 
-	t := tls.Server(c.nc, c.b.cfg.TLS)
-	ctx, cancel := context.WithTimeout(c.ctx, greetTime)
+	t := tls.Server(c.nc, c.broker.cfg.TLS)
+	ctx, cancel := context.WithTimeout(c.ctx, handshakeTimeout)
 	defer cancel()
 	if err := t.HandshakeContext(ctx); err != nil {
 		return fmt.Errorf("TLS handshake: %w", err)
 	}
 
-	c.b.mu.Lock()
+	c.broker.mu.Lock()
 	c.nc = t
-	c.b.mu.Unlock()
+	c.broker.mu.Unlock()
 
 	return nil
 }
 
 // rejectHandshake sends a protocol error to the client and waits briefly for its answer. It returns err.
-func (c *conn) turnAway(err error) error {
+func (c *conn) rejectHandshake(err error) error {
 	var e *wire.Error
 	if !errors.As(err, &e) {
 		return err
@@ -90,18 +90,18 @@ func (c *conn) turnAway(err error) error {
 
 	if c.writeNow(&wire.ConnectionClose{
 		ReplyCode: e.Code,
-		ReplyText: short(e.Text),
+		ReplyText: truncateShortstr(e.Text),
 		ClassID:   e.Method.Class(),
 		MethodID:  e.Method.Number(),
 	}) != nil {
 		return err
 	}
 
-	c.hurry()
+	c.setCloseDeadline()
 
 	for {
 		f, readErr := c.frames.Next()
-		if readErr != nil || c.awaitCloseOk(f) != nil {
+		if readErr != nil || c.handleWhileClosing(f) != nil {
 			return err
 		}
 	}
@@ -119,7 +119,7 @@ func (c *conn) writeNow(m wire.Method) error {
 }
 
 // expectMethod reads the next method, which must have the type M. The client may also close the connection.
-func hear[M wire.Method](c *conn) (M, error) {
+func expectMethod[M wire.Method](c *conn) (M, error) {
 	var want M
 	for {
 		f, err := c.frames.Next()
@@ -135,7 +135,7 @@ func hear[M wire.Method](c *conn) (M, error) {
 				f.Type, f.Channel)
 		}
 
-		m, err := c.decode.Method(f.Payload)
+		m, err := c.decoder.Method(f.Payload)
 		if err != nil {
 			return want, err
 		}
@@ -154,8 +154,8 @@ func hear[M wire.Method](c *conn) (M, error) {
 	}
 }
 
-// abilities lists the features of the server with their AMQP names.
-var abilities = wire.Table{
+// serverCapabilities lists the features of the server with their AMQP names.
+var serverCapabilities = wire.Table{
 	{Name: "publisher_confirms", Value: true},
 	{Name: "exchange_exchange_bindings", Value: true},
 	{Name: "basic.nack", Value: true},
@@ -169,7 +169,7 @@ var abilities = wire.Table{
 // authenticate sends connection.start, and checks the credentials in the client's answer.
 func (c *conn) authenticate() error {
 	mechanisms := "PLAIN"
-	if t := c.b.cfg.TLS; t != nil && t.ClientCAs != nil {
+	if t := c.broker.cfg.TLS; t != nil && t.ClientCAs != nil {
 		mechanisms = "PLAIN EXTERNAL"
 	}
 
@@ -182,21 +182,21 @@ func (c *conn) authenticate() error {
 			{Name: "product", Value: "Roboconf Workbench"},
 			{Name: "version", Value: "1.0"},
 			{Name: "platform", Value: runtime.Version()},
-			{Name: "capabilities", Value: abilities},
+			{Name: "capabilities", Value: serverCapabilities},
 		},
 	})
 	if err != nil {
 		return err
 	}
 
-	m, err := hear[*wire.ConnectionStartOk](c)
+	m, err := expectMethod[*wire.ConnectionStartOk](c)
 	if err != nil {
 		return err
 	}
 
-	c.understand(m.ClientProperties)
+	c.storeClientProperties(m.ClientProperties)
 
-	name, user, err := c.credentials(m)
+	name, user, err := c.verifyCredentials(m)
 	if err != nil {
 		return err
 	}
@@ -204,17 +204,17 @@ func (c *conn) authenticate() error {
 		return c.refuseLogin(name, m)
 	}
 
-	c.b.mu.Lock()
+	c.broker.mu.Lock()
 	c.userName = name
 	c.user = user
-	c.rightsOf = c.b.rights - 1
-	c.b.mu.Unlock()
+	c.cachedUsersVersion = c.broker.usersVersion - 1
+	c.broker.mu.Unlock()
 
 	return nil
 }
 
 // storeClientProperties stores the features and the name of the client.
-func (c *conn) understand(properties wire.Table) {
+func (c *conn) storeClientProperties(properties wire.Table) {
 	v, _ := properties.Find("capabilities")
 	can, _ := v.(wire.Table)
 	able := func(name string) bool {
@@ -222,19 +222,19 @@ func (c *conn) understand(properties wire.Table) {
 		return v == true
 	}
 
-	c.able.blocked = able("connection.blocked")
-	c.able.cancel = able("consumer_cancel_notify")
-	c.able.refusals = able("authentication_failure_close")
+	c.capabilities.blocked = able("connection.blocked")
+	c.capabilities.cancel = able("consumer_cancel_notify")
+	c.capabilities.refusals = able("authentication_failure_close")
 
 	if name, _ := properties.Find("connection_name"); name != nil {
 		if text, ok := name.(string); ok {
-			c.log = c.log.With("name", short(text))
+			c.log = c.log.With("name", truncateShortstr(text))
 		}
 	}
 }
 
 // verifyCredentials returns the user whose identity the client proves, or nil if the credentials are wrong.
-func (c *conn) credentials(m *wire.ConnectionStartOk) (name string, user *account, err error) {
+func (c *conn) verifyCredentials(m *wire.ConnectionStartOk) (name string, user *account, err error) {
 	switch m.Mechanism {
 	case "PLAIN":
 		parts := bytes.SplitN(m.Response, []byte{0}, 3)
@@ -242,13 +242,13 @@ func (c *conn) credentials(m *wire.ConnectionStartOk) (name string, user *accoun
 			return "", nil, wire.Errorf(wire.SyntaxError, "a response of PLAIN has a user, a password")
 		}
 		name = string(parts[1])
-		return name, c.b.login(name, string(parts[2])), nil
+		return name, c.broker.verifyPassword(name, string(parts[2])), nil
 	case "EXTERNAL":
-		name = c.certified()
+		name = c.certificateName()
 		if name == "" {
 			return "", nil, nil
 		}
-		return name, c.b.known(name), nil
+		return name, c.broker.findUser(name), nil
 	}
 
 	return "", nil, wire.Errorf(wire.CommandInvalid, "unknown authentication mechanism '%s'", m.Mechanism)
@@ -256,23 +256,23 @@ func (c *conn) credentials(m *wire.ConnectionStartOk) (name string, user *accoun
 
 // refuseLogin rejects wrong credentials after a delay.
 func (c *conn) refuseLogin(name string, m *wire.ConnectionStartOk) error {
-	c.log.Warn("a login is refused", "user", short(name), "mechanism", m.Mechanism)
+	c.log.Warn("a login is refused", "user", truncateShortstr(name), "mechanism", m.Mechanism)
 	_ = retry.Sleep(c.ctx, loginDelay)
 
-	if !c.able.refusals {
+	if !c.capabilities.refusals {
 		return errors.New("wrong credentials")
 	}
 
-	breach := wire.Errorf(wire.AccessRefused,
+	violation := wire.Errorf(wire.AccessRefused,
 		"Login was refused using authentication mechanism %s. For details see the broker logfile.", m.Mechanism)
-	breach.Method = m.ID()
+	violation.Method = m.ID()
 
-	return breach
+	return violation
 }
 
 // negotiateLimits agrees with the client on the number of channels, the frame size and the heartbeat.
-func (c *conn) tune() error {
-	beat := max(c.b.cfg.Heartbeat, 0)
+func (c *conn) negotiateLimits() error {
+	beat := max(c.broker.cfg.Heartbeat, 0)
 	seconds := uint16(min((beat+time.Second-1)/time.Second, 65535))
 	if err := c.writeNow(&wire.ConnectionTune{
 		ChannelMax: channelMax,
@@ -282,7 +282,7 @@ func (c *conn) tune() error {
 		return err
 	}
 
-	m, err := hear[*wire.ConnectionTuneOk](c)
+	m, err := expectMethod[*wire.ConnectionTuneOk](c)
 	if err != nil {
 		return err
 	}
@@ -301,21 +301,21 @@ func (c *conn) tune() error {
 
 	c.maxFrame = int(m.FrameMax)
 	c.maxChannel = m.ChannelMax
-	c.beat = time.Duration(m.Heartbeat) * time.Second
+	c.heartbeat = time.Duration(m.Heartbeat) * time.Second
 
 	return nil
 }
 
-func (c *conn) openHost() error {
-	m, err := hear[*wire.ConnectionOpen](c)
+func (c *conn) openVirtualHost() error {
+	m, err := expectMethod[*wire.ConnectionOpen](c)
 	if err != nil {
 		return err
 	}
 
 	if m.VirtualHost != "/" {
-		breach := wire.Errorf(wire.NotAllowed, "vhost %s not found", m.VirtualHost)
-		breach.Method = m.ID()
-		return breach
+		violation := wire.Errorf(wire.NotAllowed, "vhost %s not found", m.VirtualHost)
+		violation.Method = m.ID()
+		return violation
 	}
 
 	return c.writeNow(&wire.ConnectionOpenOk{})

@@ -11,20 +11,20 @@ import (
 
 // mailbox is a queue with its state for connections and disk.
 type mailbox struct {
-	name   string
-	number uint64
-	decl   declaration
-	ready  *queue.Queue[*message, *consumer]
-	kept   bool  // stored on disk
-	owner  *conn // connection of an exclusive queue
-	only   *consumer
+	name              string
+	number            uint64
+	decl              declaration
+	ready             *queue.Queue[*message, *consumer]
+	onDisk            bool  // stored on disk
+	owner             *conn // connection of an exclusive queue
+	exclusiveConsumer *consumer
 
 	unacked      int
 	unackedBytes int64
-	attended     bool  // the queue has had a consumer
-	used         int64 // time of the last use
-	gone         bool
-	touched      bool
+	hadConsumer  bool  // the queue has had a consumer
+	lastUsed     int64 // time of the last use
+	deleted      bool
+	dirty        bool
 	alarm        int64 // time of the next check; 0 for none
 }
 
@@ -32,7 +32,7 @@ func newMailbox(name string, number uint64, d declaration) *mailbox {
 	return &mailbox{name: name, number: number, decl: d, ready: queue.New[*message, *consumer](d.settings)}
 }
 
-func (q *mailbox) record() record.Queue {
+func (q *mailbox) toRecord() record.Queue {
 	return record.Queue{Number: q.number, Name: q.name, AutoDelete: q.decl.autoDelete, Arguments: q.decl.arguments}
 }
 
@@ -41,16 +41,16 @@ type declaration struct {
 	durable, exclusive, autoDelete bool
 	arguments                      wire.Table
 
-	settings   queue.Settings
-	quorum     bool
-	expires    int64 // nanoseconds without use until the queue is deleted; negative for never
-	deadTo     *string
-	deadKey    *string
-	rejectDead bool // messages that exceed the length limit become dead letters
+	settings           queue.Settings
+	quorum             bool
+	expires            int64 // nanoseconds without use until the queue is deleted; negative for never
+	deadLetterExchange *string
+	deadLetterKey      *string
+	deadLetterRejected bool // messages that exceed the length limit become dead letters
 }
 
 // invalidArgumentError returns the error for an invalid argument.
-func refusal(name string, value any, reason string) error {
+func invalidArgumentError(name string, value any, reason string) error {
 	return wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for queue: %v: %s", name, value, reason)
 }
 
@@ -63,73 +63,74 @@ func newDeclaration(arguments wire.Table) (declaration, error) {
 		case "quorum":
 			d.quorum = true
 		default:
-			return d, refusal("x-queue-type", kind, "there are classic, quorum")
+			return d, invalidArgumentError("x-queue-type", kind, "there are classic, quorum")
 		}
 	}
 
 	for _, f := range arguments {
-		if err := d.argument(f); err != nil {
+		if err := d.applyArgument(f); err != nil {
 			return d, err
 		}
 	}
 
-	if d.deadKey != nil && d.deadTo == nil {
-		return d, refusal("x-dead-letter-routing-key", *d.deadKey, "there is no x-dead-letter-exchange")
+	if d.deadLetterKey != nil && d.deadLetterExchange == nil {
+		return d, invalidArgumentError("x-dead-letter-routing-key",
+			*d.deadLetterKey, "there is no x-dead-letter-exchange")
 	}
 
 	return d, nil
 }
 
 // applyArgument parses one argument of a queue, and stores it in the declaration.
-func (d *declaration) argument(f wire.Field) (err error) {
+func (d *declaration) applyArgument(f wire.Field) (err error) {
 	switch f.Name {
 	case "x-queue-type":
 
 	case "x-message-ttl":
-		d.settings.TTL, err = milliseconds(f, 0)
+		d.settings.TTL, err = parseMilliseconds(f, 0)
 
 	case "x-expires":
-		d.expires, err = milliseconds(f, 1)
+		d.expires, err = parseMilliseconds(f, 1)
 
 	case "x-max-length":
-		d.settings.MaxLength, err = count(f)
+		d.settings.MaxLength, err = parseCount(f)
 
 	case "x-max-length-bytes":
-		d.settings.MaxBytes, err = count(f)
+		d.settings.MaxBytes, err = parseCount(f)
 
 	case "x-delivery-limit":
 		var n int64
-		n, err = count(f)
+		n, err = parseCount(f)
 		d.settings.MaxReturns = int(min(n, 1<<30))
 		if err == nil && !d.quorum {
-			err = refusal(f.Name, f.Value, "only queues of the type quorum have it")
+			err = invalidArgumentError(f.Name, f.Value, "only queues of the type quorum have it")
 		}
 
 	case "x-overflow":
-		err = d.overflow(f)
+		err = d.applyOverflow(f)
 
 	case "x-dead-letter-exchange":
-		d.deadTo, err = text(f)
+		d.deadLetterExchange, err = parseString(f)
 
 	case "x-dead-letter-routing-key":
-		d.deadKey, err = text(f)
+		d.deadLetterKey, err = parseString(f)
 
 	case "x-single-active-consumer":
 		is, ok := f.Value.(bool)
 		d.settings.SingleActive = is
 		if !ok {
-			err = refusal(f.Name, f.Value, "it is true or false")
+			err = invalidArgumentError(f.Name, f.Value, "it is true or false")
 		}
 
 	default:
-		err = refusal(f.Name, f.Value, "this broker knows no such argument")
+		err = invalidArgumentError(f.Name, f.Value, "this broker knows no such argument")
 	}
 
 	return err
 }
 
 // applyOverflow parses the argument x-overflow, and stores it in the declaration.
-func (d *declaration) overflow(f wire.Field) error {
+func (d *declaration) applyOverflow(f wire.Field) error {
 	switch f.Value {
 	case "drop-head":
 		return nil
@@ -139,44 +140,46 @@ func (d *declaration) overflow(f wire.Field) error {
 	case "reject-publish-dlx":
 		if !d.quorum {
 			d.settings.Reject = true
-			d.rejectDead = true
+			d.deadLetterRejected = true
 			return nil
 		}
 	}
 
-	return refusal(f.Name, f.Value, "there are drop-head, reject-publish and, for classic queues, reject-publish-dlx")
+	return invalidArgumentError(f.Name, f.Value,
+		"there are drop-head, reject-publish and, for classic queues, reject-publish-dlx")
 }
 
-func count(f wire.Field) (int64, error) {
+func parseCount(f wire.Field) (int64, error) {
 	n, ok := wire.Int(f.Value)
 	if !ok || n < 0 {
-		return -1, refusal(f.Name, f.Value, "it is a number from 0 on")
+		return -1, invalidArgumentError(f.Name, f.Value, "it is a number from 0 on")
 	}
 	return n, nil
 }
 
 // parseMilliseconds parses an argument in milliseconds, and returns it in nanoseconds.
-func milliseconds(f wire.Field, minimum int64) (int64, error) {
+func parseMilliseconds(f wire.Field, minimum int64) (int64, error) {
 	n, ok := wire.Int(f.Value)
 	if !ok || n < minimum || n > 1<<32-1 {
-		return -1, refusal(f.Name, f.Value, fmt.Sprintf("it is a number of milliseconds, from %d to 2^32", minimum))
+		return -1, invalidArgumentError(f.Name, f.Value,
+			fmt.Sprintf("it is a number of milliseconds, from %d to 2^32", minimum))
 	}
 	return n * int64(time.Millisecond), nil
 }
 
-func text(f wire.Field) (*string, error) {
+func parseString(f wire.Field) (*string, error) {
 	s, ok := f.Value.(string)
 	if !ok {
-		return nil, refusal(f.Name, f.Value, "it is a text")
+		return nil, invalidArgumentError(f.Name, f.Value, "it is a text")
 	}
 	return &s, nil
 }
 
 // checkEquivalent returns an error if the queue has other properties than a declaration.
-func (q *mailbox) sameAs(d declaration) error {
+func (q *mailbox) checkEquivalent(d declaration) error {
 	differs := func(what string, want, have any) error {
 		return wire.Errorf(wire.PreconditionFailed, "inequivalent arg '%s' for queue '%s' in vhost '/': "+
-			"received %v but current is %v", what, q.name, shown(want), shown(have))
+			"received %v but current is %v", what, q.name, describeValue(want), describeValue(have))
 	}
 
 	flags := []struct {
@@ -193,12 +196,12 @@ func (q *mailbox) sameAs(d declaration) error {
 		}
 	}
 
-	return differing(d.arguments, q.decl.arguments, differs)
+	return compareArguments(d.arguments, q.decl.arguments, differs)
 }
 
 // compareArguments compares the arguments of two declarations in both directions. It returns the error that differs
 // makes for the first difference.
-func differing(want, have wire.Table, differs func(what string, want, have any) error) error {
+func compareArguments(want, have wire.Table, differs func(what string, want, have any) error) error {
 	for _, f := range want {
 		if v, there := have.Find(f.Name); !there || !sameValue(f.Value, v) {
 			return differs(f.Name, f.Value, v)
@@ -229,7 +232,7 @@ func sameValue(a, b any) bool {
 	return false
 }
 
-func shown(v any) string {
+func describeValue(v any) string {
 	switch v := v.(type) {
 	case nil:
 		return "none"

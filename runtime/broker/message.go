@@ -22,8 +22,8 @@ type message struct {
 	// These fields describe the message on disk: its segment, the size of its record, the positions stored with it, and
 	// its neighbours in the liveList of the segment.
 	segment    uint64
-	recorded   int
-	places     []queuePosition
+	recordSize int
+	positions  []queuePosition
 	prev, next *message
 }
 
@@ -36,10 +36,10 @@ type queuePosition struct {
 type entry = queue.Entry[*message]
 
 // messageOverhead is the estimated memory of a message besides its content.
-const overhead = 256
+const messageOverhead = 256
 
-func (m *message) cost() int64 {
-	return int64(len(m.body)+len(m.props)+len(m.key)) + overhead
+func (m *message) memoryCost() int64 {
+	return int64(len(m.body)+len(m.props)+len(m.key)) + messageOverhead
 }
 
 // newMessage creates a message, and parses the properties that the broker needs.
@@ -72,7 +72,7 @@ func (m *message) headers() wire.Table {
 }
 
 // expiryTime returns the time at which the message expires if it arrives now, or 0 for never.
-func (m *message) deadline(now int64) int64 {
+func (m *message) expiryTime(now int64) int64 {
 	if m.ttl < 0 || now > math.MaxInt64-m.ttl {
 		return 0
 	}

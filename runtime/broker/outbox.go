@@ -10,20 +10,20 @@ import (
 
 // These constants limit the data that waits for a slow client, in bytes.
 const (
-	congested = 256 << 10 // pause deliveries above this size
-	relieved  = 64 << 10  // resume deliveries below this size
-	stuffed   = 4 << 20   // stop reading requests above this size
-	writeSize = 64 << 10
+	pauseThreshold  = 256 << 10 // pause deliveries above this size
+	resumeThreshold = 64 << 10  // resume deliveries below this size
+	maxOutboxSize   = 4 << 20   // stop reading requests above this size
+	writeSize       = 64 << 10
 )
 
 // sendTimeout limits how long a client may not read before its connection is closed.
 const sendTimeout = 30 * time.Second
 
-// kind is the kind of an outbox item.
-type kind uint8
+// itemKind is the kind of an outbox item.
+type itemKind uint8
 
 const (
-	itemFrame kind = iota // encoded frame
+	itemFrame itemKind = iota // encoded frame
 	itemDeliver
 	itemGet
 	itemReturn
@@ -33,8 +33,8 @@ const (
 
 // item is something to send. Frequent methods are stored as values and encoded by the writer.
 type item struct {
-	kind     kind
-	again    bool // the redelivered flag of a delivery, or the multiple flag of a confirmation
+	kind     itemKind
+	flag     bool // the redelivered flag of a delivery, or the multiple flag of a confirmation
 	channel  uint16
 	count    uint32 // remaining messages, for basic.get
 	tag      uint64
@@ -76,18 +76,18 @@ func (o *outbox) push(i item) (full bool) {
 		o.size += i.size()
 	}
 
-	full = o.size > congested
+	full = o.size > pauseThreshold
 	o.paused = o.paused || full
 	o.mu.Unlock()
 
 	if first {
-		o.ring()
+		o.wakeWriter()
 	}
 
 	return full
 }
 
-func (o *outbox) ring() {
+func (o *outbox) wakeWriter() {
 	select {
 	case o.wake <- struct{}{}:
 	default:
@@ -99,61 +99,61 @@ func (o *outbox) close() {
 	o.mu.Lock()
 	o.closed = true
 	o.mu.Unlock()
-	o.ring()
+	o.wakeWriter()
 }
 
-func (o *outbox) stuffed() bool {
+func (o *outbox) isFull() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.size > stuffed && !o.closed
+	return o.size > maxOutboxSize && !o.closed
 }
 
 // takeItems returns the waiting items, and reuses the slice spare for the next ones. done means that no more will
 // follow.
-func (o *outbox) take(last []item) (items []item, done bool) {
+func (o *outbox) takeItems(spare []item) (items []item, done bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	clear(last)
+	clear(spare)
 
-	if cap(last) > 1024 {
-		last = nil
+	if cap(spare) > 1024 {
+		spare = nil
 	}
 
 	items = o.items
-	o.items = last[:0]
+	o.items = spare[:0]
 	return items, o.closed && len(items) == 0
 }
 
 // markSent subtracts sent bytes from the size. It returns true if paused deliveries can resume.
-func (o *outbox) sent(bytes int) (relief bool) {
+func (o *outbox) markSent(bytes int) (canResume bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
 	before := o.size
 	o.size -= bytes
-	if before > stuffed && o.size <= stuffed {
+	if before > maxOutboxSize && o.size <= maxOutboxSize {
 		select {
 		case o.room <- struct{}{}:
 		default:
 		}
 	}
 
-	relief = o.paused && o.size < relieved
-	if relief {
+	canResume = o.paused && o.size < resumeThreshold
+	if canResume {
 		o.paused = false
 	}
 
-	return relief
+	return canResume
 }
 
 // writer sends the items of an outbox.
 type writer struct {
-	out      *outbox
-	nc       net.Conn
-	maxFrame int
-	relieve  func()
-	beat     time.Duration // maximum interval between two frames; 0 for no limit
+	out               *outbox
+	nc                net.Conn
+	maxFrame          int
+	resumeDeliveries  func()
+	heartbeatInterval time.Duration // maximum interval between two frames; 0 for no limit
 
 	buf      []byte
 	deliver  wire.BasicDeliver
@@ -163,14 +163,14 @@ type writer struct {
 	nack     wire.BasicNack
 }
 
-// heartbeat is an encoded heartbeat frame.
-var heartbeat = wire.AppendFrame(nil, wire.FrameHeartbeat, 0, nil)
+// heartbeatFrame is an encoded heartbeat frame.
+var heartbeatFrame = wire.AppendFrame(nil, wire.FrameHeartbeat, 0, nil)
 
 // run sends until the outbox is closed and empty, or the connection fails.
 func (w *writer) run() error {
 	var tick <-chan time.Time
-	if w.beat > 0 {
-		ticker := time.NewTicker(w.beat)
+	if w.heartbeatInterval > 0 {
+		ticker := time.NewTicker(w.heartbeatInterval)
 		defer ticker.Stop()
 		tick = ticker.C
 	}
@@ -179,7 +179,7 @@ func (w *writer) run() error {
 	var done bool
 	idle := true
 	for {
-		items, done = w.out.take(items)
+		items, done = w.out.takeItems(items)
 		if done {
 			return nil
 		}
@@ -196,7 +196,7 @@ func (w *writer) run() error {
 		case <-w.out.wake:
 		case <-tick:
 			if idle {
-				if err := w.flush(heartbeat); err != nil {
+				if err := w.writeToSocket(heartbeatFrame); err != nil {
 					return err
 				}
 			}
@@ -205,53 +205,53 @@ func (w *writer) run() error {
 	}
 }
 
-var buffers = sync.Pool{New: func() any { return new([]byte) }}
+var bufferPool = sync.Pool{New: func() any { return new([]byte) }}
 
 // send encodes items and writes them in large pieces.
 func (w *writer) send(items []item) error {
 	// Buffers come from a pool, so that idle connections need no memory for them.
-	lent := buffers.Get().(*[]byte)
+	lent := bufferPool.Get().(*[]byte)
 	w.buf = (*lent)[:0]
 	defer func() {
 		if cap(w.buf) <= 4*writeSize {
 			*lent = w.buf
 		}
 		w.buf = nil
-		buffers.Put(lent)
+		bufferPool.Put(lent)
 	}()
 
 	gone := 0
 	for i := range items {
 		it := &items[i]
-		if err := w.encode(it); err != nil {
+		if err := w.appendItem(it); err != nil {
 			return err
 		}
 
 		gone += it.size()
 		if len(w.buf) >= writeSize {
-			if err := w.flushed(gone); err != nil {
+			if err := w.flushBuffer(gone); err != nil {
 				return err
 			}
 			gone = 0
 		}
 	}
 
-	return w.flushed(gone)
+	return w.flushBuffer(gone)
 }
 
 // flushBuffer writes the buffer, subtracts sentBytes from the outbox, and resumes the deliveries if that is possible.
-func (w *writer) flushed(gone int) error {
-	err := w.flush(w.buf)
+func (w *writer) flushBuffer(sentBytes int) error {
+	err := w.writeToSocket(w.buf)
 	w.buf = w.buf[:0]
 
-	if w.out.sent(gone) {
-		w.relieve()
+	if w.out.markSent(sentBytes) {
+		w.resumeDeliveries()
 	}
 
 	return err
 }
 
-func (w *writer) flush(b []byte) error {
+func (w *writer) writeToSocket(b []byte) error {
 	if len(b) == 0 {
 		return nil
 	}
@@ -264,17 +264,17 @@ func (w *writer) flush(b []byte) error {
 	return err
 }
 
-func (w *writer) encode(it *item) error {
+func (w *writer) appendItem(it *item) error {
 	switch it.kind {
 	case itemFrame:
 		w.buf = append(w.buf, it.frame...)
 		return nil
 	case itemAck:
-		w.ack = wire.BasicAck{DeliveryTag: it.tag, Multiple: it.again}
-		return w.method(it.channel, &w.ack)
+		w.ack = wire.BasicAck{DeliveryTag: it.tag, Multiple: it.flag}
+		return w.appendMethod(it.channel, &w.ack)
 	case itemNack:
-		w.nack = wire.BasicNack{DeliveryTag: it.tag, Multiple: it.again}
-		return w.method(it.channel, &w.nack)
+		w.nack = wire.BasicNack{DeliveryTag: it.tag, Multiple: it.flag}
+		return w.appendMethod(it.channel, &w.nack)
 	}
 
 	var err error
@@ -283,21 +283,21 @@ func (w *writer) encode(it *item) error {
 		w.deliver = wire.BasicDeliver{
 			ConsumerTag: it.consumer,
 			DeliveryTag: it.tag,
-			Redelivered: it.again,
+			Redelivered: it.flag,
 			Exchange:    m.exchange,
 			RoutingKey:  m.key,
 		}
-		err = w.method(it.channel, &w.deliver)
+		err = w.appendMethod(it.channel, &w.deliver)
 
 	case itemGet:
 		w.get = wire.BasicGetOk{
 			DeliveryTag:  it.tag,
-			Redelivered:  it.again,
+			Redelivered:  it.flag,
 			Exchange:     m.exchange,
 			RoutingKey:   m.key,
 			MessageCount: it.count,
 		}
-		err = w.method(it.channel, &w.get)
+		err = w.appendMethod(it.channel, &w.get)
 
 	case itemReturn:
 		w.returned = wire.BasicReturn{
@@ -306,24 +306,24 @@ func (w *writer) encode(it *item) error {
 			Exchange:   m.exchange,
 			RoutingKey: m.key,
 		}
-		err = w.method(it.channel, &w.returned)
+		err = w.appendMethod(it.channel, &w.returned)
 	}
 
 	if err != nil {
 		return err
 	}
 
-	return w.content(it)
+	return w.appendContent(it)
 }
 
-func (w *writer) method(channel uint16, m wire.Method) (err error) {
+func (w *writer) appendMethod(channel uint16, m wire.Method) (err error) {
 	w.buf, err = wire.AppendMethod(w.buf, channel, m)
 	return err
 }
 
 // appendContent appends the header and the body in frames of the negotiated size. Large bodies are written without
 // copying them.
-func (w *writer) content(it *item) error {
+func (w *writer) appendContent(it *item) error {
 	props := it.props
 	if props == nil {
 		props = it.msg.props
@@ -337,11 +337,11 @@ func (w *writer) content(it *item) error {
 
 		w.buf = wire.AppendFrameHead(w.buf, wire.FrameBody, it.channel, len(part))
 		if len(part) >= writeSize/2 {
-			if err := w.flush(w.buf); err != nil {
+			if err := w.writeToSocket(w.buf); err != nil {
 				return err
 			}
 
-			if err := w.flush(part); err != nil {
+			if err := w.writeToSocket(part); err != nil {
 				return err
 			}
 

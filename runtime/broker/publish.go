@@ -6,7 +6,7 @@ import (
 
 // maxInitialBody limits the memory that is allocated for a body before its data arrives, because the announced size may
 // be false.
-const atFirst = 64 << 10
+const maxInitialBody = 64 << 10
 
 // beginPublish handles basic.publish, after which the content of the message follows. It waits while publishers are
 // blocked.
@@ -15,16 +15,16 @@ func (ch *channel) beginPublish(m *wire.BasicPublish) error {
 		return wire.Errorf(wire.NotImplemented, "immediate=true")
 	}
 
-	ch.conn.mayPublish()
+	ch.conn.waitUntilUnblocked()
 	ch.publish = *m
 	ch.method = &ch.publish
-	ch.headed = false
+	ch.hasHeader = false
 
 	return nil
 }
 
 // handleContentFrame handles a content header or a part of a body. ch is nil when the channel does not exist.
-func (ch *channel) content(c *conn, f wire.Frame) error {
+func (ch *channel) handleContentFrame(c *conn, f wire.Frame) error {
 	if ch == nil {
 		return wire.Errorf(wire.ChannelError, "content on channel %d, which is not open", f.Channel)
 	}
@@ -36,24 +36,24 @@ func (ch *channel) content(c *conn, f wire.Frame) error {
 	switch {
 	case ch.method == nil:
 		return wire.Errorf(wire.UnexpectedFrame, "expected a method, got content")
-	case f.Type == wire.FrameHeader && !ch.headed:
-		err = ch.header(f.Payload)
-	case f.Type == wire.FrameBody && ch.headed:
-		err = ch.part(f.Payload)
+	case f.Type == wire.FrameHeader && !ch.hasHeader:
+		err = ch.handleContentHeader(f.Payload)
+	case f.Type == wire.FrameBody && ch.hasHeader:
+		err = ch.appendBody(f.Payload)
 	default:
 		return wire.Errorf(wire.UnexpectedFrame, "a frame of type %d out of order in content", f.Type)
 	}
 
-	if err == nil && ch.headed && uint64(len(ch.body)) == ch.size {
+	if err == nil && ch.hasHeader && uint64(len(ch.body)) == ch.bodySize {
 		m := ch.method
 		ch.method = nil
-		err = ch.received(m)
+		err = ch.publishMessage(m)
 	}
 
-	return ch.finish((&wire.BasicPublish{}).ID(), err)
+	return ch.closeOnError((&wire.BasicPublish{}).ID(), err)
 }
 
-func (ch *channel) header(payload []byte) error {
+func (ch *channel) handleContentHeader(payload []byte) error {
 	class, size, props, err := wire.SplitHeader(payload)
 	if err != nil {
 		return err
@@ -64,34 +64,34 @@ func (ch *channel) header(payload []byte) error {
 			class)
 	}
 
-	if limit := ch.conn.b.cfg.MaxBody; size > uint64(limit) {
+	if limit := ch.conn.broker.cfg.MaxBody; size > uint64(limit) {
 		return wire.Errorf(wire.PreconditionFailed, "message size %d is larger than configured max size %d",
 			size, limit)
 	}
 
 	// A small message needs only one allocation.
-	room := make([]byte, len(props)+int(min(size, atFirst)))
+	room := make([]byte, len(props)+int(min(size, maxInitialBody)))
 	copy(room, props)
-	ch.headed = true
-	ch.size = size
+	ch.hasHeader = true
+	ch.bodySize = size
 	ch.props = room[:len(props):len(props)]
 	ch.body = room[len(props):len(props)]
 
 	return nil
 }
 
-func (ch *channel) part(payload []byte) error {
-	if uint64(len(ch.body)+len(payload)) > ch.size {
-		return wire.Errorf(wire.UnexpectedFrame, "a body is longer than the %d bytes that were announced", ch.size)
+func (ch *channel) appendBody(payload []byte) error {
+	if uint64(len(ch.body)+len(payload)) > ch.bodySize {
+		return wire.Errorf(wire.UnexpectedFrame, "a body is longer than the %d bytes that were announced", ch.bodySize)
 	}
 	ch.body = append(ch.body, payload...)
 	return nil
 }
 
 // publishMessage routes a message that has been received completely, then waits if the disk is too far behind.
-func (ch *channel) received(m *wire.BasicPublish) error {
+func (ch *channel) publishMessage(m *wire.BasicPublish) error {
 	c := ch.conn
-	b := ch.conn.b
+	b := ch.conn.broker
 	msg, err := newMessage(m.Exchange, m.RoutingKey, ch.props, ch.body)
 	ch.props = nil
 	ch.body = nil
@@ -100,7 +100,7 @@ func (ch *channel) received(m *wire.BasicPublish) error {
 		return err
 	}
 
-	b.do(func(now int64) { err = ch.route(msg, m.Mandatory, now) })
+	b.update(func(now int64) { err = ch.routeMessage(msg, m.Mandatory, now) })
 
 	if b.disk != nil {
 		c.awaitDisk()
@@ -111,12 +111,12 @@ func (ch *channel) received(m *wire.BasicPublish) error {
 
 // routeMessage checks the permissions, adds a message to its queues, and registers its confirmation. The caller must
 // hold the broker's lock.
-func (ch *channel) route(msg *message, mandatory bool, now int64) error {
+func (ch *channel) routeMessage(msg *message, mandatory bool, now int64) error {
 	c := ch.conn
-	b := ch.conn.b
+	b := ch.conn.broker
 	x := b.router.Exchange(msg.exchange)
 
-	if err := c.may(write, "exchange", msg.exchange); err != nil {
+	if err := c.checkPermission(permWrite, "exchange", msg.exchange); err != nil {
 		return err
 	}
 
@@ -127,7 +127,7 @@ func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 		return wire.Errorf(wire.AccessRefused, "cannot publish to internal exchange '%s' in vhost '/'", x.Name)
 	}
 
-	if err := c.isUser(msg.props); err != nil {
+	if err := c.checkUserID(msg.props); err != nil {
 		return err
 	}
 
@@ -146,15 +146,15 @@ func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 	refused, batch := b.enqueue(msg, c.targets, now)
 	clear(c.targets)
 
-	if ch.confirms {
-		ch.owe(batch, refused)
+	if ch.confirmMode {
+		ch.addPendingConfirm(batch, refused)
 	}
 
 	return nil
 }
 
 // checkUserID returns an error if the property user-id is set and is not the name of the publishing user.
-func (c *conn) isUser(props []byte) error {
+func (c *conn) checkUserID(props []byte) error {
 	d, err := wire.Scan(props)
 	if err != nil || (d.HasUserID && string(d.UserID) != c.userName) {
 		return wire.Errorf(wire.PreconditionFailed, "user_id property set to '%s' but authenticated user was '%s'",
@@ -163,8 +163,8 @@ func (c *conn) isUser(props []byte) error {
 	return nil
 }
 
-func (ch *channel) confirmSelect(m *wire.ConfirmSelect) error {
-	ch.conn.b.do(func(int64) { ch.confirms = true })
+func (ch *channel) handleConfirmSelect(m *wire.ConfirmSelect) error {
+	ch.conn.broker.update(func(int64) { ch.confirmMode = true })
 	if !m.NoWait {
 		ch.conn.send(ch.number, &wire.ConfirmSelectOk{})
 	}
@@ -172,13 +172,14 @@ func (ch *channel) confirmSelect(m *wire.ConfirmSelect) error {
 }
 
 // addPendingConfirm records a message that must be confirmed. The caller must hold the broker's lock.
-func (ch *channel) owe(batch uint64, refused bool) {
-	b := ch.conn.b
+func (ch *channel) addPendingConfirm(batch uint64, refused bool) {
+	b := ch.conn.broker
 	ch.published++
-	if last := len(ch.owed) - 1; last >= 0 && ch.owed[last].refused == refused && ch.owed[last].batch >= batch {
-		ch.owed[last].upTo = ch.published
+	if last := len(ch.pendingConfirms) - 1; last >= 0 &&
+		ch.pendingConfirms[last].refused == refused && ch.pendingConfirms[last].batch >= batch {
+		ch.pendingConfirms[last].upTo = ch.published
 	} else {
-		ch.owed = append(ch.owed, owed{ch.published, batch, refused})
+		ch.pendingConfirms = append(ch.pendingConfirms, pendingConfirm{ch.published, batch, refused})
 	}
 
 	if batch != 0 {
@@ -186,26 +187,27 @@ func (ch *channel) owe(batch uint64, refused bool) {
 	}
 
 	// The confirmation is sent when there is nothing more to read, so that it can cover many messages.
-	if !ch.dirty {
-		ch.dirty = true
-		ch.conn.published = append(ch.conn.published, ch)
+	if !ch.inConfirmList {
+		ch.inConfirmList = true
+		ch.conn.channelsToConfirm = append(ch.conn.channelsToConfirm, ch)
 	}
 }
 
 // sendConfirms sends the confirmations of stored messages, in order. The caller must hold the broker's lock.
 func (ch *channel) sendConfirms() {
 	n := 0
-	for n < len(ch.owed) && (ch.owed[n].batch == 0 || ch.conn.b.disk.log.Safe(ch.owed[n].batch)) {
+	for n < len(ch.pendingConfirms) &&
+		(ch.pendingConfirms[n].batch == 0 || ch.conn.broker.disk.log.Safe(ch.pendingConfirms[n].batch)) {
 		n++
 	}
 
 	for i := 0; i < n; i++ {
-		o := ch.owed[i]
-		if i+1 < n && ch.owed[i+1].refused == o.refused {
+		o := ch.pendingConfirms[i]
+		if i+1 < n && ch.pendingConfirms[i+1].refused == o.refused {
 			continue
 		}
 
-		it := item{kind: itemAck, channel: ch.number, tag: o.upTo, again: true}
+		it := item{kind: itemAck, channel: ch.number, tag: o.upTo, flag: true}
 		if o.refused {
 			it.kind = itemNack
 		}
@@ -213,5 +215,5 @@ func (ch *channel) sendConfirms() {
 		ch.conn.out.push(it)
 	}
 
-	ch.owed = ch.owed[:copy(ch.owed, ch.owed[n:])]
+	ch.pendingConfirms = ch.pendingConfirms[:copy(ch.pendingConfirms, ch.pendingConfirms[n:])]
 }

@@ -10,17 +10,17 @@ import (
 )
 
 // restorer rebuilds the state of a broker from its journal.
-type restoring struct {
+type restorer struct {
 	b        *Broker
 	byNumber map[uint64]*mailbox
-	places   map[uint64]map[uint64]*entry // by queue and position
+	entries  map[uint64]map[uint64]*entry // by queue and position
 }
 
 // apply replays one record, which has the given size and is stored in segment.
-func (r *restoring) apply(segment uint64, rec any, size int) {
+func (r *restorer) apply(segment uint64, rec any, size int) {
 	switch rec := rec.(type) {
 	case record.User:
-		r.user(rec)
+		r.restoreUser(rec)
 
 	case record.UserGone:
 		delete(r.b.users, rec.Name)
@@ -38,45 +38,45 @@ func (r *restoring) apply(segment uint64, rec any, size int) {
 		r.b.router.Delete(rec.Name)
 
 	case record.Queue:
-		r.queue(rec)
+		r.restoreQueue(rec)
 
 	case record.QueueGone:
-		r.queueGone(rec.Number)
+		r.restoreQueueDeletion(rec.Number)
 
 	case record.Binding:
-		r.binding(rec)
+		r.restoreBinding(rec)
 
 	case *record.Message:
-		r.message(segment, rec, size)
+		r.restoreMessage(segment, rec, size)
 
 	case record.Removed:
-		r.removed(rec.Queue, rec.Pos)
+		r.restoreRemoval(rec.Queue, rec.Pos)
 
 	case record.Delivered:
-		if e := r.places[rec.Queue][rec.Pos]; e != nil {
+		if e := r.entries[rec.Queue][rec.Pos]; e != nil {
 			e.Delivered = true
 		}
 
 	case record.Returned:
-		if e := r.places[rec.Queue][rec.Pos]; e != nil {
+		if e := r.entries[rec.Queue][rec.Pos]; e != nil {
 			e.Delivered = true
 			e.Returns = rec.Returns
 		}
 	}
 }
 
-func (r *restoring) user(rec record.User) {
+func (r *restorer) restoreUser(rec record.User) {
 	a := &account{
-		name:     rec.Name,
-		salt:     rec.Salt,
-		hash:     rec.Hash,
-		text:     [3]string{rec.Configure, rec.Write, rec.Read},
-		topic:    rec.Topic,
-		keysText: rec.Keys,
-		kept:     true,
+		name:        rec.Name,
+		salt:        rec.Salt,
+		hash:        rec.Hash,
+		expressions: [3]string{rec.Configure, rec.Write, rec.Read},
+		topic:       rec.Topic,
+		keysText:    rec.Keys,
+		onDisk:      true,
 	}
 
-	if err := a.compile(); err != nil {
+	if err := a.compilePermissions(); err != nil {
 		r.b.log.Error("ignoring a stored user", "err", err)
 		return
 	}
@@ -84,8 +84,8 @@ func (r *restoring) user(rec record.User) {
 	r.b.users[rec.Name] = a
 }
 
-func (r *restoring) queue(rec record.Queue) {
-	r.b.numbers = max(r.b.numbers, rec.Number)
+func (r *restorer) restoreQueue(rec record.Queue) {
+	r.b.lastQueueNumber = max(r.b.lastQueueNumber, rec.Number)
 
 	if r.byNumber[rec.Number] != nil {
 		return
@@ -101,24 +101,24 @@ func (r *restoring) queue(rec record.Queue) {
 	decl.autoDelete = rec.AutoDelete
 
 	q := newMailbox(rec.Name, rec.Number, decl)
-	q.kept = true
+	q.onDisk = true
 	r.byNumber[rec.Number] = q
 	r.b.queues[rec.Name] = q
-	r.places[rec.Number] = map[uint64]*entry{}
+	r.entries[rec.Number] = map[uint64]*entry{}
 }
 
-func (r *restoring) queueGone(number uint64) {
+func (r *restorer) restoreQueueDeletion(number uint64) {
 	q := r.byNumber[number]
 	if q == nil {
 		return
 	}
 
-	for pos := range r.places[number] {
-		r.removed(number, pos)
+	for pos := range r.entries[number] {
+		r.restoreRemoval(number, pos)
 	}
 
 	delete(r.byNumber, number)
-	delete(r.places, number)
+	delete(r.entries, number)
 
 	if r.b.queues[q.name] == q {
 		delete(r.b.queues, q.name)
@@ -126,7 +126,7 @@ func (r *restoring) queueGone(number uint64) {
 	}
 }
 
-func (r *restoring) binding(rec record.Binding) {
+func (r *restorer) restoreBinding(rec record.Binding) {
 	to := route.Binding{
 		Source:      rec.Source,
 		Destination: rec.Destination,
@@ -142,8 +142,8 @@ func (r *restoring) binding(rec record.Binding) {
 	}
 }
 
-// message restores a message. Records of messages that were written again are recognised by their positions.
-func (r *restoring) message(segment uint64, rec *record.Message, size int) {
+// restoreMessage restores a message. Records of messages that were written again are recognised by their positions.
+func (r *restorer) restoreMessage(segment uint64, rec *record.Message, size int) {
 	m, err := newMessage(rec.Exchange, rec.Key, rec.Properties, slices.Clone(rec.Body))
 	if err != nil {
 		r.b.log.Error("ignoring a stored message", "exchange", rec.Exchange, "key", rec.Key, "err", err)
@@ -154,14 +154,14 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 
 	for _, f := range rec.Refs {
 		q := r.byNumber[f.Queue]
-		places := r.places[f.Queue]
+		places := r.entries[f.Queue]
 		if q == nil {
 			continue
 		}
 
 		if old := places[f.Pos]; old != nil {
 			// The message was written again, and only the last segment counts.
-			r.move(old.Msg, segment, size)
+			r.moveToSegment(old.Msg, segment, size)
 			continue
 		}
 
@@ -176,24 +176,24 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 
 		places[f.Pos] = e
 		q.ready.Reserve(f.Pos)
-		r.b.hold(m)
-		m.places = append(m.places, queuePosition{q, e})
+		r.b.retain(m)
+		m.positions = append(m.positions, queuePosition{q, e})
 	}
 
-	if len(m.places) > 0 {
-		r.b.disk.add(m, segment, size)
+	if len(m.positions) > 0 {
+		r.b.disk.trackLive(m, segment, size)
 	}
 }
 
 // moveToSegment records that a message has been written again in another segment.
-func (r *restoring) move(m *message, segment uint64, size int) {
+func (r *restorer) moveToSegment(m *message, segment uint64, size int) {
 	if m.segment != segment {
-		r.b.disk.drop(m)
-		r.b.disk.add(m, segment, size)
+		r.b.disk.untrackLive(m)
+		r.b.disk.trackLive(m, segment, size)
 	}
 }
 
-func (r *restoring) removed(number, pos uint64) {
+func (r *restorer) restoreRemoval(number, pos uint64) {
 	q := r.byNumber[number]
 	if q == nil {
 		return
@@ -201,23 +201,23 @@ func (r *restoring) removed(number, pos uint64) {
 
 	q.ready.Reserve(pos)
 
-	if e := r.places[number][pos]; e != nil {
-		delete(r.places[number], pos)
-		r.b.letGo(q, e)
+	if e := r.entries[number][pos]; e != nil {
+		delete(r.entries[number], pos)
+		r.b.releaseInMemory(q, e)
 	}
 }
 
 // fillQueues inserts the restored messages into their queues, in order.
-func (r *restoring) finish() {
+func (r *restorer) fillQueues() {
 	now := time.Now().UnixNano()
-	for number, places := range r.places {
+	for number, places := range r.entries {
 		q := r.byNumber[number]
 		for _, pos := range slices.Sorted(maps.Keys(places)) {
 			q.ready.Restore(places[pos])
 		}
-		q.used = now
-		r.b.touch(q)
+		q.lastUsed = now
+		r.b.markDirty(q)
 	}
 
-	r.b.settle(now)
+	r.b.processDirtyQueues(now)
 }

@@ -10,41 +10,41 @@ import (
 // The caller must hold the broker's lock for all methods of this file except update.
 
 // update takes the lock, executes a change of the state, and then processes its consequences, such as deliveries.
-func (b *Broker) do(change func(now int64)) {
+func (b *Broker) update(change func(now int64)) {
 	now := time.Now().UnixNano()
 	b.mu.Lock()
 	change(now)
-	b.settle(now)
+	b.processDirtyQueues(now)
 	b.mu.Unlock()
 }
 
 // markDirty marks a queue that may now be able to deliver, or that may contain expired or excess messages.
-func (b *Broker) touch(q *mailbox) {
-	if !q.touched && !q.gone {
-		q.touched = true
-		b.touched = append(b.touched, q)
+func (b *Broker) markDirty(q *mailbox) {
+	if !q.dirty && !q.deleted {
+		q.dirty = true
+		b.dirtyQueues = append(b.dirtyQueues, q)
 	}
 }
 
 // processDirtyQueues processes all marked queues until nothing changes, then blocks or unblocks publishers. It
 // terminates, because a dead letter that returns to a queue by itself is dropped.
-func (b *Broker) settle(now int64) {
-	for i := 0; i < len(b.touched); i++ {
-		q := b.touched[i]
-		q.touched = false
-		b.pump(q, now)
+func (b *Broker) processDirtyQueues(now int64) {
+	for i := 0; i < len(b.dirtyQueues); i++ {
+		q := b.dirtyQueues[i]
+		q.dirty = false
+		b.processQueue(q, now)
 	}
-	b.touched = b.touched[:0]
-	b.weigh()
+	b.dirtyQueues = b.dirtyQueues[:0]
+	b.updateBlocking()
 }
 
 // processQueue delivers as many messages as possible, then removes expired and excess messages.
-func (b *Broker) pump(q *mailbox, now int64) {
-	for !q.gone {
+func (b *Broker) processQueue(q *mailbox, now int64) {
+	for !q.deleted {
 		// A message that expires right now can still be delivered, because a message with a TTL of zero is delivered
 		// immediately or never.
 		if e := q.ready.Expired(now - 1); e != nil {
-			b.discard(q, e, expired, now)
+			b.discard(q, e, reasonExpired, now)
 			continue
 		}
 
@@ -57,11 +57,11 @@ func (b *Broker) pump(q *mailbox, now int64) {
 	}
 
 	for e := q.ready.Overflow(); e != nil; e = q.ready.Overflow() {
-		b.discard(q, e, tooLong, now)
+		b.discard(q, e, reasonMaxLength, now)
 	}
 
 	for e := q.ready.Expired(now); e != nil; e = q.ready.Expired(now) {
-		b.discard(q, e, expired, now)
+		b.discard(q, e, reasonExpired, now)
 	}
 
 	b.setAlarm(q)
@@ -76,9 +76,9 @@ func (b *Broker) deliver(q *mailbox, e *entry, c *consumer) {
 		channel:  ch.number,
 		consumer: c.tag,
 		tag:      ch.lastTag,
-		again:    e.Delivered,
+		flag:     e.Delivered,
 		msg:      e.Msg,
-		props:    q.counted(e),
+		props:    q.propsWithDeliveryCount(e),
 	}
 
 	if ch.conn.out.push(it) {
@@ -90,53 +90,53 @@ func (b *Broker) deliver(q *mailbox, e *entry, c *consumer) {
 		return
 	}
 
-	c.out++
-	b.markUnacked(ch, held{tag: ch.lastTag, queue: q, entry: e, consumer: c})
+	c.inFlight++
+	b.markUnacked(ch, delivery{tag: ch.lastTag, queue: q, entry: e, consumer: c})
 }
 
 // markUnacked records a message as unacknowledged.
-func (b *Broker) markUnacked(ch *channel, h held) {
-	q := h.queue
-	e := h.entry
+func (b *Broker) markUnacked(ch *channel, d delivery) {
+	q := d.queue
+	e := d.entry
 	q.unacked++
 	q.unackedBytes += e.Size
-	ch.lent.push(h)
+	ch.unacked.push(d)
 
-	if h.consumer != nil {
-		ch.out++
+	if d.consumer != nil {
+		ch.inFlight++
 	}
 
 	if !e.Delivered {
 		e.Delivered = true
-		if q.writes(e) {
-			b.disk.delivered(q, e)
+		if q.storesOnDisk(e) {
+			b.disk.storeDelivery(q, e)
 		}
 	}
 }
 
 // unmarkUnacked reverses markUnacked. The caller must then requeue or release the message.
-func (b *Broker) unmarkUnacked(ch *channel, h held) {
-	q := h.queue
+func (b *Broker) unmarkUnacked(ch *channel, d delivery) {
+	q := d.queue
 	q.unacked--
-	q.unackedBytes -= h.entry.Size
+	q.unackedBytes -= d.entry.Size
 
-	if h.consumer != nil {
-		h.consumer.out--
-		ch.out--
+	if d.consumer != nil {
+		d.consumer.inFlight--
+		ch.inFlight--
 	}
 
-	b.touch(q)
+	b.markDirty(q)
 
 	if ch.prefetch > 0 { // other consumers of the channel may have waited too
 		for _, c := range ch.consumers {
-			b.touch(c.queue)
+			b.markDirty(c.queue)
 		}
 	}
 }
 
 // propsWithDeliveryCount returns the properties of a message with the header x-delivery-count, for queues that count
 // how often it was requeued. It returns nil if the properties are unchanged.
-func (q *mailbox) counted(e *entry) []byte {
+func (q *mailbox) propsWithDeliveryCount(e *entry) []byte {
 	if !q.decl.quorum || e.Returns == 0 {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (q *mailbox) counted(e *entry) []byte {
 }
 
 // storesOnDisk reports whether the queue stores a message on disk.
-func (q *mailbox) writes(e *entry) bool { return q.kept && (e.Msg.persistent || q.decl.quorum) }
+func (q *mailbox) storesOnDisk(e *entry) bool { return q.onDisk && (e.Msg.persistent || q.decl.quorum) }
 
 // enqueue adds a message to queues. refused means that a queue did not accept it. batch is the batch of the journal
 // that the confirmation must wait for, or 0.
@@ -160,55 +160,55 @@ func (b *Broker) enqueue(m *message, queues []*mailbox, now int64) (refused bool
 	for _, q := range queues {
 		if q.ready.Full() {
 			refused = true
-			if q.decl.rejectDead {
+			if q.decl.deadLetterRejected {
 				e := &entry{Msg: m, Size: int64(len(m.body))}
-				b.deadLetter(q, e, tooLong, now)
+				b.deadLetter(q, e, reasonMaxLength, now)
 			}
 			continue
 		}
 
-		e := q.ready.Push(now, m, int64(len(m.body)), m.deadline(now))
-		b.hold(m)
-		if q.writes(e) {
-			m.places = append(m.places, queuePosition{q, e})
-			refs = append(refs, ref(q, e))
+		e := q.ready.Push(now, m, int64(len(m.body)), m.expiryTime(now))
+		b.retain(m)
+		if q.storesOnDisk(e) {
+			m.positions = append(m.positions, queuePosition{q, e})
+			refs = append(refs, newRef(q, e))
 		}
 
-		b.touch(q)
+		b.markDirty(q)
 	}
 
 	if refs != nil {
-		batch = b.disk.message(m, refs)
+		batch = b.disk.storeMessage(m, refs)
 	}
 
 	return refused, batch
 }
 
 // retain counts one more queue position of a message. The first position adds its size to the stored bytes.
-func (b *Broker) hold(m *message) {
+func (b *Broker) retain(m *message) {
 	m.refs++
 	if m.refs == 1 {
-		b.held += m.cost()
+		b.storedBytes += m.memoryCost()
 	}
 }
 
 // release removes a message from a queue for good.
 func (b *Broker) release(q *mailbox, e *entry) {
-	if q.writes(e) && !q.gone {
-		b.disk.removed(q, e)
+	if q.storesOnDisk(e) && !q.deleted {
+		b.disk.storeRemoval(q, e)
 	}
-	b.letGo(q, e)
+	b.releaseInMemory(q, e)
 }
 
 // releaseInMemory is like release, but writes no record to the disk.
-func (b *Broker) letGo(q *mailbox, e *entry) {
+func (b *Broker) releaseInMemory(q *mailbox, e *entry) {
 	m := e.Msg
-	for i, p := range m.places {
+	for i, p := range m.positions {
 		if p.entry == e {
-			m.places[i] = m.places[len(m.places)-1]
-			m.places = m.places[:len(m.places)-1]
-			if len(m.places) == 0 {
-				b.disk.drop(m)
+			m.positions[i] = m.positions[len(m.positions)-1]
+			m.positions = m.positions[:len(m.positions)-1]
+			if len(m.positions) == 0 {
+				b.disk.untrackLive(m)
 			}
 			break
 		}
@@ -216,52 +216,52 @@ func (b *Broker) letGo(q *mailbox, e *entry) {
 
 	m.refs--
 	if m.refs == 0 {
-		b.held -= m.cost()
+		b.storedBytes -= m.memoryCost()
 	}
 }
 
 // requeue returns a message to its queue.
-func (b *Broker) requeue(ch *channel, h held, now int64) {
-	b.unmarkUnacked(ch, h)
-	q := h.queue
-	e := h.entry
-	if q.gone {
-		b.letGo(q, e)
+func (b *Broker) requeue(ch *channel, d delivery, now int64) {
+	b.unmarkUnacked(ch, d)
+	q := d.queue
+	e := d.entry
+	if q.deleted {
+		b.releaseInMemory(q, e)
 		return
 	}
 
 	if !q.ready.Requeue(e) {
-		b.discard(q, e, returnedTooOften, now)
+		b.discard(q, e, reasonDeliveryLimit, now)
 		return
 	}
 
-	if q.writes(e) {
-		b.disk.returned(q, e)
+	if q.storesOnDisk(e) {
+		b.disk.storeRequeue(q, e)
 	}
 }
 
 // updateBlocking blocks or unblocks publishers according to the memory use and the state of the disk.
-func (b *Broker) weigh() {
-	reason := b.trouble
+func (b *Broker) updateBlocking() {
+	reason := b.diskError
 	switch {
 	case reason != "":
-	case b.held > b.cfg.MemoryLimit, b.blocked != "" && b.held > b.cfg.MemoryLimit/10*9:
+	case b.storedBytes > b.cfg.MemoryLimit, b.blockReason != "" && b.storedBytes > b.cfg.MemoryLimit/10*9:
 		reason = "low on memory"
 	}
 
-	if (reason == "") == (b.blocked == "") {
+	if (reason == "") == (b.blockReason == "") {
 		return
 	}
 
-	b.blocked = reason
-	b.blocking.Store(reason != "")
+	b.blockReason = reason
+	b.isBlocked.Store(reason != "")
 
 	if reason == "" {
-		b.log.Info("publishers are unblocked", "bytes", b.held)
+		b.log.Info("publishers are unblocked", "bytes", b.storedBytes)
 		close(b.unblocked)
 		b.unblocked = make(chan struct{})
 	} else {
-		b.log.Warn("publishers are blocked", "reason", reason, "bytes", b.held, "limit", b.cfg.MemoryLimit)
+		b.log.Warn("publishers are blocked", "reason", reason, "bytes", b.storedBytes, "limit", b.cfg.MemoryLimit)
 	}
 
 	for c := range b.conns {

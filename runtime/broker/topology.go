@@ -19,21 +19,21 @@ type binding struct {
 	arguments           wire.Table
 }
 
-func predeclared(name string) bool {
+func isPredeclared(name string) bool {
 	return slices.ContainsFunc(route.Predeclared(), func(x route.Exchange) bool { return x.Name == name })
 }
 
 // changeTopology executes a change of durable objects under the lock, waits until it is on disk, then sends answer
 // unless that is nil.
-func (ch *channel) change(answer wire.Method, do func(now int64) (batch uint64, err error)) error {
+func (ch *channel) changeTopology(answer wire.Method, do func(now int64) (batch uint64, err error)) error {
 	var batch uint64
 	var err error
-	ch.conn.b.do(func(now int64) { batch, err = do(now) })
+	ch.conn.broker.update(func(now int64) { batch, err = do(now) })
 	if err != nil {
 		return err
 	}
 
-	if err := ch.conn.b.wait(ch.conn.ctx, batch); err != nil {
+	if err := ch.conn.broker.waitForBatch(ch.conn.ctx, batch); err != nil {
 		if ch.conn.closing.Load() {
 			return nil // reported already
 		}
@@ -48,16 +48,16 @@ func (ch *channel) change(answer wire.Method, do func(now int64) (batch uint64, 
 }
 
 // answerUnlessNoWait returns the answer, or nil if the client wants none.
-func unless(noWait bool, answer wire.Method) wire.Method {
+func answerUnlessNoWait(noWait bool, answer wire.Method) wire.Method {
 	if noWait {
 		return nil
 	}
 	return answer
 }
 
-func (ch *channel) exchangeDeclare(m *wire.ExchangeDeclare) error {
-	return ch.change(unless(m.NoWait, &wire.ExchangeDeclareOk{}), func(int64) (uint64, error) {
-		b := ch.conn.b
+func (ch *channel) handleExchangeDeclare(m *wire.ExchangeDeclare) error {
+	return ch.changeTopology(answerUnlessNoWait(m.NoWait, &wire.ExchangeDeclareOk{}), func(int64) (uint64, error) {
+		b := ch.conn.broker
 		x := b.router.Exchange(m.Exchange)
 
 		if m.Passive {
@@ -71,13 +71,13 @@ func (ch *channel) exchangeDeclare(m *wire.ExchangeDeclare) error {
 			return 0, wire.Errorf(wire.AccessRefused, "operation not permitted on the default exchange")
 		}
 
-		s, err := ch.exchangeSettings(m)
+		s, err := ch.parseExchangeSettings(m)
 		if err != nil {
 			return 0, err
 		}
 
 		if x != nil {
-			return 0, sameExchange(x, s)
+			return 0, checkExchangeEquivalent(x, s)
 		}
 		if strings.HasPrefix(m.Exchange, "amq.") {
 			return 0, wire.Errorf(wire.AccessRefused, "exchange name '%s' contains reserved prefix 'amq.*'", m.Exchange)
@@ -89,19 +89,19 @@ func (ch *channel) exchangeDeclare(m *wire.ExchangeDeclare) error {
 			return 0, nil
 		}
 
-		return b.disk.define(exchangeRecord(x)), nil
+		return b.disk.storeDefinition(exchangeRecord(x)), nil
 	})
 }
 
-// exchangeSettings parses a declaration and checks the permissions.
-func (ch *channel) exchangeSettings(m *wire.ExchangeDeclare) (route.Settings, error) {
+// parseExchangeSettings parses a declaration and checks the permissions.
+func (ch *channel) parseExchangeSettings(m *wire.ExchangeDeclare) (route.Settings, error) {
 	s := route.Settings{Kind: m.Type, Durable: m.Durable, AutoDelete: m.AutoDelete, Internal: m.Internal}
 
 	if !route.Known(m.Type) {
 		return s, wire.Errorf(wire.CommandInvalid, "unknown exchange type '%s'", m.Type)
 	}
 
-	if err := ch.conn.may(configure, "exchange", m.Exchange); err != nil {
+	if err := ch.conn.checkPermission(permConfigure, "exchange", m.Exchange); err != nil {
 		return s, err
 	}
 
@@ -112,11 +112,11 @@ func (ch *channel) exchangeSettings(m *wire.ExchangeDeclare) (route.Settings, er
 				"this broker knows alternate-exchange, a name", f.Name, m.Exchange, f.Value)
 		}
 
-		if err := ch.conn.may(read, "exchange", m.Exchange); err != nil {
+		if err := ch.conn.checkPermission(permRead, "exchange", m.Exchange); err != nil {
 			return s, err
 		}
 
-		if err := ch.conn.may(write, "exchange", alternate); err != nil {
+		if err := ch.conn.checkPermission(permWrite, "exchange", alternate); err != nil {
 			return s, err
 		}
 
@@ -127,7 +127,7 @@ func (ch *channel) exchangeSettings(m *wire.ExchangeDeclare) (route.Settings, er
 }
 
 // checkExchangeEquivalent returns an error if an exchange has other settings than s.
-func sameExchange(x *route.Exchange, s route.Settings) error {
+func checkExchangeEquivalent(x *route.Exchange, s route.Settings) error {
 	have := x.Settings
 	for _, d := range []struct {
 		name       string
@@ -148,18 +148,18 @@ func sameExchange(x *route.Exchange, s route.Settings) error {
 	return nil
 }
 
-func (ch *channel) exchangeDelete(m *wire.ExchangeDelete) error {
-	return ch.change(unless(m.NoWait, &wire.ExchangeDeleteOk{}), func(int64) (uint64, error) {
-		b := ch.conn.b
+func (ch *channel) handleExchangeDelete(m *wire.ExchangeDelete) error {
+	return ch.changeTopology(answerUnlessNoWait(m.NoWait, &wire.ExchangeDeleteOk{}), func(int64) (uint64, error) {
+		b := ch.conn.broker
 
 		if m.Exchange == "" {
 			return 0, wire.Errorf(wire.AccessRefused, "operation not permitted on the default exchange")
 		}
-		if predeclared(m.Exchange) {
+		if isPredeclared(m.Exchange) {
 			return 0, wire.Errorf(wire.AccessRefused, "exchange name '%s' contains reserved prefix 'amq.*'", m.Exchange)
 		}
 
-		if err := ch.conn.may(configure, "exchange", m.Exchange); err != nil {
+		if err := ch.conn.checkPermission(permConfigure, "exchange", m.Exchange); err != nil {
 			return 0, err
 		}
 
@@ -171,15 +171,15 @@ func (ch *channel) exchangeDelete(m *wire.ExchangeDelete) error {
 			return 0, wire.Errorf(wire.PreconditionFailed, "exchange '%s' in vhost '/' in use", m.Exchange)
 		}
 
-		return b.exchangesGone(b.router.Delete(m.Exchange)), nil
+		return b.storeExchangeDeletions(b.router.Delete(m.Exchange)), nil
 	})
 }
 
 // storeExchangeDeletions stores the deletion of exchanges. It returns the batch to wait for.
-func (b *Broker) exchangesGone(gone []*route.Exchange) (batch uint64) {
+func (b *Broker) storeExchangeDeletions(gone []*route.Exchange) (batch uint64) {
 	for _, x := range gone {
 		if x.Settings.Durable && b.disk != nil {
-			batch = b.disk.define(record.ExchangeGone{Name: x.Name})
+			batch = b.disk.storeDefinition(record.ExchangeGone{Name: x.Name})
 		}
 	}
 	return batch
@@ -187,15 +187,15 @@ func (b *Broker) exchangesGone(gone []*route.Exchange) (batch uint64) {
 
 // resolveBinding checks the permissions for the source and the destination of a binding, and fills in the names that
 // default to the last declared queue. found tells whether both exist. If mustExist is set, a missing one is an error.
-func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
-	b := ch.conn.b
+func (ch *channel) resolveBinding(to *binding, mustExist bool) (found bool, err error) {
+	b := ch.conn.broker
 	what := "queue"
-	there := false
+	exists := false
 	if to.toExchange {
 		what = "exchange"
-		there = b.router.Exchange(to.destination) != nil
+		exists = b.router.Exchange(to.destination) != nil
 	} else {
-		name, err := ch.named(to.destination)
+		name, err := ch.resolveQueueName(to.destination)
 		if err != nil {
 			return false, err
 		}
@@ -205,51 +205,51 @@ func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
 		}
 
 		to.destination = name
-		there = b.queues[name] != nil
+		exists = b.queues[name] != nil
 	}
 
 	if to.source == "" || (to.toExchange && to.destination == "") {
 		return false, wire.Errorf(wire.AccessRefused, "operation not permitted on the default exchange")
 	}
 
-	if err := ch.conn.may(write, what, to.destination); err != nil {
+	if err := ch.conn.checkPermission(permWrite, what, to.destination); err != nil {
 		return false, err
 	}
 
-	if err := ch.conn.may(read, "exchange", to.source); err != nil {
+	if err := ch.conn.checkPermission(permRead, "exchange", to.source); err != nil {
 		return false, err
 	}
 
-	if !ch.conn.user.binds(to.source, to.key) { // the user exists, because it has the read permission
+	if !ch.conn.user.mayBind(to.source, to.key) { // the user exists, because it has the read permission
 		return false, wire.Errorf(wire.AccessRefused, "read access to topic '%s' in exchange '%s' in vhost '/' "+
 			"refused for user '%s'", to.key, to.source, ch.conn.userName)
 	}
 
-	if there && !to.toExchange {
-		if err := ch.mayUse(b.queues[to.destination]); err != nil {
+	if exists && !to.toExchange {
+		if err := ch.checkExclusiveOwner(b.queues[to.destination]); err != nil {
 			return false, err
 		}
 	}
 
-	if !there && needed {
+	if !exists && mustExist {
 		return false, wire.Errorf(wire.NotFound, "no %s '%s' in vhost '/'", what, to.destination)
 	}
 
 	source := b.router.Exchange(to.source)
-	if source == nil && needed {
+	if source == nil && mustExist {
 		return false, wire.Errorf(wire.NotFound, "no exchange '%s' in vhost '/'", to.source)
 	}
 
-	if needed && source.Settings.Kind == route.Headers {
+	if mustExist && source.Settings.Kind == route.Headers {
 		if err := route.ValidHeaders(to.arguments); err != nil {
 			return false, err
 		}
 	}
 
-	return there && source != nil, nil
+	return exists && source != nil, nil
 }
 
-func (to binding) routed() route.Binding {
+func (to binding) toRoute() route.Binding {
 	return route.Binding{
 		Source:      to.source,
 		Destination: to.destination,
@@ -259,66 +259,66 @@ func (to binding) routed() route.Binding {
 	}
 }
 
-func (ch *channel) bind(to binding, noWait bool, answer wire.Method) error {
-	return ch.change(unless(noWait, answer), func(int64) (uint64, error) {
-		b := ch.conn.b
+func (ch *channel) handleBind(to binding, noWait bool, answer wire.Method) error {
+	return ch.changeTopology(answerUnlessNoWait(noWait, answer), func(int64) (uint64, error) {
+		b := ch.conn.broker
 
-		if _, err := ch.ends(&to, true); err != nil {
+		if _, err := ch.resolveBinding(&to, true); err != nil {
 			return 0, err
 		}
 
-		if !b.router.Bind(to.routed()) || b.disk == nil || !b.lasting(to.routed()) {
+		if !b.router.Bind(to.toRoute()) || b.disk == nil || !b.isDurableBinding(to.toRoute()) {
 			return 0, nil
 		}
 
-		return b.disk.define(bindingRecord(to.routed(), false)), nil
+		return b.disk.storeDefinition(bindingRecord(to.toRoute(), false)), nil
 	})
 }
 
-func (ch *channel) unbind(to binding, noWait bool, answer wire.Method) error {
-	return ch.change(unless(noWait, answer), func(int64) (batch uint64, err error) {
-		b := ch.conn.b
+func (ch *channel) handleUnbind(to binding, noWait bool, answer wire.Method) error {
+	return ch.changeTopology(answerUnlessNoWait(noWait, answer), func(int64) (batch uint64, err error) {
+		b := ch.conn.broker
 
-		found, err := ch.ends(&to, false)
+		found, err := ch.resolveBinding(&to, false)
 		if err != nil || !found {
 			return 0, err
 		}
 
-		lasting := b.disk != nil && b.lasting(to.routed())
-		was, gone := b.router.Unbind(to.routed())
+		lasting := b.disk != nil && b.isDurableBinding(to.toRoute())
+		was, gone := b.router.Unbind(to.toRoute())
 		if was && lasting {
-			batch = b.disk.define(bindingRecord(to.routed(), true))
+			batch = b.disk.storeDefinition(bindingRecord(to.toRoute(), true))
 		}
 
-		return max(batch, b.exchangesGone(gone)), nil
+		return max(batch, b.storeExchangeDeletions(gone)), nil
 	})
 }
 
-func (ch *channel) queueDeclare(m *wire.QueueDeclare) error {
+func (ch *channel) handleQueueDeclare(m *wire.QueueDeclare) error {
 	answer := &wire.QueueDeclareOk{}
-	return ch.change(unless(m.NoWait, answer), func(int64) (batch uint64, err error) {
-		b := ch.conn.b
+	return ch.changeTopology(answerUnlessNoWait(m.NoWait, answer), func(int64) (batch uint64, err error) {
+		b := ch.conn.broker
 
 		if m.Queue == "" && !m.Passive {
-			m.Queue = generated()
+			m.Queue = generateQueueName()
 		}
 
 		q := b.queues[m.Queue]
 		if m.Passive {
 			var name string
-			if name, err = ch.named(m.Queue); err == nil {
-				q, err = ch.find(name)
+			if name, err = ch.resolveQueueName(m.Queue); err == nil {
+				q, err = ch.findQueue(name)
 			}
 		} else {
-			q, batch, err = ch.declare(m, q)
+			q, batch, err = ch.declareQueue(m, q)
 		}
 
 		if err != nil {
 			return 0, err
 		}
 
-		b.useNow(q)
-		ch.queue = q.name
+		b.markUsed(q)
+		ch.lastQueue = q.name
 
 		*answer = wire.QueueDeclareOk{
 			Queue:         q.name,
@@ -330,11 +330,11 @@ func (ch *channel) queueDeclare(m *wire.QueueDeclare) error {
 	})
 }
 
-// declare creates a queue, or checks that the existing one has the same properties.
-func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, error) {
-	b := ch.conn.b
+// declareQueue creates a queue, or checks that the existing one has the same properties.
+func (ch *channel) declareQueue(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, error) {
+	b := ch.conn.broker
 
-	if err := ch.conn.may(configure, "queue", m.Queue); err != nil {
+	if err := ch.conn.checkPermission(permConfigure, "queue", m.Queue); err != nil {
 		return nil, 0, err
 	}
 
@@ -348,7 +348,7 @@ func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, 
 	d.autoDelete = m.AutoDelete
 
 	if q != nil {
-		if err := ch.mayUse(q); err != nil {
+		if err := ch.checkExclusiveOwner(q); err != nil {
 			return nil, 0, err
 		}
 
@@ -358,25 +358,25 @@ func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, 
 				q.name, d.exclusive, q.decl.exclusive)
 		}
 
-		return q, 0, q.sameAs(d)
+		return q, 0, q.checkEquivalent(d)
 	}
 
-	if err := ch.mayDeclare(m, d); err != nil {
+	if err := ch.checkDeclaration(m, d); err != nil {
 		return nil, 0, err
 	}
 
-	b.numbers++
-	q = newMailbox(m.Queue, b.numbers, d)
+	b.lastQueueNumber++
+	q = newMailbox(m.Queue, b.lastQueueNumber, d)
 	b.queues[q.name] = q
 
 	if d.exclusive {
 		q.owner = ch.conn
-		ch.conn.exclusives[q] = struct{}{}
+		ch.conn.exclusiveQueues[q] = struct{}{}
 	}
 
-	q.kept = d.durable && !d.exclusive && b.disk != nil
-	if q.kept {
-		return q, b.disk.define(q.record()), nil
+	q.onDisk = d.durable && !d.exclusive && b.disk != nil
+	if q.onDisk {
+		return q, b.disk.storeDefinition(q.toRecord()), nil
 	}
 
 	return q, 0, nil
@@ -384,7 +384,7 @@ func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, 
 
 // checkDeclaration returns an error if a new queue has a reserved name or conflicting properties, or if the user lacks
 // the permissions for its dead letters.
-func (ch *channel) mayDeclare(m *wire.QueueDeclare, d declaration) error {
+func (ch *channel) checkDeclaration(m *wire.QueueDeclare, d declaration) error {
 	if strings.HasPrefix(m.Queue, "amq.") && !strings.HasPrefix(m.Queue, "amq.gen-") {
 		return wire.Errorf(wire.AccessRefused, "queue name '%s' contains reserved prefix 'amq.*'", m.Queue)
 	}
@@ -394,53 +394,53 @@ func (ch *channel) mayDeclare(m *wire.QueueDeclare, d declaration) error {
 			"a queue of the type quorum is durable, neither exclusive nor auto-delete", m.Queue)
 	}
 
-	if d.deadTo == nil {
+	if d.deadLetterExchange == nil {
 		return nil
 	}
 
-	if err := ch.conn.may(read, "queue", m.Queue); err != nil {
+	if err := ch.conn.checkPermission(permRead, "queue", m.Queue); err != nil {
 		return err
 	}
 
-	return ch.conn.may(write, "exchange", *d.deadTo)
+	return ch.conn.checkPermission(permWrite, "exchange", *d.deadLetterExchange)
 }
 
 // markUsed restarts the time after which an unused queue expires.
-func (b *Broker) useNow(q *mailbox) {
+func (b *Broker) markUsed(q *mailbox) {
 	if q.decl.expires >= 0 {
-		q.used = time.Now().UnixNano()
-		b.touch(q)
+		q.lastUsed = time.Now().UnixNano()
+		b.markDirty(q)
 	}
 }
 
-func (ch *channel) queuePurge(m *wire.QueuePurge) error {
+func (ch *channel) handleQueuePurge(m *wire.QueuePurge) error {
 	answer := &wire.QueuePurgeOk{}
-	return ch.change(unless(m.NoWait, answer), func(int64) (uint64, error) {
-		q, err := ch.findTo(read, m.Queue)
+	return ch.changeTopology(answerUnlessNoWait(m.NoWait, answer), func(int64) (uint64, error) {
+		q, err := ch.findPermittedQueue(permRead, m.Queue)
 		if err != nil {
 			return 0, err
 		}
 
 		for e := q.ready.Pop(); e != nil; e = q.ready.Pop() {
 			answer.MessageCount++
-			ch.conn.b.release(q, e)
+			ch.conn.broker.release(q, e)
 		}
 
 		return 0, nil
 	})
 }
 
-func (ch *channel) queueDelete(m *wire.QueueDelete) error {
+func (ch *channel) handleQueueDelete(m *wire.QueueDelete) error {
 	answer := &wire.QueueDeleteOk{}
-	return ch.change(unless(m.NoWait, answer), func(int64) (uint64, error) {
-		b := ch.conn.b
+	return ch.changeTopology(answerUnlessNoWait(m.NoWait, answer), func(int64) (uint64, error) {
+		b := ch.conn.broker
 
-		name, err := ch.named(m.Queue)
+		name, err := ch.resolveQueueName(m.Queue)
 		if err != nil {
 			return 0, err
 		}
 
-		if err := ch.conn.may(configure, "queue", name); err != nil {
+		if err := ch.conn.checkPermission(permConfigure, "queue", name); err != nil {
 			return 0, err
 		}
 
@@ -449,7 +449,7 @@ func (ch *channel) queueDelete(m *wire.QueueDelete) error {
 			return 0, nil // deleting a missing queue succeeds
 		}
 
-		if err := ch.mayUse(q); err != nil {
+		if err := ch.checkExclusiveOwner(q); err != nil {
 			return 0, err
 		}
 
@@ -468,31 +468,33 @@ func (ch *channel) queueDelete(m *wire.QueueDelete) error {
 // deleteQueue deletes a queue with its messages. Unacknowledged messages can still be acknowledged but are not
 // requeued.
 func (b *Broker) deleteQueue(q *mailbox) (batch uint64) {
-	if q.gone {
+	if q.deleted {
 		return 0
 	}
 
-	q.gone = true
+	q.deleted = true
 	delete(b.queues, q.name)
 
 	if q.owner != nil {
-		delete(q.owner.exclusives, q)
+		delete(q.owner.exclusiveQueues, q)
 	}
 
 	gone := b.router.Drop(q.name, false)
 
 	for e := q.ready.Pop(); e != nil; e = q.ready.Pop() {
-		b.letGo(q, e)
+		b.releaseInMemory(q, e)
 	}
 
 	b.notifyQueueDeleted(q)
 
-	if q.kept {
-		batch = b.disk.define(record.QueueGone{Number: q.number})
+	if q.onDisk {
+		batch = b.disk.storeDefinition(record.QueueGone{Number: q.number})
 	}
 
-	return max(batch, b.exchangesGone(gone))
+	return max(batch, b.storeExchangeDeletions(gone))
 }
 
 // waitForBatchOrClose waits until a batch is on disk or the broker is closed.
-func (b *Broker) safe(batch uint64) error { return b.wait(context.Background(), batch) }
+func (b *Broker) waitForBatchOrClose(batch uint64) error {
+	return b.waitForBatch(context.Background(), batch)
+}

@@ -14,34 +14,34 @@ import (
 
 // account is a stored user, without the password.
 type account struct {
-	name       string
-	salt, hash []byte
-	text       [3]string         // the expressions for configure, write and read, as given
-	may        [3]*regexp.Regexp // the compiled expressions; nil permits nothing
-	topic      string            // exchange with limited routing keys; "" for none
-	keysText   string            // the expression for these routing keys, as given
-	keys       *regexp.Regexp    // the compiled expression for the routing keys
-	kept       bool              // stored on disk; set by Ensure, not for users in Config
+	name        string
+	salt, hash  []byte
+	expressions [3]string         // the expressions for configure, write and read, as given
+	patterns    [3]*regexp.Regexp // the compiled expressions; nil permits nothing
+	topic       string            // exchange with limited routing keys; "" for none
+	keysText    string            // the expression for these routing keys, as given
+	keys        *regexp.Regexp    // the compiled expression for the routing keys
+	onDisk      bool              // stored on disk; set by Ensure, not for users in Config
 }
 
 // permission is a kind of permission for a name.
 type permission uint8
 
 const (
-	configure permission = iota
-	write
-	read
+	permConfigure permission = iota
+	permWrite
+	permRead
 )
 
 var permissionNames = [...]string{"configure", "write", "read"}
 
 func newAccount(u User) (*account, error) {
 	a := &account{
-		name:     u.Name,
-		salt:     make([]byte, 16),
-		text:     [3]string{u.Configure, u.Write, u.Read},
-		topic:    u.Topic,
-		keysText: u.Keys,
+		name:        u.Name,
+		salt:        make([]byte, 16),
+		expressions: [3]string{u.Configure, u.Write, u.Read},
+		topic:       u.Topic,
+		keysText:    u.Keys,
 	}
 
 	if u.Name == "" {
@@ -51,18 +51,18 @@ func newAccount(u User) (*account, error) {
 	rand.Read(a.salt)
 
 	if u.Password != "" { // without a password only a certificate is accepted
-		a.hash = hash(a.salt, u.Password)
+		a.hash = hashPassword(a.salt, u.Password)
 	}
 
-	if err := a.compile(); err != nil {
+	if err := a.compilePermissions(); err != nil {
 		return nil, err
 	}
 
 	return a, nil
 }
 
-func (a *account) compile() error {
-	for i, text := range a.text {
+func (a *account) compilePermissions() error {
+	for i, text := range a.expressions {
 		if text == "" {
 			continue
 		}
@@ -72,7 +72,7 @@ func (a *account) compile() error {
 			return fmt.Errorf("make the user %q: what it may %s: %w", a.name, permissionNames[i], err)
 		}
 
-		a.may[i] = re
+		a.patterns[i] = re
 	}
 
 	var err error
@@ -85,13 +85,13 @@ func (a *account) compile() error {
 }
 
 // mayBind reports whether the user may bind a routing key of an exchange that it may read.
-func (a *account) binds(exchange, key string) bool {
+func (a *account) mayBind(exchange, key string) bool {
 	return a.topic == "" || a.topic != exchange || a.keys.MatchString(key)
 }
 
 // hashPassword returns the salted hash of a password. It uses a single round, because the passwords are long random
 // values that cannot be guessed.
-func hash(salt []byte, password string) []byte {
+func hashPassword(salt []byte, password string) []byte {
 	sum := sha256.Sum256(append(append([]byte(nil), salt...), password...))
 	return sum[:]
 }
@@ -100,24 +100,24 @@ func (a *account) allows(p permission, name string) bool {
 	if name == "" {
 		name = "amq.default"
 	}
-	return a.may[p] != nil && a.may[p].MatchString(name)
+	return a.patterns[p] != nil && a.patterns[p].MatchString(name)
 }
 
 // dummyAccount replaces an unknown user in comparisons, so that the answer takes the same time.
-var nobody = &account{salt: make([]byte, 16), hash: make([]byte, sha256.Size)}
+var dummyAccount = &account{salt: make([]byte, 16), hash: make([]byte, sha256.Size)}
 
 // verifyPassword returns the user with a name and a password, or nil if they are wrong.
-func (b *Broker) login(name, password string) *account {
+func (b *Broker) verifyPassword(name, password string) *account {
 	b.mu.Lock()
 	a := b.users[name]
 	b.mu.Unlock()
 
 	against := a
 	if a == nil {
-		against = nobody
+		against = dummyAccount
 	}
 
-	if subtle.ConstantTimeCompare(hash(against.salt, password), against.hash) != 1 {
+	if subtle.ConstantTimeCompare(hashPassword(against.salt, password), against.hash) != 1 {
 		return nil
 	}
 
@@ -125,7 +125,7 @@ func (b *Broker) login(name, password string) *account {
 }
 
 // findUser returns a user whose name was proven by a certificate, or nil if the user does not exist.
-func (b *Broker) known(name string) *account {
+func (b *Broker) findUser(name string) *account {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.users[name]
@@ -145,31 +145,31 @@ func (b *Broker) Ensure(ctx context.Context, u User) error {
 		return ErrClosed
 	}
 
-	a.kept = b.disk != nil
-	if old := b.users[u.Name]; old != nil && !old.kept {
-		a.kept = false // it is in Config, which is read again at the next start
+	a.onDisk = b.disk != nil
+	if old := b.users[u.Name]; old != nil && !old.onDisk {
+		a.onDisk = false // it is in Config, which is read again at the next start
 	}
 
 	b.users[u.Name] = a
-	b.rights++
+	b.usersVersion++
 
 	var batch uint64
-	if a.kept {
-		batch = b.disk.define(a.record())
+	if a.onDisk {
+		batch = b.disk.storeDefinition(a.toRecord())
 	}
 	b.mu.Unlock()
 
-	return b.wait(ctx, batch)
+	return b.waitForBatch(ctx, batch)
 }
 
-func (a *account) record() record.User {
+func (a *account) toRecord() record.User {
 	return record.User{
 		Name:      a.name,
 		Salt:      a.salt,
 		Hash:      a.hash,
-		Configure: a.text[configure],
-		Write:     a.text[write],
-		Read:      a.text[read],
+		Configure: a.expressions[permConfigure],
+		Write:     a.expressions[permWrite],
+		Read:      a.expressions[permRead],
 		Topic:     a.topic,
 		Keys:      a.keysText,
 	}
@@ -187,20 +187,20 @@ func (b *Broker) Remove(ctx context.Context, name string) error {
 	var batch uint64
 	if a != nil {
 		delete(b.users, name)
-		b.rights++
+		b.usersVersion++
 
-		if a.kept {
-			batch = b.disk.define(record.UserGone{Name: name})
+		if a.onDisk {
+			batch = b.disk.storeDefinition(record.UserGone{Name: name})
 		}
 
 		for c := range b.conns {
 			if c.userName == name {
-				c.force(fmt.Sprintf("user '%s' is deleted", name))
+				c.forceClose(fmt.Sprintf("user '%s' is deleted", name))
 			}
 		}
 	}
 
 	b.mu.Unlock()
 
-	return b.wait(ctx, batch)
+	return b.waitForBatch(ctx, batch)
 }

@@ -11,25 +11,25 @@ import (
 )
 
 var accessChecks = []check{
-	{"access: a wrong password, an unknown user, no default account (15.6)", wrongPassword},
-	{"access: credentials that cannot be are refused", wrongCredentials},
-	{"access: an unknown virtual host is refused", wrongHost},
-	{"access: configure, write, read are refused each by itself (15.6)", permissions},
-	{"access: an agent reaches nothing of another agent (15.6)", twoAgents},
-	{"access: a user that is removed is gone, with its connections", removedUser},
-	{"access: a new password, new permissions hold for the next connection", changedUser},
+	{"access: a wrong password, an unknown user, no default account (15.6)", checkWrongPassword},
+	{"access: credentials that cannot be are refused", checkWrongCredentials},
+	{"access: an unknown virtual host is refused", checkUnknownVirtualHost},
+	{"access: configure, write, read are refused each by itself (15.6)", checkPermissions},
+	{"access: an agent reaches nothing of another agent (15.6)", checkTwoAgents},
+	{"access: a user that is removed is gone, with its connections", checkRemovedUser},
+	{"access: a new password, new permissions hold for the next connection", checkChangedUser},
 }
 
-// user creates an account for the duration of a test.
-func (b *bench) user(t *testing.T, configure, write, read string) Account {
+// createUser creates an account for the duration of a test.
+func (b *bench) createUser(t *testing.T, configure, write, read string) Account {
 	t.Helper()
 
-	u := Account{Name: unique(t), Password: unique(t), Configure: configure, Write: write, Read: read}
-	if err := b.Users.Ensure(within(t), u); err != nil {
+	u := Account{Name: uniqueName(t), Password: uniqueName(t), Configure: configure, Write: write, Read: read}
+	if err := b.Users.Ensure(replyContext(t), u); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := b.Users.Remove(withinCleanup(t), u.Name); err != nil {
+		if err := b.Users.Remove(cleanupContext(t), u.Name); err != nil {
 			t.Error(err)
 		}
 	})
@@ -49,10 +49,10 @@ func (b *bench) connectAs(t *testing.T, u Account) *amqp.Connection {
 	return conn
 }
 
-func wrongPassword(t *testing.T, b *bench) {
+func checkWrongPassword(t *testing.T, b *bench) {
 	for _, c := range [][2]string{{
 		b.User, "wrong",
-	}, {b.User, ""}, {"nobody-" + unique(t), "x"}, {"guest", "guest"}, {"", ""}} {
+	}, {b.User, ""}, {"nobody-" + uniqueName(t), "x"}, {"guest", "guest"}, {"", ""}} {
 		t.Run(c[0]+" "+c[1], func(t *testing.T) {
 			t.Parallel() // a broker may delay clients with wrong credentials
 			if _, err := b.dialAs(c[0], c[1]); !errors.Is(err, amqp.ErrCredentials) {
@@ -62,7 +62,7 @@ func wrongPassword(t *testing.T, b *bench) {
 	}
 }
 
-func wrongCredentials(t *testing.T, b *bench) {
+func checkWrongCredentials(t *testing.T, b *bench) {
 	for _, c := range []struct{ mechanism, response string }{
 		{
 			"PLAIN", "",
@@ -74,7 +74,7 @@ func wrongCredentials(t *testing.T, b *bench) {
 			t.Parallel()
 
 			r := b.dialRaw(t)
-			r.start(c.mechanism, c.response)
+			r.startHandshake(c.mechanism, c.response)
 			for {
 				f, err := r.readFrame()
 				if err != nil || f.isMethod(10, 50) {
@@ -88,25 +88,25 @@ func wrongCredentials(t *testing.T, b *bench) {
 	}
 }
 
-func wrongHost(t *testing.T, b *bench) {
+func checkUnknownVirtualHost(t *testing.T, b *bench) {
 	_, err := amqp.DialConfig("amqp://"+b.Address, amqp.Config{
 		SASL:  []amqp.Authentication{&amqp.PlainAuth{Username: b.User, Password: b.Password}},
 		Vhost: "no-such-host",
 	})
 
 	// The library reports a closed connection at this stage with its own error.
-	if code(err) != amqp.NotAllowed && !errors.Is(err, amqp.ErrVhost) {
+	if replyCode(err) != amqp.NotAllowed && !errors.Is(err, amqp.ErrVhost) {
 		t.Errorf("got %v", err)
 	}
 }
 
 // checkPermissions tests each operation without one of the permissions that it needs.
-func permissions(t *testing.T, b *bench) {
-	admin := b.channel(t)
-	x := b.exchange(t, admin, "topic", nil)
-	q := b.queue(t, admin, nil)
-	own := unique(t)
-	rich := unique(t)
+func checkPermissions(t *testing.T, b *bench) {
+	admin := b.openChannel(t)
+	x := b.declareExchange(t, admin, "topic", nil)
+	q := b.declareQueue(t, admin, nil)
+	own := uniqueName(t)
+	rich := uniqueName(t)
 	forget := func(ch *amqp.Channel) error {
 		for _, name := range []string{own, rich} {
 			if _, err := ch.QueueDelete(name, false, false, false); err != nil {
@@ -118,8 +118,8 @@ func permissions(t *testing.T, b *bench) {
 		}
 		return nil
 	}
-	b.forget(t, forget)
-	put(t, admin, q, "secret")
+	b.removeAtCleanup(t, forget)
+	publishTexts(t, admin, q, "secret")
 
 	// Expressions must match the whole name, even without anchors.
 	names := strings.ReplaceAll(strings.Join([]string{x, q, own, rich}, "|"), ".", `\.`)
@@ -131,7 +131,7 @@ func permissions(t *testing.T, b *bench) {
 			}
 			return ""
 		}
-		conn := b.connectAs(t, b.user(t, grant("c"), grant("w"), grant("r")))
+		conn := b.connectAs(t, b.createUser(t, grant("c"), grant("w"), grant("r")))
 		for _, what := range slices.Sorted(maps.Keys(operations)) {
 			op := operations[what]
 			err := op.do(plainChannel(t, conn))
@@ -140,11 +140,11 @@ func permissions(t *testing.T, b *bench) {
 				allowed = allowed && strings.ContainsRune(granted, letter)
 			}
 			// The permission is checked before anything else.
-			if denied := code(err) == amqp.AccessRefused; denied == allowed {
+			if denied := replyCode(err) == amqp.AccessRefused; denied == allowed {
 				t.Errorf("with %q, %s: %v", granted, what, err)
 			}
 		}
-		lives(t, conn)
+		expectAlive(t, conn)
 		if err := forget(admin); err != nil {
 			t.Fatal(err)
 		}
@@ -236,19 +236,19 @@ func publishSynchronously(ch *amqp.Channel, exchange string) error {
 	return <-closed
 }
 
-// twoAgents tests the permissions of bus.AgentAccount with two agents of one application.
-func twoAgents(t *testing.T, b *bench) {
-	domain := unique(t)
-	admin := b.channel(t)
-	app := b.exchange(t, admin, "topic", nil)
+// checkTwoAgents tests the permissions of bus.AgentAccount with two agents of one application.
+func checkTwoAgents(t *testing.T, b *bench) {
+	domain := uniqueName(t)
+	admin := b.openChannel(t)
+	app := b.declareExchange(t, admin, "topic", nil)
 	quoted := func(name string) string { return strings.ReplaceAll(name, ".", `\.`) }
 	agent := func(scope string) (Account, string) {
 		queue := domain + ".q.agent.shop." + scope
-		b.forget(t, func(ch *amqp.Channel) error {
+		b.removeAtCleanup(t, func(ch *amqp.Channel) error {
 			_, err := ch.QueueDelete(queue, false, false, false)
 			return err
 		})
-		return b.user(t, "^"+quoted(queue)+"$", "^("+quoted(queue)+"|"+quoted(app)+")$",
+		return b.createUser(t, "^"+quoted(queue)+"$", "^("+quoted(queue)+"|"+quoted(app)+")$",
 			"^("+quoted(queue)+"|"+quoted(app)+")$"), queue
 	}
 
@@ -258,18 +258,18 @@ func twoAgents(t *testing.T, b *bench) {
 		Account
 		queue string
 	}{{one, ownQueue}, {two, otherQueue}} {
-		ch := channelOf(t, b.connectAs(t, a.Account))
+		ch := confirmChannel(t, b.connectAs(t, a.Account))
 		if _, err := ch.QueueDeclare(a.queue, true, false, false, false, nil); err != nil {
 			t.Fatal(err)
 		}
 
-		bind(t, ch, a.queue, "machine."+a.queue, app, nil)
+		bindQueue(t, ch, a.queue, "machine."+a.queue, app, nil)
 
-		if !send(t, ch, app, "machine."+a.queue, amqp.Publishing{Body: []byte("for " + a.queue)}) {
+		if !publishConfirmed(t, ch, app, "machine."+a.queue, amqp.Publishing{Body: []byte("for " + a.queue)}) {
 			t.Error("refused")
 		}
 
-		expect(t, consume(t, ch, a.queue), false, "for "+a.queue)
+		expectDeliveries(t, consume(t, ch, a.queue), false, "for "+a.queue)
 	}
 
 	conn := b.connectAs(t, one)
@@ -297,34 +297,34 @@ func twoAgents(t *testing.T, b *bench) {
 		"bind":  func(ch *amqp.Channel) error { return ch.QueueBind(otherQueue, "k", app, false, nil) },
 		"write": func(ch *amqp.Channel) error { return publishSynchronously(ch, "") },
 	} {
-		refused(t, "one agent may "+what+" on another's queue", do(plainChannel(t, conn)), amqp.AccessRefused)
+		expectReplyCode(t, "one agent may "+what+" on another's queue", do(plainChannel(t, conn)), amqp.AccessRefused)
 	}
 }
 
-func removedUser(t *testing.T, b *bench) {
-	u := b.user(t, ".*", ".*", ".*")
+func checkRemovedUser(t *testing.T, b *bench) {
+	u := b.createUser(t, ".*", ".*", ".*")
 	conn := b.connectAs(t, u)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
 
 	for range 2 {
-		if err := b.Users.Remove(within(t), u.Name); err != nil {
+		if err := b.Users.Remove(replyContext(t), u.Name); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	closes(t, "its connection", closed, amqp.ConnectionForced)
+	expectClosed(t, "its connection", closed, amqp.ConnectionForced)
 
 	if _, err := b.dialAs(u.Name, u.Password); !errors.Is(err, amqp.ErrCredentials) {
 		t.Errorf("it comes back: %v", err)
 	}
 }
 
-func changedUser(t *testing.T, b *bench) {
-	u := b.user(t, "", "", "")
+func checkChangedUser(t *testing.T, b *bench) {
+	u := b.createUser(t, "", "", "")
 	refuse := func(want int) {
 		t.Helper()
 		_, err := plainChannel(t, b.connectAs(t, u)).QueueDeclare(u.Name, false, true, true, false, nil)
-		if code(err) != want {
+		if replyCode(err) != want {
 			t.Errorf("got %v, want %d", err, want)
 		}
 	}
@@ -334,7 +334,7 @@ func changedUser(t *testing.T, b *bench) {
 	u.Configure = "^" + strings.ReplaceAll(u.Name, ".", `\.`) + "$"
 	u.Password = "new " + old
 
-	if err := b.Users.Ensure(within(t), u); err != nil {
+	if err := b.Users.Ensure(replyContext(t), u); err != nil {
 		t.Fatal(err)
 	}
 

@@ -105,16 +105,16 @@ func Run(t *testing.T, s Server) {
 // bench provides the helper functions of the checks.
 type bench struct{ Server }
 
-// within returns a context with the deadline for immediate reactions.
-func within(t testing.TB) context.Context {
+// replyContext returns a context with the deadline for immediate reactions.
+func replyContext(t testing.TB) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), replyTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// unique returns a unique name, because several test runs may use one broker.
-func unique(t testing.TB) string {
+// uniqueName returns a unique name, because several test runs may use one broker.
+func uniqueName(t testing.TB) string {
 	t.Helper()
 	return "bt." + strings.ToLower(rand.Text()[:14])
 }
@@ -142,14 +142,14 @@ func (b *bench) connect(t testing.TB) *amqp.Connection {
 	return conn
 }
 
-// channel opens a channel in confirm mode on a new connection.
-func (b *bench) channel(t testing.TB) *amqp.Channel {
+// openChannel opens a channel in confirm mode on a new connection.
+func (b *bench) openChannel(t testing.TB) *amqp.Channel {
 	t.Helper()
-	return channelOf(t, b.connect(t))
+	return confirmChannel(t, b.connect(t))
 }
 
-// channelOf opens a channel in confirm mode.
-func channelOf(t testing.TB, conn *amqp.Connection) *amqp.Channel {
+// confirmChannel opens a channel in confirm mode.
+func confirmChannel(t testing.TB, conn *amqp.Connection) *amqp.Channel {
 	t.Helper()
 	ch := plainChannel(t, conn)
 	if err := ch.Confirm(false); err != nil {
@@ -167,12 +167,12 @@ func plainChannel(t testing.TB, conn *amqp.Connection) *amqp.Channel {
 	return ch
 }
 
-// queue declares a durable queue for the duration of a test.
-func (b *bench) queue(t testing.TB, ch *amqp.Channel, args amqp.Table) string {
+// declareQueue declares a durable queue for the duration of a test.
+func (b *bench) declareQueue(t testing.TB, ch *amqp.Channel, args amqp.Table) string {
 	t.Helper()
 
-	name := unique(t)
-	b.forget(t, func(ch *amqp.Channel) error {
+	name := uniqueName(t)
+	b.removeAtCleanup(t, func(ch *amqp.Channel) error {
 		_, err := ch.QueueDelete(name, false, false, false)
 		return err
 	})
@@ -184,12 +184,12 @@ func (b *bench) queue(t testing.TB, ch *amqp.Channel, args amqp.Table) string {
 	return name
 }
 
-// exchange declares a durable exchange for the duration of a test.
-func (b *bench) exchange(t testing.TB, ch *amqp.Channel, kind string, args amqp.Table) string {
+// declareExchange declares a durable exchange for the duration of a test.
+func (b *bench) declareExchange(t testing.TB, ch *amqp.Channel, kind string, args amqp.Table) string {
 	t.Helper()
 
-	name := unique(t)
-	b.forget(t, func(ch *amqp.Channel) error { return ch.ExchangeDelete(name, false, false) })
+	name := uniqueName(t)
+	b.removeAtCleanup(t, func(ch *amqp.Channel) error { return ch.ExchangeDelete(name, false, false) })
 	if err := ch.ExchangeDeclare(name, kind, true, false, false, false, args); err != nil {
 		t.Fatalf("declare a %s exchange with %v: %v", kind, args, err)
 	}
@@ -199,7 +199,7 @@ func (b *bench) exchange(t testing.TB, ch *amqp.Channel, kind string, args amqp.
 
 // removeAtCleanup deletes an object at the end of a test. It uses its own connection, because the connection of the
 // test may be closed.
-func (b *bench) forget(t testing.TB, remove func(*amqp.Channel) error) {
+func (b *bench) removeAtCleanup(t testing.TB, remove func(*amqp.Channel) error) {
 	t.Cleanup(func() {
 		conn, err := b.dialAs(b.User, b.Password)
 		if err != nil {
@@ -212,14 +212,14 @@ func (b *bench) forget(t testing.TB, remove func(*amqp.Channel) error) {
 		if err == nil {
 			err = remove(ch)
 		}
-		if err != nil && code(err) != amqp.NotFound {
+		if err != nil && replyCode(err) != amqp.NotFound {
 			t.Errorf("clean up: %v", err)
 		}
 	})
 }
 
-// bind binds a queue to an exchange.
-func bind(t testing.TB, ch *amqp.Channel, queue, key, exchange string, args amqp.Table) {
+// bindQueue binds a queue to an exchange.
+func bindQueue(t testing.TB, ch *amqp.Channel, queue, key, exchange string, args amqp.Table) {
 	t.Helper()
 	if err := ch.QueueBind(queue, key, exchange, false, args); err != nil {
 		t.Fatal(err)
@@ -227,15 +227,15 @@ func bind(t testing.TB, ch *amqp.Channel, queue, key, exchange string, args amqp
 }
 
 // publishConfirmed publishes a message, and returns true if the broker has confirmed it.
-func send(t testing.TB, ch *amqp.Channel, exchange, key string, msg amqp.Publishing) (taken bool) {
+func publishConfirmed(t testing.TB, ch *amqp.Channel, exchange, key string, msg amqp.Publishing) (taken bool) {
 	t.Helper()
 
-	confirm, err := ch.PublishWithDeferredConfirmWithContext(within(t), exchange, key, false, false, msg)
+	confirm, err := ch.PublishWithDeferredConfirmWithContext(replyContext(t), exchange, key, false, false, msg)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	taken, err = confirm.WaitContext(within(t))
+	taken, err = confirm.WaitContext(replyContext(t))
 	if err != nil {
 		t.Fatalf("no confirm came: %v", err)
 	}
@@ -243,11 +243,11 @@ func send(t testing.TB, ch *amqp.Channel, exchange, key string, msg amqp.Publish
 	return taken
 }
 
-// put publishes texts to a queue and waits for each confirmation.
-func put(t testing.TB, ch *amqp.Channel, queue string, texts ...string) {
+// publishTexts publishes texts to a queue and waits for each confirmation.
+func publishTexts(t testing.TB, ch *amqp.Channel, queue string, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
-		if !send(t, ch, "", queue, amqp.Publishing{Body: []byte(text), DeliveryMode: amqp.Persistent}) {
+		if !publishConfirmed(t, ch, "", queue, amqp.Publishing{Body: []byte(text), DeliveryMode: amqp.Persistent}) {
 			t.Fatalf("the broker refuses %q", text)
 		}
 	}
@@ -263,8 +263,8 @@ func consume(t testing.TB, ch *amqp.Channel, queue string) <-chan amqp.Delivery 
 	return deliveries
 }
 
-// next returns the next delivery.
-func next(t testing.TB, deliveries <-chan amqp.Delivery) amqp.Delivery {
+// nextDelivery returns the next delivery.
+func nextDelivery(t testing.TB, deliveries <-chan amqp.Delivery) amqp.Delivery {
 	t.Helper()
 
 	late := time.NewTimer(replyTimeout)
@@ -283,15 +283,17 @@ func next(t testing.TB, deliveries <-chan amqp.Delivery) amqp.Delivery {
 	panic("unreachable")
 }
 
-// expect receives deliveries and compares their bodies, without acknowledging them.
-func expect(t testing.TB, deliveries <-chan amqp.Delivery, again bool, texts ...string) []amqp.Delivery {
+// expectDeliveries receives deliveries and compares their bodies, without acknowledging them.
+func expectDeliveries(
+	t testing.TB, deliveries <-chan amqp.Delivery, redelivered bool, texts ...string,
+) []amqp.Delivery {
 	t.Helper()
 
 	var got []amqp.Delivery
 	for _, want := range texts {
-		d := next(t, deliveries)
-		if string(d.Body) != want || d.Redelivered != again {
-			t.Errorf("got %q (redelivered %v), want %q (%v)", d.Body, d.Redelivered, want, again)
+		d := nextDelivery(t, deliveries)
+		if string(d.Body) != want || d.Redelivered != redelivered {
+			t.Errorf("got %q (redelivered %v), want %q (%v)", d.Body, d.Redelivered, want, redelivered)
 		}
 		got = append(got, d)
 	}
@@ -299,8 +301,8 @@ func expect(t testing.TB, deliveries <-chan amqp.Delivery, again bool, texts ...
 	return got
 }
 
-// take returns the bodies of all waiting messages in a queue and acknowledges them.
-func take(t testing.TB, ch *amqp.Channel, queue string) []string {
+// drainQueue returns the bodies of all waiting messages in a queue and acknowledges them.
+func drainQueue(t testing.TB, ch *amqp.Channel, queue string) []string {
 	t.Helper()
 
 	var texts []string
@@ -316,8 +318,8 @@ func take(t testing.TB, ch *amqp.Channel, queue string) []string {
 	}
 }
 
-// ready returns how many messages wait in a queue.
-func ready(t testing.TB, ch *amqp.Channel, queue string) int {
+// countReady returns how many messages wait in a queue.
+func countReady(t testing.TB, ch *amqp.Channel, queue string) int {
 	t.Helper()
 	q, err := ch.QueueDeclarePassive(queue, true, false, false, false, nil)
 	if err != nil {
@@ -327,7 +329,7 @@ func ready(t testing.TB, ch *amqp.Channel, queue string) int {
 }
 
 // replyCode returns the reply code in an error, or 0 if there is none.
-func code(err error) int {
+func replyCode(err error) int {
 	var refused *amqp.Error
 	if errors.As(err, &refused) {
 		return refused.Code
@@ -335,16 +337,16 @@ func code(err error) int {
 	return 0
 }
 
-// refused checks the reply code of an error.
-func refused(t testing.TB, what string, err error, want int) {
+// expectReplyCode checks the reply code of an error.
+func expectReplyCode(t testing.TB, what string, err error, want int) {
 	t.Helper()
-	if err == nil || code(err) != want {
+	if err == nil || replyCode(err) != want {
 		t.Errorf("%s: %v, want the error %d", what, err, want)
 	}
 }
 
 // expectClosed waits until the broker has closed a connection or a channel, and checks the reply code.
-func closes(t testing.TB, what string, closed <-chan *amqp.Error, want int) {
+func expectClosed(t testing.TB, what string, closed <-chan *amqp.Error, want int) {
 	t.Helper()
 
 	select {
@@ -352,13 +354,13 @@ func closes(t testing.TB, what string, closed <-chan *amqp.Error, want int) {
 		if !ok || err == nil || err.Code != want {
 			t.Errorf("%s is closed with %v, want %d", what, err, want)
 		}
-	case <-within(t).Done():
+	case <-replyContext(t).Done():
 		t.Errorf("%s is not closed", what)
 	}
 }
 
-// lives checks that a connection still works.
-func lives(t testing.TB, conn *amqp.Connection) {
+// expectAlive checks that a connection still works.
+func expectAlive(t testing.TB, conn *amqp.Connection) {
 	t.Helper()
 
 	ch, err := conn.Channel()
@@ -372,27 +374,27 @@ func lives(t testing.TB, conn *amqp.Connection) {
 	}
 }
 
-// gone reports whether a queue does not exist any more.
-func (b *bench) gone(t testing.TB, queue string) bool {
+// isQueueDeleted reports whether a queue does not exist any more.
+func (b *bench) isQueueDeleted(t testing.TB, queue string) bool {
 	t.Helper()
 	ch := plainChannel(t, b.connect(t))
 	_, err := ch.QueueDeclarePassive(queue, true, false, false, false, nil)
-	return code(err) == amqp.NotFound
+	return replyCode(err) == amqp.NotFound
 }
 
 // clientTLS returns the TLS settings of a client.
 func clientTLS(roots []byte, name string) (*tls.Config, error) {
-	pool, err := poolOf(roots)
+	pool, err := certPool(roots)
 	if err != nil {
 		return nil, err
 	}
 	return &tls.Config{RootCAs: pool, ServerName: name, MinVersion: tls.VersionTLS12}, nil
 }
 
-func text(format string, args ...any) string { return fmt.Sprintf(format, args...) }
+func sprintf(format string, args ...any) string { return fmt.Sprintf(format, args...) }
 
-// withinCleanup returns a context for cleanup functions, because the context of the test has ended by then.
-func withinCleanup(t testing.TB) context.Context {
+// cleanupContext returns a context for cleanup functions, because the context of the test has ended by then.
+func cleanupContext(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), replyTimeout)
 	t.Cleanup(cancel)
 	return ctx

@@ -11,18 +11,18 @@ import (
 )
 
 var connectionChecks = []check{
-	{"connection: the server says what it can do", serverProperties},
-	{"connection: 200 channels at once work side by side", manyChannels},
-	{"connection: 50 connections at once", manyConnections},
-	{"connection: an error of a channel ends only the channel; its number serves again", channelErrors},
-	{"connection: more channels than agreed are refused", channelMax},
-	{"heartbeat: the server sends them (15.5)", heartbeatSent},
-	{"heartbeat: the server drops a silent client (15.5)", heartbeatMissed},
-	{"heartbeat: none are sent when the client wants none", heartbeatNone},
-	{"connection: closing in order is answered", closeInOrder},
+	{"connection: the server says what it can do", checkServerProperties},
+	{"connection: 200 channels at once work side by side", checkManyChannels},
+	{"connection: 50 connections at once", checkManyConnections},
+	{"connection: an error of a channel ends only the channel; its number serves again", checkChannelErrors},
+	{"connection: more channels than agreed are refused", checkChannelMax},
+	{"heartbeat: the server sends them (15.5)", checkHeartbeatSent},
+	{"heartbeat: the server drops a silent client (15.5)", checkHeartbeatMissed},
+	{"heartbeat: none are sent when the client wants none", checkHeartbeatNone},
+	{"connection: closing in order is answered", checkOrderlyClose},
 }
 
-func serverProperties(t *testing.T, b *bench) {
+func checkServerProperties(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	capabilities, ok := conn.Properties["capabilities"].(amqp.Table)
 	if !ok {
@@ -52,9 +52,9 @@ func serverProperties(t *testing.T, b *bench) {
 	}
 }
 
-func manyChannels(t *testing.T, b *bench) {
+func checkManyChannels(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	x := b.exchange(t, channelOf(t, conn), "direct", nil)
+	x := b.declareExchange(t, confirmChannel(t, conn), "direct", nil)
 	var work sync.WaitGroup
 	for i := range 200 {
 		work.Go(func() {
@@ -64,7 +64,7 @@ func manyChannels(t *testing.T, b *bench) {
 				return
 			}
 
-			err = echo(within(t).Done(), ch, x, text("%d", i))
+			err = roundTrip(replyContext(t).Done(), ch, x, sprintf("%d", i))
 			if err != nil {
 				t.Errorf("channel %d: %v", i, err)
 			}
@@ -74,8 +74,8 @@ func manyChannels(t *testing.T, b *bench) {
 	work.Wait()
 }
 
-// echo sends a message through an exchange to its own queue and waits for it.
-func echo(late <-chan struct{}, ch *amqp.Channel, exchange, key string) error {
+// roundTrip sends a message through an exchange to its own queue and waits for it.
+func roundTrip(timeout <-chan struct{}, ch *amqp.Channel, exchange, key string) error {
 	q, err := ch.QueueDeclare("", false, true, true, false, nil)
 	if err != nil {
 		return err
@@ -100,13 +100,13 @@ func echo(late <-chan struct{}, ch *amqp.Channel, exchange, key string) error {
 			return errors.New("got " + string(d.Body))
 		}
 		return nil
-	case <-late:
+	case <-timeout:
 		return errors.New("nothing came")
 	}
 }
 
-func manyConnections(t *testing.T, b *bench) {
-	x := b.exchange(t, b.channel(t), "direct", nil)
+func checkManyConnections(t *testing.T, b *bench) {
+	x := b.declareExchange(t, b.openChannel(t), "direct", nil)
 	var work sync.WaitGroup
 	for i := range 50 {
 		work.Go(func() {
@@ -119,7 +119,7 @@ func manyConnections(t *testing.T, b *bench) {
 
 			ch, err := conn.Channel()
 			if err == nil {
-				err = echo(within(t).Done(), ch, x, text("%d", i))
+				err = roundTrip(replyContext(t).Done(), ch, x, sprintf("%d", i))
 			}
 			if err != nil {
 				t.Errorf("connection %d: %v", i, err)
@@ -130,33 +130,34 @@ func manyConnections(t *testing.T, b *bench) {
 	work.Wait()
 }
 
-func channelErrors(t *testing.T, b *bench) {
+func checkChannelErrors(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	other := channelOf(t, conn)
-	q := b.queue(t, other, nil)
+	other := confirmChannel(t, conn)
+	q := b.declareQueue(t, other, nil)
 	for range 10 { // enough to detect channel numbers that are not released
 		ch := plainChannel(t, conn)
-		if _, err := ch.QueueDeclarePassive(unique(t), true, false, false, false, nil); code(err) != amqp.NotFound {
+		if _, err := ch.QueueDeclarePassive(uniqueName(t), true,
+			false, false, false, nil); replyCode(err) != amqp.NotFound {
 			t.Fatal(err)
 		}
 	}
-	put(t, other, q, "unharmed")
+	publishTexts(t, other, q, "unharmed")
 
 	// Frames on a channel that is being closed are ignored.
-	r := b.raw(t, tuning{})
+	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
-	r.call(1, 50, 10, uint16(0), unique(t), uint8(1), noTable) // passive
+	r.sendMethod(1, 50, 10, uint16(0), uniqueName(t), uint8(1), noTable) // passive
 	r.publish(1, "", q, 0, []byte("dropped"))
-	r.want(1, 20, 40)
+	r.expectMethod(1, 20, 40)
 	r.publish(1, "", q, 0, []byte("dropped"))
-	r.call(1, 20, 41) // channel.close-ok
+	r.sendMethod(1, 20, 41) // channel.close-ok
 	r.openChannel(1)
 	r.publish(1, "", q, 0, []byte("new life"))
 	deliveries := consume(t, plainChannel(t, conn), q)
-	expect(t, deliveries, false, "unharmed", "new life")
+	expectDeliveries(t, deliveries, false, "unharmed", "new life")
 }
 
-func channelMax(t *testing.T, b *bench) {
+func checkChannelMax(t *testing.T, b *bench) {
 	conn, err := amqp.DialConfig("amqp://"+b.Address+"/", amqp.Config{
 		SASL:       []amqp.Authentication{&amqp.PlainAuth{Username: b.User, Password: b.Password}},
 		ChannelMax: 3,
@@ -182,8 +183,8 @@ func channelMax(t *testing.T, b *bench) {
 	plainChannel(t, conn) // a new channel is possible again
 }
 
-func heartbeatSent(t *testing.T, b *bench) {
-	r := b.raw(t, tuning{heartbeat: 1})
+func checkHeartbeatSent(t *testing.T, b *bench) {
+	r := b.connectRaw(t, tuning{heartbeat: 1})
 	for range 2 {
 		f, err := r.readFrame()
 		if err != nil {
@@ -196,15 +197,15 @@ func heartbeatSent(t *testing.T, b *bench) {
 	}
 }
 
-func heartbeatMissed(t *testing.T, b *bench) {
+func checkHeartbeatMissed(t *testing.T, b *bench) {
 	for _, slowly := range []bool{false, true} { // a slow negotiation must not disable the heartbeat check
-		t.Run(text("slowly=%v", slowly), func(t *testing.T) {
+		t.Run(sprintf("slowly=%v", slowly), func(t *testing.T) {
 			t.Parallel()
 
 			began := time.Now()
 
-			r := b.raw(t, tuning{heartbeat: 1, slowly: slowly})
-			if err := r.ends(); err != nil {
+			r := b.connectRaw(t, tuning{heartbeat: 1, slowly: slowly})
+			if err := r.waitForDisconnect(); err != nil {
 				t.Fatal(err)
 			}
 
@@ -216,8 +217,8 @@ func heartbeatMissed(t *testing.T, b *bench) {
 	}
 }
 
-func heartbeatNone(t *testing.T, b *bench) {
-	r := b.raw(t, tuning{})
+func checkHeartbeatNone(t *testing.T, b *bench) {
+	r := b.connectRaw(t, tuning{})
 	r.conn.SetReadDeadline(time.Now().Add(2500 * time.Millisecond))
 	if f, err := r.readFrame(); err == nil {
 		t.Errorf("got the %v", f)
@@ -226,11 +227,11 @@ func heartbeatNone(t *testing.T, b *bench) {
 	}
 }
 
-func closeInOrder(t *testing.T, b *bench) {
-	r := b.raw(t, tuning{})
+func checkOrderlyClose(t *testing.T, b *bench) {
+	r := b.connectRaw(t, tuning{})
 	r.openChannel(3)
-	r.call(3, 20, 40, uint16(200), "bye", uint16(0), uint16(0))
-	r.want(3, 20, 41)
-	r.call(0, 10, 50, uint16(200), "bye", uint16(0), uint16(0))
-	r.want(0, 10, 51) // RabbitMQ then waits for the client to close the TCP connection
+	r.sendMethod(3, 20, 40, uint16(200), "bye", uint16(0), uint16(0))
+	r.expectMethod(3, 20, 41)
+	r.sendMethod(0, 10, 50, uint16(200), "bye", uint16(0), uint16(0))
+	r.expectMethod(0, 10, 51) // RabbitMQ then waits for the client to close the TCP connection
 }

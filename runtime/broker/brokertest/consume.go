@@ -10,34 +10,34 @@ import (
 )
 
 var consumeChecks = []check{
-	{"consume: prefetch is per consumer (MS-74)", prefetch},
-	{"consume: acknowledging several, all", ackMultiple},
-	{"consume: an unknown delivery tag closes the channel", ackUnknown},
-	{"consume: without acknowledgement nothing comes back", autoAck},
-	{"consume: cancel ends deliveries, leaves what is out", cancel},
-	{"consume: a consumer is told when its queue goes (15.5)", cancelNotice},
-	{"consume: an exclusive consumer stays alone", exclusiveConsumer},
-	{"consume: a consumer's name is its own on a channel", consumerTag},
-	{"consume: several share evenly", roundRobin},
-	{"consume: one active at a time, hand-over in order (MS-70)", singleActive},
-	{"consume: an unknown queue is refused", consumeUnknown},
+	{"consume: prefetch is per consumer (MS-74)", checkPrefetch},
+	{"consume: acknowledging several, all", checkAckMultiple},
+	{"consume: an unknown delivery tag closes the channel", checkAckUnknown},
+	{"consume: without acknowledgement nothing comes back", checkAutoAck},
+	{"consume: cancel ends deliveries, leaves what is out", checkCancelConsumer},
+	{"consume: a consumer is told when its queue goes (15.5)", checkCancelNotice},
+	{"consume: an exclusive consumer stays alone", checkExclusiveConsumer},
+	{"consume: a consumer's name is its own on a channel", checkConsumerTag},
+	{"consume: several share evenly", checkRoundRobin},
+	{"consume: one active at a time, hand-over in order (MS-70)", checkSingleActive},
+	{"consume: an unknown queue is refused", checkConsumeUnknown},
 }
 
 var orderChecks = []check{
-	{"order: closing a channel gives back what is out, marked, in order (MS-60)", redeliverClose},
-	{"order: a lost connection does, too (MS-60)", redeliverLost},
-	{"order: requeued messages go back to their places, marked", requeueOrder},
-	{"order: reject with requeue", rejectRequeue},
-	{"order: recover gives everything again", recovers},
-	{"order: of one publisher, through exchanges, over 5000 messages (MS-72)", fifo},
+	{"order: closing a channel gives back what is out, marked, in order (MS-60)", checkRedeliverClose},
+	{"order: a lost connection does, too (MS-60)", checkRedeliverLost},
+	{"order: requeued messages go back to their places, marked", checkRequeueOrder},
+	{"order: reject with requeue", checkRejectRequeue},
+	{"order: recover gives everything again", checkRecover},
+	{"order: of one publisher, through exchanges, over 5000 messages (MS-72)", checkFIFOOrder},
 }
 
-func prefetch(t *testing.T, b *bench) {
+func checkPrefetch(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
 	for i := range 10 {
-		put(t, ch, q, text("%d", i))
+		publishTexts(t, ch, q, sprintf("%d", i))
 	}
 
 	limited := plainChannel(t, conn)
@@ -47,14 +47,14 @@ func prefetch(t *testing.T, b *bench) {
 
 	first := consume(t, limited, q)
 	second := consume(t, limited, q)
-	wait.True(t, "two consumers with three each leave four", func() bool { return ready(t, ch, q) == 4 })
+	wait.True(t, "two consumers with three each leave four", func() bool { return countReady(t, ch, q) == 4 })
 
 	var held []amqp.Delivery
 	for range 3 {
-		held = append(held, next(t, first), next(t, second))
+		held = append(held, nextDelivery(t, first), nextDelivery(t, second))
 	}
 
-	if n := ready(t, ch, q); n != 4 {
+	if n := countReady(t, ch, q); n != 4 {
 		t.Errorf("%d wait", n)
 	}
 
@@ -62,18 +62,18 @@ func prefetch(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	next(t, first)
-	wait.True(t, "an acknowledgement lets one more out", func() bool { return ready(t, ch, q) == 3 })
+	nextDelivery(t, first)
+	wait.True(t, "an acknowledgement lets one more out", func() bool { return countReady(t, ch, q) == 3 })
 }
 
-func ackMultiple(t *testing.T, b *bench) {
+func checkAckMultiple(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2", "3", "4", "5")
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2", "3", "4", "5")
 
 	consumer := plainChannel(t, conn)
-	got := expect(t, consume(t, consumer, q), false, "1", "2", "3", "4", "5")
+	got := expectDeliveries(t, consume(t, consumer, q), false, "1", "2", "3", "4", "5")
 	if err := got[1].Ack(true); err != nil { // 1, 2
 		t.Fatal(err)
 	}
@@ -86,9 +86,9 @@ func ackMultiple(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	wait.True(t, "two are back", func() bool { return ready(t, ch, q) == 2 })
+	wait.True(t, "two are back", func() bool { return countReady(t, ch, q) == 2 })
 	consumer = plainChannel(t, conn)
-	expect(t, consume(t, consumer, q), true, "3", "5")
+	expectDeliveries(t, consume(t, consumer, q), true, "3", "5")
 	if err := consumer.Ack(0, true); err != nil { // all
 		t.Fatal(err)
 	}
@@ -97,22 +97,22 @@ func ackMultiple(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	if got := take(t, ch, q); len(got) != 0 {
+	if got := drainQueue(t, ch, q); len(got) != 0 {
 		t.Errorf("left: %q", got)
 	}
 }
 
-func ackUnknown(t *testing.T, b *bench) {
+func checkAckUnknown(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	setup := channelOf(t, conn)
-	q := b.queue(t, setup, nil)
+	setup := confirmChannel(t, conn)
+	q := b.declareQueue(t, setup, nil)
 	for what, reject := range map[string]func(*amqp.Channel) error{
 		"ack 99":           func(ch *amqp.Channel) error { return ch.Ack(99, false) },
 		"ack 99, multiple": func(ch *amqp.Channel) error { return ch.Ack(99, true) },
 		"nack 99":          func(ch *amqp.Channel) error { return ch.Nack(99, false, true) },
 		"reject 99":        func(ch *amqp.Channel) error { return ch.Reject(99, true) },
 		"ack twice": func(ch *amqp.Channel) error {
-			put(t, setup, q, "m")
+			publishTexts(t, setup, q, "m")
 
 			d, ok, err := ch.Get(q, false)
 			if err != nil || !ok {
@@ -131,47 +131,47 @@ func ackUnknown(t *testing.T, b *bench) {
 		if err := reject(ch); err != nil {
 			t.Fatal(err)
 		}
-		closes(t, what, closed, amqp.PreconditionFailed)
+		expectClosed(t, what, closed, amqp.PreconditionFailed)
 	}
 
-	lives(t, conn)
+	expectAlive(t, conn)
 }
 
-func autoAck(t *testing.T, b *bench) {
+func checkAutoAck(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2")
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2")
 
 	consumer := plainChannel(t, conn)
 	if err := consumer.Qos(1, 0, false); err != nil { // must have no effect here
 		t.Fatal(err)
 	}
 
-	expect(t, consumeAck(t, consumer, q), false, "1", "2")
+	expectDeliveries(t, consumeAck(t, consumer, q), false, "1", "2")
 
 	if err := consumer.Close(); err != nil {
 		t.Fatal(err)
 	}
 
-	if got := take(t, ch, q); len(got) != 0 {
+	if got := drainQueue(t, ch, q); len(got) != 0 {
 		t.Errorf("came back: %q", got)
 	}
 }
 
-func cancel(t *testing.T, b *bench) {
+func checkCancelConsumer(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
+	ch := confirmChannel(t, conn)
 
-	q := b.queue(t, ch, nil)
+	q := b.declareQueue(t, ch, nil)
 	consumer := plainChannel(t, conn)
 	deliveries, err := consumer.Consume(q, "me", false, false, false, false, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	put(t, ch, q, "out")
-	held := expect(t, deliveries, false, "out")
+	publishTexts(t, ch, q, "out")
+	held := expectDeliveries(t, deliveries, false, "out")
 
 	for range 2 { // the second call finds no consumer
 		if err := consumer.Cancel("me", false); err != nil {
@@ -179,9 +179,9 @@ func cancel(t *testing.T, b *bench) {
 		}
 	}
 
-	put(t, ch, q, "later")
+	publishTexts(t, ch, q, "later")
 
-	if n := ready(t, ch, q); n != 1 {
+	if n := countReady(t, ch, q); n != 1 {
 		t.Errorf("%d wait; the cancelled consumer gets messages, or has given some back", n)
 	}
 
@@ -197,15 +197,15 @@ func cancel(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	if got := take(t, ch, q); !slices.Equal(got, []string{"later"}) {
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"later"}) {
 		t.Errorf("left: %q", got)
 	}
 }
 
-func cancelNotice(t *testing.T, b *bench) {
+func checkCancelNotice(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
 	consumer := plainChannel(t, conn)
 	told := consumer.NotifyCancel(make(chan string, 1))
 
@@ -223,7 +223,7 @@ func cancelNotice(t *testing.T, b *bench) {
 		if tag != "me" {
 			t.Errorf("%q is cancelled", tag)
 		}
-	case <-within(t).Done():
+	case <-replyContext(t).Done():
 		t.Error("nobody tells the consumer")
 	}
 
@@ -232,24 +232,24 @@ func cancelNotice(t *testing.T, b *bench) {
 		if open {
 			t.Error("it got a message")
 		}
-	case <-within(t).Done():
+	case <-replyContext(t).Done():
 		t.Error("the library does not end the consumer")
 	}
 
-	lives(t, conn)
+	expectAlive(t, conn)
 }
 
-func exclusiveConsumer(t *testing.T, b *bench) {
+func checkExclusiveConsumer(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
 	alone := plainChannel(t, conn)
 	if _, err := alone.Consume(q, "", false, true, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
 
 	_, err := plainChannel(t, conn).Consume(q, "", false, false, false, false, nil)
-	refused(t, "a second consumer", err, amqp.AccessRefused)
+	expectReplyCode(t, "a second consumer", err, amqp.AccessRefused)
 	if err := alone.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -264,14 +264,14 @@ func exclusiveConsumer(t *testing.T, b *bench) {
 	})
 
 	_, err = plainChannel(t, conn).Consume(q, "", false, true, false, false, nil)
-	refused(t, "an exclusive consumer beside another", err, amqp.AccessRefused)
+	expectReplyCode(t, "an exclusive consumer beside another", err, amqp.AccessRefused)
 }
 
-func consumerTag(t *testing.T, b *bench) {
+func checkConsumerTag(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
 
-	q := b.queue(t, channelOf(t, conn), nil)
+	q := b.declareQueue(t, confirmChannel(t, conn), nil)
 	one := plainChannel(t, conn)
 	two := plainChannel(t, conn)
 	for _, ch := range []*amqp.Channel{one, two} { // consumer tags are unique only within a channel
@@ -281,14 +281,14 @@ func consumerTag(t *testing.T, b *bench) {
 	}
 
 	_, err := one.Consume(q, "me", false, false, false, false, nil)
-	refused(t, "a name twice", err, amqp.NotAllowed)
-	closes(t, "the connection", closed, amqp.NotAllowed)
+	expectReplyCode(t, "a name twice", err, amqp.NotAllowed)
+	expectClosed(t, "the connection", closed, amqp.NotAllowed)
 }
 
-func roundRobin(t *testing.T, b *bench) {
+func checkRoundRobin(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
 	consumers := []<-chan amqp.Delivery{
 		consume(t, plainChannel(t, conn), q),
 		consume(t, plainChannel(t, conn), q),
@@ -296,12 +296,12 @@ func roundRobin(t *testing.T, b *bench) {
 	}
 
 	for i := range 9 {
-		put(t, ch, q, text("%d", i))
+		publishTexts(t, ch, q, sprintf("%d", i))
 	}
 
 	for i, c := range consumers {
 		for range 3 {
-			next(t, c)
+			nextDelivery(t, c)
 		}
 
 		if len(c) != 0 {
@@ -310,17 +310,17 @@ func roundRobin(t *testing.T, b *bench) {
 	}
 }
 
-func singleActive(t *testing.T, b *bench) {
+func checkSingleActive(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, amqp.Table{"x-single-active-consumer": true})
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, amqp.Table{"x-single-active-consumer": true})
 	first := b.connect(t)
 	second := plainChannel(t, conn)
 	one := consume(t, plainChannel(t, first), q)
 	two := consume(t, second, q)
 
-	put(t, ch, q, "1", "2", "3")
-	got := expect(t, one, false, "1", "2", "3")
+	publishTexts(t, ch, q, "1", "2", "3")
+	got := expectDeliveries(t, one, false, "1", "2", "3")
 
 	if len(two) != 0 {
 		t.Error("the second gets messages beside the first")
@@ -334,67 +334,67 @@ func singleActive(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	expect(t, two, true, "2", "3")
-	put(t, ch, q, "4")
-	expect(t, two, false, "4")
+	expectDeliveries(t, two, true, "2", "3")
+	publishTexts(t, ch, q, "4")
+	expectDeliveries(t, two, false, "4")
 
 	// It conflicts with an exclusive consumer.
 	_, err := plainChannel(t, conn).Consume(q, "", false, true, false, false, nil)
-	refused(t, "an exclusive consumer", err, amqp.AccessRefused)
+	expectReplyCode(t, "an exclusive consumer", err, amqp.AccessRefused)
 }
 
-func consumeUnknown(t *testing.T, b *bench) {
+func checkConsumeUnknown(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	_, err := plainChannel(t, conn).Consume(unique(t), "", false, false, false, false, nil)
-	refused(t, "a missing queue", err, amqp.NotFound)
-	lives(t, conn)
+	_, err := plainChannel(t, conn).Consume(uniqueName(t), "", false, false, false, false, nil)
+	expectReplyCode(t, "a missing queue", err, amqp.NotFound)
+	expectAlive(t, conn)
 }
 
-func redeliverClose(t *testing.T, b *bench) {
+func checkRedeliverClose(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2", "3")
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2", "3")
 
 	consumer := plainChannel(t, conn)
 	if err := consumer.Qos(2, 0, false); err != nil {
 		t.Fatal(err)
 	}
 
-	expect(t, consume(t, consumer, q), false, "1", "2")
+	expectDeliveries(t, consume(t, consumer, q), false, "1", "2")
 
 	if err := consumer.Close(); err != nil {
 		t.Fatal(err)
 	}
 
 	deliveries := consume(t, plainChannel(t, conn), q)
-	expect(t, deliveries, true, "1", "2")
-	expect(t, deliveries, false, "3")
+	expectDeliveries(t, deliveries, true, "1", "2")
+	expectDeliveries(t, deliveries, false, "3")
 }
 
-func redeliverLost(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2", "3")
+func checkRedeliverLost(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2", "3")
 
-	r := b.raw(t, tuning{})
+	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
-	r.call(1, 60, 20, uint16(0), q, "", uint8(0), noTable) // basic.consume
-	r.want(1, 60, 21)
+	r.sendMethod(1, 60, 20, uint16(0), q, "", uint8(0), noTable) // basic.consume
+	r.expectMethod(1, 60, 21)
 
 	for range 3 {
-		r.want(1, 60, 60)
-		r.content(1)
+		r.expectMethod(1, 60, 60)
+		r.readContent(1)
 	}
 
 	r.conn.Close() // without an orderly close
-	expect(t, consume(t, ch, q), true, "1", "2", "3")
+	expectDeliveries(t, consume(t, ch, q), true, "1", "2", "3")
 }
 
-func requeueOrder(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2", "3", "4", "5")
+func checkRequeueOrder(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2", "3", "4", "5")
 
 	var got []amqp.Delivery
 	for range 4 {
@@ -411,7 +411,7 @@ func requeueOrder(t *testing.T, b *bench) {
 		}
 	}
 
-	wait.True(t, "four wait", func() bool { return ready(t, ch, q) == 4 })
+	wait.True(t, "four wait", func() bool { return countReady(t, ch, q) == 4 })
 
 	for _, want := range []struct {
 		text  string
@@ -424,34 +424,34 @@ func requeueOrder(t *testing.T, b *bench) {
 	}
 }
 
-func rejectRequeue(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2")
+func checkRejectRequeue(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2")
 
 	deliveries := consume(t, ch, q)
-	got := expect(t, deliveries, false, "1", "2")
+	got := expectDeliveries(t, deliveries, false, "1", "2")
 	if err := got[0].Reject(true); err != nil {
 		t.Fatal(err)
 	}
 
-	expect(t, deliveries, true, "1")
+	expectDeliveries(t, deliveries, true, "1")
 }
 
-func recovers(t *testing.T, b *bench) {
-	r := b.raw(t, tuning{})
+func checkRecover(t *testing.T, b *bench) {
+	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
 
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2")
-	r.call(1, 60, 20, uint16(0), q, "", uint8(0), noTable)
-	r.want(1, 60, 21)
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2")
+	r.sendMethod(1, 60, 20, uint16(0), q, "", uint8(0), noTable)
+	r.expectMethod(1, 60, 21)
 
 	read := func(again uint8, want string) {
 		t.Helper()
 
-		m := r.want(1, 60, 60)
+		m := r.expectMethod(1, 60, 60)
 		m.shortstr()
 		m.uint64()
 
@@ -459,24 +459,24 @@ func recovers(t *testing.T, b *bench) {
 			t.Errorf("redelivered: %d", flag)
 		}
 
-		if body := r.content(1); string(body) != want {
+		if body := r.readContent(1); string(body) != want {
 			t.Errorf("got %q, want %q", body, want)
 		}
 	}
 
 	read(0, "1")
 	read(0, "2")
-	r.call(1, 60, 110, uint8(1)) // basic.recover, requeue
+	r.sendMethod(1, 60, 110, uint8(1)) // basic.recover, requeue
 
 	// The deliveries may arrive before the answer.
 	var texts []string
 	for answered := false; !answered || len(texts) < 2; {
-		f := r.read()
+		f := r.nextFrame()
 		switch {
 		case f.isMethod(60, 111):
 			answered = true
 		case f.isMethod(60, 60):
-			texts = append(texts, string(r.content(1)))
+			texts = append(texts, string(r.readContent(1)))
 		default:
 			t.Fatalf("unexpected frame %v", f)
 		}
@@ -487,12 +487,12 @@ func recovers(t *testing.T, b *bench) {
 	}
 }
 
-func fifo(t *testing.T, b *bench) {
+func checkFIFOOrder(t *testing.T, b *bench) {
 	const n = 5000
-	ch := b.channel(t)
-	x := b.exchange(t, ch, "topic", nil)
-	q := b.queue(t, ch, nil)
-	bind(t, ch, q, "k.#", x, nil)
+	ch := b.openChannel(t)
+	x := b.declareExchange(t, ch, "topic", nil)
+	q := b.declareQueue(t, ch, nil)
+	bindQueue(t, ch, q, "k.#", x, nil)
 
 	consumer := plainChannel(t, b.connect(t))
 	if err := consumer.Qos(32, 0, false); err != nil {
@@ -502,11 +502,11 @@ func fifo(t *testing.T, b *bench) {
 	deliveries := consume(t, consumer, q)
 
 	sent := make(chan error, 1)
-	ctx := within(t)
+	ctx := replyContext(t)
 	go func() {
 		for i := range n {
-			if err := ch.PublishWithContext(ctx, x, text("k.%d", i%7), false,
-				false, amqp.Publishing{Body: []byte(text("%d", i))}); err != nil {
+			if err := ch.PublishWithContext(ctx, x, sprintf("k.%d", i%7), false,
+				false, amqp.Publishing{Body: []byte(sprintf("%d", i))}); err != nil {
 				sent <- err
 				return
 			}
@@ -516,8 +516,8 @@ func fifo(t *testing.T, b *bench) {
 	}()
 
 	for i := range n {
-		d := next(t, deliveries)
-		if string(d.Body) != text("%d", i) {
+		d := nextDelivery(t, deliveries)
+		if string(d.Body) != sprintf("%d", i) {
 			t.Fatalf("message %d is %s", i, d.Body)
 		}
 

@@ -100,7 +100,7 @@ func (c Certificates) Server(t testing.TB) *tls.Config {
 		t.Fatal(err)
 	}
 
-	clients, err := poolOf([]byte(c.CA))
+	clients, err := certPool([]byte(c.CA))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,12 +16,18 @@ import (
 )
 
 var killChecks = []check{
-	{"killed connection: the client library reports the same while publishing, consuming (MS-76)", killed},
-	{"killed connection: what was confirmed is there, what was out comes again (MS-72)", killedKeeps},
+	{
+		"killed connection: the client library reports the same while publishing, consuming (MS-76)",
+		checkKilledConnection,
+	},
+	{
+		"killed connection: what was confirmed is there, what was out comes again (MS-72)",
+		checkKilledConnectionKeepsMessages,
+	},
 }
 
 // cuttingProxy is a TCP proxy that can break its connections.
-type cutter struct {
+type cuttingProxy struct {
 	listener net.Listener
 	to       string
 	work     sync.WaitGroup
@@ -31,7 +37,7 @@ type cutter struct {
 	conns []*net.TCPConn
 }
 
-func newCutter(t testing.TB, to string) *cutter {
+func newCuttingProxy(t testing.TB, to string) *cuttingProxy {
 	t.Helper()
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -39,7 +45,7 @@ func newCutter(t testing.TB, to string) *cutter {
 		t.Fatal(err)
 	}
 
-	c := &cutter{listener: l, to: to}
+	c := &cuttingProxy{listener: l, to: to}
 	c.work.Go(c.serve)
 	t.Cleanup(func() {
 		l.Close()
@@ -50,7 +56,7 @@ func newCutter(t testing.TB, to string) *cutter {
 	return c
 }
 
-func (c *cutter) serve() {
+func (c *cuttingProxy) serve() {
 	for {
 		in, err := c.listener.Accept()
 		if err != nil {
@@ -71,12 +77,12 @@ func (c *cutter) serve() {
 		c.mu.Unlock()
 
 		c.forward(client, broker, broker)
-		c.forward(broker, client, answers{proxy: c, client: client})
+		c.forward(broker, client, answerWriter{proxy: c, client: client})
 	}
 }
 
 // forward copies from a connection to out in the background. When either side closes, it closes both connections.
-func (c *cutter) forward(from, to net.Conn, out io.Writer) {
+func (c *cuttingProxy) forward(from, to net.Conn, out io.Writer) {
 	c.work.Go(func() {
 		io.Copy(out, from)
 		from.Close()
@@ -84,13 +90,13 @@ func (c *cutter) forward(from, to net.Conn, out io.Writer) {
 	})
 }
 
-// answers passes what the broker sends on to the client, unless the proxy is muted.
-type answers struct {
-	proxy  *cutter
+// answerWriter passes what the broker sends on to the client, unless the proxy is muted.
+type answerWriter struct {
+	proxy  *cuttingProxy
 	client net.Conn
 }
 
-func (a answers) Write(data []byte) (int, error) {
+func (a answerWriter) Write(data []byte) (int, error) {
 	if a.proxy.muted.Load() {
 		return len(data), nil
 	}
@@ -99,10 +105,10 @@ func (a answers) Write(data []byte) (int, error) {
 }
 
 // mute discards the answers of the broker until the next cut.
-func (c *cutter) mute() { c.muted.Store(true) }
+func (c *cuttingProxy) mute() { c.muted.Store(true) }
 
 // cut resets every connection. Neither side gets a close frame.
-func (c *cutter) cut() {
+func (c *cuttingProxy) cut() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -126,7 +132,7 @@ type outcome struct {
 }
 
 // wantOutcome is what amqp091-go reports with RabbitMQ. The code that reconnects relies on it.
-var want = outcome{
+var wantOutcome = outcome{
 	connection:  amqp.FrameError,
 	channel:     amqp.FrameError,
 	deliveries:  true,
@@ -137,19 +143,19 @@ var want = outcome{
 	open:        "closed",
 }
 
-func killed(t *testing.T, b *bench) {
-	setup := b.channel(t)
-	q := b.queue(t, setup, nil)
-	full := b.queue(t, setup, nil)
-	put(t, setup, full, "1", "2", "3")
-	proxy := newCutter(t, b.Address)
+func checkKilledConnection(t *testing.T, b *bench) {
+	setup := b.openChannel(t)
+	q := b.declareQueue(t, setup, nil)
+	full := b.declareQueue(t, setup, nil)
+	publishTexts(t, setup, full, "1", "2", "3")
+	proxy := newCuttingProxy(t, b.Address)
 	through := &bench{Server: b.Server}
 	through.Address = proxy.listener.Addr().String()
 	conn, err := through.dialAs(b.User, b.Password)
 	if err != nil {
 		t.Fatal(err)
 	}
-	publisher := channelOf(t, conn)
+	publisher := confirmChannel(t, conn)
 	consumer := plainChannel(t, conn)
 	gone := conn.NotifyClose(make(chan *amqp.Error, 1))
 	chGone := publisher.NotifyClose(make(chan *amqp.Error, 1))
@@ -158,7 +164,7 @@ func killed(t *testing.T, b *bench) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	held := next(t, deliveries)
+	held := nextDelivery(t, deliveries)
 	last := publishUntilCut(t, publisher, q, proxy)
 
 	var got outcome
@@ -169,34 +175,34 @@ func killed(t *testing.T, b *bench) {
 				*code = err.Code
 				got.server = got.server || err.Server
 			}
-		case <-within(t).Done():
+		case <-replyContext(t).Done():
 			t.Fatal("nobody tells that the connection is gone")
 		}
 	}
-	got.deliveries, got.confirms = drains(t, deliveries), drains(t, confirms)
-	if ok, err := last.WaitContext(within(t)); !ok && err == nil {
+	got.deliveries, got.confirms = drainUntilClosed(t, deliveries), drainUntilClosed(t, confirms)
+	if ok, err := last.WaitContext(replyContext(t)); !ok && err == nil {
 		got.unconfirmed = "not acknowledged"
 	} else {
-		got.unconfirmed = text("%v, %v", ok, err)
+		got.unconfirmed = sprintf("%v, %v", ok, err)
 	}
 	word := func(err error) string {
 		if errors.Is(err, amqp.ErrClosed) {
 			return "closed"
 		}
-		return text("%v", err)
+		return sprintf("%v", err)
 	}
-	got.publish = word(publisher.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{}))
+	got.publish = word(publisher.PublishWithContext(replyContext(t), "", q, false, false, amqp.Publishing{}))
 	got.ack = word(held.Ack(false))
 	_, err = conn.Channel()
 	got.open = word(err)
-	if got != want {
-		t.Errorf("the library reports\n%+v\nwant\n%+v", got, want)
+	if got != wantOutcome {
+		t.Errorf("the library reports\n%+v\nwant\n%+v", got, wantOutcome)
 	}
 }
 
 // publishUntilCut publishes without waiting while the connection is cut. It returns the last message that the library
 // accepted. Its confirmation never arrives, because the proxy is muted before that message is sent.
-func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cutter) *amqp.DeferredConfirmation {
+func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cuttingProxy) *amqp.DeferredConfirmation {
 	t.Helper()
 	const cutAfter = 500
 
@@ -208,7 +214,7 @@ func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cutter
 		}
 
 		c, err := ch.PublishWithDeferredConfirmWithContext(t.Context(), "", queue, false, false, amqp.Publishing{
-			Body:         []byte(text("%d", i)),
+			Body:         []byte(sprintf("%d", i)),
 			DeliveryMode: amqp.Persistent,
 		})
 		if err != nil {
@@ -224,10 +230,10 @@ func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cutter
 }
 
 // drainUntilClosed receives from a Go channel until it is closed. It returns false if that does not happen in time.
-func drains[T any](t *testing.T, stream <-chan T) bool {
+func drainUntilClosed[T any](t *testing.T, stream <-chan T) bool {
 	t.Helper()
 
-	late := within(t).Done()
+	late := replyContext(t).Done()
 	for {
 		select {
 		case _, open := <-stream:
@@ -240,17 +246,17 @@ func drains[T any](t *testing.T, stream <-chan T) bool {
 	}
 }
 
-func killedKeeps(t *testing.T, b *bench) {
-	setup := b.channel(t)
-	q := b.queue(t, setup, nil)
-	proxy := newCutter(t, b.Address)
+func checkKilledConnectionKeepsMessages(t *testing.T, b *bench) {
+	setup := b.openChannel(t)
+	q := b.declareQueue(t, setup, nil)
+	proxy := newCuttingProxy(t, b.Address)
 	through := &bench{Server: b.Server}
 	through.Address = proxy.listener.Addr().String()
 	conn, err := through.dialAs(b.User, b.Password)
 	if err != nil {
 		t.Fatal(err)
 	}
-	publisher := channelOf(t, conn)
+	publisher := confirmChannel(t, conn)
 	confirms := publisher.NotifyPublish(make(chan amqp.Confirmation, 1<<16))
 	publishUntilCut(t, publisher, q, proxy)
 	confirmed := 0
@@ -262,12 +268,12 @@ func killedKeeps(t *testing.T, b *bench) {
 	// Unconfirmed messages may have arrived too, but in order and without a gap.
 	have := 0
 	wait.True(t, "what was confirmed is there", func() bool {
-		have = ready(t, setup, q)
+		have = countReady(t, setup, q)
 		return have >= confirmed
 	})
-	texts := take(t, setup, q)
+	texts := drainQueue(t, setup, q)
 	for i, got := range texts {
-		if got != text("%d", i) {
+		if got != sprintf("%d", i) {
 			t.Fatalf("message %d is %s", i, got)
 		}
 	}
@@ -277,16 +283,16 @@ func killedKeeps(t *testing.T, b *bench) {
 
 	// Unacknowledged messages of a consumer must survive too. They get a new queue, because the broker may still be
 	// adding unconfirmed messages to the first one.
-	q = b.queue(t, setup, nil)
-	put(t, setup, q, "a", "b")
+	q = b.declareQueue(t, setup, nil)
+	publishTexts(t, setup, q, "a", "b")
 	conn, err = through.dialAs(b.User, b.Password)
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, consume(t, plainChannel(t, conn), q), false, "a", "b")
+	expectDeliveries(t, consume(t, plainChannel(t, conn), q), false, "a", "b")
 	proxy.cut()
 	again := consume(t, setup, q)
-	got := expect(t, again, true, "a", "b")
+	got := expectDeliveries(t, again, true, "a", "b")
 	if slices.ContainsFunc(got, func(d amqp.Delivery) bool { return d.Ack(false) != nil }) {
 		t.Error("they cannot be acknowledged")
 	}

@@ -12,16 +12,16 @@ import (
 
 // lastChecks affect every client of a broker.
 var lastChecks = []check{
-	{"blocked: publishers are told, wait, are told again (15.5)", blocked},
-	{"restart: what is durable survives, in order; what is not does not (MS-70)", restart},
+	{"blocked: publishers are told, wait, are told again (15.5)", checkBlockedPublishers},
+	{"restart: what is durable survives, in order; what is not does not (MS-70)", checkRestart},
 }
 
-func blocked(t *testing.T, b *bench) {
+func checkBlockedPublishers(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	told := conn.NotifyBlocked(make(chan amqp.Blocking, 4))
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "before")
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "before")
 
 	release := b.Block(t)
 	defer release()
@@ -32,7 +32,7 @@ func blocked(t *testing.T, b *bench) {
 		t.Helper()
 
 		body := strconv.Itoa(len(sent))
-		c, err := ch.PublishWithDeferredConfirmWithContext(within(t),
+		c, err := ch.PublishWithDeferredConfirmWithContext(replyContext(t),
 			"", q, false, false, amqp.Publishing{Body: []byte(body)})
 		if err != nil {
 			t.Fatal(err)
@@ -63,7 +63,7 @@ func blocked(t *testing.T, b *bench) {
 	// Consumers are not blocked, because their acknowledgements free memory.
 	reader := plainChannel(t, b.connect(t))
 	deliveries := consume(t, reader, q)
-	expect(t, deliveries, false, "before")
+	expectDeliveries(t, deliveries, false, "before")
 
 	select {
 	case <-confirms[len(confirms)-1].Done():
@@ -78,24 +78,24 @@ func blocked(t *testing.T, b *bench) {
 		if got.Active {
 			t.Fatalf("the broker says %+v", got)
 		}
-	case <-within(t).Done():
+	case <-replyContext(t).Done():
 		t.Fatal("the broker does not say that it accepts messages again")
 	}
 
 	for _, c := range confirms {
-		if ok, err := c.WaitContext(within(t)); !ok || err != nil {
+		if ok, err := c.WaitContext(replyContext(t)); !ok || err != nil {
 			t.Errorf("afterwards: %v, %v", ok, err)
 		}
 	}
 
-	expect(t, deliveries, false, sent...)
+	expectDeliveries(t, deliveries, false, sent...)
 }
 
-func restart(t *testing.T, b *bench) {
+func checkRestart(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	x, q, dlx, letters := b.kept(t, ch)
-	passing := unique(t)
+	ch := confirmChannel(t, conn)
+	x, q, dlx, letters := b.declareAgentObjects(t, ch)
+	passing := uniqueName(t)
 	if err := ch.ExchangeDeclare(passing, "topic", false, false, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -106,40 +106,40 @@ func restart(t *testing.T, b *bench) {
 	}
 	var account Account
 	if b.Users != nil {
-		account = Account{Name: unique(t), Password: unique(t), Configure: ".*", Write: ".*", Read: ".*"}
-		if err := b.Users.Ensure(within(t), account); err != nil {
+		account = Account{Name: uniqueName(t), Password: uniqueName(t), Configure: ".*", Write: ".*", Read: ".*"}
+		if err := b.Users.Ensure(replyContext(t), account); err != nil {
 			t.Fatal(err)
 		}
 	}
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
 	b.Restart(t)
-	closes(t, "a connection to a broker that stops", closed, amqp.ConnectionForced)
+	expectClosed(t, "a connection to a broker that stops", closed, amqp.ConnectionForced)
 
 	conn = b.connect(t)
-	ch = channelOf(t, conn)
+	ch = confirmChannel(t, conn)
 	held, ok, err := ch.Get(q, true)
 	if err != nil || !ok || string(held.Body) != "held" || !held.Redelivered ||
 		held.Headers["n"] != int32(1) || held.MessageId != "held" {
 		t.Errorf("what was out is %q, redelivered %v, %v, %v", held.Body, held.Redelivered, ok, err)
 	}
-	if got := take(t, ch, q); !slices.Equal(got, []string{"1", "2", "3"}) {
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"1", "2", "3"}) {
 		t.Errorf("the queue holds %q", got)
 	}
 	wait.True(t, "what expired is a dead letter", func() bool {
-		return slices.Contains(take(t, ch, letters), "expires")
+		return slices.Contains(drainQueue(t, ch, letters), "expires")
 	})
-	put(t, ch, q, "new")
-	if _, err := ch.QueueDeclare(q, true, false, false, false, keptArguments(dlx)); err != nil {
+	publishTexts(t, ch, q, "new")
+	if _, err := ch.QueueDeclare(q, true, false, false, false, agentQueueArguments(dlx)); err != nil {
 		t.Errorf("the arguments of the queue are others: %v", err)
 	}
-	send(t, channelOf(t, conn), x, "k.2", amqp.Publishing{Body: []byte("bound")})
-	if got := take(t, channelOf(t, conn), q); !slices.Equal(got, []string{"new", "bound"}) {
+	publishConfirmed(t, confirmChannel(t, conn), x, "k.2", amqp.Publishing{Body: []byte("bound")})
+	if got := drainQueue(t, confirmChannel(t, conn), q); !slices.Equal(got, []string{"new", "bound"}) {
 		t.Errorf("got %q", got)
 	}
 	err = plainChannel(t, conn).ExchangeDeclarePassive(passing, "topic", false, false, false, false, nil)
-	refused(t, "an exchange that is not durable", err, amqp.NotFound)
+	expectReplyCode(t, "an exchange that is not durable", err, amqp.NotFound)
 	if b.Users != nil {
-		if err := b.Users.Remove(within(t), account.Name); err != nil {
+		if err := b.Users.Remove(replyContext(t), account.Name); err != nil {
 			t.Error(err)
 		}
 	}
@@ -164,11 +164,11 @@ func sendOfEachKind(t *testing.T, ch *amqp.Channel, x string) {
 			msg.Expiration = "1"
 		}
 
-		send(t, ch, x, "k.1", msg)
+		publishConfirmed(t, ch, x, "k.1", msg)
 	}
 }
 
-func keptArguments(dlx string) amqp.Table {
+func agentQueueArguments(dlx string) amqp.Table {
 	return amqp.Table{
 		"x-dead-letter-exchange":   dlx,
 		"x-single-active-consumer": true,
@@ -179,15 +179,15 @@ func keptArguments(dlx string) amqp.Table {
 
 // declareAgentObjects declares the same objects as the agents, namely an exchange that is bound to a queue with dead
 // letters.
-func (b *bench) kept(t *testing.T, ch *amqp.Channel) (x, q, dlx, letters string) {
+func (b *bench) declareAgentObjects(t *testing.T, ch *amqp.Channel) (x, q, dlx, letters string) {
 	t.Helper()
 
-	dlx = b.exchange(t, ch, "topic", nil)
-	letters = b.queue(t, ch, nil)
-	bind(t, ch, letters, "#", dlx, nil)
-	x = b.exchange(t, ch, "topic", nil)
-	q = b.queue(t, ch, keptArguments(dlx))
-	bind(t, ch, q, "k.*", x, nil)
+	dlx = b.declareExchange(t, ch, "topic", nil)
+	letters = b.declareQueue(t, ch, nil)
+	bindQueue(t, ch, letters, "#", dlx, nil)
+	x = b.declareExchange(t, ch, "topic", nil)
+	q = b.declareQueue(t, ch, agentQueueArguments(dlx))
+	bindQueue(t, ch, q, "k.*", x, nil)
 
 	return x, q, dlx, letters
 }

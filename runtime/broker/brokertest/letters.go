@@ -11,31 +11,31 @@ import (
 )
 
 var limitChecks = []check{
-	{"limit: a queue that rejects when full nacks, takes again later (MS-70)", limitReject},
-	{"limit: by bytes, too (MS-70)", limitBytes},
-	{"limit: drop-head gives up the oldest", limitDropHead},
-	{"expiry: of messages, by queue", expiryQueue},
-	{"expiry: of one message (15.3)", expiryMessage},
-	{"expiry: an expiration that is no number is refused", expiryWrong},
-	{"expiry: of a queue that nobody uses (MS-70)", expiryUnused},
+	{"limit: a queue that rejects when full nacks, takes again later (MS-70)", checkLimitReject},
+	{"limit: by bytes, too (MS-70)", checkLimitBytes},
+	{"limit: drop-head gives up the oldest", checkLimitDropHead},
+	{"expiry: of messages, by queue", checkExpiryQueue},
+	{"expiry: of one message (15.3)", checkExpiryMessage},
+	{"expiry: an expiration that is no number is refused", checkInvalidExpiration},
+	{"expiry: of a queue that nobody uses (MS-70)", checkExpiryUnused},
 }
 
 var quorumChecks = []check{
-	{"dead letters: after five deliveries of a quorum queue (MS-70)", letterDeliveryLimit},
+	{"dead letters: after five deliveries of a quorum queue (MS-70)", checkDeadLetterDeliveryLimit},
 }
 
 var letterChecks = []check{
-	{"dead letters: rejected, with x-death, headers kept (MS-74)", letterRejected},
-	{"dead letters: expired, over a limit, each with its reason", letterReasons},
-	{"dead letters: with a routing key of their own; twice counts two", letterKey},
-	{"dead letters: an exchange that is missing drops them", letterNowhere},
+	{"dead letters: rejected, with x-death, headers kept (MS-74)", checkDeadLetterRejected},
+	{"dead letters: expired, over a limit, each with its reason", checkDeadLetterReasons},
+	{"dead letters: with a routing key of their own; twice counts two", checkDeadLetterKey},
+	{"dead letters: an exchange that is missing drops them", checkDeadLetterMissingExchange},
 }
 
-func limitReject(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, amqp.Table{"x-max-length": int32(3), "x-overflow": "reject-publish"})
-	put(t, ch, q, "1", "2", "3")
-	if send(t, ch, "", q, amqp.Publishing{Body: []byte("4")}) {
+func checkLimitReject(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, amqp.Table{"x-max-length": int32(3), "x-overflow": "reject-publish"})
+	publishTexts(t, ch, q, "1", "2", "3")
+	if publishConfirmed(t, ch, "", q, amqp.Publishing{Body: []byte("4")}) {
 		t.Error("a full queue takes a fourth message")
 	}
 
@@ -44,130 +44,132 @@ func limitReject(t *testing.T, b *bench) {
 	}
 
 	wait.True(t, "a queue with room takes a message", func() bool {
-		return send(t, ch, "", q, amqp.Publishing{Body: []byte("5")})
+		return publishConfirmed(t, ch, "", q, amqp.Publishing{Body: []byte("5")})
 	})
 
-	if got := take(t, ch, q); !slices.Equal(got, []string{"2", "3", "5"}) {
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"2", "3", "5"}) {
 		t.Errorf("it holds %q", got)
 	}
 }
 
-func limitBytes(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, amqp.Table{"x-max-length-bytes": int64(4000), "x-overflow": "reject-publish"})
+func checkLimitBytes(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, amqp.Table{"x-max-length-bytes": int64(4000), "x-overflow": "reject-publish"})
 	taken := 0
 	for range 10 {
-		if send(t, ch, "", q, amqp.Publishing{Body: make([]byte, 1000)}) {
+		if publishConfirmed(t, ch, "", q, amqp.Publishing{Body: make([]byte, 1000)}) {
 			taken++
 		}
 	}
 
 	// RabbitMQ compares the total size before it accepts a message, so the last one may exceed the limit.
-	if got := len(take(t, ch, q)); got != taken || got < 4 || got > 5 {
+	if got := len(drainQueue(t, ch, q)); got != taken || got < 4 || got > 5 {
 		t.Errorf("of 10 messages of 1000 bytes a queue for 4000 takes %d, holds %d", taken, got)
 	}
 }
 
-func limitDropHead(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, amqp.Table{"x-max-length": int32(2)})
-	put(t, ch, q, "1", "2", "3", "4") // all are confirmed
-	if got := take(t, ch, q); !slices.Equal(got, []string{"3", "4"}) {
+func checkLimitDropHead(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, amqp.Table{"x-max-length": int32(2)})
+	publishTexts(t, ch, q, "1", "2", "3", "4") // all are confirmed
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"3", "4"}) {
 		t.Errorf("it holds %q", got)
 	}
 }
 
-func expiryQueue(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, amqp.Table{"x-message-ttl": int32(150)})
-	put(t, ch, q, "1", "2")
-	wait.True(t, "both messages are gone", func() bool { return ready(t, ch, q) == 0 })
+func checkExpiryQueue(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, amqp.Table{"x-message-ttl": int32(150)})
+	publishTexts(t, ch, q, "1", "2")
+	wait.True(t, "both messages are gone", func() bool { return countReady(t, ch, q) == 0 })
 
-	if got := take(t, ch, q); len(got) != 0 {
+	if got := drainQueue(t, ch, q); len(got) != 0 {
 		t.Errorf("it gives %q", got)
 	}
 }
 
-func expiryMessage(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
-	send(t, ch, "", q, amqp.Publishing{Body: []byte("short"), Expiration: "100"})
-	send(t, ch, "", q, amqp.Publishing{Body: []byte("long"), Expiration: "3600000"})
-	put(t, ch, q, "for ever")
-	wait.True(t, "one message is gone", func() bool { return ready(t, ch, q) == 2 })
+func checkExpiryMessage(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
+	publishConfirmed(t, ch, "", q, amqp.Publishing{Body: []byte("short"), Expiration: "100"})
+	publishConfirmed(t, ch, "", q, amqp.Publishing{Body: []byte("long"), Expiration: "3600000"})
+	publishTexts(t, ch, q, "for ever")
+	wait.True(t, "one message is gone", func() bool { return countReady(t, ch, q) == 2 })
 
-	if got := take(t, ch, q); !slices.Equal(got, []string{"long", "for ever"}) {
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"long", "for ever"}) {
 		t.Errorf("it gives %q", got)
 	}
 
 	// A message with a TTL of zero is delivered immediately or dropped.
-	send(t, ch, "", q, amqp.Publishing{Body: []byte("now"), Expiration: "0"})
+	publishConfirmed(t, ch, "", q, amqp.Publishing{Body: []byte("now"), Expiration: "0"})
 
-	if got := take(t, ch, q); len(got) != 0 {
+	if got := drainQueue(t, ch, q); len(got) != 0 {
 		t.Errorf("it keeps %q", got)
 	}
 }
 
-func expiryWrong(t *testing.T, b *bench) {
+func checkInvalidExpiration(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	for _, expiration := range []string{"soon", "-1", "1.5"} {
-		ch := channelOf(t, conn)
+		ch := confirmChannel(t, conn)
 		closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-		if err := ch.PublishWithContext(within(t), "", "anything", false,
+		if err := ch.PublishWithContext(replyContext(t), "", "anything", false,
 			false, amqp.Publishing{Expiration: expiration}); err != nil {
 			t.Fatal(err)
 		}
-		closes(t, "the expiration "+expiration, closed, amqp.PreconditionFailed)
+		expectClosed(t, "the expiration "+expiration, closed, amqp.PreconditionFailed)
 	}
 
-	lives(t, conn)
+	expectAlive(t, conn)
 }
 
-func expiryUnused(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	used := b.queue(t, ch, amqp.Table{"x-expires": int32(300)})
+func checkExpiryUnused(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	used := b.declareQueue(t, ch, amqp.Table{"x-expires": int32(300)})
 	consume(t, ch, used)
-	unused := b.queue(t, ch, amqp.Table{"x-expires": int32(300)})
-	put(t, ch, unused, "does not keep it")
+	unused := b.declareQueue(t, ch, amqp.Table{"x-expires": int32(300)})
+	publishTexts(t, ch, unused, "does not keep it")
 
 	returned := ch.NotifyReturn(make(chan amqp.Return, 1000))
 	wait.True(t, "the queue without a consumer goes", func() bool {
 		// A request for the queue counts as use; publishing to it does not.
-		c, err := ch.PublishWithDeferredConfirmWithContext(within(t), "", unused, true, false, amqp.Publishing{})
+		c, err := ch.PublishWithDeferredConfirmWithContext(replyContext(t), "", unused, true, false, amqp.Publishing{})
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		if _, err := c.WaitContext(within(t)); err != nil {
+		if _, err := c.WaitContext(replyContext(t)); err != nil {
 			t.Fatal(err)
 		}
 
 		return len(returned) > 0
 	})
 
-	if b.gone(t, used) {
+	if b.isQueueDeleted(t, used) {
 		t.Error("a queue with a consumer is gone")
 	}
 }
 
-// dead declares a queue whose dead letters go to another one.
-func dead(t *testing.T, b *bench, ch *amqp.Channel, args amqp.Table) (queue, exchange, letters string) {
+// declareWithDeadLetters declares a queue whose dead letters go to another one.
+func declareWithDeadLetters(
+	t *testing.T, b *bench, ch *amqp.Channel, args amqp.Table,
+) (queue, exchange, letters string) {
 	t.Helper()
 
-	exchange = b.exchange(t, ch, "topic", nil)
-	letters = b.queue(t, ch, nil)
-	bind(t, ch, letters, "#", exchange, nil)
+	exchange = b.declareExchange(t, ch, "topic", nil)
+	letters = b.declareQueue(t, ch, nil)
+	bindQueue(t, ch, letters, "#", exchange, nil)
 
 	all := amqp.Table{"x-dead-letter-exchange": exchange}
 	for k, v := range args {
 		all[k] = v
 	}
 
-	return b.queue(t, ch, all), exchange, letters
+	return b.declareQueue(t, ch, all), exchange, letters
 }
 
 // deathEntry returns entry i of the x-death header of a delivery.
-func letter(t *testing.T, d amqp.Delivery, i int) amqp.Table {
+func deathEntry(t *testing.T, d amqp.Delivery, i int) amqp.Table {
 	t.Helper()
 
 	deaths, ok := d.Headers["x-death"].([]any)
@@ -183,9 +185,9 @@ func letter(t *testing.T, d amqp.Delivery, i int) amqp.Table {
 	return entry
 }
 
-func letterRejected(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q, dlx, letters := dead(t, b, ch, nil)
+func checkDeadLetterRejected(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q, dlx, letters := declareWithDeadLetters(t, b, ch, nil)
 	deliveries := consume(t, ch, letters)
 	for _, how := range []string{"nack", "reject", "nack of several"} {
 		msg := amqp.Publishing{
@@ -196,7 +198,7 @@ func letterRejected(t *testing.T, b *bench) {
 			Headers:      amqp.Table{"mine": "kept"},
 		}
 
-		send(t, ch, "", q, msg)
+		publishConfirmed(t, ch, "", q, msg)
 
 		d, ok, err := ch.Get(q, false)
 		if err != nil || !ok {
@@ -216,7 +218,7 @@ func letterRejected(t *testing.T, b *bench) {
 			t.Fatal(err)
 		}
 
-		got := next(t, deliveries)
+		got := nextDelivery(t, deliveries)
 		if string(got.Body) != how || got.MessageId != "id-1" ||
 			got.ContentType != "application/json" || got.Headers["mine"] != "kept" || got.Redelivered {
 			t.Errorf("%s: the letter is %+v", how, got)
@@ -226,7 +228,7 @@ func letterRejected(t *testing.T, b *bench) {
 			t.Errorf("%s: it came through %q with the key %q", how, got.Exchange, got.RoutingKey)
 		}
 
-		entry := letter(t, got, 0)
+		entry := deathEntry(t, got, 0)
 		keys, _ := entry["routing-keys"].([]any)
 		_, timed := entry["time"].(time.Time)
 		if entry["queue"] != q || entry["reason"] != "rejected" || entry["exchange"] != "" ||
@@ -246,8 +248,8 @@ func letterRejected(t *testing.T, b *bench) {
 	}
 }
 
-func letterReasons(t *testing.T, b *bench) {
-	ch := b.channel(t)
+func checkDeadLetterReasons(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
 	for _, c := range []struct {
 		reason string
 		args   amqp.Table
@@ -255,31 +257,31 @@ func letterReasons(t *testing.T, b *bench) {
 		{"expired", amqp.Table{"x-message-ttl": int32(50)}},
 		{"maxlen", amqp.Table{"x-max-length": int32(1)}},
 	} {
-		q, _, letters := dead(t, b, ch, c.args)
-		put(t, ch, q, "old", "new")
-		d := next(t, consume(t, ch, letters))
-		if entry := letter(t, d, 0); string(d.Body) != "old" || entry["reason"] != c.reason || entry["queue"] != q {
+		q, _, letters := declareWithDeadLetters(t, b, ch, c.args)
+		publishTexts(t, ch, q, "old", "new")
+		d := nextDelivery(t, consume(t, ch, letters))
+		if entry := deathEntry(t, d, 0); string(d.Body) != "old" || entry["reason"] != c.reason || entry["queue"] != q {
 			t.Errorf("%s: %q with %#v", c.reason, d.Body, entry)
 		}
 	}
 
 	// The expiration is removed from a dead letter, because it would expire again.
-	q, _, letters := dead(t, b, ch, nil)
-	send(t, ch, "", q, amqp.Publishing{Body: []byte("short"), Expiration: "30"})
+	q, _, letters := declareWithDeadLetters(t, b, ch, nil)
+	publishConfirmed(t, ch, "", q, amqp.Publishing{Body: []byte("short"), Expiration: "30"})
 
-	d := next(t, consume(t, ch, letters))
-	if entry := letter(t, d, 0); d.Expiration != "" ||
+	d := nextDelivery(t, consume(t, ch, letters))
+	if entry := deathEntry(t, d, 0); d.Expiration != "" ||
 		entry["original-expiration"] != "30" || entry["reason"] != "expired" {
 		t.Errorf("expiration %q, %#v", d.Expiration, entry)
 	}
 }
 
-func letterKey(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q, _, letters := dead(t, b, ch, amqp.Table{"x-dead-letter-routing-key": "grave"})
+func checkDeadLetterKey(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q, _, letters := declareWithDeadLetters(t, b, ch, amqp.Table{"x-dead-letter-routing-key": "grave"})
 
 	deliveries := consume(t, ch, letters)
-	put(t, ch, q, "m")
+	publishTexts(t, ch, q, "m")
 	die := func(want int64) {
 		t.Helper()
 
@@ -292,8 +294,9 @@ func letterKey(t *testing.T, b *bench) {
 			t.Fatal(err)
 		}
 
-		got := next(t, deliveries)
-		if got.RoutingKey != "grave" || letter(t, got, 0)["count"] != want || len(got.Headers["x-death"].([]any)) != 1 {
+		got := nextDelivery(t, deliveries)
+		if got.RoutingKey != "grave" || deathEntry(t, got, 0)["count"] != want ||
+			len(got.Headers["x-death"].([]any)) != 1 {
 			t.Errorf("the key is %q, x-death %#v", got.RoutingKey, got.Headers["x-death"])
 		}
 
@@ -302,18 +305,18 @@ func letterKey(t *testing.T, b *bench) {
 		}
 
 		// A message that a user publishes again keeps its history.
-		send(t, ch, "", q, amqp.Publishing{Headers: got.Headers, Body: got.Body})
+		publishConfirmed(t, ch, "", q, amqp.Publishing{Headers: got.Headers, Body: got.Body})
 	}
 
 	die(1)
 	die(2)
 }
 
-func letterNowhere(t *testing.T, b *bench) {
+func checkDeadLetterMissingExchange(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, amqp.Table{"x-dead-letter-exchange": unique(t)})
-	put(t, ch, q, "lost", "kept")
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, amqp.Table{"x-dead-letter-exchange": uniqueName(t)})
+	publishTexts(t, ch, q, "lost", "kept")
 
 	d, _, err := ch.Get(q, false)
 	if err != nil {
@@ -324,21 +327,24 @@ func letterNowhere(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	if got := take(t, ch, q); !slices.Equal(got, []string{"kept"}) {
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"kept"}) {
 		t.Errorf("it holds %q", got)
 	}
 
-	lives(t, conn)
+	expectAlive(t, conn)
 }
 
-func letterDeliveryLimit(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q, _, letters := dead(t, b, ch, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": int32(5)})
-	put(t, ch, q, "poison")
+func checkDeadLetterDeliveryLimit(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q, _, letters := declareWithDeadLetters(t, b, ch, amqp.Table{
+		"x-queue-type":     "quorum",
+		"x-delivery-limit": int32(5),
+	})
+	publishTexts(t, ch, q, "poison")
 
 	deliveries := consume(t, ch, q)
 	for i := range 6 { // once, then five redeliveries
-		d := next(t, deliveries)
+		d := nextDelivery(t, deliveries)
 		if d.Redelivered != (i > 0) {
 			t.Errorf("delivery %d is marked %v", i, d.Redelivered)
 		}
@@ -348,8 +354,8 @@ func letterDeliveryLimit(t *testing.T, b *bench) {
 		}
 	}
 
-	d := next(t, consume(t, ch, letters))
-	if entry := letter(t, d, 0); entry["reason"] != "delivery_limit" {
+	d := nextDelivery(t, consume(t, ch, letters))
+	if entry := deathEntry(t, d, 0); entry["reason"] != "delivery_limit" {
 		t.Errorf("x-death is %#v", entry)
 	}
 }

@@ -100,8 +100,8 @@ func (a *authority) issue(t testing.TB, name string, until time.Time) (cert, key
 	})
 }
 
-// client returns a certificate for a TLS client.
-func (a *authority) client(t testing.TB, name string, until time.Time) tls.Certificate {
+// clientCertificate returns a certificate for a TLS client.
+func (a *authority) clientCertificate(t testing.TB, name string, until time.Time) tls.Certificate {
 	t.Helper()
 	cert, err := tls.X509KeyPair(a.issue(t, name, until))
 	if err != nil {
@@ -110,7 +110,7 @@ func (a *authority) client(t testing.TB, name string, until time.Time) tls.Certi
 	return cert
 }
 
-func poolOf(roots []byte) (*x509.CertPool, error) {
+func certPool(roots []byte) (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(roots) {
 		return nil, errors.New("read the roots: no certificate in them")

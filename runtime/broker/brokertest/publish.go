@@ -12,39 +12,39 @@ import (
 )
 
 var publishChecks = []check{
-	{"publish: confirms come in order, each once (MS-72)", confirms},
-	{"publish: a mandatory message comes back before its confirm (MS-72)", mandatory},
-	{"publish: an unroutable message that is not mandatory is confirmed (15.3)", unroutable},
-	{"publish: all properties arrive (MS-72)", properties},
-	{"publish: every type of a field table arrives", tables},
-	{"publish: an empty body", emptyBody},
-	{"publish: 8 MiB over many frames (MS-50)", largeBody},
-	{"publish: a body above the limit closes the channel (MS-50)", hugeBody},
-	{"publish: to an unknown exchange closes the channel alone", unknownExchange},
-	{"publish: immediate is not implemented", immediate},
-	{"publish: the user id is verified (15.3)", userID},
-	{"publish: transactions work whole, or are refused by name", transactions},
-	{"publish: one message to many queues, with one confirm", fanout},
+	{"publish: confirms come in order, each once (MS-72)", checkConfirms},
+	{"publish: a mandatory message comes back before its confirm (MS-72)", checkMandatory},
+	{"publish: an unroutable message that is not mandatory is confirmed (15.3)", checkUnroutable},
+	{"publish: all properties arrive (MS-72)", checkProperties},
+	{"publish: every type of a field table arrives", checkFieldTables},
+	{"publish: an empty body", checkEmptyBody},
+	{"publish: 8 MiB over many frames (MS-50)", checkLargeBody},
+	{"publish: a body above the limit closes the channel (MS-50)", checkOversizedBody},
+	{"publish: to an unknown exchange closes the channel alone", checkUnknownExchange},
+	{"publish: immediate is not implemented", checkImmediate},
+	{"publish: the user id is verified (15.3)", checkUserID},
+	{"publish: transactions work whole, or are refused by name", checkTransactions},
+	{"publish: one message to many queues, with one confirm", checkFanout},
 }
 
-func confirms(t *testing.T, b *bench) {
+func checkConfirms(t *testing.T, b *bench) {
 	const n = 2000
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
 
 	// the library splits confirmations of several messages and delivers them in order
 	got := ch.NotifyPublish(make(chan amqp.Confirmation, n))
 
 	for i := range n {
-		if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{
-			Body:         []byte(text("%d", i)),
+		if err := ch.PublishWithContext(replyContext(t), "", q, false, false, amqp.Publishing{
+			Body:         []byte(sprintf("%d", i)),
 			DeliveryMode: amqp.Persistent,
 		}); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	deadline := within(t)
+	deadline := replyContext(t)
 	for i := range n {
 		select {
 		case c := <-got:
@@ -56,32 +56,32 @@ func confirms(t *testing.T, b *bench) {
 		}
 	}
 
-	if have := ready(t, ch, q); have != n {
+	if have := countReady(t, ch, q); have != n {
 		t.Errorf("%d are confirmed, %d are there", n, have)
 	}
 }
 
-func mandatory(t *testing.T, b *bench) {
-	r := b.raw(t, tuning{})
+func checkMandatory(t *testing.T, b *bench) {
+	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
-	r.call(1, 85, 10, uint8(0)) // confirm.select
-	r.want(1, 85, 11)
-	r.publish(1, "", unique(t), 1, []byte("back"))
-	returned := r.want(1, 60, 50) // basic.return
+	r.sendMethod(1, 85, 10, uint8(0)) // confirm.select
+	r.expectMethod(1, 85, 11)
+	r.publish(1, "", uniqueName(t), 1, []byte("back"))
+	returned := r.expectMethod(1, 60, 50) // basic.return
 	if c := returned.uint16(); c != amqp.NoRoute {
 		t.Errorf("returned with %d, want %d", c, amqp.NoRoute)
 	}
-	if body := r.content(1); string(body) != "back" {
+	if body := r.readContent(1); string(body) != "back" {
 		t.Errorf("returned with the body %q", body)
 	}
-	if tag := r.want(1, 60, 80).uint64(); tag != 1 { // basic.ack must follow the return
+	if tag := r.expectMethod(1, 60, 80).uint64(); tag != 1 { // basic.ack must follow the return
 		t.Errorf("confirmed %d", tag)
 	}
 
 	// The library must report the returned message too.
-	ch := b.channel(t)
+	ch := b.openChannel(t)
 	returns := ch.NotifyReturn(make(chan amqp.Return, 1))
-	c, err := ch.PublishWithDeferredConfirmWithContext(within(t), "amq.topic", "nobody", true, false, amqp.Publishing{
+	c, err := ch.PublishWithDeferredConfirmWithContext(replyContext(t), "amq.topic", "nobody", true, false, amqp.Publishing{
 		MessageId: "7",
 		Body:      []byte("x"),
 	})
@@ -94,18 +94,18 @@ func mandatory(t *testing.T, b *bench) {
 			got.Exchange != "amq.topic" || got.RoutingKey != "nobody" || string(got.Body) != "x" {
 			t.Errorf("returned %+v", got)
 		}
-	case <-within(t).Done():
+	case <-replyContext(t).Done():
 		t.Error("nothing came back")
 	}
-	if ok, err := c.WaitContext(within(t)); !ok || err != nil {
+	if ok, err := c.WaitContext(replyContext(t)); !ok || err != nil {
 		t.Errorf("a returned message is confirmed as %v, %v", ok, err)
 	}
 }
 
-func unroutable(t *testing.T, b *bench) {
-	ch := b.channel(t)
+func checkUnroutable(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
 	returned := ch.NotifyReturn(make(chan amqp.Return, 1))
-	if !send(t, ch, b.exchange(t, ch, "topic", nil), "nobody", amqp.Publishing{}) {
+	if !publishConfirmed(t, ch, b.declareExchange(t, ch, "topic", nil), "nobody", amqp.Publishing{}) {
 		t.Error("it is refused")
 	}
 	if len(returned) != 0 {
@@ -113,9 +113,9 @@ func unroutable(t *testing.T, b *bench) {
 	}
 }
 
-func properties(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
+func checkProperties(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
 
 	want := amqp.Publishing{
 		ContentType:     "application/json",
@@ -134,8 +134,8 @@ func properties(t *testing.T, b *bench) {
 		Headers:         amqp.Table{"h": "v"},
 	}
 
-	send(t, ch, "", q, want)
-	d := next(t, consume(t, ch, q))
+	publishConfirmed(t, ch, "", q, want)
+	d := nextDelivery(t, consume(t, ch, q))
 	got := amqp.Publishing{
 		ContentType:     d.ContentType,
 		ContentEncoding: d.ContentEncoding,
@@ -167,21 +167,21 @@ func properties(t *testing.T, b *bench) {
 	}
 
 	// A message may also have no properties at all.
-	send(t, ch, "", q, amqp.Publishing{Body: []byte("bare")})
+	publishConfirmed(t, ch, "", q, amqp.Publishing{Body: []byte("bare")})
 
 	if err := d.Ack(false); err != nil {
 		t.Fatal(err)
 	}
 
-	bare, ok, err := b.channel(t).Get(q, true)
+	bare, ok, err := b.openChannel(t).Get(q, true)
 	if err == nil && ok && (bare.ContentType != "" || bare.Headers != nil || !bare.Timestamp.IsZero()) {
 		t.Errorf("a bare message has %+v", bare)
 	}
 }
 
-func tables(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
+func checkFieldTables(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
 
 	want := amqp.Table{
 		"bool":             true,
@@ -205,8 +205,8 @@ func tables(t *testing.T, b *bench) {
 		"a name with é, .": int32(1),
 	}
 
-	send(t, ch, "", q, amqp.Publishing{Headers: want})
-	got := next(t, consume(t, ch, q)).Headers
+	publishConfirmed(t, ch, "", q, amqp.Publishing{Headers: want})
+	got := nextDelivery(t, consume(t, ch, q)).Headers
 	for k, v := range want {
 		have, there := got[k]
 		if at, ok := have.(time.Time); ok {
@@ -223,23 +223,23 @@ func tables(t *testing.T, b *bench) {
 	}
 }
 
-func emptyBody(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
-	send(t, ch, "", q, amqp.Publishing{MessageId: "1"})
-	put(t, ch, q, "after it")
+func checkEmptyBody(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
+	publishConfirmed(t, ch, "", q, amqp.Publishing{MessageId: "1"})
+	publishTexts(t, ch, q, "after it")
 
 	deliveries := consume(t, ch, q)
-	if d := next(t, deliveries); len(d.Body) != 0 || d.MessageId != "1" {
+	if d := nextDelivery(t, deliveries); len(d.Body) != 0 || d.MessageId != "1" {
 		t.Errorf("got %q, %q", d.Body, d.MessageId)
 	}
 
-	expect(t, deliveries, false, "after it")
+	expectDeliveries(t, deliveries, false, "after it")
 }
 
-func largeBody(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
+func checkLargeBody(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
 	var bodies [][]byte
 
 	// Sizes around the frame size, whose overhead is 8 bytes, and the largest message of the agent protocol.
@@ -251,107 +251,108 @@ func largeBody(t *testing.T, b *bench) {
 
 		bodies = append(bodies, body)
 
-		if !send(t, ch, "", q, amqp.Publishing{Body: body, DeliveryMode: amqp.Persistent}) {
+		if !publishConfirmed(t, ch, "", q, amqp.Publishing{Body: body, DeliveryMode: amqp.Persistent}) {
 			t.Fatalf("%d bytes are refused", size)
 		}
 	}
 
 	deliveries := consume(t, ch, q)
 	for _, want := range bodies {
-		if got := next(t, deliveries).Body; !bytes.Equal(got, want) {
+		if got := nextDelivery(t, deliveries).Body; !bytes.Equal(got, want) {
 			t.Errorf("a body of %d bytes arrives with %d, or changed", len(want), len(got))
 		}
 	}
 }
 
-func hugeBody(t *testing.T, b *bench) {
+func checkOversizedBody(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
+	ch := confirmChannel(t, conn)
 
-	q := b.queue(t, ch, nil)
+	q := b.declareQueue(t, ch, nil)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-	if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{
+	if err := ch.PublishWithContext(replyContext(t), "", q, false, false, amqp.Publishing{
 		Body: make([]byte, 16<<20+1),
-	}); err != nil && code(err) != amqp.ChannelError {
+	}); err != nil && replyCode(err) != amqp.ChannelError {
 		t.Fatal(err) // the channel may be closed during the call
 	}
 
-	closes(t, "a channel with 16 MiB and a byte", closed, amqp.PreconditionFailed)
+	expectClosed(t, "a channel with 16 MiB and a byte", closed, amqp.PreconditionFailed)
 
-	if n := ready(t, plainChannel(t, conn), q); n != 0 {
+	if n := countReady(t, plainChannel(t, conn), q); n != 0 {
 		t.Error("it is in the queue")
 	}
 }
 
-func unknownExchange(t *testing.T, b *bench) {
+func checkUnknownExchange(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
+	ch := confirmChannel(t, conn)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
 
-	confirm, err := ch.PublishWithDeferredConfirmWithContext(within(t),
-		unique(t), "k", false, false, amqp.Publishing{Body: []byte("x")})
+	confirm, err := ch.PublishWithDeferredConfirmWithContext(replyContext(t),
+		uniqueName(t), "k", false, false, amqp.Publishing{Body: []byte("x")})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	closes(t, "the channel", closed, amqp.NotFound)
+	expectClosed(t, "the channel", closed, amqp.NotFound)
 
-	if ok, err := confirm.WaitContext(within(t)); ok {
+	if ok, err := confirm.WaitContext(replyContext(t)); ok {
 		t.Errorf("it is confirmed: %v", err)
 	}
 
-	lives(t, conn)
+	expectAlive(t, conn)
 }
 
-func immediate(t *testing.T, b *bench) {
+func checkImmediate(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
-	if err := plainChannel(t, conn).PublishWithContext(within(t), "", "k", false, true, amqp.Publishing{}); err != nil {
+	if err := plainChannel(t, conn).PublishWithContext(replyContext(t),
+		"", "k", false, true, amqp.Publishing{}); err != nil {
 		t.Fatal(err)
 	}
 
-	closes(t, "the connection", closed, amqp.NotImplemented)
+	expectClosed(t, "the connection", closed, amqp.NotImplemented)
 }
 
-func userID(t *testing.T, b *bench) {
+func checkUserID(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
-	if !send(t, ch, "", q, amqp.Publishing{UserId: b.User}) {
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
+	if !publishConfirmed(t, ch, "", q, amqp.Publishing{UserId: b.User}) {
 		t.Error("one's own name is refused")
 	}
 
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
 
-	if err := ch.PublishWithContext(within(t), "", q, false,
+	if err := ch.PublishWithContext(replyContext(t), "", q, false,
 		false, amqp.Publishing{UserId: "somebody else"}); err != nil {
 		t.Fatal(err)
 	}
 
-	closes(t, "a channel that lies", closed, amqp.PreconditionFailed)
-	lives(t, conn)
+	expectClosed(t, "a channel that lies", closed, amqp.PreconditionFailed)
+	expectAlive(t, conn)
 }
 
-func transactions(t *testing.T, b *bench) {
+func checkTransactions(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
 
 	ch := plainChannel(t, conn)
 	if err := ch.Tx(); err != nil {
 		// Agents do not need this feature, so a broker may reject it.
-		refused(t, "tx.select", err, amqp.NotImplemented)
-		closes(t, "the connection", closed, amqp.NotImplemented)
+		expectReplyCode(t, "tx.select", err, amqp.NotImplemented)
+		expectClosed(t, "the connection", closed, amqp.NotImplemented)
 		t.Log("this broker refuses transactions")
 		return
 	}
 
 	t.Log("this broker has transactions")
-	q := b.queue(t, ch, nil)
+	q := b.declareQueue(t, ch, nil)
 	for _, c := range []struct {
 		end  func() error
 		want []string
 	}{{ch.TxRollback, nil}, {ch.TxCommit, []string{"m"}}} {
-		if err := ch.PublishWithContext(within(t), "", q, false,
+		if err := ch.PublishWithContext(replyContext(t), "", q, false,
 			false, amqp.Publishing{Body: []byte("m")}); err != nil {
 			t.Fatal(err)
 		}
@@ -360,29 +361,29 @@ func transactions(t *testing.T, b *bench) {
 			t.Fatal(err)
 		}
 
-		if got := take(t, b.channel(t), q); !slices.Equal(got, c.want) {
+		if got := drainQueue(t, b.openChannel(t), q); !slices.Equal(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 
-	refused(t, "confirms in a transaction", ch.Confirm(false), amqp.PreconditionFailed)
+	expectReplyCode(t, "confirms in a transaction", ch.Confirm(false), amqp.PreconditionFailed)
 }
 
-func fanout(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	x := b.exchange(t, ch, "fanout", nil)
+func checkFanout(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	x := b.declareExchange(t, ch, "fanout", nil)
 	var queues []string
 	for range 20 {
-		q := b.queue(t, ch, nil)
-		bind(t, ch, q, "", x, nil)
+		q := b.declareQueue(t, ch, nil)
+		bindQueue(t, ch, q, "", x, nil)
 		queues = append(queues, q)
 	}
 
 	confirmed := ch.NotifyPublish(make(chan amqp.Confirmation, 25))
-	send(t, ch, x, "", amqp.Publishing{Body: []byte("to all"), DeliveryMode: amqp.Persistent})
+	publishConfirmed(t, ch, x, "", amqp.Publishing{Body: []byte("to all"), DeliveryMode: amqp.Persistent})
 
 	for _, q := range queues {
-		if got := take(t, ch, q); !slices.Equal(got, []string{"to all"}) {
+		if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"to all"}) {
 			t.Errorf("%s has %q", q, got)
 		}
 	}

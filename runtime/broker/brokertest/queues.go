@@ -11,24 +11,24 @@ import (
 )
 
 var queueChecks = []check{
-	{"queue: passive tells messages, consumers; refuses what is not there", queuePassive},
-	{"queue: an equal declaration is harmless, another one is refused (15.2)", queueInequivalent},
-	{"queue: exclusive is its connection's alone, goes with it", queueExclusive},
-	{"queue: auto-delete goes with the last consumer", queueAutoDelete},
-	{"queue: the server finds a name, an empty one means the last", queueServerNamed},
-	{"queue: names of 255 bytes, with blanks, dots, wildcards (15.1)", queueNames},
-	{"queue: delete if unused, if empty; tells how many; twice (15.2)", queueDelete},
-	{"queue: purge tells how many, leaves what is out", queuePurge},
-	{"queue: arguments of a wrong type are refused", queueArguments},
-	{"queue: of type classic, by name (MS-70)", queueClassic},
-	{"get: tells what is left, an empty queue says so", get},
+	{"queue: passive tells messages, consumers; refuses what is not there", checkQueuePassive},
+	{"queue: an equal declaration is harmless, another one is refused (15.2)", checkQueueInequivalent},
+	{"queue: exclusive is its connection's alone, goes with it", checkQueueExclusive},
+	{"queue: auto-delete goes with the last consumer", checkQueueAutoDelete},
+	{"queue: the server finds a name, an empty one means the last", checkQueueServerNamed},
+	{"queue: names of 255 bytes, with blanks, dots, wildcards (15.1)", checkQueueNames},
+	{"queue: delete if unused, if empty; tells how many; twice (15.2)", checkQueueDelete},
+	{"queue: purge tells how many, leaves what is out", checkQueuePurge},
+	{"queue: arguments of a wrong type are refused", checkQueueArguments},
+	{"queue: of type classic, by name (MS-70)", checkQueueClassic},
+	{"get: tells what is left, an empty queue says so", checkBasicGet},
 }
 
-func queuePassive(t *testing.T, b *bench) {
+func checkQueuePassive(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2", "3")
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2", "3")
 
 	got, err := ch.QueueDeclarePassive(q, true, false, false, false, nil)
 	if err != nil || got.Name != q || got.Messages != 3 || got.Consumers != 0 {
@@ -36,19 +36,19 @@ func queuePassive(t *testing.T, b *bench) {
 	}
 
 	deliveries := consume(t, ch, q)
-	expect(t, deliveries, false, "1", "2", "3")
+	expectDeliveries(t, deliveries, false, "1", "2", "3")
 
 	got, err = ch.QueueDeclarePassive(q, true, false, false, false, nil)
 	if err != nil || got.Messages != 0 || got.Consumers != 1 {
 		t.Errorf("with a consumer that holds all: %+v, %v", got, err)
 	}
 
-	_, err = ch.QueueDeclarePassive(unique(t), true, false, false, false, nil)
-	refused(t, "a missing queue", err, amqp.NotFound)
-	lives(t, conn)
+	_, err = ch.QueueDeclarePassive(uniqueName(t), true, false, false, false, nil)
+	expectReplyCode(t, "a missing queue", err, amqp.NotFound)
+	expectAlive(t, conn)
 }
 
-func queueInequivalent(t *testing.T, b *bench) {
+func checkQueueInequivalent(t *testing.T, b *bench) {
 	conn := b.connect(t)
 
 	args := amqp.Table{
@@ -58,7 +58,7 @@ func queueInequivalent(t *testing.T, b *bench) {
 		"x-dead-letter-exchange":   "d",
 	}
 
-	q := b.queue(t, channelOf(t, conn), args)
+	q := b.declareQueue(t, confirmChannel(t, conn), args)
 
 	with := func(key string, value any) amqp.Table {
 		other := amqp.Table{}
@@ -92,31 +92,31 @@ func queueInequivalent(t *testing.T, b *bench) {
 		{"one argument more", true, false, with("x-expires", int32(3600000)), amqp.PreconditionFailed},
 	} {
 		_, err := plainChannel(t, conn).QueueDeclare(q, c.durable, c.autoDelete, false, false, c.args)
-		if code(err) != c.want || (c.want == 0) != (err == nil) {
+		if replyCode(err) != c.want || (c.want == 0) != (err == nil) {
 			t.Errorf("%s: %v, want %d", c.what, err, c.want)
 		}
 	}
 
-	lives(t, conn)
+	expectAlive(t, conn)
 }
 
-func queueExclusive(t *testing.T, b *bench) {
+func checkQueueExclusive(t *testing.T, b *bench) {
 	owner := b.connect(t)
-	ch := channelOf(t, owner)
-	q := unique(t)
+	ch := confirmChannel(t, owner)
+	q := uniqueName(t)
 	if _, err := ch.QueueDeclare(q, false, false, true, false, nil); err != nil {
 		t.Fatal(err)
 	}
 
-	put(t, ch, q, "mine")
+	publishTexts(t, ch, q, "mine")
 	other := b.connect(t)
 	_, err := plainChannel(t, other).QueueDeclarePassive(q, false, false, true, false, nil)
-	refused(t, "another connection asks", err, amqp.ResourceLocked)
+	expectReplyCode(t, "another connection asks", err, amqp.ResourceLocked)
 	_, err = plainChannel(t, other).Consume(q, "", true, false, false, false, nil)
-	refused(t, "another connection consumes", err, amqp.ResourceLocked)
+	expectReplyCode(t, "another connection consumes", err, amqp.ResourceLocked)
 
 	_, err = plainChannel(t, other).QueueDelete(q, false, false, false)
-	refused(t, "another connection deletes", err, amqp.ResourceLocked)
+	expectReplyCode(t, "another connection deletes", err, amqp.ResourceLocked)
 	if _, err := plainChannel(t, owner).QueueDeclarePassive(q, false, false, true, false, nil); err != nil {
 		t.Errorf("another channel of the owner: %v", err)
 	}
@@ -125,25 +125,25 @@ func queueExclusive(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	wait.True(t, "the queue goes with its connection", func() bool { return b.gone(t, q) })
+	wait.True(t, "the queue goes with its connection", func() bool { return b.isQueueDeleted(t, q) })
 }
 
-func queueAutoDelete(t *testing.T, b *bench) {
+func checkQueueAutoDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := unique(t)
+	ch := confirmChannel(t, conn)
+	q := uniqueName(t)
 	if _, err := ch.QueueDeclare(q, true, true, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
 
-	if b.gone(t, q) {
+	if b.isQueueDeleted(t, q) {
 		t.Error("it does not wait for a first consumer")
 	}
 
 	first := plainChannel(t, conn)
 	second := plainChannel(t, conn)
 	for i, ch := range []*amqp.Channel{first, second} {
-		if _, err := ch.Consume(q, text("c%d", i), false, false, false, false, nil); err != nil {
+		if _, err := ch.Consume(q, sprintf("c%d", i), false, false, false, false, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -152,7 +152,7 @@ func queueAutoDelete(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	if b.gone(t, q) {
+	if b.isQueueDeleted(t, q) {
 		t.Error("it does not wait for the last consumer")
 	}
 
@@ -160,12 +160,12 @@ func queueAutoDelete(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	wait.True(t, "the queue goes with its last consumer", func() bool { return b.gone(t, q) })
+	wait.True(t, "the queue goes with its last consumer", func() bool { return b.isQueueDeleted(t, q) })
 }
 
-func queueServerNamed(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	x := b.exchange(t, ch, "fanout", nil)
+func checkQueueServerNamed(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	x := b.declareExchange(t, ch, "fanout", nil)
 	names := map[string]bool{}
 	for range 3 {
 		q, err := ch.QueueDeclare("", false, true, true, false, nil)
@@ -175,9 +175,9 @@ func queueServerNamed(t *testing.T, b *bench) {
 		names[q.Name] = true
 	}
 	last := consumeAck(t, ch, "") // the last consumer
-	bind(t, ch, "", "", x, nil)
-	send(t, ch, x, "", amqp.Publishing{Body: []byte("to the last")})
-	expect(t, last, false, "to the last")
+	bindQueue(t, ch, "", "", x, nil)
+	publishConfirmed(t, ch, x, "", amqp.Publishing{Body: []byte("to the last")})
+	expectDeliveries(t, last, false, "to the last")
 
 	conn := b.connect(t)
 	_, err := plainChannel(t, conn).QueuePurge("", false)
@@ -195,13 +195,13 @@ func consumeAck(t *testing.T, ch *amqp.Channel, queue string) <-chan amqp.Delive
 	return deliveries
 }
 
-func queueNames(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	head := unique(t)
+func checkQueueNames(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	head := uniqueName(t)
 	for _, name := range []string{
 		head + strings.Repeat("x", 255-len(head)), head + " a b", head + ".*.#", head + "%2F/é",
 	} {
-		b.forget(t, func(ch *amqp.Channel) error {
+		b.removeAtCleanup(t, func(ch *amqp.Channel) error {
 			_, err := ch.QueueDelete(name, false, false, false)
 			return err
 		})
@@ -211,35 +211,35 @@ func queueNames(t *testing.T, b *bench) {
 			t.Fatalf("declared %q: %q, %v", name, q.Name, err)
 		}
 
-		put(t, ch, name, name)
+		publishTexts(t, ch, name, name)
 
-		if got := take(t, ch, name); !slices.Equal(got, []string{name}) {
+		if got := drainQueue(t, ch, name); !slices.Equal(got, []string{name}) {
 			t.Errorf("got %q", got)
 		}
 	}
 }
 
-func queueDelete(t *testing.T, b *bench) {
+func checkQueueDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2")
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2")
 	_, err := plainChannel(t, conn).QueueDelete(q, false, true, false)
-	refused(t, "delete if empty", err, amqp.PreconditionFailed)
+	expectReplyCode(t, "delete if empty", err, amqp.PreconditionFailed)
 
 	consumer := plainChannel(t, conn)
 	if err := consumer.Qos(1, 0, false); err != nil {
 		t.Fatal(err)
 	}
 
-	expect(t, consume(t, consumer, q), false, "1")
+	expectDeliveries(t, consume(t, consumer, q), false, "1")
 	_, err = plainChannel(t, conn).QueueDelete(q, true, false, false)
-	refused(t, "delete if unused", err, amqp.PreconditionFailed)
+	expectReplyCode(t, "delete if unused", err, amqp.PreconditionFailed)
 	if err := consumer.Close(); err != nil { // its message is requeued
 		t.Fatal(err)
 	}
 
-	wait.True(t, "both messages are there again", func() bool { return ready(t, ch, q) == 2 })
+	wait.True(t, "both messages are there again", func() bool { return countReady(t, ch, q) == 2 })
 
 	if n, err := ch.QueueDelete(q, true, false, false); n != 2 || err != nil {
 		t.Errorf("deleted with %d messages, %v", n, err)
@@ -250,10 +250,10 @@ func queueDelete(t *testing.T, b *bench) {
 	}
 }
 
-func queuePurge(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, nil)
-	put(t, ch, q, "1", "2", "3")
+func checkQueuePurge(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, nil)
+	publishTexts(t, ch, q, "1", "2", "3")
 
 	d, ok, err := ch.Get(q, false)
 	if err != nil || !ok {
@@ -268,14 +268,14 @@ func queuePurge(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	wait.True(t, "what was out is back", func() bool { return ready(t, ch, q) == 1 })
+	wait.True(t, "what was out is back", func() bool { return countReady(t, ch, q) == 1 })
 
-	if got := take(t, ch, q); !slices.Equal(got, []string{"1"}) {
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"1"}) {
 		t.Errorf("left: %q", got)
 	}
 }
 
-func queueArguments(t *testing.T, b *bench) {
+func checkQueueArguments(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	for _, args := range []amqp.Table{
 		{"x-message-ttl": "soon"},
@@ -289,38 +289,38 @@ func queueArguments(t *testing.T, b *bench) {
 		{"x-single-active-consumer": "yes"},
 		{"x-queue-type": "no-such-type"},
 	} {
-		q := unique(t)
+		q := uniqueName(t)
 		_, err := plainChannel(t, conn).QueueDeclare(q, true, false, false, false, args)
 		if err == nil {
-			b.forget(t, func(ch *amqp.Channel) error {
+			b.removeAtCleanup(t, func(ch *amqp.Channel) error {
 				_, err := ch.QueueDelete(q, false, false, false)
 				return err
 			})
 		}
-		refused(t, text("a queue with %v", args), err, amqp.PreconditionFailed)
+		expectReplyCode(t, sprintf("a queue with %v", args), err, amqp.PreconditionFailed)
 	}
 
-	lives(t, conn)
+	expectAlive(t, conn)
 }
 
-func queueClassic(t *testing.T, b *bench) {
-	ch := b.channel(t)
-	q := b.queue(t, ch, amqp.Table{"x-queue-type": "classic"})
-	put(t, ch, q, "1")
-	if got := take(t, ch, q); !slices.Equal(got, []string{"1"}) {
+func checkQueueClassic(t *testing.T, b *bench) {
+	ch := b.openChannel(t)
+	q := b.declareQueue(t, ch, amqp.Table{"x-queue-type": "classic"})
+	publishTexts(t, ch, q, "1")
+	if got := drainQueue(t, ch, q); !slices.Equal(got, []string{"1"}) {
 		t.Errorf("got %q", got)
 	}
 }
 
-func get(t *testing.T, b *bench) {
+func checkBasicGet(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	ch := channelOf(t, conn)
-	q := b.queue(t, ch, nil)
+	ch := confirmChannel(t, conn)
+	q := b.declareQueue(t, ch, nil)
 	if _, ok, err := ch.Get(q, false); ok || err != nil {
 		t.Errorf("an empty queue gives %v, %v", ok, err)
 	}
 
-	put(t, ch, q, "1", "2", "3")
+	publishTexts(t, ch, q, "1", "2", "3")
 
 	for i, want := range []string{"1", "2", "3"} {
 		d, ok, err := ch.Get(q, false)
@@ -334,7 +334,7 @@ func get(t *testing.T, b *bench) {
 		}
 	}
 
-	_, _, err := ch.Get(unique(t), false)
-	refused(t, "a missing queue", err, amqp.NotFound)
-	lives(t, conn)
+	_, _, err := ch.Get(uniqueName(t), false)
+	expectReplyCode(t, "a missing queue", err, amqp.NotFound)
+	expectAlive(t, conn)
 }

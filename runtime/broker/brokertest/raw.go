@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// raw is a client that can send any frames, including invalid ones.
-type raw struct {
+// rawClient is a client that can send any frames, including invalid ones.
+type rawClient struct {
 	t    testing.TB
 	conn net.Conn
 	in   *bufio.Reader
@@ -64,7 +64,7 @@ var capabilities = func() table {
 }()
 
 // dialRaw opens a TCP connection without sending anything.
-func (b *bench) dialRaw(t testing.TB) *raw {
+func (b *bench) dialRaw(t testing.TB) *rawClient {
 	t.Helper()
 
 	conn, err := net.DialTimeout("tcp", b.Address, replyTimeout)
@@ -74,16 +74,16 @@ func (b *bench) dialRaw(t testing.TB) *raw {
 	t.Cleanup(func() { conn.Close() })
 
 	conn.SetDeadline(time.Now().Add(replyTimeout))
-	return &raw{t: t, conn: conn, in: bufio.NewReader(conn)}
+	return &rawClient{t: t, conn: conn, in: bufio.NewReader(conn)}
 }
 
-// raw opens a connection up to the point where channels can be opened.
-func (b *bench) raw(t testing.TB, tune tuning) *raw {
+// connectRaw opens a connection up to the point where channels can be opened.
+func (b *bench) connectRaw(t testing.TB, tune tuning) *rawClient {
 	t.Helper()
 
 	r := b.dialRaw(t)
-	r.start("PLAIN", "\x00"+b.User+"\x00"+b.Password)
-	m := r.want(0, 10, 30) // tune
+	r.startHandshake("PLAIN", "\x00"+b.User+"\x00"+b.Password)
+	m := r.expectMethod(0, 10, 30) // tune
 	channels := m.uint16()
 	frame := m.uint32()
 	m.uint16()
@@ -96,7 +96,7 @@ func (b *bench) raw(t testing.TB, tune tuning) *raw {
 	}
 
 	r.tune = tune
-	r.call(0, 10, 31, tune.channels, tune.frame, tune.heartbeat)
+	r.sendMethod(0, 10, 31, tune.channels, tune.frame, tune.heartbeat)
 
 	open := encodeFrame(frameMethod, 0, encodeMethod(10, 40, "/", "", uint8(0)))
 	if tune.slowly {
@@ -107,25 +107,25 @@ func (b *bench) raw(t testing.TB, tune tuning) *raw {
 	}
 
 	r.write(open)
-	r.want(0, 10, 41)
+	r.expectMethod(0, 10, 41)
 	return r
 }
 
-// start sends the protocol header, reads the offer of the server and sends the credentials.
-func (r *raw) start(mechanism, response string) {
+// startHandshake sends the protocol header, reads the offer of the server and sends the credentials.
+func (r *rawClient) startHandshake(mechanism, response string) {
 	r.t.Helper()
 	r.write([]byte("AMQP\x00\x00\x09\x01"))
-	r.want(0, 10, 10)
-	r.call(0, 10, 11, capabilities, mechanism, longstr(response), "en_US")
+	r.expectMethod(0, 10, 10)
+	r.sendMethod(0, 10, 11, capabilities, mechanism, longstr(response), "en_US")
 }
 
-func (r *raw) openChannel(n uint16) {
+func (r *rawClient) openChannel(n uint16) {
 	r.t.Helper()
-	r.call(n, 20, 10, "")
-	r.want(n, 20, 11)
+	r.sendMethod(n, 20, 10, "")
+	r.expectMethod(n, 20, 11)
 }
 
-func (r *raw) write(bytes []byte) {
+func (r *rawClient) write(bytes []byte) {
 	r.t.Helper()
 	if _, err := r.conn.Write(bytes); err != nil {
 		r.t.Fatalf("write to the broker: %v", err)
@@ -168,24 +168,24 @@ func encodeMethod(class, method uint16, args ...any) []byte {
 	return out
 }
 
-// call sends a method.
-func (r *raw) call(channel, class, method uint16, args ...any) {
+// sendMethod sends a method.
+func (r *rawClient) sendMethod(channel, class, method uint16, args ...any) {
 	r.t.Helper()
 	r.write(encodeFrame(frameMethod, channel, encodeMethod(class, method, args...)))
 }
 
 // publish sends a message with all its frames. Flag 1 is mandatory, flag 2 immediate.
-func (r *raw) publish(channel uint16, exchange, key string, flags uint8, body []byte) {
+func (r *rawClient) publish(channel uint16, exchange, key string, flags uint8, body []byte) {
 	r.t.Helper()
-	r.call(channel, 60, 40, uint16(0), exchange, key, flags)
-	r.header(channel, uint64(len(body)), nil)
+	r.sendMethod(channel, 60, 40, uint16(0), exchange, key, flags)
+	r.sendHeader(channel, uint64(len(body)), nil)
 	if len(body) > 0 {
-		r.body(channel, body)
+		r.sendBody(channel, body)
 	}
 }
 
-// header sends a content header for a body with the given size; properties may be nil.
-func (r *raw) header(channel uint16, size uint64, properties []byte) {
+// sendHeader sends a content header for a body with the given size; properties may be nil.
+func (r *rawClient) sendHeader(channel uint16, size uint64, properties []byte) {
 	r.t.Helper()
 
 	if properties == nil {
@@ -198,7 +198,7 @@ func (r *raw) header(channel uint16, size uint64, properties []byte) {
 	r.write(encodeFrame(frameHeader, channel, append(payload, properties...)))
 }
 
-func (r *raw) body(channel uint16, bytes []byte) {
+func (r *rawClient) sendBody(channel uint16, bytes []byte) {
 	r.t.Helper()
 	r.write(encodeFrame(frameBody, channel, bytes))
 }
@@ -225,7 +225,7 @@ func (f frame) isMethod(class, method uint16) bool {
 }
 
 // readFrame reads the next frame.
-func (r *raw) readFrame() (frame, error) {
+func (r *rawClient) readFrame() (frame, error) {
 	head := make([]byte, 7)
 	if _, err := io.ReadFull(r.in, head); err != nil {
 		return frame{}, err
@@ -249,8 +249,8 @@ func (r *raw) readFrame() (frame, error) {
 	return f, err
 }
 
-// read reads the next frame that is not a heartbeat.
-func (r *raw) read() frame {
+// nextFrame reads the next frame that is not a heartbeat.
+func (r *rawClient) nextFrame() frame {
 	r.t.Helper()
 
 	for {
@@ -264,21 +264,21 @@ func (r *raw) read() frame {
 	}
 }
 
-// want reads the next frame, which must be the given method, and returns its arguments.
-func (r *raw) want(channel, class, method uint16) *arguments {
+// expectMethod reads the next frame, which must be the given method, and returns its arguments.
+func (r *rawClient) expectMethod(channel, class, method uint16) *arguments {
 	r.t.Helper()
-	f := r.read()
+	f := r.nextFrame()
 	if f.channel != channel || !f.isMethod(class, method) {
 		r.t.Fatalf("got the %v; want the method %d.%d on channel %d", f, class, method, channel)
 	}
 	return &arguments{f.payload[4:]}
 }
 
-// content reads the header and the body after a method.
-func (r *raw) content(channel uint16) []byte {
+// readContent reads the header and the body after a method.
+func (r *rawClient) readContent(channel uint16) []byte {
 	r.t.Helper()
 
-	head := r.read()
+	head := r.nextFrame()
 	if head.kind != frameHeader || head.channel != channel {
 		r.t.Fatalf("got the %v; want a header", head)
 	}
@@ -286,7 +286,7 @@ func (r *raw) content(channel uint16) []byte {
 	size := binary.BigEndian.Uint64(head.payload[4:])
 	var body []byte
 	for uint64(len(body)) < size {
-		f := r.read()
+		f := r.nextFrame()
 		if f.kind != frameBody || f.channel != channel {
 			r.t.Fatalf("got the %v; want a body", f)
 		}
@@ -296,8 +296,8 @@ func (r *raw) content(channel uint16) []byte {
 	return body
 }
 
-// ends waits until the broker closes the TCP connection and ignores all frames before.
-func (r *raw) ends() error {
+// waitForDisconnect waits until the broker closes the TCP connection and ignores all frames before.
+func (r *rawClient) waitForDisconnect() error {
 	for {
 		if _, err := r.readFrame(); err != nil {
 			var slow net.Error

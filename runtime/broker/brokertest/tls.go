@@ -10,8 +10,8 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
-// secured is a broker with TLS and the certificate authority that it trusts.
-type secured struct {
+// tlsBench is a broker with TLS and the certificate authority that it trusts.
+type tlsBench struct {
 	Secured
 	ca *authority
 }
@@ -20,25 +20,25 @@ type secured struct {
 func runTLS(t *testing.T, b *bench) {
 	ca := newAuthority(t, "authority of a test")
 	cert, key := ca.issue(t, "localhost", time.Now().Add(time.Hour))
-	s := &secured{b.TLS(t, Certificates{CA: string(ca.pem), Cert: string(cert), Key: string(key)}), ca}
+	s := &tlsBench{b.TLS(t, Certificates{CA: string(ca.pem), Cert: string(cert), Key: string(key)}), ca}
 	for _, c := range []struct {
 		name string
-		run  func(*testing.T, *secured)
+		run  func(*testing.T, *tlsBench)
 	}{
-		{"the right authority, the right name (15.6)", tlsRight},
-		{"a wrong authority, a wrong name, an expired certificate are told apart (15.6)", tlsWrong},
-		{"a client without TLS is refused (15.6)", tlsWithout},
-		{"versions before 1.2 are refused (15.6)", tlsOld},
-		{"a wrong password is told as such", tlsPassword},
-		{"EXTERNAL: the name in a client's certificate is its user (15.6)", tlsExternal},
-		{"EXTERNAL: certificates of strangers, expired ones, none at all are refused (15.6)", tlsStrangers},
+		{"the right authority, the right name (15.6)", checkTLSValidCertificate},
+		{"a wrong authority, a wrong name, an expired certificate are told apart (15.6)", checkTLSInvalidCertificate},
+		{"a client without TLS is refused (15.6)", checkTLSRequired},
+		{"versions before 1.2 are refused (15.6)", checkTLSOldVersions},
+		{"a wrong password is told as such", checkTLSWrongPassword},
+		{"EXTERNAL: the name in a client's certificate is its user (15.6)", checkTLSExternalLogin},
+		{"EXTERNAL: certificates of strangers, expired ones, none at all are refused (15.6)", checkTLSUntrustedClients},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, s) })
 	}
 }
 
 // dial connects with the settings of a client, which change can modify.
-func (s *secured) dial(t *testing.T, auth amqp.Authentication, change func(*tls.Config)) (*amqp.Connection, error) {
+func (s *tlsBench) dial(t *testing.T, auth amqp.Authentication, change func(*tls.Config)) (*amqp.Connection, error) {
 	t.Helper()
 
 	config, err := clientTLS(s.ca.pem, "localhost")
@@ -67,7 +67,7 @@ func (s *secured) dial(t *testing.T, auth amqp.Authentication, change func(*tls.
 	return conn, err
 }
 
-func tlsRight(t *testing.T, s *secured) {
+func checkTLSValidCertificate(t *testing.T, s *tlsBench) {
 	for _, name := range []string{"localhost", "127.0.0.1"} {
 		conn, err := s.dial(t, nil, func(c *tls.Config) { c.ServerName = name })
 		if err != nil {
@@ -75,7 +75,7 @@ func tlsRight(t *testing.T, s *secured) {
 		}
 
 		ch := plainChannel(t, conn)
-		if err := echo(within(t).Done(), ch, "amq.direct", unique(t)); err != nil {
+		if err := roundTrip(replyContext(t).Done(), ch, "amq.direct", uniqueName(t)); err != nil {
 			t.Error(err)
 		}
 
@@ -85,9 +85,9 @@ func tlsRight(t *testing.T, s *secured) {
 	}
 }
 
-func tlsWrong(t *testing.T, s *secured) {
+func checkTLSInvalidCertificate(t *testing.T, s *tlsBench) {
 	_, err := s.dial(t, nil, func(c *tls.Config) {
-		other, err := poolOf(newAuthority(t, "somebody else").pem)
+		other, err := certPool(newAuthority(t, "somebody else").pem)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,7 +109,7 @@ func tlsWrong(t *testing.T, s *secured) {
 	}
 }
 
-func tlsWithout(t *testing.T, s *secured) {
+func checkTLSRequired(t *testing.T, s *tlsBench) {
 	plain := &bench{Server: Server{Address: s.Address}}
 	if conn, err := plain.dialAs(s.User, s.Password); err == nil {
 		conn.Close()
@@ -117,7 +117,7 @@ func tlsWithout(t *testing.T, s *secured) {
 	}
 }
 
-func tlsOld(t *testing.T, s *secured) {
+func checkTLSOldVersions(t *testing.T, s *tlsBench) {
 	if _, err := s.dial(t, nil,
 		func(c *tls.Config) {
 			c.MinVersion = tls.VersionTLS10
@@ -127,7 +127,7 @@ func tlsOld(t *testing.T, s *secured) {
 	}
 }
 
-func tlsPassword(t *testing.T, s *secured) {
+func checkTLSWrongPassword(t *testing.T, s *tlsBench) {
 	if _, err := s.dial(t, &amqp.PlainAuth{
 		Username: s.User,
 		Password: "wrong",
@@ -136,12 +136,12 @@ func tlsPassword(t *testing.T, s *secured) {
 	}
 }
 
-// agent creates an account without a password, which can log in only with a certificate.
-func (s *secured) agent(t *testing.T) string {
+// createCertificateUser creates an account without a password, which can log in only with a certificate.
+func (s *tlsBench) createCertificateUser(t *testing.T) string {
 	t.Helper()
 
-	name := unique(t)
-	if err := s.Users.Ensure(within(t), Account{
+	name := uniqueName(t)
+	if err := s.Users.Ensure(replyContext(t), Account{
 		Name:      name,
 		Configure: "amq\\.gen-.*",
 		Write:     ".*",
@@ -150,7 +150,7 @@ func (s *secured) agent(t *testing.T) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := s.Users.Remove(withinCleanup(t), name); err != nil {
+		if err := s.Users.Remove(cleanupContext(t), name); err != nil {
 			t.Error(err)
 		}
 	})
@@ -158,28 +158,28 @@ func (s *secured) agent(t *testing.T) string {
 	return name
 }
 
-func tlsExternal(t *testing.T, s *secured) {
-	name := s.agent(t)
+func checkTLSExternalLogin(t *testing.T, s *tlsBench) {
+	name := s.createCertificateUser(t)
 	show := func(c *tls.Config) {
-		c.Certificates = []tls.Certificate{s.ca.client(t, name, time.Now().Add(time.Hour))}
+		c.Certificates = []tls.Certificate{s.ca.clientCertificate(t, name, time.Now().Add(time.Hour))}
 	}
 	conn, err := s.dial(t, &amqp.ExternalAuth{}, show)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	ch := channelOf(t, conn)
+	ch := confirmChannel(t, conn)
 	q, err := ch.QueueDeclare("", false, true, true, false, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	if !send(t, ch, "", q.Name, amqp.Publishing{UserId: name}) {
+	if !publishConfirmed(t, ch, "", q.Name, amqp.Publishing{UserId: name}) {
 		t.Error("it is not the user of the certificate's name")
 	}
 
-	_, err = plainChannel(t, conn).QueueDeclare(unique(t), false, true, true, false, nil)
-	refused(t, "what its user may not", err, amqp.AccessRefused)
+	_, err = plainChannel(t, conn).QueueDeclare(uniqueName(t), false, true, true, false, nil)
+	expectReplyCode(t, "what its user may not", err, amqp.AccessRefused)
 
 	// A certificate does not permit a login as another user.
 	if _, err := s.dial(t, &amqp.PlainAuth{Username: name, Password: ""}, show); !errors.Is(err, amqp.ErrCredentials) {
@@ -192,12 +192,13 @@ func tlsExternal(t *testing.T, s *secured) {
 	}
 }
 
-func tlsStrangers(t *testing.T, s *secured) {
-	name := s.agent(t)
+func checkTLSUntrustedClients(t *testing.T, s *tlsBench) {
+	name := s.createCertificateUser(t)
 	for what, cert := range map[string]tls.Certificate{
-		"of a stranger":      newAuthority(t, "authority of a test").client(t, name, time.Now().Add(time.Hour)),
-		"expired":            s.ca.client(t, name, time.Now().Add(-time.Hour)),
-		"of an unknown user": s.ca.client(t, unique(t), time.Now().Add(time.Hour)),
+		"of a stranger": newAuthority(t, "authority of a test").clientCertificate(t,
+			name, time.Now().Add(time.Hour)),
+		"expired":            s.ca.clientCertificate(t, name, time.Now().Add(-time.Hour)),
+		"of an unknown user": s.ca.clientCertificate(t, uniqueName(t), time.Now().Add(time.Hour)),
 	} {
 		// The library must send the certificate even if the server prefers another one.
 		_, err := s.dial(t, &amqp.ExternalAuth{}, func(c *tls.Config) {

@@ -52,23 +52,23 @@ type Log struct {
 	opts Options
 	lock *filelock.File
 
-	mu       sync.Mutex
-	pending  []chunk
-	spare    []byte
-	waiting  int
-	urgent   bool // a caller waits for the pending records
-	batch    uint64
-	segments []Segment
-	flushed  chan struct{} // closed and replaced after each write
-	closing  bool
+	mu           sync.Mutex
+	pending      []chunk
+	spare        []byte
+	pendingBytes int
+	urgent       bool // a caller waits for the pending records
+	batch        uint64
+	segments     []Segment
+	flushed      chan struct{} // closed and replaced after each write
+	closing      bool
 
-	synced     atomic.Uint64
-	wake, soon chan struct{}
-	stop, done chan struct{}
-	file       file  // owned by the writing goroutine
-	size       int64 // the size of the complete records in the file
-	failed     error // the error of the last write, and finally of Close
-	closed     sync.Once
+	synced         atomic.Uint64
+	wake, wakeSoon chan struct{}
+	stop, done     chan struct{}
+	file           file  // owned by the writing goroutine
+	size           int64 // the size of the complete records in the file
+	lastErr        error // the error of the last write, and finally of Close
+	closed         sync.Once
 }
 
 // file contains the file operations that the journal needs. Tests replace it to cause errors.
@@ -81,23 +81,23 @@ type file interface {
 
 // chunk is data for one segment.
 type chunk struct {
-	segment uint64
-	fresh   bool // the chunk begins a new segment
-	data    []byte
+	segment       uint64
+	startsSegment bool // the chunk begins a new segment
+	data          []byte
 }
 
 // Open opens the journal in a folder, which it creates if necessary, and calls replay for each record. replay may
 // keep the bytes. An error of replay ends Open.
 func Open(dir string, opts Options, replay func(segment uint64, record []byte) error) (*Log, error) {
 	l := &Log{
-		dir:     dir,
-		opts:    opts,
-		batch:   1,
-		flushed: make(chan struct{}),
-		wake:    make(chan struct{}, 1),
-		soon:    make(chan struct{}, 1),
-		stop:    make(chan struct{}),
-		done:    make(chan struct{}),
+		dir:      dir,
+		opts:     opts,
+		batch:    1,
+		flushed:  make(chan struct{}),
+		wake:     make(chan struct{}, 1),
+		wakeSoon: make(chan struct{}, 1),
+		stop:     make(chan struct{}),
+		done:     make(chan struct{}),
 	}
 
 	if l.opts.SegmentSize == 0 {
@@ -125,23 +125,23 @@ func Open(dir string, opts Options, replay func(segment uint64, record []byte) e
 		return nil, fmt.Errorf("lock the journal: %w", err)
 	}
 
-	if err := l.recover(replay); err != nil {
+	if err := l.replaySegments(replay); err != nil {
 		return nil, errors.Join(err, l.lock.Close())
 	}
 
-	go l.write()
+	go l.writeLoop()
 	return l, nil
 }
 
-// recover replays the existing segments and opens the last one for writing.
-func (l *Log) recover(replay func(uint64, []byte) error) error {
-	numbers, err := segmentsOf(l.dir)
+// replaySegments replays the existing segments and opens the last one for writing.
+func (l *Log) replaySegments(replay func(uint64, []byte) error) error {
+	numbers, err := listSegments(l.dir)
 	if err != nil {
 		return err
 	}
 
 	for i, n := range numbers {
-		size, err := l.read(n, i == len(numbers)-1, replay)
+		size, err := l.replaySegment(n, i == len(numbers)-1, replay)
 		if err != nil {
 			return err
 		}
@@ -151,19 +151,19 @@ func (l *Log) recover(replay func(uint64, []byte) error) error {
 	if len(numbers) == 0 {
 		l.segments = []Segment{{1, int64(len(magic))}}
 		l.size = int64(len(magic))
-		return l.own(create(l.dir, 1))
+		return l.setFile(createSegment(l.dir, 1))
 	}
 
 	last := &l.segments[len(l.segments)-1]
-	opened, size, err := reopen(l.dir, *last)
+	opened, size, err := reopenSegment(l.dir, *last)
 	l.size = size
 	last.Bytes = size
 
-	return l.own(opened, err)
+	return l.setFile(opened, err)
 }
 
 // setFile makes an opened file the current segment file, unless err is set.
-func (l *Log) own(opened *os.File, err error) error {
+func (l *Log) setFile(opened *os.File, err error) error {
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (l *Log) Append(record []byte, wait bool) Location {
 	defer l.mu.Unlock()
 
 	if len(l.pending) == 0 {
-		l.push(false)
+		l.addChunk(false)
 	}
 
 	c := &l.pending[len(l.pending)-1]
@@ -185,25 +185,25 @@ func (l *Log) Append(record []byte, wait bool) Location {
 	c.data = wal.Append(c.data, record)
 
 	added := len(c.data) - before
-	l.waiting += added
+	l.pendingBytes += added
 	last := &l.segments[len(l.segments)-1]
 	last.Bytes += int64(added)
-	l.ring(wait)
+	l.wakeWriter(wait)
 
 	return Location{last.Number, l.batch}
 }
 
 // addChunk begins a new pending chunk for the last segment.
-func (l *Log) push(fresh bool) {
+func (l *Log) addChunk(startsSegment bool) {
 	data := l.spare[:0]
 	l.spare = nil
-	l.pending = append(l.pending, chunk{l.segments[len(l.segments)-1].Number, fresh, data})
+	l.pending = append(l.pending, chunk{l.segments[len(l.segments)-1].Number, startsSegment, data})
 }
 
 // wakeWriter wakes the writer immediately if a caller waits or much data is pending, and otherwise after Options.Lazy.
-func (l *Log) ring(wait bool) {
-	to := l.soon
-	if (wait && !l.urgent) || l.waiting > 1<<20 {
+func (l *Log) wakeWriter(wait bool) {
+	to := l.wakeSoon
+	if (wait && !l.urgent) || l.pendingBytes > 1<<20 {
 		to = l.wake
 	}
 
@@ -230,7 +230,7 @@ func (l *Log) Rotate(snapshot [][]byte) {
 
 	next := Segment{l.segments[len(l.segments)-1].Number + 1, int64(len(magic))}
 	l.segments = append(l.segments, next)
-	l.push(true)
+	l.addChunk(true)
 
 	c := &l.pending[len(l.pending)-1]
 	for _, record := range snapshot {
@@ -238,8 +238,8 @@ func (l *Log) Rotate(snapshot [][]byte) {
 	}
 
 	l.segments[len(l.segments)-1].Bytes += int64(len(c.data))
-	l.waiting += len(c.data)
-	l.ring(true)
+	l.pendingBytes += len(c.data)
+	l.wakeWriter(true)
 }
 
 // Segments returns the existing segments, the oldest first.
@@ -260,7 +260,7 @@ func (l *Log) Batch() uint64 {
 func (l *Log) Sync() Location {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.ring(true)
+	l.wakeWriter(true)
 	return Location{l.segments[len(l.segments)-1].Number, l.batch}
 }
 
@@ -271,7 +271,7 @@ func (l *Log) Safe(batch uint64) bool { return l.synced.Load() >= batch }
 func (l *Log) Pending() (bytes int, flushed <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.waiting, l.flushed
+	return l.pendingBytes, l.flushed
 }
 
 // Drop deletes the oldest segment, if it has that number and is not the last one. All live data in it must be on disk
@@ -288,7 +288,7 @@ func (l *Log) Drop(number uint64) error {
 		return nil
 	}
 
-	if err := os.Remove(path(l.dir, number)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(segmentPath(l.dir, number)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("drop a segment of the journal: %w", err)
 	}
 
@@ -304,8 +304,8 @@ func (l *Log) Close() error {
 
 		close(l.stop)
 		<-l.done
-		l.failed = errors.Join(l.failed, l.file.Close(), l.lock.Close())
+		l.lastErr = errors.Join(l.lastErr, l.file.Close(), l.lock.Close())
 	})
 
-	return l.failed
+	return l.lastErr
 }

@@ -125,7 +125,7 @@ func TestDamageInTheMiddleIsTold(t *testing.T) {
 	l.Append([]byte("third"), false)
 	closeLog(t, l)
 
-	file := path(dir, 1)
+	file := segmentPath(dir, 1)
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func TestDamageInTheMiddleIsTold(t *testing.T) {
 
 func TestStrangersFileIsNotTouched(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(path(dir, 1), []byte("something else"), 0o600); err != nil {
+	if err := os.WriteFile(segmentPath(dir, 1), []byte("something else"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 
@@ -183,7 +183,7 @@ func TestSyncedMeansThatItCanBeRead(t *testing.T) {
 			batch = <-synced
 		}
 
-		raw, err := os.ReadFile(path(dir, at.Segment))
+		raw, err := os.ReadFile(segmentPath(dir, at.Segment))
 		if err != nil || !bytes.Contains(raw, record) || !l.Safe(at.Batch) {
 			t.Fatalf("record %d is not there: %v", i, err)
 		}
@@ -313,7 +313,7 @@ func FuzzJournal(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		dir := t.TempDir()
-		if err := os.WriteFile(path(dir, 7), raw, 0o600); err != nil {
+		if err := os.WriteFile(segmentPath(dir, 7), raw, 0o600); err != nil {
 			t.Fatal(err)
 		}
 

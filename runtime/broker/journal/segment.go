@@ -16,12 +16,12 @@ import (
 // magic is the start of each segment. Its last byte is the format version.
 const magic = "rbcjrnl1"
 
-func path(dir string, number uint64) string {
+func segmentPath(dir string, number uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("%016x.log", number))
 }
 
-// segmentsOf returns the numbers of the segments in a folder, sorted.
-func segmentsOf(dir string) ([]uint64, error) {
+// listSegments returns the numbers of the segments in a folder, sorted.
+func listSegments(dir string) ([]uint64, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("list the journal: %w", err)
@@ -39,9 +39,9 @@ func segmentsOf(dir string) ([]uint64, error) {
 	return numbers, nil
 }
 
-// read replays the records of a segment and returns the size of its complete records.
-func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) (int64, error) {
-	name := path(l.dir, number)
+// replaySegment replays the records of a segment and returns the size of its complete records.
+func (l *Log) replaySegment(number uint64, last bool, replay func(uint64, []byte) error) (int64, error) {
+	name := segmentPath(l.dir, number)
 	raw, err := os.ReadFile(name)
 	if err != nil {
 		return 0, fmt.Errorf("read the journal: %w", err)
@@ -74,7 +74,7 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 	whole := int64(len(raw) - len(rest))
 
 	if len(rest) > 0 || len(raw) < len(magic) {
-		return whole, l.damaged(name, raw, whole, last)
+		return whole, l.handleTruncatedSegment(name, raw, whole, last)
 	}
 
 	return whole, nil
@@ -82,15 +82,15 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 
 // handleTruncatedSegment handles a segment that ends with an incomplete record. In the last segment, the normal cause
 // is a killed process. In other segments it is a disk error, so a copy is kept for analysis.
-func (l *Log) damaged(name string, raw []byte, whole int64, last bool) error {
+func (l *Log) handleTruncatedSegment(name string, raw []byte, completeSize int64, last bool) error {
 	if last {
 		l.opts.Log.Info("ignoring an incomplete record at the end of the journal",
-			"file", name, "bytes", int64(len(raw))-whole)
+			"file", name, "bytes", int64(len(raw))-completeSize)
 		return nil
 	}
 
 	l.opts.Log.Error("the journal is damaged; keeping the readable records and a copy of the file",
-		"file", name, "byte", whole)
+		"file", name, "byte", completeSize)
 
 	if err := os.WriteFile(name+".damaged", raw, 0o600); err != nil {
 		return fmt.Errorf("keep a copy of a damaged segment: %w", err)
@@ -99,9 +99,9 @@ func (l *Log) damaged(name string, raw []byte, whole int64, last bool) error {
 	return nil
 }
 
-// create creates a segment that survives a power failure.
-func create(dir string, number uint64) (*os.File, error) {
-	file, err := os.OpenFile(path(dir, number), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+// createSegment creates a segment that survives a power failure.
+func createSegment(dir string, number uint64) (*os.File, error) {
+	file, err := os.OpenFile(segmentPath(dir, number), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("create a segment of the journal: %w", err)
 	}
@@ -121,14 +121,14 @@ func create(dir string, number uint64) (*os.File, error) {
 	return file, nil
 }
 
-// reopen opens the last segment for writing after its last complete record.
-func reopen(dir string, s Segment) (*os.File, int64, error) {
+// reopenSegment opens the last segment for writing after its last complete record.
+func reopenSegment(dir string, s Segment) (*os.File, int64, error) {
 	if s.Bytes < int64(len(magic)) {
-		file, err := create(dir, s.Number)
+		file, err := createSegment(dir, s.Number)
 		return file, int64(len(magic)), err
 	}
 
-	file, err := os.OpenFile(path(dir, s.Number), os.O_RDWR, 0o600)
+	file, err := os.OpenFile(segmentPath(dir, s.Number), os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, 0, fmt.Errorf("open the journal: %w", err)
 	}

@@ -8,22 +8,22 @@ import (
 )
 
 // writeLoop writes the pending records until the journal closes. It runs on the goroutine that owns the file.
-func (l *Log) write() {
+func (l *Log) writeLoop() {
 	defer close(l.done)
-	for l.rest() {
+	for l.waitForWork() {
 		l.flush()
 	}
 	l.flush()
 }
 
 // waitForWork waits until there is something to write. It returns false when the journal closes.
-func (l *Log) rest() bool {
+func (l *Log) waitForWork() bool {
 	select {
 	case <-l.stop:
 		return false
 	case <-l.wake:
 		return true
-	case <-l.soon:
+	case <-l.wakeSoon:
 	}
 
 	timer := time.NewTimer(l.opts.Lazy)
@@ -45,7 +45,7 @@ func (l *Log) flush() {
 	chunks := l.pending
 	urgent := l.urgent
 	batch := l.batch
-	bytes := l.waiting
+	bytes := l.pendingBytes
 
 	l.pending = nil
 	l.urgent = false
@@ -56,10 +56,10 @@ func (l *Log) flush() {
 		return
 	}
 
-	safe := l.insist(chunks, urgent)
+	safe := l.writeWithRetry(chunks, urgent)
 
 	l.mu.Lock()
-	l.waiting -= bytes
+	l.pendingBytes -= bytes
 
 	if len(chunks) == 1 && l.spare == nil && cap(chunks[0].data) <= 4<<20 {
 		l.spare = chunks[0].data
@@ -80,15 +80,15 @@ func (l *Log) flush() {
 
 // writeWithRetry writes chunks, and retries until it succeeds or the journal closes. It reports problems to
 // Options.Trouble. It returns true if the chunks were urgent and are now synced to disk.
-func (l *Log) insist(chunks []chunk, urgent bool) bool {
-	w := &writing{left: chunks, base: l.size}
+func (l *Log) writeWithRetry(chunks []chunk, urgent bool) bool {
+	w := &writeProgress{remaining: chunks, base: l.size}
 	for told := false; ; told = true {
-		err := l.put(w)
+		err := l.writeChunks(w)
 		if err == nil && (urgent || l.isClosing()) {
 			err = l.sync(w)
 		}
 
-		l.failed = err
+		l.lastErr = err
 
 		if err == nil {
 			if told && l.opts.Trouble != nil {
@@ -104,7 +104,7 @@ func (l *Log) insist(chunks []chunk, urgent bool) bool {
 			}
 		}
 
-		if !l.pause() {
+		if !l.pauseBeforeRetry() {
 			return false
 		}
 	}
@@ -117,7 +117,7 @@ func (l *Log) isClosing() bool {
 }
 
 // pauseBeforeRetry waits before the next attempt. It returns false when the journal closes.
-func (l *Log) pause() bool {
+func (l *Log) pauseBeforeRetry() bool {
 	timer := time.NewTimer(time.Second)
 	defer timer.Stop()
 
@@ -130,20 +130,20 @@ func (l *Log) pause() bool {
 }
 
 // writeProgress tracks which chunks of a batch have been written.
-type writing struct {
-	left, done []chunk // done contains the chunks in the open file
-	base       int64   // position in the file where done begins
+type writeProgress struct {
+	remaining, done []chunk // done contains the chunks in the open file
+	base            int64   // position in the file where done begins
 }
 
-// put writes the remaining chunks.
-func (l *Log) put(w *writing) error {
-	for len(w.left) > 0 {
-		c := w.left[0]
-		if c.fresh {
-			if err := l.next(w, c.segment); err != nil {
+// writeChunks writes the remaining chunks.
+func (l *Log) writeChunks(w *writeProgress) error {
+	for len(w.remaining) > 0 {
+		c := w.remaining[0]
+		if c.startsSegment {
+			if err := l.startSegment(w, c.segment); err != nil {
 				return err
 			}
-			w.left[0].fresh = false
+			w.remaining[0].startsSegment = false
 		}
 
 		if _, err := l.file.WriteAt(c.data, l.size); err != nil {
@@ -152,7 +152,7 @@ func (l *Log) put(w *writing) error {
 		}
 
 		l.size += int64(len(c.data))
-		w.left = w.left[1:]
+		w.remaining = w.remaining[1:]
 		w.done = append(w.done, c)
 	}
 
@@ -161,17 +161,17 @@ func (l *Log) put(w *writing) error {
 
 // sync syncs the file. After an error it is unknown what is on disk, and a second sync may succeed without writing
 // the data. So the data is written again.
-func (l *Log) sync(w *writing) error {
+func (l *Log) sync(w *writeProgress) error {
 	err := l.file.Sync()
 	if err == nil {
 		return nil
 	}
 
 	for i := range w.done {
-		w.done[i].fresh = false
+		w.done[i].startsSegment = false
 	}
 
-	w.left = append(w.done, w.left...)
+	w.remaining = append(w.done, w.remaining...)
 	w.done = nil
 	l.size = w.base
 
@@ -179,12 +179,12 @@ func (l *Log) sync(w *writing) error {
 }
 
 // startSegment closes the current segment and creates a new one.
-func (l *Log) next(w *writing, number uint64) error {
+func (l *Log) startSegment(w *writeProgress, number uint64) error {
 	if err := l.sync(w); err != nil {
 		return err
 	}
 
-	file, err := create(l.dir, number)
+	file, err := createSegment(l.dir, number)
 	if err != nil {
 		return err
 	}

@@ -45,12 +45,12 @@ type Queue[M any, C Consumer] struct {
 
 	ready     ring[M]
 	bytes     int64
-	next      uint64
+	nextPos   uint64
 	consumers []C
 }
 
 // New returns an empty queue.
-func New[M any, C Consumer](s Settings) *Queue[M, C] { return &Queue[M, C]{Settings: s, next: 1} }
+func New[M any, C Consumer](s Settings) *Queue[M, C] { return &Queue[M, C]{Settings: s, nextPos: 1} }
 
 // Len returns the number of waiting messages.
 func (q *Queue[M, C]) Len() int { return q.ready.len() }
@@ -69,8 +69,8 @@ func (q *Queue[M, C]) Full() bool {
 // Push adds a message at the end. expires is the message's own expiry time, 0 for none; the TTL of the queue may be
 // earlier.
 func (q *Queue[M, C]) Push(now int64, msg M, size, expires int64) *Entry[M] {
-	e := &Entry[M]{Msg: msg, Pos: q.next, Size: size, Expires: expires}
-	q.next++
+	e := &Entry[M]{Msg: msg, Pos: q.nextPos, Size: size, Expires: expires}
+	q.nextPos++
 
 	if ttl := q.Settings.TTL; ttl >= 0 && (expires == 0 || now+ttl < expires) {
 		e.Expires = now + ttl
@@ -83,12 +83,12 @@ func (q *Queue[M, C]) Push(now int64, msg M, size, expires int64) *Entry[M] {
 
 // Restore inserts a message from disk at its previous position.
 func (q *Queue[M, C]) Restore(e *Entry[M]) {
-	q.next = max(q.next, e.Pos+1)
+	q.nextPos = max(q.nextPos, e.Pos+1)
 	q.insert(e)
 }
 
 // Reserve makes later messages get positions after pos.
-func (q *Queue[M, C]) Reserve(pos uint64) { q.next = max(q.next, pos+1) }
+func (q *Queue[M, C]) Reserve(pos uint64) { q.nextPos = max(q.nextPos, pos+1) }
 
 func (q *Queue[M, C]) insert(e *Entry[M]) {
 	q.ready.insert(e)

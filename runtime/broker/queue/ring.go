@@ -7,8 +7,8 @@ type ring[M any] struct {
 	n    int
 }
 
-// smallest is the minimum size of a buffer. Large buffers shrink when they become mostly empty.
-const smallest = 8
+// minRingSize is the minimum size of a buffer. Large buffers shrink when they become mostly empty.
+const minRingSize = 8
 
 func (r *ring[M]) len() int { return r.n }
 
@@ -24,7 +24,7 @@ func (r *ring[M]) front() *Entry[M] {
 }
 
 func (r *ring[M]) pushBack(e *Entry[M]) {
-	r.room()
+	r.growIfFull()
 	r.n++
 	r.set(r.n-1, e)
 }
@@ -39,7 +39,7 @@ func (r *ring[M]) popFront() *Entry[M] {
 	r.head = (r.head + 1) & (len(r.buf) - 1)
 
 	r.n--
-	if len(r.buf) > 64*smallest && r.n < len(r.buf)/8 {
+	if len(r.buf) > 64*minRingSize && r.n < len(r.buf)/8 {
 		r.resize(len(r.buf) / 4)
 	}
 
@@ -62,7 +62,7 @@ func (r *ring[M]) insert(e *Entry[M]) {
 		}
 	}
 
-	r.room()
+	r.growIfFull()
 	r.n++
 	if lo > (r.n-1)/2 {
 		for i := r.n - 1; i > lo; i-- {
@@ -78,9 +78,9 @@ func (r *ring[M]) insert(e *Entry[M]) {
 	r.set(lo, e)
 }
 
-func (r *ring[M]) room() {
+func (r *ring[M]) growIfFull() {
 	if r.n == len(r.buf) {
-		r.resize(max(smallest, 2*len(r.buf)))
+		r.resize(max(minRingSize, 2*len(r.buf)))
 	}
 }
 

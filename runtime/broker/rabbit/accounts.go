@@ -38,8 +38,8 @@ ok = case catch rabbit_auth_backend_internal:change_password(U, P, Me) of
   _ -> rabbit_auth_backend_internal:add_user(U, P, Me)
 end,
 ok = rabbit_auth_backend_internal:set_permissions(U, <<"/">>, %s, %s, %s, Me), %sdone.`,
-		binary(u.Name), binary(u.Password), binary(pattern(u.Configure)),
-		binary(pattern(u.Write)), binary(pattern(u.Read)), topics(u))
+		erlangBinary(u.Name), erlangBinary(u.Password), erlangBinary(anchorPattern(u.Configure)),
+		erlangBinary(anchorPattern(u.Write)), erlangBinary(anchorPattern(u.Read)), topicPermissionExpr(u))
 
 	if err := a.s.eval(ctx, expr); err != nil {
 		return fmt.Errorf("create the RabbitMQ user %s: %w", u.Name, err)
@@ -50,12 +50,12 @@ ok = rabbit_auth_backend_internal:set_permissions(U, <<"/">>, %s, %s, %s, Me), %
 
 // topicPermissionExpr returns the Erlang expression that limits the routing keys that a user may bind. Published
 // messages are checked by their receivers.
-func topics(u Account) string {
+func topicPermissionExpr(u Account) string {
 	if u.Topic == "" {
 		return ""
 	}
 	return fmt.Sprintf(`ok = rabbit_auth_backend_internal:set_topic_permissions(U, <<"/">>, %s, <<".*">>, %s, Me), `,
-		binary(u.Topic), binary(pattern(u.Keys)))
+		erlangBinary(u.Topic), erlangBinary(anchorPattern(u.Keys)))
 }
 
 // Remove deletes a user and closes its connections. It succeeds if the user does not exist.
@@ -65,7 +65,7 @@ func (a Accounts) Remove(ctx context.Context, name string) error {
   {error, {no_such_user, _}} -> done;
   {'EXIT', {{no_such_user, _}, _}} -> done;
   Other -> Other
-end.`, binary(name))
+end.`, erlangBinary(name))
 
 	if err := a.s.eval(ctx, expr); err != nil {
 		return fmt.Errorf("delete the RabbitMQ user %s: %w", name, err)
@@ -84,17 +84,17 @@ func (s *Server) LimitMemory(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// pattern anchors an expression, because RabbitMQ would also match a part of a name. An empty expression becomes one
-// that matches only the empty name, which does not exist.
-func pattern(expr string) string {
+// anchorPattern anchors an expression, because RabbitMQ would also match a part of a name. An empty expression becomes
+// one that matches only the empty name, which does not exist.
+func anchorPattern(expr string) string {
 	if expr == "" {
 		return "^$"
 	}
 	return "^(?:" + expr + ")$"
 }
 
-// binary encodes a text as an Erlang binary. It uses numbers, so that no character has a special meaning.
-func binary(text string) string {
+// erlangBinary encodes a text as an Erlang binary. It uses numbers, so that no character has a special meaning.
+func erlangBinary(text string) string {
 	var b strings.Builder
 	b.WriteString("<<")
 	for i := range len(text) {
@@ -125,14 +125,14 @@ func (s *Server) eval(ctx context.Context, expr string) error {
 		// Each caller needs a unique node name. The automatic names (-r) are equal within a second, and the server
 		// refuses duplicates.
 		s.mu.Lock()
-		s.asked++
-		name := fmt.Sprintf("roboconf-%d-%d", os.Getpid(), s.asked%maxNames)
+		s.evalCount++
+		name := fmt.Sprintf("roboconf-%d-%d", os.Getpid(), s.evalCount%maxNames)
 		s.mu.Unlock()
 		cmd = exec.CommandContext(ctx, program, "-h", name, "-e", "-address",
 			net.JoinHostPort("127.0.0.1", strconv.Itoa(s.home.state.DistPort)))
 	} else {
 		cmd = exec.CommandContext(ctx,
-			filepath.Join(filepath.Dir(s.opt.Program), "rabbitmqctl"), "-q", "-n", node, "eval")
+			filepath.Join(filepath.Dir(s.opt.Program), "rabbitmqctl"), "-q", "-n", nodeName, "eval")
 	}
 
 	cmd.Env = s.home.env()

@@ -28,7 +28,7 @@ func End(ctx context.Context, dir string, log *slog.Logger) error {
 	}
 	defer lock.Close()
 
-	if err := clean(ctx, &home{dir: dir}, log); err != nil {
+	if err := stopOrphans(ctx, &home{dir: dir}, log); err != nil {
 		return fmt.Errorf("end RabbitMQ in %s: %w", dir, err)
 	}
 

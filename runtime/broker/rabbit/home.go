@@ -26,7 +26,7 @@ const (
 	outFile     = "output.txt" // output of the processes, except the log
 	logDir      = "log"
 	logName     = "rabbit.log"
-	node        = "roboconf@localhost"
+	nodeName    = "roboconf@localhost"
 )
 
 // administrator is the only user of a new server.
@@ -44,7 +44,7 @@ type home struct {
 	dir   string
 	ip    string
 	state state
-	fresh bool // the folder contained no server before
+	isNew bool // the folder contained no server before
 }
 
 func newHome(opt *Options) (*home, error) {
@@ -82,7 +82,7 @@ func newHome(opt *Options) (*home, error) {
 	}
 
 	h := &home{dir: dir, ip: opt.IP}
-	if err := h.read(); err != nil {
+	if err := h.loadState(); err != nil {
 		return nil, fmt.Errorf("start RabbitMQ in %s: %w", dir, err)
 	}
 
@@ -136,7 +136,7 @@ func findErlang(name string) (string, error) {
 }
 
 // loadState reads the state of an earlier server, or creates a new state.
-func (h *home) read() error {
+func (h *home) loadState() error {
 	if err := os.MkdirAll(h.dir, 0o700); err != nil {
 		return err
 	}
@@ -152,13 +152,13 @@ func (h *home) read() error {
 		return err
 	}
 
-	h.fresh = true
+	h.isNew = true
 	h.state = state{User: administrator, Password: rand.Text(), Cookie: rand.Text()}
-	return h.forgetPorts()
+	return h.choosePorts()
 }
 
 // choosePorts replaces the three ports of the state by free ones.
-func (h *home) forgetPorts() error {
+func (h *home) choosePorts() error {
 	h.state.Port = 0
 	h.state.DistPort = 0
 	h.state.EpmdPort = 0
@@ -178,7 +178,7 @@ func (h *home) forgetPorts() error {
 }
 
 // checkPortsFree returns an error that names an occupied port. The error of RabbitMQ would be hard to find in its log.
-func (h *home) portsAreFree() error {
+func (h *home) checkPortsFree() error {
 	for _, p := range []struct {
 		ip   string
 		port int
@@ -200,7 +200,7 @@ func (h *home) address() string { return net.JoinHostPort(h.ip, strconv.Itoa(h.s
 func (h *home) path(name string) string { return filepath.Join(h.dir, name) }
 
 // writeConfig writes the configuration files. It runs at each start because they depend on the options.
-func (h *home) write(opt *Options) error {
+func (h *home) writeConfig(opt *Options) error {
 	for _, dir := range []string{"home", "data", logDir, "generated", "expanded", "tls"} {
 		if err := os.MkdirAll(h.path(dir), 0o700); err != nil {
 			return err
@@ -296,7 +296,7 @@ func (h *home) env() []string {
 		"LANG=C.UTF-8",
 		"HOME=" + h.path("home"),
 		"RABBITMQ_CONF_ENV_FILE=/dev/null",
-		"RABBITMQ_NODENAME=" + node,
+		"RABBITMQ_NODENAME=" + nodeName,
 		"RABBITMQ_DIST_PORT=" + strconv.Itoa(h.state.DistPort),
 		"ERL_EPMD_PORT=" + strconv.Itoa(h.state.EpmdPort),
 		"ERL_EPMD_ADDRESS=127.0.0.1",
@@ -329,7 +329,7 @@ func isDir(path string) bool {
 }
 
 // errorWithLogs returns an error that contains the end of the logs.
-func (h *home) failure(what string) error {
+func (h *home) errorWithLogs(what string) error {
 	var b strings.Builder
 	for _, file := range []string{filepath.Join(logDir, logName), outFile} {
 		text, err := os.ReadFile(h.path(file))

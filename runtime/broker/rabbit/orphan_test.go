@@ -42,7 +42,7 @@ func TestCleaningEndsOursAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	text, err := json.Marshal([]process{{
+	text, err := json.Marshal([]processRecord{{
 		"broker", ours.pid, started,
 	}, {"epmd", stranger.pid, "another time"}, {"gone", 1 << 30, "0"}})
 	if err != nil {
@@ -57,7 +57,7 @@ func TestCleaningEndsOursAlone(t *testing.T) {
 	defer cancel()
 
 	for range 2 { // the second call finds nothing to do
-		if err := clean(ctx, h, slog.New(slog.DiscardHandler)); err != nil {
+		if err := stopOrphans(ctx, h, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -116,7 +116,7 @@ func TestConfiguration(t *testing.T) {
 // Input of users must not be run as Erlang code.
 func TestBinary(t *testing.T) {
 	for in, want := range map[string]string{"": "<<>>", "a": "<<97>>", "a\"\n>>é": "<<97,34,10,62,62,195,169>>"} {
-		if got := binary(in); got != want {
+		if got := erlangBinary(in); got != want {
 			t.Errorf("%q is %s, want %s", in, got, want)
 		}
 	}
@@ -125,7 +125,7 @@ func TestBinary(t *testing.T) {
 // If the dependencies of the plugins cannot be determined, RabbitMQ starts with all installed plugins.
 func TestPluginsOfAnotherShape(t *testing.T) {
 	dir := t.TempDir()
-	if got := closure(dir); got != nil {
+	if got := findPluginFolders(dir); got != nil {
 		t.Errorf("an empty folder needs %q", got)
 	}
 
@@ -146,12 +146,12 @@ func TestPluginsOfAnotherShape(t *testing.T) {
 	put("ra", "{application, ra, [{applications,[kernel,rabbit]}]}.")
 	put("rabbitmq_auth_mechanism_ssl", "{application, x, [{applications, [rabbit]}]}.")
 	put("unneeded", "{application, unneeded, [{applications, []}]}.")
-	if got := strings.Join(closure(dir), " "); got != "rabbit-1.0 rabbitmq_auth_mechanism_ssl-1.0 ra-1.0" {
+	if got := strings.Join(findPluginFolders(dir), " "); got != "rabbit-1.0 rabbitmq_auth_mechanism_ssl-1.0 ra-1.0" {
 		t.Errorf("needed: %s", got)
 	}
 
 	put("ra", "{application, ra, []}.")
-	if got := closure(dir); got != nil {
+	if got := findPluginFolders(dir); got != nil {
 		t.Errorf("where one does not say what it needs: %q", got)
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// wanted lists the plugins to run. Their dependencies are added.
-var wanted = []string{"rabbit", "rabbitmq_auth_mechanism_ssl"}
+// wantedPlugins lists the plugins to run. Their dependencies are added.
+var wantedPlugins = []string{"rabbit", "rabbitmq_auth_mechanism_ssl"}
 
-// applications matches the list of dependencies in the description of an Erlang application.
-var applications = regexp.MustCompile(`\{\s*applications\s*,\s*\[([^\]]*)\]`)
+// dependenciesPattern matches the list of dependencies in the description of an Erlang application.
+var dependenciesPattern = regexp.MustCompile(`\{\s*applications\s*,\s*\[([^\]]*)\]`)
 
 // linkPlugins creates a reduced copy of the installation with symbolic links. Erlang searches the folder of every
 // plugin for each module that it loads, so 27 folders instead of 70 nearly halve the start time. If the installation
@@ -31,7 +31,7 @@ func (h *home) linkPlugins(program string) error {
 	}
 
 	installed := filepath.Dir(filepath.Dir(real))
-	needed := closure(filepath.Join(installed, "plugins"))
+	needed := findPluginFolders(filepath.Join(installed, "plugins"))
 	if needed == nil || !isDir(filepath.Join(installed, "escript")) {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (h *home) linkPlugins(program string) error {
 
 // findPluginFolders returns the folders of the wanted plugins and of their dependencies, or nil if they cannot be
 // determined.
-func closure(plugins string) []string {
+func findPluginFolders(plugins string) []string {
 	entries, err := os.ReadDir(plugins)
 	if err != nil {
 		return nil
@@ -73,7 +73,7 @@ func closure(plugins string) []string {
 
 	var needed []string
 	seen := map[string]bool{}
-	for todo := append([]string(nil), wanted...); len(todo) > 0; todo = todo[1:] {
+	for todo := append([]string(nil), wantedPlugins...); len(todo) > 0; todo = todo[1:] {
 		name := todo[0]
 		dir, here := folder[name]
 		if seen[name] || !here { // applications of Erlang itself are in another folder
@@ -84,7 +84,7 @@ func closure(plugins string) []string {
 		needed = append(needed, dir)
 
 		text, err := os.ReadFile(filepath.Join(plugins, dir, "ebin", name+".app"))
-		found := applications.FindSubmatch(text)
+		found := dependenciesPattern.FindSubmatch(text)
 		if err != nil || found == nil {
 			return nil
 		}
@@ -94,7 +94,7 @@ func closure(plugins string) []string {
 		}
 	}
 
-	for _, name := range wanted {
+	for _, name := range wantedPlugins {
 		if !seen[name] {
 			return nil
 		}

@@ -29,9 +29,9 @@ type child struct {
 
 // startChild starts a command. On Linux, the system stops the child when this process exits. It kills the child if
 // killWithParent is set, and sends SIGTERM otherwise.
-func startChild(cmd *exec.Cmd, atOnce bool) (*child, error) {
+func startChild(cmd *exec.Cmd, killWithParent bool) (*child, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	dieWithParent(cmd.SysProcAttr, atOnce)
+	dieWithParent(cmd.SysProcAttr, killWithParent)
 
 	c := &child{done: make(chan struct{})}
 	started := make(chan error)
@@ -73,22 +73,22 @@ func (c *child) signal(sig syscall.Signal) {
 
 // processRecord identifies a child for the next process that uses the folder. The start time is needed because pids are
 // reused.
-type process struct {
+type processRecord struct {
 	Name    string
 	Pid     int
 	Started string // start time as reported by the system
 }
 
 // recordProcesses stores the running processes, so that they can be stopped after a crash of this process.
-func (s *Server) remember() error {
-	var all []process
+func (s *Server) recordProcesses() error {
+	var all []processRecord
 	for name, c := range map[string]*child{"broker": s.broker, "epmd": s.epmd} {
 		if c == nil {
 			continue
 		}
 
 		if started, err := startTime(c.pid); err == nil { // otherwise it has exited, which is reported elsewhere
-			all = append(all, process{name, c.pid, started})
+			all = append(all, processRecord{name, c.pid, started})
 		}
 	}
 
@@ -102,7 +102,7 @@ func (s *Server) remember() error {
 
 // stopOrphans stops processes that a killed predecessor left running. This process holds the lock of the folder, so
 // they have no parent. A process that only has the same pid is not touched.
-func clean(ctx context.Context, h *home, log *slog.Logger) error {
+func stopOrphans(ctx context.Context, h *home, log *slog.Logger) error {
 	text, err := os.ReadFile(h.path(processFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -111,19 +111,19 @@ func clean(ctx context.Context, h *home, log *slog.Logger) error {
 		return err
 	}
 
-	var left []process
+	var left []processRecord
 	if err := json.Unmarshal(text, &left); err != nil {
 		log.Warn("cannot determine which processes an earlier RabbitMQ left running", "folder", h.dir, "problem", err)
 	}
 
 	for _, p := range left {
-		if !p.runs() {
+		if !p.isRunning() {
 			continue
 		}
 
 		log.Info("stopping an earlier RabbitMQ that still runs", "process", p.Name, "pid", p.Pid)
 
-		if err := p.end(ctx); err != nil {
+		if err := p.stop(ctx); err != nil {
 			return err
 		}
 	}
@@ -131,13 +131,13 @@ func clean(ctx context.Context, h *home, log *slog.Logger) error {
 	return os.Remove(h.path(processFile))
 }
 
-func (p process) runs() bool {
+func (p processRecord) isRunning() bool {
 	started, err := startTime(p.Pid)
 	return err == nil && started == p.Started
 }
 
 // stop sends SIGTERM, waits up to 10 s, then sends SIGKILL.
-func (p process) end(ctx context.Context) error {
+func (p processRecord) stop(ctx context.Context) error {
 	for _, how := range []struct {
 		sig  syscall.Signal
 		wait time.Duration
@@ -147,7 +147,7 @@ func (p process) end(ctx context.Context) error {
 		}
 
 		wait, cancel := context.WithTimeout(ctx, how.wait)
-		err := poll(wait, nil, func() (bool, error) { return !p.runs(), nil }, nil)
+		err := pollUntilReady(wait, nil, func() (bool, error) { return !p.isRunning(), nil }, nil)
 		cancel()
 		if err == nil || ctx.Err() != nil {
 			return err

@@ -8,9 +8,9 @@ import (
 )
 
 // dieWithParent makes the system send a signal to the child when this process ends for any reason.
-func dieWithParent(attr *syscall.SysProcAttr, atOnce bool) {
+func dieWithParent(attr *syscall.SysProcAttr, killWithParent bool) {
 	attr.Pdeathsig = syscall.SIGTERM
-	if atOnce {
+	if killWithParent {
 		attr.Pdeathsig = syscall.SIGKILL
 	}
 }

@@ -29,9 +29,9 @@ type Server struct {
 	broker *child
 	done   chan struct{}
 
-	mu      sync.Mutex
-	stopped bool // Stop or Kill was called
-	asked   int  // number of evaluations, for unique names
+	mu        sync.Mutex
+	stopped   bool // Stop or Kill was called
+	evalCount int  // number of evaluations, for unique names
 }
 
 // Start starts RabbitMQ and waits until it accepts clients, which takes about 4 s. It first stops processes that a
@@ -59,8 +59,8 @@ func Start(ctx context.Context, opt Options) (*Server, error) {
 		s, err := startOnce(ctx, h, opt)
 
 		// Another program may take a free port before RabbitMQ does. On a first start, other ports can be used.
-		if errors.Is(err, ErrPort) && h.fresh && opt.Port == 0 && try < 3 {
-			if err = h.forgetPorts(); err == nil {
+		if errors.Is(err, ErrPort) && h.isNew && opt.Port == 0 && try < 3 {
+			if err = h.choosePorts(); err == nil {
 				continue
 			}
 		}
@@ -71,27 +71,27 @@ func Start(ctx context.Context, opt Options) (*Server, error) {
 		}
 
 		s.lock = lock
-		go s.watch()
+		go s.watchProcesses()
 		return s, nil
 	}
 }
 
 func startOnce(ctx context.Context, h *home, opt Options) (*Server, error) {
-	if err := clean(ctx, h, opt.Log); err != nil {
+	if err := stopOrphans(ctx, h, opt.Log); err != nil {
 		return nil, err
 	}
 
-	if err := h.write(&opt); err != nil {
+	if err := h.writeConfig(&opt); err != nil {
 		return nil, err
 	}
 
-	if err := h.portsAreFree(); err != nil {
+	if err := h.checkPortsFree(); err != nil {
 		return nil, err
 	}
 
 	s := &Server{home: h, opt: opt, done: make(chan struct{})}
 	if err := s.launch(ctx); err != nil {
-		s.abandon()
+		s.killAndUnlock()
 		return nil, err
 	}
 
@@ -125,12 +125,12 @@ func (s *Server) launch(ctx context.Context) error {
 		return fmt.Errorf("run %s: %w", s.opt.Program, err)
 	}
 
-	if err := s.remember(); err != nil {
+	if err := s.recordProcesses(); err != nil {
 		return err
 	}
 
 	s.opt.Progress("waiting until RabbitMQ accepts clients")
-	return s.answers(ctx)
+	return s.waitUntilAnswering(ctx)
 }
 
 // startEpmd starts the Erlang port mapper as a child process, because RabbitMQ would leave its own one running.
@@ -151,32 +151,32 @@ func (s *Server) startEpmd(ctx context.Context, out *os.File) error {
 		return fmt.Errorf("run %s: %w", program, err)
 	}
 
-	if err := s.remember(); err != nil {
+	if err := s.recordProcesses(); err != nil {
 		return err
 	}
 
 	// RabbitMQ would start its own port mapper if this one did not answer.
 	address := net.JoinHostPort("127.0.0.1", strconv.Itoa(s.home.state.EpmdPort))
-	return poll(ctx, s.epmd.done, func() (bool, error) {
+	return pollUntilReady(ctx, s.epmd.done, func() (bool, error) {
 		conn, err := net.DialTimeout("tcp", address, time.Second)
 		if err != nil {
 			return false, nil
 		}
 		return true, conn.Close()
-	}, func() error { return s.home.failure("the Erlang port mapper ended immediately") })
+	}, func() error { return s.home.errorWithLogs("the Erlang port mapper ended immediately") })
 }
 
 // waitUntilAnswering waits until the broker answers a client. With TLS it only waits for the listener, which opens at
 // the same time.
-func (s *Server) answers(ctx context.Context) error {
-	return poll(ctx, s.broker.done, func() (bool, error) {
-		return speaks(ctx, s.home.address(), s.opt.TLS), nil
-	}, func() error { return s.home.failure("RabbitMQ ended during its start") })
+func (s *Server) waitUntilAnswering(ctx context.Context) error {
+	return pollUntilReady(ctx, s.broker.done, func() (bool, error) {
+		return isAnswering(ctx, s.home.address(), s.opt.TLS), nil
+	}, func() error { return s.home.errorWithLogs("RabbitMQ ended during its start") })
 }
 
 // isAnswering reports whether a server answers the AMQP protocol header or, with TLS, presents its certificate. An open
 // port is not enough, because another program may have taken it.
-func speaks(ctx context.Context, address string, secure *TLS) bool {
+func isAnswering(ctx context.Context, address string, secure *TLS) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 
@@ -187,7 +187,7 @@ func speaks(ctx context.Context, address string, secure *TLS) bool {
 	defer conn.Close()
 
 	if secure != nil {
-		return presents(ctx, conn, secure.Cert)
+		return presentsCertificate(ctx, conn, secure.Cert)
 	}
 
 	deadline, _ := ctx.Deadline()
@@ -204,7 +204,7 @@ func speaks(ctx context.Context, address string, secure *TLS) bool {
 
 // presentsCertificate reports whether a server presents the given certificate. The handshake may fail afterwards,
 // because this client has no certificate.
-func presents(ctx context.Context, conn net.Conn, certificate string) (same bool) {
+func presentsCertificate(ctx context.Context, conn net.Conn, certificate string) (same bool) {
 	own, _ := pem.Decode([]byte(certificate))
 	// clients check dates and names
 	_ = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error {
@@ -216,7 +216,9 @@ func presents(ctx context.Context, conn net.Conn, certificate string) (same bool
 
 // pollUntilReady calls ready until it returns true. If exited is closed in the meantime, it returns the error of
 // failed.
-func poll(ctx context.Context, gone <-chan struct{}, ready func() (bool, error), failed func() error) error {
+func pollUntilReady(
+	ctx context.Context, exited <-chan struct{}, ready func() (bool, error), failed func() error,
+) error {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 
@@ -227,7 +229,7 @@ func poll(ctx context.Context, gone <-chan struct{}, ready func() (bool, error),
 		}
 
 		select {
-		case <-gone:
+		case <-exited:
 			return failed()
 		default:
 		}
@@ -239,7 +241,7 @@ func poll(ctx context.Context, gone <-chan struct{}, ready func() (bool, error),
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("wait until it is running: %w", ctx.Err())
-		case <-gone:
+		case <-exited:
 			return failed()
 		case <-tick.C:
 		}
@@ -277,13 +279,13 @@ func (s *Server) Err() error {
 		return nil
 	}
 
-	return s.home.failure(fmt.Sprintf("RabbitMQ ended unexpectedly (%v)", s.broker.err))
+	return s.home.errorWithLogs(fmt.Sprintf("RabbitMQ ended unexpectedly (%v)", s.broker.err))
 }
 
 // Stop asks the server to exit. It writes its messages to disk within about a second. If ctx ends first, the server is
 // killed. All processes have exited when Stop returns. A second call waits for the first.
 func (s *Server) Stop(ctx context.Context) error {
-	s.wanted()
+	s.markStopped()
 	s.broker.terminate()
 
 	var err error
@@ -300,7 +302,7 @@ func (s *Server) Stop(ctx context.Context) error {
 
 // Kill kills the server. All processes have exited when it returns. A later Start continues with the data on disk.
 func (s *Server) Kill() {
-	s.wanted()
+	s.markStopped()
 	s.broker.kill()
 	<-s.done
 }
@@ -309,25 +311,25 @@ func (s *Server) Kill() {
 func (s *Server) Crash() { s.broker.kill() }
 
 // markStopped records that the server is being stopped on purpose, so that Err reports no crash.
-func (s *Server) wanted() {
+func (s *Server) markStopped() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stopped = true
 }
 
 // watchProcesses waits until both processes have exited.
-func (s *Server) watch() {
+func (s *Server) watchProcesses() {
 	select {
 	case <-s.broker.done:
 	case <-s.epmd.done: // the broker continues, but other administration tools would not find it
 		<-s.broker.done
 	}
-	s.abandon()
+	s.killAndUnlock()
 	close(s.done)
 }
 
 // killAndUnlock kills the remaining processes, then releases the folder.
-func (s *Server) abandon() {
+func (s *Server) killAndUnlock() {
 	for _, c := range []*child{s.broker, s.epmd} {
 		if c != nil {
 			c.kill()

@@ -8,21 +8,21 @@ import (
 	"log/slog"
 )
 
-// errSystem is returned by all functions on this system, which lacks the required process control.
-var errSystem = errors.New("start RabbitMQ: a private process is supported only on Linux and macOS; " +
+// errUnsupportedSystem is returned by all functions on this system, which lacks the required process control.
+var errUnsupportedSystem = errors.New("start RabbitMQ: a private process is supported only on Linux and macOS; " +
 	"use the embedded broker, or the address of a running broker")
 
 // Server cannot be started on this system.
 type Server struct{}
 
 // Start returns an error.
-func Start(context.Context, Options) (*Server, error) { return nil, errSystem }
+func Start(context.Context, Options) (*Server, error) { return nil, errUnsupportedSystem }
 
 // End does nothing.
 func End(context.Context, string, *slog.Logger) error { return nil }
 
 // Find returns an error.
-func Find() (string, error) { return "", errSystem }
+func Find() (string, error) { return "", errUnsupportedSystem }
 
 // Endpoint returns an empty value.
 func (*Server) Endpoint() Endpoint { return Endpoint{} }
@@ -34,7 +34,7 @@ func (*Server) Pid() int { return 0 }
 func (*Server) Done() <-chan struct{} { return nil }
 
 // Err returns why there is no server.
-func (*Server) Err() error { return errSystem }
+func (*Server) Err() error { return errUnsupportedSystem }
 
 // Stop does nothing.
 func (*Server) Stop(context.Context) error { return nil }
@@ -46,7 +46,7 @@ func (*Server) Kill() {}
 func (*Server) Crash() {}
 
 // LimitMemory returns an error.
-func (*Server) LimitMemory(context.Context, int64) error { return errSystem }
+func (*Server) LimitMemory(context.Context, int64) error { return errUnsupportedSystem }
 
 // Accounts cannot be used on this system.
 type Accounts struct{}
@@ -55,7 +55,7 @@ type Accounts struct{}
 func (*Server) Accounts() Accounts { return Accounts{} }
 
 // Ensure returns an error.
-func (Accounts) Ensure(context.Context, Account) error { return errSystem }
+func (Accounts) Ensure(context.Context, Account) error { return errUnsupportedSystem }
 
 // Remove returns an error.
-func (Accounts) Remove(context.Context, string) error { return errSystem }
+func (Accounts) Remove(context.Context, string) error { return errUnsupportedSystem }

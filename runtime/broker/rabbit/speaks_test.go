@@ -24,15 +24,15 @@ func TestSpeaksWithTLS(t *testing.T) {
 		return &TLS{Cert: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))}
 	}
 	own := with(secure.Certificate().Raw)
-	if speaks(t.Context(), plain.Listener.Addr().String(), own) {
+	if isAnswering(t.Context(), plain.Listener.Addr().String(), own) {
 		t.Error("a server without TLS counts")
 	}
-	if speaks(t.Context(), secure.Listener.Addr().String(), with([]byte("another one"))) {
+	if isAnswering(t.Context(), secure.Listener.Addr().String(), with([]byte("another one"))) {
 		t.Error("a server with another certificate counts")
 	}
 
 	for range 10 { // a busy host may need longer than one try
-		if speaks(t.Context(), secure.Listener.Addr().String(), own) {
+		if isAnswering(t.Context(), secure.Listener.Addr().String(), own) {
 			return
 		}
 	}

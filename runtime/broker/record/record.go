@@ -99,24 +99,24 @@ type (
 // writer appends the fields of a record to a buffer.
 type writer []byte
 
-func (w *writer) num(n uint64) { *w = binary.AppendUvarint(*w, n) }
-func (w *writer) str(s string) {
-	w.num(uint64(len(s)))
+func (w *writer) putUvarint(n uint64) { *w = binary.AppendUvarint(*w, n) }
+func (w *writer) putString(s string) {
+	w.putUvarint(uint64(len(s)))
 	*w = append(*w, s...)
 }
 
-func (w *writer) bytes(b []byte) {
-	w.num(uint64(len(b)))
+func (w *writer) putBytes(b []byte) {
+	w.putUvarint(uint64(len(b)))
 	*w = append(*w, b...)
 }
-func (w *writer) kind(k byte)      { *w = append(*w, k) }
-func (w *writer) tab(t wire.Table) { w.bytes(t.Append(nil)) }
+func (w *writer) putKind(k byte)        { *w = append(*w, k) }
+func (w *writer) putTable(t wire.Table) { w.putBytes(t.Append(nil)) }
 
-func (w *writer) flag(b bool) {
+func (w *writer) putBool(b bool) {
 	if b {
-		w.num(1)
+		w.putUvarint(1)
 	} else {
-		w.num(0)
+		w.putUvarint(0)
 	}
 }
 
@@ -125,53 +125,53 @@ func Append(dst []byte, rec any) []byte {
 	w := writer(dst)
 	switch r := rec.(type) {
 	case Exchange:
-		w.kind(kindExchange)
-		w.str(r.Name)
-		w.str(r.Kind)
-		w.flag(r.AutoDelete)
-		w.flag(r.Internal)
-		w.str(r.Alternate)
+		w.putKind(kindExchange)
+		w.putString(r.Name)
+		w.putString(r.Kind)
+		w.putBool(r.AutoDelete)
+		w.putBool(r.Internal)
+		w.putString(r.Alternate)
 
 	case ExchangeGone:
-		w.kind(kindExchangeGone)
-		w.str(r.Name)
+		w.putKind(kindExchangeGone)
+		w.putString(r.Name)
 
 	case Queue:
-		w.kind(kindQueue)
-		w.num(r.Number)
-		w.str(r.Name)
-		w.flag(r.AutoDelete)
-		w.tab(r.Arguments)
+		w.putKind(kindQueue)
+		w.putUvarint(r.Number)
+		w.putString(r.Name)
+		w.putBool(r.AutoDelete)
+		w.putTable(r.Arguments)
 
 	case QueueGone:
-		w.kind(kindQueueGone)
-		w.num(r.Number)
+		w.putKind(kindQueueGone)
+		w.putUvarint(r.Number)
 
 	case Binding:
-		w.binding(r)
+		w.putBinding(r)
 
 	case User:
 		if r.Topic == "" {
-			w.kind(kindUser)
+			w.putKind(kindUser)
 		} else {
-			w.kind(kindUserOfTopic)
-			w.str(r.Topic)
-			w.str(r.Keys)
+			w.putKind(kindUserOfTopic)
+			w.putString(r.Topic)
+			w.putString(r.Keys)
 		}
 
-		w.str(r.Name)
-		w.bytes(r.Salt)
-		w.bytes(r.Hash)
-		w.str(r.Configure)
-		w.str(r.Write)
-		w.str(r.Read)
+		w.putString(r.Name)
+		w.putBytes(r.Salt)
+		w.putBytes(r.Hash)
+		w.putString(r.Configure)
+		w.putString(r.Write)
+		w.putString(r.Read)
 
 	case UserGone:
-		w.kind(kindUserGone)
-		w.str(r.Name)
+		w.putKind(kindUserGone)
+		w.putString(r.Name)
 
 	case *Message:
-		w.message(r)
+		w.putMessage(r)
 
 	case Removed:
 		return AppendRemoved(w, r)
@@ -180,10 +180,10 @@ func Append(dst []byte, rec any) []byte {
 		return AppendDelivered(w, r)
 
 	case Returned:
-		w.kind(kindReturned)
-		w.num(r.Queue)
-		w.num(r.Pos)
-		w.num(uint64(r.Returns))
+		w.putKind(kindReturned)
+		w.putUvarint(r.Queue)
+		w.putUvarint(r.Pos)
+		w.putUvarint(uint64(r.Returns))
 
 	default:
 		panic(fmt.Sprintf("no record has the type %T", rec))
@@ -195,51 +195,51 @@ func Append(dst []byte, rec any) []byte {
 // AppendRemoved appends a Removed record. It needs no allocation, because it is called for each message.
 func AppendRemoved(dst []byte, r Removed) []byte {
 	w := writer(dst)
-	w.kind(kindRemoved)
-	w.num(r.Queue)
-	w.num(r.Pos)
+	w.putKind(kindRemoved)
+	w.putUvarint(r.Queue)
+	w.putUvarint(r.Pos)
 	return w
 }
 
 // AppendDelivered appends a Delivered record without an allocation.
 func AppendDelivered(dst []byte, r Delivered) []byte {
 	w := writer(dst)
-	w.kind(kindDelivered)
-	w.num(r.Queue)
-	w.num(r.Pos)
+	w.putKind(kindDelivered)
+	w.putUvarint(r.Queue)
+	w.putUvarint(r.Pos)
 	return w
 }
 
-func (w *writer) binding(r Binding) {
+func (w *writer) putBinding(r Binding) {
 	if r.Gone {
-		w.kind(kindBindingGone)
+		w.putKind(kindBindingGone)
 	} else {
-		w.kind(kindBinding)
+		w.putKind(kindBinding)
 	}
 
-	w.str(r.Source)
-	w.str(r.Destination)
-	w.str(r.Key)
-	w.flag(r.ToExchange)
-	w.tab(r.Arguments)
+	w.putString(r.Source)
+	w.putString(r.Destination)
+	w.putString(r.Key)
+	w.putBool(r.ToExchange)
+	w.putTable(r.Arguments)
 }
 
-func (w *writer) message(r *Message) {
-	w.kind(kindMessage)
-	w.str(r.Exchange)
-	w.str(r.Key)
-	w.bytes(r.Properties)
-	w.num(uint64(len(r.Refs)))
+func (w *writer) putMessage(r *Message) {
+	w.putKind(kindMessage)
+	w.putString(r.Exchange)
+	w.putString(r.Key)
+	w.putBytes(r.Properties)
+	w.putUvarint(uint64(len(r.Refs)))
 
 	for _, f := range r.Refs {
-		w.num(f.Queue)
-		w.num(f.Pos)
-		w.num(uint64(f.Expires))
-		w.num(uint64(f.Returns))
-		w.flag(f.Delivered)
+		w.putUvarint(f.Queue)
+		w.putUvarint(f.Pos)
+		w.putUvarint(uint64(f.Expires))
+		w.putUvarint(uint64(f.Returns))
+		w.putBool(f.Delivered)
 	}
 
-	w.bytes(r.Body)
+	w.putBytes(r.Body)
 }
 
 // errShort means that a record is incomplete.
@@ -251,7 +251,7 @@ type reader struct {
 	err error
 }
 
-func (r *reader) num() uint64 {
+func (r *reader) readUvarint() uint64 {
 	n, size := binary.Uvarint(r.buf)
 	if size <= 0 {
 		r.buf = nil
@@ -263,8 +263,8 @@ func (r *reader) num() uint64 {
 	return n
 }
 
-func (r *reader) bytes() []byte {
-	n := r.num()
+func (r *reader) readBytes() []byte {
+	n := r.readUvarint()
 	if r.err != nil || n > uint64(len(r.buf)) {
 		r.buf = nil
 		r.err = errShort
@@ -276,12 +276,12 @@ func (r *reader) bytes() []byte {
 	return b
 }
 
-func (r *reader) str() string { return string(r.bytes()) }
+func (r *reader) readString() string { return string(r.readBytes()) }
 
-func (r *reader) flag() bool { return r.num() != 0 }
+func (r *reader) readBool() bool { return r.readUvarint() != 0 }
 
-func (r *reader) tab() wire.Table {
-	raw := r.bytes()
+func (r *reader) readTable() wire.Table {
+	raw := r.readBytes()
 
 	if r.err != nil {
 		return nil
@@ -302,7 +302,7 @@ func Decode(raw []byte) (any, error) {
 	}
 
 	r := &reader{buf: raw[1:]}
-	rec := r.record(raw[0])
+	rec := r.readRecord(raw[0])
 	switch {
 	case r.err != nil:
 		return nil, r.err
@@ -315,56 +315,68 @@ func Decode(raw []byte) (any, error) {
 	return rec, nil
 }
 
-func (r *reader) record(kind byte) any {
+func (r *reader) readRecord(kind byte) any {
 	switch kind {
 	case kindExchange:
-		return Exchange{Name: r.str(), Kind: r.str(), AutoDelete: r.flag(), Internal: r.flag(), Alternate: r.str()}
+		return Exchange{
+			Name:       r.readString(),
+			Kind:       r.readString(),
+			AutoDelete: r.readBool(),
+			Internal:   r.readBool(),
+			Alternate:  r.readString(),
+		}
 	case kindExchangeGone:
-		return ExchangeGone{r.str()}
+		return ExchangeGone{r.readString()}
 	case kindQueue:
-		return Queue{Number: r.num(), Name: r.str(), AutoDelete: r.flag(), Arguments: r.tab()}
+		return Queue{Number: r.readUvarint(), Name: r.readString(), AutoDelete: r.readBool(), Arguments: r.readTable()}
 	case kindQueueGone:
-		return QueueGone{r.num()}
+		return QueueGone{r.readUvarint()}
 	case kindBinding, kindBindingGone:
-		return Binding{kind == kindBindingGone, r.str(), r.str(), r.str(), r.flag(), r.tab()}
+		return Binding{
+			kind == kindBindingGone, r.readString(), r.readString(), r.readString(), r.readBool(), r.readTable(),
+		}
 	case kindUser:
-		return r.user("", "")
+		return r.readUser("", "")
 	case kindUserOfTopic:
-		topic := r.str()
-		keys := r.str()
-		return r.user(topic, keys)
+		topic := r.readString()
+		keys := r.readString()
+		return r.readUser(topic, keys)
 	case kindUserGone:
-		return UserGone{r.str()}
+		return UserGone{r.readString()}
 	case kindMessage:
-		return r.message()
+		return r.readMessage()
 	case kindRemoved:
-		return Removed{r.num(), r.num()}
+		return Removed{r.readUvarint(), r.readUvarint()}
 	case kindDelivered:
-		return Delivered{r.num(), r.num()}
+		return Delivered{r.readUvarint(), r.readUvarint()}
 	case kindReturned:
-		return Returned{r.num(), r.num(), int(uint32(r.num()))}
+		return Returned{r.readUvarint(), r.readUvarint(), int(uint32(r.readUvarint()))}
 	}
 
 	return nil
 }
 
-func (r *reader) user(topic, keys string) User {
-	return User{r.str(), r.bytes(), r.bytes(), r.str(), r.str(), r.str(), topic, keys}
+func (r *reader) readUser(topic, keys string) User {
+	return User{
+		r.readString(), r.readBytes(), r.readBytes(), r.readString(), r.readString(), r.readString(), topic, keys,
+	}
 }
 
-func (r *reader) message() *Message {
-	m := &Message{Exchange: r.str(), Key: r.str(), Properties: r.bytes()}
+func (r *reader) readMessage() *Message {
+	m := &Message{Exchange: r.readString(), Key: r.readString(), Properties: r.readBytes()}
 
-	n := r.num()
+	n := r.readUvarint()
 	if n > uint64(len(r.buf)) {
 		r.err = errShort
 		return nil
 	}
 
 	for range n {
-		m.Refs = append(m.Refs, Ref{r.num(), r.num(), int64(r.num()), int(uint32(r.num())), r.flag()})
+		m.Refs = append(m.Refs, Ref{
+			r.readUvarint(), r.readUvarint(), int64(r.readUvarint()), int(uint32(r.readUvarint())), r.readBool(),
+		})
 	}
 
-	m.Body = r.bytes()
+	m.Body = r.readBytes()
 	return m
 }

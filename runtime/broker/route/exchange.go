@@ -37,11 +37,11 @@ type Exchange struct {
 	Settings Settings
 
 	bindings map[string]*Binding // by identity
-	keys     map[string][]*Binding
+	byKey    map[string][]*Binding
 	all      []*Binding // the bindings of a fanout or a headers exchange
 	topics   trie
 	// visitedIn is the last search of the router that has reached the exchange.
-	mark uint64
+	visitedIn uint64
 }
 
 // Binding connects an exchange with a queue or another exchange.
@@ -60,11 +60,11 @@ func (b Binding) identity() string {
 	if b.ToExchange {
 		kind = "e"
 	}
-	return kind + b.Destination + "\x00" + b.Key + "\x00" + string(sorted(b.Arguments).Append(nil))
+	return kind + b.Destination + "\x00" + b.Key + "\x00" + string(sortedTable(b.Arguments).Append(nil))
 }
 
 // sortedTable returns the entries of a table sorted by name, so that equal tables are encoded equally.
-func sorted(t wire.Table) wire.Table {
+func sortedTable(t wire.Table) wire.Table {
 	t = slices.Clone(t)
 	slices.SortStableFunc(t, func(a, b wire.Field) int {
 		switch {
@@ -80,11 +80,11 @@ func sorted(t wire.Table) wire.Table {
 }
 
 func newExchange(name string, s Settings) *Exchange {
-	return &Exchange{Name: name, Settings: s, bindings: map[string]*Binding{}, keys: map[string][]*Binding{}}
+	return &Exchange{Name: name, Settings: s, bindings: map[string]*Binding{}, byKey: map[string][]*Binding{}}
 }
 
 // addBinding adds a binding. It returns false if the binding already exists.
-func (x *Exchange) add(b Binding) bool {
+func (x *Exchange) addBinding(b Binding) bool {
 	id := b.identity()
 	if x.bindings[id] != nil {
 		return false
@@ -94,7 +94,7 @@ func (x *Exchange) add(b Binding) bool {
 
 	switch x.Settings.Kind {
 	case Direct:
-		x.keys[b.Key] = append(x.keys[b.Key], &b)
+		x.byKey[b.Key] = append(x.byKey[b.Key], &b)
 	case Topic:
 		x.topics.add(b.Key, &b)
 	case Headers:
@@ -108,7 +108,7 @@ func (x *Exchange) add(b Binding) bool {
 }
 
 // removeBinding removes a binding. It returns false if the binding did not exist.
-func (x *Exchange) remove(b Binding) bool {
+func (x *Exchange) removeBinding(b Binding) bool {
 	id := b.identity()
 	at := x.bindings[id]
 	if at == nil {
@@ -119,9 +119,9 @@ func (x *Exchange) remove(b Binding) bool {
 	same := func(other *Binding) bool { return other == at }
 	switch x.Settings.Kind {
 	case Direct:
-		x.keys[b.Key] = slices.DeleteFunc(x.keys[b.Key], same)
-		if len(x.keys[b.Key]) == 0 {
-			delete(x.keys, b.Key)
+		x.byKey[b.Key] = slices.DeleteFunc(x.byKey[b.Key], same)
+		if len(x.byKey[b.Key]) == 0 {
+			delete(x.byKey, b.Key)
 		}
 	case Topic:
 		x.topics.remove(b.Key, at)

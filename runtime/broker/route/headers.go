@@ -10,8 +10,8 @@ import (
 
 // matcher compares the headers of a message with those of a binding.
 type matcher struct {
-	any  bool // one match is enough
-	want wire.Table
+	matchAny bool // one match is enough
+	want     wire.Table
 }
 
 // ValidHeaders returns an error if the arguments are invalid for a binding to a headers exchange.
@@ -32,7 +32,7 @@ func ValidHeaders(arguments wire.Table) *wire.Error {
 func newMatcher(arguments wire.Table) matcher {
 	var m matcher
 	mode, _ := arguments.Find("x-match")
-	m.any = mode == "any" || mode == "any-with-x"
+	m.matchAny = mode == "any" || mode == "any-with-x"
 
 	withX := mode == "all-with-x" || mode == "any-with-x"
 	for _, f := range arguments {
@@ -48,17 +48,17 @@ func newMatcher(arguments wire.Table) matcher {
 func (m matcher) matches(headers wire.Table) bool {
 	for _, f := range m.want {
 		v, there := headers.Find(f.Name)
-		there = there && (f.Value == nil || equal(f.Value, v))
-		if there == m.any {
-			return m.any
+		there = there && (f.Value == nil || equalValues(f.Value, v))
+		if there == m.matchAny {
+			return m.matchAny
 		}
 	}
 
-	return !m.any
+	return !m.matchAny
 }
 
-// equal compares numbers by value, independent of their type.
-func equal(a, b any) bool {
+// equalValues compares numbers by value, independent of their type.
+func equalValues(a, b any) bool {
 	if n, ok := wire.Int(a); ok {
 		m, ok := wire.Int(b)
 		return ok && n == m

@@ -210,8 +210,8 @@ func TestExchangesEndWithTheirBindings(t *testing.T) {
 	if !slices.Equal(gone, []string{"c", "b", "a"}) {
 		t.Errorf("%q", gone)
 	}
-	if len(r.into) > 0 {
-		t.Errorf("the router remembers %v", r.into)
+	if len(r.sourcesOf) > 0 {
+		t.Errorf("the router remembers %v", r.sourcesOf)
 	}
 }
 

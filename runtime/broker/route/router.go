@@ -9,11 +9,11 @@ import (
 // Router holds the exchanges and their bindings. It knows only the names of queues.
 type Router struct {
 	exchanges map[string]*Exchange
-	into      map[dest]map[*Exchange]int // exchanges that send to a destination, with the number of their bindings
+	sourcesOf map[dest]map[*Exchange]int // exchanges that send to a destination, with the number of their bindings
 	// searchID is incremented by each call of Route, so that exchanges and queues can be marked as visited.
-	mark  uint64
-	found []string
-	seen  map[string]uint64
+	searchID uint64
+	found    []string
+	seen     map[string]uint64
 }
 
 type dest struct {
@@ -23,7 +23,7 @@ type dest struct {
 
 // New returns a router with the predeclared exchanges.
 func New() *Router {
-	r := &Router{exchanges: map[string]*Exchange{}, into: map[dest]map[*Exchange]int{}, seen: map[string]uint64{}}
+	r := &Router{exchanges: map[string]*Exchange{}, sourcesOf: map[dest]map[*Exchange]int{}, seen: map[string]uint64{}}
 	for _, x := range Predeclared() {
 		r.exchanges[x.Name] = newExchange(x.Name, x.Settings)
 	}
@@ -87,7 +87,7 @@ func (r *Router) Delete(name string) []*Exchange {
 	delete(r.exchanges, name)
 
 	for _, b := range x.bindings {
-		r.forget(x, *b)
+		r.uncountBinding(x, *b)
 	}
 
 	return append([]*Exchange{x}, r.Drop(name, true)...)
@@ -96,8 +96,8 @@ func (r *Router) Delete(name string) []*Exchange {
 // Drop deletes all bindings to a destination. It returns the exchanges that were deleted with their last binding.
 func (r *Router) Drop(name string, exchange bool) []*Exchange {
 	var gone []*Exchange
-	sources := make([]*Exchange, 0, len(r.into[dest{name, exchange}]))
-	for x := range r.into[dest{name, exchange}] {
+	sources := make([]*Exchange, 0, len(r.sourcesOf[dest{name, exchange}]))
+	for x := range r.sourcesOf[dest{name, exchange}] {
 		sources = append(sources, x)
 	}
 
@@ -123,44 +123,44 @@ func (r *Router) Drop(name string, exchange bool) []*Exchange {
 // Bind adds a binding if its source exists. It returns true if the binding is new.
 func (r *Router) Bind(b Binding) bool {
 	x := r.exchanges[b.Source]
-	if x == nil || !x.add(b) {
+	if x == nil || !x.addBinding(b) {
 		return false
 	}
 
 	to := dest{b.Destination, b.ToExchange}
-	if r.into[to] == nil {
-		r.into[to] = map[*Exchange]int{}
+	if r.sourcesOf[to] == nil {
+		r.sourcesOf[to] = map[*Exchange]int{}
 	}
 
-	r.into[to][x]++
+	r.sourcesOf[to][x]++
 	return true
 }
 
 // Unbind removes a binding. It returns whether the binding existed, and which exchanges were deleted with it.
-func (r *Router) Unbind(b Binding) (was bool, gone []*Exchange) {
+func (r *Router) Unbind(b Binding) (existed bool, deleted []*Exchange) {
 	x := r.exchanges[b.Source]
-	if x == nil || !x.remove(b) {
+	if x == nil || !x.removeBinding(b) {
 		return false, nil
 	}
 
-	r.forget(x, b)
+	r.uncountBinding(x, b)
 
 	if x.Settings.AutoDelete && x.Unused() {
-		gone = r.Delete(x.Name)
+		deleted = r.Delete(x.Name)
 	}
 
-	return true, gone
+	return true, deleted
 }
 
 // uncountBinding removes a binding from the counts in sourcesOf.
-func (r *Router) forget(x *Exchange, b Binding) {
+func (r *Router) uncountBinding(x *Exchange, b Binding) {
 	to := dest{b.Destination, b.ToExchange}
-	r.into[to][x]--
-	if r.into[to][x] <= 0 {
-		delete(r.into[to], x)
+	r.sourcesOf[to][x]--
+	if r.sourcesOf[to][x] <= 0 {
+		delete(r.sourcesOf[to], x)
 	}
-	if len(r.into[to]) == 0 {
-		delete(r.into, to)
+	if len(r.sourcesOf[to]) == 0 {
+		delete(r.sourcesOf, to)
 	}
 }
 
@@ -170,7 +170,7 @@ func (r *Router) forget(x *Exchange, b Binding) {
 // of a queue, which may not exist.
 func (r *Router) Route(x *Exchange, key string, headers func() wire.Table) []string {
 	r.found = r.found[:0]
-	r.mark++
+	r.searchID++
 
 	if x.Name == "" {
 		return append(r.found, key)
@@ -180,44 +180,44 @@ func (r *Router) Route(x *Exchange, key string, headers func() wire.Table) []str
 		clear(r.seen)
 	}
 
-	r.follow(x, key, headers)
+	r.collectQueues(x, key, headers)
 	return r.found
 }
 
 // collectQueues adds the queues that a message reaches through an exchange to r.found. It visits each exchange only
 // once.
-func (r *Router) follow(x *Exchange, key string, headers func() wire.Table) {
-	if x == nil || x.mark == r.mark {
+func (r *Router) collectQueues(x *Exchange, key string, headers func() wire.Table) {
+	if x == nil || x.visitedIn == r.searchID {
 		return
 	}
 
-	x.mark = r.mark
+	x.visitedIn = r.searchID
 	reached := false
-	x.each(key, headers, func(b *Binding) {
+	x.forEachMatch(key, headers, func(b *Binding) {
 		reached = true
 		if b.ToExchange {
-			r.follow(r.exchanges[b.Destination], key, headers)
-		} else if r.seen[b.Destination] != r.mark {
-			r.seen[b.Destination] = r.mark
+			r.collectQueues(r.exchanges[b.Destination], key, headers)
+		} else if r.seen[b.Destination] != r.searchID {
+			r.seen[b.Destination] = r.searchID
 			r.found = append(r.found, b.Destination)
 		}
 	})
 
 	if alternate := x.Settings.Alternate; alternate != "" && !reached {
-		r.follow(r.exchanges[alternate], key, headers)
+		r.collectQueues(r.exchanges[alternate], key, headers)
 	}
 }
 
-// each calls do for the bindings that match a message.
-func (x *Exchange) each(key string, headers func() wire.Table, do func(*Binding)) {
+// forEachMatch calls do for the bindings that match a message.
+func (x *Exchange) forEachMatch(key string, headers func() wire.Table, do func(*Binding)) {
 	switch x.Settings.Kind {
 	case Direct:
-		for _, b := range x.keys[key] {
+		for _, b := range x.byKey[key] {
 			do(b)
 		}
 
 	case Topic:
-		x.topics.each(key, do)
+		x.topics.forEachMatch(key, do)
 
 	case Headers:
 		if len(x.all) == 0 {

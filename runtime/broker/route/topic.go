@@ -11,9 +11,9 @@ import (
 // The search processes all patterns at the same time, word by word. So its cost is at most the number of words times
 // the number of nodes.
 type trie struct {
-	root      node
-	step      uint64
-	now, next []*node // reused between searches
+	root          node
+	step          uint64
+	current, next []*node // reused between searches
 }
 
 type node struct {
@@ -23,18 +23,18 @@ type node struct {
 	star     *node
 	hash     *node // the node after a #; a search stays there for any number of words
 	loops    bool  // the node follows a #
-	bound    []*Binding
+	bindings []*Binding
 	step     uint64 // last search step that reached the node
 }
 
 func (t *trie) add(pattern string, b *Binding) {
-	at := t.find(pattern)
-	at.bound = append(at.bound, b)
+	at := t.findOrCreate(pattern)
+	at.bindings = append(at.bindings, b)
 }
 
 // findOrCreate returns the node of a pattern, and creates it if necessary. An empty pattern has no words, like an empty
 // key.
-func (t *trie) find(pattern string) *node {
+func (t *trie) findOrCreate(pattern string) *node {
 	at := &t.root
 
 	if pattern == "" {
@@ -85,9 +85,9 @@ func (n *node) child(word string) *node {
 }
 
 func (t *trie) remove(pattern string, b *Binding) {
-	at := t.find(pattern)
-	at.bound = slices.DeleteFunc(at.bound, func(other *Binding) bool { return other == b })
-	for at.parent != nil && len(at.bound) == 0 && len(at.children) == 0 && at.star == nil && at.hash == nil {
+	at := t.findOrCreate(pattern)
+	at.bindings = slices.DeleteFunc(at.bindings, func(other *Binding) bool { return other == b })
+	for at.parent != nil && len(at.bindings) == 0 && len(at.children) == 0 && at.star == nil && at.hash == nil {
 		up := at.parent
 		switch at.word {
 		case "*":
@@ -102,50 +102,50 @@ func (t *trie) remove(pattern string, b *Binding) {
 	}
 }
 
-// each calls do for the bindings whose pattern matches the key.
-func (t *trie) each(key string, do func(*Binding)) {
-	t.begin()
-	t.enter(&t.root)
+// forEachMatch calls do for the bindings whose pattern matches the key.
+func (t *trie) forEachMatch(key string, do func(*Binding)) {
+	t.beginStep()
+	t.addToStep(&t.root)
 
 	for rest, more := key, key != ""; more; {
 		var word string
 		word, rest, more = strings.Cut(rest, ".")
-		t.begin()
-		for _, n := range t.now {
-			t.forward(n, word)
+		t.beginStep()
+		for _, n := range t.current {
+			t.advance(n, word)
 		}
 	}
 
 	for _, n := range t.next {
-		for _, b := range n.bound {
+		for _, b := range n.bindings {
 			do(b)
 		}
 	}
 }
 
 // beginStep starts the next step of a search from the nodes that the previous step has found.
-func (t *trie) begin() {
+func (t *trie) beginStep() {
 	t.step++
-	t.now, t.next = t.next, t.now[:0]
+	t.current, t.next = t.next, t.current[:0]
 }
 
 // advance adds the nodes that a word leads to from n to the result of the current step.
-func (t *trie) forward(n *node, word string) {
+func (t *trie) advance(n *node, word string) {
 	if n.loops {
-		t.enter(n)
+		t.addToStep(n)
 	}
 
 	if to := n.children[word]; to != nil {
-		t.enter(to)
+		t.addToStep(to)
 	}
 
 	if n.star != nil {
-		t.enter(n.star)
+		t.addToStep(n.star)
 	}
 }
 
 // addToStep adds a node to the result of the current step, with the nodes that it reaches without another word.
-func (t *trie) enter(n *node) {
+func (t *trie) addToStep(n *node) {
 	for ; n != nil && n.step != t.step; n = n.hash {
 		n.step = t.step
 		t.next = append(t.next, n)

@@ -27,49 +27,52 @@ const Port = 5672
 
 // These are the values of the first argument of Run.
 const (
-	serve = "serve"
-	reach = "reach"
+	serveCommand = "serve"
+	relayCommand = "reach"
 )
 
 // ServeArgs returns the arguments with which Run serves as the broker. dir is the folder for its data.
-func ServeArgs(dir string) []string { return []string{serve, dir} }
+func ServeArgs(dir string) []string { return []string{serveCommand, dir} }
 
 // ClientRelayArgs returns the arguments with which Run relays input and output to the broker's port for clients.
-func ClientRelayArgs() []string { return []string{reach, "tcp", fmt.Sprintf("127.0.0.1:%d", Port)} }
+func ClientRelayArgs() []string {
+	return []string{relayCommand, "tcp", fmt.Sprintf("127.0.0.1:%d", Port)}
+}
 
 // userRelayArgs returns the arguments with which Run relays input and output to the socket that manages the users.
-func userRelayArgs(dir string) []string { return []string{reach, "unix", socketOf(dir)} }
+func userRelayArgs(dir string) []string { return []string{relayCommand, "unix", usersSocketPath(dir)} }
 
 // Run executes the arguments until the work is done or ctx ends.
 func Run(ctx context.Context, args []string, in io.Reader, out io.Writer, log *slog.Logger) error {
 	switch {
-	case len(args) == 2 && args[0] == serve:
+	case len(args) == 2 && args[0] == serveCommand:
 		clients, err := net.Listen("tcp", fmt.Sprintf(":%d", Port))
 		if err != nil {
 			return fmt.Errorf("listen for clients: %w", err)
 		}
-		return run(ctx, args[1], clients, log)
-	case len(args) == 3 && args[0] == reach:
-		return join(ctx, args[1], args[2], in, out)
+		return runBroker(ctx, args[1], clients, log)
+	case len(args) == 3 && args[0] == relayCommand:
+		return relayStreams(ctx, args[1], args[2], in, out)
 	}
 
 	return fmt.Errorf("run the broker: unknown arguments %q", args)
 }
 
-func socketOf(dir string) string { return filepath.Join(dir, "users.sock") }
+func usersSocketPath(dir string) string { return filepath.Join(dir, "users.sock") }
 
 // runBroker runs the broker with a listener for clients, and a socket for managing users.
-func run(ctx context.Context, dir string, clients net.Listener, log *slog.Logger) error {
+func runBroker(ctx context.Context, dir string, clients net.Listener, log *slog.Logger) error {
 	b, err := broker.Open(broker.Config{Dir: filepath.Join(dir, "broker"), Log: log})
 	if err != nil {
 		return errors.Join(err, clients.Close())
 	}
 
-	if err := os.Remove(socketOf(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) { // left by a killed process
+	// left by a killed process
+	if err := os.Remove(usersSocketPath(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(fmt.Errorf("remove the old socket: %w", err), clients.Close(), b.Close())
 	}
 
-	listener, err := net.Listen("unix", socketOf(dir))
+	listener, err := net.Listen("unix", usersSocketPath(dir))
 	if err != nil {
 		return errors.Join(fmt.Errorf("listen for user management: %w", err), clients.Close(), b.Close())
 	}
@@ -120,7 +123,7 @@ func handleRequests(ctx context.Context, work *sync.WaitGroup, listener net.List
 			}
 
 			var r reply
-			if err := do(ctx, b, q); err != nil {
+			if err := applyRequest(ctx, b, q); err != nil {
 				r.Error = err.Error()
 			}
 
@@ -129,7 +132,7 @@ func handleRequests(ctx context.Context, work *sync.WaitGroup, listener net.List
 	}
 }
 
-func do(ctx context.Context, b *broker.Broker, q request) error {
+func applyRequest(ctx context.Context, b *broker.Broker, q request) error {
 	if q.Ensure != nil {
 		return b.Ensure(ctx, *q.Ensure)
 	}
@@ -137,7 +140,7 @@ func do(ctx context.Context, b *broker.Broker, q request) error {
 }
 
 // relayStreams relays between a connection and the streams in and out, until the other side closes the connection.
-func join(ctx context.Context, network, address string, in io.Reader, out io.Writer) error {
+func relayStreams(ctx context.Context, network, address string, in io.Reader, out io.Writer) error {
 	conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
 	if err != nil {
 		return fmt.Errorf("reach the broker: %w", err)
@@ -168,7 +171,7 @@ const retryDelay = 50 * time.Millisecond
 
 // Ensure works like Broker.Ensure. It waits for an unavailable broker as long as ctx allows.
 func (u Users) Ensure(ctx context.Context, user broker.User) error {
-	if err := u.ask(ctx, request{Ensure: &user}); err != nil {
+	if err := u.sendWithRetry(ctx, request{Ensure: &user}); err != nil {
 		return fmt.Errorf("create the broker user %s: %w", user.Name, err)
 	}
 	return nil
@@ -176,18 +179,18 @@ func (u Users) Ensure(ctx context.Context, user broker.User) error {
 
 // Remove works like Broker.Remove. It waits like Ensure.
 func (u Users) Remove(ctx context.Context, name string) error {
-	if err := u.ask(ctx, request{Remove: name}); err != nil {
+	if err := u.sendWithRetry(ctx, request{Remove: name}); err != nil {
 		return fmt.Errorf("delete the broker user %s: %w", name, err)
 	}
 	return nil
 }
 
 // sendWithRetry sends a request until the broker answers or ctx ends, and returns the error in the reply.
-func (u Users) ask(ctx context.Context, q request) error {
+func (u Users) sendWithRetry(ctx context.Context, q request) error {
 	var answer reply
 	var err error
 	answered := retry.Poll(ctx, retryDelay, func() bool {
-		answer, err = u.once(ctx, q)
+		answer, err = u.sendRequest(ctx, q)
 		return err == nil
 	})
 	if !answered {
@@ -201,7 +204,7 @@ func (u Users) ask(ctx context.Context, q request) error {
 	return nil
 }
 
-func (u Users) once(ctx context.Context, q request) (reply, error) {
+func (u Users) sendRequest(ctx context.Context, q request) (reply, error) {
 	var r reply
 
 	conn, err := u.Start(ctx, userRelayArgs(u.Dir))

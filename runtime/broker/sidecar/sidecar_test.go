@@ -34,7 +34,7 @@ func start(t *testing.T, dir string) *runner {
 
 	ctx, stop := context.WithCancel(t.Context())
 	p := &runner{dir: dir, clients: l, stop: stop, ended: make(chan error, 1)}
-	go func() { p.ended <- run(ctx, dir, l, slog.New(slog.DiscardHandler)) }()
+	go func() { p.ended <- runBroker(ctx, dir, l, slog.New(slog.DiscardHandler)) }()
 
 	return p
 }
@@ -63,7 +63,7 @@ func (p *runner) login(t *testing.T, user, password string) error {
 
 	conn, err := amqp.DialConfig("amqp://"+user+":"+password+"@broker/", amqp.Config{
 		Dial: func(string, string) (net.Conn, error) {
-			return program(t.Context(), []string{reach, "tcp", p.clients.Addr().String()})
+			return program(t.Context(), []string{relayCommand, "tcp", p.clients.Addr().String()})
 		},
 	})
 
@@ -122,7 +122,7 @@ func TestABrokerThatNeverAnswers(t *testing.T) {
 }
 
 func TestWordsThatNobodyKnows(t *testing.T) {
-	for _, args := range [][]string{nil, {"dance"}, {serve}, {reach, "tcp"}} {
+	for _, args := range [][]string{nil, {"dance"}, {serveCommand}, {relayCommand, "tcp"}} {
 		if err := Run(t.Context(), args, strings.NewReader(""), io.Discard, nil); err == nil {
 			t.Errorf("%q is done", args)
 		}

@@ -76,7 +76,7 @@ func Scan(properties []byte) (Digest, error) {
 
 	for bit := uint16(flagContentType); bit >= flagClusterID && c.err == nil; bit >>= 1 {
 		if flags&bit != 0 {
-			c.scan(bit, &d)
+			c.scanProperty(bit, &d)
 		}
 	}
 
@@ -92,7 +92,7 @@ func Scan(properties []byte) (Digest, error) {
 }
 
 // scanProperty reads the property with the given flag, and stores it in d if a broker needs it.
-func (c *codec) scan(bit uint16, d *Digest) {
+func (c *codec) scanProperty(bit uint16, d *Digest) {
 	switch bit {
 	case flagHeaders:
 		d.HasHeaders = true
@@ -150,7 +150,7 @@ func DecodeProperties(raw []byte) (Properties, error) {
 
 // Append appends the encoded properties.
 func (p Properties) Append(dst []byte) []byte {
-	flags := p.flags()
+	flags := p.presentFlags()
 	c := codec{buf: binary.BigEndian.AppendUint16(dst, flags), encode: true}
 	p.fields(&c, flags)
 	return c.buf
@@ -164,11 +164,11 @@ func (p Properties) WithoutExpiration() Properties {
 }
 
 type stringField struct {
-	flag uint16
-	at   *string
+	flag  uint16
+	value *string
 }
 
-func (p *Properties) strings() [10]stringField {
+func (p *Properties) stringFields() [10]stringField {
 	return [10]stringField{
 		{flagContentType, &p.ContentType},
 		{flagContentEncoding, &p.ContentEncoding},
@@ -184,10 +184,10 @@ func (p *Properties) strings() [10]stringField {
 }
 
 // presentFlags returns the flags of the properties that are present.
-func (p *Properties) flags() uint16 {
+func (p *Properties) presentFlags() uint16 {
 	var flags uint16
-	for _, s := range p.strings() {
-		if *s.at != "" || p.hasStrings&s.flag != 0 {
+	for _, s := range p.stringFields() {
+		if *s.value != "" || p.hasStrings&s.flag != 0 {
 			flags |= s.flag
 		}
 	}
@@ -210,13 +210,13 @@ func (p *Properties) flags() uint16 {
 
 // fields encodes or decodes the properties that flags selects, in the order of the protocol.
 func (p *Properties) fields(c *codec, flags uint16) {
-	all := p.strings()
+	all := p.stringFields()
 	text := func(i int) {
 		if s := all[i]; flags&s.flag != 0 {
-			if c.encode && len(*s.at) > 255 {
-				*s.at = (*s.at)[:255]
+			if c.encode && len(*s.value) > 255 {
+				*s.value = (*s.value)[:255]
 			}
-			c.shortstr(s.at)
+			c.shortstr(s.value)
 		}
 	}
 

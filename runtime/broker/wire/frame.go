@@ -20,11 +20,11 @@ const (
 
 // These constants are the end marker of a frame, and sizes in bytes.
 const (
-	frameEnd  = 0xCE
-	Overhead  = 8    // the size of a frame without its payload
-	MinFrame  = 4096 // every peer accepts frames of this size
-	firstRead = 4 << 10
-	maxRead   = 64 << 10
+	frameEnd          = 0xCE
+	Overhead          = 8    // the size of a frame without its payload
+	MinFrame          = 4096 // every peer accepts frames of this size
+	initialBufferSize = 4 << 10
+	maxRead           = 64 << 10
 )
 
 // ProtocolHeader is what a client sends first. A server answers with it if the client sent something else.
@@ -116,12 +116,12 @@ type Reader struct {
 	r, w int
 	// smallReads counts the consecutive reads that filled only a small part of the buffer. It is negative if the last
 	// read filled the buffer completely.
-	little int
+	smallReads int
 }
 
 // NewReader returns a Reader for a stream.
 func NewReader(src io.Reader, maxFrame int) *Reader {
-	return &Reader{Max: maxFrame, src: src, buf: make([]byte, firstRead)}
+	return &Reader{Max: maxFrame, src: src, buf: make([]byte, initialBufferSize)}
 }
 
 // Bytes reads exactly n bytes that are not a frame, such as the protocol header.
@@ -174,7 +174,7 @@ func (f *Reader) fill(n int) error {
 	for f.w-f.r < n {
 		got, err := f.src.Read(f.buf[f.w:])
 		f.w += got
-		f.note(got)
+		f.recordRead(got)
 		if err != nil && f.w-f.r < n {
 			if errors.Is(err, io.EOF) && f.w > f.r {
 				err = io.ErrUnexpectedEOF
@@ -192,9 +192,9 @@ func (f *Reader) resize(n int) {
 	switch {
 	case n > size:
 		size = max(n, min(2*size, maxRead))
-	case f.little < 0:
+	case f.smallReads < 0:
 		size = max(size, min(2*size, maxRead))
-	case f.little > 64 && size > firstRead:
+	case f.smallReads > 64 && size > initialBufferSize:
 		size = max(n, f.w-f.r, size/2)
 	}
 
@@ -211,18 +211,18 @@ func (f *Reader) resize(n int) {
 	f.w = copy(next, f.buf[f.r:f.w])
 	f.buf = next
 	f.r = 0
-	f.little = 0
+	f.smallReads = 0
 }
 
 // recordRead updates smallReads after a read of n bytes.
-func (f *Reader) note(got int) {
+func (f *Reader) recordRead(n int) {
 	switch {
 	case f.w == len(f.buf):
-		f.little = -1
-	case got < len(f.buf)/4:
-		f.little = max(0, f.little) + 1
+		f.smallReads = -1
+	case n < len(f.buf)/4:
+		f.smallReads = max(0, f.smallReads) + 1
 	default:
-		f.little = 0
+		f.smallReads = 0
 	}
 }
 

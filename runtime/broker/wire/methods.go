@@ -42,7 +42,7 @@ func (d *Decoder) Method(payload []byte) (Method, error) {
 	}
 
 	id := ID(binary.BigEndian.Uint32(payload))
-	m := d.blank(id)
+	m := d.methodFor(id)
 	if m == nil {
 		err := Errorf(CommandInvalid, "unknown class or method: %d, %d", id.Class(), id.Number())
 		err.Method = id
@@ -64,7 +64,7 @@ func (d *Decoder) Method(payload []byte) (Method, error) {
 }
 
 // methodFor returns the value into which a method is decoded, or nil for an unknown id.
-func (d *Decoder) blank(id ID) Method {
+func (d *Decoder) methodFor(id ID) Method {
 	switch id {
 	case idBasicPublish:
 		return &d.publish
@@ -74,7 +74,7 @@ func (d *Decoder) blank(id ID) Method {
 		return &d.deliver
 	}
 
-	if make := blanks[id]; make != nil {
+	if make := methodConstructors[id]; make != nil {
 		return make()
 	}
 
@@ -90,7 +90,7 @@ const (
 	idBasicAck     ID = 60<<16 | 80
 )
 
-var blanks = table(
+var methodConstructors = indexByID(
 	func() Method { return new(ConnectionStart) },
 	func() Method { return new(ConnectionStartOk) },
 	func() Method { return new(ConnectionSecure) },
@@ -154,7 +154,7 @@ var blanks = table(
 	func() Method { return new(TxRollback) },
 )
 
-func table(makers ...func() Method) map[ID]func() Method {
+func indexByID(makers ...func() Method) map[ID]func() Method {
 	t := map[ID]func() Method{}
 	for _, make := range makers {
 		t[make().ID()] = make

@@ -147,7 +147,7 @@ func DecodeTable(raw []byte) (Table, error) {
 }
 
 // nestedCodec consumes a table or an array, which have a length prefix, and returns a codec for its content.
-func (c *codec) inner(depth int) codec {
+func (c *codec) nestedCodec(depth int) codec {
 	var n uint32
 	c.long(&n)
 
@@ -166,7 +166,7 @@ func (c *codec) inner(depth int) codec {
 }
 
 func (c *codec) readTable(depth int) Table {
-	in := c.inner(depth)
+	in := c.nestedCodec(depth)
 	var t Table
 	for in.err == nil && len(in.buf) > 0 {
 		var f Field
@@ -184,7 +184,7 @@ func (c *codec) readTable(depth int) Table {
 }
 
 func (c *codec) readArray(depth int) []any {
-	in := c.inner(depth)
+	in := c.nestedCodec(depth)
 	values := []any{}
 	for in.err == nil && len(in.buf) > 0 {
 		values = append(values, in.readValue(depth))
@@ -206,15 +206,15 @@ func (c *codec) readValue(depth int) any {
 		return nil
 	}
 
-	if size := fixed(kind); size >= 0 {
+	if size := fixedSize(kind); size >= 0 {
 		return readFixed(kind, c.take(size))
 	}
 
 	switch kind {
 	case 'S':
-		return string(c.bytes())
+		return string(c.takeSized())
 	case 'x':
-		return append([]byte{}, c.bytes()...)
+		return append([]byte{}, c.takeSized()...)
 	case 'A':
 		return c.readArray(depth + 1)
 	case 'F':
@@ -226,7 +226,7 @@ func (c *codec) readValue(depth int) any {
 }
 
 // takeSized consumes a value with a length prefix, and returns it without copying it.
-func (c *codec) bytes() []byte {
+func (c *codec) takeSized() []byte {
 	var n uint32
 	c.long(&n)
 	if uint64(n) > uint64(len(c.buf)) {
@@ -238,7 +238,7 @@ func (c *codec) bytes() []byte {
 }
 
 // fixedSize returns the size of a type in bytes, or -1 for types with a length prefix and for unknown types.
-func fixed(kind uint8) int {
+func fixedSize(kind uint8) int {
 	switch kind {
 	case 'V':
 		return 0
@@ -296,7 +296,7 @@ func readFixed(kind uint8, b []byte) any {
 
 // skipTable validates a table like readTable, but keeps nothing.
 func (c *codec) skipTable(depth int) {
-	in := c.inner(depth)
+	in := c.nestedCodec(depth)
 	for in.err == nil && len(in.buf) > 0 {
 		in.reservedStr()
 		in.skipValue(depth)
@@ -307,18 +307,18 @@ func (c *codec) skipTable(depth int) {
 func (c *codec) skipValue(depth int) {
 	var kind uint8
 	c.octet(&kind)
-	if size := fixed(kind); size >= 0 {
+	if size := fixedSize(kind); size >= 0 {
 		c.take(size)
 		return
 	}
 
 	switch kind {
 	case 'S', 'x':
-		c.bytes()
+		c.takeSized()
 	case 'F':
 		c.skipTable(depth + 1)
 	case 'A':
-		in := c.inner(depth + 1)
+		in := c.nestedCodec(depth + 1)
 		for in.err == nil && len(in.buf) > 0 {
 			in.skipValue(depth + 1)
 		}

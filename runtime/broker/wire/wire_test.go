@@ -68,7 +68,7 @@ func filled(make func() Method) Method {
 }
 
 func TestEveryMethodComesBack(t *testing.T) {
-	for id, make := range blanks {
+	for id, make := range methodConstructors {
 		m := filled(make)
 		raw, err := AppendMethod(nil, 3, m)
 		if err != nil || m.ID() != id {
@@ -180,7 +180,7 @@ func TestReaderGivesMemoryBack(t *testing.T) {
 		}
 	}
 
-	if len(r.buf) > firstRead {
+	if len(r.buf) > initialBufferSize {
 		t.Errorf("it keeps %d bytes", len(r.buf))
 	}
 }
@@ -239,7 +239,7 @@ func TestTablesAreNotTooDeep(t *testing.T) {
 // both ways to read properties agree.
 func FuzzFrames(f *testing.F) {
 	var stream []byte
-	for _, make := range blanks {
+	for _, make := range methodConstructors {
 		raw, err := AppendMethod(nil, 1, filled(make))
 		if err != nil {
 			f.Fatal(err)
