@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Conn is the stream to the agent of one container. Calls may overlap. One that is cancelled leaves it usable, except
-// for an Apply that is still sending.
+// Conn is the client's stream to the agent of one container. Calls may overlap. A cancelled call leaves the Conn
+// usable, except for an Apply that is still sending.
 type Conn struct {
 	stream io.Closer
 	done   chan struct{}
@@ -27,7 +27,8 @@ type Conn struct {
 	out     *bufio.Writer
 }
 
-// Open waits for the agent at the other end of a stream, which then belongs to the Conn. It closes it after an error.
+// Open waits for the agent at the other end of a stream, which then belongs to the Conn. After an error, Open closes
+// the stream.
 func Open(ctx context.Context, stream io.ReadWriteCloser) (*Conn, error) {
 	defer context.AfterFunc(ctx, func() { _ = stream.Close() })()
 
@@ -47,6 +48,7 @@ func Open(ctx context.Context, stream io.ReadWriteCloser) (*Conn, error) {
 	return c, nil
 }
 
+// receiveResponses hands each response to the call that waits for it, until the stream ends.
 func (c *Conn) receive(in *bufio.Reader) error {
 	for {
 		var r response
@@ -62,7 +64,7 @@ func (c *Conn) receive(in *bufio.Reader) error {
 	}
 }
 
-// Close ends the stream and a Hold. The patches stay, and a job goes on.
+// Close closes the stream, which also releases a Hold. The patches stay, and a running job continues.
 func (c *Conn) Close() error {
 	_ = c.stream.Close() // it may have ended
 	<-c.done
@@ -72,7 +74,7 @@ func (c *Conn) Close() error {
 // Done returns a channel that is closed when the stream has ended.
 func (c *Conn) Done() <-chan struct{} { return c.done }
 
-// Err returns why the stream has ended; nil while it is open.
+// Err returns why the stream has ended, or nil while it is open.
 func (c *Conn) Err() error {
 	select {
 	case <-c.done:
@@ -108,7 +110,8 @@ func (c *Conn) call(ctx context.Context, r request, files ...File) (response, er
 	}
 }
 
-// send returns the error of the first file that it had to leave out. An error of the stream ends the Conn.
+// send sends files, the removals first, and then a request. It returns the error of the first file that it had to leave
+// out. An error of the stream closes the Conn.
 func (c *Conn) send(ctx context.Context, r request, files []File) (unread error) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
@@ -149,8 +152,8 @@ func (c *Conn) sendFile(f File) (err error) {
 	return nil
 }
 
-// Apply removes files, then writes the others, each one atomically. After an error about one file, the result still
-// says what happened to the others.
+// Apply removes the files of the kind Removed, then writes the others, each one atomically. After an error about one
+// file, the result still says what happened to the others.
 func (c *Conn) Apply(ctx context.Context, files []File) (Result, error) {
 	r, err := c.call(ctx, request{Op: opApply}, files...)
 	return r.Result, err
@@ -163,33 +166,36 @@ func (c *Conn) Reset(ctx context.Context) (changed bool, err error) {
 	return r.Changed, err
 }
 
-// Copied returns the files and folders that Apply or Reset has changed, and the program has not since.
+// Copied returns the files and folders that Apply or Reset has changed, and that the program has not changed since.
 func (c *Conn) Copied(ctx context.Context) ([]string, error) {
 	r, err := c.call(ctx, request{Op: opCopied})
 	return r.Paths, err
 }
 
-// Programs returns those of the container.
+// Programs returns the programs of the container.
 func (c *Conn) Programs(ctx context.Context) ([]Program, error) {
 	r, err := c.call(ctx, request{Op: opPrograms})
 	return r.Programs, err
 }
 
-// Restart replaces the processes of some instances, or of all, and starts those that have failed. It returns as soon as
-// they listen. A job that runs ends first; then it runs again to its end, also if the caller leaves.
+// Restart replaces the processes of the given instances, or of all instances if none is given, and starts those that
+// have failed. It returns as soon as they listen. A job that is running finishes first. It then runs again to its end,
+// even if the caller leaves.
 func (c *Conn) Restart(ctx context.Context, instances ...string) (Outcome, error) {
 	r, err := c.call(ctx, request{Op: opRestart, Paths: instances})
 	return r.Outcome, err
 }
 
-// Settled waits until the processes of some instances, or of all, have passed or failed their first check. A server
-// such as gunicorn listens before it loads the application.
+// Settled waits until the processes of the given instances, or of all instances if none is given, have passed or failed
+// their first check. Restart does not wait that long, and a server such as gunicorn listens before it loads the
+// application.
 func (c *Conn) Settled(ctx context.Context, instances ...string) (Outcome, error) {
 	r, err := c.call(ctx, request{Op: opSettled, Paths: instances})
 	return r.Outcome, err
 }
 
-// Run runs a command to its end. The error has its exit code and the last line of its output.
+// Run runs a command in the container until it exits. If it fails, the error has its exit code and the last line of its
+// output.
 func (c *Conn) Run(ctx context.Context, command Command) error {
 	_, err := c.call(ctx, request{Op: opRun, Command: command})
 	return err
@@ -201,7 +207,7 @@ func (c *Conn) Hold(ctx context.Context) error {
 	return err
 }
 
-// Release ends a Hold.
+// Release undoes a Hold.
 func (c *Conn) Release(ctx context.Context) error {
 	_, err := c.call(ctx, request{Op: opRelease})
 	return err

@@ -13,7 +13,7 @@ import (
 // Flag makes the agent's program connect its input and output to the running agent.
 const Flag = "--patch"
 
-// Paths in a container.
+// These are paths in a container.
 const (
 	AgentDir = "/var/lib/roboconf-agent"
 	// Dir has the socket of the agent, and what it needs to undo patches.
@@ -24,32 +24,34 @@ const (
 )
 
 var (
-	// ErrOlderAgent means that the agent of a container does not have this protocol. A new container has it.
+	// ErrOlderAgent means that the agent of a container does not support this protocol. The agent of a new container
+	// does.
 	ErrOlderAgent = i18n.Errorf("its agent is of another version, which cannot take changed files")
-	// ErrClosed is in the errors of a Conn whose stream has ended.
+	// ErrClosed is wrapped by the errors of a Conn whose stream has ended.
 	ErrClosed = i18n.Errorf("the connection to the container has ended")
-	// ErrReset is in them too if the agent ended it, because another client or a plan has undone the patches.
+	// ErrReset is also wrapped by those errors if the agent has closed the stream because another client or a plan has
+	// undone the patches.
 	ErrReset = i18n.Errorf("the copied files were undone by another command")
 )
 
 // Kind says what a path becomes.
 type Kind uint8
 
-// The kinds of files.
+// These are the kinds of files.
 const (
 	Regular Kind = iota
 	Link
-	Removed // a folder goes with its last file
+	Removed // a folder is removed with its last file
 )
 
 // File is the wanted state of a path.
 type File struct {
 	Path string      `json:"path"` // absolute, in the container
 	Kind Kind        `json:"kind,omitempty"`
-	Mode fs.FileMode `json:"mode,omitempty"` // 0 for that of the file that it replaces, or 0644
-	// Owner is written as for COPY --chown; "" for that of the file that it replaces, or root.
+	Mode fs.FileMode `json:"mode,omitempty"` // 0 for the mode of the replaced file, or else 0644
+	// Owner is written as for COPY --chown. "" stands for the owner of the replaced file, or else root.
 	Owner   string `json:"owner,omitempty"`
-	Target  string `json:"target,omitempty"` // of a link
+	Target  string `json:"target,omitempty"` // the target of a link
 	Content []byte `json:"-"`
 	// Source is a file of the client that is read instead of Content, when its turn comes.
 	Source string `json:"-"`
@@ -58,7 +60,8 @@ type File struct {
 // Result says what Apply has done. A file that was already as wanted is in no list.
 type Result struct {
 	Changed []string `json:"changed,omitempty"`
-	// Mounted are skipped because they are in a volume or another mount, Written because the program has written them.
+	// Mounted lists the files that were skipped because they are in a volume or another mount. Written lists the files
+	// that were skipped because the program has written them.
 	Mounted []string `json:"mounted,omitempty"`
 	Written []string `json:"written,omitempty"`
 }
@@ -68,15 +71,16 @@ type Program struct {
 	Path      string `json:"path"`
 	Component string `json:"component"`
 	Job       bool   `json:"job,omitempty"`
-	// Source is the folder that has the source of a component that is no image, and Owner the account of its files.
+	// Source is the folder with the source of a component that is not an image. Owner is the account that owns its
+	// files.
 	Source string `json:"source,omitempty"`
 	Owner  string `json:"owner,omitempty"`
 }
 
-// State is what a program does after a restart. Of several programs, the greatest one is reported.
+// State is what a program does after a restart. If there are several programs, the greatest state is reported.
 type State uint8
 
-// The states of programs.
+// These are the states of programs.
 const (
 	Idle     State = iota // it was left alone: the user has stopped it, or it waits for its imports
 	Finished              // it has run to its end with success
@@ -89,21 +93,21 @@ const (
 // Outcome is the result of a restart.
 type Outcome struct {
 	State State     `json:"state"`
-	Path  string    `json:"path,omitempty"`  // of the instance
+	Path  string    `json:"path,omitempty"`  // the path of the instance
 	Cause i18n.Text `json:"cause,omitempty"` // for Unready and Ended
-	Lines []string  `json:"lines,omitempty"` // the end of the output for those, with secrets masked
-	// Revived means that it was not started before, so its importers get it a moment after it is ready.
+	Lines []string  `json:"lines,omitempty"` // the end of the output for Unready and Ended, with secrets masked
+	// Revived means that the instance was not started before, so its importers get it a moment after it is ready.
 	Revived bool `json:"revived,omitempty"`
-	// Killed means that the former process did not end at its stop signal in time.
+	// Killed means that the previous process did not exit in time after its stop signal.
 	Killed bool `json:"killed,omitempty"`
-	// GaveUp means that the former process was stopped although a request had no answer yet.
+	// GaveUp means that the previous process was stopped although a request had no response yet.
 	GaveUp bool `json:"gaveUp,omitempty"`
 }
 
 // Failed reports whether the program does not work.
 func (o Outcome) Failed() bool { return o.State >= Unready }
 
-// Command runs beside the program of an image. Empty fields are those of that program.
+// Command is a command that runs beside the program of an image. Empty fields default to the settings of that program.
 type Command struct {
 	Args []string `json:"args"`
 	User string   `json:"user,omitempty"`

@@ -12,14 +12,14 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Files are those of a container. Conn describes the methods.
+// Files gives the server access to the files of a container. Conn describes the methods.
 type Files interface {
 	Begin() Batch
 	Reset(folder string) (changed bool, err error)
 	Copied() []string
 }
 
-// Batch is one Apply.
+// Batch collects the changes of one Apply.
 type Batch interface {
 	// Add changes a file. It need not read the content, and changes nothing if that is shorter than size.
 	Add(f File, content io.Reader, size int64)
@@ -27,7 +27,8 @@ type Batch interface {
 	End() (Result, error)
 }
 
-// Processes are those of a container. Conn describes the methods, which are called concurrently.
+// Processes gives the server access to the processes of a container. Conn describes the methods, which are called
+// concurrently.
 type Processes interface {
 	Programs(ctx context.Context) ([]Program, error)
 	Restart(ctx context.Context, instances []string) (Outcome, error)
@@ -43,13 +44,13 @@ type Server struct {
 	sessions  sync.Map // its keys are of type *session
 }
 
-// session is one stream.
+// session is the server's state for one stream.
 type session struct {
 	*Server
 	stream  net.Conn
 	cancels sync.Map // context.CancelFunc by the ID of a request
 	calls   sync.WaitGroup
-	batch   Batch  // nil between two
+	batch   Batch  // nil between two batches
 	release func() // nil without a Hold
 }
 
@@ -79,12 +80,14 @@ func (s *Server) Serve(ctx context.Context, stream net.Conn) {
 	c.endHold()
 }
 
-// Reset undoes the patches below a folder. If there were some, all streams end.
+// Reset undoes the patches below a folder. If there were any, it closes all streams.
 func (s *Server) Reset(folder string) error {
 	_, err := s.reset(folder, nil)
 	return err
 }
 
+// resetFiles undoes the patches below a folder, and returns true if there were any. In that case, it closes all streams
+// except the stream of requester.
 func (s *Server) reset(folder string, by *session) (bool, error) {
 	changed, err := s.Files.Reset(folder)
 	for key := range s.sessions.Range {
@@ -98,7 +101,8 @@ func (s *Server) reset(folder string, by *session) (bool, error) {
 	return changed, err
 }
 
-// take handles requests about files and holds in their order, and the others beside them.
+// handleRequest handles a request. Requests about files and holds are handled in their order, and the others
+// concurrently.
 func (c *session) take(ctx context.Context, r request, content io.Reader) {
 	var err error
 	answer := response{ID: r.ID}
@@ -144,6 +148,7 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 	c.reply(answer, err)
 }
 
+// callProcesses executes a request that concerns the processes.
 func (c *session) call(ctx context.Context, r request) (answer response, err error) {
 	answer.ID = r.ID
 
@@ -169,7 +174,7 @@ func (c *session) cancel(id uint64) {
 	}
 }
 
-// reply needs no lock, because a net.Conn does not mix the bytes of two writes.
+// reply sends a response. It needs no lock, because a net.Conn does not mix the bytes of two writes.
 func (c *session) reply(r response, err error) {
 	r.Error = i18n.FromError(err)
 	_ = writeLine(c.stream, r) // the next read fails too

@@ -33,7 +33,7 @@ type Manager struct {
 	blobs map[string][]byte // by digest
 }
 
-// received is a message that prints as one line.
+// receivedMessage is a message that prints as one line.
 type received struct{ *message.Envelope }
 
 func (r received) String() string { return fmt.Sprintf("%s %s %+v", r.From.Scope, r.Type, r.Body) }
@@ -59,22 +59,22 @@ func NewManager(t testing.TB, open bus.Opener) *Manager {
 	return b
 }
 
-// Connected implements bus.Listener.
+// Connected does nothing. It only implements bus.Listener.
 func (b *Manager) Connected() {}
 
-// Lost implements bus.Listener.
+// Lost ignores the loss of the connection.
 func (b *Manager) Lost(error) {}
 
-// Confirmed implements bus.Listener.
+// Confirmed ignores the confirmation of a message.
 func (b *Manager) Confirmed(*message.Envelope) {}
 
-// Returned implements bus.Listener.
+// Returned ignores a message that could not be routed.
 func (b *Manager) Returned(message.Target, *message.Envelope) {}
 
-// Blocked implements bus.Listener.
+// Blocked ignores that the broker blocks publishers.
 func (b *Manager) Blocked(string) {}
 
-// Failed implements bus.Listener.
+// Failed ignores an error of the bus.
 func (b *Manager) Failed(error) {}
 
 // Delivered records a message and answers requests for files.
@@ -88,6 +88,7 @@ func (b *Manager) Delivered(d bus.Delivery) {
 	}
 }
 
+// sendBlob sends the content with a digest to an agent in small pieces, or tells it that the content is missing.
 func (b *Manager) supply(scope, digest string) {
 	b.mu.Lock()
 	data, have := b.blobs[digest]
@@ -149,7 +150,7 @@ func (b *Manager) publish(to message.Target, corr string, body message.Body) str
 	return e.ID
 }
 
-// Message returns the body of the first received message that matches, from the past or the future.
+// Message returns the body of the first received message that matches. It waits for one if none has arrived yet.
 func Message[T message.Body](b *Manager, what string, is func(m *message.Envelope, body T) bool) T {
 	b.t.Helper()
 	var body T
@@ -229,7 +230,7 @@ func Model(scope string) *message.ModelSet {
 // Agent is an agent that runs in the process of the test.
 type Agent struct {
 	t    testing.TB
-	Stop context.CancelFunc // asks the agent to end
+	Stop context.CancelFunc // asks the agent to exit
 	done wait.Log[error]
 }
 
@@ -242,14 +243,14 @@ func Run(t testing.TB, c agentd.Config) *Agent {
 	return r
 }
 
-// End asks the agent to end, and waits for it.
+// End asks the agent to exit, and waits for it.
 func (r *Agent) End() {
 	r.t.Helper()
 	r.Stop()
 	r.Wait()
 }
 
-// Wait waits for an agent that ends by itself.
+// Wait waits for an agent that exits by itself.
 func (r *Agent) Wait() {
 	r.t.Helper()
 	if err, _ := r.done.For(r.t, 0, "the end of the agent", func(error) bool { return true }); err != nil {

@@ -16,8 +16,8 @@ import (
 // Flag makes the agent search the folders that follow it. The agent prints a JSON array with a Result for each.
 const Flag = "--find-database"
 
-// An upload folder can be very large, so the search has limits. It goes level by level, because databases are near the
-// top of their volume.
+// An upload folder can be very large, so the search has these limits. It goes level by level, because databases are
+// near the top of their volume.
 const (
 	maxEntries = 100_000
 	maxOpened  = 2_000
@@ -27,7 +27,7 @@ const (
 const sqliteHeader = "SQLite format 3\x00"
 
 var (
-	// markerNames are in the data folders of PostgreSQL, MySQL, MariaDB, MongoDB, Redis and LMDB.
+	// markerNames are names of files in the data folders of PostgreSQL, MySQL, MariaDB, MongoDB, Redis and LMDB.
 	markerNames = []string{
 		"PG_VERSION", "ibdata1", "aria_log_control", "WiredTiger",
 		"dump.rdb", "appendonly.aof", "appendonlydir", "data.mdb",
@@ -39,10 +39,10 @@ var (
 type Result struct {
 	Database string `json:"database,omitempty"` // the path of the first file of a database
 	Bytes    int64  `json:"bytes"`              // the size of the files that were seen
-	Partial  bool   `json:"partial,omitempty"`  // it has more files than were seen
+	Partial  bool   `json:"partial,omitempty"`  // the folder has more files than were seen
 }
 
-// Search looks at a folder or a single file. One that is missing is empty. It follows no links.
+// Search looks for a database in a folder or a single file. A missing path counts as empty. Search follows no links.
 func Search(root string) (Result, error) {
 	info, err := os.Lstat(root)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -72,7 +72,7 @@ func Search(root string) (Result, error) {
 // search is the state of Search.
 type search struct {
 	Result
-	folders []string // that are still to be read
+	folders []string // the folders that are still to be read
 	entries int
 	opened  int
 }

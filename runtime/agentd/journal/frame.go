@@ -40,9 +40,10 @@ func nextFrame(b []byte) (kind byte, payload, rest []byte, err error) {
 	return record[0], record[1:], rest, nil
 }
 
-// The headers of the two files; the last byte is the version of the format. Since version 2, steps can contain events
-// of probes; since version 3, events of services; since version 4, weights and queries of probes; since version 5,
-// requests for files ahead of their use; since version 6, the messages of message.SyncProtocol.
+// These constants describe the headers of the two files. The last byte of a header is the version of the format. Steps
+// can contain events of probes since version 2, events of services since version 3, weights and queries of probes since
+// version 4, requests for files ahead of their use since version 5, and the messages of message.SyncProtocol since
+// version 6.
 const (
 	headLen  = 8
 	version  = 6

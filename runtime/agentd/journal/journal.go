@@ -1,12 +1,13 @@
 // Package journal keeps the state of an agent on disk.
 //
-// It consists of an image of the agent, then a log of the events since (LC-104). A message is in the log before it is
-// acknowledged to the broker (MS-74), and a step is in the log before its effects are executed. One fsync covers a
-// whole batch. After a restart the agent handles the events of the log again, and so gets its old state.
+// The journal consists of an image, which is a copy of the agent's state, and a log of the events since that image
+// (LC-104). A message is in the log before it is acknowledged to the broker (MS-74), and a step is in the log before
+// its effects are executed. One fsync covers a whole batch. After a restart the agent handles the events of the log
+// again, and so gets its old state.
 //
-// The log contains two more records. One says that effects are being executed: a message without it was not handled
-// yet, so it is delivered again instead of being reported as interrupted. The other one counts the publications that
-// the broker has confirmed: the remaining ones are sent again with the same IDs (MS-72).
+// The log contains two more kinds of records. The first says that effects are being executed. A message without that
+// record was not handled yet, so it is delivered again instead of being reported as interrupted. The second counts the
+// publications that the broker has confirmed. The remaining publications are sent again with the same IDs (MS-72).
 package journal
 
 import (
@@ -29,7 +30,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Errors of Open.
+// Open can return these errors.
 var (
 	// ErrNewer means that a later version of the program wrote the journal.
 	ErrNewer = agent.ErrNewer
@@ -42,7 +43,7 @@ type Options struct {
 	// NoSync skips fsync. Written data then survives a crash of the process, but not of the machine. It is meant for
 	// many agents in one process, and for tests.
 	NoSync bool
-	// Compact is the size of the log, in bytes, from which a new image is written; 1 MiB when zero.
+	// Compact is the size of the log, in bytes, from which a new image is written. Zero means 1 MiB.
 	Compact int64
 }
 
@@ -54,7 +55,7 @@ type Pending struct {
 
 // Recovered is the state that an earlier process left.
 type Recovered struct {
-	// Memory is the state of the agent, for agent.New; nil if there is none.
+	// Memory is the state of the agent for agent.New, or nil if there is none.
 	Memory *agent.Journal
 	// Inbox contains acknowledged messages that were not handled yet, the oldest first. The agent must get them
 	// before new ones.
@@ -72,7 +73,7 @@ type Step struct {
 	At     time.Time
 	Event  fsm.Event
 	Raw    []byte       // the wire form of a Delivered message; nil if the caller does not have it
-	Counts agent.Counts // before the step
+	Counts agent.Counts // the counts before the step
 	Saves  bool
 	// Effects are the effects returned by the step.
 	Effects []fsm.Effect
@@ -85,19 +86,19 @@ type Journal struct {
 	lock   *filelock.File
 	about  header
 	log    *os.File
-	size   int64 // of the log
+	size   int64 // the size of the log
 	outbox outbox
 	buf    []byte
-	undone bool // steps were recorded after the last kindDone
+	undone bool // steps were recorded after the last kindDone record
 	image  imagePosition
 }
 
 // header is the first frame of a snapshot.
 type header struct {
-	Generation uint64       // of the log that follows it
-	Config     agent.Config // of the agent that handled the events of that log
-	BootID     string       // of the machine
-	Published  uint64       // number of the last publication before it
+	Generation uint64       // the generation of the log that follows the snapshot
+	Config     agent.Config // the configuration of the agent that handled the events of that log
+	BootID     string       // the boot ID of the machine
+	Published  uint64       // the number of the last publication before the snapshot
 }
 
 // imagePosition is the position in the log at which an image was taken.
@@ -195,7 +196,7 @@ func (j *Journal) Record(steps []Step, early func()) error {
 	return j.sync(sync)
 }
 
-// append adds the frame of a step to the buffer.
+// bufferStep adds the frame of a step to the buffer.
 func (j *Journal) append(s *Step) error {
 	b := binary.AppendVarint(nil, s.At.UnixNano())
 	b = binary.AppendUvarint(b, s.Counts.IDs)
@@ -211,7 +212,7 @@ func (j *Journal) append(s *Step) error {
 	return nil
 }
 
-// write appends the buffer to the log, followed by the confirmations since the last write.
+// flushBuffer appends the buffer to the log, followed by the confirmations since the last write.
 func (j *Journal) write(sync bool) error {
 	if len(j.buf) == 0 {
 		return nil
@@ -257,8 +258,8 @@ func (j *Journal) Done() error {
 // Confirmed records that the broker has confirmed a message. It may be called from any goroutine.
 func (j *Journal) Confirmed(m *message.Envelope) { j.outbox.confirm(m) }
 
-// Heavy reports whether the log is large enough for a new image: from Options.Compact on if the agent is idle,
-// otherwise from four times that size on.
+// Heavy reports whether the log is large enough for a new image. The threshold is Options.Compact if the agent is idle,
+// and four times that size otherwise.
 func (j *Journal) Heavy(idle bool) bool {
 	return !j.image.set && (j.size > 4*j.o.Compact || (idle && j.size > j.o.Compact))
 }
@@ -284,8 +285,8 @@ func (j *Journal) Compact(image *agent.Journal) error {
 	return j.renew(image, nil, m.published, since)
 }
 
-// renew writes a snapshot and a new log that begins with the frames in since. After a crash in between, the old files
-// remain valid.
+// startGeneration writes a snapshot and a new log that begins with the frames in since. After a crash in between, the
+// old files remain valid.
 func (j *Journal) renew(image *agent.Journal, inbox []*message.Envelope, published uint64, since []byte) error {
 	next := j.about
 	next.Generation++
@@ -317,6 +318,7 @@ func (j *Journal) renew(image *agent.Journal, inbox []*message.Envelope, publish
 	return errors.Join(err, j.sweep())
 }
 
+// encodeSnapshot returns the content of a snapshot file.
 func (j *Journal) snapshot(about header, image *agent.Journal, inbox []*message.Envelope) ([]byte, error) {
 	b := fileHeader(snapHead)
 
@@ -352,6 +354,7 @@ func (j *Journal) logPath(generation uint64) string {
 	return filepath.Join(j.dir, "log."+strconv.FormatUint(generation, 10))
 }
 
+// createLog creates the log of a generation, which begins with the frames in since.
 func (j *Journal) create(generation uint64, since []byte) (*os.File, error) {
 	log, err := os.OpenFile(j.logPath(generation), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -390,8 +393,8 @@ func (j *Journal) replace(data []byte) error {
 	return nil
 }
 
-// sweep removes the logs that no snapshot refers to, and the unfinished snapshots of a crash. snapshot.new is one of an
-// earlier version.
+// removeStaleFiles removes the logs that no snapshot refers to, and the unfinished snapshots that a crash has left. An
+// earlier version named those snapshot.new.
 func (j *Journal) sweep() error {
 	entries, err := os.ReadDir(j.dir)
 	if err != nil {
@@ -438,7 +441,7 @@ func (j *Journal) Wipe() error {
 	return errors.Join(append(errs, j.Close())...)
 }
 
-// append appends a publication with its number.
+// appendTo appends the encoded publication with its number to b.
 func (p Pending) append(b []byte, number uint64) ([]byte, error) {
 	to, err := json.Marshal(p.To)
 	if err != nil {

@@ -10,14 +10,14 @@ import (
 type outbox struct {
 	mu      sync.Mutex
 	open    []numbered // the oldest first; confirmed ones are removed from the front
-	last    uint64     // number of the newest
-	written uint64     // highest confirmed number in the log
+	last    uint64     // the number of the newest publication
+	written uint64     // the highest confirmed number in the log
 }
 
 type numbered struct {
 	Pending
 	number uint64
-	gone   bool // confirmed
+	gone   bool
 }
 
 func (o *outbox) add(p Pending) {
@@ -27,8 +27,8 @@ func (o *outbox) add(p Pending) {
 	o.open = append(o.open, numbered{Pending: p, number: o.last})
 }
 
-// confirm removes a message. A status of an instance also removes earlier ones of the same instance, because the bus
-// may have skipped them (MS-72).
+// confirm removes a confirmed message. A status of an instance also removes the earlier statuses of that instance,
+// because the bus may have skipped them (MS-72).
 func (o *outbox) confirm(m *message.Envelope) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -59,6 +59,7 @@ func (o *outbox) confirm(m *message.Envelope) {
 	}
 }
 
+// supersede marks the statuses of an instance among the given publications as confirmed.
 func (o *outbox) supersede(before []numbered, path string) {
 	for k := range before {
 		if b, ok := before[k].Msg.Body.(*message.InstanceChanged); ok && b.Path == path {
@@ -67,8 +68,8 @@ func (o *outbox) supersede(before []numbered, path string) {
 	}
 }
 
-// confirmed returns the number up to which all publications are confirmed. news reports whether the log must still
-// record it.
+// takeConfirmed returns the number up to which all publications are confirmed, and notes it as written. isNew means
+// that the log must still record it.
 func (o *outbox) confirmed() (through uint64, news bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -83,7 +84,7 @@ func (o *outbox) confirmed() (through uint64, news bool) {
 	return through, news
 }
 
-// append appends the unconfirmed publications up to a number.
+// appendUnconfirmed appends the frames of the unconfirmed publications up to a number to b.
 func (o *outbox) append(b []byte, upTo uint64) (_ []byte, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

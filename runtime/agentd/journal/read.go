@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// read loads the content of the folder.
+// recoverState reads the snapshot and the log in the folder, and returns the state that they describe.
 func (j *Journal) read(boot string) (left Recovered, err error) {
 	data, err := os.ReadFile(filepath.Join(j.dir, "snapshot"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -84,6 +84,7 @@ func readSnapshot(data []byte) (*snapshot, error) {
 	return s, nil
 }
 
+// addRecord decodes one record of a snapshot file into s.
 func (s *snapshot) take(kind byte, payload []byte) (err error) {
 	switch kind {
 	case kindAbout:
@@ -162,8 +163,8 @@ func (s *snapshot) replay(frames []byte, trusted bool) (left Recovered, err erro
 	return left, nil
 }
 
-// redelivered reports whether the next process gets an event without effects anew: a message is delivered again, while
-// connections and timers are created by the process itself.
+// isRedelivered reports whether the next process gets an event again if its effects were not started. A message is
+// delivered again, and the process itself creates connections and timers.
 func redelivered(ev fsm.Event) bool {
 	switch ev.(type) {
 	case fsm.Delivered, fsm.Connected, fsm.Woken:

@@ -17,7 +17,7 @@ type arguments struct {
 	help, version, print bool
 }
 
-// arguments parses --NAME=VALUE and --NAME VALUE.
+// parseArguments parses the arguments of the program, which have the forms --NAME=VALUE and --NAME VALUE.
 func (p *Program) arguments() (a arguments, err error) {
 	a.values = values{}
 	for k := 0; k < len(p.Args); k++ {

@@ -20,7 +20,7 @@ import (
 // userDataSource tries once to read the user data.
 type userDataSource func(context.Context) (machineData, error)
 
-// either reads from the second place if the first one has nothing (TG-41).
+// withFallback returns a source that reads from second if first fails (TG-41).
 func either(first, second userDataSource) userDataSource {
 	return func(ctx context.Context) (machineData, error) {
 		t, err := first(ctx)
@@ -37,12 +37,12 @@ func either(first, second userDataSource) userDataSource {
 	}
 }
 
-// get returns what the metadata service has at a path.
+// getMetadata returns what the metadata service has at a path.
 func (s *source) get(ctx context.Context, path string, header http.Header) (string, error) {
 	return request(ctx, s.direct, http.MethodGet, s.metadata+path, header)
 }
 
-// run returns the output of a program.
+// commandOutput runs a program and returns its output.
 func run(ctx context.Context, program string, arguments ...string) (string, error) {
 	text, err := exec.CommandContext(ctx, program, arguments...).Output()
 	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
@@ -51,8 +51,8 @@ func run(ctx context.Context, program string, arguments ...string) (string, erro
 	return string(text), err
 }
 
-// configDrive reads from the disk that OpenStack attaches where machines reach no metadata service (documentation of
-// Nova, "Metadata", config drives).
+// readConfigDrive reads the user data from the disk that OpenStack attaches where machines reach no metadata service
+// (documentation of Nova, "Metadata", config drives).
 func (s *source) configDrive(ctx context.Context) (machineData, error) {
 	if _, err := os.Stat(s.drive); err != nil {
 		return machineData{}, err
@@ -73,8 +73,8 @@ func (s *source) configDrive(ctx context.Context) (machineData, error) {
 	return machineData{text: plain(t.text)}, err
 }
 
-// azureService reads the user data of a machine, which are empty if it has none. The service does not have its custom
-// data ("Azure Instance Metadata Service", "Get user data").
+// readAzureMetadata reads the user data of a machine from the metadata service of Azure. They are empty if the machine
+// has none. The service does not have the machine's custom data ("Azure Instance Metadata Service", "Get user data").
 func (s *source) azureService(ctx context.Context) (machineData, error) {
 	const query = "?api-version=2021-01-01&format=text"
 	header := http.Header{"Metadata": {"true"}}
@@ -87,7 +87,7 @@ func (s *source) azureService(ctx context.Context) (machineData, error) {
 		return machineData{}, err
 	}
 
-	// or it is detected later
+	// After an error, the address is detected later.
 	address, _ := s.get(ctx, "/metadata/instance/network/interface/0/ipv4/ipAddress/0/privateIpAddress"+query, header)
 	return machineData{text: plain(text), address: strings.TrimSpace(address)}, nil
 }
@@ -97,7 +97,8 @@ func (s *source) copied(context.Context) (machineData, error) {
 	return s.file(filepath.Join(s.vmware, "roboconf.properties"))
 }
 
-// guestInfo asks the hypervisor of VMware, with the program of open-vm-tools. That fails for a key without a value.
+// readGuestInfo reads the user data from the hypervisor of VMware, with the program of open-vm-tools. That program
+// fails for a key without a value.
 func (s *source) guestInfo(ctx context.Context) (machineData, error) {
 	text, err := run(ctx, "vmware-rpctool", "info-get guestinfo.roboconf.userdata")
 	return machineData{text: plain(text)}, err
@@ -134,7 +135,7 @@ func (s *source) service(ctx context.Context) (machineData, error) {
 	return t, nil
 }
 
-// plain decodes the base64 that some clouds leave around user data.
+// decodeIfBase64 decodes the base64 that some clouds leave around user data.
 func plain(text string) string {
 	compact := strings.Join(strings.Fields(text), "")
 	if data, err := base64.StdEncoding.DecodeString(compact); err == nil &&
@@ -175,7 +176,7 @@ func (s *source) guest(context.Context) (machineData, error) {
 	return t, err
 }
 
-// element returns the text that is finds in the first matching element of an XML file.
+// findXMLText returns the text that match extracts from the first element of an XML file that it accepts.
 func element(path string, is func(xml.StartElement, *xml.Decoder) (string, bool)) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

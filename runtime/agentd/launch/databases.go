@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/dbscan"
 )
 
-// searchFolders prints what some folders hold.
+// searchFolders searches folders for databases, prints the results, and returns the exit code.
 func (p *Program) searchFolders(folders []string) int {
 	var results []dbscan.Result
 	for _, folder := range folders {

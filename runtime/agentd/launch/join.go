@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// join exchanges the token in the user data of a cloud for the user data of this machine. The manager gives them only
-// to whoever came first, who can ask again.
+// joinManager exchanges the token in the user data of a cloud for the user data of this machine. The manager gives them
+// only to the first machine that presents the token, and that machine can ask again.
 func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string, error) {
 	secret, err := ownSecret(filepath.Join(dir, "join-secret"))
 	if err != nil {
@@ -56,7 +56,7 @@ func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string,
 // keyAddress is the key of user data with the address that the agent announces.
 const keyAddress = userdata.AgentSetting + "ip-address-of-the-agent"
 
-// The pauses between the questions of a running agent for its address. They double.
+// A running agent asks the manager for its address with pauses that double from firstRejoin to longestRejoin.
 const firstRejoin, longestRejoin = time.Second, time.Minute
 
 // refreshAddress asks the manager for the address to announce, and returns the stored user data with it. A public
@@ -66,7 +66,7 @@ func (r *resolved) refreshAddress(ctx context.Context, from source, j userdata.J
 	from.tries = 1
 
 	answer, failure := from.join(ctx, j, r.values["data"])
-	stored, err := os.ReadFile(r.kept()) // only now, because a running agent stores a change of broker there
+	stored, err := os.ReadFile(r.kept()) // read only now, because a running agent stores a change of broker there
 	if err != nil || failure != nil {
 		r.unconfirmed = !errors.Is(failure, errRefused)
 		return string(stored), err
@@ -98,10 +98,10 @@ func (r *resolved) refreshAddress(ctx context.Context, from source, j userdata.J
 	return text.String(), keepPrivate(r.kept(), text.String())
 }
 
-// errRefused is the answer of a manager that does not accept the token, now or later.
+// errRefused means that the manager does not accept the token, and never will.
 var errRefused = errors.New("403 Forbidden")
 
-// ask sends one request.
+// postJoin sends one join request, and returns the body of the response.
 func (s *source) ask(ctx context.Context, client *http.Client, address, form string) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form))
 	if err != nil {
@@ -127,7 +127,8 @@ func (s *source) ask(ctx context.Context, client *http.Client, address, form str
 	return text, err
 }
 
-// ownSecret returns the secret by which the manager knows this machine again. It is stored before it is used.
+// loadOrCreateSecret returns the secret by which the manager recognizes this machine. A new secret is stored before it
+// is used.
 func ownSecret(file string) (string, error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {

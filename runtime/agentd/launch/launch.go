@@ -41,12 +41,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// The exit codes of the program.
+// These are the exit codes of the program.
 const (
 	Fine     = 0
 	Failed   = 1 // a runtime error, for instance of the folder or the disk
 	Usage    = 2 // invalid or incomplete settings
-	Replaced = 3 // another agent has its machine
+	Replaced = 3 // another agent has taken over the machine
 )
 
 // Program describes how the agent was called.
@@ -59,7 +59,7 @@ type Program struct {
 	Again   <-chan os.Signal // requests to reload the settings; nil for none
 }
 
-// usualConfig is the default settings file.
+// defaultConfigFile is the default settings file.
 const usualConfig = "/etc/roboconf-agent/agent.properties"
 
 // Run runs the program until the context ends and the agent has drained (LC-105). It returns the exit code.
@@ -129,7 +129,7 @@ type settingsError struct{ err error }
 func (e *settingsError) Error() string { return e.err.Error() }
 func (e *settingsError) Unwrap() error { return e.err }
 
-// once runs the agent until it ends or must restart with new settings.
+// runOnce runs the agent until it exits. restart means that it must be started again with new settings.
 func (p *Program) once(ctx context.Context, args arguments) (again bool, err error) {
 	s, err := p.resolve(ctx, args)
 	if err != nil {
@@ -157,8 +157,8 @@ func (p *Program) once(ctx context.Context, args arguments) (again bool, err err
 	return <-changed && ctx.Err() == nil, err
 }
 
-// watch stops the agent if its settings have changed after a request to reload them, or when the manager confirms its
-// address late. It reports whether they have.
+// watchSettings reads the settings again on each request to reload them, and at intervals while the manager has not
+// confirmed the address. If they have changed, it stops the agent and returns true.
 func (p *Program) watch(ctx context.Context, stop context.CancelFunc, args arguments, now *resolved) bool {
 	for unconfirmed, pause := now.unconfirmed, firstRejoin; ; pause = min(2*pause, longestRejoin) {
 		var retry <-chan time.Time
@@ -188,18 +188,20 @@ func (p *Program) watch(ctx context.Context, stop context.CancelFunc, args argum
 	}
 }
 
-// resolved contains the settings of all sources, with the user data.
+// resolvedSettings contains the settings of all sources, with the user data.
 type resolved struct {
 	values values
 	data   userdata.Data
 	config agentd.Config
 	reset  bool
 	file   string // the settings file; "" for none
-	source string // first line of the stored user data after a change of broker, see movedFrom
+	// originLine is the first line of the stored user data after a change of broker. See originLineFor.
+	source string
 	// unconfirmed is set if the manager could not be asked for the address of this machine.
 	unconfirmed bool
 
-	used atomic.Pointer[bus.Settings] // the broker after a change; nil while the agent uses that of data
+	// movedBroker holds the settings of the broker after a change. It is nil while the agent uses the broker in data.
+	used atomic.Pointer[bus.Settings]
 }
 
 // broker returns the settings of the broker that the agent uses.
@@ -269,6 +271,8 @@ func (p *Program) resolve(ctx context.Context, args arguments) (*resolved, error
 	return r, r.identity()
 }
 
+// readSettingsFile returns the content of the named settings file, or of the default file, which may be missing. It
+// stores the name of the file in r.
 func (r *resolved) read(name string) (string, error) {
 	r.file = name
 	if name == "" {
@@ -288,10 +292,10 @@ func (r *resolved) read(name string) (string, error) {
 	return string(text), nil
 }
 
-// kept returns the path of the copy of the last user data, which is used when the source cannot be read.
+// storedUserDataPath returns the path of the copy of the last user data, which is used when the source cannot be read.
 func (r *resolved) kept() string { return filepath.Join(r.values["data"], "user-data") }
 
-// userData reads the user data of the machine. If that fails, it uses the last copy.
+// readUserData reads the user data of the machine. If that fails, it uses the stored copy.
 func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 	r.reset = r.values["parameters"] == reset
 	var now machineData
@@ -328,8 +332,9 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 	return keys, err
 }
 
-// keep stores a copy of the user data for times when the source cannot be read. If the agent has joined its manager, or
-// changed its broker, since this user data was first read, the stored copy stays, except for the address.
+// storeUserData stores a copy of the user data for times when the source cannot be read, and returns the user data to
+// use. It first joins the manager if the user data ask for that. If the agent has joined its manager, or changed its
+// broker, since these user data were first read, the stored copy stays, except for the address.
 func (r *resolved) keep(ctx context.Context, from *source, text string) (string, error) {
 	r.source = movedFrom(text)
 
@@ -361,8 +366,8 @@ func (r *resolved) keep(ctx context.Context, from *source, text string) (string,
 
 const movedMark = "# messaging moved from "
 
-// movedFrom returns the first line of user data stored after a change of broker. It identifies the original user
-// data.
+// originLineFor returns the first line of the user data that are stored after a change of broker. The line identifies
+// the original user data by their digest.
 func movedFrom(text string) string {
 	return fmt.Sprintf("%s%x\n", movedMark, sha256.Sum256([]byte(text)))
 }
@@ -408,7 +413,7 @@ func (r *resolved) identity() error {
 	return nil
 }
 
-// agent creates everything that the agent works with. end closes its log.
+// buildAgentConfig creates everything that the agent works with. closeLog closes its log.
 func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	c = r.config
 	c.Version = p.Version
@@ -462,8 +467,8 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	c.Plugins = plugin.NewRegistry(script.New(),
 		puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
 	c.Any = external.New()
-	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // config reports an invalid value
-		c.Probes = false // they would look at what no recipe has started
+	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // toConfig reports an invalid value
+		c.Probes = false // probes would check what no recipe has started
 		c.Setup = agentd.Setup{}
 		c.Plugins = nil
 		c.Any = mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
@@ -492,7 +497,7 @@ func takeImages(c *agentd.Config) {
 	})
 }
 
-// move stores the user data of this agent with the settings of another broker.
+// switchBroker records the settings of another broker, and stores the user data of this agent with them.
 func (r *resolved) move(s map[string]string) error {
 	next, err := r.settings(s)
 	if err != nil {
@@ -506,8 +511,8 @@ func (r *resolved) move(s map[string]string) error {
 	return keepPrivate(r.kept(), r.source+userdata.Format(d))
 }
 
-// settings reads the settings of another broker. The manager sends complete user data, which is used alone. Single
-// keys are merged with the current settings, so that for instance the password can stay.
+// parseBrokerSettings reads the settings of another broker. The manager sends complete user data, which is used alone.
+// Single keys are merged with the current settings, so that for instance the password can stay.
 func (r *resolved) settings(s map[string]string) (bus.Settings, error) {
 	if s[userdata.KeyApp] == "" {
 		keys, err := userdata.Keys(userdata.Format(r.data))
@@ -521,7 +526,8 @@ func (r *resolved) settings(s map[string]string) (bus.Settings, error) {
 	return d.Broker, err
 }
 
-// other returns the function that opens another broker (MS-90).
+// brokerOpener returns the function that opens another broker (MS-90). That function returns nil if the settings are
+// those of the current broker.
 func (r *resolved) other(log *slog.Logger) func(string, map[string]string) (bus.Opener, error) {
 	return func(kind string, s map[string]string) (bus.Opener, error) {
 		if !strings.EqualFold(kind, userdata.RabbitMQ) {

@@ -45,7 +45,8 @@ func (l *logWriter) open() error {
 	return nil
 }
 
-// Write implements io.Writer. Both writers get the line, even if one fails, for instance because the disk is full.
+// Write writes a line to the file and to the second writer. Both get the line even if one fails, for instance because
+// the disk is full.
 func (l *logWriter) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

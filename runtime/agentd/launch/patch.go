@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// agentStart is how long the agent of a container that has just started may need to listen.
+// agentStartTimeout is how long the agent of a container that has just started may need to listen.
 const agentStart = 5 * time.Second
 
 // relayPatches connects the input and the output of this process to the running agent, until either side ends.

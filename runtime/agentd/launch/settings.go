@@ -21,8 +21,8 @@ import (
 // as agent.NAME in user data.
 type setting struct {
 	name, value, help string
-	key               string // key in user data with the same meaning, "" for none
-	secret            bool   // not allowed as an argument, because other users can read those
+	key               string // the key in user data with the same meaning, or ""
+	secret            bool   // not allowed as an argument, because other users can read arguments
 }
 
 // settings returns all settings, in the order of the help text.
@@ -120,7 +120,7 @@ func known(name string) (setting, bool) {
 	return setting{}, false
 }
 
-// variable returns the name of a setting in an environment.
+// envName returns the name of the environment variable for a setting.
 func variable(name string) string {
 	return agentd.Prefix + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 }
@@ -128,7 +128,7 @@ func variable(name string) string {
 // values contains settings by name, and user data by key.
 type values map[string]string
 
-// over returns the values overridden by others.
+// overriddenBy returns a copy of the values in which others take precedence.
 func (v values) over(others values) values {
 	all := maps.Clone(v)
 	if all == nil {
@@ -194,7 +194,7 @@ func isIdentity(key string) bool {
 	return key == userdata.KeyApp || key == userdata.KeyScope || key == userdata.KeyDomain
 }
 
-// identity returns the settings as keys of user data, with the keys that the user gave directly.
+// userDataKeys returns the settings as keys of user data, with the keys that the user gave directly.
 func (v values) identity() map[string]string {
 	keys := map[string]string{}
 	for key, value := range v {
@@ -212,7 +212,8 @@ func (v values) identity() map[string]string {
 	return keys
 }
 
-// join merges the settings with user data. override-properties-with-user-data decides which of them wins.
+// mergeUserData merges the settings with user data. The setting override-properties-with-user-data decides which of
+// them wins.
 func (v values) join(told map[string]string) map[string]string {
 	own := v.identity()
 	if on, err := scalar.Bool(v["override-properties-with-user-data"]); err == nil && !on {

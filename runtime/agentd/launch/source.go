@@ -18,10 +18,10 @@ import (
 // source reads user data from the location in the setting "parameters" (MS-43, TG-41).
 type source struct {
 	from     string
-	metadata string // address of the metadata service, without a slash at the end
-	azure    string // folder of the guest agent
-	vmware   string // folder of temporary files
-	drive    string // device of the config drive
+	metadata string // the address of the metadata service, without a slash at the end
+	azure    string // the folder of Azure's guest agent
+	vmware   string // the folder of temporary files
+	drive    string // the device of the config drive
 	client   *http.Client
 	direct   *http.Client // for metadata services, which no proxy reaches
 	// Remote sources may not be ready yet. They are read up to tries times, with pauses in between.
@@ -43,7 +43,7 @@ func newSource(v values) *source {
 	}
 }
 
-// machineData is the user data of the machine.
+// machineData is the user data of the machine, with its address.
 type machineData struct {
 	text    string
 	address string // address of the machine, if the cloud provides it
@@ -85,7 +85,7 @@ func (s *source) read(ctx context.Context) (t machineData, err error) {
 		}
 
 		if ctx.Err() != nil {
-			// not the error that the connection reports for it
+			// The error that the connection reports would hide the end of the context.
 			err = ctx.Err()
 			tries = 0
 		}
@@ -118,6 +118,7 @@ func (s *source) file(name string) (machineData, error) {
 	return machineData{text: text}, err
 }
 
+// readLimited reads user data, and returns an error if they exceed userdata.MaxBytes.
 func limited(r io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(r, userdata.MaxBytes+1))
 	if err == nil && len(text) > userdata.MaxBytes {

@@ -2,8 +2,8 @@ package launch
 
 import "runtime/debug"
 
-// Version returns the version of this program: the one set by the linker, else the one recorded by the go command,
-// such as the version of the module after "go install".
+// Version returns the version of this program. That is linked if the linker has set it. Otherwise it is the version
+// that the go command has recorded, such as the version of the module after "go install".
 func Version(linked string) string {
 	if linked != "" {
 		return linked

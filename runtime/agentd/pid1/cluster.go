@@ -8,13 +8,15 @@ import (
 	"strings"
 )
 
-// The variables of a first process in a cluster. The agent does not get them.
+// These variables configure the first process of a container in a cluster. The agent does not get them.
 const (
-	// SettingsVariable names the user data of the agent. The variables in them are comments, see VariableLine.
+	// SettingsVariable names the file with the user data of the agent. Environment variables are stored in it as
+	// comments; see VariableLine.
 	SettingsVariable = Variable + "_SETTINGS"
-	// LocksVariable names a folder. Each folder in it is locked before the agent starts, and until the container ends.
+	// LocksVariable names a folder. Each folder in it is locked before the agent starts, and stays locked until the
+	// container stops.
 	LocksVariable = Variable + "_LOCKS"
-	// FillVariable is a JSON array of Volume. The process fills them and ends, without an agent.
+	// FillVariable holds a JSON array of Volume. The process fills these volumes and exits without starting an agent.
 	FillVariable = Variable + "_FILL"
 )
 
@@ -40,7 +42,7 @@ func loadSettings(file string) error {
 	variables["ROBOCONF_AGENT_PARAMETERS"] = "file://" + file
 
 	// In a swarm, the route to the manager leaves by a bridge whose addresses repeat on each node.
-	hosts, _ := os.ReadFile("/etc/hosts") // without an address, the agent takes that of the route
+	hosts, _ := os.ReadFile("/etc/hosts") // without an address, the agent uses the address of the route
 	hostname, _ := os.Hostname()
 	if address := addressIn(string(hosts), hostname); address != "" {
 		variables["ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT"] = address
@@ -71,7 +73,7 @@ func variablesIn(settings string) (map[string]string, error) {
 	return variables, nil
 }
 
-// addressIn returns the first address of a name in the text of /etc/hosts that is no loopback address; "" for none.
+// findHostAddress returns the first address of a name in the text of /etc/hosts that is not a loopback address, or "".
 func addressIn(hosts, name string) string {
 	for line := range strings.Lines(hosts) {
 		f := strings.Fields(line)
@@ -84,8 +86,9 @@ func addressIn(hosts, name string) string {
 	return ""
 }
 
-// Volume is a volume of an engine that does not fill new ones from the image, as Docker does.
+// Volume is a volume that must be filled from the image, because its engine does not do that for new volumes as Docker
+// does.
 type Volume struct {
-	Folder string `json:"folder"` // of the image
-	Copy   string `json:"copy"`   // on the volume; it is left alone if it exists
+	Folder string `json:"folder"` // the folder in the image
+	Copy   string `json:"copy"`   // the path on the volume; it is left alone if it exists
 }

@@ -12,13 +12,14 @@ import (
 const (
 	setChildSubreaper = 36 // PR_SET_CHILD_SUBREAPER of prctl(2)
 	restartPause      = time.Second
-	// stopTime is how long other processes get after the end of the agent. An engine kills them after 10 s.
+	// stopTimeout is how long the other processes get to exit after the agent has exited. An engine kills them after 10
+	// s.
 	stopTime = 7 * time.Second
 )
 
 // Run runs this program again as the agent, until SIGTERM. It returns the exit code of the container.
 func Run() int {
-	// needed if the container shares its processes
+	// Becoming a subreaper is needed if the container shares its process namespace.
 	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0)
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGCHLD)
@@ -55,7 +56,7 @@ func Run() int {
 	}
 }
 
-// prepare does what the variables of a cluster ask for, and reports whether an agent must run.
+// prepareForCluster does what the variables of a cluster ask for. It returns true if an agent must run afterwards.
 func prepare(signals <-chan os.Signal) (bool, error) {
 	if volumes := os.Getenv(FillVariable); volumes != "" {
 		return false, fillAll(volumes)
@@ -74,8 +75,8 @@ func prepare(signals <-chan os.Signal) (bool, error) {
 	return true, nil
 }
 
-// openConsole makes Console the output of this process, and returns the former one. Without the pipe, what programs
-// write there stays in the log of the container.
+// openConsole makes Console the output of this process, and returns the previous output. Without the pipe, what
+// programs write there stays in the log of the container.
 func openConsole() *os.File {
 	log, err := syscall.Dup(2)
 	if err != nil {
@@ -93,12 +94,13 @@ func openConsole() *os.File {
 	return os.NewFile(uintptr(log), "log")
 }
 
-// await reaps children until the agent has ended, and passes signals on to it.
+// waitForAgent reaps children and forwards signals to the agent until the agent has exited. It returns its exit code,
+// and whether a signal has asked the container to stop.
 func await(agent int, signals <-chan os.Signal) (code int, stopping bool) {
 	for s := range signals {
 		if s != syscall.SIGCHLD {
 			stopping = stopping || s != syscall.SIGHUP
-			_ = syscall.Kill(agent, s.(syscall.Signal)) // it may have ended
+			_ = syscall.Kill(agent, s.(syscall.Signal)) // it may have exited
 		}
 
 		for {
@@ -119,14 +121,14 @@ func await(agent int, signals <-chan os.Signal) (code int, stopping bool) {
 	return 1, true
 }
 
-// hasServices reports whether the agent has started a process that a later one can adopt. Otherwise the container ends
-// with its agent, so that the engine reports why.
+// hasServices reports whether the agent has started a process that a later agent can adopt. Otherwise the container
+// stops with its agent, so that the engine reports why.
 func hasServices() bool {
 	records, _ := filepath.Glob(filepath.Join(os.Getenv("ROBOCONF_AGENT_DATA"), "services", "*", "service.json"))
 	return len(records) > 0
 }
 
-// pause waits for some time. It returns false after a signal to end.
+// sleepUnlessStopped waits for some time. It returns false if a signal asks the container to stop.
 func pause(signals <-chan os.Signal, length time.Duration) bool {
 	for over := time.After(length); ; {
 		select {
@@ -140,9 +142,9 @@ func pause(signals <-chan os.Signal, length time.Duration) bool {
 	}
 }
 
-// stopOthers asks the other processes of the container to end, and waits for them.
+// stopOthers asks the other processes of the container to exit, and waits for them.
 func stopOthers(signals <-chan os.Signal) {
-	if os.Getpid() != 1 { // the others would be those of the host
+	if os.Getpid() != 1 { // the other processes would be those of the host
 		return
 	}
 

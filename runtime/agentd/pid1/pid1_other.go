@@ -2,5 +2,5 @@
 
 package pid1
 
-// Run fails, because containers run Linux.
+// Run returns the exit code 1, because containers run Linux.
 func Run() int { return 1 }

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// ProbeVariable has an address. With it, the program only tries to connect there, so that a container without other
-// programs can test its network. An earlier agent ignores it.
+// ProbeVariable names a variable that holds an address. If it is set, the program only tries to connect to that
+// address, so that a container without other programs can test its network. An earlier agent ignores the variable.
 const ProbeVariable = "ROBOCONF_PROBE_ADDRESS"
 
 // Unreachable is the output of a probe that got no connection.
@@ -15,7 +15,7 @@ const Unreachable = "probe=unreachable"
 // probeTimeout leaves time for a lost packet: Linux sends it again after a second.
 const probeTimeout = 2500 * time.Millisecond
 
-// Probe connects to an address, and returns the output.
+// Probe connects to an address, and returns the text to print, which is Unreachable if that fails.
 func Probe(address string) string {
 	c, err := net.DialTimeout("tcp", address, probeTimeout)
 	if err != nil {

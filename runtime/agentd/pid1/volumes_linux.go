@@ -14,8 +14,9 @@ import (
 
 const lockPause = 200 * time.Millisecond
 
-// lock locks each folder in a folder until this process ends. It returns false after a signal to end. A node that
-// returns to its swarm starts the next container while the former one still stops.
+// lockSubfolders locks each folder in parent until this process exits, and waits for folders that are locked. It
+// returns false if a signal asks the container to stop. The locks are needed because a node that returns to its swarm
+// starts the next container while the previous one is still stopping.
 func lock(parent string, signals <-chan os.Signal, log io.Writer) (bool, error) {
 	folders, err := os.ReadDir(parent)
 	if err != nil {
@@ -62,7 +63,8 @@ func fillAll(list string) error {
 	return nil
 }
 
-// fill copies the folder with its owners and modes. The copy gets its name last, so an interrupted one is repeated.
+// fill copies the folder to the volume, with its owners and modes. The copy gets its final name last, so an interrupted
+// copy is repeated.
 func (v Volume) fill() error {
 	if _, err := os.Lstat(v.Copy); !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -13,10 +13,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// caller sends a command, and returns the texts of its reply.
+// commandFunc sends a command to a server, and returns the texts of its reply.
 type caller func(command ...string) ([]string, error)
 
-// refusal is an error reply. Its first word is a code.
+// errorReply is an error that a server has replied with. Its first word is a code.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
@@ -43,7 +43,8 @@ func (call caller) awaitIdle() (map[string]string, error) {
 	}
 }
 
-// setting returns a value of the configuration. Many servers have CONFIG disabled.
+// getConfig returns a value of the server's configuration. It is often not known, because many servers have CONFIG
+// disabled.
 func (call caller) setting(name string) (value string, known bool) {
 	if pair, _ := call("CONFIG", "GET", name); len(pair) == 2 {
 		return pair[1], true
@@ -59,6 +60,7 @@ type client struct {
 
 func newClient(conn net.Conn) client { return client{conn, bufio.NewReader(conn)} }
 
+// call sends a command and returns its reply. It closes the connection after any error other than an errorReply.
 func (c client) call(command ...string) (reply []string, err error) {
 	request := fmt.Appendf(nil, "*%d\r\n", len(command))
 	for _, word := range command {

@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/disk"
 )
 
-// process has the first word of each field of proc_pid_status(5). It is empty if the process has ended.
+// processStatus maps each field of proc_pid_status(5) to the first word of its value. It is empty if the process has
+// exited.
 type process map[string]string
 
 func readProcess(id string) process {
@@ -30,7 +31,8 @@ func readProcess(id string) process {
 	return p
 }
 
-// findServers leaves out sentinels, which have no data, and the children that write a dump.
+// findServers returns the Redis servers that run on the machine. It leaves out sentinels, which have no data, and the
+// children that write a dump.
 func findServers() (list []server, _ error) {
 	all, err := os.ReadDir("/proc")
 	for _, entry := range all {
@@ -40,7 +42,7 @@ func findServers() (list []server, _ error) {
 			continue
 		}
 
-		title, _ := os.ReadFile(dir + "/cmdline") // empty if it has ended
+		title, _ := os.ReadFile(dir + "/cmdline") // empty if the process has exited
 		s := server{name: p["Name"], title: string(title), checkRoom: p.checkRoom}
 		isChild := strings.Contains(s.title, "-rdb-") || strings.Contains(s.title, "-aof-")
 		if s.title == "" || strings.Contains(s.title, "[sentinel]") ||
@@ -63,7 +65,7 @@ func findServers() (list []server, _ error) {
 	return list, err
 }
 
-// asOwner calls a function with the rights of the process to files. Root in a container lacks CAP_SYS_PTRACE, so it
+// asOwner calls a function with the file permissions of the process. Root in a container lacks CAP_SYS_PTRACE, so it
 // cannot read the links of other accounts (ptrace(2), PTRACE_MODE_READ_FSCREDS).
 func (p process) asOwner(do func()) {
 	uid, _ := strconv.Atoi(p["Uid"]) // the kernel writes numbers
@@ -74,7 +76,7 @@ func (p process) asOwner(do func()) {
 
 		runtime.LockOSThread() // the thread ends with the goroutine
 
-		// they report no errors (setfsuid(2))
+		// These system calls report no errors (setfsuid(2)).
 		_ = syscall.Setfsgid(gid)
 		_ = syscall.Setfsuid(uid)
 		do()

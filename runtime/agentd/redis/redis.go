@@ -25,17 +25,17 @@ const (
 	pollPause   = 50 * time.Millisecond
 )
 
-// server is what the system tells about the process of a server.
+// server is what the system reveals about the process of a server.
 type server struct {
 	name, title string
 	dir         string // its working folder, which the setting dir changes; "" if it is not known
-	appends     bool   // it has an append-only file open
-	// checkRoom returns an error unless it can write a file of some size.
+	appends     bool   // the server has an append-only file open
+	// checkRoom returns an error unless the server can write a file of the given size.
 	checkRoom func(dir string, bytes uint64) error
 }
 
-// Flush returns when the files of each server have what it had in memory at the call. commands returns those that may
-// have started a server, as many as are known.
+// Flush makes each server save its data, and returns when its files have what it had in memory at the time of the call.
+// commands returns the commands that may have started a server, as far as they are known.
 func Flush(ctx context.Context, commands func() ([]Command, error)) (r execwire.FlushReport, _ error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, saveTimeout, i18n.Errorf("it has not finished in 10 minutes"))
 	defer cancel()
@@ -62,6 +62,7 @@ func Flush(ctx context.Context, commands func() ([]Command, error)) (r execwire.
 	return r, err
 }
 
+// isDedicated reports whether a folder contains nothing but the data files of Redis.
 func isDedicated(dir string) bool {
 	files, err := os.ReadDir(dir)
 	return err == nil && !slices.ContainsFunc(files, func(f os.DirEntry) bool {
@@ -72,7 +73,7 @@ func isDedicated(dir string) bool {
 // titleAddress matches the default of proc-title-template in redis.conf: "{title} {listen-addr} {server-mode}".
 var titleAddress = regexp.MustCompile(`^[^\s\x00]+ (?:unixsocket:([^\s\x00]+)|-?(\S+):(\d+))`)
 
-// address returns where the server listens. port is that of its settings, if any.
+// address returns where the server listens. port is the port in its settings, or "".
 func (s *server) address(port string) (network, address string) {
 	switch m := titleAddress.FindStringSubmatch(s.title); {
 	case m == nil:
@@ -92,6 +93,7 @@ var (
 		"set its variable REDISCLI_AUTH")
 )
 
+// flush connects to the server and makes it save its data.
 func (s *server) flush(ctx context.Context, with settings) error {
 	network, address := s.address(with.port)
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
@@ -104,7 +106,8 @@ func (s *server) flush(ctx context.Context, with settings) error {
 	return s.saveWithLogin(newClient(conn).call, with)
 }
 
-// saveWithLogin tries without a password, then with each login. It reports no reply to AUTH, which may quote one.
+// saveWithLogin tries to save without a password, then with each login. It reports no reply to AUTH, because the reply
+// may quote a password.
 func (s *server) saveWithLogin(call caller, with settings) error {
 	if err := s.save(call, with); !isDenied(err) {
 		return err
@@ -123,7 +126,7 @@ func (s *server) saveWithLogin(call caller, with settings) error {
 	return errNoLogin
 }
 
-// save uses BGSAVE, during which the server goes on serving (redis.io/commands/bgsave).
+// save saves the data with BGSAVE, during which the server continues to serve (redis.io/commands/bgsave).
 func (s *server) save(call caller, with settings) error {
 	state, err := call.awaitIdle() // a save that has begun earlier lacks the latest changes
 	if err != nil {
@@ -137,7 +140,7 @@ func (s *server) save(call caller, with settings) error {
 	switch points, known := call.setting("save"); {
 	case state["aof_enabled"] == "1", state["loading"] == "1":
 		return nil
-	case known && points == "", !known && with.volatile: // each later start would load our dump, however old
+	case known && points == "", !known && with.volatile: // each later start would load this dump, however old it is
 		return errVolatile
 	case state["rdb_changes_since_last_save"] == "0":
 		return nil
@@ -149,7 +152,7 @@ func (s *server) save(call caller, with settings) error {
 		return err
 	}
 
-	for range 3 { // it refuses if it has just begun a save of its own
+	for range 3 { // the server refuses if it has just begun its own save
 		_, err = call("BGSAVE")
 		switch state, unknown := call.awaitIdle(); {
 		case unknown != nil:

@@ -10,14 +10,15 @@ import (
 	"strings"
 )
 
-// Command is how the agent starts a program. The system does not tell that of a server, which overwrites its arguments
-// and variables with its title.
+// Command describes how the agent starts a program. The system cannot provide this for a server, because the server
+// overwrites its arguments and variables with its title.
 type Command struct {
 	Args, Env []string
 	Dir       string
 }
 
-// settings are guesses, because a script may stand between a command and its server.
+// settings are the presumed settings of a server. They are guesses, because a script may stand between a command and
+// its server.
 type settings struct {
 	logins   [][]string // the arguments of AUTH
 	port     string
@@ -31,11 +32,11 @@ var (
 )
 
 const (
-	maxDepth    = 5 // of quotes and files within each other
+	maxDepth    = 5 // the nesting of quotes and files within each other
 	maxFileSize = 1 << 20
 )
 
-// readText returns "" unless a file is a small text.
+// readText returns the content of a small text file, and "" for any other file.
 func readText(file string) string {
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() == 0 ||
 		info.Size() > maxFileSize {
@@ -66,6 +67,7 @@ func readSettings(commands []Command, read func(file string) string) (found sett
 	return found
 }
 
+// scanner searches the words of one command for settings, and adds them to settings.
 type scanner struct {
 	*settings
 	Command
@@ -73,7 +75,8 @@ type scanner struct {
 	seen map[string]bool // files
 }
 
-// addLogin adds a password, which a user may precede. A shell may have replaced variables in it.
+// addLogin adds a login, which consists of a password or of a user and a password. A shell may have replaced variables
+// in it.
 func (s scanner) addLogin(words ...string) {
 	last := len(words) - 1
 	for _, password := range []string{words[last], s.expand(words[last])} {
@@ -85,6 +88,7 @@ func (s scanner) addLogin(words ...string) {
 	}
 }
 
+// expandVariables replaces $NAME and ${NAME:-DEFAULT} with the variables of the command.
 func (s scanner) expand(text string) string {
 	return os.Expand(text, func(reference string) string {
 		name, fallback, _ := strings.Cut(reference, ":")

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// commandOf returns the file and the arguments that run the user's command, or else the client or a shell.
+// resolveCommand returns the file and the arguments that run the user's command. Without a command, they run the client
+// of the instance, or else a shell.
 func commandOf(in service.ExecContext, args []string) (file string, _ []string, err error) {
 	if len(args) == 0 || in.Setup != "" {
 		shell, err := shellOf(in)

@@ -51,7 +51,7 @@ func (h *helper) connect(ctx context.Context, instance service.ExecContext, numb
 // dial connects to a port on the loopback interface, or at the address of the machine.
 func dial(ctx context.Context, address string, port uint16) (net.Conn, error) {
 	hosts := []string{"127.0.0.1", "::1", address}
-	if net.ParseIP(address).IsLoopback() { // machines that are processes share the others
+	if net.ParseIP(address).IsLoopback() { // machines that are processes share the other loopback addresses
 		hosts = []string{address, "127.0.0.1", "::1"}
 	}
 

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/redis"
 )
 
-// flush serves the mode execwire.Flush.
+// flushRedis serves the mode execwire.Flush. It makes the Redis servers of the machine save their data, and sends a
+// report.
 func (h *helper) flush(ctx context.Context, dir string, instances []string) error {
 	report, err := redis.Flush(ctx, sync.OnceValues(func() (list []redis.Command, err error) {
 		for _, path := range instances {

@@ -20,20 +20,22 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// Exit codes of a shell (POSIX, Shell Command Language, 2.8.2).
+// These are the exit codes of a shell (POSIX, Shell Command Language, 2.8.2).
 const (
 	cannotRun = 126
 	notFound  = 127
 	signalled = 128
 )
 
-// detach lets this process outlive its output and the Ctrl-C of its parent, because it must end its program.
+// detach lets this process survive the closing of its output and the Ctrl-C of its parent, because it must still stop
+// its program.
 func detach() {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	_ = syscall.Setpgid(0, 0) // the leader of a session has its group already
 }
 
-// run runs a command with what an instance gets; in a terminal unless size is "".
+// runCommand runs a command in the context of an instance, and returns its exit code. The command gets a terminal
+// unless size is "".
 func (h *helper) run(ctx context.Context, in service.ExecContext, size string, args []string) (int, error) {
 	file, args, err := commandOf(in, args)
 	if err != nil {
@@ -91,15 +93,16 @@ func (h *helper) run(ctx context.Context, in service.ExecContext, size string, a
 	return h.await(ctx, cmd, ours[0]), nil
 }
 
-// await passes on what the client asks for, until the program has ended. It returns the exit code.
+// superviseCommand forwards the requests of the client to the program until the program has exited. It returns the exit
+// code.
 func (h *helper) await(ctx context.Context, cmd *exec.Cmd, terminal *os.File) int {
 	ended := make(chan struct{})
 	go func() {
 		_ = cmd.Wait()
 		close(ended)
-	}() // its state has the result
+	}() // ProcessState has the result
 
-	send := func(s syscall.Signal) { _ = syscall.Kill(-cmd.Process.Pid, s) } // it may have ended
+	send := func(s syscall.Signal) { _ = syscall.Kill(-cmd.Process.Pid, s) } // it may have exited
 	var late <-chan time.Time
 	for gone := ctx.Done(); ; {
 		select {
@@ -151,7 +154,8 @@ func resize(terminal *os.File, size string) {
 	}
 }
 
-// drain copies an output until its deadline, then what it still holds. Children of the program may keep it open.
+// drainOutput copies an output until its deadline, and then copies what is still buffered. It cannot wait for the end,
+// because children of the program may keep the output open.
 func drain(to io.Writer, from *os.File) {
 	if _, err := io.Copy(to, from); errors.Is(err, os.ErrDeadlineExceeded) {
 		const largestPipe = 1 << 20

@@ -1,7 +1,7 @@
 // Package session serves roboconf exec or forward on a machine.
 //
-// A helper process asks the agent what an instance gets, so that no secret is on a command line or leaves the machine
-// unasked. Then it needs the agent no more. Package execwire has its protocol with the client.
+// A helper process asks the agent for the context of an instance, so that no secret is on a command line or leaves the
+// machine unasked. After that it no longer needs the agent. Package execwire defines its protocol with the client.
 package session
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// hangUpTime is how long a program may go on after its client is gone.
+// hangUpTime is how long a program may continue after its client has disconnected.
 const hangUpTime = 5 * time.Second
 
 // Main runs this process as a helper. It must have been started through execwire.Link.
@@ -26,11 +26,11 @@ func Main(ctx context.Context, q execwire.Request) {
 	Serve(ctx, filepath.Dir(os.Args[0]), q, os.Stdin, os.Stdout)
 }
 
-// helper is the end of a session on the machine.
+// helper is the machine's side of a session.
 type helper struct {
 	execwire.Sender
-	input      chan []byte // is closed at the end of the input
-	sizes      chan string // has the last one
+	input      chan []byte // closed at the end of the input
+	sizes      chan string // holds the latest size of the terminal
 	interrupts chan struct{}
 }
 
@@ -59,7 +59,7 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_, _ = io.WriteString(out, execwire.Greeting) // receive notices a client that is gone
+		_, _ = io.WriteString(out, execwire.Greeting) // receiveFrames notices a client that is gone
 		code, err := h.serve(ctx, dir, q)
 		_ = h.Send(execwire.Exit, append([]byte{byte(code)}, i18n.FromError(err).Pack()...))
 	}()
@@ -75,6 +75,7 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 	}
 }
 
+// serveRequest serves a request according to its mode, and returns the exit code.
 func (h *helper) serve(ctx context.Context, dir string, q execwire.Request) (code int, err error) {
 	if q.Mode == execwire.Flush {
 		return 0, h.flush(ctx, dir, q.Args)
@@ -98,7 +99,7 @@ func (h *helper) serve(ctx context.Context, dir string, q execwire.Request) (cod
 	return 0, errors.ErrUnsupported
 }
 
-// receive reads the frames of the client until it is gone.
+// receiveFrames reads the frames of the client until it disconnects.
 func (h *helper) receive(in io.Reader) {
 	for open := true; ; {
 		switch kind, payload, err := execwire.ReadFrame(in); {
@@ -117,7 +118,8 @@ func (h *helper) receive(in io.Reader) {
 	}
 }
 
-// replace puts a value into a channel with one place and one sender.
+// sendLatest puts a value into a channel, replacing a value that was not received yet. The channel must have the
+// capacity 1 and a single sender.
 func replace[T any](latest chan T, value T) {
 	select {
 	case <-latest:
@@ -126,8 +128,8 @@ func replace[T any](latest chan T, value T) {
 	latest <- value
 }
 
-// copyInput writes the input until its end. After a disconnection it returns an error, because the program must not
-// take half of its input for the whole.
+// copyInput writes the input of the client to a writer until its end. After a disconnection it returns an error,
+// because the program must not mistake half of its input for the whole.
 func (h *helper) copyInput(ctx context.Context, to io.Writer) error {
 	for {
 		select {
@@ -143,7 +145,7 @@ func (h *helper) copyInput(ctx context.Context, to io.Writer) error {
 				return err
 			}
 
-			_ = h.Send(execwire.Consumed, nil) // receive notices a client that is gone
+			_ = h.Send(execwire.Consumed, nil) // receiveFrames notices a client that is gone
 		}
 	}
 }

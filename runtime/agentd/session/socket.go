@@ -21,18 +21,19 @@ const (
 	answerTimeout = 30 * time.Second
 )
 
-// Lookup returns what the programs of an instance get.
+// Lookup returns the context in which the programs of an instance run.
 type Lookup func(ctx context.Context, path string) (service.ExecContext, error)
 
-// answer is what an agent tells a helper. JSON keeps only bytes as they are.
+// lookupResponse is what an agent tells a helper. Env and Problem are bytes, because JSON would alter strings that are
+// not UTF-8.
 type answer struct {
 	Instance service.ExecContext
 	Env      [][]byte
 	Problem  []byte
 }
 
-// Listen opens the socket at which helpers ask the agent with a folder, and links to this program. Only the account of
-// the agent can reach them. stop removes both.
+// Listen opens the socket at which helpers query the agent that uses agentDir, and creates a link to this program. Only
+// the account of the agent can reach them. stop removes both.
 func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 	link := filepath.Join(agentDir, execwire.Link)
 	dir := filepath.Dir(link)
@@ -59,13 +60,14 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 
 	return func() {
 		cancel()
-		// the next agent removes what is left
+		// After an error, the next agent removes what is left.
 		_ = listener.Close()
 		_ = os.RemoveAll(dir)
 		all.Wait()
 	}, nil
 }
 
+// serveLookup reads the path of an instance from a helper, and replies with its context.
 func reply(ctx context.Context, conn net.Conn, lookup Lookup) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -87,7 +89,7 @@ func reply(ctx context.Context, conn net.Conn, lookup Lookup) {
 	_ = json.NewEncoder(conn).Encode(a) // the helper may be gone
 }
 
-// ask asks the agent whose socket is in a folder about an instance.
+// queryAgent asks the agent whose socket is in a folder for the context of an instance.
 func ask(dir, path string) (service.ExecContext, error) {
 	var a answer
 	conn, err := atSocket(dir, net.Dial)
@@ -111,7 +113,8 @@ func ask(dir, path string) (service.ExecContext, error) {
 	return a.Instance, nil
 }
 
-// atSocket listens or dials. It reaches a deep folder by a link, because an address has 104 bytes on macOS (unix(4)).
+// openSocket calls open, which listens or dials, with the address of the socket in dir. It reaches a deep folder
+// through a link, because an address has at most 104 bytes on macOS (unix(4)).
 func atSocket[T any](dir string, open func(network, address string) (T, error)) (opened T, err error) {
 	if len(dir)+len(socketName) > 100 {
 		short, err := os.MkdirTemp("/tmp", "roboconf-") // TMPDIR may be deep too

@@ -22,7 +22,7 @@ const Format = 1
 const HoldTime = time.Minute
 
 const (
-	dialTimeout = time.Second // the address of a removed container does not refuse
+	dialTimeout = time.Second // needed because the address of a removed container does not refuse connections
 	retryPause  = 50 * time.Millisecond
 )
 
@@ -36,11 +36,13 @@ type Server struct {
 type Routes struct {
 	Version int      `json:"version"`
 	Servers []Server `json:"servers"`
-	// HoldUntil keeps connections from the servers. It is a time, because the manager may never end the hold.
+	// HoldUntil is the time until which new connections wait instead of going to the servers. It is a time rather than
+	// a flag, because the manager may never lift the hold.
 	HoldUntil time.Time `json:"holdUntil,omitzero"`
 }
 
-// With returns the routes for the servers that are ready. Without any, the former ones stay, and are held.
+// With returns the routes for the servers that are ready. If none is ready, the previous servers stay, and connections
+// are held.
 func (r Routes) With(ready []Server, now time.Time) Routes {
 	if len(ready) > 0 {
 		return Routes{Version: Format, Servers: ready}
@@ -55,7 +57,8 @@ func (r Routes) With(ready []Server, now time.Time) Routes {
 	return r
 }
 
-// pick chooses a server by its weight, except those that were tried. draw returns a number below its argument.
+// pickServer chooses a server at random according to the weights, except the servers that were tried. randomBelow
+// returns a random number below its argument.
 func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) (chosen netip.AddrPort) {
 	if r.Version > Format || now.Before(r.HoldUntil) {
 		return chosen
@@ -74,7 +77,8 @@ func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) 
 	return chosen
 }
 
-// connect returns a connection to a server. No byte was sent before, so every request may go to another one.
+// connect returns a connection to one of the servers. It can try another server for every kind of request, because no
+// byte has been sent yet.
 func connect(routes func() Routes, dial func(netip.AddrPort) (net.Conn, error)) (net.Conn, error) {
 	var tried []netip.AddrPort
 	for began := time.Now(); time.Since(began) < HoldTime; {
@@ -95,11 +99,11 @@ func connect(routes func() Routes, dial func(netip.AddrPort) (net.Conn, error)) 
 	return nil, os.ErrDeadlineExceeded
 }
 
-// Dial connects to a server of a site whose routes are in a folder. It reads them for each attempt, so a change counts
-// as soon as it is written.
+// Dial connects to a server of a site whose routes are in a folder. It reads the routes for each attempt, so a change
+// takes effect as soon as it is written.
 func Dial(dir, site string) (net.Conn, error) {
 	return connect(func() (r Routes) {
-		text, _ := os.ReadFile(filepath.Join(dir, site+RoutesSuffix)) // then there is no server
+		text, _ := os.ReadFile(filepath.Join(dir, site+RoutesSuffix)) // after an error, there is no server
 		_ = json.Unmarshal(text, &r)
 		return r
 	}, func(to netip.AddrPort) (net.Conn, error) { return net.DialTimeout("tcp", to.String(), dialTimeout) })

@@ -17,23 +17,24 @@ import (
 )
 
 const (
-	// unfinished is the name of a file until it is complete. Watchers take it for the backup of an editor.
+	// tempName is the name of a file until it is complete. File watchers take it for the backup of an editor.
 	unfinished = ".roboconf-patch~"
 	// pythonCache has the compiled modules of a folder, as NAME.TAG.pyc (PEP 3147).
 	pythonCache = "__pycache__"
 )
 
-// batch implements patch.Batch.
+// batch applies the changes of one Apply or Reset to a Tree. It implements patch.Batch.
 type batch struct {
 	*Tree
 	mounts    []string
 	inherited map[string]bool
 	owners    map[string]owner
-	emptied   map[string]bool // folders that have lost something
+	emptied   map[string]bool // the folders from which something was removed
 	result    patch.Result
 	err       error
 }
 
+// Add gives a path its wanted state, and records the outcome for End.
 func (b *batch) Add(f patch.File, content io.Reader, size int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -65,6 +66,7 @@ func (b *batch) apply(f patch.File, n node) (err error) {
 	return b.put(f.Path, n)
 }
 
+// recordOutcome adds a path to the list of the result that err calls for, or keeps err if it is the first failure.
 func (b *batch) report(name string, err error) {
 	switch r := &b.result; {
 	case err == nil:
@@ -78,6 +80,7 @@ func (b *batch) report(name string, err error) {
 	}
 }
 
+// End removes the folders that have become empty, and returns the result with the first error.
 func (b *batch) End() (patch.Result, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -92,7 +95,7 @@ func (b *batch) End() (patch.Result, error) {
 	return b.result, b.err
 }
 
-// remove removes a file or an empty folder.
+// remove removes a file or an empty folder, unless it has to stay.
 func (b *batch) remove(name string) error {
 	name, old := b.locate(name)
 	switch {
@@ -110,7 +113,8 @@ func (b *batch) remove(name string) error {
 	return b.delete(name)
 }
 
-// needs reports whether a folder has to stay. Python would import one with only its cache as a package (PEP 420).
+// mustKeepFolder reports whether a folder has to stay. A folder that contains only Python's cache counts as empty,
+// because Python would import it as a package (PEP 420).
 func (b *batch) needs(dir string) bool {
 	source, _ := b.o.Source(dir)
 
@@ -125,7 +129,8 @@ func (b *batch) needs(dir string) bool {
 		slices.Contains(b.o.Keep, dir) || (path.Dir(dir) == "/" && b.ledger.entries[dir].Origin != added)
 }
 
-// delete removes a checked path with all that is below it.
+// deleteAll removes a path with everything below it, and records the changes in the ledger. The caller must have called
+// checkRemovable.
 func (b *batch) delete(name string) error {
 	old, err := os.Lstat(name)
 	if err != nil {
@@ -155,7 +160,8 @@ func (b *batch) delete(name string) error {
 	return b.ledger.set(Entry{Path: name, Origin: forgotten})
 }
 
-// put makes a path a node, and those above it folders.
+// putNode writes a node at a path, and creates the missing folders above it. It leaves mounted and equal files alone,
+// as well as files that the program has written.
 func (b *batch) put(name string, n node) error {
 	name, old := b.locate(name)
 	if b.mounted(name) {
@@ -200,16 +206,16 @@ func (b *batch) put(name string, n node) error {
 	})
 }
 
-// adopt makes a file that the program has written count as a copy, because the client has the same.
+// adopt makes a file that the program has written count as copied, because the client has the same content.
 func (b *batch) adopt(name string, info fs.FileInfo) error {
-	if lstat(name+"-wal") != nil { // see written
+	if lstat(name+"-wal") != nil { // see isWrittenByProgram
 		return errEqual
 	}
 	e := Entry{Path: name, Origin: cmp.Or(b.ledger.entries[name].Origin, adopted), Stamps: [2]Stamp{stampOf(info)}}
 	return errors.Join(b.recordFolder(path.Dir(name)), b.ledger.set(e))
 }
 
-// replace writes a node beside a path, and renames it.
+// replaceAtomically writes a node beside a path, and then renames it to the path.
 func (b *batch) replace(name string, old fs.FileInfo, n node) error {
 	next := path.Join(path.Dir(name), unfinished)
 	defer os.Remove(next)
@@ -235,7 +241,8 @@ func (b *batch) replace(name string, old fs.FileInfo, n node) error {
 	return os.Rename(next, name)
 }
 
-// removeCompiled removes what Python has compiled from a file, because it does not check all of that (PEP 552).
+// removeCompiled removes what Python has compiled from a file, because Python does not check all compiled modules
+// against their source (PEP 552).
 func removeCompiled(name string) {
 	if path.Ext(name) != ".py" {
 		return

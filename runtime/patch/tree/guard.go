@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Why a path stays as it is. These are no failures.
+// These errors say why a path stays as it is. They are not failures.
 var (
 	errEqual   = errors.New("equal")
 	errMounted = errors.New("mounted")
@@ -20,7 +20,7 @@ var (
 // maxLinks is the limit of Linux for one path (path_resolution(7)).
 const maxLinks = 40
 
-// Mounts returns the points of all mounts of this process but the root.
+// Mounts returns the mount points of this process, except the root.
 func Mounts() ([]string, error) {
 	text, err := os.ReadFile("/proc/self/mounts")
 	return parseMounts(string(text)), err
@@ -37,8 +37,8 @@ func parseMounts(text string) (points []string) {
 	return points
 }
 
-// follow returns where a path leads, also if that is missing. It does not follow a link that was copied, because the
-// client names no path below its own links.
+// resolveLinks returns where a path leads, even if that is missing. links counts the links that were followed. It does
+// not follow a link that was copied, because the client names no path below its own links.
 func (b *batch) follow(name string, links *int) string {
 	if name == "/" {
 		return name
@@ -60,7 +60,8 @@ func (b *batch) follow(name string, links *int) string {
 	return b.follow(path.Clean(target), links)
 }
 
-// locate returns a path without links above it, and what it is; nil if it is missing.
+// locate resolves the links in the folders above a path. It returns the resulting path and its file info, which is nil
+// if the path is missing.
 func (b *batch) locate(name string) (string, fs.FileInfo) {
 	name = path.Join(b.follow(path.Dir(name), new(0)), path.Base(name))
 	for dir := path.Dir(name); dir != "/"; dir = path.Dir(dir) {
@@ -71,13 +72,15 @@ func (b *batch) locate(name string) (string, fs.FileInfo) {
 	return name, lstat(name)
 }
 
-// lstat returns nil for a missing path. Other errors show when it is changed.
+// lstat is like os.Lstat, but returns nil for a missing path. It ignores other errors too, because they appear when the
+// path is changed.
 func lstat(name string) fs.FileInfo {
 	info, _ := os.Lstat(name)
 	return info
 }
 
-// mounted reports whether a path is in a mount, or is a link into one. A volume that has a whole recipe does not count.
+// isMounted reports whether a path is in a mount, or is a link into one. A volume that has a whole recipe does not
+// count.
 func (b *batch) mounted(name string) bool {
 	source, _ := b.o.Source(name)
 	target := b.follow(name, new(0))
@@ -86,7 +89,7 @@ func (b *batch) mounted(name string) bool {
 	})
 }
 
-// check returns why a path, or something below it, must stay.
+// checkRemovable returns an error that says why a path, or something below it, must stay.
 func (b *batch) check(top string) error {
 	return filepath.Walk(top, func(name string, info fs.FileInfo, err error) error {
 		switch {
@@ -120,7 +123,8 @@ func (b *batch) written(name string, info fs.FileInfo) bool {
 		since = b.firstAgentStart
 	}
 
-	// An image may have times of the future, and entry points change owners. A whole second was set, not taken.
+	// An image may have times in the future, and entry points change owners, so both times must be recent. A
+	// modification time of a whole second was set explicitly, and does not come from the clock.
 	modified := info.ModTime()
 	changed := changeTime(info)
 	return modified.After(since) && changed.After(since) && (modified.Nanosecond() != 0 || changed.Nanosecond() == 0)

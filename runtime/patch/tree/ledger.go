@@ -18,14 +18,14 @@ const LedgerFile = "ledger.1"
 type origin uint8
 
 const (
-	same      origin = iota // what it is now
-	added                   // missing
-	saved                   // what is among the originals
-	forgotten               // missing, as it is now; this line removes the entry
-	adopted                 // unknown, because the program has written it; a reset leaves it
+	same      origin = iota // the path was what it is now
+	added                   // the path was missing
+	saved                   // the path was what is kept among the originals
+	forgotten               // the path was missing, as it is now; this line removes the entry
+	adopted                 // unknown, because the program has written the file; a reset leaves it
 )
 
-// Stamp identifies a version of a file. It is zero for a missing one.
+// Stamp identifies a version of a file. It is zero for a missing file.
 type Stamp struct {
 	Folder bool  `json:"folder,omitempty"`
 	Size   int64 `json:"size,omitempty"`
@@ -51,11 +51,12 @@ func stampOf(info fs.FileInfo) Stamp {
 type Entry struct {
 	Path   string `json:"path"`
 	Origin origin `json:"origin,omitempty"`
-	// Stamps are those after and before the last change, which a crash may have prevented.
+	// Stamps holds the stamps after and before the last change. Both count, because a crash may have prevented the
+	// change.
 	Stamps [2]Stamp `json:"stamps"`
 }
 
-// Has reports whether an existing file is as the tree has left it.
+// Has reports whether an existing file with the stamp s is as the tree has left it.
 func (e Entry) Has(s Stamp) bool { return s == e.Stamps[0] || s == e.Stamps[1] }
 
 // ParseLedger returns the entries by path. It skips a line that a crash has cut.
@@ -78,13 +79,14 @@ func (e Entry) storeIn(entries map[string]Entry) {
 	}
 }
 
-// appendTo begins with a line break, because the line before may be cut.
+// appendTo appends the entry to the text of a ledger. It begins with a line break, because the previous line may be
+// incomplete.
 func (e Entry) appendTo(text []byte) []byte {
 	line, _ := json.Marshal(e) // all its fields can be encoded
 	return append(append(text, '\n'), line...)
 }
 
-// ledger is the file with the entries. Its size depends on their number, not on that of the changes.
+// ledger is the file with the entries. Its size depends on the number of entries, not on the number of changes.
 type ledger struct {
 	file    string
 	entries map[string]Entry
@@ -101,6 +103,7 @@ func (l *ledger) open(file string) error {
 	return err
 }
 
+// set stores an entry in the file and in memory. It rewrites the file when that has too many outdated lines.
 func (l *ledger) set(e Entry) error {
 	const spareLines = 32
 
@@ -124,6 +127,7 @@ func (l *ledger) set(e Entry) error {
 	return nil
 }
 
+// rewrite replaces the file by one that has only the current entries.
 func (l *ledger) rewrite() error {
 	var text []byte
 	for _, e := range l.entries {

@@ -13,7 +13,8 @@ import (
 
 type owner struct{ uid, gid int }
 
-// lookUpOwner reads USER[:GROUP]. A number without a group is the group too (Dockerfile reference, COPY --chown).
+// lookUpOwner resolves USER[:GROUP]. A number without a group is used for the group too (Dockerfile reference, COPY
+// --chown).
 func lookUpOwner(name string) (owner, error) {
 	if _, err := strconv.Atoi(name); err == nil {
 		name += ":" + name
@@ -25,13 +26,13 @@ func lookUpOwner(name string) (owner, error) {
 // node is a regular file, a link or an empty folder that can be written once.
 type node struct {
 	mode    fs.FileMode // 0 for a regular file with the mode of the one that it replaces
-	owner   *owner      // nil for that of the file that it replaces
+	owner   *owner      // nil for the owner of the file that it replaces
 	target  string
 	content io.Reader
 	size    int64
 }
 
-// withNode calls a function with what a path is.
+// withNode calls a function with the node that is at a path now.
 func withNode(name string, do func(node) error) error {
 	info, err := os.Lstat(name)
 	if err != nil {
@@ -56,7 +57,7 @@ func withNode(name string, do func(node) error) error {
 	return do(n)
 }
 
-// inherit fills in what the node leaves to the file that it replaces, which may be nil.
+// inheritFrom sets the mode and the owner that the node leaves open, using the file that it replaces. old may be nil.
 func (n *node) inherit(old fs.FileInfo) {
 	if old != nil {
 		n.owner = cmp.Or(n.owner, new(ownerOf(old)))
@@ -100,7 +101,8 @@ func (n node) writeContent(name string) error {
 	return cmp.Or(err, f.Close())
 }
 
-// equals compares a node with one of withNode, without their owners. It can be written while that one is open.
+// equals compares n with a node from withNode, ignoring their owners. It consumes the content of n. If the nodes
+// differ, it restores that content, so that n can still be written as long as old is open.
 func (n *node) equals(old node) bool {
 	switch {
 	case !n.mode.IsRegular():
@@ -115,7 +117,7 @@ func (n *node) equals(old node) bool {
 	file := old.content.(io.ReaderAt)
 	for at := int64(0); at < n.size; at += size {
 		got, err := io.ReadFull(n.content, ours[:min(size, n.size-at)])
-		has, _ := file.ReadAt(theirs, at) // less differs too
+		has, _ := file.ReadAt(theirs, at) // a short read counts as a difference too
 		if err != nil || !bytes.Equal(ours[:got], theirs[:has]) {
 			n.content = io.MultiReader(io.NewSectionReader(file, 0, at), bytes.NewReader(ours[:got]), n.content)
 			return false

@@ -19,33 +19,36 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// InheritedPrefix begins the names of files that list what the program wrote in an earlier container, separated by zero
-// bytes. The times of those files do not tell them from those of the image.
+// InheritedPrefix begins the names of the files that list what the program wrote in an earlier container, separated by
+// zero bytes. The lists are needed because the times of the listed files do not distinguish them from the files of the
+// image.
 const InheritedPrefix = "/.roboconf/inherited-"
 
 // Options configure a Tree.
 type Options struct {
-	Dir       string // has the ledger and the originals
-	Inherited string // InheritedPrefix; "" for none
-	// Mounts returns the points of all mounts but the root.
+	Dir       string // the folder with the ledger and the originals
+	Inherited string // the prefix of the inherited lists (see InheritedPrefix), or ""
+	// Mounts returns all mount points except the root.
 	Mounts func() ([]string, error)
-	// Source returns the folder of a recipe's source that has a path, and when it was written; "" for a path of the
-	// image.
+	// Source returns the folder of a recipe's source that contains a path, and when it was written. It returns "" for a
+	// path of the image.
 	Source func(name string) (folder string, written time.Time)
 	// Keep are folders that stay when they are empty, because programs run in them.
 	Keep []string
 }
 
-// Tree implements patch.Files. It keeps one original of each changed path, and stores an entry before each change.
+// Tree changes the files of a container, and implements patch.Files. It keeps the original of each changed path, and
+// stores an entry in its ledger before each change.
 type Tree struct {
-	o               Options
-	firstAgentStart time.Time // of the first agent process, so before any program
+	o Options
+	// firstAgentStart is when the first agent process started, which was before any program.
+	firstAgentStart time.Time
 
 	mu     sync.Mutex
 	ledger ledger
 }
 
-// Open continues with what an earlier process has left in the folder.
+// Open returns a Tree that continues with what an earlier process has left in Options.Dir.
 func Open(o Options) (*Tree, error) {
 	first := path.Join(o.Dir, "began")
 	if err := cmp.Or(os.MkdirAll(path.Join(o.Dir, "originals"), 0o700), create(first)); err != nil {
@@ -75,7 +78,7 @@ func (t *Tree) original(name string) string {
 	return fmt.Sprintf("%s/originals/%x", t.o.Dir, sha256.Sum256([]byte(name)))
 }
 
-// Begin implements patch.Files.
+// Begin starts a batch of changes.
 func (t *Tree) Begin() patch.Batch { return t.begin() }
 
 func (t *Tree) begin() *batch {
@@ -98,7 +101,7 @@ func (t *Tree) begin() *batch {
 	return b
 }
 
-// Copied implements patch.Files.
+// Copied returns the sorted paths that the tree has changed, and that are still as it left them.
 func (t *Tree) Copied() (names []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -113,7 +116,8 @@ func (t *Tree) Copied() (names []string) {
 	return names
 }
 
-// Reset implements patch.Files. For another folder than the root it also forgets the files, which the caller replaces.
+// Reset restores the originals below a folder and removes the added files. changed tells whether there were any. For a
+// folder other than the root it also forgets the files, because the caller replaces them.
 func (t *Tree) Reset(folder string) (changed bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -146,7 +150,8 @@ func (t *Tree) Reset(folder string) (changed bool, err error) {
 	return len(b.result.Changed) > 0, b.err
 }
 
-// dropOriginals ends a reset. Entries stay unless forget is set, because engines list restored files as changed.
+// dropOriginals finishes a reset by deleting the saved originals. The entries stay unless forget is set, because
+// engines list restored files as changed.
 func (t *Tree) dropOriginals(names []string, forget bool) error {
 	for _, name := range names {
 		if e, ok := t.ledger.entries[name]; !ok || forget {
@@ -174,7 +179,8 @@ func (t *Tree) dropOriginals(names []string, forget bool) error {
 	return cmp.Or(err, os.RemoveAll(path.Join(t.o.Dir, patch.Marker)))
 }
 
-// record prepares a change of a path. old is nil if it is missing, and next is zero if it will be.
+// recordChange prepares a change of a path by saving its original and writing its entry. old is nil if the path is
+// missing now, and next is zero if it will be missing.
 func (t *Tree) record(name string, old fs.FileInfo, next Stamp) error {
 	e := Entry{Path: name, Origin: t.ledger.entries[name].Origin, Stamps: [2]Stamp{next, stampOf(old)}}
 	if e.Origin != same {
@@ -203,7 +209,7 @@ func (t *Tree) recordFolder(dir string) error {
 	return t.ledger.set(Entry{Path: dir, Stamps: [2]Stamp{{Folder: true}}})
 }
 
-// within reports whether a path is a folder or below it.
+// isWithin reports whether a path is the given folder or is below it.
 func within(name, folder string) bool {
 	return name == folder || folder == "/" || strings.HasPrefix(name, folder+"/")
 }

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// kernel reads /proc and /sys for one measurement, and keeps the first error. The files of control groups are those of
-// Linux, admin-guide/cgroup-v2 and admin-guide/cgroup-v1.
+// kernelReader reads /proc and /sys for one measurement, and keeps the first error. The files of control groups are
+// described in Linux, admin-guide/cgroup-v2 and admin-guide/cgroup-v1.
 type kernel struct {
 	root fs.FS
 	err  error
@@ -31,13 +31,13 @@ func (k *kernel) has(name string) bool {
 	return err == nil
 }
 
-// words returns the words of a file; none if it cannot be read.
+// readWords returns the words of a file, or nothing if it cannot be read.
 func (k *kernel) words(name string) []string {
 	text, _ := fs.ReadFile(k.root, name)
 	return strings.Fields(string(text))
 }
 
-// number returns the number after a key in a file; without a key, the first one.
+// readNumber returns the number after a key in a file, or the first number if key is "".
 func (k *kernel) number(name, key string) float64 {
 	text, err := fs.ReadFile(k.root, name)
 	k.fail(err)
@@ -52,7 +52,7 @@ func (k *kernel) number(name, key string) float64 {
 	return n
 }
 
-// numberAt returns a word as a number; NaN if it is missing or a text, such as max for no limit.
+// numberAt returns a word as a number. It returns NaN if the word is missing or is a text, such as max for no limit.
 func numberAt(words []string, at int) float64 {
 	if at < len(words) {
 		if n, err := strconv.ParseFloat(words[at], 64); err == nil {
@@ -64,10 +64,11 @@ func numberAt(words []string, at int) float64 {
 
 func (k *kernel) unified() bool { return k.has(cgroupMount + "/cgroup.controllers") }
 
-// cgroup returns the directory of the control group of the container for a controller; "" outside of containers.
+// cgroupDir returns the directory of the container's control group for a controller, or "" outside of containers.
 //
 // Engines mount the group of a container in place of the root group. Only the real root has release_agent in version 1,
-// and only it lacks cgroup.type in version 2. A container that sees all groups has that of its first process.
+// and only the real root lacks cgroup.type in version 2. A container that sees all groups uses the group of its first
+// process.
 func (k *kernel) cgroup(controller string) string {
 	mount := cgroupMount + "/" + controller
 	if k.unified() {
@@ -100,7 +101,8 @@ func (k *kernel) cgroup(controller string) string {
 	return ""
 }
 
-// groupUsed returns the used memory of a group in bytes, like docker stats: without the inactive cache of files.
+// groupMemoryBytes returns the used memory of a group in bytes. Like docker stats, it leaves out the inactive file
+// cache.
 func (k *kernel) groupUsed(dir string) float64 {
 	if k.unified() {
 		return k.number(dir+"/memory.current", "") - k.number(dir+"/memory.stat", "inactive_file")
@@ -108,7 +110,7 @@ func (k *kernel) groupUsed(dir string) float64 {
 	return k.number(dir+"/memory.usage_in_bytes", "") - k.number(dir+"/memory.stat", "total_inactive_file")
 }
 
-// groupMemory returns the used part of the memory of a group.
+// groupMemoryPercent returns the used part of the memory of a group.
 func (k *kernel) groupMemory(dir string, total float64) float64 {
 	used := k.groupUsed(dir)
 	limit := numberAt(k.words(dir+"/memory.max"), 0)
@@ -122,7 +124,7 @@ func (k *kernel) groupMemory(dir string, total float64) float64 {
 	return percent(used, total)
 }
 
-// groupTime returns the processor time that a group has used, in seconds.
+// groupCPUTime returns the CPU time that a group has used, in seconds.
 func (k *kernel) groupTime(dir string) float64 {
 	if k.unified() {
 		return k.number(dir+"/cpu.stat", "usage_usec") / 1e6
@@ -130,7 +132,7 @@ func (k *kernel) groupTime(dir string) float64 {
 	return k.number(dir+"/cpuacct.usage", "") / 1e9
 }
 
-// groupProcessors returns how many of the processors the quota of the container allows.
+// groupCPUQuota returns how many of the CPUs the quota of the container allows.
 func (k *kernel) groupProcessors(all float64) float64 {
 	dir := k.cgroup("cpu")
 	quota := k.words(dir + "/cpu.max")
@@ -145,8 +147,8 @@ func (k *kernel) groupProcessors(all float64) float64 {
 	return all
 }
 
-// groupWaits returns how long each thread of a group has waited for a processor, in seconds: the second field of
-// /proc/ID/schedstat (Linux, scheduler/sched-stats). Threads and groups that end meanwhile are left out.
+// groupWaitTimes returns how long each thread of a group has waited for a CPU, in seconds. That is the second field of
+// /proc/ID/schedstat (Linux, scheduler/sched-stats). Threads and groups that disappear in the meantime are left out.
 func (k *kernel) groupWaits(dir string) map[string]float64 {
 	waits := map[string]float64{}
 	k.fail(fs.WalkDir(k.root, dir, func(name string, _ fs.DirEntry, _ error) error {

@@ -7,10 +7,11 @@ import (
 )
 
 // counters computes how counters grow within a window. A counter that drops was reset, and has grown from 0
-// (Prometheus, "Query functions", rate). So has one that appears, because servers create series at their first use.
+// (Prometheus, "Query functions", rate). A counter that appears has also grown from 0, because servers create series at
+// their first use.
 type counters struct {
 	window  time.Duration
-	at      time.Time          // of the last values
+	at      time.Time          // the time of the last values
 	last    map[string]float64 // by series
 	periods []period           // the oldest first; each lasts until the next one
 }
@@ -23,7 +24,8 @@ type period struct {
 // maxPeriods limits the memory for a long window.
 const maxPeriods = 100
 
-// add takes the values of a check. It returns the growth of each series, and the time that it took; 0 at first.
+// add records the values of a check. It returns the growth of each series, and the time over which it was measured.
+// That time is 0 after the first check.
 func (c *counters) add(now time.Time, values map[string]float64) (growth map[string]float64, took time.Duration) {
 	before := c.last
 	from := c.at
@@ -66,5 +68,5 @@ func (c *counters) add(now time.Time, values map[string]float64) (growth map[str
 	return growth, now.Sub(c.periods[0].from)
 }
 
-// covers reports whether a time is as long as another one, with some tolerance because checks are not punctual.
+// isAtLeast reports whether d is at least as long as other, with some tolerance because checks are not punctual.
 func covers(d, other time.Duration) bool { return d >= other-other/50 }

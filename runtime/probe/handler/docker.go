@@ -15,9 +15,10 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// docker measures whether a container runs (PRB-23). It asks the engine for GET /containers/NAME/json, which has the
-// status 404 for an unknown container (Docker Engine API, "Inspect a container"). The path has no version, because
-// engines refuse versions that are too old or too new for them. Podman serves the same path.
+// newDockerCheck returns a Func that measures whether a container is running (PRB-23). It asks the engine for GET
+// /containers/NAME/json, which has the status 404 for an unknown container (Docker Engine API, "Inspect a container").
+// The path has no version, because engines refuse versions that are too old or too new for them. Podman serves the same
+// path.
 func docker(c *probe.Check, on *Instance) Func {
 	name := c.Source
 	if name == "" {
@@ -46,7 +47,7 @@ func docker(c *probe.Check, on *Instance) Func {
 		}
 
 		var got struct {
-			Message string // of an error
+			Message string // the text of an error
 			State   struct {
 				Status string // the field Running is also true while it is paused or restarting
 				Health struct{ Status string }
@@ -76,7 +77,8 @@ func docker(c *probe.Check, on *Instance) Func {
 	}
 }
 
-// engine returns the address of the container engine: DOCKER_HOST, else the first usual socket that exists.
+// findEngine returns the address of the container engine, which is DOCKER_HOST or else the first usual socket that
+// exists.
 func engine(environ []string) (network, address string, err error) {
 	sockets := []string{"/var/run/docker.sock", "/run/podman/podman.sock"}
 	for _, v := range environ {

@@ -16,8 +16,8 @@ import (
 // killAfter is the time between SIGTERM and SIGKILL for a program that exceeds its time limit.
 const killAfter = time.Second
 
-// execute runs a command line with sh in the directory of the instance. It measures the exit code, or the standard
-// output.
+// newExecCheck returns a Func that runs a command line with sh in the directory of the instance. It measures the exit
+// code, or the standard output.
 func execute(c *probe.Check, on *Instance) Func {
 	environ := append([]string{}, on.Environ...)
 	meta := model.MetaVariables(on.Path, on.Component)

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// file measures whether a file or folder exists, and deletes it if the check says so (PRB-20).
+// newFileCheck returns a Func that measures whether a file or folder exists, and deletes it if the check says so
+// (PRB-20).
 func file(c *probe.Check, on *Instance) Func {
 	name := c.Source
 	if rest, ok := strings.CutPrefix(name, "%TMP%"); ok {
@@ -41,8 +42,8 @@ func file(c *probe.Check, on *Instance) Func {
 	}
 }
 
-// remove deletes a file, or a folder with its content. It must be in the directory of the instance or in a folder of
-// Deletable. Links cannot lead out of these.
+// deleteFile deletes a file, or a folder with its content. It must be in the directory of the instance or in a folder
+// of Deletable. Links cannot lead out of these.
 func (on *Instance) remove(name string) error {
 	parent, err := filepath.EvalSymlinks(filepath.Dir(name))
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 type Instance struct {
 	Path, Component string
 	Dir             string   // its directory, in which relative paths begin
-	Environ         []string // of the programs that are run, as "KEY=value"
+	Environ         []string // the environment of the programs that are run, as "KEY=value"
 	RunAs           string   // the user that runs them; "" for the user of this process
 	Deletable       []string // the folders in which checks may delete files, besides Dir
 	Direct          bool     // requests use no proxy and follow no redirection
@@ -30,8 +30,8 @@ func (on *Instance) path(name string) string {
 	return filepath.Join(on.Dir, name)
 }
 
-// Func measures once. It returns before long when the context ends. Calls are sequential. Without a measurement, there
-// is nothing to compare yet.
+// Func measures once. It returns soon after the context ends. Calls are sequential. A result without measurements means
+// that there is nothing to compare yet.
 type Func func(ctx context.Context) ([]probe.Measurement, error)
 
 // New returns the function for a check. Functions share no state.
@@ -55,18 +55,18 @@ func New(c probe.Check, on Instance) Func {
 	return create(&c, &on)
 }
 
-// failing returns a function for a check that can never be made.
+// alwaysFail returns a Func for a check that can never be made.
 func failing(err error) Func {
 	return func(context.Context) ([]probe.Measurement, error) { return nil, err }
 }
 
-// one returns a single measurement.
+// singleResult returns a result that consists of one measurement with an info text.
 func one(m probe.Measurement, info string) ([]probe.Measurement, error) {
 	m.Info = info
 	return []probe.Measurement{m}, nil
 }
 
-// yes returns 1 for true and 0 for false.
+// boolMeasurement returns 1 for true and 0 for false.
 func yes(b bool) probe.Measurement {
 	if b {
 		return probe.Number("", 1)
@@ -74,13 +74,14 @@ func yes(b bool) probe.Measurement {
 	return probe.Number("", 0)
 }
 
-// rounded returns a computed number with six significant digits.
+// roundedMeasurement returns a computed number with six significant digits.
 func rounded(n float64) probe.Measurement {
 	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 6, 64), 64)
 	return probe.Number("", n)
 }
 
-// steady removes the local port from a network error. It differs each time, so the same failure would look new.
+// withoutLocalPort removes the local port from a network error. The port differs each time, so the same failure would
+// look new.
 func steady(err error) error {
 	var op *net.OpError
 	if errors.As(err, &op) {

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// logfile follows a file and measures how many new lines match a regular expression: since the last check, or within a
-// time. The first check begins at the end of the file.
+// newLogCheck returns a Func that follows a file and measures how many new lines match a regular expression. It counts
+// the lines since the last check, or within a time window. The first check begins at the end of the file.
 func logfile(c *probe.Check, on *Instance) Func {
 	pattern, err := regexp.Compile(c.Name)
 	if err != nil {
@@ -44,20 +44,21 @@ type follower struct {
 	pattern *regexp.Regexp
 	within  time.Duration
 
-	looked bool        // there was a check before
-	before os.FileInfo // of the last check; nil if there was no file
-	offset int64       // after the last complete line
+	looked bool
+	before os.FileInfo // the file at the last check; nil if there was none
+	offset int64       // the position after the last complete line
 	hits   []hits
 	last   string // the last line that matched
 }
 
-// hits are the matches of one check.
+// matchCount is the number of matches that one check has found.
 type hits struct {
 	at    time.Time
 	count int
 }
 
-// read counts the matching lines. A file that replaces the former one, or that became shorter, is read from its start.
+// poll reads the new lines, and returns the number of matching lines. A file that replaces the previous one, or that
+// became shorter, is read from its start.
 func (f *follower) read(ctx context.Context, now time.Time) (count int, err error) {
 	first := !f.looked
 	f.looked = true
@@ -105,7 +106,8 @@ func (f *follower) read(ctx context.Context, now time.Time) (count int, err erro
 	return count, nil
 }
 
-// count reads complete lines. A line that does not fit into the buffer counts as several.
+// countMatches reads complete lines, advances the offset, and counts the lines that match. A line that does not fit
+// into the buffer counts as several.
 func (f *follower) count(ctx context.Context, r *bufio.Reader) (count int, err error) {
 	for ctx.Err() == nil {
 		line, err := r.ReadSlice('\n')

@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// nagios sends a Livestatus query and measures whether there is an answer, or a column of each row (AU-5).
+// newNagiosCheck returns a Func that sends a Livestatus query. It measures whether there is an answer, or a column of
+// each row (AU-5).
 func nagios(c *probe.Check, _ *Instance) Func {
 	request, columns, header := livestatusRequest(c.Query)
 	return func(ctx context.Context) ([]probe.Measurement, error) {
@@ -76,8 +77,9 @@ func column(name string, names []string, rows [][]string) (all []probe.Measureme
 	return all, nil
 }
 
-// livestatusRequest returns a query that asks for a status line and JSON, its columns, and whether the first row of the
-// answer has names. It has them unless the query has "Columns:" or "Stats:" (Checkmk, "Livestatus").
+// livestatusRequest returns a query that asks for a status line and JSON. It also returns the columns of the query, and
+// whether the first row of the answer has their names. That row has them unless the query has "Columns:" or "Stats:"
+// (Checkmk, "Livestatus").
 func livestatusRequest(query string) (request string, columns []string, header bool) {
 	header = true
 	for line := range strings.Lines(query) {
@@ -128,7 +130,7 @@ func livestatusRows(text string) (rows [][]string, err error) {
 	return rows, nil
 }
 
-// cells returns values as texts. Lists are written as in the default format of Livestatus.
+// formatCells returns values as texts. Lists are written as in the default format of Livestatus.
 func cells(values []any, separator string) []string {
 	texts := make([]string, len(values))
 	for i, v := range values {

@@ -14,11 +14,11 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// processes measures the processes of a program: whether there are some, how many, their processor time in percent of
-// one processor since the last check, their memory in MiB. They are found by the name of the program, or by a part of
-// the command line if the source has several words.
+// newProcessCheck returns a Func that measures the processes of a program. It measures whether there are any, their
+// number, their CPU use since the last check in percent of one CPU, or their memory in MiB. The processes are found by
+// the name of the program, or by a part of the command line if the source has several words.
 func processes(c *probe.Check, _ *Instance) Func {
-	var before map[string]float64 // processor time by process
+	var before map[string]float64 // the CPU time by process
 	var looked time.Time
 	return func(context.Context) ([]probe.Measurement, error) {
 		all, err := running(c.Source)
@@ -66,12 +66,12 @@ func processes(c *probe.Check, _ *Instance) Func {
 
 // processInfo describes a running process.
 type processInfo struct {
-	id     string  // its number and when it started, because numbers are used again
-	time   float64 // of the processor, in seconds
+	id     string  // the pid and the start time, because pids are reused
+	time   float64 // in seconds
 	memory float64 // in MiB
 }
 
-// running finds the processes of a program, except this one.
+// findProcesses returns the processes of a program, except this process.
 func running(program string) (list []processInfo, err error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -87,7 +87,7 @@ func running(program string) (list []processInfo, err error) {
 		stat, errStat := procstat.Read(pid)
 		line, errLine := os.ReadFile("/proc/" + e.Name() + "/cmdline")
 		if errStat != nil || errLine != nil {
-			continue // it has ended
+			continue // it has exited
 		}
 
 		if p, ok := matchProcess(stat, line, program); ok {

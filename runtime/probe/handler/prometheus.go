@@ -19,7 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// prometheus requests a page of metrics in the text format, and measures one of them (PRB-26).
+// newPrometheusCheck returns a Func that requests a page of metrics in the text format, and measures one of them
+// (PRB-26).
 func prometheus(c *probe.Check, _ *Instance) Func {
 	web := client(c.Insecure)
 
@@ -96,7 +97,8 @@ func (m *metric) hasLabels(s sample) bool {
 	return !slices.ContainsFunc(m.Matchers, func(l measure.Matcher) bool { return s.labels[l.Label] == "" })
 }
 
-// growth returns the rate or the increase of each series; nothing while they are not known.
+// updateGrowth records the current values, and returns the rate or the increase of each series. It returns nothing
+// while they are not known.
 func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
 	values := map[string]float64{}
 	for _, s := range series {
@@ -127,6 +129,7 @@ func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
 	return grown
 }
 
+// aggregate returns the sum, avg, min or max of the values, according to name.
 func aggregate(name string, series []sample) float64 {
 	sum := 0.0
 	minimum := math.Inf(1)
@@ -182,8 +185,8 @@ func isSampleOf(line []byte, name string) bool {
 }
 
 // sample is a line of the text format of Prometheus: NAME{LABEL="VALUE",...} VALUE [TIMESTAMP]. Blanks may be between
-// all parts. In the value of a label, a backslash stands before a backslash, a quote, and n for a line break
-// (Prometheus, "Exposition formats").
+// all parts. In the value of a label, a backslash escapes a backslash or a quote, and \n is a line break (Prometheus,
+// "Exposition formats").
 type sample struct {
 	name   string
 	labels map[string]string

@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// system measures the machine, or the container of the agent: its load, or the used part of its processors, its memory
-// or a disk in percent (PRB-27).
+// newSystemCheck returns a Func that measures the machine, or the container of the agent. It measures the load, or the
+// used part of the CPUs, the memory or a disk in percent (PRB-27).
 func system(c *probe.Check, _ *Instance) Func {
 	m := &machine{root: os.DirFS("/"), processors: float64(runtime.NumCPU())}
 	return func(context.Context) ([]probe.Measurement, error) {
@@ -31,7 +31,7 @@ func system(c *probe.Check, _ *Instance) Func {
 	}
 }
 
-// machine measures one resource.
+// resourceMeter measures one resource of the machine, and keeps what it needs from the previous measurement.
 type machine struct {
 	root       fs.FS
 	processors float64
@@ -40,7 +40,7 @@ type machine struct {
 	averaged   bool
 }
 
-// measure returns the value of a resource; NaN if that takes a second measurement.
+// measure returns the value of a resource, or NaN if that takes a second measurement.
 func (m *machine) measure(now time.Time, source string) (n float64, err error) {
 	k := &kernel{root: m.root}
 	switch what := source[:strings.IndexAny(source+" ", " \t")]; what {
@@ -64,7 +64,7 @@ func (m *machine) measure(now time.Time, source string) (n float64, err error) {
 	return n, k.err
 }
 
-// cpu returns the used part of the processors since the last measurement. The first line of /proc/stat has the times
+// cpuPercent returns the used part of the CPUs since the last measurement. The first line of /proc/stat has the times
 // user, nice, system, idle, iowait, irq, softirq and steal (proc(5)).
 func (m *machine) cpu(k *kernel, now time.Time) float64 {
 	if dir := k.cgroup("cpuacct"); dir != "" {
@@ -86,9 +86,9 @@ func (m *machine) cpu(k *kernel, now time.Time) float64 {
 	return percent(growth["used"], growth["all"])
 }
 
-// load returns the average number of threads that run or wait, over one minute: the first field of /proc/loadavg
-// (proc(5)). The kernel has none for a container, so there it is computed from the times of running and of waiting for
-// a processor, with the same decay.
+// loadAverage returns the average number of threads that run or wait, over one minute. That is the first field of
+// /proc/loadavg (proc(5)). The kernel has no load for a container, so there it is computed, with the same decay, from
+// the times of running and of waiting for a CPU.
 func (m *machine) load(k *kernel, now time.Time) float64 {
 	dir := k.cgroup("cpuacct")
 	if dir == "" {
@@ -116,7 +116,8 @@ func (m *machine) load(k *kernel, now time.Time) float64 {
 	return load
 }
 
-// memory returns the part that new programs cannot use: all but MemAvailable of /proc/meminfo, in KiB (proc(5)).
+// memoryPercent returns the part of the memory that new programs cannot use. That is all but MemAvailable of
+// /proc/meminfo, which is in KiB (proc(5)).
 func memory(k *kernel) float64 {
 	total := k.number("proc/meminfo", "MemTotal:")
 	if dir := k.cgroup("memory"); dir != "" {
@@ -125,10 +126,11 @@ func memory(k *kernel) float64 {
 	return percent(total-k.number("proc/meminfo", "MemAvailable:"), total)
 }
 
-// percent returns a share from 0 to 100; NaN for 0 of 0.
+// percent returns a share from 0 to 100, or NaN for 0 of 0.
 func percent(part, whole float64) float64 { return min(max(100*part/whole, 0), 100) }
 
-// disk returns the used part of the disk with a path, like df: without the blocks that are reserved for root.
+// diskPercent returns the used part of the disk that has a path. Like df, it leaves out the blocks that are reserved
+// for root.
 func disk(path string) (float64, error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(path, &s); err != nil {

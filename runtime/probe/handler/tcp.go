@@ -8,9 +8,10 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// tcp measures whether a server accepts connections, or how long that takes.
+// newTCPCheck returns a Func that measures whether a server accepts connections, or how long that takes.
 func tcp(c *probe.Check, _ *Instance) Func {
-	// A server that does not answer refuses connections too, so this limit comes before that of the check.
+	// A server that does not answer counts as not accepting connections, so this limit is shorter than the limit of the
+	// check.
 	dialer := net.Dialer{Timeout: c.Timeout / 2}
 	if c.Name == "latency_ms" {
 		dialer.Timeout = 0

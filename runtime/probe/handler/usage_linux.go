@@ -9,7 +9,7 @@ import (
 // supports.
 const ticksPerSecond = 100
 
-// MachineUsage returns the processor time that this container or host has used, and its used memory in bytes.
+// MachineUsage returns the CPU time that this container or host has used, and its used memory in bytes.
 func MachineUsage() (used time.Duration, memory int64, known bool) {
 	k := &kernel{root: os.DirFS("/")}
 	var seconds, bytes float64

@@ -4,5 +4,5 @@ package handler
 
 import "time"
 
-// MachineUsage is only known on Linux.
+// MachineUsage returns known as false, because measuring needs Linux.
 func MachineUsage() (used time.Duration, memory int64, known bool) { return 0, 0, false }

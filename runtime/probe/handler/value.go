@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// find returns a value of an answer: of JSON by a path such as queues[0].depth, else of a line "name: value" or
-// "name=value" (AU-6).
+// findValue returns a value from the body of a response (AU-6). In JSON, name is a path such as queues[0].depth. In
+// other texts, the value comes from a line "name: value" or "name=value".
 func find(text, name string) (string, error) {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
@@ -32,7 +32,8 @@ func find(text, name string) (string, error) {
 	return "", fmt.Errorf("the answer has no %s", name)
 }
 
-// follow follows a path into a JSON value. Names of fields may contain dots and brackets; the longest one wins.
+// followPath returns the value at a path inside a JSON value. Names of fields may contain dots and brackets; the
+// longest name wins.
 func follow(v any, path string) (any, bool) {
 	if path == "" {
 		return v, true

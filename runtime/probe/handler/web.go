@@ -12,19 +12,19 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// maxAnswer limits the answer of a server, in bytes.
+// maxResponseSize limits the response of a server, in bytes.
 const maxAnswer = 4 << 20
 
 var errTooLong = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
 
-// answer is the answer of a web server.
+// response is the response of a web server.
 type answer struct {
 	status int
 	body   string
 	took   time.Duration
 }
 
-// get requests an address and reads the whole answer.
+// fetch requests a URL and reads the whole response.
 func get(ctx context.Context, c *http.Client, url string) (a answer, err error) {
 	begun := time.Now()
 
@@ -38,7 +38,7 @@ func get(ctx context.Context, c *http.Client, url string) (a answer, err error) 
 	return answer{got.StatusCode, body, time.Since(begun)}, err
 }
 
-// request requests an address. The caller closes the body.
+// sendGet requests a URL. The caller must close the body.
 func request(ctx context.Context, c *http.Client, url, accept string) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -50,7 +50,7 @@ func request(ctx context.Context, c *http.Client, url, accept string) (*http.Res
 	return got, steady(err)
 }
 
-// limited reads a text of at most maxAnswer bytes.
+// readLimited reads a text of at most maxResponseSize bytes.
 func limited(r io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(r, maxAnswer+1))
 	if err == nil && len(text) > maxAnswer {
@@ -59,7 +59,7 @@ func limited(r io.Reader) (string, error) {
 	return string(text), steady(err)
 }
 
-// client returns a client without connections that stay open between two checks.
+// newHTTPClient returns a client that keeps no connection open between two checks.
 func client(insecure bool) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		Proxy:             http.ProxyFromEnvironment,
@@ -68,7 +68,8 @@ func client(insecure bool) *http.Client {
 	}}
 }
 
-// rest requests an address and measures a value of the answer, its status, or its duration (AU-6).
+// newRESTCheck returns a Func that requests a URL, and measures a value of the response, its status, or its duration
+// (AU-6).
 func rest(c *probe.Check, on *Instance) Func {
 	web := client(c.Insecure)
 	if on.Direct {
