@@ -20,11 +20,11 @@ type Conn struct {
 	done   chan struct{}
 	err    error // written before done is closed
 
-	lastID  atomic.Uint64
-	waiting sync.Map // chan response by ID
+	lastID       atomic.Uint64
+	pendingCalls sync.Map // chan response by ID
 
-	sending sync.Mutex
-	out     *bufio.Writer
+	sendMu sync.Mutex
+	out    *bufio.Writer
 }
 
 // Open waits for the agent at the other end of a stream, which then belongs to the Conn. After an error, Open closes
@@ -40,7 +40,7 @@ func Open(ctx context.Context, stream io.ReadWriteCloser) (*Conn, error) {
 
 	c := &Conn{stream: stream, done: make(chan struct{}), out: bufio.NewWriterSize(stream, bufferSize)}
 	go func() {
-		c.err = i18n.Errorf("%w: %w", ErrClosed, c.receive(in))
+		c.err = i18n.Errorf("%w: %w", ErrClosed, c.receiveResponses(in))
 		_ = stream.Close() // it may be closed already
 		close(c.done)
 	}()
@@ -49,7 +49,7 @@ func Open(ctx context.Context, stream io.ReadWriteCloser) (*Conn, error) {
 }
 
 // receiveResponses hands each response to the call that waits for it, until the stream ends.
-func (c *Conn) receive(in *bufio.Reader) error {
+func (c *Conn) receiveResponses(in *bufio.Reader) error {
 	for {
 		var r response
 		if err := readLine(in, &r); err != nil {
@@ -58,7 +58,7 @@ func (c *Conn) receive(in *bufio.Reader) error {
 			return ErrReset
 		}
 
-		if caller, waits := c.waiting.LoadAndDelete(r.ID); waits {
+		if caller, waits := c.pendingCalls.LoadAndDelete(r.ID); waits {
 			caller.(chan response) <- r
 		}
 	}
@@ -92,8 +92,8 @@ func (c *Conn) call(ctx context.Context, r request, files ...File) (response, er
 
 	answer := make(chan response, 1)
 	r.ID = c.lastID.Add(1)
-	c.waiting.Store(r.ID, answer)
-	defer c.waiting.Delete(r.ID)
+	c.pendingCalls.Store(r.ID, answer)
+	defer c.pendingCalls.Delete(r.ID)
 
 	unread := c.send(ctx, r, files)
 	select {
@@ -112,9 +112,9 @@ func (c *Conn) call(ctx context.Context, r request, files ...File) (response, er
 
 // send sends files, the removals first, and then a request. It returns the error of the first file that it had to leave
 // out. An error of the stream closes the Conn.
-func (c *Conn) send(ctx context.Context, r request, files []File) (unread error) {
-	c.sending.Lock()
-	defer c.sending.Unlock()
+func (c *Conn) send(ctx context.Context, r request, files []File) (firstErr error) {
+	c.sendMu.Lock()
+	defer c.sendMu.Unlock()
 
 	if len(files) > 0 { // a paused container reads nothing
 		defer context.AfterFunc(ctx, func() { _ = c.stream.Close() })()
@@ -123,7 +123,7 @@ func (c *Conn) send(ctx context.Context, r request, files []File) (unread error)
 	for _, removals := range []bool{true, false} {
 		for _, f := range files {
 			if (f.Kind == Removed) == removals && c.Err() == nil {
-				unread = cmp.Or(unread, c.sendFile(f))
+				firstErr = cmp.Or(firstErr, c.sendFile(f))
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func (c *Conn) send(ctx context.Context, r request, files []File) (unread error)
 		_ = c.stream.Close()
 	}
 
-	return unread
+	return firstErr
 }
 
 func (c *Conn) sendFile(f File) (err error) {

@@ -71,7 +71,7 @@ func (s *Server) Serve(ctx context.Context, stream net.Conn) {
 		var r request
 		if err = readLine(in, &r); err == nil {
 			content := io.LimitReader(in, r.Size)
-			c.take(ctx, r, content)
+			c.handleRequest(ctx, r, content)
 			_, err = io.Copy(io.Discard, content)
 		}
 	}
@@ -82,16 +82,16 @@ func (s *Server) Serve(ctx context.Context, stream net.Conn) {
 
 // Reset undoes the patches below a folder. If there were any, it closes all streams.
 func (s *Server) Reset(folder string) error {
-	_, err := s.reset(folder, nil)
+	_, err := s.resetFiles(folder, nil)
 	return err
 }
 
 // resetFiles undoes the patches below a folder, and returns true if there were any. In that case, it closes all streams
 // except the stream of requester.
-func (s *Server) reset(folder string, by *session) (bool, error) {
+func (s *Server) resetFiles(folder string, requester *session) (bool, error) {
 	changed, err := s.Files.Reset(folder)
 	for key := range s.sessions.Range {
-		if other := key.(*session); changed && other != by {
+		if other := key.(*session); changed && other != requester {
 			_ = other.stream.SetWriteDeadline(time.Now().Add(time.Second)) // its client may be suspended
 			other.reply(response{Undone: true}, nil)
 			_ = other.stream.Close()
@@ -103,7 +103,7 @@ func (s *Server) reset(folder string, by *session) (bool, error) {
 
 // handleRequest handles a request. Requests about files and holds are handled in their order, and the others
 // concurrently.
-func (c *session) take(ctx context.Context, r request, content io.Reader) {
+func (c *session) handleRequest(ctx context.Context, r request, content io.Reader) {
 	var err error
 	answer := response{ID: r.ID}
 	switch r.Op {
@@ -115,14 +115,14 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 		return
 
 	case opCancel:
-		c.cancel(r.ID)
+		c.cancelRequest(r.ID)
 		return
 
 	case opApply:
 		answer.Result, err = c.endBatch()
 
 	case opReset:
-		answer.Changed, err = c.reset("/", c)
+		answer.Changed, err = c.resetFiles("/", c)
 
 	case opCopied:
 		answer.Paths = c.Files.Copied()
@@ -139,8 +139,8 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 		ctx, cancel := context.WithCancel(ctx)
 		c.cancels.Store(r.ID, cancel)
 		c.calls.Go(func() {
-			defer c.cancel(r.ID)
-			c.reply(c.call(ctx, r))
+			defer c.cancelRequest(r.ID)
+			c.reply(c.callProcesses(ctx, r))
 		})
 		return
 	}
@@ -149,7 +149,7 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 }
 
 // callProcesses executes a request that concerns the processes.
-func (c *session) call(ctx context.Context, r request) (answer response, err error) {
+func (c *session) callProcesses(ctx context.Context, r request) (answer response, err error) {
 	answer.ID = r.ID
 
 	switch r.Op {
@@ -168,7 +168,7 @@ func (c *session) call(ctx context.Context, r request) (answer response, err err
 	return answer, cmp.Or(err, ctx.Err())
 }
 
-func (c *session) cancel(id uint64) {
+func (c *session) cancelRequest(id uint64) {
 	if cancel, runs := c.cancels.LoadAndDelete(id); runs {
 		cancel.(context.CancelFunc)()
 	}

@@ -24,8 +24,8 @@ type Manager struct {
 	t   testing.TB
 	bus bus.Bus
 
-	got  wait.Log[received]
-	from wait.Revision // earlier messages are forgotten
+	messages      wait.Log[receivedMessage]
+	firstRevision wait.Revision // earlier messages are forgotten
 
 	mu    sync.Mutex
 	ids   message.IDs
@@ -34,9 +34,11 @@ type Manager struct {
 }
 
 // receivedMessage is a message that prints as one line.
-type received struct{ *message.Envelope }
+type receivedMessage struct{ *message.Envelope }
 
-func (r received) String() string { return fmt.Sprintf("%s %s %+v", r.From.Scope, r.Type, r.Body) }
+func (r receivedMessage) String() string {
+	return fmt.Sprintf("%s %s %+v", r.From.Scope, r.Type, r.Body)
+}
 
 // NewManager connects a manager of the application "app" until the test ends.
 func NewManager(t testing.TB, open bus.Opener) *Manager {
@@ -79,17 +81,17 @@ func (b *Manager) Failed(error) {}
 
 // Delivered records a message and answers requests for files.
 func (b *Manager) Delivered(d bus.Delivery) {
-	b.got.Add(received{d.Msg})
+	b.messages.Add(receivedMessage{d.Msg})
 	d.Ack()
 	if want, ok := d.Msg.Body.(*message.BlobWant); ok {
 		for _, digest := range want.Items {
-			b.supply(d.Msg.From.Scope, digest)
+			b.sendBlob(d.Msg.From.Scope, digest)
 		}
 	}
 }
 
 // sendBlob sends the content with a digest to an agent in small pieces, or tells it that the content is missing.
-func (b *Manager) supply(scope, digest string) {
+func (b *Manager) sendBlob(scope, digest string) {
 	b.mu.Lock()
 	data, have := b.blobs[digest]
 	b.mu.Unlock()
@@ -151,26 +153,26 @@ func (b *Manager) publish(to message.Target, corr string, body message.Body) str
 }
 
 // Message returns the body of the first received message that matches. It waits for one if none has arrived yet.
-func Message[T message.Body](b *Manager, what string, is func(m *message.Envelope, body T) bool) T {
+func Message[T message.Body](b *Manager, what string, matches func(m *message.Envelope, body T) bool) T {
 	b.t.Helper()
 	var body T
-	b.got.For(b.t, b.from, what, func(r received) (ok bool) {
+	b.messages.For(b.t, b.firstRevision, what, func(r receivedMessage) (ok bool) {
 		body, ok = r.Body.(T)
-		return ok && is(r.Envelope, body)
+		return ok && matches(r.Envelope, body)
 	})
 	return body
 }
 
 // Received returns the messages since the last call of Forget.
 func (b *Manager) Received() (list []*message.Envelope) {
-	for _, r := range b.got.Since(b.from) {
+	for _, r := range b.messages.Since(b.firstRevision) {
 		list = append(list, r.Envelope)
 	}
 	return list
 }
 
 // Forget makes later waits ignore the messages received so far.
-func (b *Manager) Forget() { b.from = b.got.Revision() }
+func (b *Manager) Forget() { b.firstRevision = b.messages.Revision() }
 
 // Result waits for the result of a request.
 func (b *Manager) Result(request string) *message.RequestResult {

@@ -9,7 +9,7 @@ import (
 
 // A file consists of a header and records. The first byte of a record is its kind.
 const (
-	kindAbout     = 'A' // snapshot: header
+	kindHeader    = 'A' // snapshot: header
 	kindImage     = 'I' // snapshot: state of the agent
 	kindInbox     = 'M' // snapshot: a message that no step has handled
 	kindOutbox    = 'P' // snapshot: an unconfirmed publication
@@ -45,21 +45,21 @@ func nextFrame(b []byte) (kind byte, payload, rest []byte, err error) {
 // version 4, requests for files ahead of their use since version 5, and the messages of message.SyncProtocol since
 // version 6.
 const (
-	headLen  = 8
-	version  = 6
-	logHead  = "rbwlog\x00"
-	snapHead = "rbwmem\x00"
+	headerLen     = 8
+	version       = 6
+	logMagic      = "rbwlog\x00"
+	snapshotMagic = "rbwmem\x00"
 )
 
-func fileHeader(of string) []byte { return append([]byte(of), version) }
+func fileHeader(magic string) []byte { return append([]byte(magic), version) }
 
 // checkHeader checks and removes the header of a file.
-func checkHeader(data []byte, of string) ([]byte, error) {
+func checkHeader(data []byte, magic string) ([]byte, error) {
 	switch {
-	case len(data) < headLen || string(data[:headLen-1]) != of:
+	case len(data) < headerLen || string(data[:headerLen-1]) != magic:
 		return nil, fmt.Errorf("unknown file type")
-	case data[headLen-1] > version:
-		return nil, fmt.Errorf("%w: format %d, this version reads up to %d", ErrNewer, data[headLen-1], version)
+	case data[headerLen-1] > version:
+		return nil, fmt.Errorf("%w: format %d, this version reads up to %d", ErrNewer, data[headerLen-1], version)
 	}
-	return data[headLen:], nil
+	return data[headerLen:], nil
 }

@@ -81,16 +81,16 @@ type Step struct {
 
 // Journal is an open journal. All methods except Confirmed must be called from one goroutine.
 type Journal struct {
-	dir    string
-	o      Options
-	lock   *filelock.File
-	about  header
-	log    *os.File
-	size   int64 // the size of the log
-	outbox outbox
-	buf    []byte
-	undone bool // steps were recorded after the last kindDone record
-	image  imagePosition
+	dir             string
+	options         Options
+	lock            *filelock.File
+	header          header
+	log             *os.File
+	size            int64 // the size of the log
+	outbox          outbox
+	buf             []byte
+	hasStepsNotDone bool // steps were recorded after the last kindDone record
+	image           imagePosition
 }
 
 // header is the first frame of a snapshot.
@@ -128,26 +128,26 @@ func Open(dir, boot string, o Options) (*Journal, Recovered, error) {
 		return nil, Recovered{}, fmt.Errorf("lock the journal in %s: %w", dir, err)
 	}
 
-	j := &Journal{dir: dir, o: o, lock: lock}
-	left, err := j.read(boot)
+	j := &Journal{dir: dir, options: o, lock: lock}
+	recovered, err := j.recoverState(boot)
 	if err != nil {
 		return nil, Recovered{}, errors.Join(fmt.Errorf("read the journal in %s: %w", dir, err), lock.Close())
 	}
 
-	return j, left, nil
+	return j, recovered, nil
 }
 
 // Begin writes the first image of this process. It replaces all earlier data. c is the configuration of the agent.
-func (j *Journal) Begin(c agent.Config, a *agent.Agent, boot string, left Recovered) error {
-	j.about.Config = c
-	j.about.BootID = boot
+func (j *Journal) Begin(c agent.Config, a *agent.Agent, boot string, recovered Recovered) error {
+	j.header.Config = c
+	j.header.BootID = boot
 
 	j.outbox = outbox{}
-	for _, p := range left.Outbox {
+	for _, p := range recovered.Outbox {
 		j.outbox.add(p)
 	}
 
-	return j.renew(a.Image(), left.Inbox, j.outbox.last, nil)
+	return j.startGeneration(a.Image(), recovered.Inbox, j.outbox.lastNumber, nil)
 }
 
 // Record makes steps durable. When it returns, their messages may be acknowledged and their effects executed.
@@ -160,7 +160,7 @@ func (j *Journal) Record(steps []Step, early func()) error {
 	for k := range steps {
 		s := &steps[k]
 		if s.Event == (TakeImage{}) {
-			j.image = imagePosition{set: true, at: j.size + int64(len(j.buf)), published: j.outbox.last}
+			j.image = imagePosition{set: true, at: j.size + int64(len(j.buf)), published: j.outbox.lastNumber}
 			continue
 		}
 
@@ -174,7 +174,7 @@ func (j *Journal) Record(steps []Step, early func()) error {
 			continue
 		}
 
-		if err := j.append(s); err != nil {
+		if err := j.bufferStep(s); err != nil {
 			return err
 		}
 
@@ -182,13 +182,13 @@ func (j *Journal) Record(steps []Step, early func()) error {
 	}
 
 	if early == nil {
-		return j.write(sync)
+		return j.flushBuffer(sync)
 	}
 
 	j.buf = appendFrame(j.buf, kindDone, nil)
-	j.undone = false
+	j.hasStepsNotDone = false
 
-	if err := j.write(false); err != nil {
+	if err := j.flushBuffer(false); err != nil {
 		return err
 	}
 
@@ -197,7 +197,7 @@ func (j *Journal) Record(steps []Step, early func()) error {
 }
 
 // bufferStep adds the frame of a step to the buffer.
-func (j *Journal) append(s *Step) error {
+func (j *Journal) bufferStep(s *Step) error {
 	b := binary.AppendVarint(nil, s.At.UnixNano())
 	b = binary.AppendUvarint(b, s.Counts.IDs)
 	b = binary.AppendUvarint(b, s.Counts.ToManager)
@@ -208,17 +208,17 @@ func (j *Journal) append(s *Step) error {
 	}
 
 	j.buf = appendFrame(j.buf, kindStep, b)
-	j.undone = true
+	j.hasStepsNotDone = true
 	return nil
 }
 
 // flushBuffer appends the buffer to the log, followed by the confirmations since the last write.
-func (j *Journal) write(sync bool) error {
+func (j *Journal) flushBuffer(sync bool) error {
 	if len(j.buf) == 0 {
 		return nil
 	}
 
-	if through, news := j.outbox.confirmed(); news {
+	if through, news := j.outbox.takeConfirmed(); news {
 		j.buf = appendFrame(j.buf, kindConfirmed, binary.AppendUvarint(nil, through))
 	}
 
@@ -232,7 +232,7 @@ func (j *Journal) write(sync bool) error {
 }
 
 func (j *Journal) sync(wanted bool) error {
-	if !wanted || j.o.NoSync {
+	if !wanted || j.options.NoSync {
 		return nil
 	}
 
@@ -246,13 +246,13 @@ func (j *Journal) sync(wanted bool) error {
 // Done records that the effects of all steps so far are being executed. It does not call fsync, because the record
 // counts only if the machine has not rebooted.
 func (j *Journal) Done() error {
-	if !j.undone {
+	if !j.hasStepsNotDone {
 		return nil
 	}
 
-	j.undone = false
+	j.hasStepsNotDone = false
 	j.buf = appendFrame(j.buf[:0], kindDone, nil)
-	return j.write(false)
+	return j.flushBuffer(false)
 }
 
 // Confirmed records that the broker has confirmed a message. It may be called from any goroutine.
@@ -261,7 +261,7 @@ func (j *Journal) Confirmed(m *message.Envelope) { j.outbox.confirm(m) }
 // Heavy reports whether the log is large enough for a new image. The threshold is Options.Compact if the agent is idle,
 // and four times that size otherwise.
 func (j *Journal) Heavy(idle bool) bool {
-	return !j.image.set && (j.size > 4*j.o.Compact || (idle && j.size > j.o.Compact))
+	return !j.image.set && (j.size > 4*j.options.Compact || (idle && j.size > j.options.Compact))
 }
 
 // TakeImage is an event for the event loop, not for the agent. Its step takes an image. Compact gets the image after
@@ -282,52 +282,54 @@ func (j *Journal) Compact(image *agent.Journal) error {
 		return fmt.Errorf("compact the journal: %w", err)
 	}
 
-	return j.renew(image, nil, m.published, since)
+	return j.startGeneration(image, nil, m.published, since)
 }
 
 // startGeneration writes a snapshot and a new log that begins with the frames in since. After a crash in between, the
 // old files remain valid.
-func (j *Journal) renew(image *agent.Journal, inbox []*message.Envelope, published uint64, since []byte) error {
-	next := j.about
+func (j *Journal) startGeneration(
+	image *agent.Journal, inbox []*message.Envelope, published uint64, since []byte,
+) error {
+	next := j.header
 	next.Generation++
 	next.Published = published
 
-	data, err := j.snapshot(next, image, inbox)
+	data, err := j.encodeSnapshot(next, image, inbox)
 	if err != nil {
 		return err
 	}
 
-	log, err := j.create(next.Generation, since)
+	log, err := j.createLog(next.Generation, since)
 	if err != nil {
 		return err
 	}
 
-	if err := j.replace(data); err != nil {
+	if err := j.replaceSnapshot(data); err != nil {
 		return errors.Join(err, log.Close())
 	}
 
 	old := j.log
 	j.log = log
-	j.about = next
-	j.size = int64(headLen + len(since))
+	j.header = next
+	j.size = int64(headerLen + len(since))
 
 	if old != nil {
 		err = old.Close()
 	}
 
-	return errors.Join(err, j.sweep())
+	return errors.Join(err, j.removeStaleFiles())
 }
 
 // encodeSnapshot returns the content of a snapshot file.
-func (j *Journal) snapshot(about header, image *agent.Journal, inbox []*message.Envelope) ([]byte, error) {
-	b := fileHeader(snapHead)
+func (j *Journal) encodeSnapshot(about header, image *agent.Journal, inbox []*message.Envelope) ([]byte, error) {
+	b := fileHeader(snapshotMagic)
 
 	front, err := json.Marshal(about)
 	if err != nil {
 		return nil, fmt.Errorf("write the image of an agent: %w", err)
 	}
 
-	b = appendFrame(b, kindAbout, front)
+	b = appendFrame(b, kindHeader, front)
 
 	memory, err := agent.EncodeJournal(image)
 	if err != nil {
@@ -343,7 +345,7 @@ func (j *Journal) snapshot(about header, image *agent.Journal, inbox []*message.
 		b = appendFrame(b, kindInbox, form)
 	}
 
-	if b, err = j.outbox.append(b, about.Published); err != nil {
+	if b, err = j.outbox.appendUnconfirmed(b, about.Published); err != nil {
 		return nil, fmt.Errorf("write the outbox of an agent: %w", err)
 	}
 
@@ -355,13 +357,13 @@ func (j *Journal) logPath(generation uint64) string {
 }
 
 // createLog creates the log of a generation, which begins with the frames in since.
-func (j *Journal) create(generation uint64, since []byte) (*os.File, error) {
+func (j *Journal) createLog(generation uint64, since []byte) (*os.File, error) {
 	log, err := os.OpenFile(j.logPath(generation), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("create the log of the journal: %w", err)
 	}
 
-	if _, err = log.Write(append(fileHeader(logHead), since...)); err == nil && !j.o.NoSync {
+	if _, err = log.Write(append(fileHeader(logMagic), since...)); err == nil && !j.options.NoSync {
 		err = log.Sync()
 	}
 
@@ -372,15 +374,15 @@ func (j *Journal) create(generation uint64, since []byte) (*os.File, error) {
 	return log, nil
 }
 
-// replace replaces the snapshot atomically.
-func (j *Journal) replace(data []byte) error {
+// replaceSnapshot replaces the snapshot atomically.
+func (j *Journal) replaceSnapshot(data []byte) error {
 	f, err := atomicfile.Create(j.dir, 0o600)
 	if err != nil {
 		return fmt.Errorf("write the image of an agent: %w", err)
 	}
 	defer f.Discard()
 
-	f.NoSync = j.o.NoSync
+	f.NoSync = j.options.NoSync
 
 	if _, err = f.Write(data); err == nil {
 		err = f.Commit(filepath.Join(j.dir, "snapshot"))
@@ -395,13 +397,13 @@ func (j *Journal) replace(data []byte) error {
 
 // removeStaleFiles removes the logs that no snapshot refers to, and the unfinished snapshots that a crash has left. An
 // earlier version named those snapshot.new.
-func (j *Journal) sweep() error {
+func (j *Journal) removeStaleFiles() error {
 	entries, err := os.ReadDir(j.dir)
 	if err != nil {
 		return fmt.Errorf("clean up the journal: %w", err)
 	}
 
-	keep := filepath.Base(j.logPath(j.about.Generation))
+	keep := filepath.Base(j.logPath(j.header.Generation))
 	for _, e := range entries {
 		name := e.Name()
 		if (strings.HasPrefix(name, "log.") && name != keep) ||
@@ -420,7 +422,7 @@ func (j *Journal) Size() int64 { return j.size }
 func (j *Journal) Close() error {
 	var errs []error
 	if j.log != nil {
-		if !j.o.NoSync {
+		if !j.options.NoSync {
 			errs = append(errs, j.log.Sync())
 		}
 		errs = append(errs, j.log.Close())
@@ -433,7 +435,7 @@ func (j *Journal) Close() error {
 // Wipe deletes the content of the journal and closes it (LC-106).
 func (j *Journal) Wipe() error {
 	var errs []error
-	for _, name := range []string{"snapshot", filepath.Base(j.logPath(j.about.Generation))} {
+	for _, name := range []string{"snapshot", filepath.Base(j.logPath(j.header.Generation))} {
 		if err := os.Remove(filepath.Join(j.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}
@@ -442,7 +444,7 @@ func (j *Journal) Wipe() error {
 }
 
 // appendTo appends the encoded publication with its number to b.
-func (p Pending) append(b []byte, number uint64) ([]byte, error) {
+func (p Pending) appendTo(b []byte, number uint64) ([]byte, error) {
 	to, err := json.Marshal(p.To)
 	if err != nil {
 		return b, err

@@ -35,12 +35,12 @@ func TestCompact(t *testing.T) {
 		t.Errorf("the folder holds %v, %v", entries, err)
 	}
 
-	_, left, err := Open(copied(t, s.dir), "boot", Options{NoSync: true})
+	_, recovered, err := Open(copied(t, s.dir), "boot", Options{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	one, _ := agent.EncodeJournal(left.Memory)
+	one, _ := agent.EncodeJournal(recovered.Memory)
 	two, _ := agent.EncodeJournal(s.a.Journal())
 	if string(one) != string(two) {
 		t.Errorf("it knows\n%s\nnot\n%s", one, two)
@@ -50,13 +50,13 @@ func TestCompact(t *testing.T) {
 // LC-106: a reset deletes all files.
 func TestWipe(t *testing.T) {
 	dir := t.TempDir()
-	j, left, err := Open(dir, "boot", Options{})
+	j, recovered, err := Open(dir, "boot", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e"}
-	if err := j.Begin(c, agent.New(c, nil), "boot", left); err != nil {
+	if err := j.Begin(c, agent.New(c, nil), "boot", recovered); err != nil {
 		t.Fatal(err)
 	}
 
@@ -64,9 +64,9 @@ func TestWipe(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	j, left, err = Open(dir, "boot", Options{})
-	if err != nil || left.Memory != nil {
-		t.Errorf("it still knows %v, %v", left.Memory, err)
+	j, recovered, err = Open(dir, "boot", Options{})
+	if err != nil || recovered.Memory != nil {
+		t.Errorf("it still knows %v, %v", recovered.Memory, err)
 	}
 
 	if err := j.Close(); err != nil {
@@ -88,10 +88,10 @@ func FuzzReadLog(f *testing.F) {
 
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e"}
 	f.Fuzz(func(t *testing.T, frames []byte) {
-		s := &snapshot{about: header{Config: c}, memory: agent.New(c, nil).Journal()}
-		left, err := s.replay(frames, true)
-		if err == nil && left.Torn > len(frames) {
-			t.Fatalf("%d of %d bytes are torn", left.Torn, len(frames))
+		s := &snapshot{header: header{Config: c}, memory: agent.New(c, nil).Journal()}
+		recovered, err := s.replay(frames, true)
+		if err == nil && recovered.Torn > len(frames) {
+			t.Fatalf("%d of %d bytes are torn", recovered.Torn, len(frames))
 		}
 	})
 }
@@ -110,7 +110,8 @@ func FuzzReadSnapshot(f *testing.F) {
 
 	j.outbox.add(p)
 
-	data, err := j.snapshot(header{Config: c, Published: 1}, agent.New(c, nil).Journal(), []*message.Envelope{p.Msg})
+	data, err := j.encodeSnapshot(header{Config: c, Published: 1},
+		agent.New(c, nil).Journal(), []*message.Envelope{p.Msg})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -130,14 +131,14 @@ func FuzzReadSnapshot(f *testing.F) {
 
 // benchJournal returns a journal of an agent with a started page.
 func benchJournal(b *testing.B, o Options) (*Journal, *agent.Agent) {
-	j, left, err := Open(b.TempDir(), "boot", o)
+	j, recovered, err := Open(b.TempDir(), "boot", o)
 	if err != nil {
 		b.Fatal(err)
 	}
 
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e", BootID: "boot"}
 	a := agent.New(c, nil)
-	if err := j.Begin(c, a, "boot", left); err != nil {
+	if err := j.Begin(c, a, "boot", recovered); err != nil {
 		b.Fatal(err)
 	}
 
@@ -223,9 +224,9 @@ func BenchmarkOpen(b *testing.B) {
 	b.ReportAllocs()
 
 	for b.Loop() {
-		j, left, err := Open(dir, "boot", Options{})
-		if err != nil || left.Steps+len(left.Inbox) != 1001 {
-			b.Fatal(err, left.Steps, len(left.Inbox))
+		j, recovered, err := Open(dir, "boot", Options{})
+		if err != nil || recovered.Steps+len(recovered.Inbox) != 1001 {
+			b.Fatal(err, recovered.Steps, len(recovered.Inbox))
 		}
 
 		if err := j.lock.Close(); err != nil {

@@ -17,45 +17,45 @@ import (
 )
 
 // recoverState reads the snapshot and the log in the folder, and returns the state that they describe.
-func (j *Journal) read(boot string) (left Recovered, err error) {
+func (j *Journal) recoverState(boot string) (recovered Recovered, err error) {
 	data, err := os.ReadFile(filepath.Join(j.dir, "snapshot"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return left, nil
+		return recovered, nil
 	}
 	if err != nil {
-		return left, err
+		return recovered, err
 	}
 
 	s, err := readSnapshot(data)
 	if err != nil {
-		return left, fmt.Errorf("snapshot: %w", err)
+		return recovered, fmt.Errorf("snapshot: %w", err)
 	}
 
-	j.about = s.about
+	j.header = s.header
 
-	log, err := os.ReadFile(j.logPath(s.about.Generation))
+	log, err := os.ReadFile(j.logPath(s.header.Generation))
 	if err != nil {
-		return left, err
+		return recovered, err
 	}
 
-	frames, err := checkHeader(log, logHead)
+	frames, err := checkHeader(log, logMagic)
 	if err != nil {
-		return left, fmt.Errorf("log: %w", err)
+		return recovered, fmt.Errorf("log: %w", err)
 	}
 
-	return s.replay(frames, boot != "" && boot == s.about.BootID)
+	return s.replay(frames, boot != "" && boot == s.header.BootID)
 }
 
 // snapshot is the content of a snapshot file.
 type snapshot struct {
-	about  header
+	header header
 	memory *agent.Journal
 	inbox  []*message.Envelope
-	outbox []numbered
+	outbox []outboxEntry
 }
 
 func readSnapshot(data []byte) (*snapshot, error) {
-	rest, err := checkHeader(data, snapHead)
+	rest, err := checkHeader(data, snapshotMagic)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func readSnapshot(data []byte) (*snapshot, error) {
 			break
 		}
 
-		if err := s.take(kind, payload); err != nil {
+		if err := s.addRecord(kind, payload); err != nil {
 			return nil, err
 		}
 	}
@@ -85,10 +85,10 @@ func readSnapshot(data []byte) (*snapshot, error) {
 }
 
 // addRecord decodes one record of a snapshot file into s.
-func (s *snapshot) take(kind byte, payload []byte) (err error) {
+func (s *snapshot) addRecord(kind byte, payload []byte) (err error) {
 	switch kind {
-	case kindAbout:
-		return json.Unmarshal(payload, &s.about)
+	case kindHeader:
+		return json.Unmarshal(payload, &s.header)
 	case kindImage:
 		s.memory, err = agent.DecodeJournal(payload)
 		return err
@@ -98,15 +98,15 @@ func (s *snapshot) take(kind byte, payload []byte) (err error) {
 		return err
 	case kindOutbox:
 		number, p, err := readPending(payload)
-		s.outbox = append(s.outbox, numbered{Pending: p, number: number})
+		s.outbox = append(s.outbox, outboxEntry{Pending: p, number: number})
 		return err
 	}
 
 	return fmt.Errorf("%w: unknown record type %q", ErrNewer, kind)
 }
 
-// stepped is a step as recorded in the log.
-type stepped struct {
+// loggedStep is a step as recorded in the log.
+type loggedStep struct {
 	at     time.Time
 	counts agent.Counts
 	event  fsm.Event
@@ -115,57 +115,57 @@ type stepped struct {
 // replay applies the events of a log to the agent of the snapshot. trusted means that data written without fsync is
 // complete. Then the last steps without a kindDone record had no effects, and their messages are returned as Inbox
 // instead.
-func (s *snapshot) replay(frames []byte, trusted bool) (left Recovered, err error) {
+func (s *snapshot) replay(frames []byte, trusted bool) (recovered Recovered, err error) {
 	steps, done, through, torn, err := readLog(frames)
 	if err != nil {
-		return left, err
+		return recovered, err
 	}
 
-	left.Torn = torn
-	left.Inbox = s.inbox
-	left.Config = s.about.Config
+	recovered.Torn = torn
+	recovered.Inbox = s.inbox
+	recovered.Config = s.header.Config
 
 	undone := len(steps)
 	if trusted {
-		for undone > done && redelivered(steps[undone-1].event) {
+		for undone > done && isRedelivered(steps[undone-1].event) {
 			undone--
 		}
 	}
 
-	a := agent.Resume(s.about.Config, s.memory)
-	number := s.about.Published
+	a := agent.Resume(s.header.Config, s.memory)
+	number := s.header.Published
 	for _, step := range steps[:undone] {
 		a.Recount(step.counts)
 		for _, e := range a.Step(step.at, step.event) {
 			if p, ok := e.(fsm.Publish); ok && agent.Lasting(p.Msg.Body) {
 				number++
-				s.outbox = append(s.outbox, numbered{Pending: Pending(p), number: number})
+				s.outbox = append(s.outbox, outboxEntry{Pending: Pending(p), number: number})
 			}
 		}
 	}
 
 	for _, step := range steps[undone:] {
 		if d, ok := step.event.(fsm.Delivered); ok {
-			left.Inbox = append(left.Inbox, d.Msg)
+			recovered.Inbox = append(recovered.Inbox, d.Msg)
 		}
 	}
 
-	left.Inbox = slices.DeleteFunc(left.Inbox, func(m *message.Envelope) bool { return a.Knows(m.ID) })
+	recovered.Inbox = slices.DeleteFunc(recovered.Inbox, func(m *message.Envelope) bool { return a.Knows(m.ID) })
 
 	for _, p := range s.outbox {
 		if p.number > through {
-			left.Outbox = append(left.Outbox, p.Pending)
+			recovered.Outbox = append(recovered.Outbox, p.Pending)
 		}
 	}
 
-	left.Memory = a.Journal()
-	left.Steps = undone
-	return left, nil
+	recovered.Memory = a.Journal()
+	recovered.Steps = undone
+	return recovered, nil
 }
 
 // isRedelivered reports whether the next process gets an event again if its effects were not started. A message is
 // delivered again, and the process itself creates connections and timers.
-func redelivered(ev fsm.Event) bool {
+func isRedelivered(ev fsm.Event) bool {
 	switch ev.(type) {
 	case fsm.Delivered, fsm.Connected, fsm.Woken:
 		return true
@@ -175,7 +175,7 @@ func redelivered(ev fsm.Event) bool {
 
 // readLog reads the complete frames of a log. done is the number of steps whose effects were started. through is the
 // number up to which publications are confirmed.
-func readLog(frames []byte) (steps []stepped, done int, through uint64, torn int, err error) {
+func readLog(frames []byte) (steps []loggedStep, done int, through uint64, torn int, err error) {
 	for {
 		kind, payload, rest, err := nextFrame(frames)
 		if err != nil {
@@ -204,7 +204,7 @@ func readLog(frames []byte) (steps []stepped, done int, through uint64, torn int
 	}
 }
 
-func readStep(payload []byte) (s stepped, err error) {
+func readStep(payload []byte) (s loggedStep, err error) {
 	at, n := binary.Varint(payload)
 	if n <= 0 {
 		return s, errTorn

@@ -110,14 +110,14 @@ func newStory(t *testing.T, seed uint64, o Options) *story {
 
 	o.NoSync = true
 
-	j, left, err := Open(s.dir, "boot", o)
+	j, recovered, err := Open(s.dir, "boot", o)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	s.a = agent.New(s.cfg, left.Memory)
+	s.a = agent.New(s.cfg, recovered.Memory)
 	s.j = j
-	if err := j.Begin(s.cfg, s.a, "boot", left); err != nil {
+	if err := j.Begin(s.cfg, s.a, "boot", recovered); err != nil {
 		t.Fatal(err)
 	}
 
@@ -202,14 +202,14 @@ func (s *story) take(events ...fsm.Event) {
 func (s *story) watched(f func() error) {
 	s.t.Helper()
 
-	w := write{from: s.j.Size(), before: s.facts.clone(), file: s.j.logPath(s.j.about.Generation)}
+	w := write{from: s.j.Size(), before: s.facts.clone(), file: s.j.logPath(s.j.header.Generation)}
 
 	if err := f(); err != nil {
 		s.t.Fatal(err)
 	}
 
 	w.to = s.j.Size()
-	if w.to == w.from || w.file != s.j.logPath(s.j.about.Generation) {
+	if w.to == w.from || w.file != s.j.logPath(s.j.header.Generation) {
 		return
 	}
 
@@ -368,12 +368,12 @@ func (s *story) revive(w write, cut int64) {
 		t.Fatal(err)
 	}
 
-	left, err := snap.replay(w.log[headLen:cut], true)
+	recovered, err := snap.replay(w.log[headerLen:cut], true)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	data, err := agent.EncodeJournal(left.Memory)
+	data, err := agent.EncodeJournal(recovered.Memory)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -382,11 +382,11 @@ func (s *story) revive(w write, cut int64) {
 		t.Errorf("cut at %d: the agent never had this state:\n%s", cut, data)
 	}
 
-	s.resent(left, w, cut)
+	s.resent(recovered, w, cut)
 	c := s.cfg
 	c.Epoch = "second"
 
-	a := agent.New(c, left.Memory)
+	a := agent.New(c, recovered.Memory)
 	var runs []agent.Run
 	step := func(ev fsm.Event) {
 		for _, e := range a.Step(s.now, ev) {
@@ -396,7 +396,7 @@ func (s *story) revive(w write, cut int64) {
 		}
 	}
 
-	for _, m := range left.Inbox {
+	for _, m := range recovered.Inbox {
 		step(fsm.Delivered{Msg: m})
 	}
 
@@ -422,11 +422,11 @@ func (s *story) revive(w write, cut int64) {
 }
 
 // resent checks the publications that are sent first: all unconfirmed ones, in order, with their old IDs.
-func (s *story) resent(left Recovered, w write, cut int64) {
+func (s *story) resent(recovered Recovered, w write, cut int64) {
 	s.t.Helper()
 
 	from := 0
-	for _, p := range left.Outbox {
+	for _, p := range recovered.Outbox {
 		at := slices.Index(s.published[from:], p.Msg.ID)
 		if at < 0 {
 			s.t.Fatalf("MS-72: cut at %d: %s was never published under this id, or comes too late", cut, p.Msg.ID)
@@ -435,7 +435,7 @@ func (s *story) resent(left Recovered, w write, cut int64) {
 	}
 
 	for _, id := range w.before.pending {
-		if !slices.ContainsFunc(left.Outbox, func(p Pending) bool { return p.Msg.ID == id }) {
+		if !slices.ContainsFunc(recovered.Outbox, func(p Pending) bool { return p.Msg.ID == id }) {
 			s.t.Errorf("MS-72: cut at %d: %s was published, not confirmed, is not sent again", cut, id)
 		}
 	}
@@ -460,7 +460,7 @@ func TestHandedOver(t *testing.T) {
 		}
 
 		dir := copied(t, s.dir)
-		j, left, err := Open(dir, boot, Options{})
+		j, recovered, err := Open(dir, boot, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -469,8 +469,8 @@ func TestHandedOver(t *testing.T) {
 		c.Epoch = "second"
 		c.BootID = boot
 
-		a := agent.New(c, left.Memory)
-		if err := j.Begin(c, a, boot, left); err != nil {
+		a := agent.New(c, recovered.Memory)
+		if err := j.Begin(c, a, boot, recovered); err != nil {
 			t.Fatal(err)
 		}
 
@@ -478,8 +478,8 @@ func TestHandedOver(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if handed := len(left.Inbox) == 1; handed != (boot == "boot") {
-			t.Fatalf("boot %q: %d messages are handed over", boot, len(left.Inbox))
+		if handed := len(recovered.Inbox) == 1; handed != (boot == "boot") {
+			t.Fatalf("boot %q: %d messages are handed over", boot, len(recovered.Inbox))
 		}
 
 		if boot != "boot" {
@@ -564,13 +564,13 @@ func TestOutboxAfterADeath(t *testing.T) {
 	s.j.Confirmed(want[3])
 	s.take(s.message(&message.InstancesSend{})) // the next write records the confirmation
 
-	_, left, err := Open(copied(t, s.dir), "boot", Options{NoSync: true})
+	_, recovered, err := Open(copied(t, s.dir), "boot", Options{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	var got []string
-	for _, p := range left.Outbox {
+	for _, p := range recovered.Outbox {
 		got = append(got, p.Msg.ID)
 		if p.To != message.Manager("app") {
 			t.Errorf("%s goes to %+v", p.Msg.Type, p.To)
@@ -604,7 +604,7 @@ func TestOpenRefuses(t *testing.T) {
 		harm func(data []byte) []byte
 	}{
 		{"newer", func(d []byte) []byte {
-			d[headLen-1]++
+			d[headerLen-1]++
 			return d
 		}},
 		{"damaged", func(d []byte) []byte {
@@ -647,19 +647,19 @@ func TestVersion1(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if data[headLen-1] != version {
-			t.Errorf("%s has version %d", name, data[headLen-1])
+		if data[headerLen-1] != version {
+			t.Errorf("%s has version %d", name, data[headerLen-1])
 		}
 
-		data[headLen-1] = 1
+		data[headerLen-1] = 1
 		if err := os.WriteFile(name, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	j, left, err := Open(dir, "boot", Options{})
-	if err != nil || left.Memory == nil {
-		t.Fatalf("%+v, %v", left, err)
+	j, recovered, err := Open(dir, "boot", Options{})
+	if err != nil || recovered.Memory == nil {
+		t.Fatalf("%+v, %v", recovered, err)
 	}
 
 	if err := j.Close(); err != nil {
@@ -669,13 +669,14 @@ func TestVersion1(t *testing.T) {
 
 // A journal of version 4 is replayed as the release dc3502be did, which wrote it in a story.
 func TestVersion4(t *testing.T) {
-	j, left, err := Open(copied(t, "testdata/version4"), "boot", Options{})
+	j, recovered, err := Open(copied(t, "testdata/version4"), "boot", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	if left.Memory == nil || left.Config.Scope != "/vm" || left.Steps != 9 || len(left.Outbox) != 10 || left.Torn != 0 {
-		t.Errorf("it is read as %+v", left)
+	if recovered.Memory == nil || recovered.Config.Scope != "/vm" ||
+		recovered.Steps != 9 || len(recovered.Outbox) != 10 || recovered.Torn != 0 {
+		t.Errorf("it is read as %+v", recovered)
 	}
 
 	if err := j.Close(); err != nil {

@@ -18,7 +18,7 @@ type arguments struct {
 }
 
 // parseArguments parses the arguments of the program, which have the forms --NAME=VALUE and --NAME VALUE.
-func (p *Program) arguments() (a arguments, err error) {
+func (p *Program) parseArguments() (a arguments, err error) {
 	a.values = values{}
 	for k := 0; k < len(p.Args); k++ {
 		name, dashed := strings.CutPrefix(p.Args[k], "--")
@@ -39,13 +39,13 @@ func (p *Program) arguments() (a arguments, err error) {
 		}
 
 		name, value, joined := strings.Cut(name, "=")
-		s, ok := known(name)
+		s, ok := findSetting(name)
 		switch {
 		case !ok:
 			return a, fmt.Errorf("unknown option --%s; --help lists all options", name)
 		case s.secret:
 			return a, fmt.Errorf("--%s: all users of the machine can read arguments; use %s, a file or user data "+
-				"instead", name, variable(name))
+				"instead", name, envName(name))
 		case !joined && k+1 == len(p.Args):
 			return a, errors.New("--" + name + " needs a value")
 		case !joined:
@@ -59,15 +59,15 @@ func (p *Program) arguments() (a arguments, err error) {
 	return a, nil
 }
 
-// usage prints the help text with all settings.
-func (p *Program) usage(w io.Writer) {
+// printUsage prints the help text with all settings.
+func (p *Program) printUsage(w io.Writer) {
 	fmt.Fprint(w, "roboconf-agent deploys and runs the parts of an application on one machine.\n\n"+
 		"Each setting can be given as --NAME VALUE, ROBOCONF_AGENT_NAME,\nNAME = VALUE in a file or agent.NAME = VALUE in user data:\n\n")
 
-	for _, s := range settings() {
+	for _, s := range allSettings() {
 		fmt.Fprintf(w, "  %-36s %s", s.name, s.help)
-		if s.value != "" {
-			fmt.Fprintf(w, " (%s)", s.value)
+		if s.defaultValue != "" {
+			fmt.Fprintf(w, " (%s)", s.defaultValue)
 		}
 		fmt.Fprintln(w)
 	}
@@ -79,7 +79,7 @@ func (p *Program) usage(w io.Writer) {
 }
 
 // print prints the resulting settings in the form of a settings file, with masked secrets.
-func (r *resolved) print(w io.Writer) {
+func (r *resolvedSettings) print(w io.Writer) {
 	shown := r.data
 	for _, secret := range []*string{&shown.Broker.Password, &shown.Broker.Key} {
 		if *secret != "" {
@@ -94,7 +94,7 @@ func (r *resolved) print(w io.Writer) {
 	shown.Agent = nil
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(r.values)) {
-		if s, ok := known(name); ok && s.key == "" && r.values[name] != "" {
+		if s, ok := findSetting(name); ok && s.key == "" && r.values[name] != "" {
 			lines = append(lines, name+" = "+r.values[name])
 		}
 	}

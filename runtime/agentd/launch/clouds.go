@@ -21,7 +21,7 @@ import (
 type userDataSource func(context.Context) (machineData, error)
 
 // withFallback returns a source that reads from second if first fails (TG-41).
-func either(first, second userDataSource) userDataSource {
+func withFallback(first, second userDataSource) userDataSource {
 	return func(ctx context.Context) (machineData, error) {
 		t, err := first(ctx)
 		if err == nil {
@@ -38,12 +38,12 @@ func either(first, second userDataSource) userDataSource {
 }
 
 // getMetadata returns what the metadata service has at a path.
-func (s *source) get(ctx context.Context, path string, header http.Header) (string, error) {
-	return request(ctx, s.direct, http.MethodGet, s.metadata+path, header)
+func (s *userDataReader) getMetadata(ctx context.Context, path string, header http.Header) (string, error) {
+	return fetch(ctx, s.directClient, http.MethodGet, s.metadataURL+path, header)
 }
 
 // commandOutput runs a program and returns its output.
-func run(ctx context.Context, program string, arguments ...string) (string, error) {
+func commandOutput(ctx context.Context, program string, arguments ...string) (string, error) {
 	text, err := exec.CommandContext(ctx, program, arguments...).Output()
 	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %w: %s", program, err, strings.TrimSpace(string(ended.Stderr)))
@@ -53,8 +53,8 @@ func run(ctx context.Context, program string, arguments ...string) (string, erro
 
 // readConfigDrive reads the user data from the disk that OpenStack attaches where machines reach no metadata service
 // (documentation of Nova, "Metadata", config drives).
-func (s *source) configDrive(ctx context.Context) (machineData, error) {
-	if _, err := os.Stat(s.drive); err != nil {
+func (s *userDataReader) readConfigDrive(ctx context.Context) (machineData, error) {
+	if _, err := os.Stat(s.configDrive); err != nil {
 		return machineData{}, err
 	}
 
@@ -64,21 +64,21 @@ func (s *source) configDrive(ctx context.Context) (machineData, error) {
 	}
 	defer os.Remove(dir)
 
-	if _, err := run(ctx, "mount", "-o", "ro", s.drive, dir); err != nil {
+	if _, err := commandOutput(ctx, "mount", "-o", "ro", s.configDrive, dir); err != nil {
 		return machineData{}, err
 	}
 
-	t, err := s.file(filepath.Join(dir, "openstack", "latest", "user_data"))
-	_, _ = run(context.WithoutCancel(ctx), "umount", dir) // a disk that stays mounted does no harm
-	return machineData{text: plain(t.text)}, err
+	t, err := s.readFile(filepath.Join(dir, "openstack", "latest", "user_data"))
+	_, _ = commandOutput(context.WithoutCancel(ctx), "umount", dir) // a disk that stays mounted does no harm
+	return machineData{text: decodeIfBase64(t.text)}, err
 }
 
 // readAzureMetadata reads the user data of a machine from the metadata service of Azure. They are empty if the machine
 // has none. The service does not have the machine's custom data ("Azure Instance Metadata Service", "Get user data").
-func (s *source) azureService(ctx context.Context) (machineData, error) {
+func (s *userDataReader) readAzureMetadata(ctx context.Context) (machineData, error) {
 	const query = "?api-version=2021-01-01&format=text"
 	header := http.Header{"Metadata": {"true"}}
-	text, err := s.get(ctx, "/metadata/instance/compute/userData"+query, header)
+	text, err := s.getMetadata(ctx, "/metadata/instance/compute/userData"+query, header)
 	if err == nil && text == "" {
 		err = errors.New("the metadata service has no user data")
 	}
@@ -88,44 +88,46 @@ func (s *source) azureService(ctx context.Context) (machineData, error) {
 	}
 
 	// After an error, the address is detected later.
-	address, _ := s.get(ctx, "/metadata/instance/network/interface/0/ipv4/ipAddress/0/privateIpAddress"+query, header)
-	return machineData{text: plain(text), address: strings.TrimSpace(address)}, nil
+	address, _ := s.getMetadata(ctx,
+		"/metadata/instance/network/interface/0/ipv4/ipAddress/0/privateIpAddress"+query, header)
+	return machineData{text: decodeIfBase64(text), address: strings.TrimSpace(address)}, nil
 }
 
-// copied reads the file that a manager writes with the guest tools of VMware.
-func (s *source) copied(context.Context) (machineData, error) {
-	return s.file(filepath.Join(s.vmware, "roboconf.properties"))
+// readVMwareFile reads the file that a manager writes with the guest tools of VMware.
+func (s *userDataReader) readVMwareFile(context.Context) (machineData, error) {
+	return s.readFile(filepath.Join(s.vmwareDir, "roboconf.properties"))
 }
 
 // readGuestInfo reads the user data from the hypervisor of VMware, with the program of open-vm-tools. That program
 // fails for a key without a value.
-func (s *source) guestInfo(ctx context.Context) (machineData, error) {
-	text, err := run(ctx, "vmware-rpctool", "info-get guestinfo.roboconf.userdata")
-	return machineData{text: plain(text)}, err
+func (s *userDataReader) readGuestInfo(ctx context.Context) (machineData, error) {
+	text, err := commandOutput(ctx, "vmware-rpctool", "info-get guestinfo.roboconf.userdata")
+	return machineData{text: decodeIfBase64(text)}, err
 }
 
-// service reads from the metadata service of EC2 and OpenStack, with a session token if the service issues one.
-func (s *source) service(ctx context.Context) (machineData, error) {
+// readMetadataService reads from the metadata service of EC2 and OpenStack, with a session token if the service issues
+// one.
+func (s *userDataReader) readMetadataService(ctx context.Context) (machineData, error) {
 	header := http.Header{}
-	if token, err := request(ctx, s.direct, http.MethodPut, s.metadata+"/latest/api/token", http.Header{
+	if token, err := fetch(ctx, s.directClient, http.MethodPut, s.metadataURL+"/latest/api/token", http.Header{
 		"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"300"},
 	}); err == nil {
 		header.Set("X-Aws-Ec2-Metadata-Token", strings.TrimSpace(token))
 	}
 
-	text, err := s.get(ctx, "/latest/user-data", header)
+	text, err := s.getMetadata(ctx, "/latest/user-data", header)
 	if err != nil {
 		return machineData{}, err
 	}
 
-	t := machineData{text: plain(text)}
+	t := machineData{text: decodeIfBase64(text)}
 	names := []string{"public-ipv4", "local-ipv4"}
 	if _, joins, _ := userdata.ParseJoin(t.text); joins { // its manager names the public address if that is wanted
 		names = names[1:]
 	}
 
 	for _, name := range names {
-		if address, err := s.get(ctx, "/latest/meta-data/"+name, header); err == nil &&
+		if address, err := s.getMetadata(ctx, "/latest/meta-data/"+name, header); err == nil &&
 			strings.TrimSpace(address) != "" {
 			t.address = strings.TrimSpace(address)
 			break
@@ -136,7 +138,7 @@ func (s *source) service(ctx context.Context) (machineData, error) {
 }
 
 // decodeIfBase64 decodes the base64 that some clouds leave around user data.
-func plain(text string) string {
+func decodeIfBase64(text string) string {
 	compact := strings.Join(strings.Fields(text), "")
 	if data, err := base64.StdEncoding.DecodeString(compact); err == nil &&
 		len(data) > 0 && !strings.Contains(text, "=\n") {
@@ -145,9 +147,9 @@ func plain(text string) string {
 	return text
 }
 
-// guest reads the files that the guest agent of Azure writes.
-func (s *source) guest(context.Context) (machineData, error) {
-	custom, err := element(filepath.Join(s.azure,
+// readAzureGuestFiles reads the files that the guest agent of Azure writes.
+func (s *userDataReader) readAzureGuestFiles(context.Context) (machineData, error) {
+	custom, err := findXMLText(filepath.Join(s.azureDir,
 		"ovf-env.xml"), func(e xml.StartElement, d *xml.Decoder) (string, bool) {
 		var text string
 		ok := e.Name.Local == "CustomData" && d.DecodeElement(&text, &e) == nil
@@ -157,8 +159,8 @@ func (s *source) guest(context.Context) (machineData, error) {
 		return machineData{}, err
 	}
 
-	t := machineData{text: plain(custom)}
-	t.address, err = element(filepath.Join(s.azure,
+	t := machineData{text: decodeIfBase64(custom)}
+	t.address, err = findXMLText(filepath.Join(s.azureDir,
 		"SharedConfig.xml"), func(e xml.StartElement, _ *xml.Decoder) (string, bool) {
 		for _, a := range e.Attr {
 			if e.Name.Local == "Instance" && a.Name.Local == "address" {
@@ -177,7 +179,7 @@ func (s *source) guest(context.Context) (machineData, error) {
 }
 
 // findXMLText returns the text that match extracts from the first element of an XML file that it accepts.
-func element(path string, is func(xml.StartElement, *xml.Decoder) (string, bool)) (string, error) {
+func findXMLText(path string, match func(xml.StartElement, *xml.Decoder) (string, bool)) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return "", err
@@ -195,7 +197,7 @@ func element(path string, is func(xml.StartElement, *xml.Decoder) (string, bool)
 		}
 
 		if e, ok := token.(xml.StartElement); ok {
-			if text, found := is(e, d); found {
+			if text, found := match(e, d); found {
 				return text, nil
 			}
 		}

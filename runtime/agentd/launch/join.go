@@ -21,8 +21,8 @@ import (
 
 // joinManager exchanges the token in the user data of a cloud for the user data of this machine. The manager gives them
 // only to the first machine that presents the token, and that machine can ask again.
-func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string, error) {
-	secret, err := ownSecret(filepath.Join(dir, "join-secret"))
+func (s *userDataReader) joinManager(ctx context.Context, j userdata.Join, dir string) (string, error) {
+	secret, err := loadOrCreateSecret(filepath.Join(dir, "join-secret"))
 	if err != nil {
 		return "", err
 	}
@@ -41,7 +41,7 @@ func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string,
 
 	form := url.Values{"token": {j.Token}, "secret": {secret}}.Encode()
 	for n := 1; ; n++ {
-		text, err := s.ask(ctx, client, j.URL+"/join", form)
+		text, err := s.postJoin(ctx, client, j.URL+"/join", form)
 		if err == nil {
 			return text, nil
 		}
@@ -62,13 +62,14 @@ const firstRejoin, longestRejoin = time.Second, time.Minute
 // refreshAddress asks the manager for the address to announce, and returns the stored user data with it. A public
 // address changes when a machine stops. The agent starts without an answer too, because instances must come back after
 // a reboot while the manager is away.
-func (r *resolved) refreshAddress(ctx context.Context, from source, j userdata.Join) (string, error) {
+func (r *resolvedSettings) refreshAddress(ctx context.Context, from userDataReader, j userdata.Join) (string, error) {
 	from.tries = 1
 
-	answer, failure := from.join(ctx, j, r.values["data"])
-	stored, err := os.ReadFile(r.kept()) // read only now, because a running agent stores a change of broker there
+	answer, failure := from.joinManager(ctx, j, r.values["data"])
+	// read only now, because a running agent stores a change of broker there
+	stored, err := os.ReadFile(r.storedUserDataPath())
 	if err != nil || failure != nil {
-		r.unconfirmed = !errors.Is(failure, errRefused)
+		r.addressUnconfirmed = !errors.Is(failure, errRefused)
 		return string(stored), err
 	}
 
@@ -95,14 +96,14 @@ func (r *resolved) refreshAddress(ctx context.Context, from source, j userdata.J
 		}
 	}
 
-	return text.String(), keepPrivate(r.kept(), text.String())
+	return text.String(), writePrivateFile(r.storedUserDataPath(), text.String())
 }
 
 // errRefused means that the manager does not accept the token, and never will.
 var errRefused = errors.New("403 Forbidden")
 
 // postJoin sends one join request, and returns the body of the response.
-func (s *source) ask(ctx context.Context, client *http.Client, address, form string) (string, error) {
+func (s *userDataReader) postJoin(ctx context.Context, client *http.Client, address, form string) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form))
 	if err != nil {
 		return "", err
@@ -116,7 +117,7 @@ func (s *source) ask(ctx context.Context, client *http.Client, address, form str
 	}
 	defer answer.Body.Close()
 
-	text, err := limited(answer.Body)
+	text, err := readLimited(answer.Body)
 	switch {
 	case answer.StatusCode == http.StatusForbidden:
 		return "", fmt.Errorf("%w: %s", errRefused, strings.TrimSpace(text))
@@ -129,11 +130,11 @@ func (s *source) ask(ctx context.Context, client *http.Client, address, form str
 
 // loadOrCreateSecret returns the secret by which the manager recognizes this machine. A new secret is stored before it
 // is used.
-func ownSecret(file string) (string, error) {
+func loadOrCreateSecret(file string) (string, error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		text = []byte(rand.Text())
-		err = keepPrivate(file, string(text))
+		err = writePrivateFile(file, string(text))
 	}
 
 	if err != nil {

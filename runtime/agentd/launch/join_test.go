@@ -42,9 +42,9 @@ func startJoinPort(t *testing.T, public string) *joinPort {
 	return m
 }
 
-func (c *caller) mustResolve(args arguments) *resolved {
+func (c *caller) mustResolve(args arguments) *resolvedSettings {
 	c.t.Helper()
-	r, err := c.resolve(c.t.Context(), args)
+	r, err := c.resolveSettings(c.t.Context(), args)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestAddressIsAskedForAtEachStart(t *testing.T) {
 	c := call(t)
 	m := startJoinPort(t, "203.0.113.1")
 	args := arguments{values: values{"parameters": c.write("told", m.invitation)}}
-	if err := c.mustResolve(args).move(map[string]string{userdata.KeyServer: "127.0.0.1:5671"}); err != nil {
+	if err := c.mustResolve(args).switchBroker(map[string]string{userdata.KeyServer: "127.0.0.1:5671"}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -74,8 +74,8 @@ func TestAddressIsAskedForAtEachStart(t *testing.T) {
 		m.public.Store(step.public)
 
 		r := c.mustResolve(args)
-		if r.config.Address != step.want || r.unconfirmed != step.unconfirmed {
-			t.Errorf("%+v: the address is %s, unconfirmed: %t", step, r.config.Address, r.unconfirmed)
+		if r.config.Address != step.want || r.addressUnconfirmed != step.unconfirmed {
+			t.Errorf("%+v: the address is %s, unconfirmed: %t", step, r.config.Address, r.addressUnconfirmed)
 		}
 		if r.data.Broker.Addresses[0] != "127.0.0.1:5671" {
 			t.Errorf("%+v: the change of broker is lost: %v", step, r.data.Broker.Addresses)
@@ -98,7 +98,7 @@ func TestLateAddressRestartsTheAgent(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), wait.Limit)
 	defer stop()
 
-	if !c.watch(ctx, stop, args, running) {
+	if !c.watchSettings(ctx, stop, args, running) {
 		t.Error("the agent keeps its former address")
 	}
 }

@@ -60,7 +60,7 @@ type Program struct {
 }
 
 // defaultConfigFile is the default settings file.
-const usualConfig = "/etc/roboconf-agent/agent.properties"
+const defaultConfigFile = "/etc/roboconf-agent/agent.properties"
 
 // Run runs the program until the context ends and the agent has drained (LC-105). It returns the exit code.
 func (p *Program) Run(ctx context.Context) int {
@@ -87,7 +87,7 @@ func (p *Program) Run(ctx context.Context) int {
 		return p.searchFolders(p.Args[at+1:])
 	}
 
-	args, err := p.arguments()
+	args, err := p.parseArguments()
 	if err != nil {
 		fmt.Fprintln(p.Err, "roboconf-agent:", err)
 		return Usage
@@ -95,7 +95,7 @@ func (p *Program) Run(ctx context.Context) int {
 
 	switch {
 	case args.help:
-		p.usage(p.Out)
+		p.printUsage(p.Out)
 		return Fine
 	case args.version:
 		fmt.Fprintln(p.Out, p.Version)
@@ -103,7 +103,7 @@ func (p *Program) Run(ctx context.Context) int {
 	}
 
 	for {
-		again, err := p.once(ctx, args)
+		again, err := p.runOnce(ctx, args)
 		var invalid *settingsError
 		switch {
 		case err != nil && errors.Is(err, ctx.Err()): // stopped before the agent started: there is nothing to finish
@@ -130,8 +130,8 @@ func (e *settingsError) Error() string { return e.err.Error() }
 func (e *settingsError) Unwrap() error { return e.err }
 
 // runOnce runs the agent until it exits. restart means that it must be started again with new settings.
-func (p *Program) once(ctx context.Context, args arguments) (again bool, err error) {
-	s, err := p.resolve(ctx, args)
+func (p *Program) runOnce(ctx context.Context, args arguments) (restart bool, err error) {
+	s, err := p.resolveSettings(ctx, args)
 	if err != nil {
 		return false, &settingsError{err}
 	}
@@ -141,16 +141,16 @@ func (p *Program) once(ctx context.Context, args arguments) (again bool, err err
 		return false, nil
 	}
 
-	c, end, err := p.agent(s)
+	c, closeLog, err := p.buildAgentConfig(s)
 	if err != nil {
 		return false, err
 	}
-	defer end()
+	defer closeLog()
 
 	work, cancel := context.WithCancelCause(ctx)
 	stop := func() { cancel(agentd.ErrReload) }
 	changed := make(chan bool, 1)
-	go func() { changed <- p.watch(work, stop, args, s) }()
+	go func() { changed <- p.watchSettings(work, stop, args, s) }()
 	err = agentd.Run(work, c)
 	stop()
 
@@ -159,8 +159,10 @@ func (p *Program) once(ctx context.Context, args arguments) (again bool, err err
 
 // watchSettings reads the settings again on each request to reload them, and at intervals while the manager has not
 // confirmed the address. If they have changed, it stops the agent and returns true.
-func (p *Program) watch(ctx context.Context, stop context.CancelFunc, args arguments, now *resolved) bool {
-	for unconfirmed, pause := now.unconfirmed, firstRejoin; ; pause = min(2*pause, longestRejoin) {
+func (p *Program) watchSettings(
+	ctx context.Context, stop context.CancelFunc, args arguments, current *resolvedSettings,
+) bool {
+	for unconfirmed, pause := current.addressUnconfirmed, firstRejoin; ; pause = min(2*pause, longestRejoin) {
 		var retry <-chan time.Time
 		if unconfirmed {
 			retry = time.After(pause)
@@ -173,63 +175,63 @@ func (p *Program) watch(ctx context.Context, stop context.CancelFunc, args argum
 		case <-retry:
 		}
 
-		next, err := p.resolve(ctx, args)
+		next, err := p.resolveSettings(ctx, args)
 		if err != nil {
 			fmt.Fprintln(p.Err, "roboconf-agent: the settings are not changed:", err)
 			continue
 		}
 
-		if !next.same(now) {
+		if !next.equal(current) {
 			stop()
 			return true
 		}
 
-		unconfirmed = next.unconfirmed
+		unconfirmed = next.addressUnconfirmed
 	}
 }
 
 // resolvedSettings contains the settings of all sources, with the user data.
-type resolved struct {
+type resolvedSettings struct {
 	values values
 	data   userdata.Data
 	config agentd.Config
 	reset  bool
 	file   string // the settings file; "" for none
 	// originLine is the first line of the stored user data after a change of broker. See originLineFor.
-	source string
-	// unconfirmed is set if the manager could not be asked for the address of this machine.
-	unconfirmed bool
+	originLine string
+	// addressUnconfirmed is set if the manager could not be asked for the address of this machine.
+	addressUnconfirmed bool
 
 	// movedBroker holds the settings of the broker after a change. It is nil while the agent uses the broker in data.
-	used atomic.Pointer[bus.Settings]
+	movedBroker atomic.Pointer[bus.Settings]
 }
 
-// broker returns the settings of the broker that the agent uses.
-func (r *resolved) broker() bus.Settings {
-	if s := r.used.Load(); s != nil {
+// currentBroker returns the settings of the broker that the agent uses.
+func (r *resolvedSettings) currentBroker() bus.Settings {
+	if s := r.movedBroker.Load(); s != nil {
 		return *s
 	}
 	return r.data.Broker
 }
 
-func (r *resolved) same(o *resolved) bool {
+func (r *resolvedSettings) equal(o *resolvedSettings) bool {
 	mine := r.data
 	other := o.data
-	mine.Broker, other.Broker = r.broker(), o.broker()
+	mine.Broker, other.Broker = r.currentBroker(), o.currentBroker()
 	return maps.Equal(r.values, o.values) && userdata.Format(mine) == userdata.Format(other) && r.reset == o.reset
 }
 
-// resolve reads all sources. Arguments and environment override the file. User data overrides everything for the
-// identity of the agent.
-func (p *Program) resolve(ctx context.Context, args arguments) (*resolved, error) {
+// resolveSettings reads all sources. Arguments and environment override the file. User data overrides everything for
+// the identity of the agent.
+func (p *Program) resolveSettings(ctx context.Context, args arguments) (*resolvedSettings, error) {
 	environment, err := fromEnvironment(p.Environ)
 	if err != nil {
 		return nil, err
 	}
 
-	explicit := environment.over(args.values)
-	r := &resolved{values: defaults().over(explicit)}
-	text, err := r.read(explicit["config"])
+	explicit := environment.overriddenBy(args.values)
+	r := &resolvedSettings{values: defaultValues().overriddenBy(explicit)}
+	text, err := r.readSettingsFile(explicit["config"])
 	if err != nil {
 		return nil, err
 	}
@@ -239,16 +241,16 @@ func (p *Program) resolve(ctx context.Context, args arguments) (*resolved, error
 		return nil, fmt.Errorf("%s: %w", r.file, err)
 	}
 
-	r.values = defaults().over(written).over(explicit)
+	r.values = defaultValues().overriddenBy(written).overriddenBy(explicit)
 
-	keys, err := r.userData(ctx)
+	keys, err := r.readUserData(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	for key, value := range keys {
 		if name, ours := strings.CutPrefix(key, userdata.AgentSetting); ours {
-			if _, ok := known(name); !ok {
+			if _, ok := findSetting(name); !ok {
 				return nil, fmt.Errorf("user data: unknown setting %s", key)
 			}
 
@@ -258,25 +260,25 @@ func (p *Program) resolve(ctx context.Context, args arguments) (*resolved, error
 		}
 	}
 
-	r.data, err = userdata.Of(r.values.join(keys), os.ReadFile)
+	r.data, err = userdata.Of(r.values.mergeUserData(keys), os.ReadFile)
 	if err != nil {
 		return nil, err
 	}
 
-	r.config, err = r.values.config()
+	r.config, err = r.values.toConfig()
 	if err != nil {
 		return nil, err
 	}
 
-	return r, r.identity()
+	return r, r.applyIdentity()
 }
 
 // readSettingsFile returns the content of the named settings file, or of the default file, which may be missing. It
 // stores the name of the file in r.
-func (r *resolved) read(name string) (string, error) {
+func (r *resolvedSettings) readSettingsFile(name string) (string, error) {
 	r.file = name
 	if name == "" {
-		r.file = usualConfig
+		r.file = defaultConfigFile
 	}
 
 	text, err := os.ReadFile(r.file)
@@ -293,14 +295,16 @@ func (r *resolved) read(name string) (string, error) {
 }
 
 // storedUserDataPath returns the path of the copy of the last user data, which is used when the source cannot be read.
-func (r *resolved) kept() string { return filepath.Join(r.values["data"], "user-data") }
+func (r *resolvedSettings) storedUserDataPath() string {
+	return filepath.Join(r.values["data"], "user-data")
+}
 
 // readUserData reads the user data of the machine. If that fails, it uses the stored copy.
-func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
-	r.reset = r.values["parameters"] == reset
+func (r *resolvedSettings) readUserData(ctx context.Context) (map[string]string, error) {
+	r.reset = r.values["parameters"] == resetParameter
 	var now machineData
 	var err error
-	from := newSource(r.values)
+	from := newUserDataReader(r.values)
 	if r.reset {
 		err = errors.New("the agent is reset")
 	} else if now, err = from.read(ctx); err == nil && now.text == "" {
@@ -308,18 +312,18 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 	}
 
 	if err != nil {
-		before, bad := os.ReadFile(r.kept())
+		before, bad := os.ReadFile(r.storedUserDataPath())
 		if bad != nil {
 			return nil, err
 		}
 
 		now.text = string(before)
-		r.source = movedFrom(now.text)
-		if strings.HasPrefix(now.text, movedMark) {
-			r.source, _, _ = strings.Cut(now.text, "\n")
-			r.source += "\n"
+		r.originLine = originLineFor(now.text)
+		if strings.HasPrefix(now.text, originLinePrefix) {
+			r.originLine, _, _ = strings.Cut(now.text, "\n")
+			r.originLine += "\n"
 		}
-	} else if now.text, err = r.keep(ctx, from, now.text); err != nil {
+	} else if now.text, err = r.storeUserData(ctx, from, now.text); err != nil {
 		return nil, err
 	}
 
@@ -335,15 +339,16 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 // storeUserData stores a copy of the user data for times when the source cannot be read, and returns the user data to
 // use. It first joins the manager if the user data ask for that. If the agent has joined its manager, or changed its
 // broker, since these user data were first read, the stored copy stays, except for the address.
-func (r *resolved) keep(ctx context.Context, from *source, text string) (string, error) {
-	r.source = movedFrom(text)
+func (r *resolvedSettings) storeUserData(ctx context.Context, from *userDataReader, text string) (string, error) {
+	r.originLine = originLineFor(text)
 
 	j, joins, err := userdata.ParseJoin(text)
 	if err != nil {
 		return "", err
 	}
 
-	if before, err := os.ReadFile(r.kept()); err == nil && strings.HasPrefix(string(before), r.source) {
+	if before, err := os.ReadFile(r.storedUserDataPath()); err == nil &&
+		strings.HasPrefix(string(before), r.originLine) {
 		if joins {
 			return r.refreshAddress(ctx, *from, j)
 		}
@@ -351,29 +356,29 @@ func (r *resolved) keep(ctx context.Context, from *source, text string) (string,
 	}
 
 	if joins {
-		if text, err = from.join(ctx, j, r.values["data"]); err != nil {
+		if text, err = from.joinManager(ctx, j, r.values["data"]); err != nil {
 			return "", err
 		}
-		text = r.source + text
+		text = r.originLine + text
 	}
 
-	if err := keepPrivate(r.kept(), text); err != nil {
+	if err := writePrivateFile(r.storedUserDataPath(), text); err != nil {
 		return "", fmt.Errorf("save the user data: %w", err)
 	}
 
 	return text, nil
 }
 
-const movedMark = "# messaging moved from "
+const originLinePrefix = "# messaging moved from "
 
 // originLineFor returns the first line of the user data that are stored after a change of broker. The line identifies
 // the original user data by their digest.
-func movedFrom(text string) string {
-	return fmt.Sprintf("%s%x\n", movedMark, sha256.Sum256([]byte(text)))
+func originLineFor(text string) string {
+	return fmt.Sprintf("%s%x\n", originLinePrefix, sha256.Sum256([]byte(text)))
 }
 
-// keepPrivate replaces a file atomically. Only the user of the agent can read it.
-func keepPrivate(path, text string) error {
+// writePrivateFile replaces a file atomically. Only the user of the agent can read it.
+func writePrivateFile(path, text string) error {
 	if before, err := os.ReadFile(path); err == nil && string(before) == text {
 		return nil
 	}
@@ -385,8 +390,8 @@ func keepPrivate(path, text string) error {
 	return atomicfile.Write(path, []byte(text), 0o600)
 }
 
-// identity copies identity, broker and address into the configuration.
-func (r *resolved) identity() error {
+// applyIdentity copies identity, broker and address into the configuration.
+func (r *resolvedSettings) applyIdentity() error {
 	c := &r.config
 	c.Domain = r.data.Domain
 	c.App = r.data.App
@@ -414,7 +419,7 @@ func (r *resolved) identity() error {
 }
 
 // buildAgentConfig creates everything that the agent works with. closeLog closes its log.
-func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
+func (p *Program) buildAgentConfig(r *resolvedSettings) (c agentd.Config, closeLog func(), err error) {
 	c = r.config
 	c.Version = p.Version
 	c.Reset = r.reset
@@ -438,7 +443,7 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	c.Environ = slices.DeleteFunc(slices.Clone(p.Environ), func(s string) bool {
 		return strings.HasPrefix(s, agentd.Prefix)
 	})
-	takeImages(&c)
+	extractImagePrograms(&c)
 
 	c.Secrets = secretenv.Secrets(p.Environ)
 	if s := r.data.Broker.Password; s != "" {
@@ -446,10 +451,10 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	}
 
 	c.Bus = amqp.Opener(amqp.Config{Settings: r.data.Broker, Log: c.Log})
-	c.Switch = r.other(c.Log)
+	c.Switch = r.brokerOpener(c.Log)
 
 	c.Switched = func(_ string, s map[string]string) {
-		if err := r.move(s); err != nil {
+		if err := r.switchBroker(s); err != nil {
 			c.Log.Error("save the settings of the other broker", "error", err)
 		}
 	}
@@ -477,8 +482,9 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	return c, func() { _ = out.Close() }, nil
 }
 
-// takeImages moves the descriptions of images out of the environment, because it would become too large for recipes.
-func takeImages(c *agentd.Config) {
+// extractImagePrograms moves the descriptions of images out of the environment, because it would become too large for
+// recipes.
+func extractImagePrograms(c *agentd.Config) {
 	c.Programs = map[string]string{}
 	c.Environ = slices.DeleteFunc(c.Environ, func(v string) bool {
 		switch name, value, _ := strings.Cut(v, "="); {
@@ -498,28 +504,28 @@ func takeImages(c *agentd.Config) {
 }
 
 // switchBroker records the settings of another broker, and stores the user data of this agent with them.
-func (r *resolved) move(s map[string]string) error {
-	next, err := r.settings(s)
+func (r *resolvedSettings) switchBroker(s map[string]string) error {
+	next, err := r.parseBrokerSettings(s)
 	if err != nil {
 		return err
 	}
 
-	r.used.Store(&next)
+	r.movedBroker.Store(&next)
 	d := r.data
 	d.Broker = next
 
-	return keepPrivate(r.kept(), r.source+userdata.Format(d))
+	return writePrivateFile(r.storedUserDataPath(), r.originLine+userdata.Format(d))
 }
 
 // parseBrokerSettings reads the settings of another broker. The manager sends complete user data, which is used alone.
 // Single keys are merged with the current settings, so that for instance the password can stay.
-func (r *resolved) settings(s map[string]string) (bus.Settings, error) {
+func (r *resolvedSettings) parseBrokerSettings(s map[string]string) (bus.Settings, error) {
 	if s[userdata.KeyApp] == "" {
 		keys, err := userdata.Keys(userdata.Format(r.data))
 		if err != nil {
 			return bus.Settings{}, err
 		}
-		s = values(keys).over(s)
+		s = values(keys).overriddenBy(s)
 	}
 
 	d, err := userdata.Of(s, nil)
@@ -528,14 +534,14 @@ func (r *resolved) settings(s map[string]string) (bus.Settings, error) {
 
 // brokerOpener returns the function that opens another broker (MS-90). That function returns nil if the settings are
 // those of the current broker.
-func (r *resolved) other(log *slog.Logger) func(string, map[string]string) (bus.Opener, error) {
+func (r *resolvedSettings) brokerOpener(log *slog.Logger) func(string, map[string]string) (bus.Opener, error) {
 	return func(kind string, s map[string]string) (bus.Opener, error) {
 		if !strings.EqualFold(kind, userdata.RabbitMQ) {
 			return nil, fmt.Errorf("the messaging type %q is not supported", kind)
 		}
 
-		next, err := r.settings(s)
-		if err != nil || next.Equal(r.broker()) {
+		next, err := r.parseBrokerSettings(s)
+		if err != nil || next.Equal(r.currentBroker()) {
 			return nil, err
 		}
 

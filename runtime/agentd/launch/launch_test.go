@@ -71,12 +71,12 @@ func TestWhatWins(t *testing.T) {
 	user := c.write("told", userdata.Format(machine))
 	args, err := (&Program{
 		Args: []string{"--config", filepath.Join(c.dir, "conf"), "--parameters=" + user, "--on-reboot", "trust"},
-	}).arguments()
+	}).parseArguments()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	r, err := c.resolve(t.Context(), args)
+	r, err := c.resolveSettings(t.Context(), args)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestWhatWins(t *testing.T) {
 
 	args.values["override-properties-with-user-data"] = "false"
 
-	if r, err = c.resolve(t.Context(), args); err != nil || r.config.App != "fromEnvironment" ||
+	if r, err = c.resolveSettings(t.Context(), args); err != nil || r.config.App != "fromEnvironment" ||
 		r.config.Domain != "fromFile" || r.config.Scope != "/vm" {
 		t.Errorf("user data wins: %v, %+v", err, r)
 	}
@@ -173,7 +173,7 @@ func TestPrint(t *testing.T) {
 		t.Error(code)
 	}
 
-	for _, s := range settings() {
+	for _, s := range allSettings() {
 		if !strings.Contains(c.out.String(), s.name) || s.help == "" {
 			t.Errorf("--help does not tell %s", s.name)
 		}
@@ -231,16 +231,16 @@ func TestSources(t *testing.T) {
 		"@iaas-azure":                          "10.2.2.2",
 		"@iaas-vmware":                         "",
 	} {
-		s := newSource(values{"parameters": from, "metadata": server.URL + "/"})
-		s.azure = dir
-		s.vmware = dir
+		s := newUserDataReader(values{"parameters": from, "metadata": server.URL + "/"})
+		s.azureDir = dir
+		s.vmwareDir = dir
 		s.pause = time.Millisecond
 		if got, err := s.read(t.Context()); err != nil || got.text != text || got.address != address {
 			t.Errorf("%s: %v, %+v", from, err, got)
 		}
 	}
 
-	s := newSource(values{"parameters": server.URL + "/nothing"})
+	s := newUserDataReader(values{"parameters": server.URL + "/nothing"})
 	s.tries = 3
 	s.pause = time.Millisecond
 
@@ -292,10 +292,10 @@ func TestOtherSources(t *testing.T) {
 	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
 
-	source := func(from, drive string) *source {
-		s := newSource(values{"parameters": from, "metadata": server.URL})
-		s.azure = dir
-		s.drive = filepath.Join(dir, drive)
+	source := func(from, drive string) *userDataReader {
+		s := newUserDataReader(values{"parameters": from, "metadata": server.URL})
+		s.azureDir = dir
+		s.configDrive = filepath.Join(dir, drive)
 		s.tries = 1
 		return s
 	}
@@ -339,12 +339,12 @@ func TestKeptUserData(t *testing.T) {
 	c := call(t)
 	user := c.write("told", userdata.Format(machine))
 	args := arguments{values: values{"parameters": user}}
-	r, err := c.resolve(t.Context(), args)
+	r, err := c.resolveSettings(t.Context(), args)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	if info, err := os.Stat(r.kept()); err != nil || info.Mode() != 0o600 {
+	if info, err := os.Stat(r.storedUserDataPath()); err != nil || info.Mode() != 0o600 {
 		t.Errorf("kept as %v, %v", info, err)
 	}
 
@@ -352,31 +352,31 @@ func TestKeptUserData(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if r, err = c.resolve(t.Context(), args); err != nil || r.config.App != "shop" {
+	if r, err = c.resolveSettings(t.Context(), args); err != nil || r.config.App != "shop" {
 		t.Errorf("previous values are lost: %v", err)
 	}
 
 	c.write("told", userdata.Format(machine))
-	if r, err = c.resolve(t.Context(), args); err != nil {
+	if r, err = c.resolveSettings(t.Context(), args); err != nil {
 		t.Fatal(err)
 	}
 
-	next, err := r.settings(map[string]string{userdata.KeyServer: "10.9.9.9:5671"})
+	next, err := r.parseBrokerSettings(map[string]string{userdata.KeyServer: "10.9.9.9:5671"})
 	if err != nil || next.Addresses[0] != "10.9.9.9:5671" || next.Password != "s3cret" {
 		t.Errorf("%v, %+v", err, next)
 	}
 
 	to := map[string]string{userdata.KeyServer: "10.9.9.9:5671"}
-	if err := r.move(to); err != nil {
+	if err := r.switchBroker(to); err != nil {
 		t.Fatal(err)
 	}
 
-	if again, err := r.other(nil)(userdata.RabbitMQ, to); again != nil || err != nil {
+	if again, err := r.brokerOpener(nil)(userdata.RabbitMQ, to); again != nil || err != nil {
 		t.Errorf("MS-41: it would go where it is: %v", err)
 	}
 
 	for range 2 {
-		if r, err = c.resolve(t.Context(), args); err != nil || r.data.Broker.Addresses[0] != "10.9.9.9:5671" {
+		if r, err = c.resolveSettings(t.Context(), args); err != nil || r.data.Broker.Addresses[0] != "10.9.9.9:5671" {
 			t.Errorf("the move is forgotten: %v, %+v", err, r.data.Broker)
 		}
 	}
@@ -385,14 +385,14 @@ func TestKeptUserData(t *testing.T) {
 		App: "shop", Scope: "/vm", Broker: bus.Settings{Addresses: []string{"10.7.7.7:5672"}, User: "u", Password: "p"},
 	}))
 	r.data.Broker.VHost = "/old"
-	if next, bad := r.settings(whole); err != nil || bad != nil || next.VHost != "" || next.User != "u" {
+	if next, bad := r.parseBrokerSettings(whole); err != nil || bad != nil || next.VHost != "" || next.User != "u" {
 		t.Errorf("of the old broker stays: %+v, %v, %v", next, err, bad)
 	}
 
 	other := machine
 	other.Broker.Addresses = []string{"10.8.8.8:5672"}
 	c.write("told", userdata.Format(other))
-	if r, err = c.resolve(t.Context(), args); err != nil || r.data.Broker.Addresses[0] != "10.8.8.8:5672" {
+	if r, err = c.resolveSettings(t.Context(), args); err != nil || r.data.Broker.Addresses[0] != "10.8.8.8:5672" {
 		t.Errorf("new user data does not win: %v, %+v", err, r.data.Broker)
 	}
 }
@@ -418,7 +418,7 @@ func TestLogRotates(t *testing.T) {
 	}
 
 	for _, name := range []string{path, path + ".1"} {
-		if info, err := os.Stat(name); err != nil || info.Size() > logBytes+int64(len(line)) || info.Mode() != 0o600 {
+		if info, err := os.Stat(name); err != nil || info.Size() > maxLogSize+int64(len(line)) || info.Mode() != 0o600 {
 			t.Errorf("%s: %v, %v", name, info, err)
 		}
 	}

@@ -9,23 +9,23 @@ import (
 	"sync"
 )
 
-// logBytes is the maximum size of the log file. One older file is kept.
-const logBytes = 2 << 20
+// maxLogSize is the maximum size of the log file. One older file is kept.
+const maxLogSize = 2 << 20
 
 // logWriter writes to a log file of limited size and to a second writer.
 type logWriter struct {
-	mu   sync.Mutex
-	path string
-	f    *os.File
-	size int64
-	also io.Writer
+	mu     sync.Mutex
+	path   string
+	f      *os.File
+	size   int64
+	mirror io.Writer
 }
 
-func openLog(path string, also io.Writer) (*logWriter, error) {
+func openLog(path string, mirror io.Writer) (*logWriter, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("make the folder of the agent: %w", err)
 	}
-	l := &logWriter{path: path, also: also}
+	l := &logWriter{path: path, mirror: mirror}
 	return l, l.open()
 }
 
@@ -51,7 +51,7 @@ func (l *logWriter) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if l.size > logBytes {
+	if l.size > maxLogSize {
 		if err := errors.Join(l.f.Close(), os.Rename(l.path, l.path+".1"), l.open()); err != nil {
 			l.size = 0 // continue with the open file, if any
 		}
@@ -59,7 +59,7 @@ func (l *logWriter) Write(line []byte) (int, error) {
 
 	n, err := l.f.Write(line)
 	l.size += int64(n)
-	_, other := l.also.Write(line)
+	_, other := l.mirror.Write(line)
 
 	return len(line), errors.Join(err, other)
 }

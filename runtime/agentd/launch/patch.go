@@ -13,14 +13,14 @@ import (
 )
 
 // agentStartTimeout is how long the agent of a container that has just started may need to listen.
-const agentStart = 5 * time.Second
+const agentStartTimeout = 5 * time.Second
 
 // relayPatches connects the input and the output of this process to the running agent, until either side ends.
 func (p *Program) relayPatches(ctx context.Context) int {
 	var agent net.Conn
 	var err error
 
-	limited, cancel := context.WithTimeout(ctx, agentStart)
+	limited, cancel := context.WithTimeout(ctx, agentStartTimeout)
 	defer cancel()
 	if !retry.Until(limited, func() bool {
 		agent, err = net.Dial("unix", patch.Socket)

@@ -20,13 +20,13 @@ import (
 // setting describes a setting of the program. It can be given as --NAME, as ROBOCONF_AGENT_NAME, as NAME in a file or
 // as agent.NAME in user data.
 type setting struct {
-	name, value, help string
-	key               string // the key in user data with the same meaning, or ""
-	secret            bool   // not allowed as an argument, because other users can read arguments
+	name, defaultValue, help string
+	key                      string // the key in user data with the same meaning, or ""
+	secret                   bool   // not allowed as an argument, because other users can read arguments
 }
 
-// settings returns all settings, in the order of the help text.
-func settings() []setting {
+// allSettings returns all settings, in the order of the help text.
+func allSettings() []setting {
 	return []setting{
 		{
 			name: "config",
@@ -38,9 +38,9 @@ func settings() []setting {
 				"@iaas-azure, @iaas-vmware; @reset@ resets the agent",
 		},
 		{
-			name:  "override-properties-with-user-data",
-			value: "true",
-			help:  "user data overrides the settings for application, scope, domain, address and messaging",
+			name:         "override-properties-with-user-data",
+			defaultValue: "true",
+			help:         "user data overrides the settings for application, scope, domain, address and messaging",
 		},
 		{name: "application-name", key: userdata.KeyApp, help: "the application"},
 		{
@@ -53,7 +53,7 @@ func settings() []setting {
 		{name: "broker", key: userdata.KeyServer, help: "host:port of the broker; separate several with commas"},
 		{name: "broker-user", key: userdata.KeyUser, help: "user of the broker"},
 		{name: "broker-password", key: userdata.KeyPassword, secret: true, help: "password of that user"},
-		{name: "data", value: "/var/lib/roboconf-agent", help: "folder of the agent"},
+		{name: "data", defaultValue: "/var/lib/roboconf-agent", help: "folder of the agent"},
 		{name: "ip-address-of-the-agent", help: "address of this machine for other machines; detected when empty"},
 		{
 			name: "network-interface",
@@ -63,57 +63,57 @@ func settings() []setting {
 			name: userdata.VolumesSetting,
 			help: "devices to mount before recipes: NAME:FOLDER:DEVICE, separated by commas",
 		},
-		{name: "simulate-plugins", value: "false", help: "simulate recipes instead of running them"},
+		{name: "simulate-plugins", defaultValue: "false", help: "simulate recipes instead of running them"},
 		{name: "simulation", help: "file with the durations and failures of simulated recipes; roboconf up writes it"},
-		{name: "heartbeat", value: "60s", help: "period of heartbeats"},
+		{name: "heartbeat", defaultValue: "60s", help: "period of heartbeats"},
 		{
 			name: "resync-grace",
 			help: "how long imports of the previous process may stay unconfirmed; two heartbeats when empty",
 		},
 		{
-			name:  "cascade",
-			value: "parent-only",
-			help:  "whose recipes run when a parent stops: parent-only, deepest-first",
+			name:         "cascade",
+			defaultValue: "parent-only",
+			help:         "whose recipes run when a parent stops: parent-only, deepest-first",
 		},
 		{name: "boot-id", help: "changes when the machine reboots; read from the system when empty"},
 		{
-			name:  "on-reboot",
-			value: "restart",
-			help:  "what to do with started instances after a reboot: restart, trust (assume that they run)",
+			name:         "on-reboot",
+			defaultValue: "restart",
+			help:         "what to do with started instances after a reboot: restart, trust (assume that they run)",
 		},
 		{
-			name:  "agent-script-on-restart",
-			value: "false",
-			help:  "run the scripts of the target again when the agent restarts",
+			name:         "agent-script-on-restart",
+			defaultValue: "false",
+			help:         "run the scripts of the target again when the agent restarts",
 		},
 		{
-			name:  "max-recipe-bytes",
-			value: strconv.FormatInt(message.MaxRequestSize, 10),
-			help:  "maximum size of the files of one request, in bytes",
+			name:         "max-recipe-bytes",
+			defaultValue: strconv.FormatInt(message.MaxRequestSize, 10),
+			help:         "maximum size of the files of one request, in bytes",
 		},
-		{name: "recipe-timeout", value: "15m", help: "time limit of a recipe without its own"},
-		{name: "drain", value: "60s", help: "how long a recipe may continue after a shutdown request"},
+		{name: "recipe-timeout", defaultValue: "15m", help: "time limit of a recipe without its own"},
+		{name: "drain", defaultValue: "60s", help: "how long a recipe may continue after a shutdown request"},
 		{
-			name:  "ends-with-machine",
-			value: "false",
-			help:  "a shutdown request stops the instances, because the machine ends",
+			name:         "ends-with-machine",
+			defaultValue: "false",
+			help:         "a shutdown request stops the instances, because the machine ends",
 		},
 		{name: "run-as", help: "user that runs the recipes of an installer: script=app,puppet=root"},
-		{name: "probe-every", value: "10s", help: "time between two checks of a probe without its own"},
+		{name: "probe-every", defaultValue: "10s", help: "time between two checks of a probe without its own"},
 		{
-			name:  "probe-delete-anywhere",
-			value: "false",
-			help:  "probes may delete files outside of the directory of their instance and of temporary folders",
+			name:         "probe-delete-anywhere",
+			defaultValue: "false",
+			help:         "probes may delete files outside of the directory of their instance and of temporary folders",
 		},
 		{name: "cfg-injection", help: "folder with templates of configuration files"},
-		{name: "log-level", value: "info", help: "off, error, warn, info, debug, trace"},
-		{name: "metadata", value: "http://169.254.169.254", help: "address of the cloud's metadata service"},
+		{name: "log-level", defaultValue: "info", help: "off, error, warn, info, debug, trace"},
+		{name: "metadata", defaultValue: "http://169.254.169.254", help: "address of the cloud's metadata service"},
 	}
 }
 
-// known returns a setting by name.
-func known(name string) (setting, bool) {
-	all := settings()
+// findSetting returns a setting by name.
+func findSetting(name string) (setting, bool) {
+	all := allSettings()
 	if k := slices.IndexFunc(all, func(s setting) bool { return s.name == name }); k >= 0 {
 		return all[k], true
 	}
@@ -121,7 +121,7 @@ func known(name string) (setting, bool) {
 }
 
 // envName returns the name of the environment variable for a setting.
-func variable(name string) string {
+func envName(name string) string {
 	return agentd.Prefix + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 }
 
@@ -129,7 +129,7 @@ func variable(name string) string {
 type values map[string]string
 
 // overriddenBy returns a copy of the values in which others take precedence.
-func (v values) over(others values) values {
+func (v values) overriddenBy(others values) values {
 	all := maps.Clone(v)
 	if all == nil {
 		all = values{}
@@ -139,11 +139,11 @@ func (v values) over(others values) values {
 	return all
 }
 
-func defaults() values {
+func defaultValues() values {
 	v := values{}
-	for _, s := range settings() {
-		if s.value != "" {
-			v[s.name] = s.value
+	for _, s := range allSettings() {
+		if s.defaultValue != "" {
+			v[s.name] = s.defaultValue
 		}
 	}
 	return v
@@ -161,7 +161,7 @@ func fromEnvironment(environ []string) (values, error) {
 		}
 
 		key := strings.ToLower(strings.ReplaceAll(rest, "_", "-"))
-		if _, ok := known(key); !ok {
+		if _, ok := findSetting(key); !ok {
 			errs = append(errs, fmt.Errorf("unknown setting %s", name))
 			continue
 		}
@@ -181,7 +181,7 @@ func fromText(text string) (values, error) {
 
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		if _, ok := known(key); !ok &&
+		if _, ok := findSetting(key); !ok &&
 			!strings.HasPrefix(strings.TrimPrefix(key, userdata.Embedded), userdata.Messaging) && !isIdentity(key) {
 			errs = append(errs, fmt.Errorf("unknown setting %s", key))
 		}
@@ -195,15 +195,15 @@ func isIdentity(key string) bool {
 }
 
 // userDataKeys returns the settings as keys of user data, with the keys that the user gave directly.
-func (v values) identity() map[string]string {
+func (v values) userDataKeys() map[string]string {
 	keys := map[string]string{}
 	for key, value := range v {
-		if _, ok := known(key); !ok {
+		if _, ok := findSetting(key); !ok {
 			keys[key] = value
 		}
 	}
 
-	for _, s := range settings() {
+	for _, s := range allSettings() {
 		if value := v[s.name]; s.key != "" && value != "" {
 			keys[s.key] = value
 		}
@@ -214,38 +214,38 @@ func (v values) identity() map[string]string {
 
 // mergeUserData merges the settings with user data. The setting override-properties-with-user-data decides which of
 // them wins.
-func (v values) join(told map[string]string) map[string]string {
-	own := v.identity()
+func (v values) mergeUserData(userData map[string]string) map[string]string {
+	own := v.userDataKeys()
 	if on, err := scalar.Bool(v["override-properties-with-user-data"]); err == nil && !on {
-		return values(told).over(own)
+		return values(userData).overriddenBy(own)
 	}
-	return values(own).over(told)
+	return values(own).overriddenBy(userData)
 }
 
-// config converts the values into a configuration without identity, bus and plugins. The error contains all invalid
+// toConfig converts the values into a configuration without identity, bus and plugins. The error contains all invalid
 // settings.
-func (v values) config() (agentd.Config, error) {
-	r := &reader{v: v}
+func (v values) toConfig() (agentd.Config, error) {
+	r := &valueParser{v: v}
 	c := agentd.Config{
 		Dir:              v["data"],
 		Address:          v["ip-address-of-the-agent"],
 		BootID:           v["boot-id"],
 		Inject:           v["cfg-injection"],
-		Heartbeat:        r.duration("heartbeat"),
-		ResyncGrace:      r.duration("resync-grace"),
-		Timeout:          r.duration("recipe-timeout"),
-		Drain:            r.duration("drain"),
-		ScriptsOnRestart: r.flag("agent-script-on-restart"),
-		MaxRecipeBytes:   r.number("max-recipe-bytes"),
-		ProbeEvery:       r.duration("probe-every"),
-		DeleteAnywhere:   r.flag("probe-delete-anywhere"),
-		EndsWithMachine:  r.flag("ends-with-machine"),
+		Heartbeat:        r.parseDuration("heartbeat"),
+		ResyncGrace:      r.parseDuration("resync-grace"),
+		Timeout:          r.parseDuration("recipe-timeout"),
+		Drain:            r.parseDuration("drain"),
+		ScriptsOnRestart: r.parseBool("agent-script-on-restart"),
+		MaxRecipeBytes:   r.parseNumber("max-recipe-bytes"),
+		ProbeEvery:       r.parseDuration("probe-every"),
+		DeleteAnywhere:   r.parseBool("probe-delete-anywhere"),
+		EndsWithMachine:  r.parseBool("ends-with-machine"),
 	}
 
-	if r.choice("cascade", "parent-only", "deepest-first") == "deepest-first" {
+	if r.parseChoice("cascade", "parent-only", "deepest-first") == "deepest-first" {
 		c.Cascade = agent.DeepestFirst
 	}
-	if r.choice("on-reboot", "restart", "trust") == "trust" {
+	if r.parseChoice("on-reboot", "restart", "trust") == "trust" {
 		c.OnReboot = agent.Trust
 	}
 
@@ -269,8 +269,8 @@ func (v values) config() (agentd.Config, error) {
 		r.reject(userdata.VolumesSetting, err.Error())
 	}
 
-	r.flag("simulate-plugins")
-	r.flag("override-properties-with-user-data")
+	r.parseBool("simulate-plugins")
+	r.parseBool("override-properties-with-user-data")
 
 	if _, err := agentd.Level(v["log-level"]); err != nil {
 		r.errs = append(r.errs, fmt.Errorf("setting log-level: %w", err))
@@ -279,17 +279,17 @@ func (v values) config() (agentd.Config, error) {
 	return c, errors.Join(r.errs...)
 }
 
-// reader parses values and collects the errors.
-type reader struct {
+// valueParser parses values and collects the errors.
+type valueParser struct {
 	v    values
 	errs []error
 }
 
-func (r *reader) reject(name, reason string) {
+func (r *valueParser) reject(name, reason string) {
 	r.errs = append(r.errs, fmt.Errorf("setting %s: %q %s", name, r.v[name], reason))
 }
 
-func (r *reader) duration(name string) time.Duration {
+func (r *valueParser) parseDuration(name string) time.Duration {
 	text := r.v[name]
 	if text == "" {
 		return 0
@@ -303,7 +303,7 @@ func (r *reader) duration(name string) time.Duration {
 	return d
 }
 
-func (r *reader) number(name string) int64 {
+func (r *valueParser) parseNumber(name string) int64 {
 	text := r.v[name]
 	if text == "" {
 		return 0
@@ -317,7 +317,7 @@ func (r *reader) number(name string) int64 {
 	return n
 }
 
-func (r *reader) choice(name string, words ...string) string {
+func (r *valueParser) parseChoice(name string, words ...string) string {
 	text := strings.ToLower(r.v[name])
 	if text != "" && !slices.Contains(words, text) {
 		r.reject(name, "is not one of "+strings.Join(words, ", "))
@@ -325,7 +325,7 @@ func (r *reader) choice(name string, words ...string) string {
 	return text
 }
 
-func (r *reader) flag(name string) bool {
+func (r *valueParser) parseBool(name string) bool {
 	on, err := scalar.Bool(r.v[name])
 	if err != nil && r.v[name] != "" {
 		r.reject(name, "is not one of false, true")

@@ -15,31 +15,31 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// source reads user data from the location in the setting "parameters" (MS-43, TG-41).
-type source struct {
-	from     string
-	metadata string // the address of the metadata service, without a slash at the end
-	azure    string // the folder of Azure's guest agent
-	vmware   string // the folder of temporary files
-	drive    string // the device of the config drive
-	client   *http.Client
-	direct   *http.Client // for metadata services, which no proxy reaches
+// userDataReader reads user data from the location in the setting "parameters" (MS-43, TG-41).
+type userDataReader struct {
+	location     string
+	metadataURL  string // the address of the metadata service, without a slash at the end
+	azureDir     string // the folder of Azure's guest agent
+	vmwareDir    string // the folder of temporary files
+	configDrive  string // the device of the config drive
+	client       *http.Client
+	directClient *http.Client // for metadata services, which no proxy reaches
 	// Remote sources may not be ready yet. They are read up to tries times, with pauses in between.
 	tries int
 	pause time.Duration
 }
 
-func newSource(v values) *source {
-	return &source{
-		from:     v["parameters"],
-		metadata: strings.TrimSuffix(v["metadata"], "/"),
-		azure:    "/var/lib/waagent",
-		vmware:   os.TempDir(),
-		drive:    "/dev/disk/by-label/config-2",
-		tries:    30,
-		pause:    2 * time.Second,
-		client:   &http.Client{Timeout: 10 * time.Second},
-		direct:   &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}},
+func newUserDataReader(v values) *userDataReader {
+	return &userDataReader{
+		location:     v["parameters"],
+		metadataURL:  strings.TrimSuffix(v["metadata"], "/"),
+		azureDir:     "/var/lib/waagent",
+		vmwareDir:    os.TempDir(),
+		configDrive:  "/dev/disk/by-label/config-2",
+		tries:        30,
+		pause:        2 * time.Second,
+		client:       &http.Client{Timeout: 10 * time.Second},
+		directClient: &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}},
 	}
 }
 
@@ -49,33 +49,33 @@ type machineData struct {
 	address string // address of the machine, if the cloud provides it
 }
 
-// reset is the value of "parameters" that resets the agent (TG-41).
-const reset = "@reset@"
+// resetParameter is the value of "parameters" that resets the agent (TG-41).
+const resetParameter = "@reset@"
 
 // read reads the user data. It reads a file once, and tries remote sources again until they answer.
-func (s *source) read(ctx context.Context) (t machineData, err error) {
+func (s *userDataReader) read(ctx context.Context) (t machineData, err error) {
 	var once userDataSource
 	tries := s.tries
-	switch from := s.from; {
+	switch from := s.location; {
 	case from == "":
 		return machineData{}, nil
 	case from == "@iaas-ec2":
-		once = s.service
+		once = s.readMetadataService
 	case from == "@iaas-openstack":
-		once = either(s.service, s.configDrive)
+		once = withFallback(s.readMetadataService, s.readConfigDrive)
 	case from == "@iaas-azure":
-		once = either(s.guest, s.azureService)
+		once = withFallback(s.readAzureGuestFiles, s.readAzureMetadata)
 	case from == "@iaas-vmware":
-		once = either(s.copied, s.guestInfo)
+		once = withFallback(s.readVMwareFile, s.readGuestInfo)
 	case strings.HasPrefix(from, "http://"), strings.HasPrefix(from, "https://"):
 		once = func(ctx context.Context) (machineData, error) {
-			text, err := request(ctx, s.client, http.MethodGet, from, nil)
+			text, err := fetch(ctx, s.client, http.MethodGet, from, nil)
 			return machineData{text: text}, err
 		}
 	case strings.HasPrefix(from, "@"):
 		return machineData{}, fmt.Errorf("read user data: unknown location %q", from)
 	default:
-		once = func(context.Context) (machineData, error) { return s.file(from) }
+		once = func(context.Context) (machineData, error) { return s.readFile(from) }
 		tries = 1
 	}
 
@@ -91,15 +91,15 @@ func (s *source) read(ctx context.Context) (t machineData, err error) {
 		}
 
 		if n >= tries {
-			return t, fmt.Errorf("read user data from %s: %w", s.from, err)
+			return t, fmt.Errorf("read user data from %s: %w", s.location, err)
 		}
 
 		_ = retry.Sleep(ctx, s.pause)
 	}
 }
 
-// file reads a file given by a path or a file: address.
-func (s *source) file(name string) (machineData, error) {
+// readFile reads a file given by a path or a file: address.
+func (s *userDataReader) readFile(name string) (machineData, error) {
 	if strings.HasPrefix(name, "file:") {
 		u, err := url.Parse(name)
 		if err != nil || u.Path == "" || (u.Host != "" && u.Host != "localhost") {
@@ -114,12 +114,12 @@ func (s *source) file(name string) (machineData, error) {
 	}
 	defer f.Close()
 
-	text, err := limited(f)
+	text, err := readLimited(f)
 	return machineData{text: text}, err
 }
 
 // readLimited reads user data, and returns an error if they exceed userdata.MaxBytes.
-func limited(r io.Reader) (string, error) {
+func readLimited(r io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(r, userdata.MaxBytes+1))
 	if err == nil && len(text) > userdata.MaxBytes {
 		err = fmt.Errorf("the user data has more than %d bytes", userdata.MaxBytes)
@@ -127,8 +127,8 @@ func limited(r io.Reader) (string, error) {
 	return string(text), err
 }
 
-// request returns the body of the answer to a request.
-func request(ctx context.Context, client *http.Client, method, address string, header http.Header) (string, error) {
+// fetch returns the body of the answer to a request.
+func fetch(ctx context.Context, client *http.Client, method, address string, header http.Header) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, method, address, nil)
 	if err != nil {
 		return "", err
@@ -148,5 +148,5 @@ func request(ctx context.Context, client *http.Client, method, address string, h
 		return "", fmt.Errorf("%s answers %s", address, answer.Status)
 	}
 
-	return limited(answer.Body)
+	return readLimited(answer.Body)
 }

@@ -9,10 +9,10 @@ func Version(linked string) string {
 		return linked
 	}
 	info, ok := debug.ReadBuildInfo()
-	return recorded(info, ok)
+	return versionFromBuildInfo(info, ok)
 }
 
-func recorded(info *debug.BuildInfo, ok bool) string {
+func versionFromBuildInfo(info *debug.BuildInfo, ok bool) string {
 	if ok && info.Main.Version != "" && info.Main.Version != "(devel)" {
 		return info.Main.Version
 	}

@@ -15,12 +15,14 @@ func TestVersion(t *testing.T) {
 		"(devel)":                            "unversioned",
 		"":                                   "unversioned",
 	} {
-		if got := recorded(&debug.BuildInfo{Main: debug.Module{Version: recordedVersion}}, true); got != want {
+		if got := versionFromBuildInfo(&debug.BuildInfo{
+			Main: debug.Module{Version: recordedVersion},
+		}, true); got != want {
 			t.Errorf("recorded %q, linked %q, want %q", recordedVersion, got, want)
 		}
 	}
 
-	if got := recorded(nil, false); got != "unversioned" {
+	if got := versionFromBuildInfo(nil, false); got != "unversioned" {
 		t.Errorf("without a record: %q", got)
 	}
 }

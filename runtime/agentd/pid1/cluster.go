@@ -20,11 +20,11 @@ const (
 	FillVariable = Variable + "_FILL"
 )
 
-const variableMark = "#env "
+const variableLinePrefix = "#env "
 
 // VariableLine returns the line of a settings file that sets an environment variable.
 func VariableLine(name, value string) string {
-	return variableMark + base64.StdEncoding.EncodeToString([]byte(name+"="+value))
+	return variableLinePrefix + base64.StdEncoding.EncodeToString([]byte(name+"="+value))
 }
 
 // loadSettings sets the variables that the agent gets from a settings file.
@@ -34,7 +34,7 @@ func loadSettings(file string) error {
 		return err
 	}
 
-	variables, err := variablesIn(string(settings))
+	variables, err := parseVariables(string(settings))
 	if err != nil {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
@@ -44,7 +44,7 @@ func loadSettings(file string) error {
 	// In a swarm, the route to the manager leaves by a bridge whose addresses repeat on each node.
 	hosts, _ := os.ReadFile("/etc/hosts") // without an address, the agent uses the address of the route
 	hostname, _ := os.Hostname()
-	if address := addressIn(string(hosts), hostname); address != "" {
+	if address := findHostAddress(string(hosts), hostname); address != "" {
 		variables["ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT"] = address
 	}
 
@@ -57,10 +57,10 @@ func loadSettings(file string) error {
 	return nil
 }
 
-func variablesIn(settings string) (map[string]string, error) {
+func parseVariables(settings string) (map[string]string, error) {
 	variables := map[string]string{}
 	for line := range strings.SplitSeq(settings, "\n") {
-		if encoded, ok := strings.CutPrefix(line, variableMark); ok {
+		if encoded, ok := strings.CutPrefix(line, variableLinePrefix); ok {
 			text, err := base64.StdEncoding.DecodeString(encoded)
 			if err != nil {
 				return nil, err
@@ -74,7 +74,7 @@ func variablesIn(settings string) (map[string]string, error) {
 }
 
 // findHostAddress returns the first address of a name in the text of /etc/hosts that is not a loopback address, or "".
-func addressIn(hosts, name string) string {
+func findHostAddress(hosts, name string) string {
 	for line := range strings.Lines(hosts) {
 		f := strings.Fields(line)
 		if len(f) > 1 && slices.Contains(f[1:], name) && f[0] != "::1" &&

@@ -11,20 +11,20 @@ import (
 )
 
 func TestVariablesOfASettingsFile(t *testing.T) {
-	got, err := variablesIn("domain = d\n" + VariableLine("A", "b=\nc") +
+	got, err := parseVariables("domain = d\n" + VariableLine("A", "b=\nc") +
 		"\n# other\n" + VariableLine("EMPTY", "") + "\n")
 	if want := map[string]string{"A": "b=\nc", "EMPTY": ""}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}
 
-	if _, err := variablesIn("#env ?\n"); err == nil {
+	if _, err := parseVariables("#env ?\n"); err == nil {
 		t.Error("a damaged line is accepted")
 	}
 }
 
 func TestAddressOfTheHostName(t *testing.T) {
 	const hosts = "# the web\n127.0.1.1 web\n::1\tweb\n10.0.0.7\tweb2\n10.0.0.8\tweb.local web\n172.18.0.2 web\n"
-	if got := addressIn(hosts, "web") + "," + addressIn(hosts, "db"); got != "10.0.0.8," {
+	if got := findHostAddress(hosts, "web") + "," + findHostAddress(hosts, "db"); got != "10.0.0.8," {
 		t.Errorf("got %s", got)
 	}
 }
@@ -37,13 +37,14 @@ func TestLockWaitsForTheFormerContainer(t *testing.T) {
 	}
 
 	var log strings.Builder
-	if locked, err := lock(dir, signals, &log); !locked || err != nil || log.Len() > 0 {
+	if locked, err := lockSubfolders(dir, signals, &log); !locked || err != nil || log.Len() > 0 {
 		t.Fatalf("the first one: %t, %v, %s", locked, err, &log)
 	}
 
 	signals <- syscall.SIGTERM
 
-	if locked, err := lock(dir, signals, &log); locked || err != nil || !strings.Contains(log.String(), "volume data") {
+	if locked, err := lockSubfolders(dir, signals, &log); locked ||
+		err != nil || !strings.Contains(log.String(), "volume data") {
 		t.Errorf("the second one: %t, %v, %s", locked, err, &log)
 	}
 }

@@ -18,7 +18,7 @@ const Variable = "ROBOCONF_INIT"
 const Console = "/dev/roboconf-console"
 
 // exitReplaced is the exit code of an agent whose machine has another agent. Such an agent is not started again.
-const replaced = 3
+const exitReplaced = 3
 
 // Wanted reports whether this process was started to act as the first process.
 func Wanted() bool { return os.Getenv(Variable) == "1" }

@@ -14,7 +14,7 @@ const (
 	restartPause      = time.Second
 	// stopTimeout is how long the other processes get to exit after the agent has exited. An engine kills them after 10
 	// s.
-	stopTime = 7 * time.Second
+	stopTimeout = 7 * time.Second
 )
 
 // Run runs this program again as the agent, until SIGTERM. It returns the exit code of the container.
@@ -23,7 +23,7 @@ func Run() int {
 	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0)
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGCHLD)
-	if proceed, err := prepare(signals); err != nil {
+	if proceed, err := prepareForCluster(signals); err != nil {
 		fmt.Fprintln(os.Stderr, "roboconf-agent:", err)
 		return 1
 	} else if !proceed {
@@ -48,8 +48,9 @@ func Run() int {
 			return 1
 		}
 
-		code, stopping := await(agent, signals)
-		if stopping || code == 0 || code == replaced || !hasServices() || !pause(signals, restartPause) {
+		code, stopping := waitForAgent(agent, signals)
+		if stopping || code == 0 || code == exitReplaced ||
+			!hasServices() || !sleepUnlessStopped(signals, restartPause) {
 			stopOthers(signals)
 			return code
 		}
@@ -57,13 +58,13 @@ func Run() int {
 }
 
 // prepareForCluster does what the variables of a cluster ask for. It returns true if an agent must run afterwards.
-func prepare(signals <-chan os.Signal) (bool, error) {
+func prepareForCluster(signals <-chan os.Signal) (bool, error) {
 	if volumes := os.Getenv(FillVariable); volumes != "" {
 		return false, fillAll(volumes)
 	}
 
 	if folder := os.Getenv(LocksVariable); folder != "" {
-		if locked, err := lock(folder, signals, os.Stderr); !locked {
+		if locked, err := lockSubfolders(folder, signals, os.Stderr); !locked {
 			return false, err
 		}
 	}
@@ -96,7 +97,7 @@ func openConsole() *os.File {
 
 // waitForAgent reaps children and forwards signals to the agent until the agent has exited. It returns its exit code,
 // and whether a signal has asked the container to stop.
-func await(agent int, signals <-chan os.Signal) (code int, stopping bool) {
+func waitForAgent(agent int, signals <-chan os.Signal) (code int, stopping bool) {
 	for s := range signals {
 		if s != syscall.SIGCHLD {
 			stopping = stopping || s != syscall.SIGHUP
@@ -129,7 +130,7 @@ func hasServices() bool {
 }
 
 // sleepUnlessStopped waits for some time. It returns false if a signal asks the container to stop.
-func pause(signals <-chan os.Signal, length time.Duration) bool {
+func sleepUnlessStopped(signals <-chan os.Signal, length time.Duration) bool {
 	for over := time.After(length); ; {
 		select {
 		case <-over:
@@ -150,7 +151,7 @@ func stopOthers(signals <-chan os.Signal) {
 
 	_ = syscall.Kill(-1, syscall.SIGTERM) // there may be none
 
-	for over := time.After(stopTime); ; {
+	for over := time.After(stopTimeout); ; {
 		if pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil); err != nil {
 			return
 		} else if pid > 0 {

@@ -17,7 +17,7 @@ const lockPause = 200 * time.Millisecond
 // lockSubfolders locks each folder in parent until this process exits, and waits for folders that are locked. It
 // returns false if a signal asks the container to stop. The locks are needed because a node that returns to its swarm
 // starts the next container while the previous one is still stopping.
-func lock(parent string, signals <-chan os.Signal, log io.Writer) (bool, error) {
+func lockSubfolders(parent string, signals <-chan os.Signal, log io.Writer) (bool, error) {
 	folders, err := os.ReadDir(parent)
 	if err != nil {
 		return false, err
@@ -34,7 +34,7 @@ func lock(parent string, signals <-chan os.Signal, log io.Writer) (bool, error) 
 				fmt.Fprintln(log, "roboconf: waiting for the container that still uses the volume", folder.Name())
 			}
 
-			if !pause(signals, lockPause) {
+			if !sleepUnlessStopped(signals, lockPause) {
 				return false, nil
 			}
 		}

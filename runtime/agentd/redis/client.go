@@ -14,21 +14,21 @@ import (
 )
 
 // commandFunc sends a command to a server, and returns the texts of its reply.
-type caller func(command ...string) ([]string, error)
+type commandFunc func(command ...string) ([]string, error)
 
 // errorReply is an error that a server has replied with. Its first word is a code.
-type refusal string
+type errorReply string
 
-func (r refusal) Error() string { return string(r) }
+func (r errorReply) Error() string { return string(r) }
 
 func isDenied(err error) bool {
-	r, _ := errors.AsType[refusal](err)
+	r, _ := errors.AsType[errorReply](err)
 	code, _, _ := strings.Cut(string(r), " ")
 	return code == "NOAUTH" || code == "NOPERM"
 }
 
 // awaitIdle returns the fields of INFO once no save runs.
-func (call caller) awaitIdle() (map[string]string, error) {
+func (call commandFunc) awaitIdle() (map[string]string, error) {
 	for ; ; time.Sleep(pollPause) {
 		reply, err := call("INFO")
 		fields := map[string]string{}
@@ -45,7 +45,7 @@ func (call caller) awaitIdle() (map[string]string, error) {
 
 // getConfig returns a value of the server's configuration. It is often not known, because many servers have CONFIG
 // disabled.
-func (call caller) setting(name string) (value string, known bool) {
+func (call commandFunc) getConfig(name string) (value string, known bool) {
 	if pair, _ := call("CONFIG", "GET", name); len(pair) == 2 {
 		return pair[1], true
 	}
@@ -73,7 +73,7 @@ func (c client) call(command ...string) (reply []string, err error) {
 		reply, err = readReply(c.in, true)
 	}
 
-	if _, refused := errors.AsType[refusal](err); err != nil && !refused {
+	if _, refused := errors.AsType[errorReply](err); err != nil && !refused {
 		_ = c.conn.Close() // a late reply must not pass for the next one
 		return nil, i18n.Errorf("it does not answer, or only with TLS: %w", err)
 	}
@@ -93,7 +93,7 @@ func readReply(in *bufio.Reader, mayBeArray bool) (texts []string, err error) {
 	case kind == '+':
 		return []string{rest}, nil
 	case kind == '-':
-		return nil, refusal(rest)
+		return nil, errorReply(rest)
 	case kind == '$' && invalid == nil:
 		text := make([]byte, size+2)
 		_, err = io.ReadFull(in, text)

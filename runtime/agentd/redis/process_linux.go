@@ -17,10 +17,10 @@ import (
 
 // processStatus maps each field of proc_pid_status(5) to the first word of its value. It is empty if the process has
 // exited.
-type process map[string]string
+type processStatus map[string]string
 
-func readProcess(id string) process {
-	p := process{}
+func readProcess(id string) processStatus {
+	p := processStatus{}
 	text, _ := os.ReadFile("/proc/" + id + "/status")
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) > 1 {
@@ -53,7 +53,7 @@ func findServers() (list []server, _ error) {
 		p.asOwner(func() { // if this is refused, the server is asked
 			s.dir, _ = os.Readlink(dir + "/cwd")
 			open, _ := filepath.Glob(dir + "/fd/*")
-			s.appends = slices.ContainsFunc(open, func(link string) bool {
+			s.hasAppendOnlyFile = slices.ContainsFunc(open, func(link string) bool {
 				file, _ := os.Readlink(link)
 				return filepath.Ext(file) == ".aof"
 			})
@@ -67,7 +67,7 @@ func findServers() (list []server, _ error) {
 
 // asOwner calls a function with the file permissions of the process. Root in a container lacks CAP_SYS_PTRACE, so it
 // cannot read the links of other accounts (ptrace(2), PTRACE_MODE_READ_FSCREDS).
-func (p process) asOwner(do func()) {
+func (p processStatus) asOwner(do func()) {
 	uid, _ := strconv.Atoi(p["Uid"]) // the kernel writes numbers
 	gid, _ := strconv.Atoi(p["Gid"])
 	done := make(chan struct{})
@@ -85,7 +85,7 @@ func (p process) asOwner(do func()) {
 	<-done
 }
 
-func (p process) checkRoom(dir string, bytes uint64) (err error) {
+func (p processStatus) checkRoom(dir string, bytes uint64) (err error) {
 	if dir == "" {
 		return i18n.Errorf("its folder is not known")
 	}

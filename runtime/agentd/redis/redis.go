@@ -27,9 +27,9 @@ const (
 
 // server is what the system reveals about the process of a server.
 type server struct {
-	name, title string
-	dir         string // its working folder, which the setting dir changes; "" if it is not known
-	appends     bool   // the server has an append-only file open
+	name, title       string
+	dir               string // its working folder, which the setting dir changes; "" if it is not known
+	hasAppendOnlyFile bool   // the server has an append-only file open
 	// checkRoom returns an error unless the server can write a file of the given size.
 	checkRoom func(dir string, bytes uint64) error
 }
@@ -43,7 +43,7 @@ func Flush(ctx context.Context, commands func() ([]Command, error)) (r execwire.
 	all, err := findServers()
 	for _, s := range all {
 		result := execwire.Flushed{Program: s.name}
-		if !s.appends {
+		if !s.hasAppendOnlyFile {
 			known, unknown := commands()
 			switch err := s.flush(ctx, readSettings(known, readText)); {
 			case errors.Is(err, errVolatile):
@@ -94,8 +94,8 @@ var (
 )
 
 // flush connects to the server and makes it save its data.
-func (s *server) flush(ctx context.Context, with settings) error {
-	network, address := s.address(with.port)
+func (s *server) flush(ctx context.Context, presumed settings) error {
+	network, address := s.address(presumed.port)
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
 		return err
@@ -103,22 +103,22 @@ func (s *server) flush(ctx context.Context, with settings) error {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 
-	return s.saveWithLogin(newClient(conn).call, with)
+	return s.saveWithLogin(newClient(conn).call, presumed)
 }
 
 // saveWithLogin tries to save without a password, then with each login. It reports no reply to AUTH, because the reply
 // may quote a password.
-func (s *server) saveWithLogin(call caller, with settings) error {
-	if err := s.save(call, with); !isDenied(err) {
+func (s *server) saveWithLogin(call commandFunc, presumed settings) error {
+	if err := s.save(call, presumed); !isDenied(err) {
 		return err
 	}
 
-	for _, login := range with.logins {
+	for _, login := range presumed.logins {
 		if _, err := call(append([]string{"AUTH"}, login...)...); err != nil {
-			if _, refused := errors.AsType[refusal](err); !refused {
+			if _, refused := errors.AsType[errorReply](err); !refused {
 				return err
 			}
-		} else if err := s.save(call, with); !isDenied(err) {
+		} else if err := s.save(call, presumed); !isDenied(err) {
 			return err
 		}
 	}
@@ -127,20 +127,20 @@ func (s *server) saveWithLogin(call caller, with settings) error {
 }
 
 // save saves the data with BGSAVE, during which the server continues to serve (redis.io/commands/bgsave).
-func (s *server) save(call caller, with settings) error {
+func (s *server) save(call commandFunc, presumed settings) error {
 	state, err := call.awaitIdle() // a save that has begun earlier lacks the latest changes
 	if err != nil {
 		return err
 	}
 
-	if dir, known := call.setting("dir"); known {
+	if dir, known := call.getConfig("dir"); known {
 		s.dir = dir
 	}
 
-	switch points, known := call.setting("save"); {
+	switch points, known := call.getConfig("save"); {
 	case state["aof_enabled"] == "1", state["loading"] == "1":
 		return nil
-	case known && points == "", !known && with.volatile: // each later start would load this dump, however old it is
+	case known && points == "", !known && presumed.volatile: // each later start would load this dump, however old it is
 		return errVolatile
 	case state["rdb_changes_since_last_save"] == "0":
 		return nil

@@ -60,7 +60,7 @@ func (f *fake) call(command ...string) ([]string, error) {
 	case command[0] == "AUTH" && command[1] == f.password:
 		f.password = ""
 	case f.password != "":
-		return nil, refusal("NOAUTH Authentication required.")
+		return nil, errorReply("NOAUTH Authentication required.")
 	case command[0] == "CONFIG":
 		return []string{command[2], f.points}, nil
 	case command[0] == "INFO":
@@ -68,7 +68,7 @@ func (f *fake) call(command ...string) ([]string, error) {
 		const info = "rdb_bgsave_in_progress:%d\r\nrdb_last_bgsave_status:%s\r\n"
 		return []string{fmt.Sprintf(info, min(f.busy, 1), f.status)}, nil
 	case f.busy > 0:
-		return nil, refusal("ERR")
+		return nil, errorReply("ERR")
 	default:
 		f.busy = 3
 		f.saves++

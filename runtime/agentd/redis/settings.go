@@ -26,9 +26,9 @@ type settings struct {
 }
 
 var (
-	word         = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|\S+`)
-	fileName     = regexp.MustCompile(`[\w./-]*[./][\w-]+`)
-	passwordName = regexp.MustCompile(`(?i)pass|auth`)
+	wordPattern         = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|\S+`)
+	fileNamePattern     = regexp.MustCompile(`[\w./-]*[./][\w-]+`)
+	passwordNamePattern = regexp.MustCompile(`(?i)pass|auth`)
 )
 
 const (
@@ -56,7 +56,7 @@ func readSettings(commands []Command, read func(file string) string) (found sett
 		s := scanner{&found, c, read, map[string]bool{}}
 		for _, v := range c.Env {
 			name, value, _ := strings.Cut(v, "=")
-			if passwordName.MatchString(name) {
+			if passwordNamePattern.MatchString(name) {
 				s.addLogin(value)
 			}
 			s.scanWords([]string{value}, 0)
@@ -79,7 +79,7 @@ type scanner struct {
 // in it.
 func (s scanner) addLogin(words ...string) {
 	last := len(words) - 1
-	for _, password := range []string{words[last], s.expand(words[last])} {
+	for _, password := range []string{words[last], s.expandVariables(words[last])} {
 		login := append(words[:last:last], password)
 		known := slices.ContainsFunc(s.logins, func(l []string) bool { return slices.Equal(l, login) })
 		if !known && password != "" && len(password) <= 4096 { // the server hangs up on very long ones
@@ -89,7 +89,7 @@ func (s scanner) addLogin(words ...string) {
 }
 
 // expandVariables replaces $NAME and ${NAME:-DEFAULT} with the variables of the command.
-func (s scanner) expand(text string) string {
+func (s scanner) expandVariables(text string) string {
 	return os.Expand(text, func(reference string) string {
 		name, fallback, _ := strings.Cut(reference, ":")
 		for _, v := range s.Env {
@@ -111,7 +111,7 @@ func (s scanner) scanWords(words []string, depth int) {
 		case "user":
 			user = w
 		case "port":
-			s.port = s.expand(w)
+			s.port = s.expandVariables(w)
 		case "save":
 			s.volatile = w == ""
 		}
@@ -125,14 +125,14 @@ func (s scanner) scanWords(words []string, depth int) {
 		if strings.ContainsAny(w, " \t\n") {
 			s.scanText(w, depth+1)
 		} else {
-			s.scanFile(fileName.FindString(s.expand(w)), depth+1)
+			s.scanFile(fileNamePattern.FindString(s.expandVariables(w)), depth+1)
 		}
 	}
 }
 
 func (s scanner) scanText(text string, depth int) {
 	for line := range strings.Lines(text) {
-		words := word.FindAllString(line, -1)
+		words := wordPattern.FindAllString(line, -1)
 		if depth > maxDepth || len(words) == 0 || words[0][0] == '#' {
 			continue
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// connect relays a connection to a port of the machine, until both directions have ended.
-func (h *helper) connect(ctx context.Context, instance service.ExecContext, number string) error {
+// relayPort relays a connection to a port of the machine, until both directions have ended.
+func (h *helper) relayPort(ctx context.Context, instance service.ExecContext, number string) error {
 	port, err := strconv.ParseUint(number, 10, 16)
 	if err != nil {
 		return err

@@ -13,10 +13,10 @@ import (
 
 // flushRedis serves the mode execwire.Flush. It makes the Redis servers of the machine save their data, and sends a
 // report.
-func (h *helper) flush(ctx context.Context, dir string, instances []string) error {
+func (h *helper) flushRedis(ctx context.Context, dir string, instances []string) error {
 	report, err := redis.Flush(ctx, sync.OnceValues(func() (list []redis.Command, err error) {
 		for _, path := range instances {
-			i, unknown := ask(dir, path)
+			i, unknown := queryAgent(dir, path)
 			list = append(list, redis.Command{Args: i.Args, Env: i.Env, Dir: i.Dir})
 			err = cmp.Or(err, unknown)
 		}

@@ -11,6 +11,6 @@ import (
 
 func detach() {}
 
-func (*helper) run(context.Context, service.ExecContext, string, []string) (int, error) {
+func (*helper) runCommand(context.Context, service.ExecContext, string, []string) (int, error) {
 	return 0, errors.ErrUnsupported
 }

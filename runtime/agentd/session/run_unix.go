@@ -22,9 +22,9 @@ import (
 
 // These are the exit codes of a shell (POSIX, Shell Command Language, 2.8.2).
 const (
-	cannotRun = 126
-	notFound  = 127
-	signalled = 128
+	exitCannotRun  = 126
+	exitNotFound   = 127
+	exitSignalBase = 128
 )
 
 // detach lets this process survive the closing of its output and the Ctrl-C of its parent, because it must still stop
@@ -36,13 +36,15 @@ func detach() {
 
 // runCommand runs a command in the context of an instance, and returns its exit code. The command gets a terminal
 // unless size is "".
-func (h *helper) run(ctx context.Context, in service.ExecContext, size string, args []string) (int, error) {
-	file, args, err := commandOf(in, args)
+func (h *helper) runCommand(
+	ctx context.Context, instance service.ExecContext, size string, args []string,
+) (int, error) {
+	file, args, err := resolveCommand(instance, args)
 	if err != nil {
-		return notFound, err
+		return exitNotFound, err
 	}
 
-	cmd := &exec.Cmd{Path: file, Args: args, Dir: in.Dir, Env: append([]string{}, in.Env...)}
+	cmd := &exec.Cmd{Path: file, Args: args, Dir: instance.Dir, Env: append([]string{}, instance.Env...)}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: size != ""}
 	ours, theirs, err := openStreams(size)
 	defer closeAll(ours)
@@ -60,7 +62,7 @@ func (h *helper) run(ctx context.Context, in service.ExecContext, size string, a
 		cmd.Env = append(cmd.Env, "TERM=xterm-256color")
 	}
 
-	if a := in.Account; a != nil && os.Getuid() == 0 {
+	if a := instance.Account; a != nil && os.Getuid() == 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: a.UID, Gid: a.GID, Groups: a.Groups}
 		for _, f := range theirs {
 			_ = f.Chown(int(a.UID), -1) // only needed to open /dev/stdout
@@ -68,7 +70,7 @@ func (h *helper) run(ctx context.Context, in service.ExecContext, size string, a
 	}
 
 	if err := cmd.Start(); err != nil {
-		return cannotRun, i18n.Errorf("run %s: %w", file, errors.Unwrap(err))
+		return exitCannotRun, i18n.Errorf("run %s: %w", file, errors.Unwrap(err))
 	}
 
 	closeAll(theirs)
@@ -85,17 +87,17 @@ func (h *helper) run(ctx context.Context, in service.ExecContext, size string, a
 
 	for kind, from := range map[execwire.Kind]*os.File{execwire.Output: ours[1], execwire.ErrOutput: ours[2]} {
 		if from != nil {
-			copying.Go(func() { drain(h.Stream(kind), from) })
+			copying.Go(func() { drainOutput(h.Stream(kind), from) })
 			defer func() { _ = from.SetReadDeadline(time.Now()) }()
 		}
 	}
 
-	return h.await(ctx, cmd, ours[0]), nil
+	return h.superviseCommand(ctx, cmd, ours[0]), nil
 }
 
 // superviseCommand forwards the requests of the client to the program until the program has exited. It returns the exit
 // code.
-func (h *helper) await(ctx context.Context, cmd *exec.Cmd, terminal *os.File) int {
+func (h *helper) superviseCommand(ctx context.Context, cmd *exec.Cmd, terminal *os.File) int {
 	ended := make(chan struct{})
 	go func() {
 		_ = cmd.Wait()
@@ -118,7 +120,7 @@ func (h *helper) await(ctx context.Context, cmd *exec.Cmd, terminal *os.File) in
 			send(syscall.SIGKILL)
 		case <-ended:
 			if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
-				return signalled + int(status.Signal())
+				return exitSignalBase + int(status.Signal())
 			}
 			return cmd.ProcessState.ExitCode()
 		}
@@ -156,7 +158,7 @@ func resize(terminal *os.File, size string) {
 
 // drainOutput copies an output until its deadline, and then copies what is still buffered. It cannot wait for the end,
 // because children of the program may keep the output open.
-func drain(to io.Writer, from *os.File) {
+func drainOutput(to io.Writer, from *os.File) {
 	if _, err := io.Copy(to, from); errors.Is(err, os.ErrDeadlineExceeded) {
 		const largestPipe = 1 << 20
 		_ = from.SetReadDeadline(time.Now().Add(time.Second))

@@ -52,7 +52,7 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 	}
 
 	go func() {
-		h.receive(in)
+		h.receiveFrames(in)
 		disconnect()
 	}()
 
@@ -60,7 +60,7 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 	go func() {
 		defer close(done)
 		_, _ = io.WriteString(out, execwire.Greeting) // receiveFrames notices a client that is gone
-		code, err := h.serve(ctx, dir, q)
+		code, err := h.serveRequest(ctx, dir, q)
 		_ = h.Send(execwire.Exit, append([]byte{byte(code)}, i18n.FromError(err).Pack()...))
 	}()
 
@@ -76,12 +76,12 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 }
 
 // serveRequest serves a request according to its mode, and returns the exit code.
-func (h *helper) serve(ctx context.Context, dir string, q execwire.Request) (code int, err error) {
+func (h *helper) serveRequest(ctx context.Context, dir string, q execwire.Request) (code int, err error) {
 	if q.Mode == execwire.Flush {
-		return 0, h.flush(ctx, dir, q.Args)
+		return 0, h.flushRedis(ctx, dir, q.Args)
 	}
 
-	instance, err := ask(dir, q.Path)
+	instance, err := queryAgent(dir, q.Path)
 	switch {
 	case err != nil:
 		return 0, err
@@ -89,18 +89,18 @@ func (h *helper) serve(ctx context.Context, dir string, q execwire.Request) (cod
 		info, err := json.Marshal(execwire.Info{Port: instance.Port, URL: instance.URL, Network: execwire.Network()})
 		return 0, errors.Join(err, h.Send(execwire.Ready, info))
 	case q.Mode == execwire.Connect && len(q.Args) == 1:
-		return 0, h.connect(ctx, instance, q.Args[0])
+		return 0, h.relayPort(ctx, instance, q.Args[0])
 	case q.Mode == execwire.Terminal && len(q.Args) > 0:
-		return h.run(ctx, instance, q.Args[0], q.Args[1:])
+		return h.runCommand(ctx, instance, q.Args[0], q.Args[1:])
 	case q.Mode == execwire.Pipes:
-		return h.run(ctx, instance, "", q.Args)
+		return h.runCommand(ctx, instance, "", q.Args)
 	}
 
 	return 0, errors.ErrUnsupported
 }
 
 // receiveFrames reads the frames of the client until it disconnects.
-func (h *helper) receive(in io.Reader) {
+func (h *helper) receiveFrames(in io.Reader) {
 	for open := true; ; {
 		switch kind, payload, err := execwire.ReadFrame(in); {
 		case err != nil:
@@ -111,16 +111,16 @@ func (h *helper) receive(in io.Reader) {
 			open = false
 			close(h.input)
 		case kind == execwire.Resize:
-			replace(h.sizes, string(payload))
+			sendLatest(h.sizes, string(payload))
 		case kind == execwire.Interrupt:
-			replace(h.interrupts, struct{}{})
+			sendLatest(h.interrupts, struct{}{})
 		}
 	}
 }
 
 // sendLatest puts a value into a channel, replacing a value that was not received yet. The channel must have the
 // capacity 1 and a single sender.
-func replace[T any](latest chan T, value T) {
+func sendLatest[T any](latest chan T, value T) {
 	select {
 	case <-latest:
 	default:

@@ -15,7 +15,7 @@ import (
 )
 
 // open begins a session with an instance whose agent has a deep folder. The test waits for the end of its helper.
-func open(t *testing.T, in service.ExecContext, mode execwire.Mode, args ...string) (*execwire.Session, error) {
+func open(t *testing.T, instance service.ExecContext, mode execwire.Mode, args ...string) (*execwire.Session, error) {
 	t.Helper()
 
 	dir := filepath.Join(t.TempDir(), strings.Repeat("deep", 30))
@@ -23,10 +23,10 @@ func open(t *testing.T, in service.ExecContext, mode execwire.Mode, args ...stri
 		t.Fatal(err)
 	}
 
-	in.Dir = "/usr"
-	in.Env = []string{"PATH=/usr/bin:/bin", "KEY=\xff"}
+	instance.Dir = "/usr"
+	instance.Env = []string{"PATH=/usr/bin:/bin", "KEY=\xff"}
 
-	stop, err := Listen(dir, func(context.Context, string) (service.ExecContext, error) { return in, nil })
+	stop, err := Listen(dir, func(context.Context, string) (service.ExecContext, error) { return instance, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,8 +112,8 @@ func TestConnectionIsClosedByHalves(t *testing.T) {
 		must(conn.Write(must(io.ReadAll(conn))))
 	}()
 
-	in := service.ExecContext{Port: uint16(l.Addr().(*net.TCPAddr).Port)}
-	expect(t, must(open(t, in, execwire.Connect, "0")), large, large, 0)
+	instance := service.ExecContext{Port: uint16(l.Addr().(*net.TCPAddr).Port)}
+	expect(t, must(open(t, instance, execwire.Connect, "0")), large, large, 0)
 }
 
 func TestAStalledSessionDoesNotStopOthers(t *testing.T) {

@@ -26,7 +26,7 @@ type Lookup func(ctx context.Context, path string) (service.ExecContext, error)
 
 // lookupResponse is what an agent tells a helper. Env and Problem are bytes, because JSON would alter strings that are
 // not UTF-8.
-type answer struct {
+type lookupResponse struct {
 	Instance service.ExecContext
 	Env      [][]byte
 	Problem  []byte
@@ -42,7 +42,7 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 		return nil, err
 	}
 
-	listener, err := atSocket(dir, net.Listen)
+	listener, err := openSocket(dir, net.Listen)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 	all.Go(func() {
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 			accepted := conn
-			all.Go(func() { reply(ctx, accepted, lookup) })
+			all.Go(func() { serveLookup(ctx, accepted, lookup) })
 		}
 	})
 
@@ -68,7 +68,7 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 }
 
 // serveLookup reads the path of an instance from a helper, and replies with its context.
-func reply(ctx context.Context, conn net.Conn, lookup Lookup) {
+func serveLookup(ctx context.Context, conn net.Conn, lookup Lookup) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 
@@ -81,7 +81,7 @@ func reply(ctx context.Context, conn net.Conn, lookup Lookup) {
 	defer cancel()
 
 	instance, err := lookup(ctx, path)
-	a := answer{Instance: instance, Problem: []byte(i18n.FromError(err).Pack())}
+	a := lookupResponse{Instance: instance, Problem: []byte(i18n.FromError(err).Pack())}
 	for _, v := range instance.Env {
 		a.Env = append(a.Env, []byte(v))
 	}
@@ -90,9 +90,9 @@ func reply(ctx context.Context, conn net.Conn, lookup Lookup) {
 }
 
 // queryAgent asks the agent whose socket is in a folder for the context of an instance.
-func ask(dir, path string) (service.ExecContext, error) {
-	var a answer
-	conn, err := atSocket(dir, net.Dial)
+func queryAgent(dir, path string) (service.ExecContext, error) {
+	var a lookupResponse
+	conn, err := openSocket(dir, net.Dial)
 	if err == nil {
 		defer conn.Close()
 		_ = conn.SetDeadline(time.Now().Add(answerTimeout)) // every socket has deadlines
@@ -115,7 +115,7 @@ func ask(dir, path string) (service.ExecContext, error) {
 
 // openSocket calls open, which listens or dials, with the address of the socket in dir. It reaches a deep folder
 // through a link, because an address has at most 104 bytes on macOS (unix(4)).
-func atSocket[T any](dir string, open func(network, address string) (T, error)) (opened T, err error) {
+func openSocket[T any](dir string, open func(network, address string) (T, error)) (opened T, err error) {
 	if len(dir)+len(socketName) > 100 {
 		short, err := os.MkdirTemp("/tmp", "roboconf-") // TMPDIR may be deep too
 		if err != nil {

@@ -59,7 +59,7 @@ func (r Routes) With(ready []Server, now time.Time) Routes {
 
 // pickServer chooses a server at random according to the weights, except the servers that were tried. randomBelow
 // returns a random number below its argument.
-func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) (chosen netip.AddrPort) {
+func (r Routes) pickServer(now time.Time, tried []netip.AddrPort, randomBelow func(int) int) (chosen netip.AddrPort) {
 	if r.Version > Format || now.Before(r.HoldUntil) {
 		return chosen
 	}
@@ -68,7 +68,7 @@ func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) 
 	for _, s := range r.Servers {
 		if s.Weight > 0 && !slices.Contains(tried, s.Address) {
 			sum += s.Weight
-			if draw(sum) < s.Weight {
+			if randomBelow(sum) < s.Weight {
 				chosen = s.Address
 			}
 		}
@@ -82,7 +82,7 @@ func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) 
 func connect(routes func() Routes, dial func(netip.AddrPort) (net.Conn, error)) (net.Conn, error) {
 	var tried []netip.AddrPort
 	for began := time.Now(); time.Since(began) < HoldTime; {
-		address := routes().pick(time.Now(), tried, rand.IntN)
+		address := routes().pickServer(time.Now(), tried, rand.IntN)
 		if !address.IsValid() {
 			tried = nil
 			time.Sleep(retryPause)

@@ -17,7 +17,7 @@ func TestSharesFollowWeights(t *testing.T) {
 	r := Routes{Servers: []Server{first, second}}
 	got := map[netip.AddrPort]int{}
 	for n := range 10 {
-		got[r.pick(time.Time{}, nil, func(below int) int { return n % below })]++
+		got[r.pickServer(time.Time{}, nil, func(below int) int { return n % below })]++
 	}
 
 	if got[first.Address] != 9 || got[second.Address] != 1 {

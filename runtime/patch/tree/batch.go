@@ -18,7 +18,7 @@ import (
 
 const (
 	// tempName is the name of a file until it is complete. File watchers take it for the backup of an editor.
-	unfinished = ".roboconf-patch~"
+	tempName = ".roboconf-patch~"
 	// pythonCache has the compiled modules of a folder, as NAME.TAG.pyc (PEP 3147).
 	pythonCache = "__pycache__"
 )
@@ -38,7 +38,7 @@ type batch struct {
 func (b *batch) Add(f patch.File, content io.Reader, size int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.report(f.Path, b.apply(f, node{mode: f.Mode &^ fs.ModeType, content: content, size: size}))
+	b.recordOutcome(f.Path, b.apply(f, node{mode: f.Mode &^ fs.ModeType, content: content, size: size}))
 }
 
 func (b *batch) apply(f patch.File, n node) (err error) {
@@ -63,11 +63,11 @@ func (b *batch) apply(f patch.File, n node) (err error) {
 		b.owners[f.Owner] = o
 	}
 
-	return b.put(f.Path, n)
+	return b.putNode(f.Path, n)
 }
 
 // recordOutcome adds a path to the list of the result that err calls for, or keeps err if it is the first failure.
-func (b *batch) report(name string, err error) {
+func (b *batch) recordOutcome(name string, err error) {
 	switch r := &b.result; {
 	case err == nil:
 		r.Changed = append(r.Changed, name)
@@ -99,24 +99,24 @@ func (b *batch) End() (patch.Result, error) {
 func (b *batch) remove(name string) error {
 	name, old := b.locate(name)
 	switch {
-	case b.mounted(name):
+	case b.isMounted(name):
 		return errMounted
-	case old == nil || (old.IsDir() && b.needs(name)):
+	case old == nil || (old.IsDir() && b.mustKeepFolder(name)):
 		return errEqual
 	}
 
-	if err := b.check(name); err != nil {
+	if err := b.checkRemovable(name); err != nil {
 		return err
 	}
 
 	b.emptied[path.Dir(name)] = true
-	return b.delete(name)
+	return b.deleteAll(name)
 }
 
 // mustKeepFolder reports whether a folder has to stay. A folder that contains only Python's cache counts as empty,
 // because Python would import it as a package (PEP 420).
-func (b *batch) needs(dir string) bool {
-	source, _ := b.o.Source(dir)
+func (b *batch) mustKeepFolder(dir string) bool {
+	source, _ := b.options.Source(dir)
 
 	f, err := os.Open(dir)
 	if err != nil {
@@ -126,12 +126,12 @@ func (b *batch) needs(dir string) bool {
 
 	names, _ := f.Readdirnames(2) // io.EOF for none
 	return len(names) > 1 || (len(names) == 1 && names[0] != pythonCache) || dir == source ||
-		slices.Contains(b.o.Keep, dir) || (path.Dir(dir) == "/" && b.ledger.entries[dir].Origin != added)
+		slices.Contains(b.options.Keep, dir) || (path.Dir(dir) == "/" && b.ledger.entries[dir].Origin != originAdded)
 }
 
 // deleteAll removes a path with everything below it, and records the changes in the ledger. The caller must have called
 // checkRemovable.
-func (b *batch) delete(name string) error {
+func (b *batch) deleteAll(name string) error {
 	old, err := os.Lstat(name)
 	if err != nil {
 		return err
@@ -141,46 +141,46 @@ func (b *batch) delete(name string) error {
 		_ = os.RemoveAll(path.Join(name, pythonCache)) // the removal of the folder reports these errors
 		below, _ := os.ReadDir(name)
 		for _, e := range below {
-			if err := b.delete(path.Join(name, e.Name())); err != nil {
+			if err := b.deleteAll(path.Join(name, e.Name())); err != nil {
 				return err
 			}
 		}
 	}
 
-	if err := b.record(name, old, Stamp{}); err != nil {
+	if err := b.recordChange(name, old, Stamp{}); err != nil {
 		return err
 	}
 
 	removeCompiled(name)
 
-	if err := os.Remove(name); err != nil || b.ledger.entries[name].Origin != added {
+	if err := os.Remove(name); err != nil || b.ledger.entries[name].Origin != originAdded {
 		return err
 	}
 
-	return b.ledger.set(Entry{Path: name, Origin: forgotten})
+	return b.ledger.set(Entry{Path: name, Origin: originForgotten})
 }
 
 // putNode writes a node at a path, and creates the missing folders above it. It leaves mounted and equal files alone,
 // as well as files that the program has written.
-func (b *batch) put(name string, n node) error {
+func (b *batch) putNode(name string, n node) error {
 	name, old := b.locate(name)
-	if b.mounted(name) {
+	if b.isMounted(name) {
 		return errMounted
 	}
 
-	n.inherit(old)
+	n.inheritFrom(old)
 
 	if old == nil {
 		if _, above := b.locate(path.Dir(name)); above == nil || !above.IsDir() {
-			if err := b.put(path.Dir(name), node{mode: fs.ModeDir | 0o755, owner: n.owner}); err != nil {
+			if err := b.putNode(path.Dir(name), node{mode: fs.ModeDir | 0o755, owner: n.owner}); err != nil {
 				return err
 			}
 		}
-		return b.replace(name, nil, n)
+		return b.replaceAtomically(name, nil, n)
 	}
 
 	return withNode(name, func(has node) error {
-		if n.mode.IsRegular() && has.mode.IsRegular() && b.written(name, old) {
+		if n.mode.IsRegular() && has.mode.IsRegular() && b.isWrittenByProgram(name, old) {
 			n.mode = has.mode
 			if !n.equals(has) {
 				return errWritten
@@ -192,9 +192,9 @@ func (b *batch) put(name string, n node) error {
 			return errEqual
 		}
 
-		err := b.check(name)
+		err := b.checkRemovable(name)
 		if err == nil && (old.IsDir() || n.mode.IsDir()) { // rename(2) does not swap these
-			err = b.delete(name)
+			err = b.deleteAll(name)
 			old = nil
 		}
 
@@ -202,7 +202,7 @@ func (b *batch) put(name string, n node) error {
 			return err
 		}
 
-		return b.replace(name, old, n)
+		return b.replaceAtomically(name, old, n)
 	})
 }
 
@@ -211,13 +211,17 @@ func (b *batch) adopt(name string, info fs.FileInfo) error {
 	if lstat(name+"-wal") != nil { // see isWrittenByProgram
 		return errEqual
 	}
-	e := Entry{Path: name, Origin: cmp.Or(b.ledger.entries[name].Origin, adopted), Stamps: [2]Stamp{stampOf(info)}}
+	e := Entry{
+		Path:   name,
+		Origin: cmp.Or(b.ledger.entries[name].Origin, originAdopted),
+		Stamps: [2]Stamp{stampOf(info)},
+	}
 	return errors.Join(b.recordFolder(path.Dir(name)), b.ledger.set(e))
 }
 
 // replaceAtomically writes a node beside a path, and then renames it to the path.
-func (b *batch) replace(name string, old fs.FileInfo, n node) error {
-	next := path.Join(path.Dir(name), unfinished)
+func (b *batch) replaceAtomically(name string, old fs.FileInfo, n node) error {
+	next := path.Join(path.Dir(name), tempName)
 	defer os.Remove(next)
 
 	err := n.write(next)
@@ -230,7 +234,7 @@ func (b *batch) replace(name string, old fs.FileInfo, n node) error {
 	}
 
 	if err == nil {
-		err = b.record(name, old, stampOf(lstat(next)))
+		err = b.recordChange(name, old, stampOf(lstat(next)))
 	}
 
 	if err != nil {

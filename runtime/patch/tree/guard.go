@@ -39,15 +39,15 @@ func parseMounts(text string) (points []string) {
 
 // resolveLinks returns where a path leads, even if that is missing. links counts the links that were followed. It does
 // not follow a link that was copied, because the client names no path below its own links.
-func (b *batch) follow(name string, links *int) string {
+func (b *batch) resolveLinks(name string, links *int) string {
 	if name == "/" {
 		return name
 	}
 
-	dir := b.follow(path.Dir(name), links)
+	dir := b.resolveLinks(path.Dir(name), links)
 	name = path.Join(dir, path.Base(name))
 	target, err := os.Readlink(name)
-	if err != nil || *links >= maxLinks || b.ledger.entries[name].Origin != same {
+	if err != nil || *links >= maxLinks || b.ledger.entries[name].Origin != originSame {
 		return name
 	}
 
@@ -57,13 +57,13 @@ func (b *batch) follow(name string, links *int) string {
 		target = dir + "/" + target
 	}
 
-	return b.follow(path.Clean(target), links)
+	return b.resolveLinks(path.Clean(target), links)
 }
 
 // locate resolves the links in the folders above a path. It returns the resulting path and its file info, which is nil
 // if the path is missing.
 func (b *batch) locate(name string) (string, fs.FileInfo) {
-	name = path.Join(b.follow(path.Dir(name), new(0)), path.Base(name))
+	name = path.Join(b.resolveLinks(path.Dir(name), new(0)), path.Base(name))
 	for dir := path.Dir(name); dir != "/"; dir = path.Dir(dir) {
 		if info := lstat(dir); info == nil || !info.IsDir() {
 			return name, nil
@@ -81,25 +81,25 @@ func lstat(name string) fs.FileInfo {
 
 // isMounted reports whether a path is in a mount, or is a link into one. A volume that has a whole recipe does not
 // count.
-func (b *batch) mounted(name string) bool {
-	source, _ := b.o.Source(name)
-	target := b.follow(name, new(0))
+func (b *batch) isMounted(name string) bool {
+	source, _ := b.options.Source(name)
+	target := b.resolveLinks(name, new(0))
 	return slices.ContainsFunc(b.mounts, func(point string) bool {
-		return (within(name, point) || within(target, point)) && !within(source, point)
+		return (isWithin(name, point) || isWithin(target, point)) && !isWithin(source, point)
 	})
 }
 
 // checkRemovable returns an error that says why a path, or something below it, must stay.
-func (b *batch) check(top string) error {
+func (b *batch) checkRemovable(top string) error {
 	return filepath.Walk(top, func(name string, info fs.FileInfo, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case name != top && b.mounted(name):
+		case name != top && b.isMounted(name):
 			return errMounted
 		case info.IsDir() && info.Name() == pythonCache:
 			return fs.SkipDir
-		case !info.IsDir() && b.written(name, info):
+		case !info.IsDir() && b.isWrittenByProgram(name, info):
 			return errWritten
 		}
 
@@ -107,9 +107,9 @@ func (b *batch) check(top string) error {
 	})
 }
 
-// written reports whether the program has written a file.
-func (b *batch) written(name string, info fs.FileInfo) bool {
-	inherited := b.inherited[name] && b.ledger.entries[name].Origin != adopted
+// isWrittenByProgram reports whether the program has written a file.
+func (b *batch) isWrittenByProgram(name string, info fs.FileInfo) bool {
+	inherited := b.inherited[name] && b.ledger.entries[name].Origin != originAdopted
 	if inherited || lstat(name+"-wal") != nil { // SQLite writes there first (sqlite.org/wal.html)
 		return true
 	}
@@ -118,7 +118,7 @@ func (b *batch) written(name string, info fs.FileInfo) bool {
 		return !e.Has(stampOf(info))
 	}
 
-	source, since := b.o.Source(name)
+	source, since := b.options.Source(name)
 	if source == "" {
 		since = b.firstAgentStart
 	}

@@ -18,11 +18,11 @@ const LedgerFile = "ledger.1"
 type origin uint8
 
 const (
-	same      origin = iota // the path was what it is now
-	added                   // the path was missing
-	saved                   // the path was what is kept among the originals
-	forgotten               // the path was missing, as it is now; this line removes the entry
-	adopted                 // unknown, because the program has written the file; a reset leaves it
+	originSame      origin = iota // the path was what it is now
+	originAdded                   // the path was missing
+	originSaved                   // the path was what is kept among the originals
+	originForgotten               // the path was missing, as it is now; this line removes the entry
+	originAdopted                 // unknown, because the program has written the file; a reset leaves it
 )
 
 // Stamp identifies a version of a file. It is zero for a missing file.
@@ -74,7 +74,7 @@ func ParseLedger(text []byte) map[string]Entry {
 
 func (e Entry) storeIn(entries map[string]Entry) {
 	entries[e.Path] = e
-	if e.Origin == forgotten {
+	if e.Origin == originForgotten {
 		delete(entries, e.Path)
 	}
 }

@@ -58,7 +58,7 @@ func withNode(name string, do func(node) error) error {
 }
 
 // inheritFrom sets the mode and the owner that the node leaves open, using the file that it replaces. old may be nil.
-func (n *node) inherit(old fs.FileInfo) {
+func (n *node) inheritFrom(old fs.FileInfo) {
 	if old != nil {
 		n.owner = cmp.Or(n.owner, new(ownerOf(old)))
 		if old.Mode().IsRegular() {

@@ -40,7 +40,7 @@ type Options struct {
 // Tree changes the files of a container, and implements patch.Files. It keeps the original of each changed path, and
 // stores an entry in its ledger before each change.
 type Tree struct {
-	o Options
+	options Options
 	// firstAgentStart is when the first agent process started, which was before any program.
 	firstAgentStart time.Time
 
@@ -51,7 +51,7 @@ type Tree struct {
 // Open returns a Tree that continues with what an earlier process has left in Options.Dir.
 func Open(o Options) (*Tree, error) {
 	first := path.Join(o.Dir, "began")
-	if err := cmp.Or(os.MkdirAll(path.Join(o.Dir, "originals"), 0o700), create(first)); err != nil {
+	if err := cmp.Or(os.MkdirAll(path.Join(o.Dir, "originals"), 0o700), createIfMissing(first)); err != nil {
 		return nil, err
 	}
 
@@ -60,12 +60,12 @@ func Open(o Options) (*Tree, error) {
 		return nil, err
 	}
 
-	t := &Tree{o: o, firstAgentStart: info.ModTime()}
+	t := &Tree{options: o, firstAgentStart: info.ModTime()}
 	return t, t.ledger.open(path.Join(o.Dir, LedgerFile))
 }
 
-// create creates an empty file, unless it exists.
-func create(name string) error {
+// createIfMissing creates an empty file, unless it exists.
+func createIfMissing(name string) error {
 	f, err := os.OpenFile(name, os.O_RDONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
@@ -73,23 +73,23 @@ func create(name string) error {
 	return f.Close()
 }
 
-// original returns where the original of a path is kept.
-func (t *Tree) original(name string) string {
-	return fmt.Sprintf("%s/originals/%x", t.o.Dir, sha256.Sum256([]byte(name)))
+// originalPath returns where the original of a path is kept.
+func (t *Tree) originalPath(name string) string {
+	return fmt.Sprintf("%s/originals/%x", t.options.Dir, sha256.Sum256([]byte(name)))
 }
 
 // Begin starts a batch of changes.
-func (t *Tree) Begin() patch.Batch { return t.begin() }
+func (t *Tree) Begin() patch.Batch { return t.newBatch() }
 
-func (t *Tree) begin() *batch {
+func (t *Tree) newBatch() *batch {
 	b := &batch{Tree: t, inherited: map[string]bool{}, emptied: map[string]bool{}, owners: map[string]owner{}}
-	b.mounts, b.err = t.o.Mounts()
+	b.mounts, b.err = t.options.Mounts()
 	if b.err != nil {
 		b.mounts = []string{"/"}
 	}
 
-	if t.o.Inherited != "" {
-		lists, _ := filepath.Glob(t.o.Inherited + "*") // the pattern is valid
+	if t.options.Inherited != "" {
+		lists, _ := filepath.Glob(t.options.Inherited + "*") // the pattern is valid
 		for _, list := range lists {
 			text, _ := os.ReadFile(list) // it is never removed
 			for name := range strings.SplitSeq(string(text), "\x00") {
@@ -124,22 +124,22 @@ func (t *Tree) Reset(folder string) (changed bool, err error) {
 
 	entries := t.ledger.entries
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(entries)), func(name string) bool {
-		return !within(name, folder)
+		return !isWithin(name, folder)
 	})
 	if len(names) == 0 {
 		return false, nil
 	}
 
-	b := t.begin()
+	b := t.newBatch()
 	for _, name := range slices.Backward(names) {
-		if entries[name].Origin == added {
-			b.report(name, b.remove(name))
+		if entries[name].Origin == originAdded {
+			b.recordOutcome(name, b.remove(name))
 		}
 	}
 
 	for _, name := range names {
-		if entries[name].Origin == saved {
-			b.report(name, withNode(t.original(name), func(n node) error { return b.put(name, n) }))
+		if entries[name].Origin == originSaved {
+			b.recordOutcome(name, withNode(t.originalPath(name), func(n node) error { return b.putNode(name, n) }))
 		}
 	}
 
@@ -156,7 +156,7 @@ func (t *Tree) dropOriginals(names []string, forget bool) error {
 	for _, name := range names {
 		if e, ok := t.ledger.entries[name]; !ok || forget {
 			delete(t.ledger.entries, name)
-		} else if e.Origin != adopted {
+		} else if e.Origin != originAdopted {
 			t.ledger.entries[name] = Entry{Path: name, Stamps: e.Stamps}
 		}
 	}
@@ -167,31 +167,31 @@ func (t *Tree) dropOriginals(names []string, forget bool) error {
 	}
 
 	for _, name := range names {
-		err = cmp.Or(err, os.RemoveAll(t.original(name)))
+		err = cmp.Or(err, os.RemoveAll(t.originalPath(name)))
 	}
 
 	for _, e := range t.ledger.entries {
-		if e.Origin != same && e.Origin != adopted {
+		if e.Origin != originSame && e.Origin != originAdopted {
 			return err
 		}
 	}
 
-	return cmp.Or(err, os.RemoveAll(path.Join(t.o.Dir, patch.Marker)))
+	return cmp.Or(err, os.RemoveAll(path.Join(t.options.Dir, patch.Marker)))
 }
 
 // recordChange prepares a change of a path by saving its original and writing its entry. old is nil if the path is
 // missing now, and next is zero if it will be missing.
-func (t *Tree) record(name string, old fs.FileInfo, next Stamp) error {
+func (t *Tree) recordChange(name string, old fs.FileInfo, next Stamp) error {
 	e := Entry{Path: name, Origin: t.ledger.entries[name].Origin, Stamps: [2]Stamp{next, stampOf(old)}}
-	if e.Origin != same {
+	if e.Origin != originSame {
 		return t.ledger.set(e)
 	}
 
-	err := create(path.Join(t.o.Dir, patch.Marker))
-	e.Origin = added
+	err := createIfMissing(path.Join(t.options.Dir, patch.Marker))
+	e.Origin = originAdded
 	if old != nil {
-		e.Origin = saved
-		err = errors.Join(err, withNode(name, func(n node) error { return n.write(t.original(name)) }))
+		e.Origin = originSaved
+		err = errors.Join(err, withNode(name, func(n node) error { return n.write(t.originalPath(name)) }))
 	}
 
 	if err = errors.Join(err, t.recordFolder(path.Dir(name))); err != nil {
@@ -210,6 +210,6 @@ func (t *Tree) recordFolder(dir string) error {
 }
 
 // isWithin reports whether a path is the given folder or is below it.
-func within(name, folder string) bool {
+func isWithin(name, folder string) bool {
 	return name == folder || folder == "/" || strings.HasPrefix(name, folder+"/")
 }

@@ -39,7 +39,7 @@ func newContainer(t *testing.T, image project) *container {
 	c := &container{T: t, app: t.TempDir(), state: t.TempDir()}
 	c.write(image, -time.Hour)
 	began := path.Join(c.state, "began")
-	c.must(errors.Join(create(began), os.Chtimes(began, time.Time{}, time.Now().Add(-time.Minute))))
+	c.must(errors.Join(createIfMissing(began), os.Chtimes(began, time.Time{}, time.Now().Add(-time.Minute))))
 	c.restart()
 
 	return c
@@ -134,7 +134,7 @@ func randomProject(r *rand.Rand, contents []string) project {
 		for range 1 + r.IntN(3) {
 			name = path.Join(name, string("abc"[r.IntN(3)]))
 		}
-		maps.DeleteFunc(p, func(other, _ string) bool { return within(other, name) || within(name, other) })
+		maps.DeleteFunc(p, func(other, _ string) bool { return isWithin(other, name) || isWithin(name, other) })
 		p[name] = contents[r.IntN(len(contents))]
 	}
 
@@ -259,7 +259,7 @@ func FuzzParsers(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, before string) {
 		e := ParseLedger([]byte(before + "\n" + `{"path":"/a","origin":2,"stamps":[{"size":1,"time":2},{}]}`))["/a"]
-		if e.Origin != saved || !e.Has(Stamp{Size: 1, Time: 2}) {
+		if e.Origin != originSaved || !e.Has(Stamp{Size: 1, Time: 2}) {
 			t.Errorf("%+v", e)
 		}
 

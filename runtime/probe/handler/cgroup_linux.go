@@ -13,32 +13,32 @@ import (
 
 // kernelReader reads /proc and /sys for one measurement, and keeps the first error. The files of control groups are
 // described in Linux, admin-guide/cgroup-v2 and admin-guide/cgroup-v1.
-type kernel struct {
+type kernelReader struct {
 	root fs.FS
 	err  error
 }
 
 const cgroupMount = "sys/fs/cgroup"
 
-func (k *kernel) fail(err error) {
+func (k *kernelReader) fail(err error) {
 	if k.err == nil {
 		k.err = err
 	}
 }
 
-func (k *kernel) has(name string) bool {
+func (k *kernelReader) fileExists(name string) bool {
 	_, err := fs.Stat(k.root, name)
 	return err == nil
 }
 
 // readWords returns the words of a file, or nothing if it cannot be read.
-func (k *kernel) words(name string) []string {
+func (k *kernelReader) readWords(name string) []string {
 	text, _ := fs.ReadFile(k.root, name)
 	return strings.Fields(string(text))
 }
 
 // readNumber returns the number after a key in a file, or the first number if key is "".
-func (k *kernel) number(name, key string) float64 {
+func (k *kernelReader) readNumber(name, key string) float64 {
 	text, err := fs.ReadFile(k.root, name)
 	k.fail(err)
 
@@ -62,34 +62,34 @@ func numberAt(words []string, at int) float64 {
 	return math.NaN()
 }
 
-func (k *kernel) unified() bool { return k.has(cgroupMount + "/cgroup.controllers") }
+func (k *kernelReader) isCgroupV2() bool { return k.fileExists(cgroupMount + "/cgroup.controllers") }
 
 // cgroupDir returns the directory of the container's control group for a controller, or "" outside of containers.
 //
 // Engines mount the group of a container in place of the root group. Only the real root has release_agent in version 1,
 // and only the real root lacks cgroup.type in version 2. A container that sees all groups uses the group of its first
 // process.
-func (k *kernel) cgroup(controller string) string {
+func (k *kernelReader) cgroupDir(controller string) string {
 	mount := cgroupMount + "/" + controller
-	if k.unified() {
+	if k.isCgroupV2() {
 		mount = cgroupMount
 		controller = ""
 	}
 
 	switch {
-	case k.has(mount+"/cgroup.type") || (k.has(mount+"/tasks") && !k.has(mount+"/release_agent")):
+	case k.fileExists(mount+"/cgroup.type") || (k.fileExists(mount+"/tasks") && !k.fileExists(mount+"/release_agent")):
 		return mount
-	case !k.has(".dockerenv") && !k.has("run/.containerenv"):
+	case !k.fileExists(".dockerenv") && !k.fileExists("run/.containerenv"):
 		return ""
 	}
 
-	for _, line := range k.words("proc/1/cgroup") { // ID:CONTROLLERS:PATH (cgroups(7))
+	for _, line := range k.readWords("proc/1/cgroup") { // ID:CONTROLLERS:PATH (cgroups(7))
 		parts := strings.SplitN(line, ":", 3)
 		if len(parts) < 3 || !slices.Contains(strings.Split(parts[1], ","), controller) {
 			continue
 		}
 
-		if dir := path.Join(mount, strings.TrimSuffix(parts[2], "/init.scope")); k.has(dir + "/cgroup.procs") {
+		if dir := path.Join(mount, strings.TrimSuffix(parts[2], "/init.scope")); k.fileExists(dir + "/cgroup.procs") {
 			if dir == mount {
 				return "" // a virtual machine that was made from the image of a container
 			}
@@ -103,19 +103,19 @@ func (k *kernel) cgroup(controller string) string {
 
 // groupMemoryBytes returns the used memory of a group in bytes. Like docker stats, it leaves out the inactive file
 // cache.
-func (k *kernel) groupUsed(dir string) float64 {
-	if k.unified() {
-		return k.number(dir+"/memory.current", "") - k.number(dir+"/memory.stat", "inactive_file")
+func (k *kernelReader) groupMemoryBytes(dir string) float64 {
+	if k.isCgroupV2() {
+		return k.readNumber(dir+"/memory.current", "") - k.readNumber(dir+"/memory.stat", "inactive_file")
 	}
-	return k.number(dir+"/memory.usage_in_bytes", "") - k.number(dir+"/memory.stat", "total_inactive_file")
+	return k.readNumber(dir+"/memory.usage_in_bytes", "") - k.readNumber(dir+"/memory.stat", "total_inactive_file")
 }
 
 // groupMemoryPercent returns the used part of the memory of a group.
-func (k *kernel) groupMemory(dir string, total float64) float64 {
-	used := k.groupUsed(dir)
-	limit := numberAt(k.words(dir+"/memory.max"), 0)
-	if !k.unified() {
-		limit = k.number(dir+"/memory.stat", "hierarchical_memory_limit")
+func (k *kernelReader) groupMemoryPercent(dir string, total float64) float64 {
+	used := k.groupMemoryBytes(dir)
+	limit := numberAt(k.readWords(dir+"/memory.max"), 0)
+	if !k.isCgroupV2() {
+		limit = k.readNumber(dir+"/memory.stat", "hierarchical_memory_limit")
 	}
 	if limit > 0 {
 		total = min(total, limit)
@@ -125,19 +125,19 @@ func (k *kernel) groupMemory(dir string, total float64) float64 {
 }
 
 // groupCPUTime returns the CPU time that a group has used, in seconds.
-func (k *kernel) groupTime(dir string) float64 {
-	if k.unified() {
-		return k.number(dir+"/cpu.stat", "usage_usec") / 1e6
+func (k *kernelReader) groupCPUTime(dir string) float64 {
+	if k.isCgroupV2() {
+		return k.readNumber(dir+"/cpu.stat", "usage_usec") / 1e6
 	}
-	return k.number(dir+"/cpuacct.usage", "") / 1e9
+	return k.readNumber(dir+"/cpuacct.usage", "") / 1e9
 }
 
 // groupCPUQuota returns how many of the CPUs the quota of the container allows.
-func (k *kernel) groupProcessors(all float64) float64 {
-	dir := k.cgroup("cpu")
-	quota := k.words(dir + "/cpu.max")
-	if !k.unified() {
-		quota = append(k.words(dir+"/cpu.cfs_quota_us"), k.words(dir+"/cpu.cfs_period_us")...)
+func (k *kernelReader) groupCPUQuota(all float64) float64 {
+	dir := k.cgroupDir("cpu")
+	quota := k.readWords(dir + "/cpu.max")
+	if !k.isCgroupV2() {
+		quota = append(k.readWords(dir+"/cpu.cfs_quota_us"), k.readWords(dir+"/cpu.cfs_period_us")...)
 	}
 
 	if share := numberAt(quota, 0) / numberAt(quota, 1); share > 0 {
@@ -149,12 +149,12 @@ func (k *kernel) groupProcessors(all float64) float64 {
 
 // groupWaitTimes returns how long each thread of a group has waited for a CPU, in seconds. That is the second field of
 // /proc/ID/schedstat (Linux, scheduler/sched-stats). Threads and groups that disappear in the meantime are left out.
-func (k *kernel) groupWaits(dir string) map[string]float64 {
+func (k *kernelReader) groupWaitTimes(dir string) map[string]float64 {
 	waits := map[string]float64{}
 	k.fail(fs.WalkDir(k.root, dir, func(name string, _ fs.DirEntry, _ error) error {
 		if base := path.Base(name); base == "tasks" || base == "cgroup.threads" {
-			for _, id := range k.words(name) {
-				if n := numberAt(k.words("proc/"+id+"/schedstat"), 1); n >= 0 {
+			for _, id := range k.readWords(name) {
+				if n := numberAt(k.readWords("proc/"+id+"/schedstat"), 1); n >= 0 {
 					waits[id] = n / 1e9
 				}
 			}

@@ -39,7 +39,7 @@ func TestSystemInContainers(t *testing.T) {
 		got := ""
 		for _, resource := range []string{"memory", "cpu", "load"} {
 			files := fstest.MapFS{}
-			m := machine{root: files, processors: 4}
+			m := resourceMeter{root: files, processors: 4}
 			for i := range int64(2) {
 				all := strings.NewReplacer("@", cgroupMount+"/", "#", fmt.Sprint(i+1)).Replace(host + c.files)
 				for file := range strings.SplitSeq(strings.TrimSuffix(all, ";"), ";") {

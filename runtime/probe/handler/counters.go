@@ -11,7 +11,7 @@ import (
 // their first use.
 type counters struct {
 	window  time.Duration
-	at      time.Time          // the time of the last values
+	lastAt  time.Time          // the time of the last values
 	last    map[string]float64 // by series
 	periods []period           // the oldest first; each lasts until the next one
 }
@@ -28,9 +28,9 @@ const maxPeriods = 100
 // That time is 0 after the first check.
 func (c *counters) add(now time.Time, values map[string]float64) (growth map[string]float64, took time.Duration) {
 	before := c.last
-	from := c.at
+	from := c.lastAt
 	c.last = maps.Clone(values)
-	c.at = now
+	c.lastAt = now
 
 	if from.IsZero() {
 		return nil, 0
@@ -40,7 +40,7 @@ func (c *counters) add(now time.Time, values map[string]float64) (growth map[str
 		c.periods = append(c.periods, period{from, map[string]float64{}})
 	}
 
-	for len(c.periods) > 1 && covers(now.Sub(c.periods[1].from), c.window) {
+	for len(c.periods) > 1 && isAtLeast(now.Sub(c.periods[1].from), c.window) {
 		c.periods = slices.Delete(c.periods, 0, 1)
 	}
 
@@ -69,4 +69,4 @@ func (c *counters) add(now time.Time, values map[string]float64) (growth map[str
 }
 
 // isAtLeast reports whether d is at least as long as other, with some tolerance because checks are not punctual.
-func covers(d, other time.Duration) bool { return d >= other-other/50 }
+func isAtLeast(d, other time.Duration) bool { return d >= other-other/50 }

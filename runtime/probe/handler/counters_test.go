@@ -66,9 +66,9 @@ func FuzzAnswers(f *testing.F) {
 	f.Add("# TYPE n counter\nn{a=\"\\n\"} 1\n", `sum(rate(n{a!~"b"}[1m]))`)
 
 	f.Fuzz(func(_ *testing.T, text, name string) {
-		_, _ = find(text, name)
+		_, _ = findValue(text, name)
 		rows, _ := livestatusRows(text)
-		_, _ = column(name, nil, rows)
+		_, _ = columnValues(name, nil, rows)
 		m, _, _ := measure.ParseMetric(name)
 		_, _, _ = readSamples(strings.NewReader(text), m.Name)
 	})

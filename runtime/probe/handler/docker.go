@@ -19,15 +19,15 @@ import (
 // /containers/NAME/json, which has the status 404 for an unknown container (Docker Engine API, "Inspect a container").
 // The path has no version, because engines refuse versions that are too old or too new for them. Podman serves the same
 // path.
-func docker(c *probe.Check, on *Instance) Func {
+func newDockerCheck(c *probe.Check, instance *Instance) Func {
 	name := c.Source
 	if name == "" {
 		name = "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH"
 	}
 
-	name = strings.NewReplacer(model.MetaVariables(on.Path, on.Component)...).Replace(name)
+	name = strings.NewReplacer(model.MetaVariables(instance.Path, instance.Component)...).Replace(name)
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		network, address, err := engine(on.Environ)
+		network, address, err := findEngine(instance.Environ)
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +41,7 @@ func docker(c *probe.Check, on *Instance) Func {
 			},
 		}
 
-		a, err := get(ctx, web, "http://engine/containers/"+url.PathEscape(name)+"/json")
+		a, err := fetch(ctx, web, "http://engine/containers/"+url.PathEscape(name)+"/json")
 		if err != nil {
 			return nil, fmt.Errorf("ask the container engine: %w", err)
 		}
@@ -57,7 +57,7 @@ func docker(c *probe.Check, on *Instance) Func {
 		err = json.Unmarshal([]byte(a.body), &got)
 		switch {
 		case a.status == http.StatusNotFound:
-			return one(yes(false), "there is no container "+name)
+			return singleResult(boolMeasurement(false), "there is no container "+name)
 		case a.status != http.StatusOK:
 			return nil, fmt.Errorf("the container engine answers %d: %s", a.status, got.Message)
 		case err != nil:
@@ -73,13 +73,13 @@ func docker(c *probe.Check, on *Instance) Func {
 			status = "unhealthy"
 		}
 
-		return one(yes(status == "running"), "the container "+name+" is "+status)
+		return singleResult(boolMeasurement(status == "running"), "the container "+name+" is "+status)
 	}
 }
 
 // findEngine returns the address of the container engine, which is DOCKER_HOST or else the first usual socket that
 // exists.
-func engine(environ []string) (network, address string, err error) {
+func findEngine(environ []string) (network, address string, err error) {
 	sockets := []string{"/var/run/docker.sock", "/run/podman/podman.sock"}
 	for _, v := range environ {
 		if host, ok := strings.CutPrefix(v, "DOCKER_HOST="); ok && host != "" {

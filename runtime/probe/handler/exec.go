@@ -18,9 +18,9 @@ const killAfter = time.Second
 
 // newExecCheck returns a Func that runs a command line with sh in the directory of the instance. It measures the exit
 // code, or the standard output.
-func execute(c *probe.Check, on *Instance) Func {
-	environ := append([]string{}, on.Environ...)
-	meta := model.MetaVariables(on.Path, on.Component)
+func newExecCheck(c *probe.Check, instance *Instance) Func {
+	environ := append([]string{}, instance.Environ...)
+	meta := model.MetaVariables(instance.Path, instance.Component)
 	for i := 0; i < len(meta); i += 2 {
 		environ = append(environ, meta[i]+"="+meta[i+1])
 	}
@@ -35,9 +35,9 @@ func execute(c *probe.Check, on *Instance) Func {
 		r := process.Run(ctx, process.Command{
 			Path:  shell,
 			Args:  []string{"-c", c.Source},
-			Dir:   on.Dir,
+			Dir:   instance.Dir,
 			Env:   environ,
-			RunAs: on.RunAs,
+			RunAs: instance.RunAs,
 			Grace: killAfter,
 			Drain: killAfter,
 			Output: func(l plugin.Line) {
@@ -58,9 +58,9 @@ func execute(c *probe.Check, on *Instance) Func {
 			if r.ExitCode != 0 && (text == "" || !c.ComparesText()) {
 				return nil, errors.New(strings.TrimSuffix(r.Error+": "+strings.TrimSpace(complaint.String()), ": "))
 			}
-			return one(probe.Text("", text), text)
+			return singleResult(probe.Text("", text), text)
 		}
 
-		return one(probe.Number("", float64(r.ExitCode)), text)
+		return singleResult(probe.Number("", float64(r.ExitCode)), text)
 	}
 }

@@ -14,43 +14,43 @@ import (
 
 // newFileCheck returns a Func that measures whether a file or folder exists, and deletes it if the check says so
 // (PRB-20).
-func file(c *probe.Check, on *Instance) Func {
+func newFileCheck(c *probe.Check, instance *Instance) Func {
 	name := c.Source
 	if rest, ok := strings.CutPrefix(name, "%TMP%"); ok {
 		name = os.TempDir() + rest
 	}
 
-	name = on.path(name)
+	name = instance.absPath(name)
 	return func(context.Context) ([]probe.Measurement, error) {
 		_, err := os.Stat(name)
 		if errors.Is(err, fs.ErrNotExist) {
-			return one(yes(false), name+" does not exist")
+			return singleResult(boolMeasurement(false), name+" does not exist")
 		}
 		if err != nil {
 			return nil, err
 		}
 
 		if !c.Delete {
-			return one(yes(true), name+" exists")
+			return singleResult(boolMeasurement(true), name+" exists")
 		}
 
-		if err := on.remove(name); err != nil {
+		if err := instance.deleteFile(name); err != nil {
 			return nil, err
 		}
 
-		return one(yes(true), name+" existed and was deleted")
+		return singleResult(boolMeasurement(true), name+" existed and was deleted")
 	}
 }
 
 // deleteFile deletes a file, or a folder with its content. It must be in the directory of the instance or in a folder
 // of Deletable. Links cannot lead out of these.
-func (on *Instance) remove(name string) error {
+func (instance *Instance) deleteFile(name string) error {
 	parent, err := filepath.EvalSymlinks(filepath.Dir(name))
 	if err != nil {
 		return err
 	}
 
-	for _, dir := range append([]string{on.Dir}, on.Deletable...) {
+	for _, dir := range append([]string{instance.Dir}, instance.Deletable...) {
 		dir, err := filepath.EvalSymlinks(dir)
 		if err != nil {
 			continue // it does not exist, so the file is not in it

@@ -22,12 +22,12 @@ type Instance struct {
 	Direct          bool     // requests use no proxy and follow no redirection
 }
 
-// path returns the absolute path of a file.
-func (on *Instance) path(name string) string {
+// absPath returns the absolute path of a file.
+func (instance *Instance) absPath(name string) string {
 	if filepath.IsAbs(name) {
 		return name
 	}
-	return filepath.Join(on.Dir, name)
+	return filepath.Join(instance.Dir, name)
 }
 
 // Func measures once. It returns soon after the context ends. Calls are sequential. A result without measurements means
@@ -35,39 +35,39 @@ func (on *Instance) path(name string) string {
 type Func func(ctx context.Context) ([]probe.Measurement, error)
 
 // New returns the function for a check. Functions share no state.
-func New(c probe.Check, on Instance) Func {
+func New(c probe.Check, instance Instance) Func {
 	create := map[string]func(*probe.Check, *Instance) Func{
-		"docker":     docker,
-		"exec":       execute,
-		"file":       file,
-		"log":        logfile,
-		"nagios":     nagios,
-		"process":    processes,
-		"prometheus": prometheus,
-		"rest":       rest,
-		"system":     system,
-		"tcp":        tcp,
+		"docker":     newDockerCheck,
+		"exec":       newExecCheck,
+		"file":       newFileCheck,
+		"log":        newLogCheck,
+		"nagios":     newNagiosCheck,
+		"process":    newProcessCheck,
+		"prometheus": newPrometheusCheck,
+		"rest":       newRESTCheck,
+		"system":     newSystemCheck,
+		"tcp":        newTCPCheck,
 	}[c.Handler]
 	if create == nil {
-		return failing(fmt.Errorf("agents have no handler %s", c.Handler))
+		return alwaysFail(fmt.Errorf("agents have no handler %s", c.Handler))
 	}
 
-	return create(&c, &on)
+	return create(&c, &instance)
 }
 
 // alwaysFail returns a Func for a check that can never be made.
-func failing(err error) Func {
+func alwaysFail(err error) Func {
 	return func(context.Context) ([]probe.Measurement, error) { return nil, err }
 }
 
 // singleResult returns a result that consists of one measurement with an info text.
-func one(m probe.Measurement, info string) ([]probe.Measurement, error) {
+func singleResult(m probe.Measurement, info string) ([]probe.Measurement, error) {
 	m.Info = info
 	return []probe.Measurement{m}, nil
 }
 
 // boolMeasurement returns 1 for true and 0 for false.
-func yes(b bool) probe.Measurement {
+func boolMeasurement(b bool) probe.Measurement {
 	if b {
 		return probe.Number("", 1)
 	}
@@ -75,14 +75,14 @@ func yes(b bool) probe.Measurement {
 }
 
 // roundedMeasurement returns a computed number with six significant digits.
-func rounded(n float64) probe.Measurement {
+func roundedMeasurement(n float64) probe.Measurement {
 	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 6, 64), 64)
 	return probe.Number("", n)
 }
 
 // withoutLocalPort removes the local port from a network error. The port differs each time, so the same failure would
 // look new.
-func steady(err error) error {
+func withoutLocalPort(err error) error {
 	var op *net.OpError
 	if errors.As(err, &op) {
 		op.Source = nil

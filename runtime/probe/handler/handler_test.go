@@ -26,7 +26,7 @@ type section struct {
 }
 
 // check returns the function and the watch of the only section of a text.
-func check(t testing.TB, on Instance, text string, args ...any) *section {
+func check(t testing.TB, instance Instance, text string, args ...any) *section {
 	t.Helper()
 
 	f := model.Parse("App.measures", fmt.Sprintf(text, args...), nil)
@@ -35,7 +35,7 @@ func check(t testing.TB, on Instance, text string, args ...any) *section {
 	}
 
 	c := probe.New(f.Checks()[0], 0)
-	return &section{t, New(c, on), probe.Watch{Check: c}}
+	return &section{t, New(c, instance), probe.Watch{Check: c}}
 }
 
 // run makes the check and says what follows: an event with its value, "no event", "nothing" or an error.
@@ -105,17 +105,17 @@ func write(t testing.TB, name, text string) {
 
 func TestFile(t *testing.T) { // PRB-20, AU-7
 	dir := t.TempDir()
-	on := Instance{Dir: filepath.Join(dir, "instance")}
-	write(t, filepath.Join(on.Dir, "flag"), "")
-	write(t, filepath.Join(on.Dir, "old", "deep"), "")
-	check(t, on, "[EVENT file e]\nflag").wants("e 1")
-	check(t, on, "[EVENT file e]\n%s/flag", on.Dir).wants("e 1")
-	check(t, on, "[EVENT file e]\nnone").wants("no event")
-	check(t, on, "[EVENT file e]\nNotify if not exists flag").wants("no event")
-	check(t, on, "[EVENT file e]\nNotify if not exists none").wants("e 0")
-	check(t, on, "[EVENT file e]\nflag/below").wants("error: not a directory")
+	instance := Instance{Dir: filepath.Join(dir, "instance")}
+	write(t, filepath.Join(instance.Dir, "flag"), "")
+	write(t, filepath.Join(instance.Dir, "old", "deep"), "")
+	check(t, instance, "[EVENT file e]\nflag").wants("e 1")
+	check(t, instance, "[EVENT file e]\n%s/flag", instance.Dir).wants("e 1")
+	check(t, instance, "[EVENT file e]\nnone").wants("no event")
+	check(t, instance, "[EVENT file e]\nNotify if not exists flag").wants("no event")
+	check(t, instance, "[EVENT file e]\nNotify if not exists none").wants("e 0")
+	check(t, instance, "[EVENT file e]\nflag/below").wants("error: not a directory")
 
-	gone := check(t, on, "[EVENT file e]\nDelete if exists old")
+	gone := check(t, instance, "[EVENT file e]\nDelete if exists old")
 	gone.wants("e 1")
 	gone.wants("no event")
 }
@@ -123,30 +123,30 @@ func TestFile(t *testing.T) { // PRB-20, AU-7
 // A check deletes nothing outside of the allowed folders, not even through a link.
 func TestFileDeletesNothingElse(t *testing.T) { // AU-7
 	dir := t.TempDir()
-	on := Instance{
+	instance := Instance{
 		Dir:       filepath.Join(dir, "instance"),
 		Deletable: []string{filepath.Join(dir, "temporary"), filepath.Join(dir, "missing")},
 	}
 
 	write(t, filepath.Join(dir, "precious", "data"), "")
 	write(t, filepath.Join(dir, "temporary", "flag"), "")
-	write(t, filepath.Join(on.Dir, "own"), "")
-	if err := os.Symlink(filepath.Join(dir, "precious"), filepath.Join(on.Dir, "link")); err != nil {
+	write(t, filepath.Join(instance.Dir, "own"), "")
+	if err := os.Symlink(filepath.Join(dir, "precious"), filepath.Join(instance.Dir, "link")); err != nil {
 		t.Fatal(err)
 	}
 
 	for _, name := range []string{"precious", "instance", "instance/../precious/data", "instance/link/data"} {
-		check(t, on, "[EVENT file e]\nDelete if exists %s/%s", dir, name).wants("error: probe-delete-anywhere")
+		check(t, instance, "[EVENT file e]\nDelete if exists %s/%s", dir, name).wants("error: probe-delete-anywhere")
 	}
 
-	check(t, on, "[EVENT file e]\nDelete if exists link").wants("e 1")
-	check(t, on, "[EVENT file e]\nDelete if exists %s/temporary/flag", dir).wants("e 1")
+	check(t, instance, "[EVENT file e]\nDelete if exists link").wants("e 1")
+	check(t, instance, "[EVENT file e]\nDelete if exists %s/temporary/flag", dir).wants("e 1")
 	if _, err := os.Stat(filepath.Join(dir, "precious", "data")); err != nil {
 		t.Fatal(err)
 	}
 
-	on.Deletable = []string{"/"}
-	check(t, on, "[EVENT file e]\nDelete if exists %s/precious", dir).wants("e 1")
+	instance.Deletable = []string{"/"}
+	check(t, instance, "[EVENT file e]\nDelete if exists %s/precious", dir).wants("e 1")
 }
 
 func TestRest(t *testing.T) { // PRB-21, AU-6
@@ -222,7 +222,7 @@ func TestRestVerifiesCertificates(t *testing.T) { // AU-6
 
 // A huge answer does not fill the memory of the machine.
 func TestHugeAnswer(t *testing.T) {
-	url := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.CopyN(w, zeros{}, 2*maxAnswer) })
+	url := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.CopyN(w, zeros{}, 2*maxResponseSize) })
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s THAT load > 5", url).wants("error: more than 4 MiB")
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s THAT status != 200", url).wants("no event")
 }

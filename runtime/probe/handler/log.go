@@ -14,13 +14,13 @@ import (
 
 // newLogCheck returns a Func that follows a file and measures how many new lines match a regular expression. It counts
 // the lines since the last check, or within a time window. The first check begins at the end of the file.
-func logfile(c *probe.Check, on *Instance) Func {
+func newLogCheck(c *probe.Check, instance *Instance) Func {
 	pattern, err := regexp.Compile(c.Name)
 	if err != nil {
-		return failing(err)
+		return alwaysFail(err)
 	}
 
-	f := &follower{name: on.path(c.Source), pattern: pattern, within: c.Within}
+	f := &logFollower{name: instance.absPath(c.Source), pattern: pattern, window: c.Within}
 	var begun time.Time
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		now := time.Now()
@@ -29,43 +29,43 @@ func logfile(c *probe.Check, on *Instance) Func {
 			begun = now
 		}
 
-		count, err := f.read(ctx, now)
-		if partial := first || !covers(now.Sub(begun), c.Within); err != nil || (partial && !c.AcceptsTooLow()) {
+		count, err := f.poll(ctx, now)
+		if partial := first || !isAtLeast(now.Sub(begun), c.Within); err != nil || (partial && !c.AcceptsTooLow()) {
 			return nil, err
 		}
 
-		return one(probe.Number("", float64(count)), f.last)
+		return singleResult(probe.Number("", float64(count)), f.lastMatch)
 	}
 }
 
-// follower reads what is appended to a file.
-type follower struct {
+// logFollower reads what is appended to a file.
+type logFollower struct {
 	name    string
 	pattern *regexp.Regexp
-	within  time.Duration
+	window  time.Duration
 
-	looked bool
-	before os.FileInfo // the file at the last check; nil if there was none
-	offset int64       // the position after the last complete line
-	hits   []hits
-	last   string // the last line that matched
+	hasChecked bool
+	previous   os.FileInfo // the file at the last check; nil if there was none
+	offset     int64       // the position after the last complete line
+	matches    []matchCount
+	lastMatch  string // the last line that matched
 }
 
 // matchCount is the number of matches that one check has found.
-type hits struct {
+type matchCount struct {
 	at    time.Time
 	count int
 }
 
 // poll reads the new lines, and returns the number of matching lines. A file that replaces the previous one, or that
 // became shorter, is read from its start.
-func (f *follower) read(ctx context.Context, now time.Time) (count int, err error) {
-	first := !f.looked
-	f.looked = true
+func (f *logFollower) poll(ctx context.Context, now time.Time) (count int, err error) {
+	first := !f.hasChecked
+	f.hasChecked = true
 
 	file, err := os.Open(f.name)
 	if err != nil {
-		f.before = nil
+		f.previous = nil
 		f.offset = 0
 		return 0, err
 	}
@@ -79,27 +79,27 @@ func (f *follower) read(ctx context.Context, now time.Time) (count int, err erro
 	switch {
 	case first:
 		f.offset = info.Size()
-	case f.before == nil || !os.SameFile(f.before, info) || info.Size() < f.offset:
+	case f.previous == nil || !os.SameFile(f.previous, info) || info.Size() < f.offset:
 		f.offset = 0
 	}
 
-	f.before = info
+	f.previous = info
 
 	if _, err = file.Seek(f.offset, io.SeekStart); err == nil {
-		count, err = f.count(ctx, bufio.NewReaderSize(file, 64<<10))
+		count, err = f.countMatches(ctx, bufio.NewReaderSize(file, 64<<10))
 	}
 
-	if f.within == 0 || err != nil {
+	if f.window == 0 || err != nil {
 		return count, err
 	}
 
-	f.hits = append(f.hits, hits{now, count})
-	for covers(now.Sub(f.hits[0].at), f.within) { // its lines were written before the window
-		f.hits = f.hits[1:]
+	f.matches = append(f.matches, matchCount{now, count})
+	for isAtLeast(now.Sub(f.matches[0].at), f.window) { // its lines were written before the window
+		f.matches = f.matches[1:]
 	}
 
 	count = 0
-	for _, h := range f.hits {
+	for _, h := range f.matches {
 		count += h.count
 	}
 
@@ -108,7 +108,7 @@ func (f *follower) read(ctx context.Context, now time.Time) (count int, err erro
 
 // countMatches reads complete lines, advances the offset, and counts the lines that match. A line that does not fit
 // into the buffer counts as several.
-func (f *follower) count(ctx context.Context, r *bufio.Reader) (count int, err error) {
+func (f *logFollower) countMatches(ctx context.Context, r *bufio.Reader) (count int, err error) {
 	for ctx.Err() == nil {
 		line, err := r.ReadSlice('\n')
 		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
@@ -121,7 +121,7 @@ func (f *follower) count(ctx context.Context, r *bufio.Reader) (count int, err e
 		f.offset += int64(len(line))
 
 		if f.pattern.Match(line) {
-			f.last = string(line)
+			f.lastMatch = string(line)
 			count++
 		}
 	}

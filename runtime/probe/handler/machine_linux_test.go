@@ -35,7 +35,7 @@ func refusing(t testing.TB) string {
 }
 
 func TestExec(t *testing.T) {
-	on := Instance{
+	instance := Instance{
 		Path:      "/vm/server",
 		Component: "Server",
 		Dir:       t.TempDir(),
@@ -53,22 +53,22 @@ func TestExec(t *testing.T) {
 		"echo failed; exit 3 THAT output != active":         "e failed",
 		"no-such-program THAT output != active":             "error: not found",
 	} {
-		check(t, on, "[EVENT exec e]\nCheck %s", content).wants(want)
+		check(t, instance, "[EVENT exec e]\nCheck %s", content).wants(want)
 	}
 
 	length := fmt.Sprint("3600.", os.Getpid())
-	check(t, on, "[EVENT exec e]\nCheck sleep %s; true THAT exit = 0", length).late()
-	if left, err := running("sleep " + length); err != nil || len(left) > 0 {
+	check(t, instance, "[EVENT exec e]\nCheck sleep %s; true THAT exit = 0", length).late()
+	if left, err := findProcesses("sleep " + length); err != nil || len(left) > 0 {
 		t.Errorf("the program still runs: %+v, %v", left, err)
 	}
 
-	on.Dir += "/gone"
-	check(t, on, "[EVENT exec e]\nCheck true THAT exit = 0").wants("error: does not exist")
+	instance.Dir += "/gone"
+	check(t, instance, "[EVENT exec e]\nCheck true THAT exit = 0").wants("error: does not exist")
 }
 
 func TestLog(t *testing.T) {
-	on := Instance{Dir: t.TempDir()}
-	name := filepath.Join(on.Dir, "app.log")
+	instance := Instance{Dir: t.TempDir()}
+	name := filepath.Join(instance.Dir, "app.log")
 	add := func(text string) {
 		t.Helper()
 
@@ -86,17 +86,17 @@ func TestLog(t *testing.T) {
 		}
 	}
 
-	missing := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR")
+	missing := check(t, instance, "[EVENT log e]\nCheck app.log THAT ERROR")
 	missing.wants("error: no such file")
 	add("ERROR old\n")
 	missing.wants("e 1") // the file is new, so all of it is
 
-	quiet := check(t, on, "[EVENT log e]\nCheck app.log THAT GET < 5")
+	quiet := check(t, instance, "[EVENT log e]\nCheck app.log THAT GET < 5")
 	quiet.wants("nothing")
 	quiet.wants("e 0")
 
-	some := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR")
-	many := check(t, on, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
+	some := check(t, instance, "[EVENT log e]\nCheck app.log THAT ERROR")
+	many := check(t, instance, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
 	some.wants("no event")
 	many.wants("no event")
 	add("ERROR 1\nfine\nERROR 2\nERR")
@@ -126,13 +126,14 @@ func TestProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	on := Instance{}
-	dead := check(t, on, "[EVENT process e]\nCheck busyprogram THAT dead")
-	alive := check(t, on, "[EVENT process e]\nCheck %s THAT alive", name)
+	instance := Instance{}
+	dead := check(t, instance, "[EVENT process e]\nCheck busyprogram THAT dead")
+	alive := check(t, instance, "[EVENT process e]\nCheck %s THAT alive", name)
 	dead.wants("e 1")
 	alive.wants("no event")
-	check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu < 20").wants("error: no process of busyprogram")
-	check(t, on, "[EVENT process e]\nCheck busyprogram THAT memory < 20").wants("error: no process of busyprogram")
+	check(t, instance, "[EVENT process e]\nCheck busyprogram THAT cpu < 20").wants("error: no process of busyprogram")
+	check(t, instance, "[EVENT process e]\nCheck busyprogram THAT memory < 20").
+		wants("error: no process of busyprogram")
 
 	cmd := exec.Command(name, "-c", "while :; do :; done", "one", "two")
 	if err := cmd.Start(); err != nil {
@@ -145,10 +146,10 @@ func TestProcess(t *testing.T) {
 
 	dead.wants("no event")
 	alive.wants("e 1")
-	check(t, on, "[EVENT process e]\nCheck done one two THAT count = 1").wants("e 1")
-	check(t, on, "[EVENT process e]\nCheck busyprogram THAT memory > 100000").wants("no event")
+	check(t, instance, "[EVENT process e]\nCheck done one two THAT count = 1").wants("e 1")
+	check(t, instance, "[EVENT process e]\nCheck busyprogram THAT memory > 100000").wants("no event")
 
-	cpu := check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu > 1")
+	cpu := check(t, instance, "[EVENT process e]\nCheck busyprogram THAT cpu > 1")
 	cpu.wants("nothing")
 	wait.True(t, "a busy program to use processor time", func() bool { return cpu.run() != "no event" })
 }
@@ -192,7 +193,7 @@ func TestMatchProcess(t *testing.T) {
 		t.Fatal("not found by its name")
 	}
 
-	if p.id != "7 4242" || p.time != 2 || p.memory != 256*float64(os.Getpagesize())/(1<<20) {
+	if p.id != "7 4242" || p.cpuTime != 2 || p.memory != 256*float64(os.Getpagesize())/(1<<20) {
 		t.Errorf("%+v", p)
 	}
 

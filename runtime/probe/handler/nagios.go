@@ -16,10 +16,10 @@ import (
 
 // newNagiosCheck returns a Func that sends a Livestatus query. It measures whether there is an answer, or a column of
 // each row (AU-5).
-func nagios(c *probe.Check, _ *Instance) Func {
+func newNagiosCheck(c *probe.Check, _ *Instance) Func {
 	request, columns, header := livestatusRequest(c.Query)
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		text, err := query(ctx, c.Source, request)
+		text, err := sendQuery(ctx, c.Source, request)
 		if err != nil {
 			return nil, err
 		}
@@ -36,7 +36,7 @@ func nagios(c *probe.Check, _ *Instance) Func {
 		}
 
 		if c.Name != measure.Answers {
-			return column(c.Name, names, rows)
+			return columnValues(c.Name, names, rows)
 		}
 
 		var table strings.Builder
@@ -46,12 +46,12 @@ func nagios(c *probe.Check, _ *Instance) Func {
 			}
 		}
 
-		return one(yes(true), table.String())
+		return singleResult(boolMeasurement(true), table.String())
 	}
 }
 
-// column returns the values of a column.
-func column(name string, names []string, rows [][]string) (all []probe.Measurement, err error) {
+// columnValues returns the values of a column.
+func columnValues(name string, names []string, rows [][]string) (all []probe.Measurement, err error) {
 	at := slices.Index(names, name)
 	if n, err := strconv.Atoi(name); err == nil { // columns of Stats have no name
 		at = n - 1
@@ -124,20 +124,20 @@ func livestatusRows(text string) (rows [][]string, err error) {
 	}
 
 	for _, row := range table {
-		rows = append(rows, cells(row, ","))
+		rows = append(rows, formatCells(row, ","))
 	}
 
 	return rows, nil
 }
 
 // formatCells returns values as texts. Lists are written as in the default format of Livestatus.
-func cells(values []any, separator string) []string {
+func formatCells(values []any, separator string) []string {
 	texts := make([]string, len(values))
 	for i, v := range values {
 		if list, ok := v.([]any); ok {
-			texts[i] = strings.Join(cells(list, "|"), separator)
+			texts[i] = strings.Join(formatCells(list, "|"), separator)
 		} else if b, ok := v.(bool); ok { // Icinga 2 has true and false where the protocol has 1 and 0
-			texts[i] = yes(b).Value()
+			texts[i] = boolMeasurement(b).Value()
 		} else if v != nil {
 			texts[i] = fmt.Sprint(v)
 		}
@@ -146,11 +146,11 @@ func cells(values []any, separator string) []string {
 	return texts
 }
 
-// query sends a text, closes the sending side, and returns the answer.
-func query(ctx context.Context, address, text string) (string, error) {
+// sendQuery sends a text, closes the sending side, and returns the answer.
+func sendQuery(ctx context.Context, address, text string) (string, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
-		return "", steady(err)
+		return "", withoutLocalPort(err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // ends reading and writing
@@ -160,8 +160,8 @@ func query(ctx context.Context, address, text string) (string, error) {
 	}
 
 	if err != nil {
-		return "", steady(err)
+		return "", withoutLocalPort(err)
 	}
 
-	return limited(conn)
+	return readLimited(conn)
 }

@@ -17,11 +17,11 @@ import (
 // newProcessCheck returns a Func that measures the processes of a program. It measures whether there are any, their
 // number, their CPU use since the last check in percent of one CPU, or their memory in MiB. The processes are found by
 // the name of the program, or by a part of the command line if the source has several words.
-func processes(c *probe.Check, _ *Instance) Func {
+func newProcessCheck(c *probe.Check, _ *Instance) Func {
 	var before map[string]float64 // the CPU time by process
 	var looked time.Time
 	return func(context.Context) ([]probe.Measurement, error) {
-		all, err := running(c.Source)
+		all, err := findProcesses(c.Source)
 		if err != nil {
 			return nil, err
 		}
@@ -33,8 +33,8 @@ func processes(c *probe.Check, _ *Instance) Func {
 		used := 0.0
 		for _, p := range all {
 			memory += p.memory
-			now[p.id] = p.time
-			used += p.time - before[p.id]
+			now[p.id] = p.cpuTime
+			used += p.cpuTime - before[p.id]
 		}
 
 		first := looked.IsZero()
@@ -44,35 +44,35 @@ func processes(c *probe.Check, _ *Instance) Func {
 
 		switch c.Name {
 		case "alive":
-			return one(yes(len(all) > 0), info)
+			return singleResult(boolMeasurement(len(all) > 0), info)
 		case "dead":
-			return one(yes(len(all) == 0), info)
+			return singleResult(boolMeasurement(len(all) == 0), info)
 		case "count":
-			return one(probe.Number("", float64(len(all))), info)
+			return singleResult(probe.Number("", float64(len(all))), info)
 		}
 
 		switch {
 		case len(all) == 0:
 			return nil, fmt.Errorf("no process of %s runs", c.Source)
 		case c.Name == "memory":
-			return one(rounded(memory), info)
+			return singleResult(roundedMeasurement(memory), info)
 		case first:
 			return nil, nil
 		}
 
-		return one(rounded(100*used/since.Seconds()), info)
+		return singleResult(roundedMeasurement(100*used/since.Seconds()), info)
 	}
 }
 
 // processInfo describes a running process.
 type processInfo struct {
-	id     string  // the pid and the start time, because pids are reused
-	time   float64 // in seconds
-	memory float64 // in MiB
+	id      string  // the pid and the start time, because pids are reused
+	cpuTime float64 // in seconds
+	memory  float64 // in MiB
 }
 
 // findProcesses returns the processes of a program, except this process.
-func running(program string) (list []processInfo, err error) {
+func findProcesses(program string) (list []processInfo, err error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil, err
@@ -117,8 +117,8 @@ func matchProcess(stat procstat.Stat, line []byte, program string) (p processInf
 	}
 
 	return processInfo{
-		id:     strconv.Itoa(stat.PID) + " " + stat.StartTime,
-		time:   stat.CPUTime.Seconds(),
-		memory: float64(stat.ResidentPages) * float64(os.Getpagesize()) / (1 << 20),
+		id:      strconv.Itoa(stat.PID) + " " + stat.StartTime,
+		cpuTime: stat.CPUTime.Seconds(),
+		memory:  float64(stat.ResidentPages) * float64(os.Getpagesize()) / (1 << 20),
 	}, ok
 }

@@ -21,17 +21,17 @@ import (
 
 // newPrometheusCheck returns a Func that requests a page of metrics in the text format, and measures one of them
 // (PRB-26).
-func prometheus(c *probe.Check, _ *Instance) Func {
-	web := client(c.Insecure)
+func newPrometheusCheck(c *probe.Check, _ *Instance) Func {
+	web := newHTTPClient(c.Insecure)
 
 	wanted, _, ok := measure.ParseMetric(c.Name)
 	if !ok {
-		return failing(fmt.Errorf("%s is not the name of a metric", c.Name))
+		return alwaysFail(fmt.Errorf("%s is not the name of a metric", c.Name))
 	}
 
 	m := &metric{Metric: wanted, check: c, counters: counters{window: wanted.Window}}
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		page, err := request(ctx, web, c.Source, "text/plain;version=0.0.4, text/plain;q=0.9, */*;q=0.1")
+		page, err := sendGet(ctx, web, c.Source, "text/plain;version=0.0.4, text/plain;q=0.9, */*;q=0.1")
 		if err != nil {
 			return nil, err
 		}
@@ -68,12 +68,12 @@ func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement
 	series = slices.DeleteFunc(series, func(s sample) bool { return math.IsNaN(s.value) })
 	switch {
 	case selected > 0 && len(series) == 0:
-		return one(probe.Number("", math.NaN()), "")
+		return singleResult(probe.Number("", math.NaN()), "")
 	case selected > 1 && m.check.Gauge && m.Aggregate == "":
 		return nil, fmt.Errorf("%s has %d series: select one by its labels, or write sum(%s)",
 			m.Name, selected, m.check.Name)
 	case m.Function != "":
-		series = m.growth(now, series)
+		series = m.updateGrowth(now, series)
 	}
 
 	if m.Aggregate != "" && len(series) > 0 {
@@ -83,7 +83,7 @@ func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement
 	for _, s := range series {
 		n := probe.Number("", s.value)
 		if m.Function != "" {
-			n = rounded(s.value)
+			n = roundedMeasurement(s.value)
 		}
 		n.Info = s.line
 		all = append(all, n)
@@ -99,7 +99,7 @@ func (m *metric) hasLabels(s sample) bool {
 
 // updateGrowth records the current values, and returns the rate or the increase of each series. It returns nothing
 // while they are not known.
-func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
+func (m *metric) updateGrowth(now time.Time, series []sample) (grown []sample) {
 	values := map[string]float64{}
 	for _, s := range series {
 		values[fmt.Sprintf("%q", s.labels)] = s.value
@@ -112,9 +112,9 @@ func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
 		return nil
 	case m.Function == "rate":
 		factor = 1 / took.Seconds()
-	case !covers(took, m.Window) && !m.check.AcceptsTooLow():
+	case !isAtLeast(took, m.Window) && !m.check.AcceptsTooLow():
 		return nil
-	case m.Window > 0 && !covers(m.Window, took):
+	case m.Window > 0 && !isAtLeast(m.Window, took):
 		factor = m.Window.Seconds() / took.Seconds()
 	}
 
@@ -162,7 +162,7 @@ func readSamples(page io.Reader, name string) (all []sample, declared bool, err 
 		}
 
 		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, false, steady(err)
+			return nil, false, withoutLocalPort(err)
 		}
 
 		declared = declared || bytes.HasPrefix(line, declaration)

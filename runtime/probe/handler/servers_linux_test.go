@@ -134,21 +134,21 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 		fmt.Fprintf(c, "HTTP/1.1 %d x\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s", status, len(body), body)
 	})
 
-	on := Instance{Path: "/vm/server", Component: "Server", Environ: []string{"DOCKER_HOST=unix://" + socket}}
-	check(t, on, "[EVENT docker e]").wants("no event")
-	check(t, on, "[EVENT docker e]\napp-ROBOCONF_INSTANCE_NAME").wants("no event")
+	instance := Instance{Path: "/vm/server", Component: "Server", Environ: []string{"DOCKER_HOST=unix://" + socket}}
+	check(t, instance, "[EVENT docker e]").wants("no event")
+	check(t, instance, "[EVENT docker e]\napp-ROBOCONF_INSTANCE_NAME").wants("no event")
 
 	for _, name := range []string{"old", "paused", "restarting", "sick"} {
-		check(t, on, "[EVENT docker e]\n%s", name).wants("e 0")
+		check(t, instance, "[EVENT docker e]\n%s", name).wants("e 0")
 	}
 
-	check(t, on, "[EVENT docker e]\nnone").wants("e 0")
-	check(t, on, "[EVENT docker e]\nbroken").wants("error: 500: disk full")
-	check(t, on, "[EVENT docker e]\nslow").late()
-	on.Environ = []string{"DOCKER_HOST=unix://" + socket + ".gone"}
-	check(t, on, "[EVENT docker e]").wants("error: no such file")
-	on.Environ = []string{"DOCKER_HOST=ssh://host"}
-	check(t, on, "[EVENT docker e]").wants("error: only support unix:// and tcp://")
+	check(t, instance, "[EVENT docker e]\nnone").wants("e 0")
+	check(t, instance, "[EVENT docker e]\nbroken").wants("error: 500: disk full")
+	check(t, instance, "[EVENT docker e]\nslow").late()
+	instance.Environ = []string{"DOCKER_HOST=unix://" + socket + ".gone"}
+	check(t, instance, "[EVENT docker e]").wants("error: no such file")
+	instance.Environ = []string{"DOCKER_HOST=ssh://host"}
+	check(t, instance, "[EVENT docker e]").wants("error: only support unix:// and tcp://")
 }
 
 func TestTCP(t *testing.T) {

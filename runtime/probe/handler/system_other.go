@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-var errSystem = errors.New("this handler needs a machine with Linux")
+var errNeedsLinux = errors.New("this handler needs a machine with Linux")
 
-func processes(*probe.Check, *Instance) Func { return failing(errSystem) }
-func system(*probe.Check, *Instance) Func    { return failing(errSystem) }
+func newProcessCheck(*probe.Check, *Instance) Func { return alwaysFail(errNeedsLinux) }
+func newSystemCheck(*probe.Check, *Instance) Func  { return alwaysFail(errNeedsLinux) }

@@ -9,7 +9,7 @@ import (
 )
 
 // newTCPCheck returns a Func that measures whether a server accepts connections, or how long that takes.
-func tcp(c *probe.Check, _ *Instance) Func {
+func newTCPCheck(c *probe.Check, _ *Instance) Func {
 	// A server that does not answer counts as not accepting connections, so this limit is shorter than the limit of the
 	// check.
 	dialer := net.Dialer{Timeout: c.Timeout / 2}
@@ -28,20 +28,20 @@ func tcp(c *probe.Check, _ *Instance) Func {
 
 		info := "connected to " + c.Source
 		if err != nil {
-			info = steady(err).Error()
+			info = withoutLocalPort(err).Error()
 		} else {
 			_ = conn.Close() // nothing was sent
 		}
 
 		switch {
 		case c.Name == "refuses":
-			return one(yes(err != nil), info)
+			return singleResult(boolMeasurement(err != nil), info)
 		case c.Name == "connects":
-			return one(yes(err == nil), info)
+			return singleResult(boolMeasurement(err == nil), info)
 		case err != nil:
-			return nil, steady(err)
+			return nil, withoutLocalPort(err)
 		}
 
-		return one(probe.Number("", float64(took.Milliseconds())), info)
+		return singleResult(probe.Number("", float64(took.Milliseconds())), info)
 	}
 }

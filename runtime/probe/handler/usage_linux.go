@@ -11,17 +11,17 @@ const ticksPerSecond = 100
 
 // MachineUsage returns the CPU time that this container or host has used, and its used memory in bytes.
 func MachineUsage() (used time.Duration, memory int64, known bool) {
-	k := &kernel{root: os.DirFS("/")}
+	k := &kernelReader{root: os.DirFS("/")}
 	var seconds, bytes float64
-	if dir := k.cgroup("memory"); dir != "" {
-		seconds = k.groupTime(k.cgroup("cpuacct"))
-		bytes = k.groupUsed(dir)
+	if dir := k.cgroupDir("memory"); dir != "" {
+		seconds = k.groupCPUTime(k.cgroupDir("cpuacct"))
+		bytes = k.groupMemoryBytes(dir)
 	} else {
-		times := k.words("proc/stat")
+		times := k.readWords("proc/stat")
 		for _, field := range []int{1, 2, 3, 6, 7} { // user, nice, system, irq, softirq (proc_stat(5))
 			seconds += numberAt(times, field) / ticksPerSecond
 		}
-		bytes = 1024 * (k.number("proc/meminfo", "MemTotal:") - k.number("proc/meminfo", "MemAvailable:"))
+		bytes = 1024 * (k.readNumber("proc/meminfo", "MemTotal:") - k.readNumber("proc/meminfo", "MemAvailable:"))
 	}
 
 	return time.Duration(seconds * float64(time.Second)), int64(bytes), k.err == nil && seconds >= 0 && bytes >= 0

@@ -9,7 +9,7 @@ import (
 
 // findValue returns a value from the body of a response (AU-6). In JSON, name is a path such as queues[0].depth. In
 // other texts, the value comes from a line "name: value" or "name=value".
-func find(text, name string) (string, error) {
+func findValue(text, name string) (string, error) {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
 
@@ -17,7 +17,7 @@ func find(text, name string) (string, error) {
 	if err := d.Decode(&v); err == nil {
 		switch v.(type) {
 		case map[string]any, []any:
-			return inJSON(v, name)
+			return jsonTextAt(v, name)
 		}
 	}
 
@@ -34,7 +34,7 @@ func find(text, name string) (string, error) {
 
 // followPath returns the value at a path inside a JSON value. Names of fields may contain dots and brackets; the
 // longest name wins.
-func follow(v any, path string) (any, bool) {
+func followPath(v any, path string) (any, bool) {
 	if path == "" {
 		return v, true
 	}
@@ -43,13 +43,13 @@ func follow(v any, path string) (any, bool) {
 	case []any:
 		number, rest, _ := strings.Cut(strings.TrimPrefix(path, "."), "]")
 		if i, err := strconv.Atoi(strings.TrimPrefix(number, "[")); err == nil && i >= 0 && i < len(v) {
-			return follow(v[i], rest)
+			return followPath(v[i], rest)
 		}
 	case map[string]any:
 		path = strings.TrimPrefix(path, ".")
 		for end := len(path); end > 0; end = strings.LastIndexAny(path[:end], ".[") {
 			if field, ok := v[path[:end]]; ok {
-				if found, ok := follow(field, path[end:]); ok {
+				if found, ok := followPath(field, path[end:]); ok {
 					return found, true
 				}
 			}
@@ -59,9 +59,9 @@ func follow(v any, path string) (any, bool) {
 	return nil, false
 }
 
-// inJSON returns the text of the value at a path.
-func inJSON(v any, path string) (string, error) {
-	v, ok := follow(v, path)
+// jsonTextAt returns the text of the value at a path.
+func jsonTextAt(v any, path string) (string, error) {
+	v, ok := followPath(v, path)
 	if !ok {
 		return "", fmt.Errorf("the answer has no %s", path)
 	}

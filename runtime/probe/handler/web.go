@@ -13,33 +13,33 @@ import (
 )
 
 // maxResponseSize limits the response of a server, in bytes.
-const maxAnswer = 4 << 20
+const maxResponseSize = 4 << 20
 
-var errTooLong = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+var errTooLong = fmt.Errorf("the answer has more than %d MiB", maxResponseSize>>20)
 
 // response is the response of a web server.
-type answer struct {
+type response struct {
 	status int
 	body   string
 	took   time.Duration
 }
 
 // fetch requests a URL and reads the whole response.
-func get(ctx context.Context, c *http.Client, url string) (a answer, err error) {
+func fetch(ctx context.Context, c *http.Client, url string) (a response, err error) {
 	begun := time.Now()
 
-	got, err := request(ctx, c, url, "application/json, text/plain;q=0.9, */*;q=0.1")
+	got, err := sendGet(ctx, c, url, "application/json, text/plain;q=0.9, */*;q=0.1")
 	if err != nil {
 		return a, err
 	}
 	defer got.Body.Close()
 
-	body, err := limited(got.Body)
-	return answer{got.StatusCode, body, time.Since(begun)}, err
+	body, err := readLimited(got.Body)
+	return response{got.StatusCode, body, time.Since(begun)}, err
 }
 
 // sendGet requests a URL. The caller must close the body.
-func request(ctx context.Context, c *http.Client, url, accept string) (*http.Response, error) {
+func sendGet(ctx context.Context, c *http.Client, url, accept string) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
@@ -47,20 +47,20 @@ func request(ctx context.Context, c *http.Client, url, accept string) (*http.Res
 
 	r.Header.Set("Accept", accept)
 	got, err := c.Do(r)
-	return got, steady(err)
+	return got, withoutLocalPort(err)
 }
 
 // readLimited reads a text of at most maxResponseSize bytes.
-func limited(r io.Reader) (string, error) {
-	text, err := io.ReadAll(io.LimitReader(r, maxAnswer+1))
-	if err == nil && len(text) > maxAnswer {
+func readLimited(r io.Reader) (string, error) {
+	text, err := io.ReadAll(io.LimitReader(r, maxResponseSize+1))
+	if err == nil && len(text) > maxResponseSize {
 		err = errTooLong
 	}
-	return string(text), steady(err)
+	return string(text), withoutLocalPort(err)
 }
 
 // newHTTPClient returns a client that keeps no connection open between two checks.
-func client(insecure bool) *http.Client {
+func newHTTPClient(insecure bool) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		Proxy:             http.ProxyFromEnvironment,
 		DisableKeepAlives: true,
@@ -70,18 +70,18 @@ func client(insecure bool) *http.Client {
 
 // newRESTCheck returns a Func that requests a URL, and measures a value of the response, its status, or its duration
 // (AU-6).
-func rest(c *probe.Check, on *Instance) Func {
-	web := client(c.Insecure)
-	if on.Direct {
+func newRESTCheck(c *probe.Check, instance *Instance) Func {
+	web := newHTTPClient(c.Insecure)
+	if instance.Direct {
 		web.Transport = &http.Transport{DisableKeepAlives: true}
 	}
 
-	if on.Direct || expectsRedirection(c) {
+	if instance.Direct || expectsRedirection(c) {
 		web.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
 
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		a, err := get(ctx, web, c.Source)
+		a, err := fetch(ctx, web, c.Source)
 		if errors.Is(err, errTooLong) && c.Numeric() {
 			err = nil // the server has answered, and its text is not needed
 		}
@@ -89,20 +89,20 @@ func rest(c *probe.Check, on *Instance) Func {
 		failed := a.status >= http.StatusBadRequest
 		switch {
 		case err != nil && c.Name == "status" && ctx.Err() == nil:
-			return one(probe.Number("", 0), err.Error())
+			return singleResult(probe.Number("", 0), err.Error())
 		case err != nil:
 			return nil, err
 		case c.Name == "status":
-			return one(probe.Number("", float64(a.status)), a.body)
+			return singleResult(probe.Number("", float64(a.status)), a.body)
 		case c.Name == "latency_ms" && (!failed || c.AcceptsTooLow()): // errors are often fast
-			return one(probe.Number("", float64(a.took.Milliseconds())), a.body)
+			return singleResult(probe.Number("", float64(a.took.Milliseconds())), a.body)
 		case failed && !c.ComparesText():
 			return nil, fmt.Errorf("the server answers %d", a.status)
 		case c.Name == "body":
-			return one(probe.Text("", a.body), a.body)
+			return singleResult(probe.Text("", a.body), a.body)
 		}
 
-		value, err := find(a.body, c.Name)
+		value, err := findValue(a.body, c.Name)
 		if err != nil && failed {
 			err = fmt.Errorf("%w; its status is %d", err, a.status)
 		}
@@ -111,7 +111,7 @@ func rest(c *probe.Check, on *Instance) Func {
 			return nil, err
 		}
 
-		return one(probe.Text("", value), a.body)
+		return singleResult(probe.Text("", value), a.body)
 	}
 }
 
