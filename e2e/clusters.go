@@ -11,28 +11,32 @@ import (
 	"strings"
 )
 
-// The needs of the test beds in clustertest. Kubernetes is not in [Needs], because only the long tests use it.
+// These are the needs of the test beds in clustertest. Kubernetes is not in [Needs], because only the long tests use
+// it.
 var (
 	Swarm      = Need{"swarm", swarm}
-	Kubernetes = Need{"kubernetes", kubernetes} // the folder of its programs
+	Kubernetes = Need{"kubernetes", kubernetes} // Find returns the folder of its programs.
 )
 
-// kubernetesPrograms is where tools/install-kubernetes.sh puts them. The nodes of a bed see the host's /usr/local, but
-// not its /opt or home folders.
+// kubernetesPrograms is the folder into which tools/install-kubernetes.sh installs the programs of Kubernetes. The
+// nodes of a test bed see the host's /usr/local, but not its /opt or home folders.
 const kubernetesPrograms = "/usr/local/lib/roboconf-kubernetes/bin"
 
-// cache is found at the start because tests change HOME.
+// userCacheDir is looked up when the program starts, because tests change HOME.
 var cache, errCache = os.UserCacheDir()
 
-// CacheDir returns the folder for what the tests of all clones share.
+// CacheDir returns the folder for the files that the tests of all clones of this repository share.
 func CacheDir() (string, error) { return filepath.Join(cache, "roboconf-tests"), errCache }
 
+// findSwarm checks that this host can run a Swarm test bed.
 func swarm() (string, error) {
 	return "swarm", bed(map[string]string{
 		"busybox-static": "/bin/busybox", "docker.io": "dockerd", "openssh-server": "/usr/sbin/sshd",
 	})
 }
 
+// findKubernetes checks that this host can run a Kubernetes test bed, and returns the folder of the Kubernetes
+// programs.
 func kubernetes() (string, error) {
 	if err := bed(map[string]string{
 		"busybox-static":              "/bin/busybox",
@@ -52,7 +56,9 @@ func kubernetes() (string, error) {
 	return kubernetesPrograms, nil
 }
 
-// bed checks what every test bed needs, and more programs by their Debian package. It names all missing packages.
+// checkBedNeeds checks what every test bed needs (root, namespaces, a Docker engine and some programs), and that the
+// given programs are installed. programs maps each Debian package to its program, and checkBedNeeds adds the common
+// programs to that map. The error names all missing packages.
 func bed(programs map[string]string) error {
 	if _, err := root(); err != nil {
 		return err

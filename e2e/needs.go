@@ -1,7 +1,8 @@
 // Package e2e finds what end-to-end tests need on this machine.
 //
-// The tests are in the folders below it, behind the build tag e2e. make e2e prepares programs and images, then runs
-// them. A test whose need is missing is skipped and names it, unless ROBOCONF_REQUIRE lists the need.
+// The tests are in the folders below this package, behind the build tag e2e. make e2e prepares programs and images,
+// then runs the tests. If something that a test needs is missing, the test is skipped with a message that names the
+// need. If ROBOCONF_REQUIRE lists that need, the test fails instead.
 package e2e
 
 import (
@@ -22,14 +23,15 @@ import (
 
 // Need is something outside of this repository that tests use.
 type Need struct {
-	Name string // its word in ROBOCONF_REQUIRE
-	// Find returns its path or address, or an error that says why it is missing.
+	// Name is the word that stands for the need in ROBOCONF_REQUIRE.
+	Name string
+	// Find returns the path or address of the need, or an error that says why it is missing.
 	Find func() (string, error)
 }
 
-// The needs of tests.
+// These are the needs of tests. The comments say what Find returns, where that is not obvious.
 var (
-	Docker   = Need{"docker", engine} // the address of an engine that answers
+	Docker   = Need{"docker", engine} // the address of an engine that responds
 	Podman   = Need{"podman", program("podman", "podman")}
 	RabbitMQ = Need{"rabbitmq", rabbitmq} // the program that starts a server
 	Puppet   = Need{"puppet", program("puppet-agent", "puppet", "/opt/puppetlabs/bin/puppet")}
@@ -39,15 +41,15 @@ var (
 	Git      = Need{"git", program("git", "git")}
 	Curl     = Need{"curl", program("curl", "curl")}
 	Prlimit  = Need{"prlimit", program("util-linux", "prlimit")}
-	SSH      = Need{"ssh", sshd}      // the server, which needs root to log users in
+	SSH      = Need{"ssh", sshd}      // the SSH server, which needs root to log users in
 	Debian   = Need{"debian", debian} // the list of installed packages
 	SARIF    = Need{"sarif", sarif}   // the JSON schema of SARIF 2.1.0
 )
 
-// More needs of tests.
+// These are further needs of tests.
 var (
 	Cgroups  = Need{"cgroups", cgroups} // the hierarchy of control groups in which systemd can run
-	Root     = Need{"root", root}       // the right to mount file systems
+	Root     = Need{"root", root}       // the permission to mount file systems
 	Loop     = Need{"loop", loop}       // loop devices
 	History  = Need{"history", history} // the commit [Released]
 	IP       = Need{"ip", program("iproute2", "ip", "/usr/sbin/ip")}
@@ -56,7 +58,8 @@ var (
 	Chromium = Need{"chromium", program("chromium", "chromium")}
 )
 
-// Mirror is the word in ROBOCONF_REQUIRE for a mirror of Debian. Only a download shows that it is missing.
+// Mirror is the word in ROBOCONF_REQUIRE for a Debian mirror. It is not a Need, because only a failed download shows
+// that the mirror is missing.
 const Mirror = "mirror"
 
 // Needs returns all needs.
@@ -67,7 +70,8 @@ func Needs() []Need {
 	}
 }
 
-// Require returns the path or address of the need. Without it, the test is skipped or fails; see [testenv.Missing].
+// Require returns the path or address of the need. If the need is missing, the test is skipped or fails; see
+// [testenv.Missing].
 func (n Need) Require(t testing.TB) string {
 	t.Helper()
 	found, err := n.Find()
@@ -77,8 +81,8 @@ func (n Need) Require(t testing.TB) string {
 	return found
 }
 
-// Program returns the path of a program that make e2e has built into bin, such as roboconf. All tests share
-// it, so a test that changes the file makes a copy.
+// Program returns the path of a program that make e2e has built into bin, such as roboconf. All tests share the file,
+// so a test that changes it must make a copy.
 func Program(t testing.TB, name string) string {
 	t.Helper()
 	path := testenv.Path(t, "bin", name)
@@ -88,7 +92,8 @@ func Program(t testing.TB, name string) string {
 	return path
 }
 
-// program finds a program by one of its names.
+// programFinder returns a Find function that looks for a program under each of its names. The error suggests installing
+// debianPackage.
 func program(debianPackage string, names ...string) func() (string, error) {
 	return func() (string, error) {
 		for _, name := range names {
@@ -100,6 +105,7 @@ func program(debianPackage string, names ...string) func() (string, error) {
 	}
 }
 
+// findLoopControl checks that this process may create loop devices, and returns the path of their control device.
 func loop() (string, error) {
 	const control = "/dev/loop-control"
 	f, err := os.OpenFile(control, os.O_RDWR, 0)
@@ -110,6 +116,7 @@ func loop() (string, error) {
 	return control, f.Close()
 }
 
+// findDockerEngine returns the address of the Docker engine, and an error if the engine does not respond.
 func engine() (string, error) {
 	address := os.Getenv("DOCKER_HOST")
 	if address == "" {
@@ -131,7 +138,7 @@ func engine() (string, error) {
 	return address, ping(network, where)
 }
 
-// ping sends the shortest request to the engine.
+// pingEngine checks that a Docker engine responds at a socket address.
 func ping(network, where string) error {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, where)
@@ -154,6 +161,8 @@ func ping(network, where string) error {
 	return nil
 }
 
+// findRabbitMQ returns the program that starts a RabbitMQ server. It prefers the installation in /usr/lib/rabbitmq to
+// PATH.
 func rabbitmq() (string, error) {
 	// the pattern is valid
 	installed, _ := filepath.Glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server")
@@ -169,6 +178,7 @@ func rabbitmq() (string, error) {
 	return path, nil
 }
 
+// findSSHServer returns the path of sshd. It returns an error unless the tests run as root.
 func sshd() (string, error) {
 	const program = "/usr/sbin/sshd"
 	if _, err := os.Stat(program); err != nil {
@@ -182,6 +192,7 @@ func sshd() (string, error) {
 	return program, nil
 }
 
+// findDpkgStatus returns the file that lists the installed Debian packages.
 func debian() (string, error) {
 	const list = "/var/lib/dpkg/status"
 	if _, err := os.Stat(list); err != nil {
@@ -190,12 +201,14 @@ func debian() (string, error) {
 	return list, nil
 }
 
-// The hierarchies of control groups that [Cgroups] finds.
+// These are the hierarchies of control groups that [Cgroups] can find.
 const (
 	CgroupsV1 = "/sys/fs/cgroup/systemd"
 	CgroupsV2 = "/sys/fs/cgroup"
 )
 
+// findCgroups returns the hierarchy of control groups in which systemd can run: CgroupsV2 if this host has it,
+// otherwise CgroupsV1.
 func cgroups() (string, error) {
 	if _, err := os.Stat(CgroupsV2 + "/cgroup.controllers"); err == nil {
 		return CgroupsV2, nil
@@ -208,6 +221,7 @@ func cgroups() (string, error) {
 	return CgroupsV1, nil
 }
 
+// findRoot returns an error unless the tests run as root.
 func root() (string, error) {
 	if os.Getuid() != 0 {
 		return "", errors.New("the tests do not run as root")

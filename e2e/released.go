@@ -5,13 +5,14 @@ import (
 	"os/exec"
 )
 
-// Released is the commit whose programs make e2e builds into the folder of that name in bin. Tests run them together
-// with the programs of today.
+// Released is an earlier commit whose programs make e2e builds into bin/COMMIT. Tests run those programs together with
+// the current ones.
 const Released = "7c6d33f"
 
 // LastReleased is the latest released commit. Only make soak builds it.
 const LastReleased = "ae9cfc5c"
 
+// findReleasedCommit checks that the Git history of this clone has the commit Released, and returns that commit.
 func history() (string, error) {
 	if err := exec.Command("git", "cat-file", "-e", Released+"^{commit}").Run(); err != nil {
 		return "", fmt.Errorf("this is no clone with the commit %s (git fetch --unshallow): %w", Released, err)

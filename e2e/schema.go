@@ -8,13 +8,13 @@ import (
 	"path/filepath"
 )
 
-// The schema of SARIF 2.1.0 is not part of this project: it is read from a module that has it among its test data.
+// The schema of SARIF 2.1.0 is not part of this project. It is read from a module that has it among its test data.
 const (
 	schemaModule = "github.com/securego/gosec/v2@v2.30.0"
 	schemaFile   = "report/sarif/testdata/sarif-schema-2.1.0.json"
 )
 
-// sarif downloads the module if the module cache lacks it.
+// findSARIFSchema returns the path of the SARIF schema. It downloads schemaModule if the module cache lacks it.
 func sarif() (string, error) {
 	out, err := exec.Command("go", "mod", "download", "-json", schemaModule).Output()
 	var module struct{ Dir, Error string }

@@ -2,8 +2,9 @@
 
 // Package clustertest runs real clusters on this host, as test beds.
 //
-// Each node has its own namespaces. A bridge in one more network namespace, the outer network, joins them. It has no
-// route to the host, so all beds use the same addresses. A bed ends with the process that started it.
+// Each node has its own namespaces. A bridge in an additional network namespace, called the outer network, connects the
+// nodes. The outer network has no route to the host, so all beds can use the same addresses. A bed stops when the
+// process that started it exits.
 package clustertest
 
 import (
@@ -27,13 +28,14 @@ import (
 	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
-// The variables that name the folder of a running bed. Tests then use it and start none.
+// These environment variables name the folder of a running bed. If one is set, tests use that bed instead of starting
+// their own.
 const (
 	SwarmVariable      = "ROBOCONF_SWARM_BED"
 	KubernetesVariable = "ROBOCONF_KUBERNETES_BED"
 )
 
-// prefix begins the names of the folder and the control groups of a bed.
+// namePrefix is the beginning of the names of a bed's folder and control groups.
 const prefix = "roboconf-bed-"
 
 //go:embed *.sh
@@ -42,22 +44,27 @@ var scripts embed.FS
 // Node is a host of a cluster.
 type Node struct{ Name, Address string }
 
-// Bed is what both kinds of clusters have in common.
+// Bed is a running test cluster. It has the parts that Swarm and Kubernetes have in common.
 type Bed struct {
-	Dir   string // has bed.sh, the logs and the disks of the nodes
+	// Dir is the folder that contains bed.sh, the logs and the disks of the nodes.
+	Dir   string
 	Nodes []Node
 
-	network string         // the file of the outer network namespace
-	closers []func() error // empty if another process holds the bed
+	// namespaceFile is the path of the outer network namespace in /proc.
+	network string
+	// closers stop and remove the bed, in reverse order. The list is empty if another process owns the bed.
+	closers []func() error
 }
 
-// kind describes the beds of one engine.
+// clusterKind describes how to run a bed for one orchestrator, Swarm or Kubernetes.
 type kind struct {
+	// script is the embedded script that starts the orchestrator. envVariable may name the folder of a running bed.
 	script, variable string
 	nodes            int
 }
 
-// start starts a bed. Its folder gets a link to the program of Kubernetes, if one is named.
+// start creates and boots a bed, starts its relay for Debian packages and fills its registry. If programsDir is not
+// empty, the bed's folder gets a link to that folder of Kubernetes programs.
 func (k kind) start(ctx context.Context, programs string) (*Bed, error) {
 	b := new(Bed)
 	err := b.create(k, programs)
@@ -78,7 +85,8 @@ func (k kind) start(ctx context.Context, programs string) (*Bed, error) {
 	return b, nil
 }
 
-// create makes the folder of the bed, which stays locked while the bed runs.
+// createFolder creates the folder of the bed with its scripts, and locks it for as long as the bed runs. It first
+// removes the leftovers of beds that no longer run.
 func (b *Bed) create(k kind, programs string) error {
 	parent, err := e2e.CacheDir()
 	if err != nil {
@@ -97,7 +105,7 @@ func (b *Bed) create(k kind, programs string) error {
 
 	old, _ := filepath.Glob(filepath.Join(parent, prefix+"*")) // the pattern is valid
 	for _, dir := range slices.DeleteFunc(old, held) {
-		_ = remove(dir) // if its processes are still ending, the next bed removes it
+		_ = remove(dir) // If its processes are still exiting, the next bed removes it.
 	}
 
 	b.Dir, err = os.MkdirTemp(parent, prefix)
@@ -113,7 +121,7 @@ func (b *Bed) create(k kind, programs string) error {
 	b.closers = append(b.closers, own.Close, func() error { return remove(b.Dir) })
 
 	for name, source := range map[string]string{"bed.sh": "bed.sh", "engine.sh": k.script} {
-		text, _ := scripts.ReadFile(source) // it is embedded
+		text, _ := scripts.ReadFile(source) // Reading an embedded file cannot fail.
 		err = errors.Join(err, os.WriteFile(b.file(name), text, 0o700))
 	}
 
@@ -167,7 +175,7 @@ func (b *Bed) boot(ctx context.Context, k kind) error {
 	return b.load(k)
 }
 
-// load finds the network and the nodes of a running bed.
+// loadNetwork sets the network namespace and the nodes of a running bed in b.
 func (b *Bed) load(k kind) error {
 	pid, err := b.read("outer.pid")
 	b.network = "/proc/" + pid + "/ns/net"
@@ -179,7 +187,8 @@ func (b *Bed) load(k kind) error {
 	return err
 }
 
-// open returns the bed that the variable of its kind names, or starts one for the test.
+// attachOrStart returns the running bed that the environment variable of k names. If the variable is not set, it starts
+// a bed, which is closed at the end of the test.
 func (k kind) open(t testing.TB, start func(context.Context) (*Bed, error)) *Bed {
 	t.Helper()
 
@@ -202,7 +211,7 @@ func (k kind) open(t testing.TB, start func(context.Context) (*Bed, error)) *Bed
 	return b
 }
 
-// Close ends all processes of the bed and removes its files. It leaves a bed that another process holds.
+// Close stops all processes of the bed and removes its files. It does nothing if another process owns the bed.
 func (b *Bed) Close() (err error) {
 	for _, closer := range slices.Backward(b.closers) {
 		err = errors.Join(err, closer())
@@ -211,6 +220,7 @@ func (b *Bed) Close() (err error) {
 	return err
 }
 
+// lockDir takes an exclusive lock on a folder, with additional flags of flock(2). Closing the result releases the lock.
 func lock(dir string, flags int) (io.Closer, error) {
 	f, err := os.Open(dir)
 	if err != nil {
@@ -224,7 +234,7 @@ func lock(dir string, flags int) (io.Closer, error) {
 	return f, nil
 }
 
-// held reports whether the process that started a bed still runs it.
+// isBedRunning reports whether the process that started the bed in dir still holds the lock on that folder.
 func held(dir string) bool {
 	l, err := lock(dir, syscall.LOCK_NB)
 	if err == nil {
@@ -233,7 +243,7 @@ func held(dir string) bool {
 	return errors.Is(err, syscall.EWOULDBLOCK)
 }
 
-// cgroups returns the control groups of a bed in both versions, parents first.
+// listCgroups returns the control groups (version 1 or 2) of the bed in dir, with parents before their children.
 func cgroups(dir string) (groups []string) {
 	name := filepath.Base(dir)
 	tops, _ := filepath.Glob("/sys/fs/cgroup/*/" + name) // the pattern is valid
@@ -249,7 +259,7 @@ func cgroups(dir string) (groups []string) {
 	return groups
 }
 
-// remove removes what outlives the processes of a bed.
+// removeLeftovers removes the control groups and the folder of a bed whose processes have exited.
 func remove(dir string) error {
 	for _, group := range slices.Backward(cgroups(dir)) {
 		if err := os.Remove(group); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -259,7 +269,7 @@ func remove(dir string) error {
 	return os.RemoveAll(dir)
 }
 
-// lastLogs returns the end of each log.
+// logTails returns the last 1,000 bytes of each log of the bed, for an error message.
 func (b *Bed) lastLogs() string {
 	var all strings.Builder
 	files, _ := filepath.Glob(b.file("logs", "*.log")) // the pattern is valid
@@ -272,47 +282,50 @@ func (b *Bed) lastLogs() string {
 	return all.String()
 }
 
+// path returns the path of a file in the folder of the bed.
 func (b *Bed) file(elements ...string) string {
 	return filepath.Join(b.Dir, filepath.Join(elements...))
 }
 
+// readFile returns the text of a file in the folder of the bed, without surrounding white space.
 func (b *Bed) read(name string) (string, error) {
 	text, err := os.ReadFile(b.file(name))
 	return string(bytes.TrimSpace(text)), err
 }
 
-// script returns a command that calls a function of bed.sh.
+// scriptCommand returns a command that calls a function of bed.sh.
 func (b *Bed) script(ctx context.Context, args ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, "bash", append([]string{b.file("bed.sh")}, args...)...)
 }
 
-// Command returns a command that runs in the outer network, with the files and the process ids of this host.
+// Command returns a command that runs in the outer network, but sees the files and the processes of this host.
 func (b *Bed) Command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, "nsenter", append([]string{"--net=" + b.network, program}, args...)...)
 }
 
-// NodeCommand returns a command that runs on a node, also on one that is cut off.
+// NodeCommand returns a command that runs on a node. It also works while the node is cut off from the network.
 func (b *Bed) NodeCommand(ctx context.Context, n Node, program string, args ...string) *exec.Cmd {
 	return b.script(ctx, append([]string{"on", n.Name, program}, args...)...)
 }
 
-// Run runs a script of bash on a node and returns its output. The script must succeed.
+// Run runs a Bash script on a node and returns its output. The test fails if the script fails.
 func (b *Bed) Run(t testing.TB, n Node, script string) string {
 	t.Helper()
 	return output(t, b.NodeCommand(lasting(t), n, "bash", "-c", script))
 }
 
-// DockerHost returns the address of a node's engine. It works from this host, also while the node is cut off.
-// In Kubernetes, only the first node has one, which builds images and pushes them to Registry.
+// DockerHost returns the address of a node's Docker engine. The address works from this host, even while the node is
+// cut off. In a Kubernetes bed, only the first node has an engine, which builds images and pushes them to Registry.
 func (b *Bed) DockerHost(n Node) string { return "unix://" + b.file(n.Name+".sock") }
 
-// Docker runs the command docker for a node's engine and returns its output. The command must succeed.
+// Docker runs the docker command against a node's engine and returns its output. The test fails if the command fails.
 func (b *Bed) Docker(t testing.TB, n Node, args ...string) string {
 	t.Helper()
 	return output(t, exec.Command("docker", append([]string{"-H", b.DockerHost(n)}, args...)...))
 }
 
-// SharedFolder creates a folder that all nodes have and all users may write to. It returns its paths.
+// SharedFolder creates a folder that all nodes share and all users may write to. It returns the folder's path on the
+// nodes and its path on this host.
 func (b *Bed) SharedFolder(t testing.TB) (onNodes, onHost string) {
 	t.Helper()
 	onHost, err := os.MkdirTemp(b.file("shared"), "")
@@ -321,7 +334,8 @@ func (b *Bed) SharedFolder(t testing.TB) (onNodes, onHost string) {
 	return "/srv/shared/" + filepath.Base(onHost), onHost
 }
 
-// output returns what a command prints, without surrounding space. The command must succeed.
+// mustRun runs a command and returns its standard output without surrounding white space. The test fails if the command
+// fails.
 func output(t testing.TB, cmd *exec.Cmd) string {
 	t.Helper()
 
@@ -336,7 +350,7 @@ func output(t testing.TB, cmd *exec.Cmd) string {
 	return string(bytes.TrimSpace(text))
 }
 
-// lasting returns a context that is still valid during the cleanup of a test.
+// uncanceledContext returns a context that is still valid during the cleanup of a test.
 func lasting(t testing.TB) context.Context { return context.WithoutCancel(t.Context()) }
 
 func must(t testing.TB, err error) {

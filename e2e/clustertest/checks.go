@@ -17,8 +17,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// UseSwarm runs tests on a Swarm, then tests the bed itself: its nodes, its removal, and that this host is unchanged.
-// Both share the bed, because its start takes a minute. The subtests of use must have ended when it returns.
+// UseSwarm calls use to run tests on a Swarm. It then tests the bed itself: that its nodes work, that it can be
+// removed, and that this host is unchanged. Both groups of tests share one bed, because it takes a minute to start. The
+// subtests of use must have finished when use returns.
 func UseSwarm(t *testing.T, use func(*Swarm)) {
 	e2e.Swarm.Require(t)
 	checkHost := watchHost(t)
@@ -40,7 +41,7 @@ func UseSwarm(t *testing.T, use func(*Swarm)) {
 	checkRemoval(t, s.Bed)
 }
 
-// serve answers each request with the shared file and the name of the node.
+// perlWebServer answers each request with the content of the shared file and the name of the node.
 const serve = `$s = IO::Socket::INET->new(LocalPort => 80, Listen => 9);
 while ($c = $s->accept) {
 	while (<$c>) { last if /^\r?$/ }
@@ -48,6 +49,8 @@ while ($c = $s->accept) {
 	close $c;
 }`
 
+// checkTaskMoves cuts off the node that runs a service, and checks that the service restarts on another node with the
+// same shared folder.
 func taskMoves(t *testing.T, s *Swarm) {
 	manager := s.Nodes[0]
 	second := s.Nodes[1]
@@ -78,8 +81,8 @@ func taskMoves(t *testing.T, s *Swarm) {
 	})
 }
 
-// hostState prints what a bed could change. Other tests create networks and containers meanwhile, so of routes, rules
-// and mounts it prints only those that look like a bed's.
+// hostStateScript prints the parts of this host's state that a bed could change. Other tests create networks and
+// containers at the same time, so it prints only the routes, firewall rules and mounts that appear to belong to a bed.
 const hostState = `set -e; hostname; cat /etc/hosts /etc/resolv.conf; ls -i /etc/shadow
 docker info --format '{{.ID}} {{.Swarm.LocalNodeState}}'
 cd /proc/sys
@@ -88,7 +91,8 @@ grep -s . vm/{overcommit_memory,panic_on_oom} kernel/panic* kernel/keys/* net/ip
 all=$(ip route && ip -br address && iptables-save && cat /proc/self/mountinfo && ls /var/lib /var/log /run /etc)
 grep -iE '\b10\.(77|96|244)\.|kube|\bcni|\bpods|gwbridge|ingress|\bbed\b|node[0-9]' <<<"$all" || true`
 
-// watchHost returns a function that checks that the host is as it is now. It also runs at the end of the test.
+// watchHost records the state of this host, and returns a function that checks that the state has not changed. The
+// check also runs at the end of the test.
 func watchHost(t *testing.T) (check func()) {
 	before := output(t, exec.Command("bash", "-c", hostState))
 	check = func() {
@@ -102,7 +106,7 @@ func watchHost(t *testing.T) (check func()) {
 	return check
 }
 
-// awaitText waits until a text contains a part.
+// awaitText waits until read returns a text that contains part.
 func awaitText(t *testing.T, part string, read func() string) {
 	t.Helper()
 	wait.Until(t, part, func() error {
@@ -113,7 +117,7 @@ func awaitText(t *testing.T, part string, read func() string) {
 	})
 }
 
-// page returns the page at an address of the bed, or the error.
+// fetchPage returns the web page at an address in the bed, or the text of the error if the request fails.
 func page(b *Bed, address string) string {
 	client := b.HTTPClient()
 	client.Timeout = 3 * time.Second
@@ -136,7 +140,8 @@ func gone(path string) bool {
 	return os.IsNotExist(err)
 }
 
-// checkRemoval closes a bed that has run containers, unless another process holds it.
+// checkRemoval checks that the containers of a bed have run in its control groups. It then closes the bed and checks
+// that nothing is left, unless another process owns the bed or the test has already failed.
 func checkRemoval(t *testing.T, b *Bed) {
 	if len(cgroups(b.Dir)) == 0 {
 		t.Error("the containers are not in control groups of the bed")

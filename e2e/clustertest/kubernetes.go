@@ -28,24 +28,24 @@ import (
 )
 
 const (
-	// APIServer is the address of Kubernetes in the outer network.
+	// APIServer is the URL of the Kubernetes API in the outer network.
 	APIServer = "https://" + Gateway + ":6443"
-	// User is the owner of UserToken. It has no rights until a test binds a role to it.
+	// User is the user that UserToken authenticates. It has no permissions until a test binds a role to it.
 	User = "user"
 )
 
 var kubernetes = kind{script: "kubernetes.sh", variable: KubernetesVariable, nodes: 2}
 
-// Kubernetes is a bed with a control plane and two nodes. The outer network reaches the addresses of pods and services;
-// only headless services have names in DNS. A silent node is not ready after 20 seconds, and its pods are evicted 15
-// seconds later.
+// Kubernetes is a bed with a control plane and two nodes. The addresses of pods and services are reachable from the
+// outer network, but only headless services have DNS names. A node that stops responding is marked as not ready after
+// 20 seconds, and its pods are evicted 15 seconds later.
 type Kubernetes struct {
 	*Bed
-	admin, user string // tokens
+	admin, user string
 	client      *http.Client
 }
 
-// StartKubernetes starts a cluster, which the caller closes.
+// StartKubernetes starts a Kubernetes bed. The caller must close it.
 func StartKubernetes(ctx context.Context) (*Bed, error) {
 	programs, err := e2e.Kubernetes.Find()
 	if err != nil {
@@ -69,7 +69,8 @@ func StartKubernetes(ctx context.Context) (*Bed, error) {
 	return b, nil
 }
 
-// NewKubernetes returns the cluster that KubernetesVariable names, or starts one that ends with the test.
+// NewKubernetes returns the cluster that KubernetesVariable names, or starts a cluster that stops at the end of the
+// test.
 func NewKubernetes(t testing.TB) *Kubernetes {
 	t.Helper()
 	e2e.Kubernetes.Require(t)
@@ -78,6 +79,8 @@ func NewKubernetes(t testing.TB) *Kubernetes {
 	return k
 }
 
+// newKubernetesClient reads the tokens and the server certificate of a running bed, and returns a Kubernetes that can
+// call its API.
 func connect(b *Bed) (*Kubernetes, error) {
 	admin, errAdmin := b.read("admin.token")
 	user, errUser := b.read("user.token")
@@ -91,13 +94,14 @@ func connect(b *Bed) (*Kubernetes, error) {
 	return &Kubernetes{b, admin, user, client}, errors.Join(errAdmin, errUser, err)
 }
 
-// AdminToken returns a token with all rights.
+// AdminToken returns a token with all permissions.
 func (k *Kubernetes) AdminToken() string { return k.admin }
 
 // UserToken returns the token of User.
 func (k *Kubernetes) UserToken() string { return k.user }
 
-// Kubeconfig writes a file whose current context, bed, has a namespace and a token. It returns the path.
+// Kubeconfig writes a kubeconfig file and returns its path. The current context, named bed, uses the given namespace
+// and token.
 func (k *Kubernetes) Kubeconfig(t testing.TB, namespace, token string) string {
 	t.Helper()
 
@@ -128,7 +132,7 @@ func (k *Kubernetes) Request(ctx context.Context, method, path, body string) ([]
 	return answer, err
 }
 
-// Do is Request for a call that must succeed.
+// Do is like Request, but fails the test on an error.
 func (k *Kubernetes) Do(t testing.TB, method, path, body string) []byte {
 	t.Helper()
 	answer, err := k.Request(lasting(t), method, path, body)
@@ -136,7 +140,7 @@ func (k *Kubernetes) Do(t testing.TB, method, path, body string) []byte {
 	return answer
 }
 
-// object has the fields that the bed reads, of objects of any kind and of their lists.
+// apiObject is a Kubernetes object of any kind, or a list of objects. It has only the fields that the bed reads.
 type object struct {
 	Metadata struct {
 		Name, Namespace, UID, ResourceVersion string
@@ -147,6 +151,7 @@ type object struct {
 	Items  []object
 }
 
+// getObject reads the object or the list at a path of the API.
 func (k *Kubernetes) get(ctx context.Context, path string) (o object, err error) {
 	text, err := k.Request(ctx, "GET", path, "")
 	if err == nil {
@@ -178,9 +183,9 @@ func (k *Kubernetes) Namespace(t testing.TB) string {
 
 func uniqueName(prefix string) string { return prefix + "-" + strings.ToLower(rand.Text()[:8]) }
 
-// AccountToken returns a token of an existing service account that expires after a time, which may be negative. The bed
-// signs it, because the API server issues none for less than ten minutes. The server remembers a valid token for ten
-// seconds.
+// AccountToken returns a token for an existing service account. The token expires after lifetime, which may be
+// negative. The bed signs the token itself, because the API server issues no tokens for less than ten minutes. The
+// server caches a valid token for ten seconds.
 func (k *Kubernetes) AccountToken(t testing.TB, namespace, account string, lifetime time.Duration) string {
 	t.Helper()
 
@@ -191,7 +196,7 @@ func (k *Kubernetes) AccountToken(t testing.TB, namespace, account string, lifet
 	key, err := ssh.ParseRawPrivateKey([]byte(text))
 	must(t, err)
 
-	const leeway = time.Minute // the server's allowance for clocks that differ
+	const leeway = time.Minute // The server allows this much clock skew.
 	claims := fmt.Appendf(nil, `{"iss": %[1]q, "aud": [%[1]q], "exp": %d, "sub": "system:serviceaccount:%s:%s",
 		"kubernetes.io": {"namespace": %[3]q, "serviceaccount": {"name": %q, "uid": %q}}}`,
 		"https://kubernetes.default.svc", time.Now().Add(lifetime-leeway).Unix(),
@@ -206,7 +211,8 @@ func (k *Kubernetes) AccountToken(t testing.TB, namespace, account string, lifet
 	return token + "." + encode(signature)
 }
 
-// Cut is [Bed.Cut]. The outer network then reaches services through the other node.
+// Cut disconnects a node like [Bed.Cut], after routing the traffic from the outer network to services through the other
+// node.
 func (k *Kubernetes) Cut(t testing.TB, n Node) {
 	t.Helper()
 	other := k.Nodes[1-slices.Index(k.Nodes, n)]
@@ -221,13 +227,14 @@ func (k *Kubernetes) Cordon(t testing.TB, n Node) {
 	k.Do(t, "PATCH", "/api/v1/nodes/"+n.Name, `{"spec": {"unschedulable": true}}`)
 }
 
-// Drain cordons a node and evicts its pods. It does not wait for them to end.
+// Drain cordons a node and evicts its pods. It does not wait for the pods to exit.
 func (k *Kubernetes) Drain(t testing.TB, n Node) {
 	t.Helper()
 
 	k.Cordon(t, n)
 
-	// A pod may vanish meanwhile, and a namespace that is being deleted refuses evictions.
+	// The evictions are retried, because a pod may disappear meanwhile, and a namespace that is being deleted refuses
+	// them.
 	wait.Until(t, "the eviction of the pods of "+n.Name, func() error {
 		pods, err := k.get(t.Context(), "/api/v1/pods?fieldSelector=spec.nodeName="+n.Name)
 		for _, pod := range pods.Items {
@@ -247,8 +254,8 @@ func (k *Kubernetes) Undrain(t testing.TB, n Node) {
 	k.Do(t, "PATCH", "/api/v1/nodes/"+n.Name, `{"spec": {"unschedulable": false}}`)
 }
 
-// KillContainers kills the containers of a node, as a loss of power does. The kubelet is suspended, so that it restarts
-// none, until InService or the end of the test.
+// KillContainers kills the containers of a node, as a power failure would. It suspends the kubelet until InService or
+// the end of the test, so that no container is restarted.
 func (k *Kubernetes) KillContainers(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { k.InService(t, n) })
@@ -262,7 +269,7 @@ func (k *Kubernetes) KillContainers(t testing.TB, n Node) {
 const outOfService = "node.kubernetes.io/out-of-service"
 
 // OutOfService taints a lost node until InService or the end of the test, so that its pods start elsewhere. The
-// containers of a node that is only cut off go on: call KillContainers first.
+// containers of a node that is only cut off keep running, so call KillContainers first.
 func (k *Kubernetes) OutOfService(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { k.InService(t, n) })
@@ -276,7 +283,8 @@ func (k *Kubernetes) InService(t testing.TB, n Node) {
 	k.replaceTaint(t, n)
 }
 
-// replaceTaint replaces the taint outOfService. It keeps the others, which a controller changes at the same time.
+// replaceTaint removes the out-of-service taint from a node and adds newTaints. It keeps all other taints, which a
+// controller may change at the same time.
 func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]string) {
 	t.Helper()
 
@@ -290,7 +298,7 @@ func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]strin
 		kept := slices.DeleteFunc(node.Spec.Taints, func(taint map[string]string) bool {
 			return taint["key"] == outOfService
 		})
-		taints, _ := json.Marshal(append(kept, with...)) // they are strings
+		taints, _ := json.Marshal(append(kept, with...)) // Maps of strings always marshal.
 		_, err = k.Request(lasting(t), "PATCH", path,
 			fmt.Sprintf(`{"metadata": {"resourceVersion": %q}, "spec": {"taints": %s}}`,
 				node.Metadata.ResourceVersion, taints))
@@ -299,7 +307,7 @@ func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]strin
 	})
 }
 
-// StopAPIServer kills the API server. It stays away until StartAPIServer or the end of the test.
+// StopAPIServer kills the API server. The server stays down until StartAPIServer or the end of the test.
 func (k *Kubernetes) StopAPIServer(t testing.TB) {
 	t.Helper()
 	t.Cleanup(func() { k.StartAPIServer(t) })

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// serveNames stands in for the DNS of a cluster. dnsmasq passes it the questions for
-// SERVICE.NAMESPACE.svc.cluster.local.
+// startDNSServer starts a server that stands in for the DNS of the cluster until the bed is closed. dnsmasq forwards
+// the queries for SERVICE.NAMESPACE.svc.cluster.local to it.
 func (k *Kubernetes) serveNames(ctx context.Context) error {
 	socket, err := inside(k.network, func() (net.PacketConn, error) { return net.ListenPacket("udp", Gateway+":5300") })
 	if err != nil {
@@ -26,14 +26,14 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 		for packet := make([]byte, 1500); ; {
 			n, from, err := socket.ReadFrom(packet)
 			if err != nil {
-				return // it is closed
+				return // The socket is closed.
 			}
 
 			var m dnsmessage.Message
 			if m.Unpack(packet[:n]) == nil && len(m.Questions) == 1 {
-				// its names were unpacked
+				// Packing cannot fail, because the names come from a message that was unpacked.
 				answer, _ := k.resolve(context.WithoutCancel(ctx), m.ID, m.Questions[0]).Pack()
-				_, _ = socket.WriteTo(answer, from) // the client asks again
+				_, _ = socket.WriteTo(answer, from) // After an error, the client asks again.
 			}
 		}
 	}()
@@ -41,8 +41,8 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 	return nil
 }
 
-// resolve answers with the ready endpoints of a headless Service. Without one, the name does not exist (Kubernetes
-// DNS-Based Service Discovery, 2.4.1).
+// answerQuery returns a DNS response with the ready endpoints of a headless Service. If no endpoint is ready, the
+// response says that the name does not exist (Kubernetes DNS-Based Service Discovery, 2.4.1).
 func (k *Kubernetes) resolve(ctx context.Context, id uint16, q dnsmessage.Question) *dnsmessage.Message {
 	m := &dnsmessage.Message{Questions: []dnsmessage.Question{q}, Header: dnsmessage.Header{
 		ID:                 id,

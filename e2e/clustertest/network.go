@@ -23,7 +23,8 @@ import (
 // Gateway is the address by which nodes and containers reach the outer network.
 const Gateway = "10.77.0.1"
 
-// inside opens a socket in a network namespace. The socket stays there, whichever thread uses it.
+// openInNamespace calls open in the network namespace that namespaceFile refers to. The resulting socket stays in that
+// namespace, whichever thread uses it.
 func inside[S any](network string, open func() (S, error)) (socket S, err error) {
 	bed, err := os.Open(network)
 	if err != nil {
@@ -46,7 +47,7 @@ func inside[S any](network string, open func() (S, error)) (socket S, err error)
 
 	socket, err = open()
 	if err := unix.Setns(int(host.Fd()), unix.CLONE_NEWNET); err != nil {
-		panic(fmt.Errorf("leave the network of the bed: %w", err)) // other goroutines would run in it
+		panic(fmt.Errorf("leave the network of the bed: %w", err)) // Other goroutines would run in it.
 	}
 
 	return socket, err
@@ -54,7 +55,8 @@ func inside[S any](network string, open func() (S, error)) (socket S, err error)
 
 // DialContext connects from the outer network to an IP address and a port.
 func (b *Bed) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	dialer := net.Dialer{FallbackDelay: -1} // a fallback would dial in another thread, and so from the host
+	// A fallback connection would be dialed in another thread, and therefore from the host's network.
+	dialer := net.Dialer{FallbackDelay: -1}
 	return inside(b.network, func() (net.Conn, error) { return dialer.DialContext(ctx, network, address) })
 }
 
@@ -68,7 +70,8 @@ func (b *Bed) HTTPClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: b.DialContext, DisableKeepAlives: true}}
 }
 
-// Cut disconnects a node until Reconnect or the end of the test. Its processes go on, and it keeps the shared folders.
+// Cut disconnects a node from the network until Reconnect or the end of the test. The node's processes keep running,
+// and still have access to the shared folders.
 func (b *Bed) Cut(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { b.Reconnect(t, n) })
@@ -81,8 +84,9 @@ func (b *Bed) Reconnect(t testing.TB, n Node) {
 	output(t, b.Command(lasting(t), "ip", "link", "set", n.Name, "up"))
 }
 
-// relayPackages serves the apt sources of this host at Gateway, to which the bed resolves the names of Debian's
-// mirrors. A source is found by the last element of its path, such as debian-security. Nothing else leaves the bed.
+// startPackageRelay starts a proxy at Gateway for the apt sources of this host. Inside the bed, the names of Debian's
+// mirrors resolve to that address. The proxy selects a source by the last element of its path, such as debian-security.
+// No other traffic leaves the bed.
 func (b *Bed) relayPackages(ctx context.Context) error {
 	// Without apt, the relay has no source.
 	list, _ := exec.CommandContext(ctx, "apt-get", "indextargets",
@@ -108,13 +112,14 @@ func (b *Bed) relayPackages(ctx context.Context) error {
 	}
 
 	server := &http.Server{Handler: routes}
-	go func() { _ = server.Serve(listener) }() // it ends with Close
+	go func() { _ = server.Serve(listener) }() // It stops when the bed is closed.
 	b.closers = append(b.closers, server.Close)
 
 	return nil
 }
 
-// send sends a request and returns the answer. A status other than success is an error.
+// sendRequest sends a request and returns the body and the header of the response. A status of 300 or above is an
+// error.
 func send(client *http.Client, request *http.Request) ([]byte, http.Header, error) {
 	answer, err := client.Do(request)
 	if err != nil {

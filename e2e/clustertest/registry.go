@@ -25,9 +25,10 @@ import (
 )
 
 const (
-	// Registry is the registry of a bed. It is also the mirror from which nodes pull cluster.StockImage.
+	// Registry is the address of a bed's image registry. It is also the mirror from which nodes pull
+	// cluster.StockImage.
 	Registry = Gateway + ":5000"
-	// LampImage has the packages of samples/lamp.
+	// LampImage is the image with the Debian packages of samples/lamp.
 	LampImage = Registry + "/roboconf/lamp:1"
 )
 
@@ -59,8 +60,8 @@ func (b *Bed) pushImages(ctx context.Context) error {
 	return nil
 }
 
-// Push copies an image of this host's engine to Registry, as NAME:TAG. The engine cannot reach the registry itself.
-// Layers are not compressed, which saves most of the time.
+// Push copies an image from this host's engine to Registry, under a name of the form NAME:TAG. The engine cannot reach
+// the registry itself. Layers are not compressed, which saves most of the time.
 func (b *Bed) Push(ctx context.Context, image, name string) error {
 	api, err := client.New(client.FromEnv)
 	if err != nil {
@@ -81,7 +82,7 @@ func (b *Bed) Push(ctx context.Context, image, name string) error {
 	return nil
 }
 
-// pushPause pushes the image that holds the namespaces of a pod: a sleeping busybox.
+// pushPauseImage builds and pushes the image that keeps the namespaces of a pod alive. It runs only busybox sleep.
 func (b *Bed) pushPause(ctx context.Context) error {
 	program, err := os.ReadFile("/bin/busybox")
 	if err != nil {
@@ -114,7 +115,7 @@ func (b *Bed) pushPause(ctx context.Context) error {
 	return u.manifest(ctx, config, []descriptor{layer})
 }
 
-// upload sends one image with the HTTP API of registries.
+// imageUpload uploads one image through the HTTP API of the registry.
 type upload struct {
 	client          *http.Client
 	repository, tag string
@@ -127,12 +128,14 @@ type descriptor struct {
 	Size      int64  `json:"size"`
 }
 
+// newUpload prepares the upload of an image named NAME:TAG. The name may begin with Registry.
 func (b *Bed) uploadOf(name string) upload {
 	name, tag, _ := strings.Cut(strings.TrimPrefix(name, Registry+"/"), ":")
 	return upload{b.HTTPClient(), "http://" + Registry + "/v2/" + name, tag}
 }
 
-// archive sends the output of docker save. Every file becomes a blob, because the list of the layers comes last.
+// pushArchive uploads the image in an archive of docker save. It uploads every file as a blob, because the list of
+// layers comes last in the archive.
 func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 	var images [1]struct {
 		Config string
@@ -146,7 +149,7 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 		case err != nil:
 		case file.Name == "manifest.json":
 			err = json.NewDecoder(files).Decode(&images)
-		case file.Typeflag == tar.TypeSymlink: // a layer that occurs twice
+		case file.Typeflag == tar.TypeSymlink: // The link stands for a layer that occurs twice.
 			links[file.Name] = path.Join(path.Dir(file.Name), file.Linkname)
 		case file.Size > 0:
 			blobs[file.Name], err = u.blob(ctx, files)
@@ -169,6 +172,7 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 	return u.manifest(ctx, blobs[images[0].Config], layers)
 }
 
+// pushBlob uploads content as a blob, and returns a descriptor with the media type of a layer.
 func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error) {
 	const binary = "application/octet-stream"
 	d := descriptor{MediaType: "application/vnd.oci.image.layer.v1.tar"}
@@ -195,6 +199,7 @@ func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error)
 	return d, err
 }
 
+// pushManifest uploads the manifest that combines config and layers into an image with the tag of u.
 func (u upload) manifest(ctx context.Context, config descriptor, layers []descriptor) error {
 	const mediaType = "application/vnd.oci.image.manifest.v1+json"
 	config.MediaType = "application/vnd.oci.image.config.v1+json"
@@ -212,6 +217,7 @@ func (u upload) manifest(ctx context.Context, config descriptor, layers []descri
 	return err
 }
 
+// sendRequest sends a request to the registry and returns the header of the response.
 func (u upload) send(ctx context.Context, method, address, mediaType string, body io.Reader) (http.Header, error) {
 	request, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {

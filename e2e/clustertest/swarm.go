@@ -16,7 +16,7 @@ var swarm = kind{script: "swarm.sh", variable: SwarmVariable, nodes: 3}
 // Swarm is a bed of three nodes. The first is the manager node. Each has an SSH server for root.
 type Swarm struct{ *Bed }
 
-// StartSwarm starts a Swarm, which the caller closes.
+// StartSwarm starts a Swarm bed. The caller must close it.
 func StartSwarm(ctx context.Context) (*Bed, error) {
 	if _, err := e2e.Swarm.Find(); err != nil {
 		return nil, err
@@ -24,7 +24,7 @@ func StartSwarm(ctx context.Context) (*Bed, error) {
 	return swarm.start(ctx, "")
 }
 
-// NewSwarm returns the Swarm that SwarmVariable names, or starts one that ends with the test.
+// NewSwarm returns the Swarm that SwarmVariable names, or starts a Swarm that stops at the end of the test.
 func NewSwarm(t testing.TB) *Swarm {
 	t.Helper()
 	e2e.Swarm.Require(t)
@@ -38,7 +38,8 @@ func (s *Swarm) Drain(t testing.TB, n Node) {
 	s.setAvailability(t, n, "drain")
 }
 
-// Cordon is Drain, but the tasks that are there stay.
+// Cordon keeps new tasks off a node until Undrain or the end of the test. Unlike Drain, it leaves the running tasks
+// there.
 func (s *Swarm) Cordon(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { s.Undrain(t, n) })
@@ -51,7 +52,8 @@ func (s *Swarm) Undrain(t testing.TB, n Node) {
 	s.setAvailability(t, n, "active")
 }
 
-// setAvailability tries again, because an update fails if the node reports its status at the same time.
+// setAvailability sets the availability of a node. It retries, because an update fails if the node reports its status
+// at the same time.
 func (s *Swarm) setAvailability(t testing.TB, n Node, value string) {
 	t.Helper()
 	output(t, s.script(lasting(t), "await", "engine", "1", "node", "update", "--availability", value, n.Name))

@@ -10,11 +10,12 @@ import (
 	"path/filepath"
 )
 
-// The storage classes of Kubernetes. Their volumes serve claims of up to 100Gi.
+// These are the storage classes of a Kubernetes bed. Their volumes satisfy claims of up to 100Gi.
 const (
-	// LocalClass is the default. Its volumes belong to one node, and to root unless the pod has an fsGroup.
+	// LocalClass is the default class. Each of its volumes is on one node, and is owned by root unless the pod has an
+	// fsGroup.
 	LocalClass = "local"
-	// SharedClass stands in for network disks. All nodes and users can write to its volumes, also at the same time.
+	// SharedClass stands in for network disks. All nodes and users can write to its volumes, even at the same time.
 	SharedClass = "shared"
 )
 
@@ -34,7 +35,8 @@ func (k *Kubernetes) addClasses(ctx context.Context) error {
 	return nil
 }
 
-// addVolumes replaces the used volumes of each pool. A pool is a node, or SharedClass.
+// refillVolumePools creates persistent volumes until each pool has spareVolumes free ones. There is one pool for each
+// node, and one for SharedClass.
 func (k *Kubernetes) addVolumes(ctx context.Context) error {
 	volumes, err := k.get(ctx, "/api/v1/persistentvolumes")
 	if err != nil {
@@ -59,6 +61,7 @@ func (k *Kubernetes) addVolumes(ctx context.Context) error {
 	return nil
 }
 
+// addVolume creates a persistent volume and its folder. pool is the name of a node, or SharedClass.
 func (k *Kubernetes) addVolume(ctx context.Context, pool string) error {
 	name := uniqueName(pool)
 
@@ -75,7 +78,7 @@ func (k *Kubernetes) addVolume(ctx context.Context, pool string) error {
 			name, pool)
 	}
 
-	// A new disk is not empty.
+	// Like a newly formatted disk, the volume is not empty.
 	if err := errors.Join(os.MkdirAll(filepath.Join(dir, "lost+found"), 0o700), os.Chmod(dir, mode)); err != nil {
 		return err
 	}

@@ -1,2 +1,2 @@
-// Package course plays the exercises with the real program.
+// Package course tests the exercises by solving them with the real program.
 package course

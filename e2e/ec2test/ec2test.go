@@ -23,26 +23,29 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// What every account has.
+// Every account has this region and this image.
 const (
 	Region = "eu-west-1"
-	Image  = "ami-00000000000000001" // the latest of Debian 13 for amd64
+	Image  = "ami-00000000000000001" // the latest Debian 13 image for amd64
 )
 
 // Account is an account that only one test uses.
 type Account struct {
-	Address string // of the service
-	Name    string // its access key
-	guests  *guests
+	// Address is the URL of the fake service.
+	Address string
+	// Name is the name of the account, which is also its access key.
+	Name   string
+	guests *guests
 }
 
-// Settings change an account, see the type settings of tools/ec2fake. Times are in milliseconds.
+// Settings change the behavior of an account. The keys are the fields of the type settings in tools/ec2fake. Durations
+// are in milliseconds.
 type Settings map[string]any
 
 var accounts atomic.Int64
 
-// Start starts the fake until the test ends, with more arguments for it. Its machines run in a hypervisor; with nil
-// they are only data.
+// Start runs ec2fake with additional arguments until the end of the test, and returns an account in it. The machines of
+// instances run in hypervisor. If hypervisor is nil, instances are only records, and nothing runs.
 func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *Account {
 	t.Helper()
 
@@ -64,7 +67,7 @@ func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = in.Close() // it removes its machines, then ends
+		_ = in.Close() // ec2fake removes its machines, then exits.
 		_ = cmd.Wait()
 	})
 
@@ -85,8 +88,8 @@ func (a *Account) Another() *Account {
 // Secret returns the secret key.
 func (a *Account) Secret() string { return "secret-of-" + a.Name }
 
-// Login writes the files of "aws configure" into home/.aws, with the fake as the address of all services. It returns
-// variables that keep the SDK away from other files and from the metadata service.
+// Login writes the files that "aws configure" would write into home/.aws, with the fake as the endpoint of all
+// services. It returns environment variables that keep the SDK from using other files or the metadata service.
 func (a *Account) Login(t testing.TB, home string) (environment []string) {
 	t.Helper()
 
@@ -117,20 +120,22 @@ func (a *Account) Set(t testing.TB, s Settings) {
 	a.call(t, http.MethodPut, "/accounts/"+a.Name, body)
 }
 
-// Happen changes an instance as its owner or the service would. The state is stopped, terminated, or poweroff for a
-// shutdown from inside.
+// Happen stops or terminates an instance, as its owner or EC2 itself would. state is stopped, terminated, or poweroff
+// for a shutdown from inside the machine. code is the code of the reason that EC2 then reports.
 func (a *Account) Happen(t testing.TB, instance, state, code string) {
 	t.Helper()
 	a.call(t, http.MethodPost, "/instances/"+instance+"?"+url.Values{"state": {state}, "code": {code}}.Encode(), nil)
 }
 
-// Guest returns the machine of an instance; nil until it has booted.
+// Guest returns the machine of an instance, or nil if the instance has not booted yet.
 func (a *Account) Guest(instance string) cloudtest.Guest { return a.guests.find(instance) }
 
+// callControlAPI sends a request to the fake's endpoints for tests and returns the body of the response. The test fails
+// on an error.
 func (a *Account) call(t testing.TB, method, path string, body []byte) []byte {
 	t.Helper()
 
-	ctx := context.WithoutCancel(t.Context()) // cleanups call it too
+	ctx := context.WithoutCancel(t.Context()) // Cleanup functions also call this method.
 	r, err := http.NewRequestWithContext(ctx, method, a.Address+path, bytes.NewReader(body))
 	if err != nil {
 		t.Fatal(err)

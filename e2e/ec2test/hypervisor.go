@@ -10,34 +10,38 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// guests serves a hypervisor to ec2fake, which is a module of its own: POST /INSTANCE/OPERATION, with JSON.
+// hypervisorServer makes a hypervisor available over HTTP to ec2fake, which is a separate module. Requests have the
+// form POST /INSTANCE/OPERATION, and all bodies are JSON.
 type guests struct {
 	hypervisor cloudtest.Hypervisor
-	byInstance sync.Map // of cloudtest.Guest
+	byInstance sync.Map // maps each instance ID to its cloudtest.Guest
 }
 
-// guestAnswer has the result of any operation.
+// guestResponse is the result of an operation. Each operation sets only some of the fields.
 type guestAnswer struct {
 	Private, Public netip.Addr
 	Console         string
 	Running         bool
 }
 
+// ServeHTTP runs the requested operation and responds with a guestResponse, or with status 500 if the operation fails.
 func (g *guests) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	answer, err := g.do(r.PathValue("instance"), r.PathValue("operation"), json.NewDecoder(r.Body))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	_ = json.NewEncoder(w).Encode(answer) // a client that left needs no answer
+	_ = json.NewEncoder(w).Encode(answer) // A client that has disconnected needs no response.
 }
 
+// findGuest returns the machine of an instance, or nil if the instance has not booted.
 func (g *guests) find(instance string) cloudtest.Guest {
 	stored, _ := g.byInstance.Load(instance)
 	guest, _ := stored.(cloudtest.Guest)
 	return guest
 }
 
+// boot boots a machine with the user data in argument, records it for the instance, and returns its addresses.
 func (g *guests) boot(instance string, argument *json.Decoder) (answer guestAnswer, err error) {
 	var userData []byte
 	if err := argument.Decode(&userData); err != nil {
@@ -53,6 +57,7 @@ func (g *guests) boot(instance string, argument *json.Decoder) (answer guestAnsw
 	return answer, err
 }
 
+// runOperation calls the method of the hypervisor or of the instance's machine that operation names.
 func (g *guests) do(instance, operation string, argument *json.Decoder) (answer guestAnswer, err error) {
 	switch guest := g.find(instance); {
 	case operation == "boot":
@@ -69,7 +74,7 @@ func (g *guests) do(instance, operation string, argument *json.Decoder) (answer 
 	case operation == "console":
 		answer.Console = guest.Console()
 	case operation == "start":
-		err = guest.Start(true) // an instance gets another public address at each start
+		err = guest.Start(true) // An instance gets a new public address at each start.
 		answer.Private, answer.Public = guest.Addresses()
 	case operation == "stop":
 		err = guest.Stop()

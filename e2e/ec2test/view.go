@@ -7,16 +7,17 @@ import (
 	"testing"
 )
 
-// View is everything that an account has, also what its own requests do not see yet.
+// View lists all resources of an account, including the new ones that its API requests cannot see yet.
 type View struct {
-	Instances []Instance // without those that are terminated
+	Instances []Instance // excludes terminated instances
 	Volumes   []Volume
-	Groups    []Group // without those that every account has
-	// Calls are the rights that requests needed, in order. Those of EC2 have no prefix.
+	Groups    []Group // excludes the groups that every account starts with
+	// Calls lists the permissions that the account's requests have needed, in order. The permissions of EC2 have no
+	// service prefix.
 	Calls []string
 }
 
-// Instance is a machine.
+// Instance is an EC2 instance.
 type Instance struct {
 	InstanceID, InstanceLifecycle, ShutdownBehavior string
 	PrivateIPAddress, PublicIPAddress               string
@@ -26,7 +27,7 @@ type Instance struct {
 	Tags                                            Tags
 }
 
-// Volume is block storage.
+// Volume is an EBS volume.
 type Volume struct {
 	VolumeID, State, VolumeType string
 	Size                        int
@@ -46,10 +47,10 @@ type Group struct {
 	}
 }
 
-// Tags are labels.
+// Tags are the key-value labels of a resource.
 type Tags []struct{ Key, Value string }
 
-// Get returns the value of a label; "" if there is none.
+// Get returns the value of a tag, or "" if there is no such tag.
 func (t Tags) Get(key string) string {
 	for _, tag := range t {
 		if tag.Key == key {
@@ -59,7 +60,7 @@ func (t Tags) Get(key string) string {
 	return ""
 }
 
-// View returns what the account has now.
+// View returns the current resources of the account.
 func (a *Account) View(t testing.TB) View {
 	t.Helper()
 	var v View
@@ -69,7 +70,7 @@ func (a *Account) View(t testing.TB) View {
 	return v
 }
 
-// Left names all instances, volumes and security groups that were created and still exist.
+// Left lists all instances, volumes and security groups that were created and still exist.
 func (a *Account) Left(t testing.TB) []string {
 	t.Helper()
 
@@ -90,8 +91,9 @@ func (a *Account) Left(t testing.TB) []string {
 	return all
 }
 
-// Devices returns the attached volumes without the system disks, each by the name that it has in its machine (EBS user
-// guide, "Map Amazon EBS volumes to NVMe device names"), with the public address of that machine.
+// Devices maps the device path of each attached volume to the public address of its machine. System disks are omitted.
+// The path is the one that the volume has inside the machine (EBS user guide, "Map Amazon EBS volumes to NVMe device
+// names").
 func (v View) Devices() map[string]string {
 	devices := map[string]string{}
 	for _, d := range v.Volumes {

@@ -20,24 +20,27 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// Cloud runs the machines of a cloud as containers, with the cloud-init and the SSH server of Debian. Each one has a
-// private and a public network, both on this host, and a firewall in its network namespace.
+// Cloud runs the machines of a fake cloud as containers, with Debian's cloud-init and SSH server. Each machine is
+// connected to a private and a public network, both on this host, and has a firewall in its network namespace.
 type Cloud struct {
+	// Engine is the address of the Docker engine, Image is the image of the machines, and Network is the name of the
+	// private network.
 	Engine, Image, Network string
 	Public                 string       // the name of the public network
-	Subnet                 netip.Prefix // its addresses
-	// Joining lets machines connect to this host. Otherwise it is like a laptop behind a router.
+	Subnet                 netip.Prefix // the address range of the public network
+	// Joining lets machines connect to this host. Otherwise this host is unreachable for them, like a laptop behind a
+	// router.
 	Joining bool
 	// Mounts lets machines mount the disks that are attached to them.
 	Mounts bool
 
-	volume Disk // see NewServerCloud
+	volume Disk // the data volume of all machines, set only by NewServerCloud
 }
 
 var _ cloudtest.Hypervisor = Cloud{}
 
-// NewCloud prepares machines that also have some Debian packages. here is the address of this host in their private
-// network. Machines that are left at the end of the test are removed.
+// NewCloud returns a cloud whose machines also have the given Debian packages, and the address of this host in their
+// private network. Machines that are left at the end of the test are removed.
 func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 	t.Helper()
 
@@ -65,7 +68,7 @@ func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 
 	c.Network = own.Name
 	c.Public = own.Name + "-public"
-	t.Cleanup(func() { _ = c.with(c.remove) }) // a network may not exist
+	t.Cleanup(func() { _ = c.with(c.remove) }) // One of the networks may not exist.
 
 	if err := c.with(c.createPublic); err != nil {
 		t.Fatal(err)
@@ -74,7 +77,7 @@ func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 	return c, own.Gateway.String()
 }
 
-// with calls do with a connection to the engine.
+// withClient connects to the Docker engine, calls do, and closes the connection.
 func (c Cloud) with(do func(context.Context, *client.Client) error) error {
 	ctx := context.Background()
 
@@ -91,10 +94,11 @@ func (c Cloud) with(do func(context.Context, *client.Client) error) error {
 	return do(ctx, api)
 }
 
-// subnets counts the attempts to create a public network.
+// subnetAttempts counts the attempts to create a public network, so that each attempt tries another subnet.
 var subnets atomic.Uint32
 
-// createPublic takes a free part of the addresses for benchmarks (RFC 2544), which do not count as private.
+// createPublicNetwork creates the public network and sets c.Subnet. It uses a free subnet of the range for benchmarks
+// (RFC 2544), whose addresses do not count as private.
 func (c *Cloud) createPublic(ctx context.Context, api *client.Client) (err error) {
 	for range 20 {
 		c.Subnet = netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 18, byte(os.Getpid()) + byte(subnets.Add(1)), 0}), 24)
@@ -111,25 +115,28 @@ func (c *Cloud) createPublic(ctx context.Context, api *client.Client) (err error
 	return err
 }
 
+// bridgeName returns the name of this host's interface in the public network.
 func (c Cloud) bridge() string { return fmt.Sprint("rbc-public-", c.Subnet.Addr().As4()[2]) }
 
-// public returns an address of the public network.
+// publicAddress returns the address in the public network whose last byte is n.
 func (c Cloud) public(n byte) netip.Addr {
 	a := c.Subnet.Addr().As4()
 	a[3] = n
 	return netip.AddrFrom4(a)
 }
 
-// The last bytes of the public addresses of this host. Machines have those between them.
+// These are the last bytes of this host's public address, initially and after Reconnect. Machines get the values in
+// between.
 const laptop, movedLaptop = 1, 254
 
 // Laptop returns the address from which this host reaches the public addresses of machines.
 func (c Cloud) Laptop() netip.Addr { return c.public(laptop) }
 
-// Disconnect takes that address from this host. Its connections to machines hang.
+// Disconnect removes the address that Laptop returns from this host, so that its connections to machines hang.
 func (c Cloud) Disconnect(t testing.TB) {
 	t.Helper()
-	c.ip(t, "route", "add", "unreachable", c.Subnet.String(), "metric", "1") // so that nothing leaves this host
+	// This route keeps packets for the machines from leaving this host.
+	c.ip(t, "route", "add", "unreachable", c.Subnet.String(), "metric", "1")
 	t.Cleanup(func() { c.ip(t, "route", "del", "unreachable", c.Subnet.String(), "metric", "1") })
 	c.ip(t, "address", "del", c.Laptop().String()+"/24", "dev", c.bridge())
 }
@@ -141,6 +148,7 @@ func (c Cloud) Reconnect(t testing.TB) netip.Addr {
 	return c.public(movedLaptop)
 }
 
+// runIP runs the ip command. The test fails if the command fails.
 func (c Cloud) ip(t testing.TB, arguments ...string) {
 	t.Helper()
 	if said, err := exec.Command(e2e.IP.Require(t), arguments...).CombinedOutput(); err != nil {
@@ -148,7 +156,8 @@ func (c Cloud) ip(t testing.TB, arguments ...string) {
 	}
 }
 
-// hostAddresses returns all addresses that this host has or will have.
+// hostAddresses returns the IPv4 addresses of this host other than loopback addresses, including the one that Reconnect
+// will add.
 func (c Cloud) hostAddresses() ([]netip.Addr, error) {
 	all, err := net.InterfaceAddrs()
 	list := []netip.Addr{c.public(movedLaptop)}
@@ -161,10 +170,10 @@ func (c Cloud) hostAddresses() ([]netip.Addr, error) {
 	return list, err
 }
 
-// cloudLabel has the name of the private network of a machine.
+// cloudLabel is the container label whose value is the name of the machine's private network.
 const cloudLabel = "rbc.cloudtest"
 
-// containers returns the ids of all machines.
+// listContainers returns the container IDs of all machines of the cloud, including stopped ones.
 func (c Cloud) containers(ctx context.Context, api *client.Client) (ids []string, err error) {
 	own := client.Filters{}.Add("label", cloudLabel+"="+c.Network)
 	list, err := api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: own})
@@ -175,6 +184,7 @@ func (c Cloud) containers(ctx context.Context, api *client.Client) (ids []string
 	return ids, err
 }
 
+// removeAll removes all machines and both networks of the cloud.
 func (c Cloud) remove(ctx context.Context, api *client.Client) error {
 	ids, err := c.containers(ctx, api)
 	for _, id := range ids {

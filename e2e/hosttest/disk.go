@@ -32,13 +32,14 @@ func NewDisk(t testing.TB) Disk {
 
 	device := strings.TrimSpace(string(said))
 
-	// one that is in use goes with its last user
+	// If the device is still in use, it is removed when its last user closes it.
 	t.Cleanup(func() { _ = exec.Command("losetup", "--detach", device).Run() })
 
 	return Disk(device)
 }
 
-// Attach shows a disk under a name in the machine with a public address. The cloud must have [Cloud.Mounts].
+// Attach makes a disk appear at the device path name in the running machine that has the given public address.
+// [Cloud.Mounts] must be set.
 func (c Cloud) Attach(d Disk, address, name string) error {
 	return c.with(func(ctx context.Context, api *client.Client) error {
 		ids, err := c.containers(ctx, api)

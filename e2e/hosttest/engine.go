@@ -12,8 +12,8 @@ import (
 //go:embed engine.Dockerfile
 var engineDockerfile string
 
-// PrepareEngineImage returns the image of a host with a current Docker and the image store of containerd. It builds
-// the image unless the engine has it. That needs the base of e2e.StandIns, and a mirror of Debian.
+// PrepareEngineImage returns the image of a host that has a current Docker with the containerd image store. It builds
+// the image unless the engine already has it. The build needs the base image of e2e.StandIns and a Debian mirror.
 func PrepareEngineImage(ctx context.Context) (tag string, err error) {
 	tag = fmt.Sprintf("roboconf/test-engine:%.4x", sha256.Sum256([]byte(engineDockerfile)))
 	if exec.CommandContext(ctx, "docker", "image", "inspect", tag).Run() == nil {

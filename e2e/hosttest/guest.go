@@ -27,8 +27,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// beforeBoot waits for the firewall. cloud-init finds its data in the folder of the data source NoCloud. Modules that
-// only a whole machine needs are left out.
+// beforeBootScript waits until the firewall is set up, then configures cloud-init to read its data from the folder of
+// the NoCloud data source. It omits the modules that only a full machine needs.
 const beforeBoot = `until [ -e /dev/shm/firewall ]; do sleep 0.1; done
 cat >/etc/cloud/cloud.cfg.d/99_test.cfg <<END
 datasource_list: [NoCloud]
@@ -41,7 +41,8 @@ END
 mkdir -p /usr/local/sbin
 `
 
-// boot does what happens when a machine boots. The SSH server starts between the stages, as Debian's units order it.
+// bootScript imitates the boot of a machine. The SSH server starts between the stages of cloud-init, in the same order
+// as with Debian's systemd units.
 const boot = beforeBoot + `printf '#!/bin/sh\necho powering off >/proc/1/fd/1\nkill %s\n' $$ >/usr/local/sbin/poweroff
 chmod 755 /usr/local/sbin/poweroff
 cloud-init init --local; cloud-init init
@@ -59,10 +60,11 @@ type guest struct {
 	rules           []cloudtest.Rule
 }
 
-// publicAddresses counts those that were given out. Clouds give a machine another one than it had.
+// publicAddressCount counts the public addresses that have been assigned, so that a machine gets a different address
+// each time, as in a real cloud.
 var publicAddresses atomic.Uint32
 
-// Boot implements cloudtest.Hypervisor.
+// Boot creates and starts a container that runs cloud-init with userData. It implements cloudtest.Hypervisor.
 func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 	g := &guest{cloud: c}
 	host := &container.HostConfig{Init: new(true), NetworkMode: container.NetworkMode(c.Network)}
@@ -107,7 +109,8 @@ func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 	return g, nil
 }
 
-// start starts the container, and lets it boot behind its firewall.
+// startContainer starts the container, sets up its firewall, and then lets it boot. If newAddress is true, the machine
+// gets a new public address. It stores the addresses in g.
 func (g *guest) start(ctx context.Context, api *client.Client, move bool) error {
 	if move {
 		if g.public.IsValid() {
@@ -147,8 +150,9 @@ func (g *guest) start(ctx context.Context, api *client.Client, move bool) error 
 	return os.WriteFile(fmt.Sprintf("/proc/%d/root/dev/shm/firewall", pid), nil, 0o600)
 }
 
-// filter writes the rules into the network namespace of a process, after some other tables (iptables-restore(8)).
-// They leave the bridges and the chains of an engine in the machine alone.
+// applyFirewall loads the machine's firewall rules into the network namespace of the process pid. otherTables is loaded
+// first, and has the format of iptables-restore(8). The rules do not affect the bridges and chains of a Docker engine
+// inside the machine.
 func (g *guest) filter(pid int, tables string) error {
 	text := tables + "*filter\n:INPUT DROP\n-F INPUT\n-F OUTPUT\n-A INPUT ! -i eth+ -j ACCEPT\n" +
 		"-A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT\n"
@@ -186,9 +190,10 @@ func (g *guest) filter(pid int, tables string) error {
 	return nil
 }
 
-// pid returns the first process of the machine; 0 if it does not run.
+// pid returns the ID of the machine's first process, or 0 if the machine is not running.
 func (g *guest) pid() (pid int) {
-	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error { // a container that is gone does not run
+	// The error is ignored, because a container that is gone is not running.
+	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error {
 		seen, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
 		if err == nil {
 			pid = seen.Container.State.Pid
@@ -199,12 +204,14 @@ func (g *guest) pid() (pid int) {
 	return pid
 }
 
+// Addresses returns the machine's addresses in the private and the public network.
 func (g *guest) Addresses() (private, public netip.Addr) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.private, g.public
 }
 
+// Admit replaces the rules for incoming connections. If the machine is not running, they take effect at its next start.
 func (g *guest) Admit(rules []cloudtest.Rule) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -224,8 +231,10 @@ func (g *guest) Admit(rules []cloudtest.Rule) error {
 	return nil
 }
 
+// Running reports whether the container is running.
 func (g *guest) Running() bool { return g.pid() != 0 }
 
+// Stop stops the container and keeps its files.
 func (g *guest) Stop() error {
 	return g.cloud.with(func(ctx context.Context, api *client.Client) error {
 		_, err := api.ContainerStop(ctx, g.id, client.ContainerStopOptions{})
@@ -233,15 +242,18 @@ func (g *guest) Stop() error {
 	})
 }
 
+// Start starts the stopped container again, with a new public address if move is true.
 func (g *guest) Start(move bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.cloud.with(func(ctx context.Context, api *client.Client) error { return g.start(ctx, api, move) })
 }
 
+// Console returns what the container has printed.
 func (g *guest) Console() string {
 	var text bytes.Buffer
-	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error { // a machine that is gone has none
+	// The error is ignored, because a machine that is gone has no output.
+	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error {
 		output, err := api.ContainerLogs(ctx, g.id, client.ContainerLogsOptions{ShowStdout: true})
 		if err == nil {
 			defer output.Close()
@@ -253,17 +265,18 @@ func (g *guest) Console() string {
 	return text.String()
 }
 
+// Remove removes the container and its volumes. It succeeds if the container is already gone.
 func (g *guest) Remove() error {
 	return g.cloud.with(func(ctx context.Context, api *client.Client) error {
 		_, err := api.ContainerRemove(ctx, g.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-		if errdefs.IsNotFound(err) || errdefs.IsConflict(err) { // it is removed, or being removed
+		if errdefs.IsNotFound(err) || errdefs.IsConflict(err) { // The container is gone, or is being removed.
 			return nil
 		}
 		return err
 	})
 }
 
-// Running counts the machines that run.
+// Running returns the number of running machines.
 func (c Cloud) Running(t testing.TB) (n int) {
 	t.Helper()
 
@@ -279,7 +292,7 @@ func (c Cloud) Running(t testing.TB) (n int) {
 	return n
 }
 
-// WriteOnEach writes a program into every machine that runs.
+// WriteOnEach writes an executable file into every running machine.
 func (c Cloud) WriteOnEach(path, text string) error {
 	return c.with(func(ctx context.Context, api *client.Client) error {
 		ids, err := c.containers(ctx, api)
@@ -292,7 +305,7 @@ func (c Cloud) WriteOnEach(path, text string) error {
 	})
 }
 
-// seedOf returns the files of the data source.
+// cloudInitSeed returns a tar archive with the files of the NoCloud data source for the machine id.
 func seedOf(userData []byte, id string) (io.Reader, error) {
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)

@@ -1,6 +1,6 @@
 // Package hosttest starts containers that tests use as hosts with an SSH server.
 //
-// They have Debian and nothing of Roboconf, like the hosts of an environment. Their user is root.
+// Like the hosts of a real environment, they have Debian and nothing of Roboconf. Tests log in as root.
 package hosttest
 
 import (
@@ -34,25 +34,26 @@ type Hosts struct {
 	Addresses []string
 	Key       string // file with the private SSH key of root
 
-	ids     []string // of the containers, by address
+	ids     []string // the container IDs, in the order of Addresses
 	network string
-	bastion string // see Hide
+	bastion string // the address of the jump host, set by Hide
 	api     *client.Client
 }
 
-// serve starts the SSH server. It accepts the key that is its argument. The default key exchange, and zlib on each
-// copy of the program, would take much of the time of the tests.
+// sshdScript prepares an SSH server that accepts the public key in $0. The caller appends the program to execute. The
+// script disables compression and selects a fast key exchange, because the default key exchange, and compressing each
+// upload of the Roboconf program, would take up much of the tests' time.
 const serve = `printf 'KexAlgorithms curve25519-sha256\nCompression no\n' >/etc/ssh/sshd_config.d/fast.conf
 mkdir -p /run/sshd /root/.ssh; echo "$0" >/root/.ssh/authorized_keys; ssh-keygen -A; exec `
 
-// Start starts n hosts that also have some Debian packages. With the package systemd, the hosts run it as their first
-// process. Start returns when their SSH servers answer.
+// Start starts n hosts that also have the given Debian packages. If the packages include systemd, the hosts run it as
+// their first process. Start returns when all SSH servers accept connections.
 func Start(t testing.TB, n int, packages ...string) *Hosts {
 	t.Helper()
 	return start(t, n, packages, func(client.ContainerCreateOptions) {})
 }
 
-// start is Start with a function that changes each container.
+// startHosts is like Start, but calls adjust to change the options of each container before creating it.
 func start(t testing.TB, n int, packages []string, adjust func(client.ContainerCreateOptions)) *Hosts {
 	t.Helper()
 
@@ -86,7 +87,8 @@ func start(t testing.TB, n int, packages []string, adjust func(client.ContainerC
 		t.Fatal(err)
 	}
 
-	// With a network of their own, hosts keep their address when they restart: nobody else takes it meanwhile.
+	// In a network of their own, hosts keep their address when they restart, because no other container can take it
+	// meanwhile.
 	own, err := engine.Network(t.Context(), fmt.Sprintf("hosttest-%d-%s", os.Getpid(), t.Name()))
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +110,8 @@ func start(t testing.TB, n int, packages []string, adjust func(client.ContainerC
 	return h
 }
 
-// add starts one more host. With a hierarchy of control groups, it runs systemd.
+// addHost starts another host that accepts publicKey, and adds it to h. If cgroups names a hierarchy of control groups,
+// the host runs systemd.
 func (h *Hosts) add(t testing.TB, image, public, cgroups string, adjust func(client.ContainerCreateOptions)) {
 	t.Helper()
 
@@ -147,8 +150,8 @@ func (h *Hosts) add(t testing.TB, image, public, cgroups string, adjust func(cli
 	h.ids = append(h.ids, made.ID)
 }
 
-// bootSystemd makes systemd the first process of a container. It creates a control group for each service, so it must
-// be able to write to their hierarchy. See https://systemd.io/CONTAINER_INTERFACE.
+// configureSystemd changes o so that systemd is the first process of the container. systemd creates a control group for
+// each service, so it must be able to write to the hierarchy cgroups. See https://systemd.io/CONTAINER_INTERFACE.
 func bootSystemd(o client.ContainerCreateOptions, cgroups string) {
 	o.Config.Cmd[2] = serve + "/lib/systemd/systemd"
 	o.Config.Env = []string{"container=docker"}
@@ -161,14 +164,14 @@ func bootSystemd(o client.ContainerCreateOptions, cgroups string) {
 		return
 	}
 
-	// With version 2 the container sees only its own group, which Docker mounts read-only (moby/moby#46763).
+	// With cgroups version 2, the container sees only its own group, which Docker mounts read-only (moby/moby#46763).
 	o.Config.Cmd[2] = "mount -o remount,rw " + cgroups + "; " + o.Config.Cmd[2]
 	o.HostConfig.CgroupnsMode = container.CgroupnsModePrivate
 	o.HostConfig.CapAdd = []string{"SYS_ADMIN"}
 	o.HostConfig.SecurityOpt = []string{"apparmor=unconfined"}
 }
 
-// WaitForSSH waits until a server accepts connections. It makes its keys first.
+// WaitForSSH waits until the SSH server at address accepts connections. A new host has to generate its keys first.
 func WaitForSSH(t testing.TB, address string) {
 	t.Helper()
 	wait.Until(t, "an SSH server at "+address, func() error {
@@ -180,7 +183,7 @@ func WaitForSSH(t testing.TB, address string) {
 	})
 }
 
-// WriteKey writes a new private SSH key to a file.
+// WriteKey writes a new private SSH key to a file, and returns the key.
 func WriteKey(t testing.TB, file string) ssh.Signer {
 	t.Helper()
 
@@ -214,14 +217,14 @@ func (h *Hosts) Target(n int) map[string]string {
 	}
 }
 
-// SSHOptions are the arguments of ssh for a connection to a host.
+// SSHOptions returns the arguments that ssh needs to connect to a host.
 func (h *Hosts) SSHOptions() []string {
 	return []string{
 		"-i", h.Key, "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR",
 	}
 }
 
-// Run runs a command on a host and returns what it prints. The command may fail.
+// Run runs a command on a host and returns its output. A failure of the command is ignored.
 func (h *Hosts) Run(t testing.TB, address, command string) string {
 	t.Helper()
 
@@ -231,11 +234,13 @@ func (h *Hosts) Run(t testing.TB, address, command string) string {
 	}
 
 	args = append(args, "root@"+address, command)
-	said, _ := exec.CommandContext(t.Context(), "ssh", args...).CombinedOutput() // grep without a result fails
+	// The error is ignored, because grep fails if it finds nothing.
+	said, _ := exec.CommandContext(t.Context(), "ssh", args...).CombinedOutput()
 	return string(said)
 }
 
-// Hide lets the SSH servers of all other hosts hang up on every client but one of them (hosts_access(5)).
+// Hide makes the other hosts reachable only through bastion: their SSH servers hang up on every other client
+// (hosts_access(5)). Run then connects through bastion.
 func (h *Hosts) Hide(t testing.TB, bastion string) {
 	t.Helper()
 	for _, address := range h.Addresses {
@@ -246,7 +251,7 @@ func (h *Hosts) Hide(t testing.TB, bastion string) {
 	h.bastion = bastion
 }
 
-// Certify gives each host a certificate for its address. It returns the public key of their authority.
+// Certify gives each host an SSH certificate for its address. It returns the public key of the certificate authority.
 func (h *Hosts) Certify(t testing.TB) string {
 	t.Helper()
 
@@ -269,7 +274,8 @@ func (h *Hosts) Certify(t testing.TB) string {
 			t.Fatal(err)
 		}
 
-		// The process for each connection gets the configuration from the server, so that must read it again.
+		// The process for each connection gets its configuration from the main server, so the main server must reload
+		// it.
 		h.Run(t, address, fmt.Sprintf("printf %%s '%s' >%s-cert.pub; "+
 			"echo HostCertificate %[2]s-cert.pub >>/etc/ssh/sshd_config; "+
 			"pkill -HUP -o -x sshd", ssh.MarshalAuthorizedKey(c), file))
@@ -283,7 +289,7 @@ func (h *Hosts) Certify(t testing.TB) string {
 	return string(ssh.MarshalAuthorizedKey(authority.PublicKey()))
 }
 
-// Restart restarts the n-th host.
+// Restart restarts the host whose index in Addresses is n.
 func (h *Hosts) Restart(t testing.TB, n int) {
 	t.Helper()
 	if _, err := h.api.ContainerRestart(t.Context(), h.ids[n], client.ContainerRestartOptions{}); err != nil {
@@ -301,7 +307,7 @@ func (h *Hosts) Unplug(t testing.TB, address string) {
 	}
 }
 
-// Plug connects an unplugged host again, with its old address: open connections survive.
+// Plug reconnects an unplugged host with its previous address, so that open connections survive.
 func (h *Hosts) Plug(t testing.TB, address string) {
 	t.Helper()
 	end := &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: netip.MustParseAddr(address)}}
@@ -315,10 +321,10 @@ func (h *Hosts) Plug(t testing.TB, address string) {
 
 func (h *Hosts) id(address string) string { return h.ids[slices.Index(h.Addresses, address)] }
 
-// traces lists what a deployment could leave: files, SSH keys, processes.
+// listLeftoversScript lists the files, SSH keys and processes that a deployment could leave behind.
 const traces = "ls -a /root /root/.local/share /root/.local/state /tmp; cat /root/.ssh/authorized_keys; ps -e -o args | grep [r]oboconf"
 
-// Clean holds that nothing of Roboconf is left on the hosts.
+// Clean checks that nothing of Roboconf is left on the hosts, and that they still have an authorized SSH key.
 func (h *Hosts) Clean(t testing.TB) {
 	t.Helper()
 	for _, address := range h.Addresses {

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/samples"
 )
 
-// HostImage returns the image that [Start] uses for hosts with some packages.
+// HostImage returns the image that [Start] uses for hosts with the given packages.
 func HostImage(packages ...string) docker.Image {
 	return docker.MachineImage("", packages).With([]string{"openssh-server"})
 }
@@ -20,19 +20,20 @@ func HostImage(packages ...string) docker.Image {
 // ShopPackages returns the packages of hosts that boot with systemd, for an application with nginx, Python and Redis.
 func ShopPackages() []string { return []string{"systemd", "nginx-light", "python3", "redis-server"} }
 
-// CloudImage returns the image that [NewCloud] uses for machines with some packages.
+// CloudImage returns the image that [NewCloud] uses for machines with the given packages.
 func CloudImage(packages ...string) docker.Image {
 	return docker.MachineImage("", packages).With([]string{"cloud-init", "openssh-server", "sudo"})
 }
 
-// LocalImage returns an image of this host's packages, also where a registry answers.
+// LocalImage returns an image that is built from this host's own Debian packages, even if a registry is reachable.
 func LocalImage() docker.Image {
 	return docker.Image{Tag: "roboconf/test-ground:1", Packages: hostimage.Minimal}
 }
 
 var packagesLine = regexp.MustCompile(`(?m)^(?:machine\.)?packages = (.*)$`)
 
-// SamplePackages returns the Debian packages of the machines and the recipes of a sample, as its image has them.
+// SamplePackages returns the Debian packages that the machines and recipes of a sample need, sorted and without
+// duplicates, as in the sample's image.
 func SamplePackages(name string) ([]string, error) {
 	s, err := samples.Find(name)
 	if err != nil {

@@ -16,9 +16,9 @@ var (
 	smallDatabase string
 )
 
-// ShrinkLamp replaces Tomcat and MariaDB in a copy of the sample lamp with servers that start at once, for tests whose
-// subject is the machines. Graph, packages, accounts, ports, HAProxy and the scripts of the guest book stay, and the
-// page still comes from the database on another machine.
+// ShrinkLamp replaces Tomcat and MariaDB with servers that start immediately, in the copy of the lamp sample in dir. It
+// is meant for tests of machines rather than of the application. The graph, packages, accounts, ports, HAProxy and the
+// scripts of the guest book are unchanged, and the page still comes from the database on another machine.
 func ShrinkLamp(t testing.TB, dir string) {
 	t.Helper()
 

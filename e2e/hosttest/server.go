@@ -10,26 +10,27 @@ import (
 	"github.com/roboconf/workbench/e2e"
 )
 
-// ServerAccount has sudo on the hosts of StartServers, and the same key as root.
+// ServerAccount is an account on the hosts of StartServers. It may use sudo, and accepts the same key as root.
 const ServerAccount = "admin"
 
-// accountSetup adds ServerAccount.
+// accountSetupScript creates ServerAccount.
 const accountSetup = `if ! id admin; then
 useradd -m -s /bin/bash -p '*' admin; echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin
 mkdir /home/admin/.ssh; echo "$0" >/home/admin/.ssh/authorized_keys; chown -R admin /home/admin
 fi
 `
 
-// serverSetup runs before systemd. The masked units would change the kernel and the terminals of this host. The policy
-// of the image would keep installed services from starting. An engine sets up its networks and control groups.
+// serverSetupScript runs before systemd. It masks the units that would change the kernel settings and terminals of this
+// host. It removes the image's policy-rc.d, which would keep installed services from starting. It makes /proc/sys and
+// the control groups writable, because a container engine sets up its networks and control groups there.
 const serverSetup = `
 systemctl mask systemd-sysctl systemd-binfmt systemd-modules-load getty.target proc-sys-fs-binfmt_misc.automount
 rm -f /usr/sbin/policy-rc.d; echo 'Acquire::Check-Valid-Until "false";' >/etc/apt/apt.conf.d/99cached-mirror
 for folder in /proc/sys /sys/fs/cgroup/*/; do mount -o remount,bind,rw $folder; done
 `
 
-// StartServers starts n hosts as a provider rents them: with systemd and sudo, without cron and a container engine.
-// One that is installed there works.
+// StartServers starts n hosts that resemble rented servers: they have systemd and sudo, but neither cron nor a
+// container engine. A container engine works if it is installed there.
 func StartServers(t testing.TB, n int) *Hosts {
 	t.Helper()
 	return start(t, n, []string{"systemd", "sudo"}, func(o client.ContainerCreateOptions) {
@@ -38,18 +39,19 @@ func StartServers(t testing.TB, n int) *Hosts {
 	})
 }
 
-// allowEngine gives a container with systemd what a container engine in it needs.
+// allowNestedEngine changes the options of a systemd container so that a container engine can run inside it.
 func allowEngine(o client.ContainerCreateOptions) {
 	o.Config.Cmd[2] = serverSetup + o.Config.Cmd[2]
-	o.Config.Volumes = map[string]struct{}{"/var/lib/docker": {}} // overlays cannot be stacked
+	// Overlay file systems cannot be stacked.
+	o.Config.Volumes = map[string]struct{}{"/var/lib/docker": {}}
 	o.HostConfig.CgroupnsMode = container.CgroupnsModePrivate
 	o.HostConfig.Binds = nil
 	o.HostConfig.CapAdd = []string{"SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE"}
 	o.HostConfig.SecurityOpt = []string{"apparmor=unconfined", "seccomp=unconfined"}
 }
 
-// NewServerCloud prepares machines that are like the hosts of StartServers, but set up by cloud-init. They all get the
-// same data volume, so only one may run at a time.
+// NewServerCloud returns a cloud whose machines are like the hosts of StartServers, but are set up by cloud-init. All
+// machines get the same data volume, so only one may run at a time.
 func NewServerCloud(t testing.TB) Cloud {
 	t.Helper()
 	e2e.Cgroups.Require(t)
@@ -59,14 +61,15 @@ func NewServerCloud(t testing.TB) Cloud {
 	return c
 }
 
-// serverBoot stands in for udev: the volume gets the first name under which the machine expects it.
+// serverBootScript starts systemd. It also stands in for udev, by linking the data volume to the first device name
+// under which the machine expects it.
 const serverBoot = beforeBoot + `ln -sf /bin/systemctl /usr/local/sbin/poweroff
 (until names=$(grep -so '/dev/.*' /etc/systemd/system/roboconf-volume.service); do sleep 1; done
 set -- $names; mkdir -p "${1%/*}"; ln -s /dev/volume "$1") &
 [ ! -f /sys/fs/cgroup/cgroup.controllers ] || mount -o remount,rw /sys/fs/cgroup
 exec /lib/systemd/systemd`
 
-// bootServer makes a container a machine of NewServerCloud.
+// configureCloudServer changes o so that the container is a machine of NewServerCloud, with volume as its data volume.
 func bootServer(o client.ContainerCreateOptions, volume Disk) {
 	bootSystemd(o, e2e.CgroupsV1)
 	o.Config.Cmd[2] = serverBoot
@@ -78,7 +81,7 @@ func bootServer(o client.ContainerCreateOptions, volume Disk) {
 	}
 }
 
-// PowerOff ends all processes of a host at once.
+// PowerOff kills all processes of a host immediately.
 func (h *Hosts) PowerOff(t testing.TB, address string) {
 	t.Helper()
 	if _, err := h.api.ContainerKill(t.Context(), h.id(address), client.ContainerKillOptions{}); err != nil {
@@ -86,7 +89,7 @@ func (h *Hosts) PowerOff(t testing.TB, address string) {
 	}
 }
 
-// Boot starts a host again, after a clean shutdown if it runs.
+// Boot starts a host again and waits for its SSH server. A host that is still running is first shut down cleanly.
 func (h *Hosts) Boot(t testing.TB, address string) {
 	t.Helper()
 	_, err := h.api.ContainerRestart(t.Context(), h.id(address), client.ContainerRestartOptions{Timeout: new(120)})

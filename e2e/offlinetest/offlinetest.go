@@ -1,8 +1,9 @@
 //go:build linux
 
-// Package offlinetest gives a test a host without network that has an empty engine.
+// Package offlinetest gives a test an offline host with an empty Docker engine.
 //
-// That host sees the files of this one, except /run and its own changes of /etc. It ends with the test.
+// That host sees the files of the real host, except for /run and for its own changes to /etc. It stops at the end of
+// the test.
 package offlinetest
 
 import (
@@ -28,13 +29,15 @@ import (
 var script string
 
 const (
-	group = 61000 // it may use the engine; the ids of the users follow
+	// dockerGroupID is the group that may use the engine. Users get the IDs that follow it.
+	group = 61000
 	path  = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
-// Host has its own processes, and no other network than its loopback and the bridges of its engine.
+// Host is an offline host. It has its own processes, and no network other than its loopback interface and the bridges
+// of its engine.
 type Host struct {
-	// Dir is a folder that all users can read, such as for a kit.
+	// Dir is a folder that all users can read. A test can put a workshop kit there.
 	Dir string
 
 	pid   int
@@ -52,7 +55,8 @@ func Start(t testing.TB) *Host {
 		testenv.Missing(t, e2e.Docker.Name, err)
 	}
 
-	dir, err := os.MkdirTemp("/var/tmp", "offline-") // only root can enter t.TempDir, and /tmp may be in memory
+	// t.TempDir is not used, because only root can enter it and /tmp may be in memory.
+	dir, err := os.MkdirTemp("/var/tmp", "offline-")
 	check(t, err)
 	t.Cleanup(func() { remove(t, dir) })
 
@@ -60,7 +64,8 @@ func Start(t testing.TB) *Host {
 	check(t, errors.Join(err, os.Chmod(dir, 0o755)))
 	defer log.Close()
 
-	cmd := exec.Command("bash", "-c", script+"exit", "host.sh", dir, strconv.Itoa(group)) // bash stays, to reap orphans
+	// The final exit keeps bash running as the first process, so that it reaps orphans.
+	cmd := exec.Command("bash", "-c", script+"exit", "host.sh", dir, strconv.Itoa(group))
 	cmd.Env = []string{"PATH=" + path, "HOME=/run"}
 	cmd.Stderr = log
 
@@ -73,11 +78,13 @@ func Start(t testing.TB) *Host {
 	input, err := cmd.StdinPipe()
 	check(t, err)
 	check(t, cmd.Start())
-	t.Cleanup(func() { _ = errors.Join(input.Close(), cmd.Wait()) }) // the kernel ends all its processes
+	// When bash exits, the kernel kills all other processes of the host.
+	t.Cleanup(func() { _ = errors.Join(input.Close(), cmd.Wait()) })
 
 	h := &Host{Dir: dir, pid: cmd.Process.Pid}
 	wait.Until(t, "the engine without network", func() error {
-		_, err := os.Stat(filepath.Join(dir, "ready")) // until then, /run has the socket of this host
+		// Until this file exists, /run has the Docker socket of the real host.
+		_, err := os.Stat(filepath.Join(dir, "ready"))
 		if err == nil {
 			err = h.Command("docker", "version").Run()
 		}
@@ -93,7 +100,7 @@ func Start(t testing.TB) *Host {
 	return h
 }
 
-// remove removes the folder of a host that has ended, and its control groups of either version.
+// removeLeftovers removes the folder and the control groups (version 1 or 2) of a host that has stopped.
 func remove(t testing.TB, dir string) {
 	var groups []string
 	roots, _ := filepath.Glob("/sys/fs/cgroup/*/" + filepath.Base(dir)) // the pattern is valid
@@ -107,7 +114,7 @@ func remove(t testing.TB, dir string) {
 	}
 
 	for _, name := range slices.Backward(groups) {
-		_ = os.Remove(name) // some hierarchies have two names
+		_ = os.Remove(name) // Some hierarchies have two names, so the group may be gone.
 	}
 
 	check(t, os.RemoveAll(dir))
@@ -129,9 +136,10 @@ func (h *Host) Command(words ...string) *exec.Cmd {
 
 // User is an account that may use the engine.
 type User struct {
-	// Home has the same path for the test.
+	// Home is the user's home folder. The test sees it under the same path.
 	Home string
-	// Env has all variables of its commands. PATH begins with the programs of a kit that was unpacked in Home.
+	// Env is the whole environment of the user's commands. PATH begins with the programs of a kit that was unpacked in
+	// Home.
 	Env []string
 
 	host *Host
@@ -155,7 +163,7 @@ func (h *Host) AddUser(t testing.TB, name string) *User {
 	return u
 }
 
-// Command returns a command that the user runs in the home. It may be started on a terminal.
+// Command returns a command that runs as the user in the home folder. The caller may start it on a terminal.
 func (u *User) Command(words ...string) *exec.Cmd {
 	cmd := u.host.Command(append([]string{
 		"setpriv", "--reuid", strconv.Itoa(u.id), "--regid", strconv.Itoa(group), "--clear-groups", "env", "-C", u.Home,
@@ -164,7 +172,7 @@ func (u *User) Command(words ...string) *exec.Cmd {
 	return cmd
 }
 
-// Run returns the output of a script of sh, which must succeed.
+// Run runs a shell script as the user and returns its output. The test fails if the script fails.
 func (u *User) Run(t testing.TB, script string) string {
 	t.Helper()
 	output, err := u.Command("sh", "-ec", script).CombinedOutput()
@@ -174,7 +182,8 @@ func (u *User) Run(t testing.TB, script string) string {
 	return string(output)
 }
 
-// LoadKit types the two commands with which a student begins, and returns their output. The kit is in Host.Dir.
+// LoadKit unpacks and loads a workshop kit with the two commands that a student types first, and returns their output.
+// The kit file must be in Host.Dir.
 func (u *User) LoadKit(t testing.TB, file string) string {
 	t.Helper()
 	return u.Run(t, fmt.Sprintf("tar xf '%[1]s' roboconf-kit; roboconf-kit/roboconf kit load '%[1]s'", file))

@@ -18,14 +18,15 @@ import (
 	"github.com/roboconf/workbench/samples"
 )
 
-// images returns the images of the tests that are not skipped for a missing need. Tests whose subject is to build an
-// image make their own, and so does each deployment for its broker sidecar.
+// requiredImages returns the images that the tests use, without duplicates. It omits the images of tests that are
+// skipped because their need is in missingNeeds. Tests of image building build their own images, and each deployment
+// builds the image of its broker sidecar.
 func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 	list := []docker.Image{docker.Base(), docker.BaseOf(debian.Newest), hosttest.HostImage()}
 	packages := map[string][]string{}
 	for _, s := range samples.All() {
 		if _, err := fs.Stat(s.FS, "Dockerfile"); err == nil {
-			continue // its test builds it
+			continue // The test of this sample builds its image.
 		}
 
 		var err error
@@ -50,7 +51,7 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 	}
 
 	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
-	list = append(list, docker.MachineImage("", []string{"nginx"})) // of TestMarketLosesNoRequest
+	list = append(list, docker.MachineImage("", []string{"nginx"})) // for TestMarketLosesNoRequest
 	list = append(list, hosttest.CloudImage(packages["lamp"]...), docker.ServerImage())
 	if !slices.Contains(missing, e2e.Cgroups.Name) {
 		list = append(list, hosttest.HostImage("systemd", "sudo"), hosttest.HostImage(hosttest.ShopPackages()...))
@@ -71,10 +72,10 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 	}), nil
 }
 
-// atOnce is how many images are built or checked at the same time.
+// maxParallelBuilds is how many images are built or checked at the same time.
 const atOnce = 3
 
-// prepareImages builds the images that the engine lacks, and checks all.
+// prepareImages builds the images that the engine lacks, and checks that all images are complete.
 func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
 	list, err := images(ctx, missing)
 	if err != nil {
@@ -110,7 +111,7 @@ func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
 	return nil
 }
 
-// prepareImage builds an image unless the engine has a complete one.
+// prepareImage builds and checks an image, unless the engine already has it and it is complete.
 func prepareImage(ctx context.Context, out io.Writer, engine *docker.Engine, i docker.Image) error {
 	there, err := engine.Has(ctx, i.Tag)
 	if err != nil {

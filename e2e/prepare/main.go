@@ -1,7 +1,8 @@
 // Command prepare gets this machine ready for end-to-end tests.
 //
-// It names the needs that are missing, builds the programs of a released commit, then builds and checks the images.
-// make e2e runs it first, so that nothing is built within the time limit of a test. Programs and images stay.
+// It lists the needs that are missing, builds the programs of a released commit, then builds and checks the images.
+// make e2e runs it first, so that nothing has to be built within the time limit of a test. The programs and images are
+// kept for later runs.
 package main
 
 import (
@@ -49,8 +50,8 @@ func main() {
 	}
 }
 
-// checkNeeds prints the needs that are missing and returns their names. It returns an error if the list required has
-// one of them, or an unknown word.
+// checkNeeds returns the names of the needs that are missing, and prints that their tests are skipped. required is the
+// value of ROBOCONF_REQUIRE. checkNeeds returns an error if required lists a missing need or an unknown word.
 func checkNeeds(out io.Writer, needs []e2e.Need, required string) (missing []string, err error) {
 	if err := testenv.CheckNeeds(required); err != nil {
 		return nil, err

@@ -13,10 +13,10 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/container"
 )
 
-// testedPackages are the most used ones. Each has a script packages_builtin_NAME.txtar in e2e/cli.
+// testedPackages are the most widely used built-in packages. Each has a script packages_builtin_NAME.txtar in e2e/cli.
 var testedPackages = []string{"base", "postgresql", "app", "haproxy", "rabbitmq"}
 
-// addedImages are the Debian packages of the other machines in TestDjango.
+// djangoImagePackages lists the Debian packages of each further image that the machines in TestDjango need.
 var addedImages = [][]string{
 	{
 		"gunicorn",

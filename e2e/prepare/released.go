@@ -10,14 +10,15 @@ import (
 	"time"
 )
 
-// buildCommit builds the programs of a commit into bin/COMMIT, unless they are there. It runs in the root of the clone.
+// buildCommit builds the programs of a commit into bin/COMMIT, unless that folder exists. The working directory must be
+// the root of the clone.
 func buildCommit(ctx context.Context, out io.Writer, commit string) error {
 	dir := filepath.Join("bin", commit)
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
 
-	// The folder gets its name last, so that it is complete if it exists.
+	// The programs are built in a temporary folder and moved last, so that bin/COMMIT is complete if it exists.
 	source, err := os.MkdirTemp("bin", "."+commit)
 	if err != nil {
 		return err
@@ -39,7 +40,8 @@ func buildCommit(ctx context.Context, out io.Writer, commit string) error {
 		}
 	}
 
-	// The released program compares versions by the time of their files, so it must not seem newer than that of today.
+	// The released program compares versions by the modification time of their files, so it must not look newer than
+	// the current program.
 	released := time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC)
 	built := filepath.Join(source, "bin")
 	if err := os.Chtimes(filepath.Join(built, "roboconf"), released, released); err != nil {

@@ -1,2 +1,3 @@
-// Package projects tests the path from init to a page, on projects that know nothing of Roboconf.
+// Package projects tests the way from roboconf init to a working web page, on projects that were not written for
+// Roboconf.
 package projects

@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package rabbittest provides a RabbitMQ that the tests of one package share.
+// Package rabbittest provides a RabbitMQ server that the tests of one package share.
 package rabbittest
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
-// shared is the server of this test program.
+// shared is the state of the server that all tests of this test binary share.
 var shared struct {
 	mu     sync.Mutex
 	inMain bool
@@ -28,7 +28,7 @@ var shared struct {
 	err    error
 }
 
-// Main runs the tests of a package, then ends the shared server if a test used it:
+// Main runs the tests of a package, then kills the shared server if a test has used it:
 //
 //	func TestMain(m *testing.M) { os.Exit(rabbittest.Main(m)) }
 func Main(m *testing.M) int {
@@ -42,7 +42,8 @@ func Main(m *testing.M) int {
 	defer shared.mu.Unlock()
 
 	if shared.server != nil {
-		shared.server.Kill() // its data are deleted anyway, so an orderly stop is not necessary
+		// Its data are deleted anyway, so an orderly stop is not necessary.
+		shared.server.Kill()
 	}
 
 	if shared.dir != "" {
@@ -55,8 +56,8 @@ func Main(m *testing.M) int {
 	return code
 }
 
-// Shared returns the shared server, which it starts if it does not run. Tests must use unique names; Domain and User
-// help with that. Without RabbitMQ the test is skipped (package e2e). TestMain must call Main.
+// Shared returns the shared server, and starts it if it is not running. Tests must use unique names, which Domain and
+// User provide. If RabbitMQ is not installed, the test is skipped (see package e2e). TestMain must call Main.
 func Shared(t testing.TB) *rabbit.Server {
 	t.Helper()
 
@@ -110,7 +111,8 @@ func Restart(t testing.TB) {
 	Shared(t)
 }
 
-// Start starts a server for one test, which kills it at its end. A start costs many seconds: prefer Shared.
+// Start starts a server for one test, and kills it at the end of the test. A start takes many seconds, so prefer
+// Shared.
 func Start(t testing.TB, opt rabbit.Options) *rabbit.Server {
 	t.Helper()
 
@@ -130,15 +132,17 @@ func Start(t testing.TB, opt rabbit.Options) *rabbit.Server {
 	return s
 }
 
-// Settings returns the settings of a bus for the administrator of a server.
+// Settings returns the bus settings that connect to a server as its administrator.
 func Settings(s *rabbit.Server) bus.Settings {
 	e := s.Endpoint()
 	return bus.Settings{Addresses: []string{e.Address}, User: e.User, Password: e.Password, TLS: e.CA != "", CA: e.CA}
 }
 
-// StartTimeout is how long tests wait for RabbitMQ to start: it takes 4 s, and minutes on a busy machine.
+// StartTimeout is how long tests wait for RabbitMQ to start. A start usually takes 4 s, but can take minutes on a busy
+// machine.
 const StartTimeout = 3 * time.Minute
 
+// startShared starts the shared server, and sets shared.dir at the first call. The caller must hold shared.mu.
 func start(program string) (*rabbit.Server, error) {
 	if shared.dir == "" {
 		dir, err := os.MkdirTemp("", "rabbittest")

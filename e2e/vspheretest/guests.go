@@ -24,9 +24,10 @@ import (
 
 const powerState = "runtime.powerState"
 
-// guests runs what is inside the machines of a simulator, and reports their addresses as guest tools do.
+// guestRunner runs a guest system for each virtual machine of the simulator, and reports its address as VMware's guest
+// tools would.
 type guests struct {
-	// NoDHCP leaves the machines that start with a link-local address.
+	// NoDHCP makes machines that start from now on get only a link-local address.
 	NoDHCP atomic.Bool
 
 	t          testing.TB
@@ -38,15 +39,17 @@ type guests struct {
 	all map[types.ManagedObjectReference]*guest
 }
 
-// guest is the inside of one machine.
+// guest is the guest system of one virtual machine.
 type guest struct {
-	on, removed atomic.Bool // what the simulator says
+	on, removed atomic.Bool // the state of the machine in the simulator
 
-	mu      sync.Mutex      // held while it changes
+	mu      sync.Mutex      // held while the guest starts, stops or is removed
 	machine cloudtest.Guest // nil before the first start
 	running bool
 }
 
+// watchGuests returns a guestRunner that the inventory notifies of every change. With a nil hypervisor, guests only get
+// an address.
 func watchGuests(t testing.TB, inventory *simulator.Registry, h cloudtest.Hypervisor) *guests {
 	all := &guests{t: t, inventory: inventory, hypervisor: h, all: map[types.ManagedObjectReference]*guest{}}
 	inventory.AddHandler(all)
@@ -54,7 +57,8 @@ func watchGuests(t testing.TB, inventory *simulator.Registry, h cloudtest.Hyperv
 	return all
 }
 
-// UserData returns what cloud-init reads in a machine (its documentation, data source VMware).
+// UserData returns the decoded user data that cloud-init reads in a machine (cloud-init documentation, data source
+// VMware).
 func UserData(config *types.VirtualMachineConfigInfo) ([]byte, error) {
 	options := object.OptionValueList(config.ExtraConfig)
 	encoded, _ := options.GetString("guestinfo.userdata")
@@ -72,15 +76,18 @@ func UserData(config *types.VirtualMachineConfigInfo) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// Reference implements simulator.RegisterObject.
+// Reference returns the made-up reference under which the simulator registers this handler. It implements
+// simulator.RegisterObject.
 func (*guests) Reference() types.ManagedObjectReference {
 	return types.ManagedObjectReference{Type: "Guests", Value: "guests"}
 }
 
-// PutObject implements simulator.RegisterObject.
+// PutObject does nothing, because a new machine needs no guest until it is powered on. It implements
+// simulator.RegisterObject.
 func (*guests) PutObject(*simulator.Context, mo.Reference) {}
 
-// UpdateObject implements simulator.RegisterObject. The caller holds the lock of the object.
+// UpdateObject starts or stops the guest of a machine whose power state has changed. It implements
+// simulator.RegisterObject. The caller holds the lock of the object.
 func (all *guests) UpdateObject(_ *simulator.Context, changed mo.Reference, changes []types.PropertyChange) {
 	vm, ok := changed.(*mo.VirtualMachine)
 	for _, c := range changes {
@@ -106,7 +113,7 @@ func (all *guests) UpdateObject(_ *simulator.Context, changed mo.Reference, chan
 	}
 }
 
-// RemoveObject implements simulator.RegisterObject.
+// RemoveObject removes the guest of a destroyed machine. It implements simulator.RegisterObject.
 func (all *guests) RemoveObject(_ *simulator.Context, vm types.ManagedObjectReference) {
 	all.mu.Lock()
 	g := all.all[vm]
@@ -119,7 +126,8 @@ func (all *guests) RemoveObject(_ *simulator.Context, vm types.ManagedObjectRefe
 	}
 }
 
-// follow brings a guest to the state of its machine, in the background.
+// reconcile starts, stops or removes a guest in the background, so that it matches the state of its machine in the
+// simulator.
 func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []byte) {
 	all.work.Go(func() {
 		g.mu.Lock()
@@ -135,7 +143,7 @@ func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []
 			address, err = all.start(g, userData)
 			g.running = err == nil
 			all.set(vm, "guest.ipAddress", address)
-		default: // the last address stays, as in vCenter
+		default: // The machine keeps its most recent address, as in vCenter.
 			g.running = false
 			if g.machine != nil {
 				err = g.machine.Stop()
@@ -148,7 +156,7 @@ func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []
 	})
 }
 
-// start starts a guest, and returns its address. vSphere has no firewall.
+// startGuest starts a guest and returns its address. It admits all connections, because vSphere has no firewall.
 func (all *guests) start(g *guest, userData []byte) (address string, err error) {
 	switch {
 	case all.NoDHCP.Load():
@@ -169,14 +177,14 @@ func (all *guests) start(g *guest, userData []byte) (address string, err error) 
 	return private.String(), g.machine.Admit([]cloudtest.Rule{{From: netip.PrefixFrom(netip.IPv4Unspecified(), 0)}})
 }
 
-// noticePowerOff switches off the machines whose guests have ended.
+// detectPowerOffs marks the machines whose guests have shut down as powered off in the simulator.
 func (all *guests) noticePowerOff() {
 	all.mu.Lock()
 	known := maps.Clone(all.all)
 	all.mu.Unlock()
 
 	for vm, g := range known {
-		if !g.mu.TryLock() { // it is changing
+		if !g.mu.TryLock() { // The guest is starting, stopping or being removed.
 			continue
 		}
 
@@ -188,7 +196,7 @@ func (all *guests) noticePowerOff() {
 	}
 }
 
-// set changes a property of a machine, unless that is gone.
+// setProperty changes a property of a machine in the simulator, unless the machine no longer exists.
 func (all *guests) set(vm types.ManagedObjectReference, property string, value any) {
 	if found := all.inventory.Get(vm); found != nil {
 		ctx := &simulator.Context{Context: context.Background(), Map: all.inventory}

@@ -18,34 +18,35 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// The account and the inventory of a VCenter.
+// These are the credentials of a VCenter and the names in its inventory.
 const (
 	User, Password = "roboconf", "right"
 	Datacenter     = "DC0"
 	Cluster        = "DC0_C0"
-	Template       = "DC0_C0_RP0_VM0" // a machine with Debian 12 that is switched off
+	Template       = "DC0_C0_RP0_VM0" // a machine with Debian 12 that is powered off
 )
 
-// Options configure a VCenter. All may be left out.
+// Options configure a VCenter. All fields are optional.
 type Options struct {
-	Secure bool // it has HTTPS, with a certificate of its own
-	// Machines runs the machines that are switched on. Without it, they only get an address.
+	// Secure makes the simulator serve HTTPS, with a certificate of its own.
+	Secure bool
+	// Machines runs the machines that are powered on. If it is nil, they only get an address.
 	Machines cloudtest.Hypervisor
-	// Refuse may answer a call with a fault.
+	// Refuse is called for each API call. If it returns a fault, the call fails with that fault.
 	Refuse func(*simulator.Method) types.BaseMethodFault
-	// Wrap returns the handler for the requests that arrive over the network.
+	// Wrap wraps the handler for the requests that arrive over the network.
 	Wrap func(http.Handler) http.Handler
 }
 
-// VCenter is a simulator that runs.
+// VCenter is a running simulator.
 type VCenter struct {
 	*simulator.Model
 	*guests
 	Server *simulator.Server
-	URL    string // without an account
+	URL    string // the address of the server, without credentials
 }
 
-// Start starts a simulator, which ends with the test.
+// Start starts a simulator, which stops at the end of the test.
 func Start(t testing.TB, o Options) *VCenter {
 	t.Helper()
 
@@ -108,7 +109,7 @@ func Start(t testing.TB, o Options) *VCenter {
 	return v
 }
 
-// Original returns the machine with the name Template. Tests may change it while no call runs.
+// Original returns the machine named Template. Tests may change it while no API call is running.
 func (v *VCenter) Original() *simulator.VirtualMachine {
 	for _, m := range v.Map().All("VirtualMachine") {
 		if m.Entity().Name == Template {
@@ -118,7 +119,7 @@ func (v *VCenter) Original() *simulator.VirtualMachine {
 	return nil
 }
 
-// Clones returns the ids of all other machines.
+// Clones returns the IDs of all machines except Template.
 func (v *VCenter) Clones() (ids []string) {
 	original := v.Original().Self
 	for _, m := range v.Map().All("VirtualMachine") {
@@ -129,8 +130,9 @@ func (v *VCenter) Clones() (ids []string) {
 	return ids
 }
 
-// inTurn serves one request at a time, with the tasks that it begins. A manager destroys machines at the same time, and
-// the simulator changes their datastore without a lock then.
+// serializeRequests returns a handler that serves one request at a time, and waits for the tasks that the request
+// starts. This is needed because a manager destroys machines concurrently, and the simulator then changes their
+// datastore without a lock.
 func (v *VCenter) inTurn(next http.Handler) http.Handler {
 	var turn sync.Mutex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -1,2 +1,2 @@
-// Package workbench tests the whole way from an empty folder to a release by keys.
+// Package workbench tests the whole way from an empty folder to a release, by typing keys in the terminal.
 package workbench

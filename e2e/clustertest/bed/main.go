@@ -1,6 +1,6 @@
 //go:build linux
 
-// Command bed holds a test bed until it is interrupted.
+// Command bed runs a test bed until it is interrupted.
 //
 // Its argument is swarm or kubernetes.
 package main
@@ -49,6 +49,8 @@ const (
   export KUBECONFIG=$BED/kubeconfig`
 )
 
+// runUntilInterrupted starts a bed, prints how to use it, and closes it when ctx is canceled. envVariable is the
+// variable that makes tests use this bed.
 func hold(ctx context.Context, start func(context.Context) (*clustertest.Bed, error), variable, more string) error {
 	began := time.Now()
 

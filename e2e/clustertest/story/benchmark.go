@@ -13,12 +13,14 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Benchmark measures the time until the agents of 20 new machines are connected, and that of bare. That starts as many
-// containers of the same image without agents, and returns when they run. The manager runs already, and the nodes
-// have the image. It needs Bed, Env, Flags and Target of the cluster.
+// Benchmark measures how long it takes until the agents of 20 new machines are connected, and compares that with the
+// time that startBare takes. startBare starts the same number of containers from the same image without agents, and
+// returns when they are running. The manager is already running during the measurement, and the nodes already have the
+// image. Benchmark uses only the fields Bed, Env, Flags and Target of c.
 func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remove func())) {
 	const machines = 20
-	u := c.user(b, Machines(b, "Crowd", 1+machines, "")) // /vm1 stays, because a manager without machines ends
+	// /vm1 is never undeployed, because a manager without machines exits.
+	u := c.user(b, Machines(b, "Crowd", 1+machines, ""))
 	u.Run(b, "", "push", "--yes")
 
 	var with, without time.Duration
@@ -42,12 +44,13 @@ func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remo
 		began = time.Now()
 		u.Run(b, "", "do", "deploy", "all")
 
-		// Each status starts programs on the processors that the nodes need, and the result has the times anyway.
+		// Polling the status starts programs that compete with the nodes for the CPUs, so wait first. This does not
+		// distort the result, which comes from the timestamps in the status.
 		if err := retry.Sleep(b.Context(), 2*took); err != nil {
 			b.Fatal(err)
 		}
 
-		all := u.Await(b, "the agents", Started).Instances // the bed has the clock of this host
+		all := u.Await(b, "the agents", Started).Instances // The bed shares the clock of this host.
 		with += slices.MaxFunc(all, func(x, y api.Instance) int { return x.Since.Compare(y.Since) }).Since.Sub(began)
 	}
 

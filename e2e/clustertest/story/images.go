@@ -24,8 +24,9 @@ const (
 	storeDockerfile = "../store/Dockerfile"
 )
 
-// imagesProject has a pulled image with one file, which passes connections on to a built one with busybox.
-// That one listens elsewhere than it should, so its agent relays its web port.
+// imagesProject has the files of a project with two images. The front is a pulled image with a single file, and
+// forwards connections to the store. The store is built from a Dockerfile with busybox. It listens on a different
+// address than it should, so its agent relays its web port.
 var imagesProject = map[string]string{
 	"store.env": "API_TOKEN=sealed-value\n",
 	"front/Dockerfile": "FROM scratch\nCOPY busybox /nc\n" +
@@ -50,14 +51,19 @@ CMD echo $VERSION $(id -u) $PWD $(hostname) $API_TOKEN >>log && exec httpd -f -p
 		"aliases = files\nenv-files = store.env\nweb = 8080\n",
 }
 
-// ImageFacts is what differs between the engines in Images.
+// ImageFacts tells Images what differs between the orchestrators.
 type ImageFacts struct {
-	Port, Hostname string        // patterns for the published port of the front, and for the host name of the store
-	Workloads      func() string // returns the objects of the engine that name the images
-	Addresses      func() int    // counts the public addresses that outlast machines; nil if the engine has none
+	// Port is a regular expression for the published port of the front, and Hostname is one for the host name of the
+	// store.
+	Port, Hostname string
+	// Workloads returns the text of the orchestrator's objects that name the images.
+	Workloads func() string
+	// Addresses counts the public addresses that outlast machines. It is nil if the orchestrator has no such addresses.
+	Addresses func() int
 }
 
-// Images takes a project of two images from its first push to destroy. The engine of the first node builds them.
+// Images tests a project with two images, from its first push to roboconf destroy. The Docker engine of the first node
+// builds the images.
 func Images(t *testing.T, c Cluster, f ImageFacts) {
 	project := clitest.Folder(t, imagesProject)
 	builder := c.Bed.Nodes[0]
@@ -112,7 +118,8 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.checkLeft(t, domain, 0)
 }
 
-// checkAddress replaces the front, which must keep its address, and then removes it with that address.
+// checkAddress checks that the front keeps its public address when it is replaced. It then removes the front, and
+// checks that the address is removed too.
 func (s *story) checkAddress(t *testing.T, f ImageFacts) {
 	s.Edit(t, "graph/Front/recipe.properties", "8091:8090", "8091:8090, 8092:8092")
 	s.apply(t)
@@ -124,7 +131,8 @@ func (s *story) checkAddress(t *testing.T, f ImageFacts) {
 	wait.True(t, "the removal of the address", func() bool { return f.Addresses() == before-1 })
 }
 
-// checkStarts asks the front once for the log of the store, which must have one line for each version. It returns it.
+// checkStarts requests the log of the store through the front, without retrying, and returns it. The log must have one
+// line for each of the versions.
 func (s *story) checkStarts(t *testing.T, hostname string, versions ...string) (log string) {
 	t.Helper()
 

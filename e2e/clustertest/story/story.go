@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package story tests through the real program what the engines of clusters have in common.
+// Package story tests the behavior that all cluster orchestrators share, by running the roboconf program.
 package story
 
 import (
@@ -19,29 +19,35 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
 
-// Cluster is an engine on its bed.
+// Cluster describes an orchestrator on its test bed, and gives the tests the operations that are specific to it.
 type Cluster struct {
-	Bed    *clustertest.Bed
-	Env    []string // with which the program finds the engine
-	Flags  []string // of env add; they publish the ports and choose clustertest.LampImage
-	Target string   // more lines for the target
-	// Machines can run on these two nodes only. The second one is drained and cut off, and does not get the manager.
+	Bed *clustertest.Bed
+	// Env has the environment variables with which roboconf finds the orchestrator.
+	Env []string
+	// Flags are passed to roboconf env add. They publish the ports and select clustertest.LampImage.
+	Flags []string
+	// Target has additional lines for the target file.
+	Target string
+	// Safe and Victim are the only nodes on which machines can run. The tests drain Victim and cut it off, and the
+	// manager does not run there.
 	Safe, Victim clustertest.Node
 
-	// Cordon keeps new containers off a node until t ends. Drain also moves those that are there.
+	// Cordon keeps new containers off a node until the end of t. Drain also moves the containers that already run
+	// there.
 	Cordon, Drain func(t testing.TB, n clustertest.Node)
-	// AwaitLoss waits until the engine has noticed that a node is cut off.
+	// AwaitLoss waits until the orchestrator has noticed that a node is cut off.
 	AwaitLoss func(t testing.TB, n clustertest.Node)
-	// Replaces is set if the engine then replaces the containers of that node by itself.
+	// Replaces is true if the orchestrator automatically replaces the containers of a node that is cut off.
 	Replaces bool
-	// KillManager kills the manager of a status.
+	// KillManager kills the manager of the deployment that st describes.
 	KillManager func(t testing.TB, st api.Status)
-	// RestartsManager is set if the manager then returns without a push.
+	// RestartsManager is true if a killed manager comes back without a push.
 	RestartsManager bool
-	// Left names what the engine has of a deployment: the volumes of its machines, and everything else.
+	// Left lists what the orchestrator still has of a deployment: the volumes of its machines, and all other objects.
 	Left func(t testing.TB, domain string) (volumes, others []string)
 }
 
+// newUser returns a user for the application in dir, after adding an environment that deploys to this cluster.
 func (c Cluster) user(t testing.TB, dir string) *User {
 	u := NewUser(t, c.Bed, dir, c.Env...)
 	u.AddEnvironment(t, c.Flags...)
@@ -49,12 +55,16 @@ func (c Cluster) user(t testing.TB, dir string) *User {
 	return u
 }
 
+// story is the state that the consecutive steps of one end-to-end test share.
 type story struct {
 	Cluster
 	*User
-	page     string // its address
-	revision uint64 // before the first event of the first push
-	written  string // what the writer had written at the last look
+	// pageURL is the address of the application's web page.
+	page string
+	// startRevision is the revision before the first event of the first push.
+	revision uint64
+	// writerLog is the content of the writer's file at the previous call of checkWriter.
+	written string
 }
 
 const (
@@ -62,7 +72,8 @@ const (
 	entry         = "written-before-the-faults"
 )
 
-// Run takes the sample lamp from env add to destroy. It ends with the first chapter that fails.
+// Run tests the lamp sample from roboconf env add to roboconf destroy, in a series of subtests. It stops at the first
+// subtest that fails.
 func Run(t *testing.T, c Cluster) {
 	s := &story{Cluster: c, User: c.user(t, deploymenttest.Sample(t, "lamp"))}
 	for _, chapter := range []struct {
@@ -94,6 +105,8 @@ func Run(t *testing.T, c Cluster) {
 	}
 }
 
+// testFirstPush deploys the application to the safe node, records the page's URL and the start revision in s, and
+// writes an entry into the guest book.
 func (s *story) push(t *testing.T) {
 	s.Cordon(t, s.Victim)
 
@@ -116,13 +129,15 @@ func (s *story) push(t *testing.T) {
 	}
 }
 
-// apply confirms the plan by its digest, which also holds for steps that stop something.
+// planAndApply pushes the application by confirming the digest of its plan, which also works for plans that stop
+// something.
 func (s *story) apply(t *testing.T) {
 	t.Helper()
 	said := s.Run(t, "--apply ", "push", "--plan")
 	s.Run(t, "", "push", "--apply", regexp.MustCompile(`--apply (\w*)`).FindStringSubmatch(said)[1])
 }
 
+// testInspection runs the commands that inspect a deployment: status, logs, shell, drift and orphans.
 func (s *story) inspect(t *testing.T) {
 	s.Run(t, s.page, "status")
 	database := Instance(s.Await(t, "the status", Started), "/back").Address
@@ -138,6 +153,7 @@ func (s *story) inspect(t *testing.T) {
 	s.Run(t, "there are none", "orphans")
 }
 
+// testRollout deploys a changed page while clients keep requesting it.
 func (s *story) rollout(t *testing.T) {
 	stop := s.load(t)
 	defer stop()
@@ -146,7 +162,8 @@ func (s *story) rollout(t *testing.T) {
 	s.serves(t, "Second edition", "/app1", "/app2")
 }
 
-// grow puts /app3 and other new machines on the victim.
+// scaleUp adds /app3, and checks that it serves the page. /app3 and any other new machines are placed on the victim
+// node.
 func (s *story) grow(t *testing.T) {
 	s.Cordon(t, s.Safe)
 	s.Edit(t, instancesFile, "count: 2;", "count: 3;")
@@ -156,6 +173,7 @@ func (s *story) grow(t *testing.T) {
 	s.Await(t, "the node of /app3", func(st api.Status) bool { return Instance(st, "/app3").Node == s.Victim.Name })
 }
 
+// scaleDown removes /app3, and checks that it is gone from the status.
 func (s *story) shrink(t *testing.T) {
 	s.Edit(t, instancesFile, "count: 3;", "count: 2;")
 	s.apply(t)
@@ -164,6 +182,8 @@ func (s *story) shrink(t *testing.T) {
 	}
 }
 
+// testNodeCutOff disconnects the victim node, and checks that the machines on the safe node still serve the page. If
+// the orchestrator replaces lost containers, /app3 must also move.
 func (s *story) cut(t *testing.T) {
 	s.checkWriter(t)
 	s.Run(t, "", "shell", "/store", "--", "touch", "/tmp/slow")
@@ -178,13 +198,14 @@ func (s *story) cut(t *testing.T) {
 	s.servesAgain(t, entry, "/app1", "/app2")
 }
 
+// testDrain drains the victim node, and checks that /app3 moves.
 func (s *story) drain(t *testing.T) {
 	before := s.Await(t, "the status", Started)
 	s.Drain(t, s.Victim)
 	s.moved(t, before)
 }
 
-// moved waits until /app3 serves from another address. It must be the same machine.
+// awaitMove waits until /app3 serves the page from another address than before. All machines must keep their IDs.
 func (s *story) moved(t *testing.T, before api.Status) {
 	t.Helper()
 	now := s.Await(t, "/app3 to start elsewhere", func(st api.Status) bool {
@@ -196,6 +217,7 @@ func (s *story) moved(t *testing.T, before api.Status) {
 	sameMachines(t, before, now)
 }
 
+// checkSameMachines checks that each instance has the same machine ID in both statuses.
 func sameMachines(t *testing.T, before, now api.Status) {
 	t.Helper()
 	for _, i := range before.Instances {
@@ -205,12 +227,16 @@ func sameMachines(t *testing.T, before, now api.Status) {
 	}
 }
 
+// testRecovery checks that, after a fault, the writer has lost no data and all three application servers serve the page
+// again.
 func (s *story) recovered(t *testing.T) {
 	s.checkWriter(t)
 	s.Await(t, "everything to start", Started)
 	s.servesAgain(t, entry, "/app1", "/app2", "/app3")
 }
 
+// testManagerKill kills the manager under load. It checks that no request fails, and that no machine is replaced and
+// the writer is not restarted when the manager comes back.
 func (s *story) kill(t *testing.T) {
 	before := s.Await(t, "the status", Started)
 	writers := s.checkWriter(t)
@@ -234,6 +260,8 @@ func (s *story) kill(t *testing.T) {
 	s.Run(t, "there are none", "orphans")
 }
 
+// testDestroy checks that roboconf destroy leaves only the writer's volume, that the next push reuses the volume, and
+// that destroy --volumes removes it.
 func (s *story) destroy(t *testing.T) {
 	domain := s.Await(t, "the status", Started).Domain
 	s.Run(t, "volume", "destroy")
@@ -247,6 +275,7 @@ func (s *story) destroy(t *testing.T) {
 	s.checkLeft(t, domain, 0)
 }
 
+// checkLeftovers checks that the orchestrator has exactly wantVolumes volumes of a deployment, and nothing else.
 func (c Cluster) checkLeft(t *testing.T, domain string, want int) {
 	t.Helper()
 	if volumes, others := c.Left(t, domain); len(volumes) != want || len(others) > 0 {

@@ -24,22 +24,24 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Environment is the name of the environment of a User.
+// Environment is the name of the environment to which a User deploys.
 const Environment = "prod"
 
-// commandLimit is how long a command may take. A push has several waits in a row.
+// commandTimeout is how long a command may take. It is a multiple of wait.Limit, because a push waits several times in
+// a row.
 const commandLimit = 5 * wait.Limit
 
-// User runs the program in the folder of an application, in the outer network of a bed.
+// User runs roboconf in the folder of an application, in the outer network of a bed.
 type User struct {
 	Dir     string
 	Program string
-	Input   string // of every command
-	bed     *clustertest.Bed
-	env     []string
+	// Input is the standard input of every command.
+	Input string
+	bed   *clustertest.Bed
+	env   []string
 }
 
-// NewUser returns a user with folders of its own and more environment variables.
+// NewUser returns a user with its own state and configuration folders. env has additional environment variables.
 func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *User {
 	t.Helper()
 	own := t.TempDir()
@@ -49,7 +51,8 @@ func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *Use
 	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: env}
 }
 
-// AddEnvironment runs env add. What is deployed there at the end of the test is destroyed.
+// AddEnvironment runs roboconf env add. At the end of the test, it destroys whatever is still deployed to the
+// environment, after logging the status and the logs if the test has failed.
 func (u *User) AddEnvironment(t testing.TB, flags ...string) {
 	t.Helper()
 
@@ -58,15 +61,15 @@ func (u *User) AddEnvironment(t testing.TB, flags ...string) {
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, command := range []string{"status", "logs"} {
-				said, _ := u.Try(command) // its text says what is wrong
+				said, _ := u.Try(command) // The output says what is wrong.
 				t.Logf("roboconf %s:\n%s", command, said[max(0, len(said)-6000):])
 			}
 		}
-		_, _ = u.Try("destroy", "--volumes") // the test may have done it
+		_, _ = u.Try("destroy", "--volumes") // The test may already have destroyed it.
 	})
 }
 
-// command returns a command. All that take --at are about the environment.
+// command returns a roboconf command. It adds --at with Environment to every subcommand that takes that flag.
 func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 	switch args[0] {
 	case "env", "image":
@@ -85,7 +88,7 @@ func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Try runs a command, which may fail, and returns what it printed.
+// Try runs roboconf and returns its output and its error, without failing the test.
 func (u *User) Try(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
 	defer cancel()
@@ -93,7 +96,7 @@ func (u *User) Try(args ...string) (string, error) {
 	return string(said), err
 }
 
-// Run runs a command, which must succeed and print a text.
+// Run runs roboconf and returns its output. The command must succeed, and its output must contain want.
 func (u *User) Run(t testing.TB, want string, args ...string) string {
 	t.Helper()
 	said, err := u.Try(args...)
@@ -103,7 +106,7 @@ func (u *User) Run(t testing.TB, want string, args ...string) string {
 	return said
 }
 
-// Fails runs a command, which must fail and print a text.
+// Fails runs roboconf and returns its output. The command must fail, and its output must contain want.
 func (u *User) Fails(t testing.TB, want string, args ...string) string {
 	t.Helper()
 	said, err := u.Try(args...)
@@ -113,7 +116,8 @@ func (u *User) Fails(t testing.TB, want string, args ...string) string {
 	return said
 }
 
-// Edit replaces a text in a file of the application. The empty text is at its beginning.
+// Edit replaces the first occurrence of old in a file of the application. If old is empty, the replacement is inserted
+// at the beginning of the file.
 func (u *User) Edit(t testing.TB, file, old, changed string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(u.Dir, file))
@@ -123,18 +127,20 @@ func (u *User) Edit(t testing.TB, file, old, changed string) {
 	clitest.Write(t, filepath.Join(u.Dir, file), strings.Replace(string(text), old, changed, 1))
 }
 
-// TargetFile is the target of the environment.
+// TargetFile is the path of the environment's target file, relative to the application.
 const TargetFile = ".roboconf/targets/" + Environment + ".properties"
 
-// pollPause keeps the commands that wait from slowing down what they wait for.
+// pollInterval is the pause between two status commands, so that polling does not slow down the deployment.
 const pollPause = 500 * time.Millisecond
 
-// Await returns the first status for which a condition holds.
+// Await polls the status until it satisfies condition, and returns that status. If that takes too long, the test fails
+// with a message that includes what.
 func (u *User) Await(t testing.TB, what string, holds func(api.Status) bool) api.Status {
 	t.Helper()
 
 	for deadline := time.Now().Add(commandLimit); ; {
-		said, _ := u.Try("status", "--format", "json") // it fails unless everything is started
+		// The error is ignored, because the command fails unless everything is started.
+		said, _ := u.Try("status", "--format", "json")
 		if all := objects[api.Status](said); len(all) == 1 && holds(all[0]) {
 			return all[0]
 		}
@@ -145,7 +151,7 @@ func (u *User) Await(t testing.TB, what string, holds func(api.Status) bool) api
 	}
 }
 
-// objects returns the lines of an output that are JSON.
+// decodeJSONLines decodes each line of output as a T, and skips the lines that cannot be decoded.
 func objects[T any](output string) (list []T) {
 	for line := range strings.Lines(output) {
 		if one := new(T); json.Unmarshal([]byte(line), one) == nil {
@@ -163,7 +169,7 @@ func Started(st api.Status) bool {
 
 func isStarted(i api.Instance) bool { return i.State == lifecycle.DeployedStarted && !i.Unknown }
 
-// Instance returns the zero value for an unknown path.
+// Instance returns the instance with the given path in a status, or the zero value if there is no such instance.
 func Instance(st api.Status, path string) api.Instance {
 	if at := slices.IndexFunc(st.Instances, func(i api.Instance) bool { return i.Path == path }); at >= 0 {
 		return st.Instances[at]
@@ -171,7 +177,8 @@ func Instance(st api.Status, path string) api.Instance {
 	return api.Instance{}
 }
 
-// Machines returns the folder of an application that has only machines, /vm1 and so on, with some lines for each.
+// Machines writes an application that consists only of count machines, named /vm1, /vm2 and so on, and returns its
+// folder. lines is added to the declaration of each machine.
 func Machines(t testing.TB, name string, count int, lines string) string {
 	instances := ""
 	for n := range count {

@@ -28,7 +28,9 @@ import (
 	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
-// send uses a new connection, because net/http repeats a request that fails on a reused one.
+// sendRequest sends an HTTP request from the outer network and returns the body of the response. Any status other than
+// 200 is an error. Each request uses a new connection, because net/http retries a request that fails on a reused
+// connection.
 func (s *story) send(ctx context.Context, method, address, body, token string) (io.ReadCloser, error) {
 	q, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(body))
 	if err != nil {
@@ -51,6 +53,7 @@ func (s *story) send(ctx context.Context, method, address, body, token string) (
 	return answer.Body, nil
 }
 
+// fetchText sends a request without a token and returns the whole body of the response.
 func (s *story) request(ctx context.Context, method, address, body string) (string, error) {
 	answer, err := s.send(ctx, method, address, body, "")
 	if err != nil {
@@ -62,7 +65,7 @@ func (s *story) request(ctx context.Context, method, address, body string) (stri
 	return string(text), err
 }
 
-// read returns an error unless the page has some texts.
+// checkPageContains requests the application's page, and returns an error unless it contains all texts.
 func (s *story) read(ctx context.Context, texts ...string) error {
 	page, err := s.request(ctx, http.MethodGet, s.page, "")
 	for _, text := range texts {
@@ -73,7 +76,7 @@ func (s *story) read(ctx context.Context, texts ...string) error {
 	return err
 }
 
-// serves waits until each machine has served a page with a text. No request may fail.
+// awaitServing waits until each machine has served the page. No request may fail, and every response must contain text.
 func (s *story) serves(t *testing.T, text string, machines ...string) {
 	t.Helper()
 
@@ -90,7 +93,8 @@ func (s *story) serves(t *testing.T, text string, machines ...string) {
 	}
 }
 
-// servesAgain is serves after a fault, when no command has reported that it is over.
+// awaitServingAgain is like awaitServing, but tolerates failed requests. It is used after a fault, when no command has
+// reported that the fault is over.
 func (s *story) servesAgain(t *testing.T, text string, machines ...string) {
 	t.Helper()
 	for _, m := range machines {
@@ -98,7 +102,7 @@ func (s *story) servesAgain(t *testing.T, text string, machines ...string) {
 	}
 }
 
-// load reads the page with several clients until stop is called. No request may fail.
+// startLoad starts several clients that request the page until stop is called. No request may fail.
 func (s *story) load(t *testing.T) (stop func()) {
 	testenv.NoRetry(t)
 
@@ -125,7 +129,8 @@ func (s *story) load(t *testing.T) (stop func()) {
 	}
 }
 
-// logIn uses the link of roboconf open as a browser does.
+// logIn opens the link that roboconf open prints, as a browser would. It returns the address of the web console and the
+// token of the session.
 func (s *story) logIn(t *testing.T) (address, token string) {
 	var lines clitest.Lines
 	open := s.command(t.Context(), "open", "--print")
@@ -154,6 +159,8 @@ func (s *story) logIn(t *testing.T) (address, token string) {
 	return link[1], session.Secret
 }
 
+// testConsole checks that the web console's event stream has the state changes of the first push in the order that the
+// simulator predicts. It also waits for updates with the node of a machine and with the log of an agent.
 func (s *story) console(t *testing.T) {
 	address, token := s.logIn(t)
 	follow := func(query string, done func(line string) bool) {

@@ -13,8 +13,9 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// writerScript appends its id and a counter to a file of the volume. With /tmp/slow it goes on after SIGTERM, as a
-// database does that flushes, so that a second writer would meet it.
+// writerScript keeps appending its ID and a counter to a file on the volume. If /tmp/slow exists, it continues for a
+// while after SIGTERM, like a database that flushes its data, so that a second writer that starts too early would
+// overlap with it.
 const writerScript = `#!/bin/bash
 read -r id </proc/sys/kernel/random/uuid
 end=0
@@ -37,6 +38,7 @@ const writerInstance = `instance of VM {
 }
 `
 
+// addWriter adds a machine with a volume and a service that runs writerScript to the files of the application.
 func (s *story) addWriter(t *testing.T) {
 	clitest.Write(t, filepath.Join(s.Dir, "graph/Writer/scripts/run.sh"), writerScript)
 	clitest.Write(t, filepath.Join(s.Dir, "graph/Writer/recipe.properties"), "timeout.stop = 30s\n")
@@ -44,8 +46,9 @@ func (s *story) addWriter(t *testing.T) {
 	s.Edit(t, instancesFile, "", writerInstance)
 }
 
-// checkWriter waits until the present container has written. The file must have all that it had, and no lines of two
-// writers may alternate. It returns the number of writers so far.
+// checkWriter waits until the current writer has appended to its file, and stores the content in s.writerLog. The file
+// must still have its previous content, and the lines of two writers must not be interleaved. It returns the number of
+// writers that have run so far.
 func (s *story) checkWriter(t *testing.T) int {
 	t.Helper()
 

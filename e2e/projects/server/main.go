@@ -1,6 +1,6 @@
 //go:build linux
 
-// Command server is the program of the project that runs on an empty image.
+// Command server is the web server of the test project that runs on an empty image.
 //
 // Its page says how it was started.
 package main
@@ -39,7 +39,7 @@ func main() {
 		os.Exit(0)
 	}()
 
-	for _, line := range []string{"first line", "second line"} { // as nginx does with its logs
+	for _, line := range []string{"first line", "second line"} { // nginx writes its logs in the same way.
 		if err := os.WriteFile("/dev/stdout", []byte(line+"\n"), 0); err != nil {
 			log.Fatal(err)
 		}
@@ -54,9 +54,9 @@ func main() {
 	})))
 }
 
-// note appends a word to a file in the volume of the image.
+// recordEvent appends a word to eventsFile, which is on the volume of the image.
 func note(word string) {
-	before, _ := os.ReadFile(starts) // it is missing at first
+	before, _ := os.ReadFile(starts) // The file is missing at the first start.
 	if err := os.WriteFile(starts, append(before, " "+word...), 0o644); err != nil {
 		log.Fatal(err)
 	}
