@@ -12,16 +12,17 @@ import (
 	"github.com/roboconf/workbench/internal/testing/gen"
 )
 
-// components is the size of what is checked.
+// componentCount is the number of components, and of Compose services, in the files that the programs validate.
 const components = 1000
 
-// command is a program that runs to its end without a terminal.
+// command is a command line that runs to completion without a terminal.
 type command struct {
 	title string
 	args  []string
 }
 
-// starts returns commands that only start and end. Programs that this host lacks are left out.
+// versionCommands returns commands that only print a version, which measures the startup time. It omits go and docker
+// if they are not installed.
 func starts(workbench, lazygit, micro string) []command {
 	list := []command{
 		{"`roboconf version`", []string{workbench, "version"}},
@@ -38,8 +39,8 @@ func starts(workbench, lazygit, micro string) []command {
 	return list
 }
 
-// checks writes an application, and a Compose file with a service for each of its components. It returns the commands
-// that check them.
+// prepareCheckCommands writes a large application, and a Compose file with a service for each of its components. It
+// returns the commands that validate them.
 func checks(dir, workbench, compose string) ([]command, error) {
 	files := gen.WithRecipes(gen.Application(components, components*9/10))
 	var services strings.Builder
@@ -74,7 +75,8 @@ func checks(dir, workbench, compose string) ([]command, error) {
 	}, nil
 }
 
-// race runs commands in turn, and returns their median times as a Markdown table. The first one is ours.
+// compareCommands runs the commands in turn for a number of rounds, and returns their median times as a Markdown table.
+// The first command is roboconf, with which the others are compared.
 func race(ctx context.Context, dir string, rounds int, list []command) (string, error) {
 	took := make([][]time.Duration, len(list))
 	for range rounds {

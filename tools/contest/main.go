@@ -1,6 +1,7 @@
 // Command contest compares the speed of the workbench with that of popular programs.
 //
-// The programs run in turn, each with its own task: in a terminal of the same size, then as commands.
+// The programs take turns, each with its own task. They are first measured interactively, in terminals of the same
+// size, and then as commands.
 package main
 
 import (
@@ -36,10 +37,11 @@ func main() {
 	}
 }
 
-// compete runs the programs in turn, so that other load on the host affects all of them.
+// runContest measures the programs and prints the result tables. The programs take turns, so that other load on the
+// host affects all of them. It replaces the paths in files with absolute paths.
 func compete(ctx context.Context, rounds int, files []string) error {
 	for i, file := range files {
-		whole, err := filepath.Abs(file) // they run in another folder
+		whole, err := filepath.Abs(file) // The programs run in another folder.
 		if err != nil {
 			return fmt.Errorf("find %s: %w", file, err)
 		}

@@ -11,25 +11,30 @@ import (
 	"strings"
 )
 
-// rival is a program and the input that it gets.
+// contestant is an interactive program to measure, with the keys that are typed into it.
 type rival struct {
 	name string
 	file string
 	args []string
-	home string   // its own folder for settings
-	dir  string   // the working directory
-	show string   // text of the first useful frame
-	goes string   // typed before the measurement
-	keys []string // typed in turn; each changes the screen
+	// home is the program's own folder for settings.
+	home string
+	dir  string // the working directory
+	// readyText is a text that appears in the first useful frame.
+	show string
+	// setupKeys are typed once, before the reaction to keys is measured.
+	goes string
+	// keys are typed in rotation. Each of them changes the screen.
+	keys []string
 }
 
-// lines is the minimum length of the text in both editors, commits the length of the history in the Git client.
+// minGraphLines is the minimum length of the file that both editors open. commitCount is the length of the history that
+// the Git client shows.
 const (
 	lines   = 2000
 	commits = 200
 )
 
-// rivals creates the files that each program opens, and returns the programs.
+// prepareContestants creates the files that the programs open and their home folders, and returns the programs.
 func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival, error) {
 	project := filepath.Join(dir, "project")
 	repository := filepath.Join(dir, "repository")
@@ -48,7 +53,7 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 	}
 
 	const end = "\x1b[F"
-	typing := []string{"x", "\x7f"} // add a letter to a comment, then delete it
+	typing := []string{"x", "\x7f"} // These keys add a letter to a comment, then delete it.
 	list := []rival{
 		{name: "workbench", file: workbench, args: []string{project}, show: "first of many", goes: end, keys: typing},
 		{
@@ -69,7 +74,7 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 		}
 	}
 
-	// no dialogs, no network access
+	// These settings disable lazygit's dialogs and network access.
 	calm := []byte("disableStartupPopups: true\nupdate:\n  method: never\ngit:\n  autoFetch: false\n")
 	if err := os.WriteFile(filepath.Join(dir, "lazygit", "config.yml"), calm, 0o600); err != nil {
 		return nil, fmt.Errorf("set lazygit up: %w", err)
@@ -78,7 +83,8 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 	return list, nil
 }
 
-// longGraph adds types of machines to the graph of a project until it is long enough, with an instance of each.
+// writeLongGraph adds machine types to the graph of a project until it has minGraphLines lines, and writes an instance
+// of each type. It returns the path of the graph file.
 func longGraph(project string) (string, error) {
 	graphs, err := filepath.Glob(filepath.Join(project, "graph", "*.graph"))
 	if err != nil || len(graphs) != 1 {
@@ -108,7 +114,7 @@ func longGraph(project string) (string, error) {
 	return graphs[0], nil
 }
 
-// history creates a repository with many commits.
+// createRepository creates a Git repository with commitCount commits.
 func history(ctx context.Context, dir string) error {
 	var b strings.Builder
 	for n := range commits {
@@ -133,6 +139,7 @@ func history(ctx context.Context, dir string) error {
 	return run(ctx, dir, "git", "reset", "-q", "--hard")
 }
 
+// runCommand runs a program in dir. If the program fails, the error includes its output.
 func run(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// quantile returns the value at a quantile; 0 if there are no values.
+// quantile returns the value at the quantile share (between 0 and 1) of values, or 0 if there are no values.
 func quantile[T ~int64 | ~float64](all []T, share float64) T {
 	if len(all) == 0 {
 		return 0
@@ -16,7 +16,8 @@ func quantile[T ~int64 | ~float64](all []T, share float64) T {
 	return sorted[min(int(share*float64(len(sorted))), len(sorted)-1)]
 }
 
-// table returns the results as a Markdown table. The first program is the workbench; the others are compared with it.
+// formatTable returns the results as a Markdown table. The first program is the workbench, with which the others are
+// compared.
 func table(list []rival, seen []figures) string {
 	rows := []struct {
 		title string
@@ -61,7 +62,7 @@ func table(list []rival, seen []figures) string {
 	return b.String()
 }
 
-// ratio returns ours/theirs, or "" if theirs is 0.
+// formatRatio returns ours/theirs with two decimals, or "" if theirs is 0.
 func ratio(ours, theirs float64) string {
 	if theirs == 0 {
 		return ""

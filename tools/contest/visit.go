@@ -15,26 +15,32 @@ import (
 	"github.com/roboconf/workbench/tui/tuitest/terminal"
 )
 
-// How a program is measured.
+// These constants define how a program is measured.
 const (
 	columns, rows = 120, 40
-	presses       = 60                     // keys per visit
-	between       = 15 * time.Millisecond  // minimum time without output before the next key; at most twice as long
-	settled       = 500 * time.Millisecond // time without output before the first key
-	idle          = 2 * time.Second        // time without input, in which the idle load is measured
-	visitTimeout  = time.Minute
+	// keyPresses is the number of keys that are typed in each session.
+	presses = 60
+	// keyPause is the minimum time without output before the next key. The actual pause is at most twice as long.
+	between = 15 * time.Millisecond
+	// settleTime is the time without output before the first key and after the last one.
+	settled = 500 * time.Millisecond
+	// idleTime is the time without input during which the idle load is measured.
+	idle         = 2 * time.Second
+	visitTimeout = time.Minute
 )
 
-// figures are the measurements of a program, from all visits.
+// measurements has the samples of one program from all of its sessions.
 type figures struct {
-	first, keys []time.Duration // until the first useful frame; from a key to the reaction
-	memory      []float64       // resident memory in MiB, after the keys
-	private     []float64       // the part of it that is not pages of files, such as the program itself
-	processor   []float64       // share of one CPU, while idle
-	written     []float64       // bytes per second, while idle
+	// firstFrame has the times until the first useful frame, and keyLatency has the times from a key to the reaction.
+	first, keys []time.Duration
+	memory      []float64 // resident memory in MiB, after the keys
+	private     []float64 // the part of memory that is not backed by files, such as the executable
+	processor   []float64 // share of one CPU, while idle
+	written     []float64 // bytes per second, while idle
 }
 
-// visit starts the program, types keys, measures it while it is idle, and ends it.
+// measureSession starts the program, types keys, measures the idle program, and kills it. It appends the results to
+// samples.
 func (r rival) visit(ctx context.Context, seen *figures) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, visitTimeout)
 	defer cancel()
@@ -80,7 +86,7 @@ func (r rival) visit(ctx context.Context, seen *figures) (err error) {
 
 		seen.keys = append(seen.keys, took)
 
-		// varies, so that keys are not in step with a program that draws periodically
+		// The pause varies, so that the keys are not in step with a program that redraws periodically.
 		more := time.Duration(n*7%presses) * between / presses
 		if err := t.Quiet(ctx, between+more); err != nil {
 			return err
@@ -94,7 +100,7 @@ func (r rival) visit(ctx context.Context, seen *figures) (err error) {
 	return r.rest(ctx, t, seen)
 }
 
-// rest measures memory, CPU time and output while the program gets no input.
+// measureIdle measures memory, CPU time and output while the program gets no input, and appends the results to samples.
 func (r rival) rest(ctx context.Context, t *terminal.Terminal, seen *figures) error {
 	pid := t.Process().Pid
 	memory, err := resident(pid, "VmRSS:")
@@ -132,7 +138,7 @@ func (r rival) rest(ctx context.Context, t *terminal.Terminal, seen *figures) er
 	return nil
 }
 
-// resident returns a size from the status of a process, in MiB (proc_pid_status(5)).
+// readMemoryMiB returns the size in a field of a process's status file, in MiB (proc_pid_status(5)).
 func resident(pid int, field string) (float64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -149,7 +155,7 @@ func resident(pid int, field string) (float64, error) {
 	return n / 1024, nil
 }
 
-// processor returns the CPU time of a process and of the children that it waited for.
+// readCPUTime returns the CPU time of a process and of the children that it has waited for.
 func processor(pid int) (time.Duration, error) {
 	stat, err := procstat.Read(pid)
 	if err != nil {

@@ -9,37 +9,40 @@ import (
 	"time"
 )
 
-// settings are what a test says of an account. All times are in milliseconds.
+// settings let a test control the behavior of an account. All durations are in milliseconds.
 type settings struct {
+	// Secret is the secret key with which requests must be signed.
 	Secret string
-	// Boot is how long an instance is pending, Shutdown how long it is shutting down.
+	// Boot is how long an instance is pending, and Shutdown is how long it is shutting down.
 	Boot, Shutdown int
-	// Lag is how long something new is unknown to other requests (eventual consistency).
+	// Lag is how long a new resource is invisible to other requests (eventual consistency).
 	Lag int
-	// Late makes the lag go back and forth. Each list of instances or volumes takes its next character. At an x it
-	// lacks everything that was made since Late was set, although an earlier list had it.
+	// Late makes new resources appear and disappear in listings. Each listing of instances or volumes consumes the next
+	// character of Late. If that character is x, the listing omits every resource that was created since Late was set,
+	// even if an earlier listing included it.
 	Late string
-	// Unfiltered makes lists ignore their filters. Amazon does not do that; a proxy or a compatible service may.
+	// Unfiltered makes listings ignore their filters. Amazon does not do that, but a proxy or a compatible service may.
 	Unfiltered bool
-	// VCPUs is the quota of the account, on demand. Spot is the same for spot instances.
+	// VCPUs is the account's quota of virtual CPUs for on-demand instances, and Spot is its quota for spot instances.
 	VCPUs, Spot int
-	// Throttled is how many of the next requests are refused because there were too many.
+	// Throttled is the number of upcoming requests that are refused for exceeding the rate limit.
 	Throttled int
-	// Expired refuses all requests, as after the end of temporary credentials.
+	// Expired refuses all requests, as if temporary credentials had expired.
 	Expired bool
-	// Denied are actions that the account has no right for.
+	// Denied lists the actions for which the account has no permission.
 	Denied []string
-	// Silent never answers. Cut closes the connection without an answer.
+	// Silent makes requests hang without a response. Cut closes their connection without a response.
 	Silent, Cut bool
-	// Page is the largest number of entries of an answer.
+	// Page is the maximum number of entries in a response.
 	Page int
-	// Forget is how long an instance that ended is listed; an hour at Amazon. Its client token stays used.
+	// Forget is how long a terminated instance is still listed, which is an hour at Amazon. Its client token cannot be
+	// reused even afterwards.
 	Forget int
 	// NoDefaultVPC and NoOtherVPC remove one of the two networks.
 	NoDefaultVPC, NoOtherVPC bool
 }
 
-// account is one customer, with everything that belongs to him.
+// account is one customer's account, with all of its resources.
 type account struct {
 	settings
 	name   string
@@ -51,7 +54,8 @@ type account struct {
 	volumes   []*volume
 	addresses []*address
 	groups    []*group
-	publics   int // how many public addresses were given
+	publics   int // the number of public addresses assigned so far
+	// neededPermissions lists the permissions that requests have needed, in order.
 	calls     []string
 	lateSince time.Time // when Late was set
 }
@@ -69,7 +73,8 @@ func newAccount(name string, launch launcher) *account {
 	return a
 }
 
-// id returns a new id. Ids of accounts differ, so that one metadata service serves them all.
+// newID returns a new resource ID with the prefix kind. IDs differ between accounts, so that one metadata service can
+// serve all accounts.
 func (a *account) id(kind string) string {
 	a.made++
 	sum := 0
@@ -80,14 +85,15 @@ func (a *account) id(kind string) string {
 	return fmt.Sprintf("%s-%09x%08x", kind, sum&0xfffffffff, a.made)
 }
 
-// throttles reports whether the next request is refused because there were too many.
+// consumeThrottle returns true if the current request must be refused for exceeding the rate limit, and then decrements
+// a.Throttled.
 func (a *account) throttles() bool {
 	refused := a.Throttled > 0
 	a.Throttled = max(0, a.Throttled-1)
 	return refused
 }
 
-// allows records that a right was needed, and reports whether the account has it.
+// authorize records that a request needs a permission, and returns true if the account has that permission.
 func (a *account) allows(action string) bool {
 	a.calls = append(a.calls, action)
 	return !slices.Contains(a.Denied, action)
@@ -95,10 +101,12 @@ func (a *account) allows(action string) bool {
 
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// seen reports whether something that was made then is known to other requests.
+// isVisible reports whether a resource that was created at the given time is already visible to other requests, despite
+// a.Lag.
 func (a *account) seen(since time.Time) bool { return time.Since(since) >= ms(a.Lag) }
 
-// nextList returns which entries the next list has, from the time when one was made and whether it fits the filters.
+// nextListFilter consumes one character of a.Late, and returns a predicate that says whether the next listing includes
+// a resource. The predicate takes the resource's creation time and whether it matches the filters of the request.
 func (a *account) nextList() func(made time.Time, fits bool) bool {
 	late := strings.HasPrefix(a.Late, "x")
 	a.Late = a.Late[min(1, len(a.Late)):]
@@ -107,10 +115,10 @@ func (a *account) nextList() func(made time.Time, fits bool) bool {
 	}
 }
 
-// tag is a label.
+// tag is a key-value label of a resource.
 type tag struct{ Key, Value string }
 
-// labelled is a request that gives labels to what it creates.
+// taggedRequest is the part of a request that has the tags for the resources that it creates.
 type labelled struct {
 	TagSpecifications []struct {
 		ResourceType string
@@ -118,6 +126,7 @@ type labelled struct {
 	}
 }
 
+// tagsFor returns the tags that the request gives to resources of one type.
 func (l labelled) of(kind string) []tag {
 	for _, s := range l.TagSpecifications {
 		if s.ResourceType == kind {
@@ -127,6 +136,7 @@ func (l labelled) of(kind string) []tag {
 	return nil
 }
 
+// describeTags converts tags to their form in a response.
 func tags(list []tag) []object {
 	var all []object
 	for _, t := range list {
@@ -135,7 +145,7 @@ func tags(list []tag) []object {
 	return all
 }
 
-// query is a request for a list.
+// listRequest has the filters and the paging parameters of a request for a listing.
 type query struct {
 	Filters []struct {
 		Name   string
@@ -145,8 +155,8 @@ type query struct {
 	NextToken  string
 }
 
-// match reports whether something has what the filters ask for. facts returns the values of a filter, false for unknown
-// ones.
+// matchFilters reports whether a resource matches all filters of the request. Tag filters are matched against labels.
+// For other filters, valuesOf returns the resource's values, or false if the filter is unknown, which is an error.
 func (q query) match(labels []tag, facts func(filter string) ([]string, bool)) (bool, error) {
 	for _, f := range q.Filters {
 		has, known := facts(f.Name)
@@ -170,7 +180,7 @@ func (q query) match(labels []tag, facts func(filter string) ([]string, bool)) (
 	return true, nil
 }
 
-// matchesAny reports whether a value fits one of some patterns with the wildcards * and ?.
+// matchesAny reports whether value matches one of the patterns, which may contain the wildcards * and ?.
 func matchesAny(patterns []string, value string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool {
 		if !strings.ContainsAny(p, "*?") {
@@ -181,7 +191,7 @@ func matchesAny(patterns []string, value string) bool {
 	})
 }
 
-// known returns the facts for match of something that has one value for each filter.
+// filterValues returns the valuesOf function that matchFilters needs, for a resource with one value for each filter.
 func known(values map[string]string) func(filter string) ([]string, bool) {
 	return func(filter string) ([]string, bool) {
 		value, ok := values[filter]
@@ -189,7 +199,8 @@ func known(values map[string]string) func(filter string) ([]string, bool) {
 	}
 }
 
-// page returns a part of a list, and the token of the next one.
+// paginate returns the page of all that the request asks for, and the token of the next page, which is empty on the
+// last page.
 func (a *account) page(q query, all []object) ([]object, string, error) {
 	from := 0
 	maximum := a.Page
@@ -210,7 +221,7 @@ func (a *account) page(q query, all []object) ([]object, string, error) {
 	return all[from : from+maximum], fmt.Sprintf("from-%d", from+maximum), nil
 }
 
-// createTags adds labels to instances, security groups and volumes. One with the same key is replaced.
+// createTags adds tags to instances, security groups and volumes. It replaces existing tags with the same key.
 func (a *account) createTags(in struct {
 	Resources []string
 	Tags      []tag

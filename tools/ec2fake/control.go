@@ -6,14 +6,16 @@ import (
 	"time"
 )
 
-// view is what a test sees of an account, also what the lag hides from its requests.
+// accountView lists the resources of an account for a test, including the new ones that its API requests cannot see
+// yet.
 type view struct {
 	Instances, Volumes []object
-	Groups             []object // without those that every account has
+	Groups             []object // excludes the groups that every account starts with
 	Calls              []string
 }
 
-// control lets tests change accounts and look into them: PUT and GET of /accounts/NAME. They need no signature.
+// serveAccount lets tests control an account. PUT /accounts/NAME changes its settings, and GET returns its accountView.
+// These requests need no signature.
 func (s *server) control(w http.ResponseWriter, r *http.Request) {
 	a := s.account(r.PathValue("name"))
 
@@ -56,11 +58,12 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 		v.Volumes = append(v.Volumes, a.describeVolume(d))
 	}
 
-	_ = json.NewEncoder(w).Encode(v) // a client that left needs no answer
+	_ = json.NewEncoder(w).Encode(v) // A client that has disconnected needs no response.
 }
 
-// happen stops or ends an instance without a request of its owner: POST /instances/ID with the state and the code of
-// the reason. The state poweroff is a shutdown from inside.
+// serveStateChange lets tests stop or terminate an instance without an API request of its owner. It serves POST
+// /instances/ID, whose parameters are the new state and the code of the reason. The state poweroff stands for a
+// shutdown from inside the machine.
 func (s *server) happen(w http.ResponseWriter, r *http.Request) {
 	a, i := s.find(r.PathValue("id"))
 	if i == nil {

@@ -9,15 +9,16 @@ import (
 	"time"
 )
 
-// object is a structure of the model: a value for each member.
+// object is a value of a structure type of the API model. It maps member names to their values.
 type object = map[string]any
 
-// tree has the parameters of a request by the parts of their names: Tag.1.Key.
+// parameterTree holds the parameters of a request, with one level for each part of a dotted name such as Tag.1.Key.
 type tree struct {
 	value string
 	parts map[string]*tree
 }
 
+// newParameterTree builds the tree of the parameters of a request.
 func grow(parameters url.Values) *tree {
 	root := &tree{}
 	for name, values := range parameters {
@@ -38,8 +39,9 @@ func grow(parameters url.Values) *tree {
 	return root
 }
 
-// parameter returns how a member is called in requests: its query name, else its location name with a capital, else its
-// own name (the "ec2" protocol of the model, as Smithy specifies it).
+// parameterName returns the name that the member called name has in requests. That is its query name if it has one,
+// otherwise its capitalized location name, otherwise name itself (the "ec2" protocol of the model, as Smithy specifies
+// it).
 func (m member) parameter(name string) string {
 	if m.QueryName != "" {
 		return m.QueryName
@@ -52,7 +54,8 @@ func (m member) parameter(name string) string {
 	return name
 }
 
-// decode reads a value of a type. Everything that the model does not know is refused, as by the service.
+// decode converts the parameters at node to a value of the shape shapeName. Like the real service, it refuses
+// everything that the model does not define. path is the dotted name of node, for error messages.
 func (m *model) decode(kind string, at *tree, path string) (any, error) {
 	s := m.Shapes[kind]
 	switch s.Type {
@@ -90,6 +93,8 @@ func (m *model) decode(kind string, at *tree, path string) (any, error) {
 	return value, nil
 }
 
+// decodeStructure converts the parameters at node to an object. It refuses unknown parameters and missing required
+// ones.
 func (m *model) structure(s *shape, at *tree, path string) (object, error) {
 	o := object{}
 	left := len(at.parts)
@@ -126,6 +131,7 @@ func (m *model) structure(s *shape, at *tree, path string) (object, error) {
 	return o, nil
 }
 
+// hasParameter reports whether a member of the structure has the given name in requests.
 func (s *shape) has(called string) bool {
 	for name, member := range s.Members {
 		if member.parameter(name) == called {
@@ -135,8 +141,11 @@ func (s *shape) has(called string) bool {
 	return false
 }
 
+// joinPath appends name to a dotted path, which may be empty.
 func join(path, name string) string { return strings.TrimPrefix(path+"."+name, ".") }
 
+// parseScalar parses text as a value of the scalar shape s. valid is false if the text is malformed, out of range, or
+// not one of the enumerated values.
 func scalar(s *shape, text string) (value any, fine bool) {
 	var err error
 	size := 0.0

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// encode writes a value as XML. It panics for what the model does not know: then this program has a mistake.
+// encode writes a value of the shape shapeName as an XML element. It panics on a value that the model does not allow,
+// because that is a bug in this program.
 func (m *model) encode(b *strings.Builder, kind, element string, value any) {
 	s := m.Shapes[kind]
 	fmt.Fprintf(b, "<%s>", element)
@@ -32,12 +33,13 @@ func (m *model) encode(b *strings.Builder, kind, element string, value any) {
 		if len(s.Enum) > 0 && !slices.Contains(s.Enum, text) {
 			panic(fmt.Sprintf("%s is no %s", text, kind))
 		}
-		_ = xml.EscapeText(b, []byte(text)) // a builder takes everything
+		_ = xml.EscapeText(b, []byte(text)) // Writing to a strings.Builder cannot fail.
 	}
 
 	fmt.Fprintf(b, "</%s>", element)
 }
 
+// encodeMembers writes the members of o as XML elements, sorted by name. It omits members that are nil or "".
 func (m *model) members(b *strings.Builder, kind string, o object) {
 	s := m.Shapes[kind]
 	for _, name := range slices.Sorted(maps.Keys(o)) {
@@ -52,7 +54,7 @@ func (m *model) members(b *strings.Builder, kind string, o object) {
 	}
 }
 
-// answer returns the body of a successful answer.
+// encodeResponse returns the XML body of a successful response.
 func (m *model) answer(operation, request string, o object) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<%sResponse xmlns="%s"><requestId>%s</requestId>`,
@@ -66,7 +68,7 @@ func (m *model) answer(operation, request string, o object) string {
 	return b.String()
 }
 
-// refusal is an error of the service.
+// apiError is an error response of EC2, with its HTTP status.
 type refusal struct {
 	status        int
 	code, message string
@@ -74,13 +76,15 @@ type refusal struct {
 
 func (r *refusal) Error() string { return r.code + ": " + r.message }
 
+// badRequest returns an apiError with the status 400.
 func refuse(code, format string, args ...any) error {
 	return &refusal{400, code, fmt.Sprintf(format, args...)}
 }
 
+// encodeXML returns the body of the error response.
 func (r *refusal) body(request string) string {
 	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(r.message)) // a builder takes everything
+	_ = xml.EscapeText(&b, []byte(r.message)) // Writing to a strings.Builder cannot fail.
 	return fmt.Sprintf(`<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<Response><Errors><Error><Code>%s</`+
 		`Code><Message>%s</Message></Error></Errors><RequestID>%s</RequestID></Response>`, r.code, b.String(), request)
 }

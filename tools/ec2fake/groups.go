@@ -9,25 +9,26 @@ import (
 	"time"
 )
 
-// group is a security group. Only its rules for incoming connections are kept.
+// securityGroup is an EC2 security group. Only its rules for incoming connections are stored.
 type group struct {
 	id, name, vpc string
 	tags          []tag
 	rules         []rule
-	made          time.Time // zero for those that every account has
+	made          time.Time // zero for the groups that every account starts with
 }
 
-// rule lets in a network or the members of a group.
+// ingressRule allows connections from a network (cidr) or from the members of a security group (group).
 type rule struct {
 	protocol    string
 	first, last int
 	cidr, group string
 }
 
-// rulesLimit is the default quota (VPC user guide, "Amazon VPC quotas").
+// maxRulesPerGroup is the default quota of rules in a security group (VPC user guide, "Amazon VPC quotas").
 const rulesLimit = 60
 
-// firstGroups returns the default group of each network, which lets its members in, and one of the user.
+// initialGroups returns the security groups that every account starts with: the default group of each VPC, which admits
+// its own members, and one group that stands for a group of the user.
 func firstGroups() []*group {
 	return []*group{
 		{id: "sg-1", name: "default", vpc: defaultVPC, rules: []rule{{protocol: "-1", group: "sg-1"}}},
@@ -36,6 +37,7 @@ func firstGroups() []*group {
 	}
 }
 
+// findGroup returns the security group with an ID, or an API error if it does not exist or is not visible yet.
 func (a *account) group(id string) (*group, error) {
 	for _, g := range a.groups {
 		if g.id == id && a.seen(g.made) {
@@ -45,6 +47,7 @@ func (a *account) group(id string) (*group, error) {
 	return nil, refuse("InvalidGroup.NotFound", "The security group '%s' does not exist", id)
 }
 
+// findGroupByName returns the security group with a name in a VPC, ignoring case, or nil if there is no such group.
 func (a *account) groupNamed(vpc, name string) *group {
 	for _, g := range a.groups {
 		if g.vpc == vpc && strings.EqualFold(g.name, name) {
@@ -54,7 +57,7 @@ func (a *account) groupNamed(vpc, name string) *group {
 	return nil
 }
 
-// groupText matches names and descriptions (API reference, CreateSecurityGroup).
+// groupTextPattern matches valid names and descriptions of security groups (API reference, CreateSecurityGroup).
 var groupText = regexp.MustCompile(`^[a-zA-Z0-9 ._:/()#,@\[\]+=&;{}!$*-]{1,255}$`)
 
 type createSecurityGroup struct {
@@ -85,13 +88,15 @@ func (a *account) createSecurityGroup(in createSecurityGroup) (object, error) {
 	return object{"GroupId": g.id, "Tags": tags(g.tags)}, nil
 }
 
+// deleteSecurityGroup deletes a group, unless it is a default group, or an instance or another group still refers to
+// it.
 func (a *account) deleteSecurityGroup(in struct{ GroupID string }) (object, error) {
 	g, err := a.group(in.GroupID)
 	if err != nil {
 		return nil, err
 	}
 
-	// The network card of an instance outlives it for a moment.
+	// The network interface of an instance outlives the instance for a moment.
 	member := func(i *instance) bool {
 		return slices.Contains(i.groups, g) && (a.state(i) != "terminated" || !a.seen(i.ended.Add(ms(a.Shutdown))))
 	}
@@ -110,6 +115,7 @@ func (a *account) deleteSecurityGroup(in struct{ GroupID string }) (object, erro
 	return nil, nil
 }
 
+// ingressRequest is a request to add rules to a security group or to remove rules from it.
 type ingress struct {
 	GroupID       string
 	IPPermissions []struct {
@@ -120,7 +126,8 @@ type ingress struct {
 	}
 }
 
-// rulesOf returns the group of a request and its rules. Only TCP, UDP and ICMP have ports.
+// parseIngress validates a request, and returns the security group and the rules that it names. Only TCP, UDP and ICMP
+// have ports.
 func (a *account) rulesOf(in ingress) (*group, []rule, error) {
 	var all []rule
 	for _, p := range in.IPPermissions {
@@ -157,7 +164,7 @@ func (a *account) rulesOf(in ingress) (*group, []rule, error) {
 	return g, all, err
 }
 
-// authorizeIngress adds all rules or none.
+// authorizeIngress adds rules to a security group. If one rule is refused, it adds none.
 func (a *account) authorizeIngress(in ingress) (object, error) {
 	g, rules, err := a.rulesOf(in)
 	if err != nil {
@@ -180,6 +187,7 @@ func (a *account) authorizeIngress(in ingress) (object, error) {
 	return object{"Return": true}, nil
 }
 
+// revokeIngress removes rules from a security group. If one rule does not exist, it removes none.
 func (a *account) revokeIngress(in ingress) (object, error) {
 	g, rules, err := a.rulesOf(in)
 	if err != nil {
@@ -193,6 +201,7 @@ func (a *account) revokeIngress(in ingress) (object, error) {
 	return object{"Return": true}, nil
 }
 
+// describe returns the group as it appears in a response.
 func (g *group) describe() object {
 	var all []object
 	for _, r := range g.rules {
@@ -233,7 +242,7 @@ func (a *account) describeSecurityGroups(in query) (object, error) {
 	return object{"SecurityGroups": all, "NextToken": next}, err
 }
 
-// enforce gives each machine the rules of its groups.
+// applyFirewalls passes the rules of its security groups to the machine of each instance that is pending or running.
 func (a *account) enforce() {
 	for _, i := range a.instances {
 		if !a.alive(i) {
@@ -254,7 +263,8 @@ func (a *account) enforce() {
 	}
 }
 
-// sources returns the networks that a rule lets in. A group stands for the private addresses of its members.
+// sourceNetworks returns the networks from which a rule allows connections. A security group stands for the private
+// addresses of its members.
 func (a *account) sources(r rule) []string {
 	if r.cidr != "" {
 		return []string{r.cidr}

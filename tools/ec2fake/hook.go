@@ -11,33 +11,37 @@ import (
 	"time"
 )
 
-// hook is a command of the shell that runs as long as an instance. It gets the user data on its standard input, and
-// writes the address of the machine as its first line.
+// commandLauncher runs a shell command as the machine of each instance, for as long as the instance runs. The command
+// gets the user data on its standard input, and prints the address of the machine as its first line.
 type hook struct {
-	command  string
-	metadata string // address of the metadata service, which is followed by the id of an instance
+	command string
+	// metadataURL is the URL of the metadata service, to which the ID of an instance is appended.
+	metadata string
 }
 
-// process is a machine that a hook started. It has no firewall.
+// processMachine is a machine that is a process of a commandLauncher. It has no firewall.
 type process struct {
 	noMachine
 	hook
 	id       string
 	userData []byte
 	end      context.CancelFunc
-	gone     chan struct{} // closed at its end
+	gone     chan struct{} // closed when the process has exited
 
 	mu      sync.Mutex
 	address string
 	ended   bool
 }
 
+// launch starts the command for a new instance. It is a launcher.
 func (h hook) launch(_ *account, i *instance, userData []byte) machine {
 	p := &process{hook: h, id: i.id, userData: userData}
 	p.start()
 	return p
 }
 
+// start waits until the previous process of the machine has exited, if there was one, and then runs the command in the
+// background.
 func (p *process) start() {
 	if p.gone != nil {
 		<-p.gone
@@ -80,7 +84,8 @@ func (p *process) start() {
 	}()
 }
 
-// set keeps the first line.
+// updateStatus records whether the process has exited. It stores line as the address, unless an earlier line has
+// already set it.
 func (p *process) set(line string, ended bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,22 +97,26 @@ func (p *process) set(line string, ended bool) {
 	p.ended = ended
 }
 
+// status returns the address that the process has printed, and whether the process has exited.
 func (p *process) get() (address string, ended bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.address, p.ended
 }
 
+// addresses returns the address that the process has printed as both the private and the public address.
 func (p *process) addresses() (private, public string) {
 	address, _ := p.get()
 	return address, address
 }
 
+// isBusy reports whether the process is running but has not printed its address yet.
 func (p *process) busy() bool {
 	address, ended := p.get()
 	return address == "" && !ended
 }
 
+// isPoweredOff reports whether the process has exited.
 func (p *process) poweredOff() bool {
 	_, ended := p.get()
 	return ended

@@ -10,32 +10,34 @@ import (
 	"slices"
 )
 
-// hypervisor is the address of a cloudtest.Hypervisor that the package e2e/ec2test serves.
+// hypervisorURL is the URL at which the package e2e/ec2test serves a cloudtest.Hypervisor.
 type hypervisor string
 
-// guestRule is cloudtest.Rule.
+// guestRule is a firewall rule of a guest. It has the JSON form of cloudtest.Rule.
 type guestRule struct {
 	From, Protocol string
 	First, Last    int
 }
 
-// guestAnswer has the result of any operation.
+// guestResponse is the result of an operation of the hypervisor. Each operation sets only some of the fields.
 type guestAnswer struct {
 	Private, Public, Console string
 	Running                  bool
 }
 
-// guest is a machine of the hypervisor. Changes of its power take seconds, so they run in the background, in order.
+// guest is a machine that the hypervisor runs. Booting, starting, stopping and removing it take seconds, so these
+// operations are queued and run in the background, in order.
 type guest struct {
 	account         *account
 	url             string
-	private, public string // empty until it has booted
+	private, public string // empty until the guest has booted
 	rules           []guestRule
-	pending         int           // changes that are not finished
-	last            chan struct{} // closed when the last one is
+	pending         int           // the number of queued operations that have not finished
+	last            chan struct{} // closed when the most recently queued operation has finished
 	removed         bool
 }
 
+// launch begins to boot a guest for a new instance. It is a launcher.
 func (h hypervisor) launch(a *account, i *instance, userData []byte) machine {
 	g := &guest{account: a, url: string(h) + "/" + i.id + "/", last: make(chan struct{})}
 	close(g.last)
@@ -43,9 +45,10 @@ func (h hypervisor) launch(a *account, i *instance, userData []byte) machine {
 	return g
 }
 
-// call runs an operation. An error is printed, because the service has nobody to tell.
+// callHypervisor runs an operation on the guest and waits for the result. On an error, ok is false and the error is
+// printed, because there is no client to report it to.
 func (g *guest) call(operation string, argument any) (out guestAnswer, ok bool) {
-	body, _ := json.Marshal(argument) // bytes and rules never fail
+	body, _ := json.Marshal(argument) // Bytes and rules always marshal.
 	answer, err := http.Post(g.url+operation, "application/json", bytes.NewReader(body))
 	if err == nil {
 		defer answer.Body.Close()
@@ -60,6 +63,8 @@ func (g *guest) call(operation string, argument any) (out guestAnswer, ok bool) 
 	return out, true
 }
 
+// enqueue runs an operation in the background, after all operations that were queued earlier. It then stores the
+// guest's new addresses and updates the firewalls of the account.
 func (g *guest) change(operation string, argument any) {
 	before := g.last
 	done := make(chan struct{})
@@ -101,14 +106,17 @@ func (g *guest) remove() {
 	}
 }
 
+// isPoweredOff asks the hypervisor whether the guest has stopped running. A guest that failed to boot counts as powered
+// off, and a busy guest does not.
 func (g *guest) poweredOff() bool {
 	if g.busy() || g.private == "" {
-		return !g.busy() // it failed to boot
+		return !g.busy() // A guest that is not busy and has no address has failed to boot.
 	}
 	out, ok := g.call("running", nil)
 	return ok && !out.Running
 }
 
+// setFirewall sends changed rules to the hypervisor. It does nothing while the guest is busy or has not booted.
 func (g *guest) admit(rules []guestRule) {
 	if g.busy() || g.private == "" || slices.Equal(rules, g.rules) {
 		return
@@ -119,6 +127,7 @@ func (g *guest) admit(rules []guestRule) {
 	}
 }
 
+// consoleOutput returns what the guest has printed, or "" if it has not booted or was removed.
 func (g *guest) console() string {
 	if g.private == "" || g.removed {
 		return ""

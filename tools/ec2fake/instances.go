@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// instance is a machine. Its state follows from the times of what happened to it.
+// instance is an EC2 instance. Its state is not stored, but computed from its timestamps and its machine.
 type instance struct {
 	id, token, zone, private, public string
 	asked                            runInstances
 	made, started                    time.Time
-	stopped, ended                   time.Time // zero if it did not happen
-	code, reason                     string    // why it stopped or ended
+	stopped, ended                   time.Time // zero if the instance is not stopped or terminated
+	code, reason                     string    // why the instance was stopped or terminated
 	tags                             []tag
 	run                              machine
-	onShutdown                       string // stop or terminate
+	onShutdown                       string // what a shutdown from inside does: stop or terminate
 	card
 }
 
@@ -59,6 +59,7 @@ var stateCodes = map[string]int{
 	"stopped":       80,
 }
 
+// instanceState returns the name of the current state of an instance.
 func (a *account) state(i *instance) string {
 	switch {
 	case !i.ended.IsZero() && time.Since(i.ended) >= ms(a.Shutdown) && !i.run.busy():
@@ -76,10 +77,11 @@ func (a *account) state(i *instance) string {
 	return "running"
 }
 
+// isAlive reports whether an instance is pending or running.
 func (a *account) alive(i *instance) bool { return i.ended.IsZero() && i.stopped.IsZero() }
 
-// runInstances starts one instance. The same client token gives the same instance; it is known at once, whatever else
-// is late.
+// runInstances starts one instance. A repeated request with the same client token returns the same instance, even if
+// the lag still hides that instance from other requests.
 func (a *account) runInstances(in runInstances) (object, error) {
 	data, err := base64.StdEncoding.DecodeString(in.UserData)
 	switch {
@@ -117,6 +119,8 @@ func (a *account) runInstances(in runInstances) (object, error) {
 	return a.newInstance(in, data)
 }
 
+// newInstance validates a request, adds the instance and its root volume to the account, and launches its machine. It
+// returns the reservation.
 func (a *account) newInstance(in runInstances, userData []byte) (object, error) {
 	root, err := a.admits(in)
 	if err != nil {
@@ -151,7 +155,7 @@ func (a *account) newInstance(in runInstances, userData []byte) (object, error) 
 	}
 
 	if i.spot() {
-		i.onShutdown = "terminate" // one of a single request cannot stop
+		i.onShutdown = "terminate" // An instance from a one-time spot request cannot be stopped.
 	}
 
 	a.instances = append(a.instances, i)
@@ -168,17 +172,19 @@ func (a *account) newInstance(in runInstances, userData []byte) (object, error) 
 
 func (i *instance) spot() bool { return i.asked.InstanceMarketOptions.MarketType == "spot" }
 
+// allocatePublicAddress returns the next public address for an instance whose machine has no address of its own.
 func (a *account) nextPublic() string {
 	a.publics++
 	return fmt.Sprintf("203.0.113.%d", a.publics%250+3)
 }
 
-// forgotten reports whether an instance ended so long ago that it is not listed any more.
+// isForgotten reports whether an instance was terminated so long ago that it is no longer listed.
 func (a *account) forgotten(i *instance) bool {
 	return a.state(i) == "terminated" && time.Since(i.ended) >= ms(a.Shutdown+a.Forget)
 }
 
-// room checks the quota. It counts virtual processors, two for each instance here.
+// checkQuota returns an error if one more instance would exceed the account's quota of virtual CPUs. In this fake,
+// every instance counts as two CPUs.
 func (a *account) room(in runInstances) error {
 	spot := in.InstanceMarketOptions.MarketType == "spot"
 	used := 2
@@ -199,10 +205,12 @@ func (a *account) room(in runInstances) error {
 	return nil
 }
 
+// describeReservation returns a reservation with the single instance i, as it appears in a response.
 func (a *account) reservation(i *instance) object {
 	return object{"ReservationId": "r-" + i.id[2:], "OwnerId": "000000000000", "Instances": []object{a.describe(i)}}
 }
 
+// describeInstance returns an instance as it appears in a response.
 func (a *account) describe(i *instance) object {
 	state := a.state(i)
 	o := object{
@@ -266,6 +274,8 @@ type describeInstances struct {
 	InstanceIDs []string
 }
 
+// describeInstances lists the instances that match a request. It first updates the instances whose machines have shut
+// down.
 func (a *account) describeInstances(in describeInstances) (object, error) {
 	for _, id := range in.InstanceIDs {
 		if _, err := a.instance(id); err != nil {
@@ -300,6 +310,8 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 	return object{"Reservations": all, "NextToken": next}, err
 }
 
+// findInstance returns the instance with an ID, or an API error if it does not exist, is not visible yet or is no
+// longer listed.
 func (a *account) instance(id string) (*instance, error) {
 	for _, i := range a.instances {
 		if i.id == id && a.seen(i.made) && !a.forgotten(i) {
@@ -337,6 +349,8 @@ func (a *account) startInstances(in instanceIDs) (object, error) {
 	})
 }
 
+// changeInstances calls do for each instance of a request, with its current state, and stops at the first error. The
+// response lists the previous and the new states under the member resultName.
 func (a *account) change(set string, in instanceIDs, do func(i *instance, state string) error) (object, error) {
 	var all []object
 	for _, id := range in.InstanceIDs {
@@ -361,7 +375,8 @@ func (a *account) change(set string, in instanceIDs, do func(i *instance, state 
 	return object{set: all}, nil
 }
 
-// end terminates an instance: its address is free at once, its volumes when it is gone.
+// terminate terminates an instance and removes its machine. Its elastic address is released immediately, and its
+// volumes are released when it has shut down.
 func (a *account) end(i *instance, code, reason string) {
 	if !i.ended.IsZero() {
 		return
@@ -379,6 +394,8 @@ func (a *account) end(i *instance, code, reason string) {
 	}
 }
 
+// stop stops an instance and its machine. The instance is stopped as soon as the machine is, without the delay
+// a.Shutdown.
 func (a *account) stop(i *instance, code, reason string) {
 	i.stopped = time.Now().Add(-ms(a.Shutdown))
 	i.code = code
@@ -386,7 +403,8 @@ func (a *account) stop(i *instance, code, reason string) {
 	i.run.stop()
 }
 
-// powerOff does what follows a shutdown from inside (user guide, "Change instance initiated shutdown behavior").
+// handlePowerOff stops or terminates an instance after a shutdown from inside, depending on its shutdown behavior (user
+// guide, "Change instance initiated shutdown behavior").
 func (a *account) powerOff(i *instance) {
 	const code, reason = "Client.InstanceInitiatedShutdown", "Instance initiated shutdown"
 	if i.onShutdown == "terminate" {
@@ -396,6 +414,7 @@ func (a *account) powerOff(i *instance) {
 	a.stop(i, code, reason)
 }
 
+// detectPowerOffs calls handlePowerOff for each live instance whose machine has shut down by itself.
 func (a *account) noticePowerOffs() {
 	for _, i := range a.instances {
 		if a.alive(i) && i.run.poweredOff() {
@@ -404,7 +423,8 @@ func (a *account) noticePowerOffs() {
 	}
 }
 
-// getConsoleOutput returns the last 64 KB. Machines that are only data print one line.
+// getConsoleOutput returns the last 64 KB of an instance's console. For an instance without a machine, it returns a
+// login prompt once the instance has booted.
 func (a *account) getConsoleOutput(in struct{ InstanceID string }) (object, error) {
 	i, err := a.instance(in.InstanceID)
 	if err != nil {

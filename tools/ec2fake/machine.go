@@ -6,27 +6,28 @@ import (
 	"io"
 )
 
-// machine is what runs behind an instance. Its methods are called with the lock of the account.
+// machine is what runs behind an instance. Its methods are called with the lock of the account held, except for wait.
 type machine interface {
-	// addresses are empty if the machine has none of its own.
+	// addresses returns the addresses of the machine. They are empty if the machine has none of its own.
 	addresses() (private, public string)
-	// busy reports whether the last change of its power is not finished.
+	// isBusy reports whether the machine is still booting, starting, stopping or being removed.
 	busy() bool
-	// poweredOff reports whether it does not run, although it is not busy.
+	// isPoweredOff reports whether the machine is neither running nor busy.
 	poweredOff() bool
+	// setFirewall replaces the rules for incoming connections.
 	admit(rules []guestRule)
 	console() string
 	stop()
 	start()
 	remove()
-	// wait returns when it is removed. It is called without the lock.
+	// wait blocks until the removal of the machine has finished. It is called without the lock.
 	wait()
 }
 
-// launcher creates the machine of a new instance. It is nil if instances are only data.
+// launcher creates the machine of a new instance. It is nil if the fake runs no machines.
 type launcher func(a *account, i *instance, userData []byte) machine
 
-// noMachine is behind instances that are only data.
+// noMachine is the machine of an instance that is only a record. All of its methods do nothing.
 type noMachine struct{}
 
 func (noMachine) addresses() (private, public string) { return "", "" }
@@ -39,10 +40,11 @@ func (noMachine) start()                              {}
 func (noMachine) remove()                             {}
 func (noMachine) wait()                               {}
 
-// isDialed is cloudtest.IsDialed.
+// isDialedByManager reports whether user data, which may be compressed, belongs to a machine that the manager will
+// connect to over SSH. It is a copy of cloudtest.IsDialed.
 func isDialed(userData []byte) bool {
 	if r, err := gzip.NewReader(bytes.NewReader(userData)); err == nil {
-		userData, _ = io.ReadAll(r) // what could be read counts
+		userData, _ = io.ReadAll(r) // After an error, the part that could be read is used.
 	}
 	return bytes.Contains(userData, []byte("zz-roboconf-access"))
 }

@@ -1,8 +1,8 @@
 // Command ec2fake serves a small Amazon EC2 for tests.
 //
-// Every request is read with the model that Amazon publishes, and its signature is computed again, so what this program
-// accepts, the service accepts too. Instances, volumes, addresses and security groups are kept in memory. It prints its
-// address and ends with its standard input.
+// It parses every request with the API model that Amazon publishes, and verifies its signature, so the real service
+// accepts whatever this program accepts. Instances, volumes, addresses and security groups are kept in memory. The
+// program prints its address, and exits when its standard input is closed.
 package main
 
 import (
@@ -54,14 +54,15 @@ func run() error {
 	mux.HandleFunc("/accounts/{name}", s.control)
 	mux.HandleFunc("POST /instances/{id}", s.happen)
 	fmt.Println(address)
-	go func() { _ = http.Serve(l, mux) }() // it ends with the program
+	go func() { _ = http.Serve(l, mux) }() // It stops when the program exits.
 	_, err = io.Copy(io.Discard, os.Stdin)
 	s.end()
 
 	return err
 }
 
-// end ends all machines and waits for them.
+// shutdown makes all accounts drop further requests, terminates their instances, and waits until the machines are
+// removed.
 func (s *server) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,8 +8,8 @@ import (
 
 const sessionToken = "the-only-session"
 
-// serveMetadata answers what an instance asks about itself, below its id: /i-1/latest/user-data. Version 2 of the
-// service wants a session token (user guide, "Use IMDS").
+// serveMetadata serves the instance metadata service. Each path begins with the ID of the instance, as in
+// /i-1/latest/user-data. Version 2 of the service requires a session token (user guide, "Use IMDS").
 func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 	id, path, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	a, i := s.find(id)
@@ -32,7 +32,7 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	data, _ := base64.StdEncoding.DecodeString(i.asked.UserData) // it was valid at the start
+	data, _ := base64.StdEncoding.DecodeString(i.asked.UserData) // runInstances has validated it.
 	shown := a.describe(i)
 	text := func(name string) string {
 		value, _ := shown[name].(string)
@@ -54,6 +54,8 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write([]byte(answer))
 }
 
+// findInstance searches all accounts for an instance, and returns it with its account. Both results are nil if there is
+// no such instance.
 func (s *server) find(id string) (*account, *instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

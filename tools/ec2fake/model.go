@@ -12,7 +12,7 @@ import (
 
 const sdk = "github.com/aws/aws-sdk-go"
 
-// model is the description that Amazon publishes of a service.
+// apiModel is the machine-readable description of a service's API that Amazon publishes.
 type model struct {
 	Metadata struct {
 		APIVersion   string `json:"apiVersion"`
@@ -24,23 +24,25 @@ type model struct {
 	Shapes map[string]*shape
 }
 
-// shape is a type of the model.
+// shape is a data type of the API model.
 type shape struct {
 	Type     string
 	Required []string
-	Members  map[string]member // of a structure
-	Member   member            // of a list
+	Members  map[string]member // the fields, if the shape is a structure
+	Member   member            // the element, if the shape is a list
 	Enum     []string
 	Min, Max *float64
 }
 
+// member is a field of a structure or the element of a list, with its names in requests and responses.
 type member struct {
 	Shape        string
 	LocationName string
 	QueryName    string
 }
 
-// loadModel reads the model from the module cache. It is not part of this project; go.mod names the module that has it.
+// loadModel reads the API model of EC2 from the AWS SDK in the module cache, and downloads that module if necessary.
+// The model is not part of this project, and go.mod determines its version.
 func loadModel() (*model, error) {
 	version := ""
 	if info, ok := debug.ReadBuildInfo(); ok {

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// The networks of every account.
+// These are the networks (VPCs) that every account starts with.
 const (
 	defaultVPC = "vpc-1"
 	otherVPC   = "vpc-2"
@@ -14,7 +14,7 @@ const (
 
 var errNoDefaultVPC = refuse("VPCIdNotSpecified", "No default VPC for this user")
 
-// subnet is a part of a network. Only those of the default network give public addresses by themselves.
+// subnet is a part of a VPC. Only the subnets of the default VPC assign public addresses automatically.
 type subnet struct{ id, vpc, zone, cidr string }
 
 var subnets = []subnet{
@@ -27,7 +27,8 @@ var subnets = []subnet{
 
 var vpcRanges = map[string]string{defaultVPC: "172.31.0.0/16", otherVPC: "10.0.0.0/16"}
 
-// routeTables have the way out of a subnet. The one without a subnet is the main table of its network.
+// routeTables give the gateway through which traffic leaves each subnet. A table without a subnet is the main table of
+// its VPC. gatewayField is the member of the response that names the gateway.
 var routeTables = []struct{ vpc, subnet, member, gateway string }{
 	{defaultVPC, "", "GatewayId", "igw-1"},
 	{otherVPC, "", "", ""},
@@ -35,12 +36,14 @@ var routeTables = []struct{ vpc, subnet, member, gateway string }{
 	{otherVPC, "subnet-public", "GatewayId", "igw-2"},
 }
 
+// vpcs returns the IDs of the VPCs that the account's settings have not removed.
 func (a *account) vpcs() []string {
 	return slices.DeleteFunc([]string{defaultVPC, otherVPC}, func(id string) bool {
 		return (id == defaultVPC && a.NoDefaultVPC) || (id == otherVPC && a.NoOtherVPC)
 	})
 }
 
+// subnets returns the subnets of the account's VPCs.
 func (a *account) subnets() []subnet {
 	return slices.DeleteFunc(slices.Clone(subnets), func(s subnet) bool { return !slices.Contains(a.vpcs(), s.vpc) })
 }
@@ -54,14 +57,15 @@ func (a *account) subnet(id string) (subnet, error) {
 	return subnet{}, refuse("InvalidSubnetID.NotFound", "The subnet ID '%s' does not exist", id)
 }
 
-// card is the network card of an instance.
+// networkInterface is the network configuration of an instance.
 type card struct {
 	subnet    subnet
 	groups    []*group
 	hasPublic bool
 }
 
-// cardOf checks the network of a new instance (API reference, RunInstances).
+// resolveNetwork validates the subnet, zone and security groups of a new instance, and returns its network interface
+// (API reference, RunInstances).
 func (a *account) cardOf(in runInstances) (c card, err error) {
 	id := in.SubnetID
 	groupIDs := in.SecurityGroupIDs
@@ -99,6 +103,8 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 	return c, err
 }
 
+// resolveGroups looks up security groups by name and by ID in the VPC of s. If none is given, it returns the default
+// group.
 func (a *account) groupsOf(s subnet, names, ids []string) (all []*group, err error) {
 	if len(names)+len(ids) == 0 {
 		names = []string{"default"}

@@ -5,23 +5,26 @@ import (
 	"slices"
 )
 
+// These are the account IDs of the fake's customers and of the Debian project.
 const (
 	owner  = "000000000000"
 	debian = "136693071363"
 )
 
+// image is a machine image (AMI).
 type image struct {
 	id, owner, name, processor, created string
 	gb                                  int
 }
 
+// instanceType describes the hardware and the price of an instance type.
 type size struct {
 	processor  string
 	cores, mib int
 	hourly     string // in eu-west-1
 }
 
-// What every account has.
+// Every account has these resources.
 var (
 	images = []image{
 		{"ami-00000000000000001", debian, "debian-13-amd64-20261104-2601", "x86_64", "2026-11-04", 8},
@@ -36,7 +39,7 @@ var (
 		"t3.medium": {"x86_64", 2, 4096, "0.0456"}, "t3.large": {"x86_64", 2, 8192, "0.0912"},
 		"t4g.small": {"arm64", 2, 2048, "0.0184"}, "m6i.large": {"x86_64", 2, 8192, "0.107"},
 	}
-	snapshots = map[string]int{"snap-1": 10} // with their GB
+	snapshots = map[string]int{"snap-1": 10} // maps each snapshot ID to its size in GB
 	regions   = []string{"us-east-1", "eu-west-3", "eu-west-1", "eu-central-1"}
 	keyPairs  = []string{"my-key"}
 	profiles  = []string{"machines"}
@@ -55,7 +58,8 @@ func imageOf(id string) (image, error) {
 	return image{}, refuse("InvalidAMIID.NotFound", "The image id '[%s]' does not exist", id)
 }
 
-// admits checks what a new instance refers to, besides its network. It returns its system disk.
+// validateLaunch checks the resources that a request for a new instance refers to, except for its network. It returns
+// the request that creates the instance's root volume.
 func (a *account) admits(in runInstances) (root createVolume, err error) {
 	for _, c := range []struct {
 		id    string

@@ -19,7 +19,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go/aws/signer/v4"
 )
 
-// server is the service with all accounts.
+// server serves the fake AWS API for all accounts.
 type server struct {
 	model  *model
 	launch launcher
@@ -29,7 +29,7 @@ type server struct {
 	requests int
 }
 
-// account returns an account; it exists from its first use on.
+// getOrCreateAccount returns the account with a name, and creates it on first use.
 func (s *server) account(name string) *account {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -41,6 +41,8 @@ func (s *server) account(name string) *account {
 	return s.accounts[name]
 }
 
+// ServeHTTP serves one API request for the account that signed it. If the account's settings say Silent or Cut, it
+// sends no response.
 func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, 1<<20))
 	if err != nil {
@@ -87,10 +89,10 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(other)
 	}
 
-	_, _ = io.WriteString(w, text) // a client that left needs no answer
+	_, _ = io.WriteString(w, text) // A client that has disconnected needs no response.
 }
 
-// signer returns the access key that signed a request.
+// accessKeyOf returns the access key with which a request claims to be signed. It does not verify the signature.
 func signer(r *http.Request) (string, error) {
 	_, scope, found := strings.Cut(r.Header.Get("Authorization"), "Credential=")
 	name, _, whole := strings.Cut(scope, "/")
@@ -101,7 +103,8 @@ func signer(r *http.Request) (string, error) {
 	return name, nil
 }
 
-// verify computes the signature again over the headers that the client declared.
+// verifySignature recomputes the signature over the headers that the client declared, and returns an API error if it
+// differs or the request has expired.
 func verify(a *account, r *http.Request, body []byte) error {
 	given := r.Header.Get("Authorization")
 	_, rest, _ := strings.Cut(given, "Credential=")
@@ -144,6 +147,8 @@ func verify(a *account, r *http.Request, body []byte) error {
 	return nil
 }
 
+// runAction authenticates, authorizes and decodes a request, runs its action under the lock of the account, and returns
+// the body of the response.
 func (s *server) act(a *account, r *http.Request, body []byte, id string) (string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -172,7 +177,8 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 		return "", refuse("InvalidAction", "The action %s is not valid for this web service.", action)
 	}
 
-	// Tags of something new need their own right (user guide, "Grant permission to tag resources during creation").
+	// Tagging a new resource needs a separate permission (user guide, "Grant permission to tag resources during
+	// creation").
 	if !a.allows(action) || (parameters.Has("TagSpecification.1.ResourceType") && !a.allows("CreateTags")) {
 		return "", &refusal{
 			403, "UnauthorizedOperation",
@@ -204,7 +210,8 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 	return s.model.answer(action, id, o), nil
 }
 
-// on returns an action with a typed request. The model has checked the values already.
+// typed adapts a handler with a typed request to the signature in actions, by converting the decoded parameters through
+// JSON. The model has already validated the values.
 func on[In any](do func(*account, In) (object, error)) func(*account, any) (object, error) {
 	return func(a *account, asked any) (object, error) {
 		var in In
@@ -221,6 +228,7 @@ func on[In any](do func(*account, In) (object, error)) func(*account, any) (obje
 	}
 }
 
+// actions maps the name of each supported EC2 action to its handler.
 var actions = map[string]func(*account, any) (object, error){
 	"RunInstances": on((*account).runInstances), "DescribeInstances": on((*account).describeInstances),
 	"TerminateInstances": on((*account).terminateInstances), "StartInstances": on((*account).startInstances),

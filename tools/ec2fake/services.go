@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// jsonRefusal is an error of a service that speaks JSON.
+// jsonAPIError is an error response of a service that uses JSON.
 type jsonRefusal struct {
 	Code    string `json:"__type"`
 	Message string
@@ -16,7 +16,7 @@ type jsonRefusal struct {
 
 func (r *jsonRefusal) Error() string { return r.Code + ": " + r.Message }
 
-// jsonActions are the operations of other services than EC2, by the header X-Amz-Target.
+// jsonActions are the operations of services other than EC2, keyed by the header X-Amz-Target.
 var jsonActions = map[string]struct {
 	right, throttled string
 	do               func(*account, []byte) (string, error)
@@ -27,7 +27,8 @@ var jsonActions = map[string]struct {
 	"AWSPriceListService.GetProducts": {"pricing:GetProducts", "ThrottlingException", (*account).products},
 }
 
-// callJSON runs one of jsonActions. The request must be signed for its service.
+// runJSONAction runs one of jsonActions, after checking the rate limit and the permission. The request must be signed
+// for the action's service.
 func (a *account) callJSON(target, authorization string, body []byte) (string, error) {
 	action, known := jsonActions[target]
 	service, _, _ := strings.Cut(action.right, ":")
@@ -45,6 +46,8 @@ func (a *account) callJSON(target, authorization string, body []byte) (string, e
 	return action.do(a, body)
 }
 
+// getServiceQuota responds with the account's quota of virtual CPUs for on-demand or spot instances. A negative quota
+// is reported as not available.
 func (a *account) quota(body []byte) (string, error) {
 	var in struct{ ServiceCode, QuotaCode string }
 	if err := json.Unmarshal(body, &in); err != nil || in.ServiceCode != "ec2" {
@@ -66,7 +69,8 @@ type product struct {
 	attributes                   map[string]string
 }
 
-// priceList returns the products of each region. Like the real one, it has many that differ in a single attribute.
+// priceList returns the products, which are the same in every region. Like the real price list, it has many products
+// that differ in a single attribute.
 func priceList() []product {
 	var all []product
 	for _, name := range slices.Sorted(maps.Keys(sizes)) {
@@ -101,7 +105,8 @@ func priceList() []product {
 	return all
 }
 
-// products answers with one JSON text for each product (API reference of the price list, GetProducts).
+// getProducts responds with one JSON document for each product that matches the filters (API reference of the price
+// list, GetProducts).
 func (a *account) products(body []byte) (string, error) {
 	var in struct {
 		ServiceCode string
@@ -130,7 +135,7 @@ func (a *account) products(body []byte) (string, error) {
 		if fits {
 			dimension := object{"unit": p.unit, "beginRange": "0", "pricePerUnit": object{"USD": p.price}}
 			term := object{"priceDimensions": object{"SKU.TERM.RATE": dimension}}
-			text, _ := json.Marshal(object{ // texts never fail
+			text, _ := json.Marshal(object{ // Strings always marshal.
 				"product": object{"productFamily": p.family, "attributes": p.attributes},
 				"terms":   object{"OnDemand": object{"SKU.TERM": term}},
 			})

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// volume is block storage.
+// volume is an EBS volume.
 type volume struct {
 	id             string
 	asked          createVolume
@@ -15,7 +15,7 @@ type volume struct {
 	made, attached time.Time
 	at             *instance
 	device         string
-	ends           bool // with its instance
+	ends           bool
 }
 
 type createVolume struct {
@@ -24,13 +24,14 @@ type createVolume struct {
 	Size, IOPS                                            int
 }
 
-// volumeSizes are the least and the most GiB of each type (API reference, CreateVolume).
+// volumeSizeLimits are the minimum and maximum size of each volume type, in GiB (API reference, CreateVolume).
 var volumeSizes = map[string][2]int{
 	"gp2": {1, 16384}, "gp3": {1, 65536}, "io1": {4, 16384}, "io2": {4, 65536},
 	"st1": {125, 16384}, "sc1": {125, 16384},
 	"standard": {1, 1024},
 }
 
+// addVolume adds a volume to the account, without validating the request.
 func (a *account) newVolume(in createVolume, labels []tag) *volume {
 	v := &volume{id: a.id("vol"), asked: in, tags: labels, made: time.Now()}
 	a.volumes = append(a.volumes, v)
@@ -44,6 +45,7 @@ func (v *volume) attach(i *instance, device string, ends bool) {
 	v.attached = time.Now()
 }
 
+// createVolume creates a volume. A repeated request with the same client token returns the same volume.
 func (a *account) createVolume(in createVolume) (object, error) {
 	if in.Size <= 0 && in.SnapshotID == "" {
 		return nil, refuse("MissingParameter", "The request must contain the parameter size or snapshotId")
@@ -72,7 +74,7 @@ func (a *account) createVolume(in createVolume) (object, error) {
 	return a.describeVolume(a.newVolume(in, in.of("volume"))), nil
 }
 
-// settle removes volumes whose instance is gone, or detaches them.
+// releaseVolumes detaches the volumes of terminated instances, and deletes those that are marked deleteOnTermination.
 func (a *account) settle() {
 	a.volumes = slices.DeleteFunc(a.volumes, func(v *volume) bool {
 		if v.at == nil || a.state(v.at) != "terminated" {
@@ -93,6 +95,7 @@ func (a *account) volumeState(v *volume) string {
 	return "available"
 }
 
+// attachmentState returns the state of an attached volume: attaching during the lag, and then attached.
 func (a *account) attachment(v *volume) string {
 	if time.Since(v.attached) < ms(a.Lag) {
 		return "attaching"
@@ -100,6 +103,7 @@ func (a *account) attachment(v *volume) string {
 	return "attached"
 }
 
+// describeVolume returns a volume as it appears in a response.
 func (a *account) describeVolume(v *volume) object {
 	o := object{
 		"VolumeId":         v.id,
@@ -169,6 +173,7 @@ func (a *account) describeVolumes(in describeVolumes) (object, error) {
 	return object{"Volumes": all, "NextToken": next}, err
 }
 
+// findVolume returns the volume with an ID, or an API error if it does not exist or is not visible yet.
 func (a *account) volume(id string) (*volume, error) {
 	for _, v := range a.volumes {
 		if v.id == id && a.seen(v.made) {
@@ -235,6 +240,8 @@ type modifyInstanceAttribute struct {
 	}
 }
 
+// modifyInstanceAttribute changes the shutdown behavior of an instance, and whether its volumes are deleted on
+// termination.
 func (a *account) modifyInstanceAttribute(in modifyInstanceAttribute) (object, error) {
 	i, err := a.instance(in.InstanceID)
 	if err != nil {
@@ -263,12 +270,13 @@ func (a *account) modifyInstanceAttribute(in modifyInstanceAttribute) (object, e
 	return nil, nil
 }
 
-// address is an elastic address.
+// elasticAddress is an elastic IP address.
 type address struct {
 	id, ip string
 	at     *instance
 }
 
+// elasticIPOf returns the elastic IP address that is associated with an instance, or "" if it has none.
 func (a *account) elastic(i *instance) string {
 	for _, x := range a.addresses {
 		if x.at == i {

@@ -1,4 +1,5 @@
-// Command openapi takes an application from its upload to its removal, with a client from oapi-codegen.
+// Command openapi tests a client that oapi-codegen has generated, by taking an application from its upload to its
+// removal.
 //
 //	openapi ADDRESS NAME DIR
 //
@@ -52,7 +53,7 @@ func main() {
 	fmt.Println("status:", *must(c.GetStatusOfApplicationWithResponse(ctx, name, nil)).JSONDefault.Code)
 }
 
-// upload sends files, and returns their digest.
+// uploadFiles uploads all files of fsys and their list, and returns the digest of that list.
 func upload(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *string {
 	var list []client.File
 	var contents bytes.Buffer
@@ -96,7 +97,8 @@ func deploy(ctx context.Context, c *client.ClientWithResponses, name string) {
 	})
 }
 
-// read decodes the lines of a response until one is enough. Generators leave streams to their users.
+// readStream decodes the JSON lines of a response until isDone returns true for one of them. It exits the program if a
+// line is an error or cannot be read. The generated client leaves the reading of streams to its caller.
 func read[V any](res *http.Response, enough func(V) bool) {
 	defer res.Body.Close()
 
@@ -122,6 +124,7 @@ func must[V any](value V, err error) V {
 	return value
 }
 
+// exitOnAPIError exits the program if the server has responded with an error.
 func check(failure *client.Error) {
 	if failure != nil {
 		log.Fatal(failure.Error)

@@ -1,7 +1,8 @@
 // Command testrun runs go test for the Makefile.
 //
-// It compiles everything before the first test starts. It prints what failed tests said, names skipped tests, and
-// counts. When ROBOCONF_REQUIRE is set, a test may only be skipped for a need that the variable does not list.
+// It compiles everything before the first test starts. It prints the output of failed tests, lists the skipped tests,
+// and counts the results. When ROBOCONF_REQUIRE is set, a test may only be skipped for a need that the variable does
+// not list.
 //
 //	testrun [-race] [-tags LIST] [-retry N] [-times] PACKAGE... -- [FLAG OF GO TEST]...
 package main
@@ -68,20 +69,22 @@ func main() {
 		os.Exit(1)
 	}
 
-	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // Ctrl-C ends go test; the summary names what it interrupted
+	// Ctrl-C stops go test, but not this program, whose summary then names the interrupted tests.
+	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 
 	if !r.run(packages) {
 		os.Exit(1)
 	}
 }
 
-// goTool is the go command with the flags of one build.
+// goTool runs the go command with the same build flags each time.
 type goTool struct {
 	race bool
 	tags string
 }
 
-// compile compiles the tests, because a compiler beside them would slow down those with time limits.
+// compile compiles the tests in advance, because a compiler that runs at the same time would slow down the tests with
+// time limits.
 func (g goTool) compile(packages []string) error {
 	var messages strings.Builder
 	err := g.run(io.Discard, io.MultiWriter(os.Stderr, &messages),
@@ -99,6 +102,7 @@ func (g goTool) compile(packages []string) error {
 	return nil
 }
 
+// run runs a subcommand of go with the build flags of g.
 func (g goTool) run(out, messages io.Writer, verb string, args ...string) error {
 	cmd := exec.Command("go", verb, "-tags="+g.tags)
 	if g.race {

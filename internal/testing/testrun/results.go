@@ -23,32 +23,38 @@ const (
 	skipped     action = "skip"
 )
 
+// event is one line of the output of go test -json.
 type event struct {
 	Action        action
 	Package, Test string
 	Output        string
-	Key, Value    string  // of an attribute
+	Key, Value    string  // set for actionAttribute
 	Elapsed       float64 // seconds
 }
 
-// result is that of a test, or of a package if test is empty.
+// result is the result of a test, or of a whole package if test is empty.
 type result struct {
 	pkg, test string
-	outcome   action        // empty while it runs
-	seconds   float64       // without queued
-	queued    time.Duration // how long it waited for a slot, by its attribute of that name
-	noRetry   bool          // see testenv.NoRetry
-	output    []byte
+	// outcome is actionPass, actionFail or actionSkip. It is empty while the test is running.
+	outcome action
+	// seconds is the elapsed time, excluding the time in queued.
+	seconds float64
+	// queued is how long the test waited for a slot, according to its attribute "queued".
+	queued time.Duration
+	// noRetry is true if the test has called testenv.NoRetry.
+	noRetry bool
+	output  []byte
 }
 
+// String returns the package path without the module's prefix, followed by the name of the test.
 func (r *result) String() string {
 	return strings.TrimSpace(strings.TrimPrefix(r.pkg, "github.com/roboconf/workbench/") + " " + r.test)
 }
 
-// logged matches the beginning of a message of a test.
+// logMessagePattern matches the first line of a message that a test has logged.
 var logged = regexp.MustCompile(`(?m)^\s+\S+\.go:\d+: (.*)$`)
 
-// skipReason returns the first line of the last message of a test.
+// skipReason returns the first line of the last message that the test has logged.
 func (r *result) skipReason() string {
 	all := logged.FindAllSubmatch(r.output, -1)
 	for _, message := range slices.Backward(all) {
@@ -59,17 +65,19 @@ func (r *result) skipReason() string {
 	return "no reason given"
 }
 
-// results are those of one call of go test.
+// results collects the results of one run of go test.
 type results struct {
-	list   []*result
+	list []*result
+	// keyed by package and test name
 	byName map[[2]string]*result
 }
 
-// add records an event. It returns the result that the event completes, or nil.
+// addEvent records an event. It returns the result of the test or package that the event completes, or nil for any
+// other event.
 func (rs *results) add(e event) *result {
 	key := [2]string{e.Package, e.Test}
 	r := rs.byName[key]
-	if r == nil || e.Action == started { // with -count, a test runs several times
+	if r == nil || e.Action == started { // With -count, a test runs several times.
 		r = &result{pkg: e.Package, test: e.Test}
 		if rs.byName == nil {
 			rs.byName = map[[2]string]*result{}
@@ -86,7 +94,7 @@ func (rs *results) add(e event) *result {
 	case attribute:
 		switch e.Key {
 		case "queued":
-			r.queued, _ = time.ParseDuration(e.Value) // 0 if it is no duration
+			r.queued, _ = time.ParseDuration(e.Value) // An invalid duration counts as 0.
 		case testenv.NoRetryKey:
 			r.noRetry = true
 		}
@@ -99,7 +107,8 @@ func (rs *results) add(e event) *result {
 	return nil
 }
 
-// tests returns the tests and subtests with an outcome.
+// testsWithOutcome returns the tests and subtests that have the given outcome. The empty outcome selects the unfinished
+// tests.
 func (rs *results) tests(outcome action) []*result {
 	return slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool {
 		return r.test == "" || r.outcome != outcome
@@ -127,7 +136,7 @@ func (rs *results) failures() []*result {
 	})
 }
 
-// final reports whether a test, or a test above or below it, has called testenv.NoRetry.
+// forbidsRetry reports whether the failed test, one of its parents or one of its subtests has called testenv.NoRetry.
 func (rs *results) final(f *result) bool {
 	return slices.ContainsFunc(rs.list, func(r *result) bool {
 		return r.noRetry && r.pkg == f.pkg &&
@@ -135,8 +144,8 @@ func (rs *results) final(f *result) bool {
 	})
 }
 
-// broken returns the packages that failed otherwise than by failed checks: by a build error, a panic, a timeout or a
-// data race. Running their failed tests again would hide that, or the tests that never ran.
+// brokenPackages returns the packages that failed for another reason than a failed check: a build error, a panic, a
+// timeout or a data race. Retrying their failed tests would hide that reason, or the tests that never ran.
 func (rs *results) broken() (list []*result) {
 	for _, p := range rs.list {
 		if p.test != "" || p.outcome != failed {
@@ -153,11 +162,11 @@ func (rs *results) broken() (list []*result) {
 	return list
 }
 
-// access matches one of the two accesses in a report of the race detector, with the place of its first frame (Data Race
-// Detector, "Report Format").
+// raceAccessPattern matches one of the two memory accesses in a report of the race detector, with the source position
+// of its first stack frame (Data Race Detector, "Report Format").
 var access = regexp.MustCompile(`(?mi)^\s*(?:previous )?(?:atomic )?(read|write) at .*\n.*\n\s*(\S+)`)
 
-// race returns the two accesses of the first data race in a package.
+// findDataRace returns descriptions of the two memory accesses of the first data race that was reported in a package.
 func (rs *results) race(pkg string) (accesses []string, found bool) {
 	for _, r := range rs.list {
 		if _, report, found := strings.Cut(string(r.output), "WARNING: DATA RACE"); found && r.pkg == pkg {

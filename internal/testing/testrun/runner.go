@@ -16,22 +16,30 @@ import (
 )
 
 const (
-	shownLines  = 80 // of the output of a failed test
-	slowSeconds = 10 // a test that takes longer is named
+	// maxShownLines is how many lines of a failed test's output are printed.
+	shownLines = 80
+	// slowSeconds is the duration above which a test is reported as slow.
+	slowSeconds = 10
 )
 
+// runner runs go test, retries failed tests and prints the results.
 type runner struct {
-	out     io.Writer
-	logs    string // the folder for the output of failed tests
+	out io.Writer
+	// logDir is the folder for the output of failed tests.
+	logs string
+	// maxFailuresToRetry is the largest number of failed tests for which each of them is run once more.
 	retry   int
 	verbose bool
-	strict  bool // a skip must name a need
-	times   bool // the summary has the times
-	// test runs go test -json.
+	// strictSkips fails the run if a test is skipped for another reason than a missing need.
+	strict bool
+	// showTimes adds the times of packages and slow tests to the summary.
+	times bool
+	// goTest runs go test -json and writes its output to events.
 	test func(events io.Writer, packages []string, flags ...string) error
 }
 
-// run runs the tests of packages and prints a summary. It reports whether the run counts as passed.
+// run runs the tests of packages, retries the failed ones where that is allowed, and prints a summary. It returns true
+// if the run counts as passed.
 func (r *runner) run(packages []string) bool {
 	rs, err := r.once(packages)
 	failures := rs.failures()
@@ -81,7 +89,7 @@ func (r *runner) run(packages []string) bool {
 	return ok
 }
 
-// names returns the name of the first test, and the number of the others.
+// summarizeNames returns the name of the first test, followed by the number of other tests if there are any.
 func names(list []*result) string {
 	if len(list) == 1 {
 		return list[0].String()
@@ -89,7 +97,7 @@ func names(list []*result) string {
 	return fmt.Sprintf("%s and %d more", list[0], len(list)-1)
 }
 
-// once calls go test and prints its progress.
+// runOnce runs go test, prints its progress, and returns the results with the error of the command.
 func (r *runner) once(packages []string, flags ...string) (*results, error) {
 	in, out := io.Pipe()
 	ended := make(chan error, 1)
@@ -119,12 +127,14 @@ func (r *runner) once(packages []string, flags ...string) (*results, error) {
 	}
 }
 
-// print prints a result that is complete.
+// printResult prints a completed result if it is a failure, a passed package or a slow test. It does nothing if done is
+// nil. It appends the output of unfinished tests to the output of their failed package.
 func (r *runner) print(rs *results, done *result) {
 	switch {
 	case done == nil:
 	case done.outcome == failed:
-		if done.test == "" { // after a timeout, the tests that did not end have the reason
+		// After a timeout, the reason is in the output of the unfinished tests.
+		if done.test == "" {
 			for _, open := range rs.tests("") {
 				if open.pkg == done.pkg && len(open.output) > 0 {
 					done.output = fmt.Appendf(done.output, "%s did not end:\n%s", open.test, open.output)
@@ -140,6 +150,8 @@ func (r *runner) print(rs *results, done *result) {
 	}
 }
 
+// printFailure prints the name of a failed test or package. If withOutput is true, it also saves the output in a file
+// and prints it, shortened to maxShownLines. In verbose mode, the output has already been printed.
 func (r *runner) printFailure(f *result, withOutput bool) {
 	fmt.Fprintf(r.out, "FAIL  %s %.1fs\n", f, f.seconds)
 
@@ -165,7 +177,7 @@ func (r *runner) printFailure(f *result, withOutput bool) {
 	fmt.Fprint(r.out, strings.Join(lines, ""))
 }
 
-// folder returns where a failed test keeps its output, beside the logs of testenv.KeepLogs.
+// outputDir returns the folder for the output of a failed test or package, next to the logs of testenv.KeepLogs.
 func (r *runner) folder(f *result) string {
 	if f.test == "" {
 		return filepath.Join(r.logs, testenv.FileName(f.String()))
@@ -173,12 +185,14 @@ func (r *runner) folder(f *result) string {
 	return filepath.Join(r.logs, testenv.FileName(f.test))
 }
 
+// saveOutput writes the output of a failed test or package to a new file, and returns its path.
 func (r *runner) keep(f *result) (file string, err error) {
 	if err := os.MkdirAll(r.folder(f), 0o755); err != nil {
 		return "", err
 	}
 
-	out, err := os.CreateTemp(r.folder(f), "output-*.txt") // a second failure does not replace the first
+	// The name is unique, so that a second failure does not overwrite the first.
+	out, err := os.CreateTemp(r.folder(f), "output-*.txt")
 	if err != nil {
 		return "", err
 	}
@@ -188,7 +202,8 @@ func (r *runner) keep(f *result) (file string, err error) {
 	return out.Name(), err
 }
 
-// again runs each failed test once more, alone, and prints both results. It returns those that did not pass.
+// retryFailures runs each failed test once more, on its own, and prints both results. It returns the tests that did not
+// pass the second time either.
 func (r *runner) again(failures []*result) (still []*result) {
 	var summary strings.Builder
 	for _, f := range failures {
@@ -213,10 +228,10 @@ func (r *runner) again(failures []*result) (still []*result) {
 	return still
 }
 
-// missingNeed matches the message of testenv.Missing.
+// missingNeedPattern matches the message of testenv.Missing.
 var missingNeed = regexp.MustCompile(`^needs [a-z0-9-]+: `)
 
-// printSkips names the skipped tests by reason. It reports whether all skips are allowed.
+// printSkips prints the skipped tests, grouped by reason. It returns true if all skips are allowed.
 func (r *runner) printSkips(skips []*result) (allowed bool) {
 	allowed = true
 	byReason := map[string][]*result{}

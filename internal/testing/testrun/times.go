@@ -17,12 +17,15 @@ import (
 )
 
 const (
+	// maxSlowestTests is the length of the list of the slowest tests.
 	slowestShown = 20
-	shownSeconds = 5 // packages without a budget that take less are summed up in one line
+	// minListedSeconds is the time from which a package without a budget gets its own line. Faster packages are summed
+	// up in one line.
+	shownSeconds = 5
 )
 
-// budgets are the wall times that the packages of make e2e RACE=1 should keep on two cores. They are reported and never
-// fail a run, because a busy machine is no fault of a change.
+// budgets are the wall times within which the packages of make e2e RACE=1 should finish on two cores. An overrun is
+// reported but never fails a run, because a busy machine is not the fault of a change.
 var budgets = map[string]time.Duration{
 	"e2e/agent":          90 * time.Second,
 	"e2e/broker":         90 * time.Second,
@@ -43,10 +46,10 @@ var budgets = map[string]time.Duration{
 	"e2e/workbench":      3 * time.Minute,
 }
 
-// defaultBudget is that of the other packages of e2e.
+// defaultBudget is the budget of the e2e packages that are not in budgets.
 const defaultBudget = 30 * time.Second
 
-// budget returns the budget of a package in seconds, or 0 if it is not one of e2e.
+// budgetSeconds returns the time budget of a package, or 0 if the package is not below e2e.
 func budget(name string) float64 {
 	if !strings.HasPrefix(name+"/", "e2e/") {
 		return 0
@@ -54,18 +57,19 @@ func budget(name string) float64 {
 	return cmp.Or(budgets[name], defaultBudget).Seconds()
 }
 
-// cpuLine matches the line that measure prints.
+// cpuLinePattern matches the line that runAndMeasureCPU prints.
 var cpuLine = regexp.MustCompile(`(?m)^testrun: ([0-9.]+)s of CPU$`)
 
-// measure runs a test program for go test -exec, prints its CPU time, and returns its exit code. The time includes the
-// children that it has waited for, but no daemons or containers.
+// runAndMeasureCPU runs a test binary for go test -exec, prints its CPU time, and returns its exit code. The time
+// includes the child processes that the binary has waited for, but no daemons or containers.
 func measure(args []string) int {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdin = os.Stdin
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGQUIT, syscall.SIGTERM) // go test ends a hanging test with SIGQUIT
+	// go test stops a hanging test with SIGQUIT.
+	signal.Notify(signals, os.Interrupt, syscall.SIGQUIT, syscall.SIGTERM)
 
 	if err := cmd.Start(); err != nil {
 		fmt.Fprintln(os.Stderr, "testrun:", err)
@@ -74,24 +78,24 @@ func measure(args []string) int {
 
 	go func() {
 		for s := range signals {
-			_ = cmd.Process.Signal(s) // it may have ended
+			_ = cmd.Process.Signal(s) // The process may already have exited.
 		}
 	}()
 
 	err := cmd.Wait()
 	fmt.Printf("testrun: %.1fs of CPU\n", (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds())
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && !exit.Exited() {
-		fmt.Fprintln(os.Stderr, err) // it names the signal
+		fmt.Fprintln(os.Stderr, err) // The error names the signal.
 		return 1
 	}
 
 	return cmd.ProcessState.ExitCode()
 }
 
-// cpu returns the CPU time of a package in seconds.
+// cpuSeconds returns the CPU time that runAndMeasureCPU has printed for a package, or 0 if it has printed none.
 func (r *result) cpu() (seconds float64) {
 	if found := cpuLine.FindSubmatch(r.output); found != nil {
-		seconds, _ = strconv.ParseFloat(string(found[1]), 64) // 0 if it is no number
+		seconds, _ = strconv.ParseFloat(string(found[1]), 64) // An invalid number counts as 0.
 	}
 	return seconds
 }
@@ -129,8 +133,8 @@ func (rs *results) printTimes(out io.Writer) {
 	}
 }
 
-// slowest returns the slowest tests. The time of a test leaves out its parallel subtests, so a subtest is listed if it
-// took longer than its test.
+// slowestTests returns up to maxSlowestTests tests, the slowest first. The time of a test excludes its parallel
+// subtests, so a subtest is listed if it took longer than its top-level test.
 func (rs *results) slowest() []*result {
 	list := slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool {
 		top, _, isSubtest := strings.Cut(r.test, "/")
