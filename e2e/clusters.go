@@ -14,8 +14,8 @@ import (
 // These are the needs of the test beds in clustertest. Kubernetes is not in [Needs], because only the long tests use
 // it.
 var (
-	Swarm      = Need{"swarm", swarm}
-	Kubernetes = Need{"kubernetes", kubernetes} // Find returns the folder of its programs.
+	Swarm      = Need{"swarm", findSwarm}
+	Kubernetes = Need{"kubernetes", findKubernetes} // Find returns the folder of its programs.
 )
 
 // kubernetesPrograms is the folder into which tools/install-kubernetes.sh installs the programs of Kubernetes. The
@@ -23,22 +23,24 @@ var (
 const kubernetesPrograms = "/usr/local/lib/roboconf-kubernetes/bin"
 
 // userCacheDir is looked up when the program starts, because tests change HOME.
-var cache, errCache = os.UserCacheDir()
+var userCacheDir, errUserCacheDir = os.UserCacheDir()
 
 // CacheDir returns the folder for the files that the tests of all clones of this repository share.
-func CacheDir() (string, error) { return filepath.Join(cache, "roboconf-tests"), errCache }
+func CacheDir() (string, error) {
+	return filepath.Join(userCacheDir, "roboconf-tests"), errUserCacheDir
+}
 
 // findSwarm checks that this host can run a Swarm test bed.
-func swarm() (string, error) {
-	return "swarm", bed(map[string]string{
+func findSwarm() (string, error) {
+	return "swarm", checkBedNeeds(map[string]string{
 		"busybox-static": "/bin/busybox", "docker.io": "dockerd", "openssh-server": "/usr/sbin/sshd",
 	})
 }
 
 // findKubernetes checks that this host can run a Kubernetes test bed, and returns the folder of the Kubernetes
 // programs.
-func kubernetes() (string, error) {
-	if err := bed(map[string]string{
+func findKubernetes() (string, error) {
+	if err := checkBedNeeds(map[string]string{
 		"busybox-static":              "/bin/busybox",
 		"containerd":                  "containerd",
 		"containernetworking-plugins": "/usr/lib/cni/bridge",
@@ -59,8 +61,8 @@ func kubernetes() (string, error) {
 // checkBedNeeds checks what every test bed needs (root, namespaces, a Docker engine and some programs), and that the
 // given programs are installed. programs maps each Debian package to its program, and checkBedNeeds adds the common
 // programs to that map. The error names all missing packages.
-func bed(programs map[string]string) error {
-	if _, err := root(); err != nil {
+func checkBedNeeds(programs map[string]string) error {
+	if _, err := findRoot(); err != nil {
 		return err
 	}
 
@@ -82,6 +84,6 @@ func bed(programs map[string]string) error {
 		return fmt.Errorf("create namespaces: %w: %s", err, output)
 	}
 
-	_, err := engine()
+	_, err := findDockerEngine()
 	return err
 }

@@ -31,31 +31,31 @@ type Need struct {
 
 // These are the needs of tests. The comments say what Find returns, where that is not obvious.
 var (
-	Docker   = Need{"docker", engine} // the address of an engine that responds
-	Podman   = Need{"podman", program("podman", "podman")}
-	RabbitMQ = Need{"rabbitmq", rabbitmq} // the program that starts a server
-	Puppet   = Need{"puppet", program("puppet-agent", "puppet", "/opt/puppetlabs/bin/puppet")}
-	Neovim   = Need{"neovim", program("neovim", "nvim")}
-	Node     = Need{"node", program("nodejs", "node")}
-	Patch    = Need{"patch", program("patch", "patch")}
-	Git      = Need{"git", program("git", "git")}
-	Curl     = Need{"curl", program("curl", "curl")}
-	Prlimit  = Need{"prlimit", program("util-linux", "prlimit")}
-	SSH      = Need{"ssh", sshd}      // the SSH server, which needs root to log users in
-	Debian   = Need{"debian", debian} // the list of installed packages
-	SARIF    = Need{"sarif", sarif}   // the JSON schema of SARIF 2.1.0
+	Docker   = Need{"docker", findDockerEngine} // the address of an engine that responds
+	Podman   = Need{"podman", programFinder("podman", "podman")}
+	RabbitMQ = Need{"rabbitmq", findRabbitMQ} // the program that starts a server
+	Puppet   = Need{"puppet", programFinder("puppet-agent", "puppet", "/opt/puppetlabs/bin/puppet")}
+	Neovim   = Need{"neovim", programFinder("neovim", "nvim")}
+	Node     = Need{"node", programFinder("nodejs", "node")}
+	Patch    = Need{"patch", programFinder("patch", "patch")}
+	Git      = Need{"git", programFinder("git", "git")}
+	Curl     = Need{"curl", programFinder("curl", "curl")}
+	Prlimit  = Need{"prlimit", programFinder("util-linux", "prlimit")}
+	SSH      = Need{"ssh", findSSHServer}     // the SSH server, which needs root to log users in
+	Debian   = Need{"debian", findDpkgStatus} // the list of installed packages
+	SARIF    = Need{"sarif", findSARIFSchema} // the JSON schema of SARIF 2.1.0
 )
 
 // These are further needs of tests.
 var (
-	Cgroups  = Need{"cgroups", cgroups} // the hierarchy of control groups in which systemd can run
-	Root     = Need{"root", root}       // the permission to mount file systems
-	Loop     = Need{"loop", loop}       // loop devices
-	History  = Need{"history", history} // the commit [Released]
-	IP       = Need{"ip", program("iproute2", "ip", "/usr/sbin/ip")}
-	Iptables = Need{"iptables", program("iptables", "iptables-restore", "/usr/sbin/iptables-restore")}
-	Keygen   = Need{"ssh-keygen", program("openssh-client", "ssh-keygen")}
-	Chromium = Need{"chromium", program("chromium", "chromium")}
+	Cgroups  = Need{"cgroups", findCgroups}        // the hierarchy of control groups in which systemd can run
+	Root     = Need{"root", findRoot}              // the permission to mount file systems
+	Loop     = Need{"loop", findLoopControl}       // loop devices
+	History  = Need{"history", findReleasedCommit} // the commit [Released]
+	IP       = Need{"ip", programFinder("iproute2", "ip", "/usr/sbin/ip")}
+	Iptables = Need{"iptables", programFinder("iptables", "iptables-restore", "/usr/sbin/iptables-restore")}
+	Keygen   = Need{"ssh-keygen", programFinder("openssh-client", "ssh-keygen")}
+	Chromium = Need{"chromium", programFinder("chromium", "chromium")}
 )
 
 // Mirror is the word in ROBOCONF_REQUIRE for a Debian mirror. It is not a Need, because only a failed download shows
@@ -94,7 +94,7 @@ func Program(t testing.TB, name string) string {
 
 // programFinder returns a Find function that looks for a program under each of its names. The error suggests installing
 // debianPackage.
-func program(debianPackage string, names ...string) func() (string, error) {
+func programFinder(debianPackage string, names ...string) func() (string, error) {
 	return func() (string, error) {
 		for _, name := range names {
 			if path, err := exec.LookPath(name); err == nil {
@@ -106,7 +106,7 @@ func program(debianPackage string, names ...string) func() (string, error) {
 }
 
 // findLoopControl checks that this process may create loop devices, and returns the path of their control device.
-func loop() (string, error) {
+func findLoopControl() (string, error) {
 	const control = "/dev/loop-control"
 	f, err := os.OpenFile(control, os.O_RDWR, 0)
 	if err != nil {
@@ -117,7 +117,7 @@ func loop() (string, error) {
 }
 
 // findDockerEngine returns the address of the Docker engine, and an error if the engine does not respond.
-func engine() (string, error) {
+func findDockerEngine() (string, error) {
 	address := os.Getenv("DOCKER_HOST")
 	if address == "" {
 		address = "unix:///var/run/docker.sock"
@@ -129,19 +129,19 @@ func engine() (string, error) {
 	}
 
 	network := "tcp"
-	where := u.Host
+	socket := u.Host
 	if u.Scheme == "unix" {
 		network = "unix"
-		where = u.Path
+		socket = u.Path
 	}
 
-	return address, ping(network, where)
+	return address, pingEngine(network, socket)
 }
 
 // pingEngine checks that a Docker engine responds at a socket address.
-func ping(network, where string) error {
+func pingEngine(network, address string) error {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, network, where)
+		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}
 	client := &http.Client{
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true},
@@ -155,7 +155,7 @@ func ping(network, where string) error {
 	defer answer.Body.Close()
 
 	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("the engine at %s answers %s", where, answer.Status)
+		return fmt.Errorf("the engine at %s answers %s", address, answer.Status)
 	}
 
 	return nil
@@ -163,7 +163,7 @@ func ping(network, where string) error {
 
 // findRabbitMQ returns the program that starts a RabbitMQ server. It prefers the installation in /usr/lib/rabbitmq to
 // PATH.
-func rabbitmq() (string, error) {
+func findRabbitMQ() (string, error) {
 	// the pattern is valid
 	installed, _ := filepath.Glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server")
 	if len(installed) > 0 {
@@ -179,7 +179,7 @@ func rabbitmq() (string, error) {
 }
 
 // findSSHServer returns the path of sshd. It returns an error unless the tests run as root.
-func sshd() (string, error) {
+func findSSHServer() (string, error) {
 	const program = "/usr/sbin/sshd"
 	if _, err := os.Stat(program); err != nil {
 		return "", errors.New("sshd is not installed (Debian: openssh-server)")
@@ -193,7 +193,7 @@ func sshd() (string, error) {
 }
 
 // findDpkgStatus returns the file that lists the installed Debian packages.
-func debian() (string, error) {
+func findDpkgStatus() (string, error) {
 	const list = "/var/lib/dpkg/status"
 	if _, err := os.Stat(list); err != nil {
 		return "", errors.New("this host has no Debian packages")
@@ -209,7 +209,7 @@ const (
 
 // findCgroups returns the hierarchy of control groups in which systemd can run: CgroupsV2 if this host has it,
 // otherwise CgroupsV1.
-func cgroups() (string, error) {
+func findCgroups() (string, error) {
 	if _, err := os.Stat(CgroupsV2 + "/cgroup.controllers"); err == nil {
 		return CgroupsV2, nil
 	}
@@ -222,7 +222,7 @@ func cgroups() (string, error) {
 }
 
 // findRoot returns an error unless the tests run as root.
-func root() (string, error) {
+func findRoot() (string, error) {
 	if os.Getuid() != 0 {
 		return "", errors.New("the tests do not run as root")
 	}

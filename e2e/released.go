@@ -13,7 +13,7 @@ const Released = "7c6d33f"
 const LastReleased = "ae9cfc5c"
 
 // findReleasedCommit checks that the Git history of this clone has the commit Released, and returns that commit.
-func history() (string, error) {
+func findReleasedCommit() (string, error) {
 	if err := exec.Command("git", "cat-file", "-e", Released+"^{commit}").Run(); err != nil {
 		return "", fmt.Errorf("this is no clone with the commit %s (git fetch --unshallow): %w", Released, err)
 	}

@@ -15,11 +15,11 @@ const (
 )
 
 // findSARIFSchema returns the path of the SARIF schema. It downloads schemaModule if the module cache lacks it.
-func sarif() (string, error) {
+func findSARIFSchema() (string, error) {
 	out, err := exec.Command("go", "mod", "download", "-json", schemaModule).Output()
 	var module struct{ Dir, Error string }
-	if bad := json.Unmarshal(out, &module); err == nil {
-		err = bad
+	if decodeErr := json.Unmarshal(out, &module); err == nil {
+		err = decodeErr
 	}
 
 	switch {

@@ -36,7 +36,7 @@ const (
 )
 
 // namePrefix is the beginning of the names of a bed's folder and control groups.
-const prefix = "roboconf-bed-"
+const namePrefix = "roboconf-bed-"
 
 //go:embed *.sh
 var scripts embed.FS
@@ -51,35 +51,35 @@ type Bed struct {
 	Nodes []Node
 
 	// namespaceFile is the path of the outer network namespace in /proc.
-	network string
+	namespaceFile string
 	// closers stop and remove the bed, in reverse order. The list is empty if another process owns the bed.
 	closers []func() error
 }
 
 // clusterKind describes how to run a bed for one orchestrator, Swarm or Kubernetes.
-type kind struct {
+type clusterKind struct {
 	// script is the embedded script that starts the orchestrator. envVariable may name the folder of a running bed.
-	script, variable string
-	nodes            int
+	script, envVariable string
+	nodes               int
 }
 
 // start creates and boots a bed, starts its relay for Debian packages and fills its registry. If programsDir is not
 // empty, the bed's folder gets a link to that folder of Kubernetes programs.
-func (k kind) start(ctx context.Context, programs string) (*Bed, error) {
+func (k clusterKind) start(ctx context.Context, programsDir string) (*Bed, error) {
 	b := new(Bed)
-	err := b.create(k, programs)
+	err := b.createFolder(k, programsDir)
 	if err == nil {
 		err = b.boot(ctx, k)
 	}
 	if err == nil {
-		err = b.relayPackages(ctx)
+		err = b.startPackageRelay(ctx)
 	}
 	if err == nil {
 		err = b.pushImages(ctx)
 	}
 
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("start a bed: %w%s", err, b.lastLogs()), b.Close())
+		return nil, errors.Join(fmt.Errorf("start a bed: %w%s", err, b.logTails()), b.Close())
 	}
 
 	return b, nil
@@ -87,7 +87,7 @@ func (k kind) start(ctx context.Context, programs string) (*Bed, error) {
 
 // createFolder creates the folder of the bed with its scripts, and locks it for as long as the bed runs. It first
 // removes the leftovers of beds that no longer run.
-func (b *Bed) create(k kind, programs string) error {
+func (b *Bed) createFolder(k clusterKind, programsDir string) error {
 	parent, err := e2e.CacheDir()
 	if err != nil {
 		return err
@@ -97,50 +97,50 @@ func (b *Bed) create(k kind, programs string) error {
 		return err
 	}
 
-	turn, err := lock(parent, 0)
+	parentLock, err := lockDir(parent, 0)
 	if err != nil {
 		return err
 	}
-	defer turn.Close()
+	defer parentLock.Close()
 
-	old, _ := filepath.Glob(filepath.Join(parent, prefix+"*")) // the pattern is valid
-	for _, dir := range slices.DeleteFunc(old, held) {
-		_ = remove(dir) // If its processes are still exiting, the next bed removes it.
+	old, _ := filepath.Glob(filepath.Join(parent, namePrefix+"*")) // the pattern is valid
+	for _, dir := range slices.DeleteFunc(old, isBedRunning) {
+		_ = removeLeftovers(dir) // If its processes are still exiting, the next bed removes it.
 	}
 
-	b.Dir, err = os.MkdirTemp(parent, prefix)
-	if err != nil {
-		return err
-	}
-
-	own, err := lock(b.Dir, 0)
+	b.Dir, err = os.MkdirTemp(parent, namePrefix)
 	if err != nil {
 		return err
 	}
 
-	b.closers = append(b.closers, own.Close, func() error { return remove(b.Dir) })
+	bedLock, err := lockDir(b.Dir, 0)
+	if err != nil {
+		return err
+	}
+
+	b.closers = append(b.closers, bedLock.Close, func() error { return removeLeftovers(b.Dir) })
 
 	for name, source := range map[string]string{"bed.sh": "bed.sh", "engine.sh": k.script} {
 		text, _ := scripts.ReadFile(source) // Reading an embedded file cannot fail.
-		err = errors.Join(err, os.WriteFile(b.file(name), text, 0o700))
+		err = errors.Join(err, os.WriteFile(b.path(name), text, 0o700))
 	}
 
-	if programs != "" {
-		err = errors.Join(err, os.Symlink(programs, b.file("kubernetes")))
+	if programsDir != "" {
+		err = errors.Join(err, os.Symlink(programsDir, b.path("kubernetes")))
 	}
 
-	return errors.Join(err, os.Mkdir(b.file("logs"), 0o700))
+	return errors.Join(err, os.Mkdir(b.path("logs"), 0o700))
 }
 
 // boot runs bed.sh and waits until the cluster is ready.
-func (b *Bed) boot(ctx context.Context, k kind) error {
-	log, err := os.Create(b.file("logs", "bed.log"))
+func (b *Bed) boot(ctx context.Context, k clusterKind) error {
+	log, err := os.Create(b.path("logs", "bed.log"))
 	if err != nil {
 		return err
 	}
 	defer log.Close()
 
-	cmd := exec.Command("tini", "--", "bash", b.file("bed.sh"), "outer", filepath.Base(b.Dir), strconv.Itoa(k.nodes))
+	cmd := exec.Command("tini", "--", "bash", b.path("bed.sh"), "outer", filepath.Base(b.Dir), strconv.Itoa(k.nodes))
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/run"}
 	cmd.Stderr = log
 
@@ -172,13 +172,13 @@ func (b *Bed) boot(ctx context.Context, k kind) error {
 		return errors.Join(errors.New("bed.sh has failed"), ctx.Err())
 	}
 
-	return b.load(k)
+	return b.loadNetwork(k)
 }
 
 // loadNetwork sets the network namespace and the nodes of a running bed in b.
-func (b *Bed) load(k kind) error {
-	pid, err := b.read("outer.pid")
-	b.network = "/proc/" + pid + "/ns/net"
+func (b *Bed) loadNetwork(k clusterKind) error {
+	pid, err := b.readFile("outer.pid")
+	b.namespaceFile = "/proc/" + pid + "/ns/net"
 
 	for n := 1; n <= k.nodes; n++ {
 		b.Nodes = append(b.Nodes, Node{fmt.Sprint("node", n), fmt.Sprint(Gateway, n)})
@@ -189,24 +189,24 @@ func (b *Bed) load(k kind) error {
 
 // attachOrStart returns the running bed that the environment variable of k names. If the variable is not set, it starts
 // a bed, which is closed at the end of the test.
-func (k kind) open(t testing.TB, start func(context.Context) (*Bed, error)) *Bed {
+func (k clusterKind) attachOrStart(t testing.TB, start func(context.Context) (*Bed, error)) *Bed {
 	t.Helper()
 
-	b := &Bed{Dir: os.Getenv(k.variable)}
+	b := &Bed{Dir: os.Getenv(k.envVariable)}
 	var err error
 	switch {
 	case b.Dir == "":
 		b, err = start(t.Context())
-	case held(b.Dir):
+	case isBedRunning(b.Dir):
 		b.Dir, err = filepath.EvalSymlinks(b.Dir)
-		err = errors.Join(err, b.load(k))
+		err = errors.Join(err, b.loadNetwork(k))
 	default:
-		err = fmt.Errorf("no bed runs in %s: start one, or unset %s", b.Dir, k.variable)
+		err = fmt.Errorf("no bed runs in %s: start one, or unset %s", b.Dir, k.envVariable)
 	}
 
 	must(t, err)
 	t.Cleanup(func() { must(t, b.Close()) })
-	t.Cleanup(func() { testenv.KeepLogs(t, b.file("logs")) })
+	t.Cleanup(func() { testenv.KeepLogs(t, b.path("logs")) })
 
 	return b
 }
@@ -221,7 +221,7 @@ func (b *Bed) Close() (err error) {
 }
 
 // lockDir takes an exclusive lock on a folder, with additional flags of flock(2). Closing the result releases the lock.
-func lock(dir string, flags int) (io.Closer, error) {
+func lockDir(dir string, flags int) (io.Closer, error) {
 	f, err := os.Open(dir)
 	if err != nil {
 		return nil, err
@@ -235,8 +235,8 @@ func lock(dir string, flags int) (io.Closer, error) {
 }
 
 // isBedRunning reports whether the process that started the bed in dir still holds the lock on that folder.
-func held(dir string) bool {
-	l, err := lock(dir, syscall.LOCK_NB)
+func isBedRunning(dir string) bool {
+	l, err := lockDir(dir, syscall.LOCK_NB)
 	if err == nil {
 		_ = l.Close()
 	}
@@ -244,7 +244,7 @@ func held(dir string) bool {
 }
 
 // listCgroups returns the control groups (version 1 or 2) of the bed in dir, with parents before their children.
-func cgroups(dir string) (groups []string) {
+func listCgroups(dir string) (groups []string) {
 	name := filepath.Base(dir)
 	tops, _ := filepath.Glob("/sys/fs/cgroup/*/" + name) // the pattern is valid
 	for _, top := range append(tops, "/sys/fs/cgroup/"+name) {
@@ -260,8 +260,8 @@ func cgroups(dir string) (groups []string) {
 }
 
 // removeLeftovers removes the control groups and the folder of a bed whose processes have exited.
-func remove(dir string) error {
-	for _, group := range slices.Backward(cgroups(dir)) {
+func removeLeftovers(dir string) error {
+	for _, group := range slices.Backward(listCgroups(dir)) {
 		if err := os.Remove(group); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -270,9 +270,9 @@ func remove(dir string) error {
 }
 
 // logTails returns the last 1,000 bytes of each log of the bed, for an error message.
-func (b *Bed) lastLogs() string {
+func (b *Bed) logTails() string {
 	var all strings.Builder
-	files, _ := filepath.Glob(b.file("logs", "*.log")) // the pattern is valid
+	files, _ := filepath.Glob(b.path("logs", "*.log")) // the pattern is valid
 	for _, file := range files {
 		if text, _ := os.ReadFile(file); len(text) > 0 {
 			fmt.Fprintf(&all, "\n== %s\n%s", filepath.Base(file), text[max(0, len(text)-1000):])
@@ -283,52 +283,52 @@ func (b *Bed) lastLogs() string {
 }
 
 // path returns the path of a file in the folder of the bed.
-func (b *Bed) file(elements ...string) string {
+func (b *Bed) path(elements ...string) string {
 	return filepath.Join(b.Dir, filepath.Join(elements...))
 }
 
 // readFile returns the text of a file in the folder of the bed, without surrounding white space.
-func (b *Bed) read(name string) (string, error) {
-	text, err := os.ReadFile(b.file(name))
+func (b *Bed) readFile(name string) (string, error) {
+	text, err := os.ReadFile(b.path(name))
 	return string(bytes.TrimSpace(text)), err
 }
 
 // scriptCommand returns a command that calls a function of bed.sh.
-func (b *Bed) script(ctx context.Context, args ...string) *exec.Cmd {
-	return exec.CommandContext(ctx, "bash", append([]string{b.file("bed.sh")}, args...)...)
+func (b *Bed) scriptCommand(ctx context.Context, args ...string) *exec.Cmd {
+	return exec.CommandContext(ctx, "bash", append([]string{b.path("bed.sh")}, args...)...)
 }
 
 // Command returns a command that runs in the outer network, but sees the files and the processes of this host.
 func (b *Bed) Command(ctx context.Context, program string, args ...string) *exec.Cmd {
-	return exec.CommandContext(ctx, "nsenter", append([]string{"--net=" + b.network, program}, args...)...)
+	return exec.CommandContext(ctx, "nsenter", append([]string{"--net=" + b.namespaceFile, program}, args...)...)
 }
 
 // NodeCommand returns a command that runs on a node. It also works while the node is cut off from the network.
 func (b *Bed) NodeCommand(ctx context.Context, n Node, program string, args ...string) *exec.Cmd {
-	return b.script(ctx, append([]string{"on", n.Name, program}, args...)...)
+	return b.scriptCommand(ctx, append([]string{"on", n.Name, program}, args...)...)
 }
 
 // Run runs a Bash script on a node and returns its output. The test fails if the script fails.
 func (b *Bed) Run(t testing.TB, n Node, script string) string {
 	t.Helper()
-	return output(t, b.NodeCommand(lasting(t), n, "bash", "-c", script))
+	return mustRun(t, b.NodeCommand(uncanceledContext(t), n, "bash", "-c", script))
 }
 
 // DockerHost returns the address of a node's Docker engine. The address works from this host, even while the node is
 // cut off. In a Kubernetes bed, only the first node has an engine, which builds images and pushes them to Registry.
-func (b *Bed) DockerHost(n Node) string { return "unix://" + b.file(n.Name+".sock") }
+func (b *Bed) DockerHost(n Node) string { return "unix://" + b.path(n.Name+".sock") }
 
 // Docker runs the docker command against a node's engine and returns its output. The test fails if the command fails.
 func (b *Bed) Docker(t testing.TB, n Node, args ...string) string {
 	t.Helper()
-	return output(t, exec.Command("docker", append([]string{"-H", b.DockerHost(n)}, args...)...))
+	return mustRun(t, exec.Command("docker", append([]string{"-H", b.DockerHost(n)}, args...)...))
 }
 
 // SharedFolder creates a folder that all nodes share and all users may write to. It returns the folder's path on the
 // nodes and its path on this host.
 func (b *Bed) SharedFolder(t testing.TB) (onNodes, onHost string) {
 	t.Helper()
-	onHost, err := os.MkdirTemp(b.file("shared"), "")
+	onHost, err := os.MkdirTemp(b.path("shared"), "")
 	must(t, err)
 	must(t, os.Chmod(onHost, 0o777))
 	return "/srv/shared/" + filepath.Base(onHost), onHost
@@ -336,7 +336,7 @@ func (b *Bed) SharedFolder(t testing.TB) (onNodes, onHost string) {
 
 // mustRun runs a command and returns its standard output without surrounding white space. The test fails if the command
 // fails.
-func output(t testing.TB, cmd *exec.Cmd) string {
+func mustRun(t testing.TB, cmd *exec.Cmd) string {
 	t.Helper()
 
 	var messages bytes.Buffer
@@ -351,7 +351,7 @@ func output(t testing.TB, cmd *exec.Cmd) string {
 }
 
 // uncanceledContext returns a context that is still valid during the cleanup of a test.
-func lasting(t testing.TB) context.Context { return context.WithoutCancel(t.Context()) }
+func uncanceledContext(t testing.TB) context.Context { return context.WithoutCancel(t.Context()) }
 
 func must(t testing.TB, err error) {
 	t.Helper()

@@ -16,12 +16,12 @@ import (
 // smallBed starts a Swarm of one node without images.
 func smallBed(t *testing.T) *Bed {
 	b := new(Bed)
-	small := kind{script: swarm.script, nodes: 1}
+	small := clusterKind{script: swarmKind.script, nodes: 1}
 	t.Cleanup(func() { must(t, b.Close()) })
 
-	must(t, b.create(small, ""))
+	must(t, b.createFolder(small, ""))
 	if err := b.boot(t.Context(), small); err != nil {
-		t.Fatal(err, b.lastLogs())
+		t.Fatal(err, b.logTails())
 	}
 
 	return b
@@ -45,16 +45,16 @@ func TestNextBedRemovesOnlyAKilledOne(t *testing.T) {
 	killed := new(Bed)
 	_, err = fmt.Fscanln(printed, &killed.Dir)
 	must(t, err)
-	node, err := killed.read("node1.pid")
+	node, err := killed.readFile("node1.pid")
 	must(t, err)
 
 	must(t, holder.Process.Kill())
 	_ = holder.Wait() // it was killed
-	wait.True(t, "the end of its node", func() bool { return gone("/proc/" + node) })
+	wait.True(t, "the end of its node", func() bool { return isRemoved("/proc/" + node) })
 	next := new(Bed)
-	must(t, next.create(swarm, ""))
+	must(t, next.createFolder(swarmKind, ""))
 	must(t, next.Close())
-	if !gone(killed.Dir) || !gone(next.Dir) {
+	if !isRemoved(killed.Dir) || !isRemoved(next.Dir) {
 		t.Errorf("%s or %s is left", killed.Dir, next.Dir)
 	}
 	other.Run(t, other.Nodes[0], "docker node ls")

@@ -28,7 +28,7 @@ func UseSwarm(t *testing.T, use func(*Swarm)) {
 	use(s)
 	t.Run("each node has SSH and its own engine", func(t *testing.T) {
 		for _, n := range s.Nodes {
-			if got := output(t, s.Command(t.Context(), "ssh", "-F", "none", "-i", s.Key(), "-o", "BatchMode=yes",
+			if got := mustRun(t, s.Command(t.Context(), "ssh", "-F", "none", "-i", s.Key(), "-o", "BatchMode=yes",
 				"-o", "UserKnownHostsFile="+s.KnownHosts(), "root@"+n.Address,
 				"docker info -f {{.Name}}")); got != n.Name {
 				t.Errorf("%s has the engine of %s", n.Name, got)
@@ -36,13 +36,13 @@ func UseSwarm(t *testing.T, use func(*Swarm)) {
 		}
 	})
 
-	t.Run("a task moves with its shared folder", func(t *testing.T) { taskMoves(t, s) })
+	t.Run("a task moves with its shared folder", func(t *testing.T) { checkTaskMoves(t, s) })
 	checkHost()
 	checkRemoval(t, s.Bed)
 }
 
 // perlWebServer answers each request with the content of the shared file and the name of the node.
-const serve = `$s = IO::Socket::INET->new(LocalPort => 80, Listen => 9);
+const perlWebServer = `$s = IO::Socket::INET->new(LocalPort => 80, Listen => 9);
 while ($c = $s->accept) {
 	while (<$c>) { last if /^\r?$/ }
 	print $c "HTTP/1.0 200 OK\r\n\r\n", qx(cat /data/file), " on $ENV{NODE}";
@@ -51,7 +51,7 @@ while ($c = $s->accept) {
 
 // checkTaskMoves cuts off the node that runs a service, and checks that the service restarts on another node with the
 // same shared folder.
-func taskMoves(t *testing.T, s *Swarm) {
+func checkTaskMoves(t *testing.T, s *Swarm) {
 	manager := s.Nodes[0]
 	second := s.Nodes[1]
 	third := s.Nodes[2]
@@ -63,9 +63,9 @@ func taskMoves(t *testing.T, s *Swarm) {
 	s.Docker(t, manager, "service", "create", "--detach", "--init", "--name", name, "--network", name,
 		"--endpoint-mode=dnsrr", "--constraint=node.role==worker", "--publish=mode=host,published=8099,target=80",
 		"--mount=dst=/data,volume-opt=type=none,volume-opt=o=bind,volume-opt=device="+onNodes,
-		"--env=NODE={{.Node.Hostname}}", cluster.StockImage, "perl", "-MIO::Socket::INET", "-e", serve)
+		"--env=NODE={{.Node.Hostname}}", cluster.StockImage, "perl", "-MIO::Socket::INET", "-e", perlWebServer)
 	defer s.Docker(t, manager, "service", "rm", name)
-	awaitText(t, "data on node2", func() string { return page(s.Bed, second.Address+":8099") })
+	awaitText(t, "data on node2", func() string { return fetchPage(s.Bed, second.Address+":8099") })
 	awaitText(t, "data on node2", func() string {
 		text, _ := s.NodeCommand(t.Context(), manager, "docker", "run", "--rm", "--network", name, cluster.StockImage,
 			"bash", "-c", "exec 3<>/dev/tcp/"+name+"/80; echo >&3; cat <&3").CombinedOutput()
@@ -74,7 +74,7 @@ func taskMoves(t *testing.T, s *Swarm) {
 
 	s.Undrain(t, third)
 	s.Cut(t, second)
-	awaitText(t, "data on node3", func() string { return page(s.Bed, third.Address+":8099") })
+	awaitText(t, "data on node3", func() string { return fetchPage(s.Bed, third.Address+":8099") })
 	s.Reconnect(t, second)
 	awaitText(t, "ready", func() string {
 		return s.Docker(t, manager, "node", "inspect", "--format={{.Status.State}}", second.Name)
@@ -83,7 +83,7 @@ func taskMoves(t *testing.T, s *Swarm) {
 
 // hostStateScript prints the parts of this host's state that a bed could change. Other tests create networks and
 // containers at the same time, so it prints only the routes, firewall rules and mounts that appear to belong to a bed.
-const hostState = `set -e; hostname; cat /etc/hosts /etc/resolv.conf; ls -i /etc/shadow
+const hostStateScript = `set -e; hostname; cat /etc/hosts /etc/resolv.conf; ls -i /etc/shadow
 docker info --format '{{.ID}} {{.Swarm.LocalNodeState}}'
 cd /proc/sys
 grep -s . vm/{overcommit_memory,panic_on_oom} kernel/panic* kernel/keys/* net/ipv4/{ip_forward,conf/all/*} \
@@ -94,9 +94,9 @@ grep -iE '\b10\.(77|96|244)\.|kube|\bcni|\bpods|gwbridge|ingress|\bbed\b|node[0-
 // watchHost records the state of this host, and returns a function that checks that the state has not changed. The
 // check also runs at the end of the test.
 func watchHost(t *testing.T) (check func()) {
-	before := output(t, exec.Command("bash", "-c", hostState))
+	before := mustRun(t, exec.Command("bash", "-c", hostStateScript))
 	check = func() {
-		if now := output(t, exec.Command("bash", "-c", hostState)); now != before {
+		if now := mustRun(t, exec.Command("bash", "-c", hostStateScript)); now != before {
 			t.Errorf("the host had\n%s\nand has\n%s", before, now)
 		}
 	}
@@ -118,7 +118,7 @@ func awaitText(t *testing.T, part string, read func() string) {
 }
 
 // fetchPage returns the web page at an address in the bed, or the text of the error if the request fails.
-func page(b *Bed, address string) string {
+func fetchPage(b *Bed, address string) string {
 	client := b.HTTPClient()
 	client.Timeout = 3 * time.Second
 
@@ -127,7 +127,7 @@ func page(b *Bed, address string) string {
 		return err.Error()
 	}
 
-	text, _, err := send(client, request)
+	text, _, err := sendRequest(client, request)
 	if err != nil {
 		return err.Error()
 	}
@@ -135,7 +135,7 @@ func page(b *Bed, address string) string {
 	return string(text)
 }
 
-func gone(path string) bool {
+func isRemoved(path string) bool {
 	_, err := os.Stat(path)
 	return os.IsNotExist(err)
 }
@@ -143,7 +143,7 @@ func gone(path string) bool {
 // checkRemoval checks that the containers of a bed have run in its control groups. It then closes the bed and checks
 // that nothing is left, unless another process owns the bed or the test has already failed.
 func checkRemoval(t *testing.T, b *Bed) {
-	if len(cgroups(b.Dir)) == 0 {
+	if len(listCgroups(b.Dir)) == 0 {
 		t.Error("the containers are not in control groups of the bed")
 	}
 
@@ -153,7 +153,7 @@ func checkRemoval(t *testing.T, b *Bed) {
 
 	must(t, b.Close())
 
-	if left := cgroups(b.Dir); left != nil || !gone(b.Dir) || !gone(b.network) {
-		t.Errorf("left: %s, %s or %q", b.Dir, b.network, left)
+	if left := listCgroups(b.Dir); left != nil || !isRemoved(b.Dir) || !isRemoved(b.namespaceFile) {
+		t.Errorf("left: %s, %s or %q", b.Dir, b.namespaceFile, left)
 	}
 }

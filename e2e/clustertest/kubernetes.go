@@ -34,15 +34,15 @@ const (
 	User = "user"
 )
 
-var kubernetes = kind{script: "kubernetes.sh", variable: KubernetesVariable, nodes: 2}
+var kubernetesKind = clusterKind{script: "kubernetes.sh", envVariable: KubernetesVariable, nodes: 2}
 
 // Kubernetes is a bed with a control plane and two nodes. The addresses of pods and services are reachable from the
 // outer network, but only headless services have DNS names. A node that stops responding is marked as not ready after
 // 20 seconds, and its pods are evicted 15 seconds later.
 type Kubernetes struct {
 	*Bed
-	admin, user string
-	client      *http.Client
+	adminToken, userToken string
+	client                *http.Client
 }
 
 // StartKubernetes starts a Kubernetes bed. The caller must close it.
@@ -52,14 +52,15 @@ func StartKubernetes(ctx context.Context) (*Bed, error) {
 		return nil, err
 	}
 
-	b, err := kubernetes.start(ctx, programs)
+	b, err := kubernetesKind.start(ctx, programs)
 	if err != nil {
 		return nil, err
 	}
 
-	k, err := connect(b)
+	k, err := newKubernetesClient(b)
 	if err == nil {
-		err = errors.Join(b.pushPause(ctx), k.addClasses(ctx), k.addVolumes(ctx), k.serveNames(ctx))
+		err = errors.Join(b.pushPauseImage(ctx), k.addStorageClasses(ctx),
+			k.refillVolumePools(ctx), k.startDNSServer(ctx))
 	}
 
 	if err != nil {
@@ -74,17 +75,17 @@ func StartKubernetes(ctx context.Context) (*Bed, error) {
 func NewKubernetes(t testing.TB) *Kubernetes {
 	t.Helper()
 	e2e.Kubernetes.Require(t)
-	k, err := connect(kubernetes.open(t, StartKubernetes))
+	k, err := newKubernetesClient(kubernetesKind.attachOrStart(t, StartKubernetes))
 	must(t, err)
 	return k
 }
 
 // newKubernetesClient reads the tokens and the server certificate of a running bed, and returns a Kubernetes that can
 // call its API.
-func connect(b *Bed) (*Kubernetes, error) {
-	admin, errAdmin := b.read("admin.token")
-	user, errUser := b.read("user.token")
-	certificate, err := b.read("server.crt")
+func newKubernetesClient(b *Bed) (*Kubernetes, error) {
+	admin, errAdmin := b.readFile("admin.token")
+	user, errUser := b.readFile("user.token")
+	certificate, err := b.readFile("server.crt")
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM([]byte(certificate))
 
@@ -95,19 +96,19 @@ func connect(b *Bed) (*Kubernetes, error) {
 }
 
 // AdminToken returns a token with all permissions.
-func (k *Kubernetes) AdminToken() string { return k.admin }
+func (k *Kubernetes) AdminToken() string { return k.adminToken }
 
 // UserToken returns the token of User.
-func (k *Kubernetes) UserToken() string { return k.user }
+func (k *Kubernetes) UserToken() string { return k.userToken }
 
 // Kubeconfig writes a kubeconfig file and returns its path. The current context, named bed, uses the given namespace
 // and token.
 func (k *Kubernetes) Kubeconfig(t testing.TB, namespace, token string) string {
 	t.Helper()
 
-	text, err := k.read("kubeconfig")
+	text, err := k.readFile("kubeconfig")
 	must(t, err)
-	text = strings.NewReplacer(k.admin, token, "namespace: default", "namespace: "+namespace).Replace(text)
+	text = strings.NewReplacer(k.adminToken, token, "namespace: default", "namespace: "+namespace).Replace(text)
 	file := filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, os.WriteFile(file, []byte(text+"\n"), 0o600))
 
@@ -121,38 +122,38 @@ func (k *Kubernetes) Request(ctx context.Context, method, path, body string) ([]
 		return nil, err
 	}
 
-	request.Header.Set("Authorization", "Bearer "+k.admin)
+	request.Header.Set("Authorization", "Bearer "+k.adminToken)
 	request.Header.Set("Content-Type", "application/yaml")
 
 	if method == http.MethodPatch {
 		request.Header.Set("Content-Type", "application/merge-patch+json")
 	}
 
-	answer, _, err := send(k.client, request)
+	answer, _, err := sendRequest(k.client, request)
 	return answer, err
 }
 
 // Do is like Request, but fails the test on an error.
 func (k *Kubernetes) Do(t testing.TB, method, path, body string) []byte {
 	t.Helper()
-	answer, err := k.Request(lasting(t), method, path, body)
+	answer, err := k.Request(uncanceledContext(t), method, path, body)
 	must(t, err)
 	return answer
 }
 
 // apiObject is a Kubernetes object of any kind, or a list of objects. It has only the fields that the bed reads.
-type object struct {
+type apiObject struct {
 	Metadata struct {
 		Name, Namespace, UID, ResourceVersion string
 		Labels                                map[string]string
 	}
 	Spec   struct{ Taints []map[string]string }
 	Status struct{ Phase string }
-	Items  []object
+	Items  []apiObject
 }
 
 // getObject reads the object or the list at a path of the API.
-func (k *Kubernetes) get(ctx context.Context, path string) (o object, err error) {
+func (k *Kubernetes) getObject(ctx context.Context, path string) (o apiObject, err error) {
 	text, err := k.Request(ctx, "GET", path, "")
 	if err == nil {
 		err = json.Unmarshal(text, &o)
@@ -169,11 +170,11 @@ func (k *Kubernetes) Namespace(t testing.TB) string {
 	k.Do(t, "POST", "/api/v1/namespaces", "metadata: {name: "+name+"}")
 	t.Cleanup(func() { k.Do(t, "DELETE", path, "") })
 
-	must(t, k.addVolumes(t.Context()))
+	must(t, k.refillVolumePools(t.Context()))
 
 	for _, needed := range []string{"/serviceaccounts/default", "/configmaps/kube-root-ca.crt"} {
 		wait.Until(t, path+needed, func() error {
-			_, err := k.get(t.Context(), path+needed)
+			_, err := k.getObject(t.Context(), path+needed)
 			return err
 		})
 	}
@@ -189,9 +190,9 @@ func uniqueName(prefix string) string { return prefix + "-" + strings.ToLower(ra
 func (k *Kubernetes) AccountToken(t testing.TB, namespace, account string, lifetime time.Duration) string {
 	t.Helper()
 
-	found, err := k.get(t.Context(), "/api/v1/namespaces/"+namespace+"/serviceaccounts/"+account)
+	found, err := k.getObject(t.Context(), "/api/v1/namespaces/"+namespace+"/serviceaccounts/"+account)
 	must(t, err)
-	text, err := k.read("accounts.key")
+	text, err := k.readFile("accounts.key")
 	must(t, err)
 	key, err := ssh.ParseRawPrivateKey([]byte(text))
 	must(t, err)
@@ -216,7 +217,7 @@ func (k *Kubernetes) AccountToken(t testing.TB, namespace, account string, lifet
 func (k *Kubernetes) Cut(t testing.TB, n Node) {
 	t.Helper()
 	other := k.Nodes[1-slices.Index(k.Nodes, n)]
-	output(t, k.Command(lasting(t), "ip", "route", "replace", "10.96.0.0/16", "via", other.Address))
+	mustRun(t, k.Command(uncanceledContext(t), "ip", "route", "replace", "10.96.0.0/16", "via", other.Address))
 	k.Bed.Cut(t, n)
 }
 
@@ -236,7 +237,7 @@ func (k *Kubernetes) Drain(t testing.TB, n Node) {
 	// The evictions are retried, because a pod may disappear meanwhile, and a namespace that is being deleted refuses
 	// them.
 	wait.Until(t, "the eviction of the pods of "+n.Name, func() error {
-		pods, err := k.get(t.Context(), "/api/v1/pods?fieldSelector=spec.nodeName="+n.Name)
+		pods, err := k.getObject(t.Context(), "/api/v1/pods?fieldSelector=spec.nodeName="+n.Name)
 		for _, pod := range pods.Items {
 			m := pod.Metadata
 			_, refusal := k.Request(t.Context(), "POST", "/api/v1/namespaces/"+m.Namespace+"/pods/"+m.Name+"/eviction",
@@ -266,14 +267,14 @@ func (k *Kubernetes) KillContainers(t testing.TB, n Node) {
 	})
 }
 
-const outOfService = "node.kubernetes.io/out-of-service"
+const outOfServiceTaint = "node.kubernetes.io/out-of-service"
 
 // OutOfService taints a lost node until InService or the end of the test, so that its pods start elsewhere. The
 // containers of a node that is only cut off keep running, so call KillContainers first.
 func (k *Kubernetes) OutOfService(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { k.InService(t, n) })
-	k.replaceTaint(t, n, map[string]string{"key": outOfService, "value": "nodeshutdown", "effect": "NoExecute"})
+	k.replaceTaint(t, n, map[string]string{"key": outOfServiceTaint, "value": "nodeshutdown", "effect": "NoExecute"})
 }
 
 // InService undoes OutOfService and KillContainers.
@@ -285,21 +286,21 @@ func (k *Kubernetes) InService(t testing.TB, n Node) {
 
 // replaceTaint removes the out-of-service taint from a node and adds newTaints. It keeps all other taints, which a
 // controller may change at the same time.
-func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]string) {
+func (k *Kubernetes) replaceTaint(t testing.TB, n Node, newTaints ...map[string]string) {
 	t.Helper()
 
 	path := "/api/v1/nodes/" + n.Name
 	wait.Until(t, "the taints of "+n.Name, func() error {
-		node, err := k.get(lasting(t), path)
+		node, err := k.getObject(uncanceledContext(t), path)
 		if err != nil {
 			return err
 		}
 
 		kept := slices.DeleteFunc(node.Spec.Taints, func(taint map[string]string) bool {
-			return taint["key"] == outOfService
+			return taint["key"] == outOfServiceTaint
 		})
-		taints, _ := json.Marshal(append(kept, with...)) // Maps of strings always marshal.
-		_, err = k.Request(lasting(t), "PATCH", path,
+		taints, _ := json.Marshal(append(kept, newTaints...)) // Maps of strings always marshal.
+		_, err = k.Request(uncanceledContext(t), "PATCH", path,
 			fmt.Sprintf(`{"metadata": {"resourceVersion": %q}, "spec": {"taints": %s}}`,
 				node.Metadata.ResourceVersion, taints))
 
@@ -311,11 +312,11 @@ func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]strin
 func (k *Kubernetes) StopAPIServer(t testing.TB) {
 	t.Helper()
 	t.Cleanup(func() { k.StartAPIServer(t) })
-	output(t, k.script(lasting(t), "stop_apiserver"))
+	mustRun(t, k.scriptCommand(uncanceledContext(t), "stop_apiserver"))
 }
 
 // StartAPIServer undoes StopAPIServer and waits until the server is ready.
 func (k *Kubernetes) StartAPIServer(t testing.TB) {
 	t.Helper()
-	output(t, k.script(lasting(t), "start_apiserver"))
+	mustRun(t, k.scriptCommand(uncanceledContext(t), "start_apiserver"))
 }

@@ -49,7 +49,7 @@ func refusals(t *testing.T, k *Kubernetes) {
 		k.AccountToken(t, namespace, "default", -time.Second):   "401 Unauthorized",
 	} {
 		other := *k
-		other.admin = token
+		other.adminToken = token
 		if got := call(t, &other, "GET", path+"/pods", "")(); !strings.Contains(got, want) {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -105,10 +105,10 @@ func podMoves(t *testing.T, k *Kubernetes) {
 		"{metadata: {name: a}, spec: {type: NodePort, selector: {app: a}, ports: [{port: 80}]}}"), &service))
 	for _, n := range k.Nodes {
 		awaitText(t, "node2,", func() string {
-			return page(k.Bed, fmt.Sprint(n.Address, ":", service.Spec.Ports[0].NodePort))
+			return fetchPage(k.Bed, fmt.Sprint(n.Address, ":", service.Spec.Ports[0].NodePort))
 		})
 	}
-	visited := func() string { return page(k.Bed, service.Spec.ClusterIP) }
+	visited := func() string { return fetchPage(k.Bed, service.Spec.ClusterIP) }
 
 	k.Undrain(t, first)
 	k.Drain(t, second)

@@ -14,8 +14,10 @@ import (
 
 // startDNSServer starts a server that stands in for the DNS of the cluster until the bed is closed. dnsmasq forwards
 // the queries for SERVICE.NAMESPACE.svc.cluster.local to it.
-func (k *Kubernetes) serveNames(ctx context.Context) error {
-	socket, err := inside(k.network, func() (net.PacketConn, error) { return net.ListenPacket("udp", Gateway+":5300") })
+func (k *Kubernetes) startDNSServer(ctx context.Context) error {
+	socket, err := openInNamespace(k.namespaceFile, func() (net.PacketConn, error) {
+		return net.ListenPacket("udp", Gateway+":5300")
+	})
 	if err != nil {
 		return err
 	}
@@ -32,7 +34,7 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 			var m dnsmessage.Message
 			if m.Unpack(packet[:n]) == nil && len(m.Questions) == 1 {
 				// Packing cannot fail, because the names come from a message that was unpacked.
-				answer, _ := k.resolve(context.WithoutCancel(ctx), m.ID, m.Questions[0]).Pack()
+				answer, _ := k.answerQuery(context.WithoutCancel(ctx), m.ID, m.Questions[0]).Pack()
 				_, _ = socket.WriteTo(answer, from) // After an error, the client asks again.
 			}
 		}
@@ -43,7 +45,7 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 
 // answerQuery returns a DNS response with the ready endpoints of a headless Service. If no endpoint is ready, the
 // response says that the name does not exist (Kubernetes DNS-Based Service Discovery, 2.4.1).
-func (k *Kubernetes) resolve(ctx context.Context, id uint16, q dnsmessage.Question) *dnsmessage.Message {
+func (k *Kubernetes) answerQuery(ctx context.Context, id uint16, q dnsmessage.Question) *dnsmessage.Message {
 	m := &dnsmessage.Message{Questions: []dnsmessage.Question{q}, Header: dnsmessage.Header{
 		ID:                 id,
 		Response:           true,

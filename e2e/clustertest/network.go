@@ -25,8 +25,8 @@ const Gateway = "10.77.0.1"
 
 // openInNamespace calls open in the network namespace that namespaceFile refers to. The resulting socket stays in that
 // namespace, whichever thread uses it.
-func inside[S any](network string, open func() (S, error)) (socket S, err error) {
-	bed, err := os.Open(network)
+func openInNamespace[S any](namespaceFile string, open func() (S, error)) (socket S, err error) {
+	bed, err := os.Open(namespaceFile)
 	if err != nil {
 		return socket, err
 	}
@@ -57,12 +57,14 @@ func inside[S any](network string, open func() (S, error)) (socket S, err error)
 func (b *Bed) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	// A fallback connection would be dialed in another thread, and therefore from the host's network.
 	dialer := net.Dialer{FallbackDelay: -1}
-	return inside(b.network, func() (net.Conn, error) { return dialer.DialContext(ctx, network, address) })
+	return openInNamespace(b.namespaceFile, func() (net.Conn, error) {
+		return dialer.DialContext(ctx, network, address)
+	})
 }
 
 // Listen listens on a TCP address of the outer network, such as Gateway+":0".
 func (b *Bed) Listen(address string) (net.Listener, error) {
-	return inside(b.network, func() (net.Listener, error) { return net.Listen("tcp", address) })
+	return openInNamespace(b.namespaceFile, func() (net.Listener, error) { return net.Listen("tcp", address) })
 }
 
 // HTTPClient returns a client in the outer network. Each request has its own connection.
@@ -75,19 +77,19 @@ func (b *Bed) HTTPClient() *http.Client {
 func (b *Bed) Cut(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { b.Reconnect(t, n) })
-	output(t, b.Command(lasting(t), "ip", "link", "set", n.Name, "down"))
+	mustRun(t, b.Command(uncanceledContext(t), "ip", "link", "set", n.Name, "down"))
 }
 
 // Reconnect undoes Cut.
 func (b *Bed) Reconnect(t testing.TB, n Node) {
 	t.Helper()
-	output(t, b.Command(lasting(t), "ip", "link", "set", n.Name, "up"))
+	mustRun(t, b.Command(uncanceledContext(t), "ip", "link", "set", n.Name, "up"))
 }
 
 // startPackageRelay starts a proxy at Gateway for the apt sources of this host. Inside the bed, the names of Debian's
 // mirrors resolve to that address. The proxy selects a source by the last element of its path, such as debian-security.
 // No other traffic leaves the bed.
-func (b *Bed) relayPackages(ctx context.Context) error {
+func (b *Bed) startPackageRelay(ctx context.Context) error {
 	// Without apt, the relay has no source.
 	list, _ := exec.CommandContext(ctx, "apt-get", "indextargets",
 		"--no-release-info", "--format", "$(REPO_URI)").Output()
@@ -120,7 +122,7 @@ func (b *Bed) relayPackages(ctx context.Context) error {
 
 // sendRequest sends a request and returns the body and the header of the response. A status of 300 or above is an
 // error.
-func send(client *http.Client, request *http.Request) ([]byte, http.Header, error) {
+func sendRequest(client *http.Client, request *http.Request) ([]byte, http.Header, error) {
 	answer, err := client.Do(request)
 	if err != nil {
 		return nil, nil, err

@@ -72,7 +72,7 @@ func (b *Bed) Push(ctx context.Context, image, name string) error {
 	saved, err := api.ImageSave(ctx, []string{image})
 	if err == nil {
 		defer saved.Close()
-		err = b.uploadOf(name).archive(ctx, tar.NewReader(saved))
+		err = b.newUpload(name).pushArchive(ctx, tar.NewReader(saved))
 	}
 
 	if err != nil {
@@ -83,7 +83,7 @@ func (b *Bed) Push(ctx context.Context, image, name string) error {
 }
 
 // pushPauseImage builds and pushes the image that keeps the namespaces of a pod alive. It runs only busybox sleep.
-func (b *Bed) pushPause(ctx context.Context) error {
+func (b *Bed) pushPauseImage(ctx context.Context) error {
 	program, err := os.ReadFile("/bin/busybox")
 	if err != nil {
 		return err
@@ -99,24 +99,24 @@ func (b *Bed) pushPause(ctx context.Context) error {
 		return err
 	}
 
-	u := b.uploadOf("pause:1")
-	layer, err := u.blob(ctx, &files)
+	u := b.newUpload("pause:1")
+	layer, err := u.pushBlob(ctx, &files)
 	if err != nil {
 		return err
 	}
 
-	config, err := u.blob(ctx, strings.NewReader(fmt.Sprintf(`{"os": "linux", "architecture": %q,
+	config, err := u.pushBlob(ctx, strings.NewReader(fmt.Sprintf(`{"os": "linux", "architecture": %q,
 		"config": {"Entrypoint": ["/busybox", "sleep", "1000d"]},
 		"rootfs": {"type": "layers", "diff_ids": [%q]}}`, runtime.GOARCH, layer.Digest)))
 	if err != nil {
 		return err
 	}
 
-	return u.manifest(ctx, config, []descriptor{layer})
+	return u.pushManifest(ctx, config, []descriptor{layer})
 }
 
 // imageUpload uploads one image through the HTTP API of the registry.
-type upload struct {
+type imageUpload struct {
 	client          *http.Client
 	repository, tag string
 }
@@ -129,14 +129,14 @@ type descriptor struct {
 }
 
 // newUpload prepares the upload of an image named NAME:TAG. The name may begin with Registry.
-func (b *Bed) uploadOf(name string) upload {
+func (b *Bed) newUpload(name string) imageUpload {
 	name, tag, _ := strings.Cut(strings.TrimPrefix(name, Registry+"/"), ":")
-	return upload{b.HTTPClient(), "http://" + Registry + "/v2/" + name, tag}
+	return imageUpload{b.HTTPClient(), "http://" + Registry + "/v2/" + name, tag}
 }
 
 // pushArchive uploads the image in an archive of docker save. It uploads every file as a blob, because the list of
 // layers comes last in the archive.
-func (u upload) archive(ctx context.Context, files *tar.Reader) error {
+func (u imageUpload) pushArchive(ctx context.Context, files *tar.Reader) error {
 	var images [1]struct {
 		Config string
 		Layers []string
@@ -152,7 +152,7 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 		case file.Typeflag == tar.TypeSymlink: // The link stands for a layer that occurs twice.
 			links[file.Name] = path.Join(path.Dir(file.Name), file.Linkname)
 		case file.Size > 0:
-			blobs[file.Name], err = u.blob(ctx, files)
+			blobs[file.Name], err = u.pushBlob(ctx, files)
 		}
 
 		if err != nil {
@@ -169,21 +169,22 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 		layers = append(layers, blobs[name])
 	}
 
-	return u.manifest(ctx, blobs[images[0].Config], layers)
+	return u.pushManifest(ctx, blobs[images[0].Config], layers)
 }
 
 // pushBlob uploads content as a blob, and returns a descriptor with the media type of a layer.
-func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error) {
+func (u imageUpload) pushBlob(ctx context.Context, content io.Reader) (descriptor, error) {
 	const binary = "application/octet-stream"
 	d := descriptor{MediaType: "application/vnd.oci.image.layer.v1.tar"}
 	sum := sha256.New()
 
-	header, err := u.send(ctx, "POST", u.repository+"/blobs/uploads/", binary, nil)
+	header, err := u.sendRequest(ctx, "POST", u.repository+"/blobs/uploads/", binary, nil)
 	if err != nil {
 		return d, err
 	}
 
-	if header, err = u.send(ctx, "PATCH", header.Get("Location"), binary, io.TeeReader(content, sum)); err != nil {
+	if header, err = u.sendRequest(ctx, "PATCH", header.Get("Location"),
+		binary, io.TeeReader(content, sum)); err != nil {
 		return d, err
 	}
 
@@ -194,13 +195,13 @@ func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error)
 
 	d.Digest = fmt.Sprintf("sha256:%x", sum.Sum(nil))
 	d.Size = last + 1
-	_, err = u.send(ctx, "PUT", header.Get("Location")+"&digest="+d.Digest, binary, nil)
+	_, err = u.sendRequest(ctx, "PUT", header.Get("Location")+"&digest="+d.Digest, binary, nil)
 
 	return d, err
 }
 
 // pushManifest uploads the manifest that combines config and layers into an image with the tag of u.
-func (u upload) manifest(ctx context.Context, config descriptor, layers []descriptor) error {
+func (u imageUpload) pushManifest(ctx context.Context, config descriptor, layers []descriptor) error {
 	const mediaType = "application/vnd.oci.image.manifest.v1+json"
 	config.MediaType = "application/vnd.oci.image.config.v1+json"
 	text, err := json.Marshal(map[string]any{
@@ -211,20 +212,22 @@ func (u upload) manifest(ctx context.Context, config descriptor, layers []descri
 	})
 
 	if err == nil {
-		_, err = u.send(ctx, "PUT", u.repository+"/manifests/"+u.tag, mediaType, bytes.NewReader(text))
+		_, err = u.sendRequest(ctx, "PUT", u.repository+"/manifests/"+u.tag, mediaType, bytes.NewReader(text))
 	}
 
 	return err
 }
 
 // sendRequest sends a request to the registry and returns the header of the response.
-func (u upload) send(ctx context.Context, method, address, mediaType string, body io.Reader) (http.Header, error) {
+func (u imageUpload) sendRequest(
+	ctx context.Context, method, address, mediaType string, body io.Reader,
+) (http.Header, error) {
 	request, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
 		return nil, err
 	}
 
 	request.Header.Set("Content-Type", mediaType)
-	_, header, err := send(u.client, request)
+	_, header, err := sendRequest(u.client, request)
 	return header, err
 }

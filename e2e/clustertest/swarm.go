@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 )
 
-var swarm = kind{script: "swarm.sh", variable: SwarmVariable, nodes: 3}
+var swarmKind = clusterKind{script: "swarm.sh", envVariable: SwarmVariable, nodes: 3}
 
 // Swarm is a bed of three nodes. The first is the manager node. Each has an SSH server for root.
 type Swarm struct{ *Bed }
@@ -21,14 +21,14 @@ func StartSwarm(ctx context.Context) (*Bed, error) {
 	if _, err := e2e.Swarm.Find(); err != nil {
 		return nil, err
 	}
-	return swarm.start(ctx, "")
+	return swarmKind.start(ctx, "")
 }
 
 // NewSwarm returns the Swarm that SwarmVariable names, or starts a Swarm that stops at the end of the test.
 func NewSwarm(t testing.TB) *Swarm {
 	t.Helper()
 	e2e.Swarm.Require(t)
-	return &Swarm{swarm.open(t, StartSwarm)}
+	return &Swarm{swarmKind.attachOrStart(t, StartSwarm)}
 }
 
 // Drain keeps tasks off a node until Undrain or the end of the test. It does not wait for them to move.
@@ -56,14 +56,15 @@ func (s *Swarm) Undrain(t testing.TB, n Node) {
 // at the same time.
 func (s *Swarm) setAvailability(t testing.TB, n Node, value string) {
 	t.Helper()
-	output(t, s.script(lasting(t), "await", "engine", "1", "node", "update", "--availability", value, n.Name))
+	mustRun(t, s.scriptCommand(uncanceledContext(t), "await", "engine",
+		"1", "node", "update", "--availability", value, n.Name))
 }
 
 // Key returns the file with the private SSH key of root.
-func (s *Swarm) Key() string { return s.file("key") }
+func (s *Swarm) Key() string { return s.path("key") }
 
 // KnownHosts returns the file with the SSH keys of the nodes.
-func (s *Swarm) KnownHosts() string { return s.file("known_hosts") }
+func (s *Swarm) KnownHosts() string { return s.path("known_hosts") }
 
 // SSHProperties returns the properties with which a target logs in to the nodes.
 func (s *Swarm) SSHProperties() map[string]string {

@@ -22,7 +22,7 @@ const (
 // spareVolumes is how many free volumes each pool has when a test gets its namespace.
 const spareVolumes = 30
 
-func (k *Kubernetes) addClasses(ctx context.Context) error {
+func (k *Kubernetes) addStorageClasses(ctx context.Context) error {
 	for _, class := range []string{LocalClass, SharedClass} {
 		if _, err := k.Request(ctx, "POST", "/apis/storage.k8s.io/v1/storageclasses", fmt.Sprintf(`{
 			metadata: {name: %s, annotations: {storageclass.kubernetes.io/is-default-class: "%t"}},
@@ -37,8 +37,8 @@ func (k *Kubernetes) addClasses(ctx context.Context) error {
 
 // refillVolumePools creates persistent volumes until each pool has spareVolumes free ones. There is one pool for each
 // node, and one for SharedClass.
-func (k *Kubernetes) addVolumes(ctx context.Context) error {
-	volumes, err := k.get(ctx, "/api/v1/persistentvolumes")
+func (k *Kubernetes) refillVolumePools(ctx context.Context) error {
+	volumes, err := k.getObject(ctx, "/api/v1/persistentvolumes")
 	if err != nil {
 		return err
 	}
@@ -66,12 +66,12 @@ func (k *Kubernetes) addVolume(ctx context.Context, pool string) error {
 	name := uniqueName(pool)
 
 	class := SharedClass
-	dir := k.file("shared", name)
+	dir := k.path("shared", name)
 	mode := os.FileMode(0o777)
 	source := "accessModes: [ReadWriteOnce, ReadWriteMany], hostPath: {path: /srv/shared/" + name + "}"
 	if pool != SharedClass {
 		class = LocalClass
-		dir = k.file(pool, "srv", name)
+		dir = k.path(pool, "srv", name)
 		mode = 0o755
 		source = fmt.Sprintf(`accessModes: [ReadWriteOnce], local: {path: /srv/%s}, nodeAffinity: {required:
 			{nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}`,

@@ -35,21 +35,21 @@ type Account struct {
 	Address string
 	// Name is the name of the account, which is also its access key.
 	Name   string
-	guests *guests
+	guests *hypervisorServer
 }
 
 // Settings change the behavior of an account. The keys are the fields of the type settings in tools/ec2fake. Durations
 // are in milliseconds.
 type Settings map[string]any
 
-var accounts atomic.Int64
+var accountCount atomic.Int64
 
 // Start runs ec2fake with additional arguments until the end of the test, and returns an account in it. The machines of
 // instances run in hypervisor. If hypervisor is nil, instances are only records, and nothing runs.
 func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *Account {
 	t.Helper()
 
-	a := &Account{guests: &guests{hypervisor: hypervisor}}
+	a := &Account{guests: &hypervisorServer{hypervisor: hypervisor}}
 	if hypervisor != nil {
 		mux := http.NewServeMux()
 		mux.Handle("POST /{instance}/{operation}", a.guests)
@@ -82,7 +82,7 @@ func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *
 
 // Another returns a new account of the same service.
 func (a *Account) Another() *Account {
-	return &Account{a.Address, fmt.Sprintf("AKIA%d", accounts.Add(1)), a.guests}
+	return &Account{a.Address, fmt.Sprintf("AKIA%d", accountCount.Add(1)), a.guests}
 }
 
 // Secret returns the secret key.
@@ -117,22 +117,23 @@ func (a *Account) Set(t testing.TB, s Settings) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.call(t, http.MethodPut, "/accounts/"+a.Name, body)
+	a.callControlAPI(t, http.MethodPut, "/accounts/"+a.Name, body)
 }
 
 // Happen stops or terminates an instance, as its owner or EC2 itself would. state is stopped, terminated, or poweroff
 // for a shutdown from inside the machine. code is the code of the reason that EC2 then reports.
 func (a *Account) Happen(t testing.TB, instance, state, code string) {
 	t.Helper()
-	a.call(t, http.MethodPost, "/instances/"+instance+"?"+url.Values{"state": {state}, "code": {code}}.Encode(), nil)
+	a.callControlAPI(t, http.MethodPost,
+		"/instances/"+instance+"?"+url.Values{"state": {state}, "code": {code}}.Encode(), nil)
 }
 
 // Guest returns the machine of an instance, or nil if the instance has not booted yet.
-func (a *Account) Guest(instance string) cloudtest.Guest { return a.guests.find(instance) }
+func (a *Account) Guest(instance string) cloudtest.Guest { return a.guests.findGuest(instance) }
 
 // callControlAPI sends a request to the fake's endpoints for tests and returns the body of the response. The test fails
 // on an error.
-func (a *Account) call(t testing.TB, method, path string, body []byte) []byte {
+func (a *Account) callControlAPI(t testing.TB, method, path string, body []byte) []byte {
 	t.Helper()
 
 	ctx := context.WithoutCancel(t.Context()) // Cleanup functions also call this method.

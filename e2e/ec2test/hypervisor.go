@@ -12,21 +12,21 @@ import (
 
 // hypervisorServer makes a hypervisor available over HTTP to ec2fake, which is a separate module. Requests have the
 // form POST /INSTANCE/OPERATION, and all bodies are JSON.
-type guests struct {
-	hypervisor cloudtest.Hypervisor
-	byInstance sync.Map // maps each instance ID to its cloudtest.Guest
+type hypervisorServer struct {
+	hypervisor       cloudtest.Hypervisor
+	guestsByInstance sync.Map // maps each instance ID to its cloudtest.Guest
 }
 
 // guestResponse is the result of an operation. Each operation sets only some of the fields.
-type guestAnswer struct {
+type guestResponse struct {
 	Private, Public netip.Addr
 	Console         string
 	Running         bool
 }
 
 // ServeHTTP runs the requested operation and responds with a guestResponse, or with status 500 if the operation fails.
-func (g *guests) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	answer, err := g.do(r.PathValue("instance"), r.PathValue("operation"), json.NewDecoder(r.Body))
+func (s *hypervisorServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	answer, err := s.runOperation(r.PathValue("instance"), r.PathValue("operation"), json.NewDecoder(r.Body))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -35,22 +35,22 @@ func (g *guests) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // findGuest returns the machine of an instance, or nil if the instance has not booted.
-func (g *guests) find(instance string) cloudtest.Guest {
-	stored, _ := g.byInstance.Load(instance)
+func (s *hypervisorServer) findGuest(instance string) cloudtest.Guest {
+	stored, _ := s.guestsByInstance.Load(instance)
 	guest, _ := stored.(cloudtest.Guest)
 	return guest
 }
 
 // boot boots a machine with the user data in argument, records it for the instance, and returns its addresses.
-func (g *guests) boot(instance string, argument *json.Decoder) (answer guestAnswer, err error) {
+func (s *hypervisorServer) boot(instance string, argument *json.Decoder) (answer guestResponse, err error) {
 	var userData []byte
 	if err := argument.Decode(&userData); err != nil {
 		return answer, err
 	}
 
-	guest, err := g.hypervisor.Boot(userData)
+	guest, err := s.hypervisor.Boot(userData)
 	if err == nil {
-		g.byInstance.Store(instance, guest)
+		s.guestsByInstance.Store(instance, guest)
 		answer.Private, answer.Public = guest.Addresses()
 	}
 
@@ -58,10 +58,12 @@ func (g *guests) boot(instance string, argument *json.Decoder) (answer guestAnsw
 }
 
 // runOperation calls the method of the hypervisor or of the instance's machine that operation names.
-func (g *guests) do(instance, operation string, argument *json.Decoder) (answer guestAnswer, err error) {
-	switch guest := g.find(instance); {
+func (s *hypervisorServer) runOperation(
+	instance, operation string, argument *json.Decoder,
+) (answer guestResponse, err error) {
+	switch guest := s.findGuest(instance); {
 	case operation == "boot":
-		return g.boot(instance, argument)
+		return s.boot(instance, argument)
 	case guest == nil:
 		err = fmt.Errorf("%s has not booted", instance)
 	case operation == "admit":

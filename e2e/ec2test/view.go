@@ -64,7 +64,7 @@ func (t Tags) Get(key string) string {
 func (a *Account) View(t testing.TB) View {
 	t.Helper()
 	var v View
-	if err := json.Unmarshal(a.call(t, http.MethodGet, "/accounts/"+a.Name, nil), &v); err != nil {
+	if err := json.Unmarshal(a.callControlAPI(t, http.MethodGet, "/accounts/"+a.Name, nil), &v); err != nil {
 		t.Fatal(err)
 	}
 	return v

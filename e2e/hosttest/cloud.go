@@ -41,7 +41,7 @@ var _ cloudtest.Hypervisor = Cloud{}
 
 // NewCloud returns a cloud whose machines also have the given Debian packages, and the address of this host in their
 // private network. Machines that are left at the end of the test are removed.
-func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
+func NewCloud(t testing.TB, packages ...string) (c Cloud, hostAddress string) {
 	t.Helper()
 
 	for _, need := range []e2e.Need{e2e.Docker, e2e.Root, e2e.Iptables, e2e.IP} {
@@ -61,24 +61,24 @@ func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 		t.Fatal(err)
 	}
 
-	own, err := engine.Network(t.Context(), fmt.Sprintf("cloudtest-%d-%s", os.Getpid(), t.Name()))
+	private, err := engine.Network(t.Context(), fmt.Sprintf("cloudtest-%d-%s", os.Getpid(), t.Name()))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	c.Network = own.Name
-	c.Public = own.Name + "-public"
-	t.Cleanup(func() { _ = c.with(c.remove) }) // One of the networks may not exist.
+	c.Network = private.Name
+	c.Public = private.Name + "-public"
+	t.Cleanup(func() { _ = c.withClient(c.removeAll) }) // One of the networks may not exist.
 
-	if err := c.with(c.createPublic); err != nil {
+	if err := c.withClient(c.createPublicNetwork); err != nil {
 		t.Fatal(err)
 	}
 
-	return c, own.Gateway.String()
+	return c, private.Gateway.String()
 }
 
 // withClient connects to the Docker engine, calls do, and closes the connection.
-func (c Cloud) with(do func(context.Context, *client.Client) error) error {
+func (c Cloud) withClient(do func(context.Context, *client.Client) error) error {
 	ctx := context.Background()
 
 	api, err := client.New(client.WithHost(c.Engine))
@@ -95,16 +95,18 @@ func (c Cloud) with(do func(context.Context, *client.Client) error) error {
 }
 
 // subnetAttempts counts the attempts to create a public network, so that each attempt tries another subnet.
-var subnets atomic.Uint32
+var subnetAttempts atomic.Uint32
 
 // createPublicNetwork creates the public network and sets c.Subnet. It uses a free subnet of the range for benchmarks
 // (RFC 2544), whose addresses do not count as private.
-func (c *Cloud) createPublic(ctx context.Context, api *client.Client) (err error) {
+func (c *Cloud) createPublicNetwork(ctx context.Context, api *client.Client) (err error) {
 	for range 20 {
-		c.Subnet = netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 18, byte(os.Getpid()) + byte(subnets.Add(1)), 0}), 24)
+		c.Subnet = netip.PrefixFrom(netip.AddrFrom4([4]byte{
+			198, 18, byte(os.Getpid()) + byte(subnetAttempts.Add(1)), 0,
+		}), 24)
 		_, err = api.NetworkCreate(ctx, c.Public, client.NetworkCreateOptions{
 			Internal: true,
-			Options:  map[string]string{"com.docker.network.bridge.name": c.bridge()},
+			Options:  map[string]string{"com.docker.network.bridge.name": c.bridgeName()},
 			IPAM:     &network.IPAM{Config: []network.IPAMConfig{{Subnet: c.Subnet, Gateway: c.Laptop()}}},
 		})
 		if err == nil {
@@ -116,10 +118,10 @@ func (c *Cloud) createPublic(ctx context.Context, api *client.Client) (err error
 }
 
 // bridgeName returns the name of this host's interface in the public network.
-func (c Cloud) bridge() string { return fmt.Sprint("rbc-public-", c.Subnet.Addr().As4()[2]) }
+func (c Cloud) bridgeName() string { return fmt.Sprint("rbc-public-", c.Subnet.Addr().As4()[2]) }
 
 // publicAddress returns the address in the public network whose last byte is n.
-func (c Cloud) public(n byte) netip.Addr {
+func (c Cloud) publicAddress(n byte) netip.Addr {
 	a := c.Subnet.Addr().As4()
 	a[3] = n
 	return netip.AddrFrom4(a)
@@ -127,32 +129,32 @@ func (c Cloud) public(n byte) netip.Addr {
 
 // These are the last bytes of this host's public address, initially and after Reconnect. Machines get the values in
 // between.
-const laptop, movedLaptop = 1, 254
+const laptopByte, movedLaptopByte = 1, 254
 
 // Laptop returns the address from which this host reaches the public addresses of machines.
-func (c Cloud) Laptop() netip.Addr { return c.public(laptop) }
+func (c Cloud) Laptop() netip.Addr { return c.publicAddress(laptopByte) }
 
 // Disconnect removes the address that Laptop returns from this host, so that its connections to machines hang.
 func (c Cloud) Disconnect(t testing.TB) {
 	t.Helper()
 	// This route keeps packets for the machines from leaving this host.
-	c.ip(t, "route", "add", "unreachable", c.Subnet.String(), "metric", "1")
-	t.Cleanup(func() { c.ip(t, "route", "del", "unreachable", c.Subnet.String(), "metric", "1") })
-	c.ip(t, "address", "del", c.Laptop().String()+"/24", "dev", c.bridge())
+	c.runIP(t, "route", "add", "unreachable", c.Subnet.String(), "metric", "1")
+	t.Cleanup(func() { c.runIP(t, "route", "del", "unreachable", c.Subnet.String(), "metric", "1") })
+	c.runIP(t, "address", "del", c.Laptop().String()+"/24", "dev", c.bridgeName())
 }
 
 // Reconnect gives this host another address after Disconnect, and returns it.
 func (c Cloud) Reconnect(t testing.TB) netip.Addr {
 	t.Helper()
-	c.ip(t, "address", "add", c.public(movedLaptop).String()+"/24", "dev", c.bridge())
-	return c.public(movedLaptop)
+	c.runIP(t, "address", "add", c.publicAddress(movedLaptopByte).String()+"/24", "dev", c.bridgeName())
+	return c.publicAddress(movedLaptopByte)
 }
 
 // runIP runs the ip command. The test fails if the command fails.
-func (c Cloud) ip(t testing.TB, arguments ...string) {
+func (c Cloud) runIP(t testing.TB, arguments ...string) {
 	t.Helper()
-	if said, err := exec.Command(e2e.IP.Require(t), arguments...).CombinedOutput(); err != nil {
-		t.Fatalf("ip %s: %v: %s", strings.Join(arguments, " "), err, said)
+	if output, err := exec.Command(e2e.IP.Require(t), arguments...).CombinedOutput(); err != nil {
+		t.Fatalf("ip %s: %v: %s", strings.Join(arguments, " "), err, output)
 	}
 }
 
@@ -160,7 +162,7 @@ func (c Cloud) ip(t testing.TB, arguments ...string) {
 // will add.
 func (c Cloud) hostAddresses() ([]netip.Addr, error) {
 	all, err := net.InterfaceAddrs()
-	list := []netip.Addr{c.public(movedLaptop)}
+	list := []netip.Addr{c.publicAddress(movedLaptopByte)}
 	for _, a := range all {
 		if own, err := netip.ParsePrefix(a.String()); err == nil && own.Addr().Is4() && !own.Addr().IsLoopback() {
 			list = append(list, own.Addr())
@@ -174,9 +176,9 @@ func (c Cloud) hostAddresses() ([]netip.Addr, error) {
 const cloudLabel = "rbc.cloudtest"
 
 // listContainers returns the container IDs of all machines of the cloud, including stopped ones.
-func (c Cloud) containers(ctx context.Context, api *client.Client) (ids []string, err error) {
-	own := client.Filters{}.Add("label", cloudLabel+"="+c.Network)
-	list, err := api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: own})
+func (c Cloud) listContainers(ctx context.Context, api *client.Client) (ids []string, err error) {
+	filters := client.Filters{}.Add("label", cloudLabel+"="+c.Network)
+	list, err := api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	for _, item := range list.Items {
 		ids = append(ids, item.ID)
 	}
@@ -185,8 +187,8 @@ func (c Cloud) containers(ctx context.Context, api *client.Client) (ids []string
 }
 
 // removeAll removes all machines and both networks of the cloud.
-func (c Cloud) remove(ctx context.Context, api *client.Client) error {
-	ids, err := c.containers(ctx, api)
+func (c Cloud) removeAll(ctx context.Context, api *client.Client) error {
+	ids, err := c.listContainers(ctx, api)
 	for _, id := range ids {
 		err = errors.Join(err, (&guest{cloud: c, id: id}).Remove())
 	}

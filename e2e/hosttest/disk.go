@@ -25,12 +25,12 @@ func NewDisk(t testing.TB) Disk {
 	e2e.Loop.Require(t)
 
 	const script = `truncate -s 4G "$0" && losetup --find --show "$0"`
-	said, err := exec.Command("sh", "-c", script, filepath.Join(t.TempDir(), "disk")).CombinedOutput()
+	output, err := exec.Command("sh", "-c", script, filepath.Join(t.TempDir(), "disk")).CombinedOutput()
 	if err != nil {
-		t.Fatalf("create a loop device: %v: %s", err, said)
+		t.Fatalf("create a loop device: %v: %s", err, output)
 	}
 
-	device := strings.TrimSpace(string(said))
+	device := strings.TrimSpace(string(output))
 
 	// If the device is still in use, it is removed when its last user closes it.
 	t.Cleanup(func() { _ = exec.Command("losetup", "--detach", device).Run() })
@@ -41,23 +41,24 @@ func NewDisk(t testing.TB) Disk {
 // Attach makes a disk appear at the device path name in the running machine that has the given public address.
 // [Cloud.Mounts] must be set.
 func (c Cloud) Attach(d Disk, address, name string) error {
-	return c.with(func(ctx context.Context, api *client.Client) error {
-		ids, err := c.containers(ctx, api)
+	return c.withClient(func(ctx context.Context, api *client.Client) error {
+		ids, err := c.listContainers(ctx, api)
 		for _, id := range ids {
-			seen, failed := api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
-			if failed != nil || !seen.Container.State.Running {
+			inspected, failed := api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+			if failed != nil || !inspected.Container.State.Running {
 				continue
 			}
 
-			if n := seen.Container.NetworkSettings.Networks[c.Public]; n == nil || n.IPAddress.String() != address {
+			if n := inspected.Container.NetworkSettings.Networks[c.Public]; n == nil ||
+				n.IPAddress.String() != address {
 				continue
 			}
 
-			node := fmt.Sprintf("/proc/%d/root%s", seen.Container.State.Pid, name)
+			node := fmt.Sprintf("/proc/%d/root%s", inspected.Container.State.Pid, name)
 			const script = `mkdir -p "$2" && cp -a --no-clobber "$0" "$1"`
-			if said, err := exec.Command("sh", "-c", script, string(d),
+			if output, err := exec.Command("sh", "-c", script, string(d),
 				node, path.Dir(node)).CombinedOutput(); err != nil {
-				return fmt.Errorf("create %s: %w: %s", name, err, said)
+				return fmt.Errorf("create %s: %w: %s", name, err, output)
 			}
 
 			return nil

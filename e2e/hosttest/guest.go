@@ -29,7 +29,7 @@ import (
 
 // beforeBootScript waits until the firewall is set up, then configures cloud-init to read its data from the folder of
 // the NoCloud data source. It omits the modules that only a full machine needs.
-const beforeBoot = `until [ -e /dev/shm/firewall ]; do sleep 0.1; done
+const beforeBootScript = `until [ -e /dev/shm/firewall ]; do sleep 0.1; done
 cat >/etc/cloud/cloud.cfg.d/99_test.cfg <<END
 datasource_list: [NoCloud]
 network: {config: disabled}
@@ -43,7 +43,8 @@ mkdir -p /usr/local/sbin
 
 // bootScript imitates the boot of a machine. The SSH server starts between the stages of cloud-init, in the same order
 // as with Debian's systemd units.
-const boot = beforeBoot + `printf '#!/bin/sh\necho powering off >/proc/1/fd/1\nkill %s\n' $$ >/usr/local/sbin/poweroff
+const bootScript = beforeBootScript +
+	`printf '#!/bin/sh\necho powering off >/proc/1/fd/1\nkill %s\n' $$ >/usr/local/sbin/poweroff
 chmod 755 /usr/local/sbin/poweroff
 cloud-init init --local; cloud-init init
 mkdir -p /run/sshd && /usr/sbin/sshd
@@ -62,7 +63,7 @@ type guest struct {
 
 // publicAddressCount counts the public addresses that have been assigned, so that a machine gets a different address
 // each time, as in a real cloud.
-var publicAddresses atomic.Uint32
+var publicAddressCount atomic.Uint32
 
 // Boot creates and starts a container that runs cloud-init with userData. It implements cloudtest.Hypervisor.
 func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
@@ -76,28 +77,28 @@ func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 
 	o := client.ContainerCreateOptions{HostConfig: host, Config: &container.Config{
 		Image:  c.Image,
-		Cmd:    []string{"sh", "-c", boot},
+		Cmd:    []string{"sh", "-c", bootScript},
 		Tty:    true,
 		Labels: map[string]string{cloudLabel: c.Network},
 	}}
 
 	if c.volume != "" {
-		bootServer(o, c.volume)
+		configureCloudServer(o, c.volume)
 	}
 
-	err := c.with(func(ctx context.Context, api *client.Client) error {
-		made, err := api.ContainerCreate(ctx, o)
+	err := c.withClient(func(ctx context.Context, api *client.Client) error {
+		created, err := api.ContainerCreate(ctx, o)
 		if err != nil {
 			return err
 		}
 
-		g.id = made.ID
-		seed, err := seedOf(userData, g.id)
+		g.id = created.ID
+		seed, err := cloudInitSeed(userData, g.id)
 		if err == nil {
 			_, err = api.CopyToContainer(ctx, g.id, client.CopyToContainerOptions{DestinationPath: "/", Content: seed})
 		}
 		if err == nil {
-			err = g.start(ctx, api, true)
+			err = g.startContainer(ctx, api, true)
 		}
 
 		return err
@@ -111,8 +112,8 @@ func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 
 // startContainer starts the container, sets up its firewall, and then lets it boot. If newAddress is true, the machine
 // gets a new public address. It stores the addresses in g.
-func (g *guest) start(ctx context.Context, api *client.Client, move bool) error {
-	if move {
+func (g *guest) startContainer(ctx context.Context, api *client.Client, newAddress bool) error {
+	if newAddress {
 		if g.public.IsValid() {
 			if _, err := api.NetworkDisconnect(ctx, g.cloud.Public, client.NetworkDisconnectOptions{
 				Container: g.id,
@@ -121,7 +122,8 @@ func (g *guest) start(ctx context.Context, api *client.Client, move bool) error 
 			}
 		}
 
-		g.public = g.cloud.public(laptop + 1 + byte(publicAddresses.Add(1)%(movedLaptop-laptop-1)))
+		g.public = g.cloud.publicAddress(laptopByte + 1 +
+			byte(publicAddressCount.Add(1)%(movedLaptopByte-laptopByte-1)))
 		_, err := api.NetworkConnect(ctx, g.cloud.Public, client.NetworkConnectOptions{
 			Container:      g.id,
 			EndpointConfig: &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: g.public}},
@@ -135,15 +137,15 @@ func (g *guest) start(ctx context.Context, api *client.Client, move bool) error 
 		return err
 	}
 
-	seen, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
+	inspected, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
 	if err != nil {
 		return err
 	}
 
-	pid := seen.Container.State.Pid
-	g.private = seen.Container.NetworkSettings.Networks[g.cloud.Network].IPAddress
+	pid := inspected.Container.State.Pid
+	g.private = inspected.Container.NetworkSettings.Networks[g.cloud.Network].IPAddress
 	translation := fmt.Sprintf("*nat\n-A PREROUTING -d %s -j DNAT --to-destination %s\nCOMMIT\n", g.public, g.private)
-	if err := g.filter(pid, translation); err != nil {
+	if err := g.applyFirewall(pid, translation); err != nil {
 		return err
 	}
 
@@ -153,8 +155,8 @@ func (g *guest) start(ctx context.Context, api *client.Client, move bool) error 
 // applyFirewall loads the machine's firewall rules into the network namespace of the process pid. otherTables is loaded
 // first, and has the format of iptables-restore(8). The rules do not affect the bridges and chains of a Docker engine
 // inside the machine.
-func (g *guest) filter(pid int, tables string) error {
-	text := tables + "*filter\n:INPUT DROP\n-F INPUT\n-F OUTPUT\n-A INPUT ! -i eth+ -j ACCEPT\n" +
+func (g *guest) applyFirewall(pid int, otherTables string) error {
+	text := otherTables + "*filter\n:INPUT DROP\n-F INPUT\n-F OUTPUT\n-A INPUT ! -i eth+ -j ACCEPT\n" +
 		"-A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT\n"
 	for _, r := range g.rules {
 		text += "-A INPUT -s " + r.From.String()
@@ -183,8 +185,8 @@ func (g *guest) filter(pid int, tables string) error {
 
 	restore := exec.Command("nsenter", "--net", "--target", strconv.Itoa(pid), program, "--wait", "--noflush")
 	restore.Stdin = strings.NewReader(text + "COMMIT\n")
-	if said, err := restore.CombinedOutput(); err != nil {
-		return fmt.Errorf("set the firewall: %w: %s", err, said)
+	if output, err := restore.CombinedOutput(); err != nil {
+		return fmt.Errorf("set the firewall: %w: %s", err, output)
 	}
 
 	return nil
@@ -193,10 +195,10 @@ func (g *guest) filter(pid int, tables string) error {
 // pid returns the ID of the machine's first process, or 0 if the machine is not running.
 func (g *guest) pid() (pid int) {
 	// The error is ignored, because a container that is gone is not running.
-	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error {
-		seen, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
+	_ = g.cloud.withClient(func(ctx context.Context, api *client.Client) error {
+		inspected, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
 		if err == nil {
-			pid = seen.Container.State.Pid
+			pid = inspected.Container.State.Pid
 		}
 		return err
 	})
@@ -223,7 +225,7 @@ func (g *guest) Admit(rules []cloudtest.Rule) error {
 	g.rules = slices.Clone(rules)
 
 	if pid := g.pid(); pid != 0 {
-		if err := g.filter(pid, ""); err != nil && g.Running() {
+		if err := g.applyFirewall(pid, ""); err != nil && g.Running() {
 			return err
 		}
 	}
@@ -236,7 +238,7 @@ func (g *guest) Running() bool { return g.pid() != 0 }
 
 // Stop stops the container and keeps its files.
 func (g *guest) Stop() error {
-	return g.cloud.with(func(ctx context.Context, api *client.Client) error {
+	return g.cloud.withClient(func(ctx context.Context, api *client.Client) error {
 		_, err := api.ContainerStop(ctx, g.id, client.ContainerStopOptions{})
 		return err
 	})
@@ -246,14 +248,16 @@ func (g *guest) Stop() error {
 func (g *guest) Start(move bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.cloud.with(func(ctx context.Context, api *client.Client) error { return g.start(ctx, api, move) })
+	return g.cloud.withClient(func(ctx context.Context, api *client.Client) error {
+		return g.startContainer(ctx, api, move)
+	})
 }
 
 // Console returns what the container has printed.
 func (g *guest) Console() string {
 	var text bytes.Buffer
 	// The error is ignored, because a machine that is gone has no output.
-	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error {
+	_ = g.cloud.withClient(func(ctx context.Context, api *client.Client) error {
 		output, err := api.ContainerLogs(ctx, g.id, client.ContainerLogsOptions{ShowStdout: true})
 		if err == nil {
 			defer output.Close()
@@ -267,7 +271,7 @@ func (g *guest) Console() string {
 
 // Remove removes the container and its volumes. It succeeds if the container is already gone.
 func (g *guest) Remove() error {
-	return g.cloud.with(func(ctx context.Context, api *client.Client) error {
+	return g.cloud.withClient(func(ctx context.Context, api *client.Client) error {
 		_, err := api.ContainerRemove(ctx, g.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 		if errdefs.IsNotFound(err) || errdefs.IsConflict(err) { // The container is gone, or is being removed.
 			return nil
@@ -280,8 +284,8 @@ func (g *guest) Remove() error {
 func (c Cloud) Running(t testing.TB) (n int) {
 	t.Helper()
 
-	err := c.with(func(ctx context.Context, api *client.Client) error {
-		ids, err := c.containers(ctx, api)
+	err := c.withClient(func(ctx context.Context, api *client.Client) error {
+		ids, err := c.listContainers(ctx, api)
 		n = len(slices.DeleteFunc(ids, func(id string) bool { return !(&guest{cloud: c, id: id}).Running() }))
 		return err
 	})
@@ -294,8 +298,8 @@ func (c Cloud) Running(t testing.TB) (n int) {
 
 // WriteOnEach writes an executable file into every running machine.
 func (c Cloud) WriteOnEach(path, text string) error {
-	return c.with(func(ctx context.Context, api *client.Client) error {
-		ids, err := c.containers(ctx, api)
+	return c.withClient(func(ctx context.Context, api *client.Client) error {
+		ids, err := c.listContainers(ctx, api)
 		for _, id := range ids {
 			if pid := (&guest{cloud: c, id: id}).pid(); pid != 0 {
 				err = errors.Join(err, os.WriteFile(fmt.Sprintf("/proc/%d/root%s", pid, path), []byte(text), 0o755))
@@ -306,7 +310,7 @@ func (c Cloud) WriteOnEach(path, text string) error {
 }
 
 // cloudInitSeed returns a tar archive with the files of the NoCloud data source for the machine id.
-func seedOf(userData []byte, id string) (io.Reader, error) {
+func cloudInitSeed(userData []byte, id string) (io.Reader, error) {
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
 	for name, text := range map[string][]byte{"user-data": userData, "meta-data": []byte("instance-id: " + id + "\n")} {

@@ -34,27 +34,27 @@ type Hosts struct {
 	Addresses []string
 	Key       string // file with the private SSH key of root
 
-	ids     []string // the container IDs, in the order of Addresses
-	network string
-	bastion string // the address of the jump host, set by Hide
-	api     *client.Client
+	containerIDs []string // the container IDs, in the order of Addresses
+	network      string
+	bastion      string // the address of the jump host, set by Hide
+	api          *client.Client
 }
 
 // sshdScript prepares an SSH server that accepts the public key in $0. The caller appends the program to execute. The
 // script disables compression and selects a fast key exchange, because the default key exchange, and compressing each
 // upload of the Roboconf program, would take up much of the tests' time.
-const serve = `printf 'KexAlgorithms curve25519-sha256\nCompression no\n' >/etc/ssh/sshd_config.d/fast.conf
+const sshdScript = `printf 'KexAlgorithms curve25519-sha256\nCompression no\n' >/etc/ssh/sshd_config.d/fast.conf
 mkdir -p /run/sshd /root/.ssh; echo "$0" >/root/.ssh/authorized_keys; ssh-keygen -A; exec `
 
 // Start starts n hosts that also have the given Debian packages. If the packages include systemd, the hosts run it as
 // their first process. Start returns when all SSH servers accept connections.
 func Start(t testing.TB, n int, packages ...string) *Hosts {
 	t.Helper()
-	return start(t, n, packages, func(client.ContainerCreateOptions) {})
+	return startHosts(t, n, packages, func(client.ContainerCreateOptions) {})
 }
 
 // startHosts is like Start, but calls adjust to change the options of each container before creating it.
-func start(t testing.TB, n int, packages []string, adjust func(client.ContainerCreateOptions)) *Hosts {
+func startHosts(t testing.TB, n int, packages []string, adjust func(client.ContainerCreateOptions)) *Hosts {
 	t.Helper()
 
 	e2e.Docker.Require(t)
@@ -75,7 +75,7 @@ func start(t testing.TB, n int, packages []string, adjust func(client.ContainerC
 	}
 
 	h := &Hosts{Key: filepath.Join(t.TempDir(), "key")}
-	public := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(WriteKey(t, h.Key).PublicKey())))
+	publicKey := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(WriteKey(t, h.Key).PublicKey())))
 
 	h.api, err = client.New(client.WithHost(engine.Host()))
 	if err != nil {
@@ -89,18 +89,18 @@ func start(t testing.TB, n int, packages []string, adjust func(client.ContainerC
 
 	// In a network of their own, hosts keep their address when they restart, because no other container can take it
 	// meanwhile.
-	own, err := engine.Network(t.Context(), fmt.Sprintf("hosttest-%d-%s", os.Getpid(), t.Name()))
+	private, err := engine.Network(t.Context(), fmt.Sprintf("hosttest-%d-%s", os.Getpid(), t.Name()))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	h.network = own.Name
+	h.network = private.Name
 	t.Cleanup(func() {
 		_, _ = h.api.NetworkRemove(context.WithoutCancel(t.Context()), h.network, client.NetworkRemoveOptions{})
 	})
 
 	for range n {
-		h.add(t, image, public, cgroups, adjust)
+		h.addHost(t, image, publicKey, cgroups, adjust)
 	}
 
 	for _, address := range h.Addresses {
@@ -112,48 +112,51 @@ func start(t testing.TB, n int, packages []string, adjust func(client.ContainerC
 
 // addHost starts another host that accepts publicKey, and adds it to h. If cgroups names a hierarchy of control groups,
 // the host runs systemd.
-func (h *Hosts) add(t testing.TB, image, public, cgroups string, adjust func(client.ContainerCreateOptions)) {
+func (h *Hosts) addHost(t testing.TB, image, publicKey, cgroups string, adjust func(client.ContainerCreateOptions)) {
 	t.Helper()
 
 	o := client.ContainerCreateOptions{
-		Config:     &container.Config{Image: image, Cmd: []string{"sh", "-c", serve + "/usr/sbin/sshd -D", public}},
+		Config: &container.Config{
+			Image: image,
+			Cmd:   []string{"sh", "-c", sshdScript + "/usr/sbin/sshd -D", publicKey},
+		},
 		HostConfig: &container.HostConfig{Init: new(true), NetworkMode: container.NetworkMode(h.network)},
 	}
 
 	if cgroups != "" {
-		bootSystemd(o, cgroups)
+		configureSystemd(o, cgroups)
 	}
 
 	adjust(o)
 
-	made, err := h.api.ContainerCreate(t.Context(), o)
+	created, err := h.api.ContainerCreate(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_, _ = h.api.ContainerRemove(context.WithoutCancel(t.Context()), made.ID, client.ContainerRemoveOptions{
+		_, _ = h.api.ContainerRemove(context.WithoutCancel(t.Context()), created.ID, client.ContainerRemoveOptions{
 			Force:         true,
 			RemoveVolumes: true,
 		})
 	})
 
-	if _, err := h.api.ContainerStart(t.Context(), made.ID, client.ContainerStartOptions{}); err != nil {
+	if _, err := h.api.ContainerStart(t.Context(), created.ID, client.ContainerStartOptions{}); err != nil {
 		t.Fatal(err)
 	}
 
-	seen, err := h.api.ContainerInspect(t.Context(), made.ID, client.ContainerInspectOptions{})
+	inspected, err := h.api.ContainerInspect(t.Context(), created.ID, client.ContainerInspectOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	h.Addresses = append(h.Addresses, seen.Container.NetworkSettings.Networks[h.network].IPAddress.String())
-	h.ids = append(h.ids, made.ID)
+	h.Addresses = append(h.Addresses, inspected.Container.NetworkSettings.Networks[h.network].IPAddress.String())
+	h.containerIDs = append(h.containerIDs, created.ID)
 }
 
 // configureSystemd changes o so that systemd is the first process of the container. systemd creates a control group for
 // each service, so it must be able to write to the hierarchy cgroups. See https://systemd.io/CONTAINER_INTERFACE.
-func bootSystemd(o client.ContainerCreateOptions, cgroups string) {
-	o.Config.Cmd[2] = serve + "/lib/systemd/systemd"
+func configureSystemd(o client.ContainerCreateOptions, cgroups string) {
+	o.Config.Cmd[2] = sshdScript + "/lib/systemd/systemd"
 	o.Config.Env = []string{"container=docker"}
 	o.Config.StopSignal = "SIGRTMIN+3"
 	o.HostConfig.Init = nil
@@ -235,8 +238,8 @@ func (h *Hosts) Run(t testing.TB, address, command string) string {
 
 	args = append(args, "root@"+address, command)
 	// The error is ignored, because grep fails if it finds nothing.
-	said, _ := exec.CommandContext(t.Context(), "ssh", args...).CombinedOutput()
-	return string(said)
+	output, _ := exec.CommandContext(t.Context(), "ssh", args...).CombinedOutput()
+	return string(output)
 }
 
 // Hide makes the other hosts reachable only through bastion: their SSH servers hang up on every other client
@@ -292,7 +295,7 @@ func (h *Hosts) Certify(t testing.TB) string {
 // Restart restarts the host whose index in Addresses is n.
 func (h *Hosts) Restart(t testing.TB, n int) {
 	t.Helper()
-	if _, err := h.api.ContainerRestart(t.Context(), h.ids[n], client.ContainerRestartOptions{}); err != nil {
+	if _, err := h.api.ContainerRestart(t.Context(), h.containerIDs[n], client.ContainerRestartOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -301,7 +304,7 @@ func (h *Hosts) Restart(t testing.TB, n int) {
 func (h *Hosts) Unplug(t testing.TB, address string) {
 	t.Helper()
 	if _, err := h.api.NetworkDisconnect(t.Context(), h.network, client.NetworkDisconnectOptions{
-		Container: h.id(address),
+		Container: h.containerID(address),
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -310,25 +313,31 @@ func (h *Hosts) Unplug(t testing.TB, address string) {
 // Plug reconnects an unplugged host with its previous address, so that open connections survive.
 func (h *Hosts) Plug(t testing.TB, address string) {
 	t.Helper()
-	end := &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: netip.MustParseAddr(address)}}
+	endpoint := &network.EndpointSettings{
+		IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: netip.MustParseAddr(address)},
+	}
 	if _, err := h.api.NetworkConnect(t.Context(), h.network, client.NetworkConnectOptions{
-		Container:      h.id(address),
-		EndpointConfig: end,
+		Container:      h.containerID(address),
+		EndpointConfig: endpoint,
 	}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (h *Hosts) id(address string) string { return h.ids[slices.Index(h.Addresses, address)] }
+func (h *Hosts) containerID(address string) string {
+	return h.containerIDs[slices.Index(h.Addresses, address)]
+}
 
 // listLeftoversScript lists the files, SSH keys and processes that a deployment could leave behind.
-const traces = "ls -a /root /root/.local/share /root/.local/state /tmp; cat /root/.ssh/authorized_keys; ps -e -o args | grep [r]oboconf"
+const listLeftoversScript = "ls -a /root /root/.local/share /root/.local/state /tmp; cat /root/.ssh/authorized_keys; " +
+	"ps -e -o args | grep [r]oboconf"
 
 // Clean checks that nothing of Roboconf is left on the hosts, and that they still have an authorized SSH key.
 func (h *Hosts) Clean(t testing.TB) {
 	t.Helper()
 	for _, address := range h.Addresses {
-		if left := h.Run(t, address, traces); !strings.Contains(left, "ssh-") || strings.Contains(left, "roboconf") {
+		if left := h.Run(t, address, listLeftoversScript); !strings.Contains(left, "ssh-") ||
+			strings.Contains(left, "roboconf") {
 			t.Errorf("left on %s:\n%s", address, left)
 		}
 	}

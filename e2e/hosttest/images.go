@@ -30,7 +30,7 @@ func LocalImage() docker.Image {
 	return docker.Image{Tag: "roboconf/test-ground:1", Packages: hostimage.Minimal}
 }
 
-var packagesLine = regexp.MustCompile(`(?m)^(?:machine\.)?packages = (.*)$`)
+var packagesLinePattern = regexp.MustCompile(`(?m)^(?:machine\.)?packages = (.*)$`)
 
 // SamplePackages returns the Debian packages that the machines and recipes of a sample need, sorted and without
 // duplicates, as in the sample's image.
@@ -49,7 +49,7 @@ func SamplePackages(name string) ([]string, error) {
 			return nil, err
 		}
 
-		if list := packagesLine.FindSubmatch(text); list != nil {
+		if list := packagesLinePattern.FindSubmatch(text); list != nil {
 			packages = append(packages, strings.Split(string(list[1]), ", ")...)
 		}
 	}

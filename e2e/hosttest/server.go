@@ -14,7 +14,7 @@ import (
 const ServerAccount = "admin"
 
 // accountSetupScript creates ServerAccount.
-const accountSetup = `if ! id admin; then
+const accountSetupScript = `if ! id admin; then
 useradd -m -s /bin/bash -p '*' admin; echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin
 mkdir /home/admin/.ssh; echo "$0" >/home/admin/.ssh/authorized_keys; chown -R admin /home/admin
 fi
@@ -23,7 +23,7 @@ fi
 // serverSetupScript runs before systemd. It masks the units that would change the kernel settings and terminals of this
 // host. It removes the image's policy-rc.d, which would keep installed services from starting. It makes /proc/sys and
 // the control groups writable, because a container engine sets up its networks and control groups there.
-const serverSetup = `
+const serverSetupScript = `
 systemctl mask systemd-sysctl systemd-binfmt systemd-modules-load getty.target proc-sys-fs-binfmt_misc.automount
 rm -f /usr/sbin/policy-rc.d; echo 'Acquire::Check-Valid-Until "false";' >/etc/apt/apt.conf.d/99cached-mirror
 for folder in /proc/sys /sys/fs/cgroup/*/; do mount -o remount,bind,rw $folder; done
@@ -33,15 +33,15 @@ for folder in /proc/sys /sys/fs/cgroup/*/; do mount -o remount,bind,rw $folder; 
 // container engine. A container engine works if it is installed there.
 func StartServers(t testing.TB, n int) *Hosts {
 	t.Helper()
-	return start(t, n, []string{"systemd", "sudo"}, func(o client.ContainerCreateOptions) {
-		o.Config.Cmd[2] = accountSetup + o.Config.Cmd[2]
-		allowEngine(o)
+	return startHosts(t, n, []string{"systemd", "sudo"}, func(o client.ContainerCreateOptions) {
+		o.Config.Cmd[2] = accountSetupScript + o.Config.Cmd[2]
+		allowNestedEngine(o)
 	})
 }
 
 // allowNestedEngine changes the options of a systemd container so that a container engine can run inside it.
-func allowEngine(o client.ContainerCreateOptions) {
-	o.Config.Cmd[2] = serverSetup + o.Config.Cmd[2]
+func allowNestedEngine(o client.ContainerCreateOptions) {
+	o.Config.Cmd[2] = serverSetupScript + o.Config.Cmd[2]
 	// Overlay file systems cannot be stacked.
 	o.Config.Volumes = map[string]struct{}{"/var/lib/docker": {}}
 	o.HostConfig.CgroupnsMode = container.CgroupnsModePrivate
@@ -63,18 +63,18 @@ func NewServerCloud(t testing.TB) Cloud {
 
 // serverBootScript starts systemd. It also stands in for udev, by linking the data volume to the first device name
 // under which the machine expects it.
-const serverBoot = beforeBoot + `ln -sf /bin/systemctl /usr/local/sbin/poweroff
+const serverBootScript = beforeBootScript + `ln -sf /bin/systemctl /usr/local/sbin/poweroff
 (until names=$(grep -so '/dev/.*' /etc/systemd/system/roboconf-volume.service); do sleep 1; done
 set -- $names; mkdir -p "${1%/*}"; ln -s /dev/volume "$1") &
 [ ! -f /sys/fs/cgroup/cgroup.controllers ] || mount -o remount,rw /sys/fs/cgroup
 exec /lib/systemd/systemd`
 
 // configureCloudServer changes o so that the container is a machine of NewServerCloud, with volume as its data volume.
-func bootServer(o client.ContainerCreateOptions, volume Disk) {
-	bootSystemd(o, e2e.CgroupsV1)
-	o.Config.Cmd[2] = serverBoot
+func configureCloudServer(o client.ContainerCreateOptions, volume Disk) {
+	configureSystemd(o, e2e.CgroupsV1)
+	o.Config.Cmd[2] = serverBootScript
 	o.Config.Tty = false
-	allowEngine(o)
+	allowNestedEngine(o)
 	o.Config.Volumes = map[string]struct{}{"/var/lib": {}} // /var/lib/docker is left for the data volume
 	o.HostConfig.Devices = []container.DeviceMapping{
 		{PathOnHost: string(volume), PathInContainer: "/dev/volume", CgroupPermissions: "rw"},
@@ -84,7 +84,7 @@ func bootServer(o client.ContainerCreateOptions, volume Disk) {
 // PowerOff kills all processes of a host immediately.
 func (h *Hosts) PowerOff(t testing.TB, address string) {
 	t.Helper()
-	if _, err := h.api.ContainerKill(t.Context(), h.id(address), client.ContainerKillOptions{}); err != nil {
+	if _, err := h.api.ContainerKill(t.Context(), h.containerID(address), client.ContainerKillOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -92,7 +92,9 @@ func (h *Hosts) PowerOff(t testing.TB, address string) {
 // Boot starts a host again and waits for its SSH server. A host that is still running is first shut down cleanly.
 func (h *Hosts) Boot(t testing.TB, address string) {
 	t.Helper()
-	_, err := h.api.ContainerRestart(t.Context(), h.id(address), client.ContainerRestartOptions{Timeout: new(120)})
+	_, err := h.api.ContainerRestart(t.Context(), h.containerID(address), client.ContainerRestartOptions{
+		Timeout: new(120),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

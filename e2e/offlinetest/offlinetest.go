@@ -26,12 +26,12 @@ import (
 )
 
 //go:embed host.sh
-var script string
+var hostScript string
 
 const (
 	// dockerGroupID is the group that may use the engine. Users get the IDs that follow it.
-	group = 61000
-	path  = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+	dockerGroupID = 61000
+	systemPath    = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
 // Host is an offline host. It has its own processes, and no network other than its loopback interface and the bridges
@@ -40,8 +40,8 @@ type Host struct {
 	// Dir is a folder that all users can read. A test can put a workshop kit there.
 	Dir string
 
-	pid   int
-	users atomic.Int32
+	pid       int
+	userCount atomic.Int32
 }
 
 // Start starts a host, and waits for its engine.
@@ -57,16 +57,16 @@ func Start(t testing.TB) *Host {
 
 	// t.TempDir is not used, because only root can enter it and /tmp may be in memory.
 	dir, err := os.MkdirTemp("/var/tmp", "offline-")
-	check(t, err)
-	t.Cleanup(func() { remove(t, dir) })
+	must(t, err)
+	t.Cleanup(func() { removeLeftovers(t, dir) })
 
 	log, err := os.Create(filepath.Join(dir, "engine.log"))
-	check(t, errors.Join(err, os.Chmod(dir, 0o755)))
+	must(t, errors.Join(err, os.Chmod(dir, 0o755)))
 	defer log.Close()
 
 	// The final exit keeps bash running as the first process, so that it reaps orphans.
-	cmd := exec.Command("bash", "-c", script+"exit", "host.sh", dir, strconv.Itoa(group))
-	cmd.Env = []string{"PATH=" + path, "HOME=/run"}
+	cmd := exec.Command("bash", "-c", hostScript+"exit", "host.sh", dir, strconv.Itoa(dockerGroupID))
+	cmd.Env = []string{"PATH=" + systemPath, "HOME=/run"}
 	cmd.Stderr = log
 
 	cmd.SysProcAttr = &syscall.SysProcAttr{
@@ -76,8 +76,8 @@ func Start(t testing.TB) *Host {
 	}
 
 	input, err := cmd.StdinPipe()
-	check(t, err)
-	check(t, cmd.Start())
+	must(t, err)
+	must(t, cmd.Start())
 	// When bash exits, the kernel kills all other processes of the host.
 	t.Cleanup(func() { _ = errors.Join(input.Close(), cmd.Wait()) })
 
@@ -101,7 +101,7 @@ func Start(t testing.TB) *Host {
 }
 
 // removeLeftovers removes the folder and the control groups (version 1 or 2) of a host that has stopped.
-func remove(t testing.TB, dir string) {
+func removeLeftovers(t testing.TB, dir string) {
 	var groups []string
 	roots, _ := filepath.Glob("/sys/fs/cgroup/*/" + filepath.Base(dir)) // the pattern is valid
 	for _, root := range append(roots, "/sys/fs/cgroup/"+filepath.Base(dir)) {
@@ -117,10 +117,10 @@ func remove(t testing.TB, dir string) {
 		_ = os.Remove(name) // Some hierarchies have two names, so the group may be gone.
 	}
 
-	check(t, os.RemoveAll(dir))
+	must(t, os.RemoveAll(dir))
 }
 
-func check(t testing.TB, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -128,9 +128,9 @@ func check(t testing.TB, err error) {
 }
 
 // Command returns a command that root runs on the host.
-func (h *Host) Command(words ...string) *exec.Cmd {
-	cmd := exec.Command("nsenter", append([]string{"-t", strconv.Itoa(h.pid), "-n", "-m", "-p", "--"}, words...)...)
-	cmd.Env = []string{"PATH=" + path, "HOME=/run"}
+func (h *Host) Command(args ...string) *exec.Cmd {
+	cmd := exec.Command("nsenter", append([]string{"-t", strconv.Itoa(h.pid), "-n", "-m", "-p", "--"}, args...)...)
+	cmd.Env = []string{"PATH=" + systemPath, "HOME=/run"}
 	return cmd
 }
 
@@ -150,24 +150,25 @@ type User struct {
 func (h *Host) AddUser(t testing.TB, name string) *User {
 	t.Helper()
 
-	u := &User{Home: filepath.Join(h.Dir, name), host: h, id: group + int(h.users.Add(1))}
+	u := &User{Home: filepath.Join(h.Dir, name), host: h, id: dockerGroupID + int(h.userCount.Add(1))}
 	u.Env = []string{
-		"HOME=" + u.Home, "USER=" + name, "PATH=" + u.Home + "/roboconf-kit:" + path, "LANG=C.UTF-8",
+		"HOME=" + u.Home, "USER=" + name, "PATH=" + u.Home + "/roboconf-kit:" + systemPath, "LANG=C.UTF-8",
 		"TERM=xterm-256color", "AWS_EC2_METADATA_DISABLED=true",
 	}
 
-	entry := fmt.Sprintf("%s:x:%d:%d::%s:/bin/sh", name, u.id, group, u.Home)
-	check(t, errors.Join(os.Mkdir(u.Home, 0o700), os.Chown(u.Home, u.id, group),
+	entry := fmt.Sprintf("%s:x:%d:%d::%s:/bin/sh", name, u.id, dockerGroupID, u.Home)
+	must(t, errors.Join(os.Mkdir(u.Home, 0o700), os.Chown(u.Home, u.id, dockerGroupID),
 		h.Command("sh", "-c", `echo "$0" >>/etc/passwd`, entry).Run()))
 
 	return u
 }
 
 // Command returns a command that runs as the user in the home folder. The caller may start it on a terminal.
-func (u *User) Command(words ...string) *exec.Cmd {
+func (u *User) Command(args ...string) *exec.Cmd {
 	cmd := u.host.Command(append([]string{
-		"setpriv", "--reuid", strconv.Itoa(u.id), "--regid", strconv.Itoa(group), "--clear-groups", "env", "-C", u.Home,
-	}, words...)...)
+		"setpriv", "--reuid", strconv.Itoa(u.id), "--regid",
+		strconv.Itoa(dockerGroupID), "--clear-groups", "env", "-C", u.Home,
+	}, args...)...)
 	cmd.Env = slices.Clone(u.Env)
 	return cmd
 }

@@ -21,7 +21,7 @@ import (
 // requiredImages returns the images that the tests use, without duplicates. It omits the images of tests that are
 // skipped because their need is in missingNeeds. Tests of image building build their own images, and each deployment
 // builds the image of its broker sidecar.
-func images(ctx context.Context, missing []string) ([]docker.Image, error) {
+func requiredImages(ctx context.Context, missingNeeds []string) ([]docker.Image, error) {
 	list := []docker.Image{docker.Base(), docker.BaseOf(debian.Newest), hosttest.HostImage()}
 	packages := map[string][]string{}
 	for _, s := range samples.All() {
@@ -46,21 +46,21 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 		list = append(list, more...)
 	}
 
-	for _, added := range addedImages {
+	for _, added := range djangoImagePackages {
 		list = append(list, docker.BaseOf(debian.Newest).With(added))
 	}
 
 	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
 	list = append(list, docker.MachineImage("", []string{"nginx"})) // for TestMarketLosesNoRequest
 	list = append(list, hosttest.CloudImage(packages["lamp"]...), docker.ServerImage())
-	if !slices.Contains(missing, e2e.Cgroups.Name) {
+	if !slices.Contains(missingNeeds, e2e.Cgroups.Name) {
 		list = append(list, hosttest.HostImage("systemd", "sudo"), hosttest.HostImage(hosttest.ShopPackages()...))
 	}
 
-	if !slices.Contains(missing, e2e.Debian.Name) {
+	if !slices.Contains(missingNeeds, e2e.Debian.Name) {
 		list = append(list, hosttest.LocalImage())
 	}
-	if !slices.Contains(missing, e2e.RabbitMQ.Name) {
+	if !slices.Contains(missingNeeds, e2e.RabbitMQ.Name) {
 		list = append(list, docker.RabbitImage())
 	}
 
@@ -73,11 +73,11 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 }
 
 // maxParallelBuilds is how many images are built or checked at the same time.
-const atOnce = 3
+const maxParallelBuilds = 3
 
 // prepareImages builds the images that the engine lacks, and checks that all images are complete.
-func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
-	list, err := images(ctx, missing)
+func prepareImages(ctx context.Context, out io.Writer, missingNeeds []string) error {
+	list, err := requiredImages(ctx, missingNeeds)
 	if err != nil {
 		return err
 	}
@@ -88,9 +88,9 @@ func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
 	}
 	defer engine.Close()
 
-	began := time.Now()
+	startTime := time.Now()
 
-	slots := make(chan struct{}, atOnce)
+	slots := make(chan struct{}, maxParallelBuilds)
 	errs := make([]error, len(list))
 	var all sync.WaitGroup
 	for n, i := range list {
@@ -107,19 +107,19 @@ func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
 		return err
 	}
 
-	fmt.Fprintf(out, "%d images are ready after %s\n", len(list), time.Since(began).Round(time.Second))
+	fmt.Fprintf(out, "%d images are ready after %s\n", len(list), time.Since(startTime).Round(time.Second))
 	return nil
 }
 
 // prepareImage builds and checks an image, unless the engine already has it and it is complete.
 func prepareImage(ctx context.Context, out io.Writer, engine *docker.Engine, i docker.Image) error {
-	there, err := engine.Has(ctx, i.Tag)
+	exists, err := engine.Has(ctx, i.Tag)
 	if err != nil {
 		return err
 	}
 
 	build := engine.Prepare
-	if there {
+	if exists {
 		if err := engine.Check(ctx, i.Tag); !errors.Is(err, hostimage.ErrIncomplete) {
 			return err
 		}

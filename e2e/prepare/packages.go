@@ -17,7 +17,7 @@ import (
 var testedPackages = []string{"base", "postgresql", "app", "haproxy", "rabbitmq"}
 
 // djangoImagePackages lists the Debian packages of each further image that the machines in TestDjango need.
-var addedImages = [][]string{
+var djangoImagePackages = [][]string{
 	{
 		"gunicorn",
 		"python3",

@@ -26,7 +26,7 @@ func buildCommit(ctx context.Context, out io.Writer, commit string) error {
 	defer os.RemoveAll(source)
 
 	fmt.Fprintln(out, "building the programs of", commit)
-	began := time.Now()
+	startTime := time.Now()
 
 	archive := filepath.Join(source, "source.tar")
 	version := "-ldflags=-s -w -X main.version=" + commit
@@ -52,6 +52,6 @@ func buildCommit(ctx context.Context, out io.Writer, commit string) error {
 		return err
 	}
 
-	fmt.Fprintf(out, "%s is ready after %s\n", dir, time.Since(began).Round(time.Second))
+	fmt.Fprintf(out, "%s is ready after %s\n", dir, time.Since(startTime).Round(time.Second))
 	return nil
 }

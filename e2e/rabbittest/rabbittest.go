@@ -71,7 +71,7 @@ func Shared(t testing.TB) *rabbit.Server {
 	}
 
 	if shared.server == nil && shared.err == nil {
-		shared.server, shared.err = start(program)
+		shared.server, shared.err = startShared(program)
 	}
 
 	if shared.err != nil {
@@ -143,7 +143,7 @@ func Settings(s *rabbit.Server) bus.Settings {
 const StartTimeout = 3 * time.Minute
 
 // startShared starts the shared server, and sets shared.dir at the first call. The caller must hold shared.mu.
-func start(program string) (*rabbit.Server, error) {
+func startShared(program string) (*rabbit.Server, error) {
 	if shared.dir == "" {
 		dir, err := os.MkdirTemp("", "rabbittest")
 		if err != nil {

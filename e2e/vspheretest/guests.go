@@ -22,26 +22,26 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-const powerState = "runtime.powerState"
+const powerStateProperty = "runtime.powerState"
 
 // guestRunner runs a guest system for each virtual machine of the simulator, and reports its address as VMware's guest
 // tools would.
-type guests struct {
+type guestRunner struct {
 	// NoDHCP makes machines that start from now on get only a link-local address.
 	NoDHCP atomic.Bool
 
 	t          testing.TB
 	inventory  *simulator.Registry
 	hypervisor cloudtest.Hypervisor
-	work       sync.WaitGroup
+	pending    sync.WaitGroup
 
-	mu  sync.Mutex
-	all map[types.ManagedObjectReference]*guest
+	mu        sync.Mutex
+	byMachine map[types.ManagedObjectReference]*guest
 }
 
 // guest is the guest system of one virtual machine.
 type guest struct {
-	on, removed atomic.Bool // the state of the machine in the simulator
+	poweredOn, removed atomic.Bool // the state of the machine in the simulator
 
 	mu      sync.Mutex      // held while the guest starts, stops or is removed
 	machine cloudtest.Guest // nil before the first start
@@ -50,11 +50,11 @@ type guest struct {
 
 // watchGuests returns a guestRunner that the inventory notifies of every change. With a nil hypervisor, guests only get
 // an address.
-func watchGuests(t testing.TB, inventory *simulator.Registry, h cloudtest.Hypervisor) *guests {
-	all := &guests{t: t, inventory: inventory, hypervisor: h, all: map[types.ManagedObjectReference]*guest{}}
-	inventory.AddHandler(all)
-	t.Cleanup(all.work.Wait)
-	return all
+func watchGuests(t testing.TB, inventory *simulator.Registry, h cloudtest.Hypervisor) *guestRunner {
+	r := &guestRunner{t: t, inventory: inventory, hypervisor: h, byMachine: map[types.ManagedObjectReference]*guest{}}
+	inventory.AddHandler(r)
+	t.Cleanup(r.pending.Wait)
+	return r
 }
 
 // UserData returns the decoded user data that cloud-init reads in a machine (cloud-init documentation, data source
@@ -78,71 +78,71 @@ func UserData(config *types.VirtualMachineConfigInfo) ([]byte, error) {
 
 // Reference returns the made-up reference under which the simulator registers this handler. It implements
 // simulator.RegisterObject.
-func (*guests) Reference() types.ManagedObjectReference {
+func (*guestRunner) Reference() types.ManagedObjectReference {
 	return types.ManagedObjectReference{Type: "Guests", Value: "guests"}
 }
 
 // PutObject does nothing, because a new machine needs no guest until it is powered on. It implements
 // simulator.RegisterObject.
-func (*guests) PutObject(*simulator.Context, mo.Reference) {}
+func (*guestRunner) PutObject(*simulator.Context, mo.Reference) {}
 
 // UpdateObject starts or stops the guest of a machine whose power state has changed. It implements
 // simulator.RegisterObject. The caller holds the lock of the object.
-func (all *guests) UpdateObject(_ *simulator.Context, changed mo.Reference, changes []types.PropertyChange) {
+func (r *guestRunner) UpdateObject(_ *simulator.Context, changed mo.Reference, changes []types.PropertyChange) {
 	vm, ok := changed.(*mo.VirtualMachine)
 	for _, c := range changes {
-		if !ok || c.Name != powerState {
+		if !ok || c.Name != powerStateProperty {
 			continue
 		}
 
 		userData, err := UserData(vm.Config)
 		if err != nil {
-			all.t.Errorf("read the user data of %s: %v", vm.Name, err)
+			r.t.Errorf("read the user data of %s: %v", vm.Name, err)
 		}
 
-		all.mu.Lock()
-		if all.all[vm.Self] == nil {
-			all.all[vm.Self] = new(guest)
+		r.mu.Lock()
+		if r.byMachine[vm.Self] == nil {
+			r.byMachine[vm.Self] = new(guest)
 		}
 
-		g := all.all[vm.Self]
-		all.mu.Unlock()
+		g := r.byMachine[vm.Self]
+		r.mu.Unlock()
 
-		g.on.Store(vm.Runtime.PowerState == types.VirtualMachinePowerStatePoweredOn)
-		all.follow(vm.Self, g, userData)
+		g.poweredOn.Store(vm.Runtime.PowerState == types.VirtualMachinePowerStatePoweredOn)
+		r.reconcile(vm.Self, g, userData)
 	}
 }
 
 // RemoveObject removes the guest of a destroyed machine. It implements simulator.RegisterObject.
-func (all *guests) RemoveObject(_ *simulator.Context, vm types.ManagedObjectReference) {
-	all.mu.Lock()
-	g := all.all[vm]
-	delete(all.all, vm)
-	all.mu.Unlock()
+func (r *guestRunner) RemoveObject(_ *simulator.Context, vm types.ManagedObjectReference) {
+	r.mu.Lock()
+	g := r.byMachine[vm]
+	delete(r.byMachine, vm)
+	r.mu.Unlock()
 
 	if g != nil {
 		g.removed.Store(true)
-		all.follow(vm, g, nil)
+		r.reconcile(vm, g, nil)
 	}
 }
 
 // reconcile starts, stops or removes a guest in the background, so that it matches the state of its machine in the
 // simulator.
-func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []byte) {
-	all.work.Go(func() {
+func (r *guestRunner) reconcile(vm types.ManagedObjectReference, g *guest, userData []byte) {
+	r.pending.Go(func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 
 		var err error
-		switch on := g.on.Load(); {
+		switch on := g.poweredOn.Load(); {
 		case g.removed.Load() && g.machine != nil:
 			err = g.machine.Remove()
 		case g.removed.Load(), on == g.running:
 		case on:
 			var address string
-			address, err = all.start(g, userData)
+			address, err = r.startGuest(g, userData)
 			g.running = err == nil
-			all.set(vm, "guest.ipAddress", address)
+			r.setProperty(vm, "guest.ipAddress", address)
 		default: // The machine keeps its most recent address, as in vCenter.
 			g.running = false
 			if g.machine != nil {
@@ -151,20 +151,20 @@ func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []
 		}
 
 		if err != nil {
-			all.t.Errorf("the guest of %s: %v", vm.Value, err)
+			r.t.Errorf("the guest of %s: %v", vm.Value, err)
 		}
 	})
 }
 
 // startGuest starts a guest and returns its address. It admits all connections, because vSphere has no firewall.
-func (all *guests) start(g *guest, userData []byte) (address string, err error) {
+func (r *guestRunner) startGuest(g *guest, userData []byte) (address string, err error) {
 	switch {
-	case all.NoDHCP.Load():
+	case r.NoDHCP.Load():
 		return "fe80::250:56ff:fe00:1", nil
-	case all.hypervisor == nil:
+	case r.hypervisor == nil:
 		return "192.0.2.10", nil
 	case g.machine == nil:
-		g.machine, err = all.hypervisor.Boot(userData)
+		g.machine, err = r.hypervisor.Boot(userData)
 	default:
 		err = g.machine.Start(false)
 	}
@@ -178,10 +178,10 @@ func (all *guests) start(g *guest, userData []byte) (address string, err error) 
 }
 
 // detectPowerOffs marks the machines whose guests have shut down as powered off in the simulator.
-func (all *guests) noticePowerOff() {
-	all.mu.Lock()
-	known := maps.Clone(all.all)
-	all.mu.Unlock()
+func (r *guestRunner) detectPowerOffs() {
+	r.mu.Lock()
+	known := maps.Clone(r.byMachine)
+	r.mu.Unlock()
 
 	for vm, g := range known {
 		if !g.mu.TryLock() { // The guest is starting, stopping or being removed.
@@ -190,16 +190,16 @@ func (all *guests) noticePowerOff() {
 
 		if g.running && g.machine != nil && !g.machine.Running() {
 			g.running = false
-			all.set(vm, powerState, types.VirtualMachinePowerStatePoweredOff)
+			r.setProperty(vm, powerStateProperty, types.VirtualMachinePowerStatePoweredOff)
 		}
 		g.mu.Unlock()
 	}
 }
 
 // setProperty changes a property of a machine in the simulator, unless the machine no longer exists.
-func (all *guests) set(vm types.ManagedObjectReference, property string, value any) {
-	if found := all.inventory.Get(vm); found != nil {
-		ctx := &simulator.Context{Context: context.Background(), Map: all.inventory}
-		all.inventory.AtomicUpdate(ctx, found, []types.PropertyChange{{Name: property, Val: value}})
+func (r *guestRunner) setProperty(vm types.ManagedObjectReference, property string, value any) {
+	if found := r.inventory.Get(vm); found != nil {
+		ctx := &simulator.Context{Context: context.Background(), Map: r.inventory}
+		r.inventory.AtomicUpdate(ctx, found, []types.PropertyChange{{Name: property, Val: value}})
 	}
 }

@@ -41,7 +41,7 @@ type Options struct {
 // VCenter is a running simulator.
 type VCenter struct {
 	*simulator.Model
-	*guests
+	*guestRunner
 	Server *simulator.Server
 	URL    string // the address of the server, without credentials
 }
@@ -71,11 +71,11 @@ func Start(t testing.TB, o Options) *VCenter {
 		pool.(*simulator.ResourcePool).Runtime.Memory.MaxUsage = 64 << 30
 	}
 
-	v.guests = watchGuests(t, v.Map(), o.Machines)
+	v.guestRunner = watchGuests(t, v.Map(), o.Machines)
 
 	v.Map().Handler = func(_ *simulator.Context, m *simulator.Method) (mo.Reference, types.BaseMethodFault) {
 		if m.Name == "FindByUuid" {
-			v.noticePowerOff()
+			v.detectPowerOffs()
 		}
 		if strings.HasSuffix(m.Name, "_Task") {
 			v.awaitDeletions()
@@ -96,7 +96,7 @@ func Start(t testing.TB, o Options) *VCenter {
 
 	v.Server = v.Service.NewServer()
 	if o.Machines != nil {
-		v.Server.Config.Handler = v.inTurn(v.Server.Config.Handler)
+		v.Server.Config.Handler = v.serializeRequests(v.Server.Config.Handler)
 	}
 
 	if o.Wrap != nil {
@@ -133,11 +133,11 @@ func (v *VCenter) Clones() (ids []string) {
 // serializeRequests returns a handler that serves one request at a time, and waits for the tasks that the request
 // starts. This is needed because a manager destroys machines concurrently, and the simulator then changes their
 // datastore without a lock.
-func (v *VCenter) inTurn(next http.Handler) http.Handler {
-	var turn sync.Mutex
+func (v *VCenter) serializeRequests(next http.Handler) http.Handler {
+	var mu sync.Mutex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		turn.Lock()
-		defer turn.Unlock()
+		mu.Lock()
+		defer mu.Unlock()
 
 		next.ServeHTTP(w, r)
 

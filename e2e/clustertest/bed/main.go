@@ -28,19 +28,19 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, verb string) error {
-	switch verb {
+func run(ctx context.Context, kind string) error {
+	switch kind {
 	case "swarm":
-		return hold(ctx, clustertest.StartSwarm, clustertest.SwarmVariable, swarmHelp)
+		return runUntilInterrupted(ctx, clustertest.StartSwarm, clustertest.SwarmVariable, swarmHelp)
 	case "kubernetes":
-		return hold(ctx, clustertest.StartKubernetes, clustertest.KubernetesVariable, kubernetesHelp)
+		return runUntilInterrupted(ctx, clustertest.StartKubernetes, clustertest.KubernetesVariable, kubernetesHelp)
 	}
 
 	return errors.New("usage: bed swarm|kubernetes")
 }
 
 const (
-	help = `  $BED/bed.sh run bash        # a shell in the network of the bed
+	commonHelp = `  $BED/bed.sh run bash        # a shell in the network of the bed
   $BED/bed.sh on node1 bash   # a shell on a node
 `
 	swarmHelp = `  $BED/bed.sh on node1 docker node ls
@@ -51,8 +51,10 @@ const (
 
 // runUntilInterrupted starts a bed, prints how to use it, and closes it when ctx is canceled. envVariable is the
 // variable that makes tests use this bed.
-func hold(ctx context.Context, start func(context.Context) (*clustertest.Bed, error), variable, more string) error {
-	began := time.Now()
+func runUntilInterrupted(
+	ctx context.Context, start func(context.Context) (*clustertest.Bed, error), envVariable, extraHelp string,
+) error {
+	startTime := time.Now()
 
 	b, err := start(ctx)
 	if err != nil {
@@ -60,8 +62,8 @@ func hold(ctx context.Context, start func(context.Context) (*clustertest.Bed, er
 	}
 
 	fmt.Printf("Ready after %s. Ctrl-C or kill %d removes the bed.\n",
-		time.Since(began).Round(time.Second), os.Getpid())
-	fmt.Printf("  BED=%s\n  export %s=$BED   # tests use this bed\n%s\n", b.Dir, variable, help+more)
+		time.Since(startTime).Round(time.Second), os.Getpid())
+	fmt.Printf("  BED=%s\n  export %s=$BED   # tests use this bed\n%s\n", b.Dir, envVariable, commonHelp+extraHelp)
 	<-ctx.Done()
 
 	return b.Close()

@@ -17,13 +17,13 @@ import (
 // time that startBare takes. startBare starts the same number of containers from the same image without agents, and
 // returns when they are running. The manager is already running during the measurement, and the nodes already have the
 // image. Benchmark uses only the fields Bed, Env, Flags and Target of c.
-func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remove func())) {
+func Benchmark(b *testing.B, c Cluster, startBare func(b *testing.B, count int) (remove func())) {
 	const machines = 20
 	// /vm1 is never undeployed, because a manager without machines exits.
-	u := c.user(b, Machines(b, "Crowd", 1+machines, ""))
+	u := c.newUser(b, Machines(b, "Crowd", 1+machines, ""))
 	u.Run(b, "", "push", "--yes")
 
-	var with, without time.Duration
+	var agentTime, bareTime time.Duration
 	for b.Loop() {
 		for n := range machines {
 			u.Run(b, "", "do", "undeploy", "all", fmt.Sprint("/vm", n+2))
@@ -35,13 +35,13 @@ func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remo
 			})
 		})
 
-		began := time.Now()
-		remove := bare(b, machines)
-		took := time.Since(began)
-		without += took
+		startTime := time.Now()
+		remove := startBare(b, machines)
+		took := time.Since(startTime)
+		bareTime += took
 		remove()
 
-		began = time.Now()
+		startTime = time.Now()
 		u.Run(b, "", "do", "deploy", "all")
 
 		// Polling the status starts programs that compete with the nodes for the CPUs, so wait first. This does not
@@ -51,11 +51,13 @@ func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remo
 		}
 
 		all := u.Await(b, "the agents", Started).Instances // The bed shares the clock of this host.
-		with += slices.MaxFunc(all, func(x, y api.Instance) int { return x.Since.Compare(y.Since) }).Since.Sub(began)
+		agentTime += slices.MaxFunc(all, func(x, y api.Instance) int {
+			return x.Since.Compare(y.Since)
+		}).Since.Sub(startTime)
 	}
 
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(with.Seconds()/float64(b.N), "s/agents")
-	b.ReportMetric(without.Seconds()/float64(b.N), "s/bare")
-	b.ReportMetric(float64(with)/float64(without), "ratio")
+	b.ReportMetric(agentTime.Seconds()/float64(b.N), "s/agents")
+	b.ReportMetric(bareTime.Seconds()/float64(b.N), "s/bare")
+	b.ReportMetric(float64(agentTime)/float64(bareTime), "ratio")
 }

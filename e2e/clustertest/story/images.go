@@ -76,14 +76,14 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	c.Bed.Docker(t, builder, "build", "--tag", frontImage, filepath.Join(project, "front"))
 	c.Bed.Docker(t, builder, "push", frontImage)
 	c.Env = append([]string{"DOCKER_HOST=" + c.Bed.DockerHost(builder)}, c.Env...)
-	s := &story{Cluster: c, User: c.user(t, filepath.Join(project, "roboconf"))}
+	s := &story{Cluster: c, User: c.newUser(t, filepath.Join(project, "roboconf"))}
 	s.Fails(t, storeRecipe+":1: the key build needs a registry", "push", "--yes")
 	s.Edit(t, TargetFile, "", "engine.registry = "+clustertest.Registry+"/team\n")
 
-	said := s.Run(t, "pushing "+clustertest.Registry+"/team/roboconf-images.store", "push", "--yes")
-	s.page = strings.TrimSpace(regexp.MustCompile(`http://\S+:` + f.Port + `/\n$`).FindString(said))
-	if !strings.Contains(said, "of /store: new") || s.page == "" {
-		t.Fatalf("the push lacks the volume or the address:\n%s", said)
+	output := s.Run(t, "pushing "+clustertest.Registry+"/team/roboconf-images.store", "push", "--yes")
+	s.pageURL = strings.TrimSpace(regexp.MustCompile(`http://\S+:` + f.Port + `/\n$`).FindString(output))
+	if !strings.Contains(output, "of /store: new") || s.pageURL == "" {
+		t.Fatalf("the push lacks the volume or the address:\n%s", output)
 	}
 	s.checkStarts(t, f.Hostname, "first")
 	if all := f.Workloads(); !strings.Contains(all, frontImage+"@sha256:") {
@@ -95,7 +95,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.Edit(t, storeRecipe, "data:/data:ro", "data:/data, ./front:/front")
 	s.Edit(t, storeDockerfile, "first", "second")
 	s.Run(t, "outside of volumes is lost with /store", "push", "--plan")
-	s.apply(t)
+	s.planAndApply(t)
 	log := s.checkStarts(t, f.Hostname, "first", "second")
 	s.Run(t, "no drift", "drift")
 	s.Run(t, log, "shell", "/store", "--", "cat", "/data/log")
@@ -108,26 +108,27 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 
 	s.Edit(t, storeDockerfile, "CMD ", "CMD echo no $((6 * 7)) here >&2; exit 3; ")
 	plan := s.Run(t, "its image changed", "push", "--plan")
-	said = s.Fails(t, "no 42 here", "push", "--apply", regexp.MustCompile(`--apply (\w+)`).FindStringSubmatch(plan)[1])
-	if !strings.Contains(said, "exit 3") {
-		t.Errorf("the push lacks the exit code:\n%s", said)
+	output = s.Fails(t, "no 42 here", "push", "--apply",
+		regexp.MustCompile(`--apply (\w+)`).FindStringSubmatch(plan)[1])
+	if !strings.Contains(output, "exit 3") {
+		t.Errorf("the push lacks the exit code:\n%s", output)
 	}
 
 	domain := s.Await(t, "the status", func(st api.Status) bool { return st.Running }).Domain
 	s.Run(t, "", "destroy", "--volumes")
-	s.checkLeft(t, domain, 0)
+	s.checkLeftovers(t, domain, 0)
 }
 
 // checkAddress checks that the front keeps its public address when it is replaced. It then removes the front, and
 // checks that the address is removed too.
 func (s *story) checkAddress(t *testing.T, f ImageFacts) {
 	s.Edit(t, "graph/Front/recipe.properties", "8091:8090", "8091:8090, 8092:8092")
-	s.apply(t)
+	s.planAndApply(t)
 	s.checkStarts(t, f.Hostname, "first", "second")
 
 	before := f.Addresses()
 	s.Edit(t, "instances/main.instances", frontInstance, "")
-	s.apply(t)
+	s.planAndApply(t)
 	wait.True(t, "the removal of the address", func() bool { return f.Addresses() == before-1 })
 }
 
@@ -138,7 +139,7 @@ func (s *story) checkStarts(t *testing.T, hostname string, versions ...string) (
 
 	rest := " 1000 /data " + hostname + " sealed-value\n"
 	want := regexp.MustCompile("^" + strings.Join(versions, rest) + rest + "$")
-	log, err := s.request(t.Context(), http.MethodGet, s.page+"log", "")
+	log, err := s.fetchText(t.Context(), http.MethodGet, s.pageURL+"log", "")
 	if err != nil || !want.MatchString(log) {
 		t.Fatalf("the log is %q, not %s: %v", log, want, err)
 	}

@@ -48,7 +48,7 @@ type Cluster struct {
 }
 
 // newUser returns a user for the application in dir, after adding an environment that deploys to this cluster.
-func (c Cluster) user(t testing.TB, dir string) *User {
+func (c Cluster) newUser(t testing.TB, dir string) *User {
 	u := NewUser(t, c.Bed, dir, c.Env...)
 	u.AddEnvironment(t, c.Flags...)
 	u.Edit(t, TargetFile, "", c.Target+"\n")
@@ -60,44 +60,44 @@ type story struct {
 	Cluster
 	*User
 	// pageURL is the address of the application's web page.
-	page string
+	pageURL string
 	// startRevision is the revision before the first event of the first push.
-	revision uint64
+	startRevision uint64
 	// writerLog is the content of the writer's file at the previous call of checkWriter.
-	written string
+	writerLog string
 }
 
 const (
-	instancesFile = "instances/main.instances"
-	entry         = "written-before-the-faults"
+	instancesFile  = "instances/main.instances"
+	guestBookEntry = "written-before-the-faults"
 )
 
 // Run tests the lamp sample from roboconf env add to roboconf destroy, in a series of subtests. It stops at the first
 // subtest that fails.
 func Run(t *testing.T, c Cluster) {
-	s := &story{Cluster: c, User: c.user(t, deploymenttest.Sample(t, "lamp"))}
+	s := &story{Cluster: c, User: c.newUser(t, deploymenttest.Sample(t, "lamp"))}
 	for _, chapter := range []struct {
 		name string
 		test func(*testing.T)
 	}{
-		{"a push ends with the page", s.push},
-		{"the console has the states in the simulated order", s.console},
-		{"status, logs, shell", s.inspect},
-		{"a rollout under load", s.rollout},
+		{"a push ends with the page", s.testFirstPush},
+		{"the console has the states in the simulated order", s.testConsole},
+		{"status, logs, shell", s.testInspection},
+		{"a rollout under load", s.testRollout},
 		{"a third Tomcat and a writer", func(t *testing.T) {
 			s.addWriter(t)
-			s.grow(t)
+			s.scaleUp(t)
 		}},
-		{"a node is cut off", s.cut},
-		{"the node returns", s.recovered},
+		{"a node is cut off", s.testNodeCutOff},
+		{"the node returns", s.testRecovery},
 		{"scaling down and up", func(t *testing.T) {
-			s.shrink(t)
-			s.grow(t)
+			s.scaleDown(t)
+			s.scaleUp(t)
 		}},
-		{"a node is drained", s.drain},
-		{"the node is used again", s.recovered},
-		{"the manager is killed", s.kill},
-		{"destroy leaves only the volume", s.destroy},
+		{"a node is drained", s.testDrain},
+		{"the node is used again", s.testRecovery},
+		{"the manager is killed", s.testManagerKill},
+		{"destroy leaves only the volume", s.testDestroy},
 	} {
 		if !t.Run(chapter.name, chapter.test) {
 			return
@@ -107,7 +107,7 @@ func Run(t *testing.T, c Cluster) {
 
 // testFirstPush deploys the application to the safe node, records the page's URL and the start revision in s, and
 // writes an entry into the guest book.
-func (s *story) push(t *testing.T) {
+func (s *story) testFirstPush(t *testing.T) {
 	s.Cordon(t, s.Victim)
 
 	type line struct {
@@ -115,31 +115,31 @@ func (s *story) push(t *testing.T) {
 		Endpoint string
 	}
 
-	for _, l := range objects[line](s.Run(t, `"endpoint":"http`, "push", "--yes", "--format", "json")) {
-		s.page = cmp.Or(l.Endpoint, s.page)
-		if l.Event != nil && (s.revision == 0 || l.Event.Rev <= s.revision) {
-			s.revision = l.Event.Rev - 1
+	for _, l := range decodeJSONLines[line](s.Run(t, `"endpoint":"http`, "push", "--yes", "--format", "json")) {
+		s.pageURL = cmp.Or(l.Endpoint, s.pageURL)
+		if l.Event != nil && (s.startRevision == 0 || l.Event.Rev <= s.startRevision) {
+			s.startRevision = l.Event.Rev - 1
 		}
 	}
 
-	s.serves(t, "This line comes from the database", "/app1", "/app2")
+	s.awaitServing(t, "This line comes from the database", "/app1", "/app2")
 
-	if _, err := s.request(t.Context(), http.MethodPost, s.page+"?words="+entry, ""); err != nil {
+	if _, err := s.fetchText(t.Context(), http.MethodPost, s.pageURL+"?words="+guestBookEntry, ""); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // planAndApply pushes the application by confirming the digest of its plan, which also works for plans that stop
 // something.
-func (s *story) apply(t *testing.T) {
+func (s *story) planAndApply(t *testing.T) {
 	t.Helper()
-	said := s.Run(t, "--apply ", "push", "--plan")
-	s.Run(t, "", "push", "--apply", regexp.MustCompile(`--apply (\w*)`).FindStringSubmatch(said)[1])
+	output := s.Run(t, "--apply ", "push", "--plan")
+	s.Run(t, "", "push", "--apply", regexp.MustCompile(`--apply (\w*)`).FindStringSubmatch(output)[1])
 }
 
 // testInspection runs the commands that inspect a deployment: status, logs, shell, drift and orphans.
-func (s *story) inspect(t *testing.T) {
-	s.Run(t, s.page, "status")
+func (s *story) testInspection(t *testing.T) {
+	s.Run(t, s.pageURL, "status")
 	database := Instance(s.Await(t, "the status", Started), "/back").Address
 	s.Run(t, "reads guestbook at "+database+":3306", "logs", "/app1")
 	s.Run(t, database, "shell", "/back", "--", "cat", "/etc/hosts")
@@ -154,29 +154,29 @@ func (s *story) inspect(t *testing.T) {
 }
 
 // testRollout deploys a changed page while clients keep requesting it.
-func (s *story) rollout(t *testing.T) {
-	stop := s.load(t)
+func (s *story) testRollout(t *testing.T) {
+	stop := s.startLoad(t)
 	defer stop()
 	s.Edit(t, "graph/GuestBook/files/guestbook/index.jsp", "<h1>Guest book", "<h1>Second edition")
-	s.apply(t)
-	s.serves(t, "Second edition", "/app1", "/app2")
+	s.planAndApply(t)
+	s.awaitServing(t, "Second edition", "/app1", "/app2")
 }
 
 // scaleUp adds /app3, and checks that it serves the page. /app3 and any other new machines are placed on the victim
 // node.
-func (s *story) grow(t *testing.T) {
+func (s *story) scaleUp(t *testing.T) {
 	s.Cordon(t, s.Safe)
 	s.Edit(t, instancesFile, "count: 2;", "count: 3;")
-	s.apply(t)
-	s.serves(t, entry, "/app1", "/app2", "/app3")
+	s.planAndApply(t)
+	s.awaitServing(t, guestBookEntry, "/app1", "/app2", "/app3")
 	s.Run(t, "", "drift")
 	s.Await(t, "the node of /app3", func(st api.Status) bool { return Instance(st, "/app3").Node == s.Victim.Name })
 }
 
 // scaleDown removes /app3, and checks that it is gone from the status.
-func (s *story) shrink(t *testing.T) {
+func (s *story) scaleDown(t *testing.T) {
 	s.Edit(t, instancesFile, "count: 3;", "count: 2;")
-	s.apply(t)
+	s.planAndApply(t)
 	if i := Instance(s.Await(t, "the status", Started), "/app3"); i.Path != "" {
 		t.Fatalf("/app3 is still %s", i.State)
 	}
@@ -184,7 +184,7 @@ func (s *story) shrink(t *testing.T) {
 
 // testNodeCutOff disconnects the victim node, and checks that the machines on the safe node still serve the page. If
 // the orchestrator replaces lost containers, /app3 must also move.
-func (s *story) cut(t *testing.T) {
+func (s *story) testNodeCutOff(t *testing.T) {
 	s.checkWriter(t)
 	s.Run(t, "", "shell", "/store", "--", "touch", "/tmp/slow")
 	before := s.Await(t, "the status", Started)
@@ -192,36 +192,36 @@ func (s *story) cut(t *testing.T) {
 	s.AwaitLoss(t, s.Victim)
 
 	if s.Replaces {
-		s.moved(t, before)
+		s.awaitMove(t, before)
 	}
 
-	s.servesAgain(t, entry, "/app1", "/app2")
+	s.awaitServingAgain(t, guestBookEntry, "/app1", "/app2")
 }
 
 // testDrain drains the victim node, and checks that /app3 moves.
-func (s *story) drain(t *testing.T) {
+func (s *story) testDrain(t *testing.T) {
 	before := s.Await(t, "the status", Started)
 	s.Drain(t, s.Victim)
-	s.moved(t, before)
+	s.awaitMove(t, before)
 }
 
 // awaitMove waits until /app3 serves the page from another address than before. All machines must keep their IDs.
-func (s *story) moved(t *testing.T, before api.Status) {
+func (s *story) awaitMove(t *testing.T, before api.Status) {
 	t.Helper()
-	now := s.Await(t, "/app3 to start elsewhere", func(st api.Status) bool {
+	after := s.Await(t, "/app3 to start elsewhere", func(st api.Status) bool {
 		const book = "/app3/tomcat/guestbook"
 		return isStarted(Instance(st, book)) && Instance(st, book).Since.After(Instance(before, book).Since) &&
 			Instance(st, "/app3").Address != Instance(before, "/app3").Address
 	})
-	s.servesAgain(t, entry, "/app3")
-	sameMachines(t, before, now)
+	s.awaitServingAgain(t, guestBookEntry, "/app3")
+	checkSameMachines(t, before, after)
 }
 
 // checkSameMachines checks that each instance has the same machine ID in both statuses.
-func sameMachines(t *testing.T, before, now api.Status) {
+func checkSameMachines(t *testing.T, before, after api.Status) {
 	t.Helper()
 	for _, i := range before.Instances {
-		if id := Instance(now, i.Path).MachineID; id != i.MachineID {
+		if id := Instance(after, i.Path).MachineID; id != i.MachineID {
 			t.Errorf("%s was the machine %q, and is %q", i.Path, i.MachineID, id)
 		}
 	}
@@ -229,29 +229,29 @@ func sameMachines(t *testing.T, before, now api.Status) {
 
 // testRecovery checks that, after a fault, the writer has lost no data and all three application servers serve the page
 // again.
-func (s *story) recovered(t *testing.T) {
+func (s *story) testRecovery(t *testing.T) {
 	s.checkWriter(t)
 	s.Await(t, "everything to start", Started)
-	s.servesAgain(t, entry, "/app1", "/app2", "/app3")
+	s.awaitServingAgain(t, guestBookEntry, "/app1", "/app2", "/app3")
 }
 
 // testManagerKill kills the manager under load. It checks that no request fails, and that no machine is replaced and
 // the writer is not restarted when the manager comes back.
-func (s *story) kill(t *testing.T) {
+func (s *story) testManagerKill(t *testing.T) {
 	before := s.Await(t, "the status", Started)
 	writers := s.checkWriter(t)
-	stop := s.load(t)
+	stop := s.startLoad(t)
 	defer stop()
 
 	s.KillManager(t, before)
-	s.serves(t, entry, "/app1", "/app2", "/app3")
+	s.awaitServing(t, guestBookEntry, "/app1", "/app2", "/app3")
 
 	if !s.RestartsManager {
 		s.Await(t, "the end of the manager", func(st api.Status) bool { return !st.Running })
 		s.Run(t, "", "push", "--yes")
 	}
 
-	sameMachines(t, before, s.Await(t, "the manager to hear all agents", Started))
+	checkSameMachines(t, before, s.Await(t, "the manager to hear all agents", Started))
 
 	if s.checkWriter(t) != writers {
 		t.Error("the writer was restarted")
@@ -262,23 +262,23 @@ func (s *story) kill(t *testing.T) {
 
 // testDestroy checks that roboconf destroy leaves only the writer's volume, that the next push reuses the volume, and
 // that destroy --volumes removes it.
-func (s *story) destroy(t *testing.T) {
+func (s *story) testDestroy(t *testing.T) {
 	domain := s.Await(t, "the status", Started).Domain
 	s.Run(t, "volume", "destroy")
-	s.checkLeft(t, domain, 1)
+	s.checkLeftovers(t, domain, 1)
 	s.Fails(t, "with data for the next machine", "orphans")
 
 	clitest.Write(t, filepath.Join(s.Dir, instancesFile), writerInstance)
 	s.Run(t, "of /store: the one of", "push", "--yes")
 	s.checkWriter(t)
 	s.Run(t, "", "destroy", "--volumes")
-	s.checkLeft(t, domain, 0)
+	s.checkLeftovers(t, domain, 0)
 }
 
 // checkLeftovers checks that the orchestrator has exactly wantVolumes volumes of a deployment, and nothing else.
-func (c Cluster) checkLeft(t *testing.T, domain string, want int) {
+func (c Cluster) checkLeftovers(t *testing.T, domain string, wantVolumes int) {
 	t.Helper()
-	if volumes, others := c.Left(t, domain); len(volumes) != want || len(others) > 0 {
-		t.Fatalf("there are %q and %q, want %d volumes and nothing else", volumes, others, want)
+	if volumes, others := c.Left(t, domain); len(volumes) != wantVolumes || len(others) > 0 {
+		t.Fatalf("there are %q and %q, want %d volumes and nothing else", volumes, others, wantVolumes)
 	}
 }

@@ -29,7 +29,7 @@ const Environment = "prod"
 
 // commandTimeout is how long a command may take. It is a multiple of wait.Limit, because a push waits several times in
 // a row.
-const commandLimit = 5 * wait.Limit
+const commandTimeout = 5 * wait.Limit
 
 // User runs roboconf in the folder of an application, in the outer network of a bed.
 type User struct {
@@ -44,9 +44,9 @@ type User struct {
 // NewUser returns a user with its own state and configuration folders. env has additional environment variables.
 func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *User {
 	t.Helper()
-	own := t.TempDir()
-	env = append([]string{"XDG_STATE_HOME=" + own, "XDG_CONFIG_HOME=" + own, "PWD=" + dir}, env...)
-	t.Cleanup(func() { testenv.KeepLogs(t, own) })
+	home := t.TempDir()
+	env = append([]string{"XDG_STATE_HOME=" + home, "XDG_CONFIG_HOME=" + home, "PWD=" + dir}, env...)
+	t.Cleanup(func() { testenv.KeepLogs(t, home) })
 	env = slices.Concat(os.Environ(), []string{"LC_ALL=C.UTF-8"}, env)
 	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: env}
 }
@@ -61,8 +61,8 @@ func (u *User) AddEnvironment(t testing.TB, flags ...string) {
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, command := range []string{"status", "logs"} {
-				said, _ := u.Try(command) // The output says what is wrong.
-				t.Logf("roboconf %s:\n%s", command, said[max(0, len(said)-6000):])
+				output, _ := u.Try(command) // The output says what is wrong.
+				t.Logf("roboconf %s:\n%s", command, output[max(0, len(output)-6000):])
 			}
 		}
 		_, _ = u.Try("destroy", "--volumes") // The test may already have destroyed it.
@@ -90,69 +90,69 @@ func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 
 // Try runs roboconf and returns its output and its error, without failing the test.
 func (u *User) Try(args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
-	said, err := u.command(ctx, args...).CombinedOutput()
-	return string(said), err
+	output, err := u.command(ctx, args...).CombinedOutput()
+	return string(output), err
 }
 
 // Run runs roboconf and returns its output. The command must succeed, and its output must contain want.
 func (u *User) Run(t testing.TB, want string, args ...string) string {
 	t.Helper()
-	said, err := u.Try(args...)
-	if err != nil || !strings.Contains(said, want) {
-		t.Fatalf("roboconf %s: %v, want %q:\n%s", strings.Join(args, " "), err, want, said)
+	output, err := u.Try(args...)
+	if err != nil || !strings.Contains(output, want) {
+		t.Fatalf("roboconf %s: %v, want %q:\n%s", strings.Join(args, " "), err, want, output)
 	}
-	return said
+	return output
 }
 
 // Fails runs roboconf and returns its output. The command must fail, and its output must contain want.
 func (u *User) Fails(t testing.TB, want string, args ...string) string {
 	t.Helper()
-	said, err := u.Try(args...)
-	if err == nil || !strings.Contains(said, want) {
-		t.Fatalf("roboconf %s: %v, want a failure with %q:\n%s", strings.Join(args, " "), err, want, said)
+	output, err := u.Try(args...)
+	if err == nil || !strings.Contains(output, want) {
+		t.Fatalf("roboconf %s: %v, want a failure with %q:\n%s", strings.Join(args, " "), err, want, output)
 	}
-	return said
+	return output
 }
 
 // Edit replaces the first occurrence of old in a file of the application. If old is empty, the replacement is inserted
 // at the beginning of the file.
-func (u *User) Edit(t testing.TB, file, old, changed string) {
+func (u *User) Edit(t testing.TB, file, old, replacement string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(u.Dir, file))
 	if err != nil || !strings.Contains(string(text), old) {
 		t.Fatalf("%s lacks %q: %v\n%s", file, old, err, text)
 	}
-	clitest.Write(t, filepath.Join(u.Dir, file), strings.Replace(string(text), old, changed, 1))
+	clitest.Write(t, filepath.Join(u.Dir, file), strings.Replace(string(text), old, replacement, 1))
 }
 
 // TargetFile is the path of the environment's target file, relative to the application.
 const TargetFile = ".roboconf/targets/" + Environment + ".properties"
 
 // pollInterval is the pause between two status commands, so that polling does not slow down the deployment.
-const pollPause = 500 * time.Millisecond
+const pollInterval = 500 * time.Millisecond
 
 // Await polls the status until it satisfies condition, and returns that status. If that takes too long, the test fails
 // with a message that includes what.
-func (u *User) Await(t testing.TB, what string, holds func(api.Status) bool) api.Status {
+func (u *User) Await(t testing.TB, what string, condition func(api.Status) bool) api.Status {
 	t.Helper()
 
-	for deadline := time.Now().Add(commandLimit); ; {
+	for deadline := time.Now().Add(commandTimeout); ; {
 		// The error is ignored, because the command fails unless everything is started.
-		said, _ := u.Try("status", "--format", "json")
-		if all := objects[api.Status](said); len(all) == 1 && holds(all[0]) {
+		output, _ := u.Try("status", "--format", "json")
+		if all := decodeJSONLines[api.Status](output); len(all) == 1 && condition(all[0]) {
 			return all[0]
 		}
 
-		if retry.Sleep(t.Context(), pollPause) != nil || time.Now().After(deadline) {
-			t.Fatalf("waiting for %s:\n%s", what, said)
+		if retry.Sleep(t.Context(), pollInterval) != nil || time.Now().After(deadline) {
+			t.Fatalf("waiting for %s:\n%s", what, output)
 		}
 	}
 }
 
 // decodeJSONLines decodes each line of output as a T, and skips the lines that cannot be decoded.
-func objects[T any](output string) (list []T) {
+func decodeJSONLines[T any](output string) (list []T) {
 	for line := range strings.Lines(output) {
 		if one := new(T); json.Unmarshal([]byte(line), one) == nil {
 			list = append(list, *one)

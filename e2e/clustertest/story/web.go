@@ -31,18 +31,18 @@ import (
 // sendRequest sends an HTTP request from the outer network and returns the body of the response. Any status other than
 // 200 is an error. Each request uses a new connection, because net/http retries a request that fails on a reused
 // connection.
-func (s *story) send(ctx context.Context, method, address, body, token string) (io.ReadCloser, error) {
-	q, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(body))
+func (s *story) sendRequest(ctx context.Context, method, address, body, token string) (io.ReadCloser, error) {
+	request, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 
 	if token != "" {
-		q.Header.Set("Authorization", "Bearer "+token)
+		request.Header.Set("Authorization", "Bearer "+token)
 	}
 
 	transport := &http.Transport{DialContext: s.Bed.DialContext, DisableKeepAlives: true}
-	answer, err := (&http.Client{Transport: transport, Timeout: wait.Limit}).Do(q)
+	answer, err := (&http.Client{Transport: transport, Timeout: wait.Limit}).Do(request)
 	if err != nil {
 		return nil, err
 	}
@@ -54,8 +54,8 @@ func (s *story) send(ctx context.Context, method, address, body, token string) (
 }
 
 // fetchText sends a request without a token and returns the whole body of the response.
-func (s *story) request(ctx context.Context, method, address, body string) (string, error) {
-	answer, err := s.send(ctx, method, address, body, "")
+func (s *story) fetchText(ctx context.Context, method, address, body string) (string, error) {
+	answer, err := s.sendRequest(ctx, method, address, body, "")
 	if err != nil {
 		return "", err
 	}
@@ -66,8 +66,8 @@ func (s *story) request(ctx context.Context, method, address, body string) (stri
 }
 
 // checkPageContains requests the application's page, and returns an error unless it contains all texts.
-func (s *story) read(ctx context.Context, texts ...string) error {
-	page, err := s.request(ctx, http.MethodGet, s.page, "")
+func (s *story) checkPageContains(ctx context.Context, texts ...string) error {
+	page, err := s.fetchText(ctx, http.MethodGet, s.pageURL, "")
 	for _, text := range texts {
 		if err == nil && !strings.Contains(page, text) {
 			err = fmt.Errorf("the page lacks %q:\n%s", text, page)
@@ -77,14 +77,14 @@ func (s *story) read(ctx context.Context, texts ...string) error {
 }
 
 // awaitServing waits until each machine has served the page. No request may fail, and every response must contain text.
-func (s *story) serves(t *testing.T, text string, machines ...string) {
+func (s *story) awaitServing(t *testing.T, text string, machines ...string) {
 	t.Helper()
 
 	testenv.NoRetry(t)
 
 	for _, m := range machines {
 		wait.True(t, "a page of "+m, func() bool {
-			page, err := s.request(t.Context(), http.MethodGet, s.page, "")
+			page, err := s.fetchText(t.Context(), http.MethodGet, s.pageURL, "")
 			if err != nil || !strings.Contains(page, text) {
 				t.Fatalf("want a page with %q: %v\n%s", text, err, page)
 			}
@@ -95,15 +95,17 @@ func (s *story) serves(t *testing.T, text string, machines ...string) {
 
 // awaitServingAgain is like awaitServing, but tolerates failed requests. It is used after a fault, when no command has
 // reported that the fault is over.
-func (s *story) servesAgain(t *testing.T, text string, machines ...string) {
+func (s *story) awaitServingAgain(t *testing.T, text string, machines ...string) {
 	t.Helper()
 	for _, m := range machines {
-		wait.Until(t, "a page of "+m, func() error { return s.read(t.Context(), text, "Served by "+m+"/") })
+		wait.Until(t, "a page of "+m, func() error {
+			return s.checkPageContains(t.Context(), text, "Served by "+m+"/")
+		})
 	}
 }
 
 // startLoad starts several clients that request the page until stop is called. No request may fail.
-func (s *story) load(t *testing.T) (stop func()) {
+func (s *story) startLoad(t *testing.T) (stop func()) {
 	testenv.NoRetry(t)
 
 	const clients, pause = 4, 20 * time.Millisecond
@@ -113,7 +115,7 @@ func (s *story) load(t *testing.T) (stop func()) {
 	for range clients {
 		all.Go(func() {
 			for more := true; more; more = retry.Sleep(ctx, pause) == nil {
-				if err := s.read(t.Context(), entry); err != nil {
+				if err := s.checkPageContains(t.Context(), guestBookEntry); err != nil {
 					t.Errorf("a request failed: %v", err)
 					return
 				}
@@ -145,14 +147,14 @@ func (s *story) logIn(t *testing.T) (address, token string) {
 	lines.Containing(t, 0, "/#link=")
 
 	link := regexp.MustCompile(`(\S*)/#link=(\w*)`).FindStringSubmatch(strings.Join(lines.Since(0), "\n"))
-	if page, err := s.request(t.Context(), http.MethodGet, link[1], ""); err != nil ||
+	if page, err := s.fetchText(t.Context(), http.MethodGet, link[1], ""); err != nil ||
 		!strings.Contains(page, "<script") {
 		t.Fatalf("the page of the console is %q, %v", page, err)
 	}
 
 	var session api.Credential
-	said, err := s.request(t.Context(), http.MethodPost, link[1]+"/v1/session", `{"secret": "`+link[2]+`"}`)
-	if err := cmp.Or(err, json.Unmarshal([]byte(said), &session)); err != nil {
+	output, err := s.fetchText(t.Context(), http.MethodPost, link[1]+"/v1/session", `{"secret": "`+link[2]+`"}`)
+	if err := cmp.Or(err, json.Unmarshal([]byte(output), &session)); err != nil {
 		t.Fatal(err)
 	}
 
@@ -161,10 +163,10 @@ func (s *story) logIn(t *testing.T) (address, token string) {
 
 // testConsole checks that the web console's event stream has the state changes of the first push in the order that the
 // simulator predicts. It also waits for updates with the node of a machine and with the log of an agent.
-func (s *story) console(t *testing.T) {
+func (s *story) testConsole(t *testing.T) {
 	address, token := s.logIn(t)
 	follow := func(query string, done func(line string) bool) {
-		stream, err := s.send(t.Context(), http.MethodGet, address+"/v1/events?"+query, "", token)
+		stream, err := s.sendRequest(t.Context(), http.MethodGet, address+"/v1/events?"+query, "", token)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -179,8 +181,8 @@ func (s *story) console(t *testing.T) {
 	}
 	var events []feedtest.Event
 	last := s.Await(t, "the status", Started).Revision
-	follow(fmt.Sprintf("each=true&since=%d", s.revision), func(line string) bool {
-		events = append(events, objects[feedtest.Event](line)...)
+	follow(fmt.Sprintf("each=true&since=%d", s.startRevision), func(line string) bool {
+		events = append(events, decodeJSONLines[feedtest.Event](line)...)
 		return len(events) > 0 && events[len(events)-1].Rev >= last
 	})
 	simulatortest.Simulate(t, "lamp", simulatortest.Start).Check(t, simulatortest.MovesOf(events))
@@ -188,7 +190,7 @@ func (s *story) console(t *testing.T) {
 	placed := false
 	logged := false
 	follow("state=true&machines=true", func(line string) bool {
-		for _, u := range objects[api.Update](line) {
+		for _, u := range decodeJSONLines[api.Update](line) {
 			placed = placed || strings.Contains(u.Machines["/back"].Kind.String(), " on "+s.Safe.Name)
 			logged = logged || len(u.Agent) > 0
 		}

@@ -55,16 +55,16 @@ func (s *story) checkWriter(t *testing.T) int {
 	testenv.NoRetry(t)
 	var text string
 	s.Await(t, "the writer to write", func(api.Status) bool {
-		said, err := s.Try("shell", "/store", "--", "sh", "-c", "test -e /tmp/has-written && cat /data/log")
-		text = said[:strings.LastIndexByte(said, '\n')+1]
-		return err == nil && text != s.written
+		output, err := s.Try("shell", "/store", "--", "sh", "-c", "test -e /tmp/has-written && cat /data/log")
+		text = output[:strings.LastIndexByte(output, '\n')+1]
+		return err == nil && text != s.writerLog
 	})
 
-	if !strings.HasPrefix(text, s.written) {
-		t.Fatalf("data are lost: the volume had %.90q and has %.90q", s.written, text)
+	if !strings.HasPrefix(text, s.writerLog) {
+		t.Fatalf("data are lost: the volume had %.90q and has %.90q", s.writerLog, text)
 	}
 
-	s.written = text
+	s.writerLog = text
 
 	counts := map[string]int{}
 	last := ""

@@ -15,7 +15,7 @@ import (
 	"syscall"
 )
 
-const starts = "/data/starts"
+const eventsFile = "/data/starts"
 
 func main() {
 	if os.Args[1] == "health" {
@@ -30,12 +30,12 @@ func main() {
 		log.Fatal("this version cannot start")
 	}
 
-	note("start")
+	recordEvent("start")
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGUSR1)
 	go func() {
 		<-stop
-		note("stop")
+		recordEvent("stop")
 		os.Exit(0)
 	}()
 
@@ -47,7 +47,7 @@ func main() {
 
 	log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		dir, _ := os.Getwd()
-		notes, _ := os.ReadFile(starts)
+		notes, _ := os.ReadFile(eventsFile)
 		fmt.Fprintf(w, "%s as %d:%d in %s with %s, %s:%s",
 			strings.TrimSpace(string(version)), os.Getuid(), os.Getgid(), dir,
 			os.Args[1], os.Getenv("GREETING"), notes)
@@ -55,9 +55,9 @@ func main() {
 }
 
 // recordEvent appends a word to eventsFile, which is on the volume of the image.
-func note(word string) {
-	before, _ := os.ReadFile(starts) // The file is missing at the first start.
-	if err := os.WriteFile(starts, append(before, " "+word...), 0o644); err != nil {
+func recordEvent(word string) {
+	before, _ := os.ReadFile(eventsFile) // The file is missing at the first start.
+	if err := os.WriteFile(eventsFile, append(before, " "+word...), 0o644); err != nil {
 		log.Fatal(err)
 	}
 }
