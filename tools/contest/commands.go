@@ -13,7 +13,7 @@ import (
 )
 
 // componentCount is the number of components, and of Compose services, in the files that the programs validate.
-const components = 1000
+const componentCount = 1000
 
 // command is a command line that runs to completion without a terminal.
 type command struct {
@@ -23,7 +23,7 @@ type command struct {
 
 // versionCommands returns commands that only print a version, which measures the startup time. It omits go and docker
 // if they are not installed.
-func starts(workbench, lazygit, micro string) []command {
+func versionCommands(workbench, lazygit, micro string) []command {
 	list := []command{
 		{"`roboconf version`", []string{workbench, "version"}},
 		{"`lazygit --version`", []string{lazygit, "--version"}},
@@ -41,11 +41,11 @@ func starts(workbench, lazygit, micro string) []command {
 
 // prepareCheckCommands writes a large application, and a Compose file with a service for each of its components. It
 // returns the commands that validate them.
-func checks(dir, workbench, compose string) ([]command, error) {
-	files := gen.WithRecipes(gen.Application(components, components*9/10))
+func prepareCheckCommands(dir, workbench, compose string) ([]command, error) {
+	files := gen.WithRecipes(gen.Application(componentCount, componentCount*9/10))
 	var services strings.Builder
 	services.WriteString("services:\n")
-	for n := range components {
+	for n := range componentCount {
 		fmt.Fprintf(&services,
 			"  s%d:\n    image: debian\n    expose: [%d]\n    environment:\n      ROOT: /srv/%[1]d\n", n, 1024+n)
 		if n%10 > 1 {
@@ -67,9 +67,12 @@ func checks(dir, workbench, compose string) ([]command, error) {
 	}
 
 	return []command{
-		{fmt.Sprintf("`roboconf check`, %d components with recipes", components), []string{workbench, "check", dir}},
 		{
-			fmt.Sprintf("the validator of compose-go, %d services", components),
+			fmt.Sprintf("`roboconf check`, %d components with recipes", componentCount),
+			[]string{workbench, "check", dir},
+		},
+		{
+			fmt.Sprintf("the validator of compose-go, %d services", componentCount),
 			[]string{compose, filepath.Join(dir, "compose.yaml")},
 		},
 	}, nil
@@ -77,23 +80,24 @@ func checks(dir, workbench, compose string) ([]command, error) {
 
 // compareCommands runs the commands in turn for a number of rounds, and returns their median times as a Markdown table.
 // The first command is roboconf, with which the others are compared.
-func race(ctx context.Context, dir string, rounds int, list []command) (string, error) {
+func compareCommands(ctx context.Context, dir string, rounds int, list []command) (string, error) {
 	took := make([][]time.Duration, len(list))
 	for range rounds {
 		for i, c := range list {
-			from := time.Now()
-			if err := run(ctx, dir, c.args[0], c.args[1:]...); err != nil {
+			startTime := time.Now()
+			if err := runCommand(ctx, dir, c.args[0], c.args[1:]...); err != nil {
 				return "", err
 			}
-			took[i] = append(took[i], time.Since(from))
+			took[i] = append(took[i], time.Since(startTime))
 		}
 	}
 
 	var b strings.Builder
 	b.WriteString("| Command | Median | roboconf/it |\n| --- | --- | --- |\n")
 	for i, c := range list {
-		median := ms(quantile(took[i], 0.5))
-		fmt.Fprintf(&b, "| %s | %.0f ms | %s |\n", c.title, median, ratio(ms(quantile(took[0], 0.5)), median))
+		median := milliseconds(quantile(took[i], 0.5))
+		fmt.Fprintf(&b, "| %s | %.0f ms | %s |\n",
+			c.title, median, formatRatio(milliseconds(quantile(took[0], 0.5)), median))
 	}
 
 	return b.String(), nil

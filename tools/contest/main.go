@@ -31,7 +31,7 @@ func main() {
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := compete(ctx, *rounds, flag.Args()); err != nil {
+	if err := runContest(ctx, *rounds, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "contest:", err)
 		os.Exit(1)
 	}
@@ -39,13 +39,13 @@ func main() {
 
 // runContest measures the programs and prints the result tables. The programs take turns, so that other load on the
 // host affects all of them. It replaces the paths in files with absolute paths.
-func compete(ctx context.Context, rounds int, files []string) error {
+func runContest(ctx context.Context, rounds int, files []string) error {
 	for i, file := range files {
-		whole, err := filepath.Abs(file) // The programs run in another folder.
+		absolute, err := filepath.Abs(file) // The programs run in another folder.
 		if err != nil {
 			return fmt.Errorf("find %s: %w", file, err)
 		}
-		files[i] = whole
+		files[i] = absolute
 	}
 
 	workbench := files[0]
@@ -59,31 +59,31 @@ func compete(ctx context.Context, rounds int, files []string) error {
 	}
 	defer os.RemoveAll(dir)
 
-	list, err := rivals(ctx, dir, workbench, lazygit, micro)
+	list, err := prepareContestants(ctx, dir, workbench, lazygit, micro)
 	if err != nil {
 		return err
 	}
 
-	seen := make([]figures, len(list))
+	samples := make([]measurements, len(list))
 	for round := range rounds {
-		for i, r := range list {
-			fmt.Fprintf(os.Stderr, "\rround %d of %d: %-10s", round+1, rounds, r.name)
-			if err := r.visit(ctx, &seen[i]); err != nil {
-				return fmt.Errorf("watch %s: %w", r.name, err)
+		for i, c := range list {
+			fmt.Fprintf(os.Stderr, "\rround %d of %d: %-10s", round+1, rounds, c.name)
+			if err := c.measureSession(ctx, &samples[i]); err != nil {
+				return fmt.Errorf("watch %s: %w", c.name, err)
 			}
 		}
 	}
 
 	fmt.Fprintln(os.Stderr)
-	fmt.Print(table(list, seen))
+	fmt.Print(formatTable(list, samples))
 
-	checkers, err := checks(dir, workbench, compose)
+	checkers, err := prepareCheckCommands(dir, workbench, compose)
 	if err != nil {
 		return fmt.Errorf("write what is checked: %w", err)
 	}
 
-	for _, commands := range [][]command{starts(workbench, lazygit, micro), checkers} {
-		text, err := race(ctx, dir, 2*rounds, commands)
+	for _, commands := range [][]command{versionCommands(workbench, lazygit, micro), checkers} {
+		text, err := compareCommands(ctx, dir, 2*rounds, commands)
 		if err != nil {
 			return err
 		}

@@ -12,17 +12,17 @@ import (
 )
 
 // contestant is an interactive program to measure, with the keys that are typed into it.
-type rival struct {
-	name string
-	file string
-	args []string
+type contestant struct {
+	name       string
+	executable string
+	args       []string
 	// home is the program's own folder for settings.
 	home string
 	dir  string // the working directory
 	// readyText is a text that appears in the first useful frame.
-	show string
+	readyText string
 	// setupKeys are typed once, before the reaction to keys is measured.
-	goes string
+	setupKeys string
 	// keys are typed in rotation. Each of them changes the screen.
 	keys []string
 }
@@ -30,40 +30,54 @@ type rival struct {
 // minGraphLines is the minimum length of the file that both editors open. commitCount is the length of the history that
 // the Git client shows.
 const (
-	lines   = 2000
-	commits = 200
+	minGraphLines = 2000
+	commitCount   = 200
 )
 
 // prepareContestants creates the files that the programs open and their home folders, and returns the programs.
-func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival, error) {
+func prepareContestants(ctx context.Context, dir, workbench, lazygit, micro string) ([]contestant, error) {
 	project := filepath.Join(dir, "project")
 	repository := filepath.Join(dir, "repository")
 
-	if err := run(ctx, dir, workbench, "new", "project"); err != nil {
+	if err := runCommand(ctx, dir, workbench, "new", "project"); err != nil {
 		return nil, err
 	}
 
-	graph, err := longGraph(project)
+	graph, err := writeLongGraph(project)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := history(ctx, repository); err != nil {
+	if err := createRepository(ctx, repository); err != nil {
 		return nil, err
 	}
 
-	const end = "\x1b[F"
+	const endKey = "\x1b[F"
 	typing := []string{"x", "\x7f"} // These keys add a letter to a comment, then delete it.
-	list := []rival{
-		{name: "workbench", file: workbench, args: []string{project}, show: "first of many", goes: end, keys: typing},
+	list := []contestant{
 		{
-			name: "lazygit",
-			file: lazygit,
-			args: []string{"--use-config-dir", filepath.Join(dir, "lazygit"), "--path", repository},
-			show: "change 199",
-			keys: []string{"4j", "k", "j"},
+			name:       "workbench",
+			executable: workbench,
+			args:       []string{project},
+			readyText:  "first of many",
+			setupKeys:  endKey,
+			keys:       typing,
 		},
-		{name: "micro", file: micro, args: []string{graph}, show: "first of many", goes: end, keys: typing},
+		{
+			name:       "lazygit",
+			executable: lazygit,
+			args:       []string{"--use-config-dir", filepath.Join(dir, "lazygit"), "--path", repository},
+			readyText:  "change 199",
+			keys:       []string{"4j", "k", "j"},
+		},
+		{
+			name:       "micro",
+			executable: micro,
+			args:       []string{graph},
+			readyText:  "first of many",
+			setupKeys:  endKey,
+			keys:       typing,
+		},
 	}
 
 	for i := range list {
@@ -75,8 +89,8 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 	}
 
 	// These settings disable lazygit's dialogs and network access.
-	calm := []byte("disableStartupPopups: true\nupdate:\n  method: never\ngit:\n  autoFetch: false\n")
-	if err := os.WriteFile(filepath.Join(dir, "lazygit", "config.yml"), calm, 0o600); err != nil {
+	lazygitConfig := []byte("disableStartupPopups: true\nupdate:\n  method: never\ngit:\n  autoFetch: false\n")
+	if err := os.WriteFile(filepath.Join(dir, "lazygit", "config.yml"), lazygitConfig, 0o600); err != nil {
 		return nil, fmt.Errorf("set lazygit up: %w", err)
 	}
 
@@ -85,7 +99,7 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 
 // writeLongGraph adds machine types to the graph of a project until it has minGraphLines lines, and writes an instance
 // of each type. It returns the path of the graph file.
-func longGraph(project string) (string, error) {
+func writeLongGraph(project string) (string, error) {
 	graphs, err := filepath.Glob(filepath.Join(project, "graph", "*.graph"))
 	if err != nil || len(graphs) != 1 {
 		return "", fmt.Errorf("find the graph of %s: there are %d: %w", project, len(graphs), err)
@@ -100,7 +114,7 @@ func longGraph(project string) (string, error) {
 	graph.WriteString("# The first of many lines.\n")
 	graph.Write(text)
 
-	for n := 0; bytes.Count(graph.Bytes(), []byte("\n")) < lines; n++ {
+	for n := 0; bytes.Count(graph.Bytes(), []byte("\n")) < minGraphLines; n++ {
 		fmt.Fprintf(&graph, "\n# Machines of kind %d.\nKind%[1]d {\n\textends: VM;\n}\n", n)
 		fmt.Fprintf(&instances, "instance of Kind%d {\n\tname: machine%[1]d;\n}\n\n", n)
 	}
@@ -115,16 +129,16 @@ func longGraph(project string) (string, error) {
 }
 
 // createRepository creates a Git repository with commitCount commits.
-func history(ctx context.Context, dir string) error {
+func createRepository(ctx context.Context, dir string) error {
 	var b strings.Builder
-	for n := range commits {
+	for n := range commitCount {
 		text := fmt.Sprintf("line %d\n", n)
 		fmt.Fprintf(&b, "commit refs/heads/main\ncommitter A <a@example.org> %d +0000\ndata %d\nchange %d\n",
 			1700000000+n, len(fmt.Sprintf("change %d\n", n)), n)
 		fmt.Fprintf(&b, "M 644 inline file%d\ndata %d\n%s\n", n%20, len(text), text)
 	}
 
-	if err := run(ctx, filepath.Dir(dir), "git", "init", "-q", "-b", "main", dir); err != nil {
+	if err := runCommand(ctx, filepath.Dir(dir), "git", "init", "-q", "-b", "main", dir); err != nil {
 		return err
 	}
 
@@ -136,11 +150,11 @@ func history(ctx context.Context, dir string) error {
 		return fmt.Errorf("make commits: %w: %s", err, out)
 	}
 
-	return run(ctx, dir, "git", "reset", "-q", "--hard")
+	return runCommand(ctx, dir, "git", "reset", "-q", "--hard")
 }
 
 // runCommand runs a program in dir. If the program fails, the error includes its output.
-func run(ctx context.Context, dir, name string, args ...string) error {
+func runCommand(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {

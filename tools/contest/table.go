@@ -8,39 +8,51 @@ import (
 )
 
 // quantile returns the value at the quantile share (between 0 and 1) of values, or 0 if there are no values.
-func quantile[T ~int64 | ~float64](all []T, share float64) T {
-	if len(all) == 0 {
+func quantile[T ~int64 | ~float64](values []T, share float64) T {
+	if len(values) == 0 {
 		return 0
 	}
-	sorted := slices.Sorted(slices.Values(all))
+	sorted := slices.Sorted(slices.Values(values))
 	return sorted[min(int(share*float64(len(sorted))), len(sorted)-1)]
 }
 
 // formatTable returns the results as a Markdown table. The first program is the workbench, with which the others are
 // compared.
-func table(list []rival, seen []figures) string {
+func formatTable(list []contestant, samples []measurements) string {
 	rows := []struct {
 		title string
-		of    func(figures) float64
+		of    func(measurements) float64
 		show  string
 	}{
-		{"first useful frame, median", func(f figures) float64 { return ms(quantile(f.first, 0.5)) }, "%.0f ms"},
-		{"a key, median", func(f figures) float64 { return ms(quantile(f.keys, 0.5)) }, "%.1f ms"},
-		{"a key, 95 of 100", func(f figures) float64 { return ms(quantile(f.keys, 0.95)) }, "%.1f ms"},
-		{"memory", func(f figures) float64 { return quantile(f.memory, 0.5) }, "%.0f MiB"},
-		{"memory without pages of files", func(f figures) float64 { return quantile(f.private, 0.5) }, "%.0f MiB"},
-		{"processor when idle", func(f figures) float64 { return 100 * quantile(f.processor, 0.5) }, "%.1f %%"},
-		{"bytes a second when idle", func(f figures) float64 { return quantile(f.written, 0.5) }, "%.0f"},
+		{
+			"first useful frame, median",
+			func(f measurements) float64 { return milliseconds(quantile(f.firstFrame, 0.5)) },
+			"%.0f ms",
+		},
+		{"a key, median", func(f measurements) float64 { return milliseconds(quantile(f.keyLatency, 0.5)) }, "%.1f ms"},
+		{
+			"a key, 95 of 100",
+			func(f measurements) float64 { return milliseconds(quantile(f.keyLatency, 0.95)) },
+			"%.1f ms",
+		},
+		{"memory", func(f measurements) float64 { return quantile(f.memory, 0.5) }, "%.0f MiB"},
+		{
+			"memory without pages of files",
+			func(f measurements) float64 { return quantile(f.anonymousMemory, 0.5) },
+			"%.0f MiB",
+		},
+		{"processor when idle", func(f measurements) float64 { return 100 * quantile(f.idleCPU, 0.5) }, "%.1f %%"},
+		{"bytes a second when idle", func(f measurements) float64 { return quantile(f.idleOutput, 0.5) }, "%.0f"},
 	}
 
 	var b strings.Builder
 	b.WriteString("| |")
-	for _, r := range list {
-		b.WriteString(" " + r.name + " |")
+	for _, c := range list {
+		b.WriteString(" " + c.name + " |")
 	}
 
-	for _, r := range list[1:] {
-		fmt.Fprintf(&b, " %s/%s |", list[0].name, r.name)
+	for _, c := range list[1:] {
+		fmt.Fprintf(&b, " %s/%s |", list[0].name, c.name)
 	}
 
 	b.WriteString("\n|" + strings.Repeat(" --- |", 2*len(list)) + "\n")
@@ -48,12 +60,12 @@ func table(list []rival, seen []figures) string {
 	for _, row := range rows {
 		b.WriteString("| " + row.title + " |")
 
-		for _, f := range seen {
+		for _, f := range samples {
 			fmt.Fprintf(&b, " "+row.show+" |", row.of(f))
 		}
 
-		for _, f := range seen[1:] {
-			b.WriteString(" " + ratio(row.of(seen[0]), row.of(f)) + " |")
+		for _, f := range samples[1:] {
+			b.WriteString(" " + formatRatio(row.of(samples[0]), row.of(f)) + " |")
 		}
 
 		b.WriteString("\n")
@@ -63,11 +75,11 @@ func table(list []rival, seen []figures) string {
 }
 
 // formatRatio returns ours/theirs with two decimals, or "" if theirs is 0.
-func ratio(ours, theirs float64) string {
+func formatRatio(ours, theirs float64) string {
 	if theirs == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%.2f", ours/theirs)
 }
 
-func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

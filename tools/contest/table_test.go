@@ -7,9 +7,15 @@ import (
 
 func TestTable(t *testing.T) {
 	ms := func(n int) []time.Duration { return []time.Duration{time.Duration(n) * time.Millisecond} }
-	got := table([]rival{{name: "a"}, {name: "b"}}, []figures{
-		{first: ms(30), keys: ms(3), memory: []float64{30}, private: []float64{6}, processor: []float64{0.01}},
-		{first: ms(60), keys: ms(2), memory: []float64{20}, private: []float64{12}},
+	got := formatTable([]contestant{{name: "a"}, {name: "b"}}, []measurements{
+		{
+			firstFrame:      ms(30),
+			keyLatency:      ms(3),
+			memory:          []float64{30},
+			anonymousMemory: []float64{6},
+			idleCPU:         []float64{0.01},
+		},
+		{firstFrame: ms(60), keyLatency: ms(2), memory: []float64{20}, anonymousMemory: []float64{12}},
 	})
 
 	want := `| | a | b | a/b |

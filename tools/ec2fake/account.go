@@ -48,23 +48,23 @@ type account struct {
 	name   string
 	launch launcher
 
-	mu        sync.Mutex
-	made      int
-	instances []*instance
-	volumes   []*volume
-	addresses []*address
-	groups    []*group
-	publics   int // the number of public addresses assigned so far
+	mu                 sync.Mutex
+	idCount            int
+	instances          []*instance
+	volumes            []*volume
+	addresses          []*elasticAddress
+	groups             []*securityGroup
+	publicAddressCount int // the number of public addresses assigned so far
 	// neededPermissions lists the permissions that requests have needed, in order.
-	calls     []string
-	lateSince time.Time // when Late was set
+	neededPermissions []string
+	lateSince         time.Time // when Late was set
 }
 
 func newAccount(name string, launch launcher) *account {
-	a := &account{name: name, launch: launch, groups: firstGroups()}
+	a := &account{name: name, launch: launch, groups: initialGroups()}
 	a.settings = settings{Secret: "secret-of-" + name, VCPUs: 32, Spot: 32, Page: 1000, Forget: 3600_000}
 	for n := range 2 {
-		a.addresses = append(a.addresses, &address{
+		a.addresses = append(a.addresses, &elasticAddress{
 			id: fmt.Sprintf("eipalloc-%017x", n+1),
 			ip: fmt.Sprintf("198.51.100.%d", n+1),
 		})
@@ -75,43 +75,45 @@ func newAccount(name string, launch launcher) *account {
 
 // newID returns a new resource ID with the prefix kind. IDs differ between accounts, so that one metadata service can
 // serve all accounts.
-func (a *account) id(kind string) string {
-	a.made++
+func (a *account) newID(kind string) string {
+	a.idCount++
 	sum := 0
 	for _, c := range a.name {
 		sum = sum*31 + int(c)
 	}
 
-	return fmt.Sprintf("%s-%09x%08x", kind, sum&0xfffffffff, a.made)
+	return fmt.Sprintf("%s-%09x%08x", kind, sum&0xfffffffff, a.idCount)
 }
 
 // consumeThrottle returns true if the current request must be refused for exceeding the rate limit, and then decrements
 // a.Throttled.
-func (a *account) throttles() bool {
+func (a *account) consumeThrottle() bool {
 	refused := a.Throttled > 0
 	a.Throttled = max(0, a.Throttled-1)
 	return refused
 }
 
 // authorize records that a request needs a permission, and returns true if the account has that permission.
-func (a *account) allows(action string) bool {
-	a.calls = append(a.calls, action)
-	return !slices.Contains(a.Denied, action)
+func (a *account) authorize(permission string) bool {
+	a.neededPermissions = append(a.neededPermissions, permission)
+	return !slices.Contains(a.Denied, permission)
 }
 
-func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
+func milliseconds(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // isVisible reports whether a resource that was created at the given time is already visible to other requests, despite
 // a.Lag.
-func (a *account) seen(since time.Time) bool { return time.Since(since) >= ms(a.Lag) }
+func (a *account) isVisible(createdAt time.Time) bool {
+	return time.Since(createdAt) >= milliseconds(a.Lag)
+}
 
 // nextListFilter consumes one character of a.Late, and returns a predicate that says whether the next listing includes
 // a resource. The predicate takes the resource's creation time and whether it matches the filters of the request.
-func (a *account) nextList() func(made time.Time, fits bool) bool {
+func (a *account) nextListFilter() func(createdAt time.Time, matches bool) bool {
 	late := strings.HasPrefix(a.Late, "x")
 	a.Late = a.Late[min(1, len(a.Late)):]
-	return func(made time.Time, fits bool) bool {
-		return (fits || a.Unfiltered) && a.seen(made) && (!late || made.Before(a.lateSince))
+	return func(createdAt time.Time, matches bool) bool {
+		return (matches || a.Unfiltered) && a.isVisible(createdAt) && (!late || createdAt.Before(a.lateSince))
 	}
 }
 
@@ -119,7 +121,7 @@ func (a *account) nextList() func(made time.Time, fits bool) bool {
 type tag struct{ Key, Value string }
 
 // taggedRequest is the part of a request that has the tags for the resources that it creates.
-type labelled struct {
+type taggedRequest struct {
 	TagSpecifications []struct {
 		ResourceType string
 		Tags         []tag
@@ -127,9 +129,9 @@ type labelled struct {
 }
 
 // tagsFor returns the tags that the request gives to resources of one type.
-func (l labelled) of(kind string) []tag {
-	for _, s := range l.TagSpecifications {
-		if s.ResourceType == kind {
+func (r taggedRequest) tagsFor(resourceType string) []tag {
+	for _, s := range r.TagSpecifications {
+		if s.ResourceType == resourceType {
 			return s.Tags
 		}
 	}
@@ -137,7 +139,7 @@ func (l labelled) of(kind string) []tag {
 }
 
 // describeTags converts tags to their form in a response.
-func tags(list []tag) []object {
+func describeTags(list []tag) []object {
 	var all []object
 	for _, t := range list {
 		all = append(all, object{"Key": t.Key, "Value": t.Value})
@@ -146,7 +148,7 @@ func tags(list []tag) []object {
 }
 
 // listRequest has the filters and the paging parameters of a request for a listing.
-type query struct {
+type listRequest struct {
 	Filters []struct {
 		Name   string
 		Values []string
@@ -157,22 +159,22 @@ type query struct {
 
 // matchFilters reports whether a resource matches all filters of the request. Tag filters are matched against labels.
 // For other filters, valuesOf returns the resource's values, or false if the filter is unknown, which is an error.
-func (q query) match(labels []tag, facts func(filter string) ([]string, bool)) (bool, error) {
+func (q listRequest) matchFilters(labels []tag, valuesOf func(filter string) ([]string, bool)) (bool, error) {
 	for _, f := range q.Filters {
-		has, known := facts(f.Name)
+		values, known := valuesOf(f.Name)
 		for _, t := range labels {
 			if f.Name == "tag:"+t.Key {
-				has = append(has, t.Value)
+				values = append(values, t.Value)
 			}
 			if f.Name == "tag-key" {
-				has = append(has, t.Key)
+				values = append(values, t.Key)
 			}
 		}
 
 		if !known && f.Name != "tag-key" && !strings.HasPrefix(f.Name, "tag:") {
-			return false, refuse("InvalidParameterValue", "The filter '%s' is invalid", f.Name)
+			return false, badRequest("InvalidParameterValue", "The filter '%s' is invalid", f.Name)
 		}
-		if !slices.ContainsFunc(has, func(v string) bool { return matchesAny(f.Values, v) }) {
+		if !slices.ContainsFunc(values, func(v string) bool { return matchesAny(f.Values, v) }) {
 			return false, nil
 		}
 	}
@@ -192,7 +194,7 @@ func matchesAny(patterns []string, value string) bool {
 }
 
 // filterValues returns the valuesOf function that matchFilters needs, for a resource with one value for each filter.
-func known(values map[string]string) func(filter string) ([]string, bool) {
+func filterValues(values map[string]string) func(filter string) ([]string, bool) {
 	return func(filter string) ([]string, bool) {
 		value, ok := values[filter]
 		return []string{value}, ok
@@ -201,7 +203,7 @@ func known(values map[string]string) func(filter string) ([]string, bool) {
 
 // paginate returns the page of all that the request asks for, and the token of the next page, which is empty on the
 // last page.
-func (a *account) page(q query, all []object) ([]object, string, error) {
+func (a *account) paginate(q listRequest, all []object) ([]object, string, error) {
 	from := 0
 	maximum := a.Page
 	if q.MaxResults > 0 {
@@ -210,7 +212,7 @@ func (a *account) page(q query, all []object) ([]object, string, error) {
 
 	if q.NextToken != "" {
 		if _, err := fmt.Sscanf(q.NextToken, "from-%d", &from); err != nil || from > len(all) {
-			return nil, "", refuse("InvalidPaginationToken", "%q", q.NextToken)
+			return nil, "", badRequest("InvalidPaginationToken", "%q", q.NextToken)
 		}
 	}
 
@@ -235,19 +237,19 @@ func (a *account) createTags(in struct {
 	}
 
 	for _, id := range in.Resources {
-		if i, err := a.instance(id); err == nil {
+		if i, err := a.findInstance(id); err == nil {
 			i.tags = add(i.tags)
 			continue
 		}
 
-		if g, err := a.group(id); err == nil {
+		if g, err := a.findGroup(id); err == nil {
 			g.tags = add(g.tags)
 			continue
 		}
 
 		at := slices.IndexFunc(a.volumes, func(v *volume) bool { return v.id == id })
 		if at < 0 {
-			return nil, refuse("InvalidID", "The ID '%s' is not valid", id)
+			return nil, badRequest("InvalidID", "The ID '%s' is not valid", id)
 		}
 
 		a.volumes[at].tags = add(a.volumes[at].tags)

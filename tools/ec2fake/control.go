@@ -8,7 +8,7 @@ import (
 
 // accountView lists the resources of an account for a test, including the new ones that its API requests cannot see
 // yet.
-type view struct {
+type accountView struct {
 	Instances, Volumes []object
 	Groups             []object // excludes the groups that every account starts with
 	Calls              []string
@@ -16,8 +16,8 @@ type view struct {
 
 // serveAccount lets tests control an account. PUT /accounts/NAME changes its settings, and GET returns its accountView.
 // These requests need no signature.
-func (s *server) control(w http.ResponseWriter, r *http.Request) {
-	a := s.account(r.PathValue("name"))
+func (s *server) serveAccount(w http.ResponseWriter, r *http.Request) {
+	a := s.getOrCreateAccount(r.PathValue("name"))
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -36,20 +36,20 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	a.noticePowerOffs()
-	a.settle()
+	a.detectPowerOffs()
+	a.releaseVolumes()
 
-	v := view{Instances: []object{}, Volumes: []object{}, Calls: a.calls}
+	v := accountView{Instances: []object{}, Volumes: []object{}, Calls: a.neededPermissions}
 	for _, i := range a.instances {
-		if a.state(i) != "terminated" {
-			o := a.describe(i)
+		if a.instanceState(i) != "terminated" {
+			o := a.describeInstance(i)
 			o["ShutdownBehavior"] = i.onShutdown
 			v.Instances = append(v.Instances, o)
 		}
 	}
 
 	for _, g := range a.groups {
-		if !g.made.IsZero() {
+		if !g.createdAt.IsZero() {
 			v.Groups = append(v.Groups, g.describe())
 		}
 	}
@@ -64,8 +64,8 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 // serveStateChange lets tests stop or terminate an instance without an API request of its owner. It serves POST
 // /instances/ID, whose parameters are the new state and the code of the reason. The state poweroff stands for a
 // shutdown from inside the machine.
-func (s *server) happen(w http.ResponseWriter, r *http.Request) {
-	a, i := s.find(r.PathValue("id"))
+func (s *server) serveStateChange(w http.ResponseWriter, r *http.Request) {
+	a, i := s.findInstance(r.PathValue("id"))
 	if i == nil {
 		http.NotFound(w, r)
 		return
@@ -76,12 +76,12 @@ func (s *server) happen(w http.ResponseWriter, r *http.Request) {
 
 	switch code := r.FormValue("code"); r.FormValue("state") {
 	case "terminated":
-		a.end(i, code, "it happened")
+		a.terminate(i, code, "it happened")
 	case "poweroff":
-		a.powerOff(i)
+		a.handlePowerOff(i)
 	default:
 		a.stop(i, code, "it happened")
 	}
 
-	a.enforce()
+	a.applyFirewalls()
 }

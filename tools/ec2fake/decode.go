@@ -13,27 +13,27 @@ import (
 type object = map[string]any
 
 // parameterTree holds the parameters of a request, with one level for each part of a dotted name such as Tag.1.Key.
-type tree struct {
-	value string
-	parts map[string]*tree
+type parameterTree struct {
+	value    string
+	children map[string]*parameterTree
 }
 
 // newParameterTree builds the tree of the parameters of a request.
-func grow(parameters url.Values) *tree {
-	root := &tree{}
+func newParameterTree(parameters url.Values) *parameterTree {
+	root := &parameterTree{}
 	for name, values := range parameters {
-		at := root
+		node := root
 		for part := range strings.SplitSeq(name, ".") {
-			if at.parts == nil {
-				at.parts = map[string]*tree{}
+			if node.children == nil {
+				node.children = map[string]*parameterTree{}
 			}
-			if at.parts[part] == nil {
-				at.parts[part] = &tree{}
+			if node.children[part] == nil {
+				node.children[part] = &parameterTree{}
 			}
-			at = at.parts[part]
+			node = node.children[part]
 		}
 
-		at.value = values[0]
+		node.value = values[0]
 	}
 
 	return root
@@ -42,7 +42,7 @@ func grow(parameters url.Values) *tree {
 // parameterName returns the name that the member called name has in requests. That is its query name if it has one,
 // otherwise its capitalized location name, otherwise name itself (the "ec2" protocol of the model, as Smithy specifies
 // it).
-func (m member) parameter(name string) string {
+func (m member) parameterName(name string) string {
 	if m.QueryName != "" {
 		return m.QueryName
 	}
@@ -56,18 +56,18 @@ func (m member) parameter(name string) string {
 
 // decode converts the parameters at node to a value of the shape shapeName. Like the real service, it refuses
 // everything that the model does not define. path is the dotted name of node, for error messages.
-func (m *model) decode(kind string, at *tree, path string) (any, error) {
-	s := m.Shapes[kind]
+func (m *apiModel) decode(shapeName string, node *parameterTree, path string) (any, error) {
+	s := m.Shapes[shapeName]
 	switch s.Type {
 	case "structure":
-		return m.structure(s, at, path)
+		return m.decodeStructure(s, node, path)
 
 	case "list":
-		list := make([]any, len(at.parts))
+		list := make([]any, len(node.children))
 		for i := range list {
-			entry := at.parts[strconv.Itoa(i+1)]
+			entry := node.children[strconv.Itoa(i+1)]
 			if entry == nil {
-				return nil, refuse("InvalidParameterValue", "the entries of %s are not numbered from 1 on", path)
+				return nil, badRequest("InvalidParameterValue", "the entries of %s are not numbered from 1 on", path)
 			}
 
 			value, err := m.decode(s.Member.Shape, entry, path+"."+strconv.Itoa(i+1))
@@ -81,13 +81,13 @@ func (m *model) decode(kind string, at *tree, path string) (any, error) {
 		return list, nil
 	}
 
-	if at.parts != nil {
-		return nil, refuse("UnknownParameter", "The parameter %s is not recognized", path)
+	if node.children != nil {
+		return nil, badRequest("UnknownParameter", "The parameter %s is not recognized", path)
 	}
 
-	value, fine := scalar(s, at.value)
-	if !fine {
-		return nil, refuse("InvalidParameterValue", "Value (%s) for parameter %s is invalid", at.value, path)
+	value, valid := parseScalar(s, node.value)
+	if !valid {
+		return nil, badRequest("InvalidParameterValue", "Value (%s) for parameter %s is invalid", node.value, path)
 	}
 
 	return value, nil
@@ -95,22 +95,23 @@ func (m *model) decode(kind string, at *tree, path string) (any, error) {
 
 // decodeStructure converts the parameters at node to an object. It refuses unknown parameters and missing required
 // ones.
-func (m *model) structure(s *shape, at *tree, path string) (object, error) {
+func (m *apiModel) decodeStructure(s *shape, node *parameterTree, path string) (object, error) {
 	o := object{}
-	left := len(at.parts)
+	left := len(node.children)
 	for name, member := range s.Members {
-		called := member.parameter(name)
-		part := at.parts[called]
+		parameter := member.parameterName(name)
+		part := node.children[parameter]
 		if part == nil {
 			if slices.Contains(s.Required, name) {
-				return nil, refuse("MissingParameter", "The request must contain the parameter %s", join(path, called))
+				return nil, badRequest("MissingParameter", "The request must contain the parameter %s",
+					joinPath(path, parameter))
 			}
 			continue
 		}
 
 		left--
 
-		value, err := m.decode(member.Shape, part, join(path, called))
+		value, err := m.decode(member.Shape, part, joinPath(path, parameter))
 		if err != nil {
 			return nil, err
 		}
@@ -122,9 +123,9 @@ func (m *model) structure(s *shape, at *tree, path string) (object, error) {
 		return o, nil
 	}
 
-	for called := range at.parts {
-		if !s.has(called) {
-			return nil, refuse("UnknownParameter", "The parameter %s is not recognized", join(path, called))
+	for parameter := range node.children {
+		if !s.hasParameter(parameter) {
+			return nil, badRequest("UnknownParameter", "The parameter %s is not recognized", joinPath(path, parameter))
 		}
 	}
 
@@ -132,9 +133,9 @@ func (m *model) structure(s *shape, at *tree, path string) (object, error) {
 }
 
 // hasParameter reports whether a member of the structure has the given name in requests.
-func (s *shape) has(called string) bool {
+func (s *shape) hasParameter(parameter string) bool {
 	for name, member := range s.Members {
-		if member.parameter(name) == called {
+		if member.parameterName(name) == parameter {
 			return true
 		}
 	}
@@ -142,11 +143,11 @@ func (s *shape) has(called string) bool {
 }
 
 // joinPath appends name to a dotted path, which may be empty.
-func join(path, name string) string { return strings.TrimPrefix(path+"."+name, ".") }
+func joinPath(path, name string) string { return strings.TrimPrefix(path+"."+name, ".") }
 
 // parseScalar parses text as a value of the scalar shape s. valid is false if the text is malformed, out of range, or
 // not one of the enumerated values.
-func scalar(s *shape, text string) (value any, fine bool) {
+func parseScalar(s *shape, text string) (value any, valid bool) {
 	var err error
 	size := 0.0
 	switch s.Type {

@@ -12,12 +12,12 @@ import (
 
 // encode writes a value of the shape shapeName as an XML element. It panics on a value that the model does not allow,
 // because that is a bug in this program.
-func (m *model) encode(b *strings.Builder, kind, element string, value any) {
-	s := m.Shapes[kind]
+func (m *apiModel) encode(b *strings.Builder, shapeName, element string, value any) {
+	s := m.Shapes[shapeName]
 	fmt.Fprintf(b, "<%s>", element)
 	switch v := value.(type) {
 	case object:
-		m.members(b, kind, v)
+		m.encodeMembers(b, shapeName, v)
 	case []object:
 		for _, entry := range v {
 			m.encode(b, s.Member.Shape, cmp.Or(s.Member.LocationName, "member"), entry)
@@ -31,7 +31,7 @@ func (m *model) encode(b *strings.Builder, kind, element string, value any) {
 	default:
 		text := fmt.Sprint(v)
 		if len(s.Enum) > 0 && !slices.Contains(s.Enum, text) {
-			panic(fmt.Sprintf("%s is no %s", text, kind))
+			panic(fmt.Sprintf("%s is no %s", text, shapeName))
 		}
 		_ = xml.EscapeText(b, []byte(text)) // Writing to a strings.Builder cannot fail.
 	}
@@ -40,12 +40,12 @@ func (m *model) encode(b *strings.Builder, kind, element string, value any) {
 }
 
 // encodeMembers writes the members of o as XML elements, sorted by name. It omits members that are nil or "".
-func (m *model) members(b *strings.Builder, kind string, o object) {
-	s := m.Shapes[kind]
+func (m *apiModel) encodeMembers(b *strings.Builder, shapeName string, o object) {
+	s := m.Shapes[shapeName]
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		member, known := s.Members[name]
 		if !known {
-			panic(fmt.Sprintf("%s has no member %s", kind, name))
+			panic(fmt.Sprintf("%s has no member %s", shapeName, name))
 		}
 
 		if o[name] != nil && o[name] != "" {
@@ -55,13 +55,13 @@ func (m *model) members(b *strings.Builder, kind string, o object) {
 }
 
 // encodeResponse returns the XML body of a successful response.
-func (m *model) answer(operation, request string, o object) string {
+func (m *apiModel) encodeResponse(operation, requestID string, o object) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<%sResponse xmlns="%s"><requestId>%s</requestId>`,
-		operation, m.Metadata.XMLNamespace, request)
+		operation, m.Metadata.XMLNamespace, requestID)
 
 	if kind := m.Operations[operation].Output.Shape; kind != "" {
-		m.members(&b, kind, o)
+		m.encodeMembers(&b, kind, o)
 	}
 
 	fmt.Fprintf(&b, "</%sResponse>", operation)
@@ -69,22 +69,23 @@ func (m *model) answer(operation, request string, o object) string {
 }
 
 // apiError is an error response of EC2, with its HTTP status.
-type refusal struct {
+type apiError struct {
 	status        int
 	code, message string
 }
 
-func (r *refusal) Error() string { return r.code + ": " + r.message }
+func (e *apiError) Error() string { return e.code + ": " + e.message }
 
 // badRequest returns an apiError with the status 400.
-func refuse(code, format string, args ...any) error {
-	return &refusal{400, code, fmt.Sprintf(format, args...)}
+func badRequest(code, format string, args ...any) error {
+	return &apiError{400, code, fmt.Sprintf(format, args...)}
 }
 
 // encodeXML returns the body of the error response.
-func (r *refusal) body(request string) string {
+func (e *apiError) encodeXML(requestID string) string {
 	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(r.message)) // Writing to a strings.Builder cannot fail.
+	_ = xml.EscapeText(&b, []byte(e.message)) // Writing to a strings.Builder cannot fail.
 	return fmt.Sprintf(`<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<Response><Errors><Error><Code>%s</`+
-		`Code><Message>%s</Message></Error></Errors><RequestID>%s</RequestID></Response>`, r.code, b.String(), request)
+		`Code><Message>%s</Message></Error></Errors><RequestID>%s</RequestID></Response>`,
+		e.code, b.String(), requestID)
 }

@@ -11,19 +11,19 @@ import (
 
 // instance is an EC2 instance. Its state is not stored, but computed from its timestamps and its machine.
 type instance struct {
-	id, token, zone, private, public string
-	asked                            runInstances
-	made, started                    time.Time
-	stopped, ended                   time.Time // zero if the instance is not stopped or terminated
-	code, reason                     string    // why the instance was stopped or terminated
-	tags                             []tag
-	run                              machine
-	onShutdown                       string // what a shutdown from inside does: stop or terminate
-	card
+	id, clientToken, zone, privateIP, publicIP string
+	request                                    runInstancesRequest
+	createdAt, startedAt                       time.Time
+	stoppedAt, terminatedAt                    time.Time // zero if the instance is not stopped or terminated
+	reasonCode, reason                         string    // why the instance was stopped or terminated
+	tags                                       []tag
+	machine                                    machine
+	onShutdown                                 string // what a shutdown from inside does: stop or terminate
+	networkInterface
 }
 
-type runInstances struct {
-	labelled
+type runInstancesRequest struct {
+	taggedRequest
 	ImageID, InstanceType, KeyName, SubnetID, UserData, ClientToken string
 	MinCount, MaxCount                                              int
 	SecurityGroupIDs, SecurityGroups                                []string
@@ -47,7 +47,7 @@ type runInstances struct {
 	}
 }
 
-var errDryRun = &refusal{412, "DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
+var errDryRun = &apiError{412, "DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
 
 // stateCodes are the numbers of the states (API reference, InstanceState).
 var stateCodes = map[string]int{
@@ -60,17 +60,17 @@ var stateCodes = map[string]int{
 }
 
 // instanceState returns the name of the current state of an instance.
-func (a *account) state(i *instance) string {
+func (a *account) instanceState(i *instance) string {
 	switch {
-	case !i.ended.IsZero() && time.Since(i.ended) >= ms(a.Shutdown) && !i.run.busy():
+	case !i.terminatedAt.IsZero() && time.Since(i.terminatedAt) >= milliseconds(a.Shutdown) && !i.machine.isBusy():
 		return "terminated"
-	case !i.ended.IsZero():
+	case !i.terminatedAt.IsZero():
 		return "shutting-down"
-	case !i.stopped.IsZero() && time.Since(i.stopped) >= ms(a.Shutdown) && !i.run.busy():
+	case !i.stoppedAt.IsZero() && time.Since(i.stoppedAt) >= milliseconds(a.Shutdown) && !i.machine.isBusy():
 		return "stopped"
-	case !i.stopped.IsZero():
+	case !i.stoppedAt.IsZero():
 		return "stopping"
-	case time.Since(i.started) < ms(a.Boot) || i.run.busy():
+	case time.Since(i.startedAt) < milliseconds(a.Boot) || i.machine.isBusy():
 		return "pending"
 	}
 
@@ -78,42 +78,42 @@ func (a *account) state(i *instance) string {
 }
 
 // isAlive reports whether an instance is pending or running.
-func (a *account) alive(i *instance) bool { return i.ended.IsZero() && i.stopped.IsZero() }
+func (a *account) isAlive(i *instance) bool { return i.terminatedAt.IsZero() && i.stoppedAt.IsZero() }
 
 // runInstances starts one instance. A repeated request with the same client token returns the same instance, even if
 // the lag still hides that instance from other requests.
-func (a *account) runInstances(in runInstances) (object, error) {
+func (a *account) runInstances(in runInstancesRequest) (object, error) {
 	data, err := base64.StdEncoding.DecodeString(in.UserData)
 	switch {
 	case err != nil:
-		return nil, refuse("InvalidUserData.Malformed", "Invalid BASE64 encoding of user data")
+		return nil, badRequest("InvalidUserData.Malformed", "Invalid BASE64 encoding of user data")
 	case len(data) > 16384:
-		return nil, refuse("InvalidParameterValue", "User data is limited to 16384 bytes")
-	case a.launch == nil && isDialed(data):
-		return nil, refuse("InvalidParameterValue", "this fake runs no machines, so a manager with connect = ssh "+
+		return nil, badRequest("InvalidParameterValue", "User data is limited to 16384 bytes")
+	case a.launch == nil && isDialedByManager(data):
+		return nil, badRequest("InvalidParameterValue", "this fake runs no machines, so a manager with connect = ssh "+
 			"would dial addresses that are not its own; start the fake with -hypervisor or -machine")
 	case in.MinCount != 1 || in.MaxCount != 1:
-		return nil, refuse("InvalidParameterValue", "this fake starts one instance at a time")
+		return nil, badRequest("InvalidParameterValue", "this fake starts one instance at a time")
 	case len(in.ClientToken) > 64:
-		return nil, refuse("InvalidClientToken", "the token has more than 64 characters")
+		return nil, badRequest("InvalidClientToken", "the token has more than 64 characters")
 	}
 
 	for _, i := range a.instances {
-		if i.token != in.ClientToken || in.ClientToken == "" {
+		if i.clientToken != in.ClientToken || in.ClientToken == "" {
 			continue
 		}
 
-		if !reflect.DeepEqual(i.asked, in) {
-			return nil, refuse("IdempotentParameterMismatch",
+		if !reflect.DeepEqual(i.request, in) {
+			return nil, badRequest("IdempotentParameterMismatch",
 				"Arguments on this idempotent request are inconsistent with arguments used in previous request(s).")
 		}
 
-		if a.state(i) == "terminated" {
-			return nil, refuse("IdempotentInstanceTerminated",
+		if a.instanceState(i) == "terminated" {
+			return nil, badRequest("IdempotentInstanceTerminated",
 				"The client token you have provided is associated with a terminated instance. Please use a different client token.")
 		}
 
-		return a.reservation(i), nil
+		return a.describeReservation(i), nil
 	}
 
 	return a.newInstance(in, data)
@@ -121,13 +121,13 @@ func (a *account) runInstances(in runInstances) (object, error) {
 
 // newInstance validates a request, adds the instance and its root volume to the account, and launches its machine. It
 // returns the reservation.
-func (a *account) newInstance(in runInstances, userData []byte) (object, error) {
-	root, err := a.admits(in)
+func (a *account) newInstance(in runInstancesRequest, userData []byte) (object, error) {
+	root, err := a.validateLaunch(in)
 	if err != nil {
 		return nil, err
 	}
 
-	network, err := a.cardOf(in)
+	network, err := a.resolveNetwork(in)
 	if err != nil {
 		return nil, err
 	}
@@ -136,119 +136,124 @@ func (a *account) newInstance(in runInstances, userData []byte) (object, error) 
 		return nil, errDryRun
 	}
 
-	if err := a.room(in); err != nil {
+	if err := a.checkQuota(in); err != nil {
 		return nil, err
 	}
 
 	i := &instance{
-		id:         a.id("i"),
-		token:      in.ClientToken,
-		asked:      in,
-		made:       time.Now(),
-		started:    time.Now(),
-		tags:       in.of("instance"),
-		card:       network,
-		zone:       network.subnet.zone,
-		onShutdown: cmp.Or(in.InstanceInitiatedShutdownBehavior, "stop"),
-		private:    fmt.Sprintf("172.31.0.%d", len(a.instances)%250+4),
-		public:     a.nextPublic(),
+		id:               a.newID("i"),
+		clientToken:      in.ClientToken,
+		request:          in,
+		createdAt:        time.Now(),
+		startedAt:        time.Now(),
+		tags:             in.tagsFor("instance"),
+		networkInterface: network,
+		zone:             network.subnet.zone,
+		onShutdown:       cmp.Or(in.InstanceInitiatedShutdownBehavior, "stop"),
+		privateIP:        fmt.Sprintf("172.31.0.%d", len(a.instances)%250+4),
+		publicIP:         a.allocatePublicAddress(),
 	}
 
-	if i.spot() {
+	if i.isSpot() {
 		i.onShutdown = "terminate" // An instance from a one-time spot request cannot be stopped.
 	}
 
 	a.instances = append(a.instances, i)
 	root.AvailabilityZone = i.zone
-	a.newVolume(root, in.of("volume")).attach(i, rootDevice, true)
+	a.addVolume(root, in.tagsFor("volume")).attach(i, rootDevice, true)
 
-	i.run = (noMachine{})
+	i.machine = (noMachine{})
 	if a.launch != nil {
-		i.run = a.launch(a, i, userData)
+		i.machine = a.launch(a, i, userData)
 	}
 
-	return a.reservation(i), nil
+	return a.describeReservation(i), nil
 }
 
-func (i *instance) spot() bool { return i.asked.InstanceMarketOptions.MarketType == "spot" }
+func (i *instance) isSpot() bool { return i.request.InstanceMarketOptions.MarketType == "spot" }
 
 // allocatePublicAddress returns the next public address for an instance whose machine has no address of its own.
-func (a *account) nextPublic() string {
-	a.publics++
-	return fmt.Sprintf("203.0.113.%d", a.publics%250+3)
+func (a *account) allocatePublicAddress() string {
+	a.publicAddressCount++
+	return fmt.Sprintf("203.0.113.%d", a.publicAddressCount%250+3)
 }
 
 // isForgotten reports whether an instance was terminated so long ago that it is no longer listed.
-func (a *account) forgotten(i *instance) bool {
-	return a.state(i) == "terminated" && time.Since(i.ended) >= ms(a.Shutdown+a.Forget)
+func (a *account) isForgotten(i *instance) bool {
+	return a.instanceState(i) == "terminated" && time.Since(i.terminatedAt) >= milliseconds(a.Shutdown+a.Forget)
 }
 
 // checkQuota returns an error if one more instance would exceed the account's quota of virtual CPUs. In this fake,
 // every instance counts as two CPUs.
-func (a *account) room(in runInstances) error {
+func (a *account) checkQuota(in runInstancesRequest) error {
 	spot := in.InstanceMarketOptions.MarketType == "spot"
 	used := 2
 	for _, i := range a.instances {
-		if a.alive(i) && i.spot() == spot {
+		if a.isAlive(i) && i.isSpot() == spot {
 			used += 2
 		}
 	}
 
 	switch {
 	case spot && used > a.Spot:
-		return refuse("MaxSpotInstanceCountExceeded", "Max spot instance count exceeded")
+		return badRequest("MaxSpotInstanceCountExceeded", "Max spot instance count exceeded")
 	case !spot && used > a.VCPUs:
-		return refuse("VcpuLimitExceeded", "You have requested more vCPU capacity than your current vCPU limit of %d "+
-			"allows for the instance bucket that the specified instance type belongs to.", a.VCPUs)
+		return badRequest("VcpuLimitExceeded",
+			"You have requested more vCPU capacity than your current vCPU limit of %d "+
+				"allows for the instance bucket that the specified instance type belongs to.", a.VCPUs)
 	}
 
 	return nil
 }
 
 // describeReservation returns a reservation with the single instance i, as it appears in a response.
-func (a *account) reservation(i *instance) object {
-	return object{"ReservationId": "r-" + i.id[2:], "OwnerId": "000000000000", "Instances": []object{a.describe(i)}}
+func (a *account) describeReservation(i *instance) object {
+	return object{
+		"ReservationId": "r-" + i.id[2:],
+		"OwnerId":       "000000000000",
+		"Instances":     []object{a.describeInstance(i)},
+	}
 }
 
 // describeInstance returns an instance as it appears in a response.
-func (a *account) describe(i *instance) object {
-	state := a.state(i)
+func (a *account) describeInstance(i *instance) object {
+	state := a.instanceState(i)
 	o := object{
 		"InstanceId":     i.id,
-		"ImageId":        i.asked.ImageID,
-		"InstanceType":   i.asked.InstanceType,
-		"KeyName":        i.asked.KeyName,
-		"ClientToken":    i.token,
-		"LaunchTime":     i.started,
+		"ImageId":        i.request.ImageID,
+		"InstanceType":   i.request.InstanceType,
+		"KeyName":        i.request.KeyName,
+		"ClientToken":    i.clientToken,
+		"LaunchTime":     i.startedAt,
 		"State":          object{"Name": state, "Code": stateCodes[state]},
 		"Placement":      object{"AvailabilityZone": i.zone},
-		"Tags":           tags(i.tags),
+		"Tags":           describeTags(i.tags),
 		"RootDeviceName": "/dev/xvda",
 		"RootDeviceType": "ebs",
 		"CpuOptions":     object{"CoreCount": 1, "ThreadsPerCore": 2},
 		"MetadataOptions": object{
-			"HttpTokens": cmp.Or(i.asked.MetadataOptions.HTTPTokens, "optional"),
+			"HttpTokens": cmp.Or(i.request.MetadataOptions.HTTPTokens, "optional"),
 			"State":      "applied",
 		},
 	}
 
-	if i.asked.InstanceMarketOptions.MarketType != "" {
+	if i.request.InstanceMarketOptions.MarketType != "" {
 		o["InstanceLifecycle"] = "spot"
 	}
-	if i.code != "" {
-		o["StateReason"] = object{"Code": i.code, "Message": i.code + ": " + i.reason}
+	if i.reasonCode != "" {
+		o["StateReason"] = object{"Code": i.reasonCode, "Message": i.reasonCode + ": " + i.reason}
 	}
 
 	if state == "terminated" {
 		return o
 	}
 
-	private, public := i.run.addresses()
-	o["PrivateIpAddress"] = cmp.Or(private, i.private)
+	private, public := i.machine.addresses()
+	o["PrivateIpAddress"] = cmp.Or(private, i.privateIP)
 	o["VpcId"] = i.subnet.vpc
 	o["SubnetId"] = i.subnet.id
-	if state == "running" && (i.hasPublic || a.elastic(i) != "") {
-		o["PublicIpAddress"] = cmp.Or(a.elastic(i), public, i.public)
+	if state == "running" && (i.hasPublicIP || a.elasticIPOf(i) != "") {
+		o["PublicIpAddress"] = cmp.Or(a.elasticIPOf(i), public, i.publicIP)
 	}
 
 	var groups, disks []object
@@ -257,9 +262,12 @@ func (a *account) describe(i *instance) object {
 	}
 
 	for _, v := range a.volumes {
-		if v.at == i {
+		if v.attachedTo == i {
 			disks = append(disks, object{"DeviceName": v.device, "Ebs": object{
-				"VolumeId": v.id, "Status": a.attachment(v), "DeleteOnTermination": v.ends, "AttachTime": v.attached,
+				"VolumeId":            v.id,
+				"Status":              a.attachmentState(v),
+				"DeleteOnTermination": v.deleteOnTermination,
+				"AttachTime":          v.attachedAt,
 			}})
 		}
 	}
@@ -269,30 +277,30 @@ func (a *account) describe(i *instance) object {
 	return o
 }
 
-type describeInstances struct {
-	query
+type describeInstancesRequest struct {
+	listRequest
 	InstanceIDs []string
 }
 
 // describeInstances lists the instances that match a request. It first updates the instances whose machines have shut
 // down.
-func (a *account) describeInstances(in describeInstances) (object, error) {
+func (a *account) describeInstances(in describeInstancesRequest) (object, error) {
 	for _, id := range in.InstanceIDs {
-		if _, err := a.instance(id); err != nil {
+		if _, err := a.findInstance(id); err != nil {
 			return nil, err
 		}
 	}
 
 	var all []object
-	a.noticePowerOffs()
+	a.detectPowerOffs()
 
-	listed := a.nextList()
+	listed := a.nextListFilter()
 	for _, i := range a.instances {
-		fits, err := in.match(i.tags, func(filter string) ([]string, bool) {
+		matches, err := in.matchFilters(i.tags, func(filter string) ([]string, bool) {
 			value, known := map[string]string{
 				"instance-id":         i.id,
-				"instance-state-name": a.state(i),
-				"client-token":        i.token,
+				"instance-state-name": a.instanceState(i),
+				"client-token":        i.clientToken,
 				"availability-zone":   i.zone,
 			}[filter]
 			return []string{value}, known
@@ -301,95 +309,98 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 			return nil, err
 		}
 
-		if listed(i.made, fits) && !a.forgotten(i) && (in.InstanceIDs == nil || slices.Contains(in.InstanceIDs, i.id)) {
-			all = append(all, a.reservation(i))
+		if listed(i.createdAt, matches) && !a.isForgotten(i) &&
+			(in.InstanceIDs == nil || slices.Contains(in.InstanceIDs, i.id)) {
+			all = append(all, a.describeReservation(i))
 		}
 	}
 
-	all, next, err := a.page(in.query, all)
+	all, next, err := a.paginate(in.listRequest, all)
 	return object{"Reservations": all, "NextToken": next}, err
 }
 
 // findInstance returns the instance with an ID, or an API error if it does not exist, is not visible yet or is no
 // longer listed.
-func (a *account) instance(id string) (*instance, error) {
+func (a *account) findInstance(id string) (*instance, error) {
 	for _, i := range a.instances {
-		if i.id == id && a.seen(i.made) && !a.forgotten(i) {
+		if i.id == id && a.isVisible(i.createdAt) && !a.isForgotten(i) {
 			return i, nil
 		}
 	}
-	return nil, refuse("InvalidInstanceID.NotFound", "The instance ID '%s' does not exist", id)
+	return nil, badRequest("InvalidInstanceID.NotFound", "The instance ID '%s' does not exist", id)
 }
 
-type instanceIDs struct{ InstanceIDs []string }
+type instanceIDsRequest struct{ InstanceIDs []string }
 
-func (a *account) terminateInstances(in instanceIDs) (object, error) {
-	return a.change("TerminatingInstances", in, func(i *instance, _ string) error {
-		a.end(i, "Client.UserInitiatedShutdown", "User initiated shutdown")
+func (a *account) terminateInstances(in instanceIDsRequest) (object, error) {
+	return a.changeInstances("TerminatingInstances", in, func(i *instance, _ string) error {
+		a.terminate(i, "Client.UserInitiatedShutdown", "User initiated shutdown")
 		return nil
 	})
 }
 
-func (a *account) startInstances(in instanceIDs) (object, error) {
-	return a.change("StartingInstances", in, func(i *instance, state string) error {
+func (a *account) startInstances(in instanceIDsRequest) (object, error) {
+	return a.changeInstances("StartingInstances", in, func(i *instance, state string) error {
 		switch state {
 		case "pending", "running":
 			return nil
 		case "stopped":
-			i.stopped = time.Time{}
-			i.started = time.Now()
-			i.code = ""
-			i.public = a.nextPublic()
-			i.run.start()
+			i.stoppedAt = time.Time{}
+			i.startedAt = time.Now()
+			i.reasonCode = ""
+			i.publicIP = a.allocatePublicAddress()
+			i.machine.start()
 			return nil
 		}
 
-		return refuse("IncorrectInstanceState", "The instance '%s' is not in a state from which it can be started.",
+		return badRequest("IncorrectInstanceState", "The instance '%s' is not in a state from which it can be started.",
 			i.id)
 	})
 }
 
 // changeInstances calls do for each instance of a request, with its current state, and stops at the first error. The
 // response lists the previous and the new states under the member resultName.
-func (a *account) change(set string, in instanceIDs, do func(i *instance, state string) error) (object, error) {
+func (a *account) changeInstances(
+	resultName string, in instanceIDsRequest, do func(i *instance, state string) error,
+) (object, error) {
 	var all []object
 	for _, id := range in.InstanceIDs {
-		i, err := a.instance(id)
+		i, err := a.findInstance(id)
 		if err != nil {
 			return nil, err
 		}
 
-		before := a.state(i)
+		before := a.instanceState(i)
 		if err := do(i, before); err != nil {
 			return nil, err
 		}
 
-		now := a.state(i)
+		after := a.instanceState(i)
 		all = append(all, object{
 			"InstanceId":    i.id,
 			"PreviousState": object{"Name": before, "Code": stateCodes[before]},
-			"CurrentState":  object{"Name": now, "Code": stateCodes[now]},
+			"CurrentState":  object{"Name": after, "Code": stateCodes[after]},
 		})
 	}
 
-	return object{set: all}, nil
+	return object{resultName: all}, nil
 }
 
 // terminate terminates an instance and removes its machine. Its elastic address is released immediately, and its
 // volumes are released when it has shut down.
-func (a *account) end(i *instance, code, reason string) {
-	if !i.ended.IsZero() {
+func (a *account) terminate(i *instance, code, reason string) {
+	if !i.terminatedAt.IsZero() {
 		return
 	}
 
-	i.ended = time.Now()
-	i.code = code
+	i.terminatedAt = time.Now()
+	i.reasonCode = code
 	i.reason = reason
-	i.run.remove()
+	i.machine.remove()
 
 	for _, x := range a.addresses {
-		if x.at == i {
-			x.at = nil
+		if x.associatedWith == i {
+			x.associatedWith = nil
 		}
 	}
 }
@@ -397,28 +408,28 @@ func (a *account) end(i *instance, code, reason string) {
 // stop stops an instance and its machine. The instance is stopped as soon as the machine is, without the delay
 // a.Shutdown.
 func (a *account) stop(i *instance, code, reason string) {
-	i.stopped = time.Now().Add(-ms(a.Shutdown))
-	i.code = code
+	i.stoppedAt = time.Now().Add(-milliseconds(a.Shutdown))
+	i.reasonCode = code
 	i.reason = reason
-	i.run.stop()
+	i.machine.stop()
 }
 
 // handlePowerOff stops or terminates an instance after a shutdown from inside, depending on its shutdown behavior (user
 // guide, "Change instance initiated shutdown behavior").
-func (a *account) powerOff(i *instance) {
+func (a *account) handlePowerOff(i *instance) {
 	const code, reason = "Client.InstanceInitiatedShutdown", "Instance initiated shutdown"
 	if i.onShutdown == "terminate" {
-		a.end(i, code, reason)
+		a.terminate(i, code, reason)
 		return
 	}
 	a.stop(i, code, reason)
 }
 
 // detectPowerOffs calls handlePowerOff for each live instance whose machine has shut down by itself.
-func (a *account) noticePowerOffs() {
+func (a *account) detectPowerOffs() {
 	for _, i := range a.instances {
-		if a.alive(i) && i.run.poweredOff() {
-			a.powerOff(i)
+		if a.isAlive(i) && i.machine.isPoweredOff() {
+			a.handlePowerOff(i)
 		}
 	}
 }
@@ -426,13 +437,13 @@ func (a *account) noticePowerOffs() {
 // getConsoleOutput returns the last 64 KB of an instance's console. For an instance without a machine, it returns a
 // login prompt once the instance has booted.
 func (a *account) getConsoleOutput(in struct{ InstanceID string }) (object, error) {
-	i, err := a.instance(in.InstanceID)
+	i, err := a.findInstance(in.InstanceID)
 	if err != nil {
 		return nil, err
 	}
 
-	text := i.run.console()
-	if _, isData := i.run.(noMachine); isData && a.state(i) != "pending" {
+	text := i.machine.consoleOutput()
+	if _, isData := i.machine.(noMachine); isData && a.instanceState(i) != "pending" {
 		text = i.id + " login:\r\n"
 	}
 

@@ -11,12 +11,12 @@ type machine interface {
 	// addresses returns the addresses of the machine. They are empty if the machine has none of its own.
 	addresses() (private, public string)
 	// isBusy reports whether the machine is still booting, starting, stopping or being removed.
-	busy() bool
+	isBusy() bool
 	// isPoweredOff reports whether the machine is neither running nor busy.
-	poweredOff() bool
+	isPoweredOff() bool
 	// setFirewall replaces the rules for incoming connections.
-	admit(rules []guestRule)
-	console() string
+	setFirewall(rules []guestRule)
+	consoleOutput() string
 	stop()
 	start()
 	remove()
@@ -31,10 +31,10 @@ type launcher func(a *account, i *instance, userData []byte) machine
 type noMachine struct{}
 
 func (noMachine) addresses() (private, public string) { return "", "" }
-func (noMachine) busy() bool                          { return false }
-func (noMachine) poweredOff() bool                    { return false }
-func (noMachine) admit([]guestRule)                   {}
-func (noMachine) console() string                     { return "" }
+func (noMachine) isBusy() bool                        { return false }
+func (noMachine) isPoweredOff() bool                  { return false }
+func (noMachine) setFirewall([]guestRule)             {}
+func (noMachine) consoleOutput() string               { return "" }
 func (noMachine) stop()                               {}
 func (noMachine) start()                              {}
 func (noMachine) remove()                             {}
@@ -42,7 +42,7 @@ func (noMachine) wait()                               {}
 
 // isDialedByManager reports whether user data, which may be compressed, belongs to a machine that the manager will
 // connect to over SSH. It is a copy of cloudtest.IsDialed.
-func isDialed(userData []byte) bool {
+func isDialedByManager(userData []byte) bool {
 	if r, err := gzip.NewReader(bytes.NewReader(userData)); err == nil {
 		userData, _ = io.ReadAll(r) // After an error, the part that could be read is used.
 	}

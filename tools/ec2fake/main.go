@@ -22,11 +22,12 @@ func main() {
 }
 
 func run() error {
-	at := flag.String("listen", "127.0.0.1:0", "the `address` of the service")
+	listenAddress := flag.String("listen", "127.0.0.1:0", "the `address` of the service")
 	command := flag.String("machine",
 		"", "a `command` that runs as the machine of each instance: user data on its standard input,\n"+
 			"EC2_INSTANCE and EC2_METADATA in its environment; its first line is the address of the machine")
-	guests := flag.String("hypervisor", "", "the `URL` of a hypervisor that runs the machines, see e2e/ec2test")
+	hypervisorAddress := flag.String("hypervisor", "",
+		"the `URL` of a hypervisor that runs the machines, see e2e/ec2test")
 	flag.Parse()
 
 	m, err := loadModel()
@@ -34,7 +35,7 @@ func run() error {
 		return err
 	}
 
-	l, err := net.Listen("tcp", *at)
+	l, err := net.Listen("tcp", *listenAddress)
 	if err != nil {
 		return err
 	}
@@ -42,28 +43,28 @@ func run() error {
 	address := "http://" + l.Addr().String()
 	s := &server{model: m, accounts: map[string]*account{}}
 	switch {
-	case *guests != "":
-		s.launch = hypervisor(*guests).launch
+	case *hypervisorAddress != "":
+		s.launch = hypervisorURL(*hypervisorAddress).launch
 	case *command != "":
-		s.launch = hook{command: *command, metadata: address + "/metadata/"}.launch
+		s.launch = commandLauncher{command: *command, metadataURL: address + "/metadata/"}.launch
 	}
 
 	mux := http.NewServeMux()
 	mux.Handle("/", s)
 	mux.Handle("/metadata/", http.StripPrefix("/metadata", http.HandlerFunc(s.serveMetadata)))
-	mux.HandleFunc("/accounts/{name}", s.control)
-	mux.HandleFunc("POST /instances/{id}", s.happen)
+	mux.HandleFunc("/accounts/{name}", s.serveAccount)
+	mux.HandleFunc("POST /instances/{id}", s.serveStateChange)
 	fmt.Println(address)
 	go func() { _ = http.Serve(l, mux) }() // It stops when the program exits.
 	_, err = io.Copy(io.Discard, os.Stdin)
-	s.end()
+	s.shutdown()
 
 	return err
 }
 
 // shutdown makes all accounts drop further requests, terminates their instances, and waits until the machines are
 // removed.
-func (s *server) end() {
+func (s *server) shutdown() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -73,12 +74,12 @@ func (s *server) end() {
 
 		all := a.instances
 		for _, i := range all {
-			a.end(i, "", "")
+			a.terminate(i, "", "")
 		}
 		a.mu.Unlock()
 
 		for _, i := range all {
-			i.run.wait()
+			i.machine.wait()
 		}
 	}
 }

@@ -12,7 +12,7 @@ const sessionToken = "the-only-session"
 // /i-1/latest/user-data. Version 2 of the service requires a session token (user guide, "Use IMDS").
 func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 	id, path, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
-	a, i := s.find(id)
+	a, i := s.findInstance(id)
 	if i == nil {
 		http.NotFound(w, r)
 		return
@@ -27,13 +27,13 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	if i.asked.MetadataOptions.HTTPTokens == "required" && r.Header.Get("X-Aws-Ec2-Metadata-Token") != sessionToken {
+	if i.request.MetadataOptions.HTTPTokens == "required" && r.Header.Get("X-Aws-Ec2-Metadata-Token") != sessionToken {
 		http.Error(w, "a session token is required", http.StatusUnauthorized)
 		return
 	}
 
-	data, _ := base64.StdEncoding.DecodeString(i.asked.UserData) // runInstances has validated it.
-	shown := a.describe(i)
+	data, _ := base64.StdEncoding.DecodeString(i.request.UserData) // runInstances has validated it.
+	shown := a.describeInstance(i)
 	text := func(name string) string {
 		value, _ := shown[name].(string)
 		return value
@@ -56,7 +56,7 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 
 // findInstance searches all accounts for an instance, and returns it with its account. Both results are nil if there is
 // no such instance.
-func (s *server) find(id string) (*account, *instance) {
+func (s *server) findInstance(id string) (*account, *instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

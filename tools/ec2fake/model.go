@@ -10,10 +10,10 @@ import (
 	"runtime/debug"
 )
 
-const sdk = "github.com/aws/aws-sdk-go"
+const sdkModule = "github.com/aws/aws-sdk-go"
 
 // apiModel is the machine-readable description of a service's API that Amazon publishes.
-type model struct {
+type apiModel struct {
 	Metadata struct {
 		APIVersion   string `json:"apiVersion"`
 		XMLNamespace string `json:"xmlNamespace"`
@@ -43,24 +43,24 @@ type member struct {
 
 // loadModel reads the API model of EC2 from the AWS SDK in the module cache, and downloads that module if necessary.
 // The model is not part of this project, and go.mod determines its version.
-func loadModel() (*model, error) {
+func loadModel() (*apiModel, error) {
 	version := ""
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, m := range info.Deps {
-			if m.Path == sdk {
+			if m.Path == sdkModule {
 				version = m.Version
 			}
 		}
 	}
 
-	out, err := exec.Command("go", "mod", "download", "-json", sdk+"@"+version).Output()
+	out, err := exec.Command("go", "mod", "download", "-json", sdkModule+"@"+version).Output()
 	var module struct{ Dir, Error string }
-	if bad := json.Unmarshal(out, &module); bad == nil && module.Error != "" {
+	if decodeErr := json.Unmarshal(out, &module); decodeErr == nil && module.Error != "" {
 		err = errors.New(module.Error)
 	}
 
 	if err != nil {
-		return nil, fmt.Errorf("download %s %s: %w", sdk, version, err)
+		return nil, fmt.Errorf("download %s %s: %w", sdkModule, version, err)
 	}
 
 	text, err := os.ReadFile(filepath.Join(module.Dir, "models", "apis", "ec2", "2016-11-15", "api-2.json"))
@@ -68,7 +68,7 @@ func loadModel() (*model, error) {
 		return nil, err
 	}
 
-	m := &model{}
+	m := &apiModel{}
 	if err := json.Unmarshal(text, m); err != nil {
 		return nil, fmt.Errorf("read the model: %w", err)
 	}

@@ -12,7 +12,7 @@ const (
 	otherVPC   = "vpc-2"
 )
 
-var errNoDefaultVPC = refuse("VPCIdNotSpecified", "No default VPC for this user")
+var errNoDefaultVPC = badRequest("VPCIdNotSpecified", "No default VPC for this user")
 
 // subnet is a part of a VPC. Only the subnets of the default VPC assign public addresses automatically.
 type subnet struct{ id, vpc, zone, cidr string }
@@ -48,25 +48,25 @@ func (a *account) subnets() []subnet {
 	return slices.DeleteFunc(slices.Clone(subnets), func(s subnet) bool { return !slices.Contains(a.vpcs(), s.vpc) })
 }
 
-func (a *account) subnet(id string) (subnet, error) {
+func (a *account) findSubnet(id string) (subnet, error) {
 	for _, s := range a.subnets() {
 		if s.id == id {
 			return s, nil
 		}
 	}
-	return subnet{}, refuse("InvalidSubnetID.NotFound", "The subnet ID '%s' does not exist", id)
+	return subnet{}, badRequest("InvalidSubnetID.NotFound", "The subnet ID '%s' does not exist", id)
 }
 
 // networkInterface is the network configuration of an instance.
-type card struct {
-	subnet    subnet
-	groups    []*group
-	hasPublic bool
+type networkInterface struct {
+	subnet      subnet
+	groups      []*securityGroup
+	hasPublicIP bool
 }
 
 // resolveNetwork validates the subnet, zone and security groups of a new instance, and returns its network interface
 // (API reference, RunInstances).
-func (a *account) cardOf(in runInstances) (c card, err error) {
+func (a *account) resolveNetwork(in runInstancesRequest) (c networkInterface, err error) {
 	id := in.SubnetID
 	groupIDs := in.SecurityGroupIDs
 	zone := in.Placement.AvailabilityZone
@@ -74,7 +74,7 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 	var public *bool
 	for _, n := range in.NetworkInterfaces {
 		if in.SubnetID != "" || len(in.SecurityGroupIDs)+len(in.SecurityGroups) > 0 || n.DeviceIndex == nil {
-			return c, refuse("InvalidParameterCombination",
+			return c, badRequest("InvalidParameterCombination",
 				"Network interfaces need an index, and exclude an instance-level subnet ID and security groups")
 		}
 		id = n.SubnetID
@@ -84,49 +84,49 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 
 	switch {
 	case id != "" && len(in.SecurityGroups) > 0:
-		return c, refuse("InvalidParameterCombination",
+		return c, badRequest("InvalidParameterCombination",
 			"The parameter groupName cannot be used with the parameter subnet")
 	case id == "" && a.NoDefaultVPC:
 		return c, errNoDefaultVPC
 	}
 
-	c.subnet, err = a.subnet(cmp.Or(id, map[string]string{"eu-west-1b": "subnet-b"}[zone], "subnet-a"))
+	c.subnet, err = a.findSubnet(cmp.Or(id, map[string]string{"eu-west-1b": "subnet-b"}[zone], "subnet-a"))
 	if err != nil {
 		return c, err
 	}
 	if zone != "" && zone != c.subnet.zone {
-		return c, refuse("InvalidParameterValue", "Value (%s) for parameter availabilityZone is invalid", zone)
+		return c, badRequest("InvalidParameterValue", "Value (%s) for parameter availabilityZone is invalid", zone)
 	}
 
-	c.hasPublic = (public == nil && c.subnet.vpc == defaultVPC) || (public != nil && *public)
-	c.groups, err = a.groupsOf(c.subnet, in.SecurityGroups, groupIDs)
+	c.hasPublicIP = (public == nil && c.subnet.vpc == defaultVPC) || (public != nil && *public)
+	c.groups, err = a.resolveGroups(c.subnet, in.SecurityGroups, groupIDs)
 	return c, err
 }
 
 // resolveGroups looks up security groups by name and by ID in the VPC of s. If none is given, it returns the default
 // group.
-func (a *account) groupsOf(s subnet, names, ids []string) (all []*group, err error) {
+func (a *account) resolveGroups(s subnet, names, ids []string) (all []*securityGroup, err error) {
 	if len(names)+len(ids) == 0 {
 		names = []string{"default"}
 	}
 
 	for _, name := range names {
-		g := a.groupNamed(s.vpc, name)
+		g := a.findGroupByName(s.vpc, name)
 		if g == nil {
-			return nil, refuse("InvalidGroup.NotFound",
+			return nil, badRequest("InvalidGroup.NotFound",
 				"The security group '%s' does not exist in VPC '%s'", name, s.vpc)
 		}
 		all = append(all, g)
 	}
 
 	for _, id := range ids {
-		g, err := a.group(id)
+		g, err := a.findGroup(id)
 		if err != nil {
 			return nil, err
 		}
 
 		if g.vpc != s.vpc {
-			return nil, refuse("InvalidParameter",
+			return nil, badRequest("InvalidParameter",
 				"Security group %s and subnet %s belong to different networks.", id, s.id)
 		}
 
@@ -136,14 +136,14 @@ func (a *account) groupsOf(s subnet, names, ids []string) (all []*group, err err
 	return all, nil
 }
 
-type describeSubnets struct {
-	query
+type describeSubnetsRequest struct {
+	listRequest
 	SubnetIDs []string
 }
 
-func (a *account) describeSubnets(in describeSubnets) (object, error) {
+func (a *account) describeSubnets(in describeSubnetsRequest) (object, error) {
 	for _, id := range in.SubnetIDs {
-		if _, err := a.subnet(id); err != nil {
+		if _, err := a.findSubnet(id); err != nil {
 			return nil, err
 		}
 	}
@@ -151,12 +151,13 @@ func (a *account) describeSubnets(in describeSubnets) (object, error) {
 	var all []object
 	for _, s := range a.subnets() {
 		isDefault := s.vpc == defaultVPC
-		fits, err := in.match(nil, known(map[string]string{"vpc-id": s.vpc, "default-for-az": fmt.Sprint(isDefault)}))
+		matches, err := in.matchFilters(nil,
+			filterValues(map[string]string{"vpc-id": s.vpc, "default-for-az": fmt.Sprint(isDefault)}))
 		if err != nil {
 			return nil, err
 		}
 
-		if (fits || a.Unfiltered) && (in.SubnetIDs == nil || slices.Contains(in.SubnetIDs, s.id)) {
+		if (matches || a.Unfiltered) && (in.SubnetIDs == nil || slices.Contains(in.SubnetIDs, s.id)) {
 			all = append(all, object{
 				"SubnetId": s.id, "VpcId": s.vpc, "AvailabilityZone": s.zone, "CidrBlock": s.cidr,
 				"DefaultForAz": isDefault, "MapPublicIpOnLaunch": isDefault,
@@ -167,10 +168,10 @@ func (a *account) describeSubnets(in describeSubnets) (object, error) {
 	return object{"Subnets": all}, nil
 }
 
-func (a *account) describeRouteTables(in query) (object, error) {
+func (a *account) describeRouteTables(in listRequest) (object, error) {
 	var all []object
 	for n, t := range routeTables {
-		fits, err := in.match(nil, known(map[string]string{"vpc-id": t.vpc}))
+		matches, err := in.matchFilters(nil, filterValues(map[string]string{"vpc-id": t.vpc}))
 		if err != nil {
 			return nil, err
 		}
@@ -180,7 +181,7 @@ func (a *account) describeRouteTables(in query) (object, error) {
 			routes = append(routes, object{"DestinationCidrBlock": "0.0.0.0/0", t.member: t.gateway, "State": "active"})
 		}
 
-		if (fits || a.Unfiltered) && slices.Contains(a.vpcs(), t.vpc) {
+		if (matches || a.Unfiltered) && slices.Contains(a.vpcs(), t.vpc) {
 			all = append(all, object{
 				"RouteTableId": fmt.Sprintf("rtb-%d", n+1), "VpcId": t.vpc, "Routes": routes,
 				"Associations": []object{{"Main": t.subnet == "", "SubnetId": t.subnet}},

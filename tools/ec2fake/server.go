@@ -21,16 +21,16 @@ import (
 
 // server serves the fake AWS API for all accounts.
 type server struct {
-	model  *model
+	model  *apiModel
 	launch launcher
 
-	mu       sync.Mutex
-	accounts map[string]*account
-	requests int
+	mu           sync.Mutex
+	accounts     map[string]*account
+	requestCount int
 }
 
 // getOrCreateAccount returns the account with a name, and creates it on first use.
-func (s *server) account(name string) *account {
+func (s *server) getOrCreateAccount(name string) *account {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -50,16 +50,16 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	s.mu.Lock()
-	s.requests++
-	id := fmt.Sprintf("00000000-0000-4000-8000-%012d", s.requests)
+	s.requestCount++
+	id := fmt.Sprintf("00000000-0000-4000-8000-%012d", s.requestCount)
 	s.mu.Unlock()
 
 	w.Header().Set("x-amzn-RequestId", id)
 
-	name, err := signer(r)
+	name, err := accessKeyOf(r)
 	var text string
 	if err == nil {
-		a := s.account(name)
+		a := s.getOrCreateAccount(name)
 
 		a.mu.Lock()
 		silent := a.Silent
@@ -74,17 +74,17 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			panic(http.ErrAbortHandler)
 		}
 
-		text, err = s.act(a, r, body, id)
+		text, err = s.runAction(a, r, body, id)
 	}
 
-	var refused *refusal
+	var refused *apiError
 	if errors.As(err, &refused) {
 		w.Header().Set("Content-Type", "text/xml;charset=UTF-8")
 		w.WriteHeader(refused.status)
-		text = refused.body(id)
+		text = refused.encodeXML(id)
 	}
 
-	if other := (*jsonRefusal)(nil); errors.As(err, &other) {
+	if other := (*jsonAPIError)(nil); errors.As(err, &other) {
 		w.WriteHeader(http.StatusBadRequest)
 		_ = json.NewEncoder(w).Encode(other)
 	}
@@ -93,11 +93,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // accessKeyOf returns the access key with which a request claims to be signed. It does not verify the signature.
-func signer(r *http.Request) (string, error) {
+func accessKeyOf(r *http.Request) (string, error) {
 	_, scope, found := strings.Cut(r.Header.Get("Authorization"), "Credential=")
 	name, _, whole := strings.Cut(scope, "/")
 	if !found || !whole || r.Method != http.MethodPost {
-		return "", refuse("MissingAuthenticationToken", "Request is missing Authentication Token")
+		return "", badRequest("MissingAuthenticationToken", "Request is missing Authentication Token")
 	}
 
 	return name, nil
@@ -105,7 +105,7 @@ func signer(r *http.Request) (string, error) {
 
 // verifySignature recomputes the signature over the headers that the client declared, and returns an API error if it
 // differs or the request has expired.
-func verify(a *account, r *http.Request, body []byte) error {
+func verifySignature(a *account, r *http.Request, body []byte) error {
 	given := r.Header.Get("Authorization")
 	_, rest, _ := strings.Cut(given, "Credential=")
 
@@ -113,15 +113,15 @@ func verify(a *account, r *http.Request, body []byte) error {
 	_, rest, _ = strings.Cut(given, "SignedHeaders=")
 
 	signed := strings.Split(rest[:max(0, strings.Index(rest, ","))], ";")
-	at, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
+	signedAt, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
 	if err != nil || len(scope) != 5 || !slices.Contains(signed, "host") {
-		return refuse("IncompleteSignature", "The request signature does not conform to AWS standards")
+		return badRequest("IncompleteSignature", "The request signature does not conform to AWS standards")
 	}
-	if a.Expired || time.Since(at).Abs() > 15*time.Minute {
-		return refuse("RequestExpired", "Request has expired.")
+	if a.Expired || time.Since(signedAt).Abs() > 15*time.Minute {
+		return badRequest("RequestExpired", "Request has expired.")
 	}
 
-	again := &http.Request{
+	resigned := &http.Request{
 		Method: r.Method,
 		Host:   r.Host,
 		URL:    &url.URL{Scheme: "http", Host: r.Host, Path: r.URL.Path},
@@ -132,16 +132,16 @@ func verify(a *account, r *http.Request, body []byte) error {
 		switch name {
 		case "host":
 		case "content-length":
-			again.Header.Set(name, fmt.Sprint(r.ContentLength))
+			resigned.Header.Set(name, fmt.Sprint(r.ContentLength))
 		default:
-			again.Header[http.CanonicalHeaderKey(name)] = r.Header.Values(name)
+			resigned.Header[http.CanonicalHeaderKey(name)] = r.Header.Values(name)
 		}
 	}
 
-	_, err = v4.NewSigner(credentials.NewStaticCredentials(a.name, a.Secret, "")).Sign(again,
-		bytes.NewReader(body), scope[3], scope[2], at)
-	if err != nil || again.Header.Get("Authorization") != given {
-		return &refusal{401, "AuthFailure", "AWS was not able to validate the provided access credentials"}
+	_, err = v4.NewSigner(credentials.NewStaticCredentials(a.name, a.Secret, "")).Sign(resigned,
+		bytes.NewReader(body), scope[3], scope[2], signedAt)
+	if err != nil || resigned.Header.Get("Authorization") != given {
+		return &apiError{401, "AuthFailure", "AWS was not able to validate the provided access credentials"}
 	}
 
 	return nil
@@ -149,38 +149,38 @@ func verify(a *account, r *http.Request, body []byte) error {
 
 // runAction authenticates, authorizes and decodes a request, runs its action under the lock of the account, and returns
 // the body of the response.
-func (s *server) act(a *account, r *http.Request, body []byte, id string) (string, error) {
+func (s *server) runAction(a *account, r *http.Request, body []byte, requestID string) (string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	if err := verify(a, r, body); err != nil {
+	if err := verifySignature(a, r, body); err != nil {
 		return "", err
 	}
 
 	if target := r.Header.Get("X-Amz-Target"); target != "" {
-		return a.callJSON(target, r.Header.Get("Authorization"), body)
+		return a.runJSONAction(target, r.Header.Get("Authorization"), body)
 	}
 
-	if a.throttles() {
-		return "", &refusal{503, "RequestLimitExceeded", "Request limit exceeded."}
+	if a.consumeThrottle() {
+		return "", &apiError{503, "RequestLimitExceeded", "Request limit exceeded."}
 	}
 
 	parameters, err := url.ParseQuery(string(body))
 	if err != nil {
-		return "", refuse("MalformedQueryString", "%v", err)
+		return "", badRequest("MalformedQueryString", "%v", err)
 	}
 
 	action := parameters.Get("Action")
 	version := parameters.Get("Version")
 	operation, known := s.model.Operations[action]
 	if !known || version != s.model.Metadata.APIVersion {
-		return "", refuse("InvalidAction", "The action %s is not valid for this web service.", action)
+		return "", badRequest("InvalidAction", "The action %s is not valid for this web service.", action)
 	}
 
 	// Tagging a new resource needs a separate permission (user guide, "Grant permission to tag resources during
 	// creation").
-	if !a.allows(action) || (parameters.Has("TagSpecification.1.ResourceType") && !a.allows("CreateTags")) {
-		return "", &refusal{
+	if !a.authorize(action) || (parameters.Has("TagSpecification.1.ResourceType") && !a.authorize("CreateTags")) {
+		return "", &apiError{
 			403, "UnauthorizedOperation",
 			"You are not authorized to perform this operation. Encoded authorization failure message: " +
 				strings.Repeat("x", 300),
@@ -190,32 +190,32 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 	parameters.Del("Action")
 	parameters.Del("Version")
 
-	asked, err := s.model.decode(operation.Input.Shape, grow(parameters), "")
+	input, err := s.model.decode(operation.Input.Shape, newParameterTree(parameters), "")
 	if err != nil {
 		return "", err
 	}
 
 	do := actions[action]
 	if do == nil {
-		return "", &refusal{501, "NotImplemented", "this fake does not know " + action}
+		return "", &apiError{501, "NotImplemented", "this fake does not know " + action}
 	}
 
-	a.settle()
-	o, err := do(a, asked)
-	a.enforce()
+	a.releaseVolumes()
+	o, err := do(a, input)
+	a.applyFirewalls()
 	if err != nil {
 		return "", err
 	}
 
-	return s.model.answer(action, id, o), nil
+	return s.model.encodeResponse(action, requestID, o), nil
 }
 
 // typed adapts a handler with a typed request to the signature in actions, by converting the decoded parameters through
 // JSON. The model has already validated the values.
-func on[In any](do func(*account, In) (object, error)) func(*account, any) (object, error) {
-	return func(a *account, asked any) (object, error) {
+func typed[In any](do func(*account, In) (object, error)) func(*account, any) (object, error) {
+	return func(a *account, input any) (object, error) {
 		var in In
-		text, err := json.Marshal(asked)
+		text, err := json.Marshal(input)
 		if err == nil {
 			err = json.Unmarshal(text, &in)
 		}
@@ -230,21 +230,29 @@ func on[In any](do func(*account, In) (object, error)) func(*account, any) (obje
 
 // actions maps the name of each supported EC2 action to its handler.
 var actions = map[string]func(*account, any) (object, error){
-	"RunInstances": on((*account).runInstances), "DescribeInstances": on((*account).describeInstances),
-	"TerminateInstances": on((*account).terminateInstances), "StartInstances": on((*account).startInstances),
-	"ModifyInstanceAttribute": on((*account).modifyInstanceAttribute),
-	"CreateVolume":            on((*account).createVolume), "DescribeVolumes": on((*account).describeVolumes),
-	"AttachVolume": on((*account).attachVolume), "DeleteVolume": on((*account).deleteVolume),
-	"DescribeAddresses": on((*account).describeAddresses), "AssociateAddress": on((*account).associateAddress),
-	"DescribeSubnets": on((*account).describeSubnets), "DescribeSecurityGroups": on((*account).describeSecurityGroups),
-	"DescribeImages": on((*account).describeImages), "DescribeKeyPairs": on((*account).describeKeyPairs),
-	"DescribeInstanceTypes": on((*account).describeInstanceTypes), "CreateTags": on((*account).createTags),
-	"CreateSecurityGroup":           on((*account).createSecurityGroup),
-	"DeleteSecurityGroup":           on((*account).deleteSecurityGroup),
-	"AuthorizeSecurityGroupIngress": on((*account).authorizeIngress),
-	"RevokeSecurityGroupIngress":    on((*account).revokeIngress),
-	"DescribeRouteTables":           on((*account).describeRouteTables),
-	"DescribeRegions":               on((*account).describeRegions),
-	"DescribeSnapshots":             on((*account).describeSnapshots),
-	"GetConsoleOutput":              on((*account).getConsoleOutput),
+	"RunInstances":                  typed((*account).runInstances),
+	"DescribeInstances":             typed((*account).describeInstances),
+	"TerminateInstances":            typed((*account).terminateInstances),
+	"StartInstances":                typed((*account).startInstances),
+	"ModifyInstanceAttribute":       typed((*account).modifyInstanceAttribute),
+	"CreateVolume":                  typed((*account).createVolume),
+	"DescribeVolumes":               typed((*account).describeVolumes),
+	"AttachVolume":                  typed((*account).attachVolume),
+	"DeleteVolume":                  typed((*account).deleteVolume),
+	"DescribeAddresses":             typed((*account).describeAddresses),
+	"AssociateAddress":              typed((*account).associateAddress),
+	"DescribeSubnets":               typed((*account).describeSubnets),
+	"DescribeSecurityGroups":        typed((*account).describeSecurityGroups),
+	"DescribeImages":                typed((*account).describeImages),
+	"DescribeKeyPairs":              typed((*account).describeKeyPairs),
+	"DescribeInstanceTypes":         typed((*account).describeInstanceTypes),
+	"CreateTags":                    typed((*account).createTags),
+	"CreateSecurityGroup":           typed((*account).createSecurityGroup),
+	"DeleteSecurityGroup":           typed((*account).deleteSecurityGroup),
+	"AuthorizeSecurityGroupIngress": typed((*account).authorizeIngress),
+	"RevokeSecurityGroupIngress":    typed((*account).revokeIngress),
+	"DescribeRouteTables":           typed((*account).describeRouteTables),
+	"DescribeRegions":               typed((*account).describeRegions),
+	"DescribeSnapshots":             typed((*account).describeSnapshots),
+	"GetConsoleOutput":              typed((*account).getConsoleOutput),
 }

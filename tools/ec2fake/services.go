@@ -9,12 +9,12 @@ import (
 )
 
 // jsonAPIError is an error response of a service that uses JSON.
-type jsonRefusal struct {
+type jsonAPIError struct {
 	Code    string `json:"__type"`
 	Message string
 }
 
-func (r *jsonRefusal) Error() string { return r.Code + ": " + r.Message }
+func (e *jsonAPIError) Error() string { return e.Code + ": " + e.Message }
 
 // jsonActions are the operations of services other than EC2, keyed by the header X-Amz-Target.
 var jsonActions = map[string]struct {
@@ -22,25 +22,25 @@ var jsonActions = map[string]struct {
 	do               func(*account, []byte) (string, error)
 }{
 	"ServiceQuotasV20190624.GetServiceQuota": {
-		"servicequotas:GetServiceQuota", "TooManyRequestsException", (*account).quota,
+		"servicequotas:GetServiceQuota", "TooManyRequestsException", (*account).getServiceQuota,
 	},
-	"AWSPriceListService.GetProducts": {"pricing:GetProducts", "ThrottlingException", (*account).products},
+	"AWSPriceListService.GetProducts": {"pricing:GetProducts", "ThrottlingException", (*account).getProducts},
 }
 
 // runJSONAction runs one of jsonActions, after checking the rate limit and the permission. The request must be signed
 // for the action's service.
-func (a *account) callJSON(target, authorization string, body []byte) (string, error) {
+func (a *account) runJSONAction(target, authorization string, body []byte) (string, error) {
 	action, known := jsonActions[target]
 	service, _, _ := strings.Cut(action.right, ":")
 	switch {
 	case !known:
-		return "", &jsonRefusal{"UnknownOperationException", target}
+		return "", &jsonAPIError{"UnknownOperationException", target}
 	case !strings.Contains(authorization, "/"+service+"/aws4_request"):
-		return "", &jsonRefusal{"InvalidSignatureException", "Credential should be scoped to correct service"}
-	case a.throttles():
-		return "", &jsonRefusal{action.throttled, "Rate exceeded"}
-	case !a.allows(action.right):
-		return "", &jsonRefusal{"AccessDeniedException", "User is not authorized to perform: " + action.right}
+		return "", &jsonAPIError{"InvalidSignatureException", "Credential should be scoped to correct service"}
+	case a.consumeThrottle():
+		return "", &jsonAPIError{action.throttled, "Rate exceeded"}
+	case !a.authorize(action.right):
+		return "", &jsonAPIError{"AccessDeniedException", "User is not authorized to perform: " + action.right}
 	}
 
 	return action.do(a, body)
@@ -48,10 +48,10 @@ func (a *account) callJSON(target, authorization string, body []byte) (string, e
 
 // getServiceQuota responds with the account's quota of virtual CPUs for on-demand or spot instances. A negative quota
 // is reported as not available.
-func (a *account) quota(body []byte) (string, error) {
+func (a *account) getServiceQuota(body []byte) (string, error) {
 	var in struct{ ServiceCode, QuotaCode string }
 	if err := json.Unmarshal(body, &in); err != nil || in.ServiceCode != "ec2" {
-		return "", &jsonRefusal{"IllegalArgumentException", string(body)}
+		return "", &jsonAPIError{"IllegalArgumentException", string(body)}
 	}
 
 	value := map[string]int{"L-1216C47A": a.VCPUs, "L-34B43A08": a.Spot}[in.QuotaCode]
@@ -73,13 +73,13 @@ type product struct {
 // that differ in a single attribute.
 func priceList() []product {
 	var all []product
-	for _, name := range slices.Sorted(maps.Keys(sizes)) {
+	for _, name := range slices.Sorted(maps.Keys(instanceTypes)) {
 		for _, other := range [][3]string{
 			{"operatingSystem", "Windows", "0.9"},
 			{"tenancy", "Dedicated", "0.8"},
 			{"preInstalledSw", "SQL Web", "0.7"},
 			{"capacitystatus", "AllocatedCapacityReservation", "0.0"},
-			{"instanceType", name, sizes[name].hourly},
+			{"instanceType", name, instanceTypes[name].hourlyPrice},
 		} {
 			attributes := map[string]string{
 				"instanceType": name, "operatingSystem": "Linux", "tenancy": "Shared", "preInstalledSw": "NA",
@@ -107,32 +107,32 @@ func priceList() []product {
 
 // getProducts responds with one JSON document for each product that matches the filters (API reference of the price
 // list, GetProducts).
-func (a *account) products(body []byte) (string, error) {
+func (a *account) getProducts(body []byte) (string, error) {
 	var in struct {
 		ServiceCode string
 		Filters     []struct{ Type, Field, Value string }
 	}
 	if err := json.Unmarshal(body, &in); err != nil || in.ServiceCode == "" {
-		return "", &jsonRefusal{"InvalidParameterException", string(body)}
+		return "", &jsonAPIError{"InvalidParameterException", string(body)}
 	}
 
 	list := []string{}
 	for _, p := range priceList() {
-		fits := p.service == in.ServiceCode
+		matches := p.service == in.ServiceCode
 		for _, f := range in.Filters {
 			switch {
 			case f.Type != "TERM_MATCH":
-				return "", &jsonRefusal{"ValidationException", "the type of a filter is " + f.Type}
+				return "", &jsonAPIError{"ValidationException", "the type of a filter is " + f.Type}
 			case f.Field == "regionCode":
-				fits = fits && slices.Contains(regions, f.Value)
+				matches = matches && slices.Contains(regions, f.Value)
 			case f.Field == "productFamily":
-				fits = fits && p.family == f.Value
+				matches = matches && p.family == f.Value
 			default:
-				fits = fits && p.attributes[f.Field] == f.Value
+				matches = matches && p.attributes[f.Field] == f.Value
 			}
 		}
 
-		if fits {
+		if matches {
 			dimension := object{"unit": p.unit, "beginRange": "0", "pricePerUnit": object{"USD": p.price}}
 			term := object{"priceDimensions": object{"SKU.TERM.RATE": dimension}}
 			text, _ := json.Marshal(object{ // Strings always marshal.

@@ -39,11 +39,12 @@ func main() {
 	})
 
 	c := must(client.NewClientWithResponses(os.Args[1], authorize))
-	joining := client.JoinRequest{Files: upload(ctx, c, os.DirFS(os.Args[3]))}
-	check(must(c.PostApplicationsWithResponse(ctx, nil, joining)).JSONDefault)
+	joining := client.JoinRequest{Files: uploadFiles(ctx, c, os.DirFS(os.Args[3]))}
+	exitOnAPIError(must(c.PostApplicationsWithResponse(ctx, nil, joining)).JSONDefault)
 	deploy(ctx, c, name)
 
-	read(must(c.PostRemovalOfApplication(ctx, name, nil, client.RemovalRequest{})), func(p client.RemovalPart) bool {
+	readStream(must(c.PostRemovalOfApplication(ctx, name, nil,
+		client.RemovalRequest{})), func(p client.RemovalPart) bool {
 		if p.Removed != nil {
 			fmt.Println("removed", p.Removed.Name)
 		}
@@ -54,7 +55,7 @@ func main() {
 }
 
 // uploadFiles uploads all files of fsys and their list, and returns the digest of that list.
-func upload(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *string {
+func uploadFiles(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *string {
 	var list []client.File
 	var contents bytes.Buffer
 	archive := tar.NewWriter(&contents)
@@ -70,9 +71,10 @@ func upload(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *str
 		log.Fatal(err)
 	}
 
-	check(must(c.PostContentsWithBodyWithResponse(ctx, nil, "application/octet-stream", &contents)).JSONDefault)
+	exitOnAPIError(must(c.PostContentsWithBodyWithResponse(ctx,
+		nil, "application/octet-stream", &contents)).JSONDefault)
 	res := must(c.PostFilesWithResponse(ctx, nil, client.FileList{Files: &list}))
-	check(res.JSONDefault)
+	exitOnAPIError(res.JSONDefault)
 
 	return res.JSON200.Digest
 }
@@ -81,14 +83,14 @@ func upload(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *str
 func deploy(ctx context.Context, c *client.ClientWithResponses, name string) {
 	plan := must(c.GetPlanOfApplicationWithResponse(ctx, name, nil))
 	status := must(c.GetStatusOfApplicationWithResponse(ctx, name, nil))
-	check(cmp.Or(plan.JSONDefault, status.JSONDefault))
+	exitOnAPIError(cmp.Or(plan.JSONDefault, status.JSONDefault))
 	applying := client.ApplyRequest{Digest: plan.JSON200.Digest, Detach: new(true)}
 	begun := func(p client.ApplyPart) bool { return p.Release != nil }
-	read(must(c.PostApplyOfApplication(ctx, name, nil, applying)), begun)
+	readStream(must(c.PostApplyOfApplication(ctx, name, nil, applying)), begun)
 
 	started := map[string]bool{}
 	since := client.GetEventsOfApplicationParams{Since: status.JSON200.Revision, Each: new(true)}
-	read(must(c.GetEventsOfApplication(ctx, name, &since)), func(u client.Update) bool {
+	readStream(must(c.GetEventsOfApplication(ctx, name, &since)), func(u client.Update) bool {
 		if u.Path != nil && u.To == "DEPLOYED_STARTED" && !started[*u.Path] {
 			started[*u.Path] = true
 			fmt.Println("started", *u.Path)
@@ -99,7 +101,7 @@ func deploy(ctx context.Context, c *client.ClientWithResponses, name string) {
 
 // readStream decodes the JSON lines of a response until isDone returns true for one of them. It exits the program if a
 // line is an error or cannot be read. The generated client leaves the reading of streams to its caller.
-func read[V any](res *http.Response, enough func(V) bool) {
+func readStream[V any](res *http.Response, isDone func(V) bool) {
 	defer res.Body.Close()
 
 	for lines := bufio.NewReader(res.Body); ; {
@@ -111,7 +113,7 @@ func read[V any](res *http.Response, enough func(V) bool) {
 			log.Fatalf("%s: %v", line, err)
 		}
 
-		if enough(value) {
+		if isDone(value) {
 			return
 		}
 	}
@@ -125,7 +127,7 @@ func must[V any](value V, err error) V {
 }
 
 // exitOnAPIError exits the program if the server has responded with an error.
-func check(failure *client.Error) {
+func exitOnAPIError(failure *client.Error) {
 	if failure != nil {
 		log.Fatal(failure.Error)
 	}

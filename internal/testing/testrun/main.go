@@ -30,7 +30,7 @@ func main() {
 	measured := flag.Bool("measure", false, "run the arguments as a test program and print its CPU time, for -times")
 	flag.Parse()
 	if *measured {
-		os.Exit(measure(flag.Args()))
+		os.Exit(runAndMeasureCPU(flag.Args()))
 	}
 
 	packages := flag.Args()
@@ -47,13 +47,13 @@ func main() {
 	}
 
 	r := runner{
-		out:     os.Stdout,
-		logs:    testenv.Failed,
-		retry:   *retry,
-		verbose: slices.Contains(flags, "-v"),
-		strict:  os.Getenv(testenv.Env) != "",
-		times:   *times,
-		test: func(events io.Writer, packages []string, more ...string) error {
+		out:                os.Stdout,
+		logDir:             testenv.Failed,
+		maxFailuresToRetry: *retry,
+		verbose:            slices.Contains(flags, "-v"),
+		strictSkips:        os.Getenv(testenv.Env) != "",
+		showTimes:          *times,
+		goTest: func(events io.Writer, packages []string, more ...string) error {
 			return tool.run(events, os.Stderr, "test",
 				slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
 		},
@@ -103,8 +103,8 @@ func (g goTool) compile(packages []string) error {
 }
 
 // run runs a subcommand of go with the build flags of g.
-func (g goTool) run(out, messages io.Writer, verb string, args ...string) error {
-	cmd := exec.Command("go", verb, "-tags="+g.tags)
+func (g goTool) run(stdout, stderr io.Writer, subcommand string, args ...string) error {
+	cmd := exec.Command("go", subcommand, "-tags="+g.tags)
 	if g.race {
 		// The detector needs cgo. Without GORACE, each process waits for a second before it exits (Data Race Detector,
 		// "Requirements" and "Options").
@@ -113,8 +113,8 @@ func (g goTool) run(out, messages io.Writer, verb string, args ...string) error 
 	}
 
 	cmd.Args = append(cmd.Args, args...)
-	cmd.Stdout = out
-	cmd.Stderr = messages
+	cmd.Stdout = stdout
+	cmd.Stderr = stderr
 
 	return cmd.Run()
 }

@@ -14,13 +14,13 @@ import (
 type action string
 
 const (
-	started     action = "run"
-	printed     action = "output"
-	attribute   action = "attr"
-	buildOutput action = "build-output"
-	passed      action = "pass"
-	failed      action = "fail"
-	skipped     action = "skip"
+	actionRun         action = "run"
+	actionOutput      action = "output"
+	actionAttribute   action = "attr"
+	actionBuildOutput action = "build-output"
+	actionPass        action = "pass"
+	actionFail        action = "fail"
+	actionSkip        action = "skip"
 )
 
 // event is one line of the output of go test -json.
@@ -52,11 +52,11 @@ func (r *result) String() string {
 }
 
 // logMessagePattern matches the first line of a message that a test has logged.
-var logged = regexp.MustCompile(`(?m)^\s+\S+\.go:\d+: (.*)$`)
+var logMessagePattern = regexp.MustCompile(`(?m)^\s+\S+\.go:\d+: (.*)$`)
 
 // skipReason returns the first line of the last message that the test has logged.
 func (r *result) skipReason() string {
-	all := logged.FindAllSubmatch(r.output, -1)
+	all := logMessagePattern.FindAllSubmatch(r.output, -1)
 	for _, message := range slices.Backward(all) {
 		if len(message[1]) > 0 {
 			return string(message[1])
@@ -74,10 +74,10 @@ type results struct {
 
 // addEvent records an event. It returns the result of the test or package that the event completes, or nil for any
 // other event.
-func (rs *results) add(e event) *result {
+func (rs *results) addEvent(e event) *result {
 	key := [2]string{e.Package, e.Test}
 	r := rs.byName[key]
-	if r == nil || e.Action == started { // With -count, a test runs several times.
+	if r == nil || e.Action == actionRun { // With -count, a test runs several times.
 		r = &result{pkg: e.Package, test: e.Test}
 		if rs.byName == nil {
 			rs.byName = map[[2]string]*result{}
@@ -87,18 +87,18 @@ func (rs *results) add(e event) *result {
 	}
 
 	switch e.Action {
-	case printed:
+	case actionOutput:
 		if !strings.HasPrefix(e.Output, "=== ") {
 			r.output = append(r.output, e.Output...)
 		}
-	case attribute:
+	case actionAttribute:
 		switch e.Key {
 		case "queued":
 			r.queued, _ = time.ParseDuration(e.Value) // An invalid duration counts as 0.
 		case testenv.NoRetryKey:
 			r.noRetry = true
 		}
-	case passed, failed, skipped:
+	case actionPass, actionFail, actionSkip:
 		r.outcome = e.Action
 		r.seconds = max(0, e.Elapsed-r.queued.Seconds())
 		return r
@@ -109,7 +109,7 @@ func (rs *results) add(e event) *result {
 
 // testsWithOutcome returns the tests and subtests that have the given outcome. The empty outcome selects the unfinished
 // tests.
-func (rs *results) tests(outcome action) []*result {
+func (rs *results) testsWithOutcome(outcome action) []*result {
 	return slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool {
 		return r.test == "" || r.outcome != outcome
 	})
@@ -118,7 +118,7 @@ func (rs *results) tests(outcome action) []*result {
 // countPassed returns how many tests passed, without subtests. A test does not count if -run matched none of its
 // subtests, which package testing reports with a warning.
 func (rs *results) countPassed() int {
-	return len(slices.DeleteFunc(rs.tests(passed), func(r *result) bool {
+	return len(slices.DeleteFunc(rs.testsWithOutcome(actionPass), func(r *result) bool {
 		pkg := rs.byName[[2]string{r.pkg, ""}]
 		return strings.Contains(r.test, "/") ||
 			(pkg != nil && bytes.Contains(pkg.output, []byte("warning: no tests to run")))
@@ -127,7 +127,7 @@ func (rs *results) countPassed() int {
 
 // failures returns the failed tests, except those with a failed subtest.
 func (rs *results) failures() []*result {
-	all := rs.tests(failed)
+	all := rs.testsWithOutcome(actionFail)
 	return slices.DeleteFunc(slices.Clone(all), func(r *result) bool {
 		return slices.ContainsFunc(all, func(sub *result) bool {
 			return sub.pkg == r.pkg &&
@@ -137,24 +137,24 @@ func (rs *results) failures() []*result {
 }
 
 // forbidsRetry reports whether the failed test, one of its parents or one of its subtests has called testenv.NoRetry.
-func (rs *results) final(f *result) bool {
+func (rs *results) forbidsRetry(failure *result) bool {
 	return slices.ContainsFunc(rs.list, func(r *result) bool {
-		return r.noRetry && r.pkg == f.pkg &&
-			(strings.HasPrefix(f.test+"/", r.test+"/") || strings.HasPrefix(r.test, f.test+"/"))
+		return r.noRetry && r.pkg == failure.pkg &&
+			(strings.HasPrefix(failure.test+"/", r.test+"/") || strings.HasPrefix(r.test, failure.test+"/"))
 	})
 }
 
 // brokenPackages returns the packages that failed for another reason than a failed check: a build error, a panic, a
 // timeout or a data race. Retrying their failed tests would hide that reason, or the tests that never ran.
-func (rs *results) broken() (list []*result) {
+func (rs *results) brokenPackages() (list []*result) {
 	for _, p := range rs.list {
-		if p.test != "" || p.outcome != failed {
+		if p.test != "" || p.outcome != actionFail {
 			continue
 		}
 
 		finished := slices.Contains(strings.Split(string(p.output), "\n"), "FAIL") // the last line of testing.M.Run
-		blamed := slices.ContainsFunc(rs.tests(failed), func(r *result) bool { return r.pkg == p.pkg })
-		if _, raced := rs.race(p.pkg); !finished || !blamed || raced {
+		blamed := slices.ContainsFunc(rs.testsWithOutcome(actionFail), func(r *result) bool { return r.pkg == p.pkg })
+		if _, raced := rs.findDataRace(p.pkg); !finished || !blamed || raced {
 			list = append(list, p)
 		}
 	}
@@ -164,13 +164,13 @@ func (rs *results) broken() (list []*result) {
 
 // raceAccessPattern matches one of the two memory accesses in a report of the race detector, with the source position
 // of its first stack frame (Data Race Detector, "Report Format").
-var access = regexp.MustCompile(`(?mi)^\s*(?:previous )?(?:atomic )?(read|write) at .*\n.*\n\s*(\S+)`)
+var raceAccessPattern = regexp.MustCompile(`(?mi)^\s*(?:previous )?(?:atomic )?(read|write) at .*\n.*\n\s*(\S+)`)
 
 // findDataRace returns descriptions of the two memory accesses of the first data race that was reported in a package.
-func (rs *results) race(pkg string) (accesses []string, found bool) {
+func (rs *results) findDataRace(pkg string) (accesses []string, found bool) {
 	for _, r := range rs.list {
 		if _, report, found := strings.Cut(string(r.output), "WARNING: DATA RACE"); found && r.pkg == pkg {
-			for _, a := range access.FindAllStringSubmatch(report, 2) {
+			for _, a := range raceAccessPattern.FindAllStringSubmatch(report, 2) {
 				accesses = append(accesses, strings.ToLower(a[1])+" at "+a[2])
 			}
 			return accesses, true

@@ -18,10 +18,10 @@ import (
 
 const (
 	// maxSlowestTests is the length of the list of the slowest tests.
-	slowestShown = 20
+	maxSlowestTests = 20
 	// minListedSeconds is the time from which a package without a budget gets its own line. Faster packages are summed
 	// up in one line.
-	shownSeconds = 5
+	minListedSeconds = 5
 )
 
 // budgets are the wall times within which the packages of make e2e RACE=1 should finish on two cores. An overrun is
@@ -50,7 +50,7 @@ var budgets = map[string]time.Duration{
 const defaultBudget = 30 * time.Second
 
 // budgetSeconds returns the time budget of a package, or 0 if the package is not below e2e.
-func budget(name string) float64 {
+func budgetSeconds(name string) float64 {
 	if !strings.HasPrefix(name+"/", "e2e/") {
 		return 0
 	}
@@ -58,11 +58,11 @@ func budget(name string) float64 {
 }
 
 // cpuLinePattern matches the line that runAndMeasureCPU prints.
-var cpuLine = regexp.MustCompile(`(?m)^testrun: ([0-9.]+)s of CPU$`)
+var cpuLinePattern = regexp.MustCompile(`(?m)^testrun: ([0-9.]+)s of CPU$`)
 
 // runAndMeasureCPU runs a test binary for go test -exec, prints its CPU time, and returns its exit code. The time
 // includes the child processes that the binary has waited for, but no daemons or containers.
-func measure(args []string) int {
+func runAndMeasureCPU(args []string) int {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdin = os.Stdin
 	cmd.Stdout = os.Stdout
@@ -93,8 +93,8 @@ func measure(args []string) int {
 }
 
 // cpuSeconds returns the CPU time that runAndMeasureCPU has printed for a package, or 0 if it has printed none.
-func (r *result) cpu() (seconds float64) {
-	if found := cpuLine.FindSubmatch(r.output); found != nil {
+func (r *result) cpuSeconds() (seconds float64) {
+	if found := cpuLinePattern.FindSubmatch(r.output); found != nil {
 		seconds, _ = strconv.ParseFloat(string(found[1]), 64) // An invalid number counts as 0.
 	}
 	return seconds
@@ -107,18 +107,18 @@ func (rs *results) printTimes(out io.Writer) {
 	fmt.Fprintf(out, "time  %7s %7s %7s  package\n", "wall", "CPU", "budget")
 	var others, wall, cpu float64
 	for _, p := range slices.SortedStableFunc(slices.Values(rs.list), slowestFirst) {
-		switch limit := budget(p.String()); {
-		case p.test != "" || p.outcome == skipped:
+		switch limit := budgetSeconds(p.String()); {
+		case p.test != "" || p.outcome == actionSkip:
 		case limit > 0 && p.seconds > limit:
-			fmt.Fprintf(out, "time  %6.0fs %6.0fs %6.0fs  %s is OVER ITS BUDGET\n", p.seconds, p.cpu(), limit, p)
+			fmt.Fprintf(out, "time  %6.0fs %6.0fs %6.0fs  %s is OVER ITS BUDGET\n", p.seconds, p.cpuSeconds(), limit, p)
 		case limit > 0:
-			fmt.Fprintf(out, "time  %6.0fs %6.0fs %6.0fs  %s\n", p.seconds, p.cpu(), limit, p)
-		case p.seconds >= shownSeconds:
-			fmt.Fprintf(out, "time  %6.0fs %6.0fs %7s  %s\n", p.seconds, p.cpu(), "", p)
+			fmt.Fprintf(out, "time  %6.0fs %6.0fs %6.0fs  %s\n", p.seconds, p.cpuSeconds(), limit, p)
+		case p.seconds >= minListedSeconds:
+			fmt.Fprintf(out, "time  %6.0fs %6.0fs %7s  %s\n", p.seconds, p.cpuSeconds(), "", p)
 		default:
 			others++
 			wall += p.seconds
-			cpu += p.cpu()
+			cpu += p.cpuSeconds()
 		}
 	}
 
@@ -128,19 +128,19 @@ func (rs *results) printTimes(out io.Writer) {
 
 	fmt.Fprintf(out, "time  %7s  slowest tests\n", "wall")
 
-	for _, t := range rs.slowest() {
+	for _, t := range rs.slowestTests() {
 		fmt.Fprintf(out, "time  %6.0fs  %s\n", t.seconds, t)
 	}
 }
 
 // slowestTests returns up to maxSlowestTests tests, the slowest first. The time of a test excludes its parallel
 // subtests, so a subtest is listed if it took longer than its top-level test.
-func (rs *results) slowest() []*result {
+func (rs *results) slowestTests() []*result {
 	list := slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool {
 		top, _, isSubtest := strings.Cut(r.test, "/")
 		parent := rs.byName[[2]string{r.pkg, top}]
 		return r.test == "" || (isSubtest && parent != nil && r.seconds <= parent.seconds)
 	})
 	slices.SortStableFunc(list, slowestFirst)
-	return list[:min(len(list), slowestShown)]
+	return list[:min(len(list), maxSlowestTests)]
 }

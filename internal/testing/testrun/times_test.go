@@ -9,7 +9,7 @@ import (
 func timesOf(events ...event) string {
 	var rs results
 	for _, e := range events {
-		rs.add(e)
+		rs.addEvent(e)
 	}
 
 	var out strings.Builder
@@ -19,17 +19,17 @@ func timesOf(events ...event) string {
 
 func TestTimes(t *testing.T) {
 	got := timesOf(
-		event{Action: passed, Package: "e2e/new", Test: "TestSerial/part", Elapsed: 8},
-		event{Action: passed, Package: "e2e/new", Test: "TestSerial", Elapsed: 9},
-		event{Action: attribute, Package: "e2e/new", Test: "TestScripts/up", Key: "queued", Value: "1m0s"},
-		event{Action: passed, Package: "e2e/new", Test: "TestScripts/up", Elapsed: 72},
-		event{Action: passed, Package: "e2e/new", Test: "TestScripts"},
-		event{Action: printed, Package: "e2e/new", Output: "testrun: 41.2s of CPU\n"},
-		event{Action: passed, Package: "e2e/new", Elapsed: 81},
-		event{Action: passed, Package: "e2e", Elapsed: 1},
-		event{Action: passed, Package: "model", Elapsed: 600},
-		event{Action: passed, Package: "quick", Elapsed: 2},
-		event{Action: skipped, Package: "e2e/without/tests"},
+		event{Action: actionPass, Package: "e2e/new", Test: "TestSerial/part", Elapsed: 8},
+		event{Action: actionPass, Package: "e2e/new", Test: "TestSerial", Elapsed: 9},
+		event{Action: actionAttribute, Package: "e2e/new", Test: "TestScripts/up", Key: "queued", Value: "1m0s"},
+		event{Action: actionPass, Package: "e2e/new", Test: "TestScripts/up", Elapsed: 72},
+		event{Action: actionPass, Package: "e2e/new", Test: "TestScripts"},
+		event{Action: actionOutput, Package: "e2e/new", Output: "testrun: 41.2s of CPU\n"},
+		event{Action: actionPass, Package: "e2e/new", Elapsed: 81},
+		event{Action: actionPass, Package: "e2e", Elapsed: 1},
+		event{Action: actionPass, Package: "model", Elapsed: 600},
+		event{Action: actionPass, Package: "quick", Elapsed: 2},
+		event{Action: actionSkip, Package: "e2e/without/tests"},
 	)
 
 	const want = `time     wall     CPU  budget  package
@@ -50,11 +50,16 @@ time       0s  e2e/new TestScripts
 
 func TestOnlyTheSlowestTestsAreListed(t *testing.T) {
 	var events []event
-	for n := range slowestShown + 1 {
-		events = append(events, event{Action: passed, Package: "p", Test: fmt.Sprint("Test", n), Elapsed: float64(n)})
+	for n := range maxSlowestTests + 1 {
+		events = append(events, event{
+			Action:  actionPass,
+			Package: "p",
+			Test:    fmt.Sprint("Test", n),
+			Elapsed: float64(n),
+		})
 	}
 
-	if got := timesOf(events...); strings.Count(got, "p Test") != slowestShown || strings.Contains(got, "Test0") {
+	if got := timesOf(events...); strings.Count(got, "p Test") != maxSlowestTests || strings.Contains(got, "Test0") {
 		t.Errorf("it prints:\n%s", got)
 	}
 }
