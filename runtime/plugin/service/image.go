@@ -50,7 +50,11 @@ func (s *Supervisor) addImage(spec *commandSpec, instance environ.Environ) error
 
 	p.Configure(environ.Configured(c.View.Policy.Variables), model.EnvInterpolated)
 
-	if err := cmp.Or(s.forwardLocalPorts(p.Localhost), s.openPublishedPorts()); err != nil {
+	if err := s.forwardLocalPorts(p.Localhost); err != nil {
+		return err
+	}
+
+	if err := s.openPublishedPorts(); err != nil {
 		return err
 	}
 
