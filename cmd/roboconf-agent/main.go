@@ -15,6 +15,7 @@ var version string
 
 func main() { os.Exit(run()) }
 
+// run runs the agent until it is stopped, and returns its exit code.
 func run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

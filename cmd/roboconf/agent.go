@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/launch"
 )
 
-// agentCommand runs on the machines of this host; users do not call it. It is roboconf-agent with a short drain time,
-// because roboconf down stops everything and does not wait for a long recipe.
+// agentCommand returns the hidden command that runs an agent on the machines of this host; users do not call it. It is
+// roboconf-agent with a short drain time, because roboconf down stops everything and does not wait for a long recipe.
 func agentCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:                reach.AgentWord,

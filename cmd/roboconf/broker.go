@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/sidecar"
 )
 
-// brokerCommand runs in a container next to the machines; users do not call it.
+// brokerCommand returns the hidden command that runs a broker in a container next to the machines; users do not call
+// it.
 func brokerCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:                reach.BrokerWord,

@@ -35,13 +35,15 @@ var helpGroups = []struct{ title, commands string }{
 	{"Operate and repair it:", "do run backup fault doctor orphans clean give-up dead-letters manage token"},
 }
 
-// aliases are the usual words for commands, at any level. A word with several meanings is only in usualWords.
+// aliases maps commands at any level to the other name under which they are commonly known. A word with several
+// meanings is not an alias, and is only listed in commandSynonyms.
 var aliases = map[string]string{
 	"back": "rollback", "check": "validate", "sim": "simulate", "status": "ps", "history": "releases",
 	"forward": "port-forward", "list": "ls", "remove": "rm",
 }
 
-// keepOrder makes the help list commands as they were added. Cobra has one setting for all commands.
+// disableCommandSorting makes the help list commands in the order in which they were added. Cobra has one global
+// setting for this.
 var keepOrder = sync.OnceFunc(func() { cobra.EnableCommandSorting = false })
 
 // addInGroups adds the commands to the root, in the order of the help.
@@ -62,7 +64,8 @@ func addInGroups(root *cobra.Command, commands []*cobra.Command) {
 	}
 }
 
-// applyGrammar gives a command and those below it the flags and the errors that all commands share.
+// applyGrammar adds the aliases, the flag handling and the argument errors that all commands share to a command and all
+// of its subcommands.
 func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 	for _, sub := range cmd.Commands() {
 		applyGrammar(sub, s)
@@ -79,7 +82,7 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 
 	aliasEnvironmentFlag(cmd)
 
-	if !cmd.Runnable() { // it would answer any word with its help and exit code 0
+	if !cmd.Runnable() { // cobra would answer any argument with the help and exit code 0
 		cmd.Args = func(cmd *cobra.Command, args []string) error { return cli.UnknownSubcommand(cmd, args) }
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		return
@@ -102,7 +105,7 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 	}
 }
 
-// aliasEnvironmentFlag lets a command with one of --at and --to take the other one too.
+// aliasEnvironmentFlag lets a command that has either --at or --to accept the other flag as an alias.
 func aliasEnvironmentFlag(cmd *cobra.Command) {
 	name := "at"
 	alias := "to"

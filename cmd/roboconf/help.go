@@ -16,7 +16,7 @@ import (
 // addHelp adds --help, roboconf help and roboconf completion. Nothing is translated before one of them runs.
 func addHelp(root *cobra.Command, s cli.Streams) {
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		_, _ = io.WriteString(s.Out, s.Styles().Help(help.In(s.Language()).Page(cmd))) // the reader is gone
+		_, _ = io.WriteString(s.Out, s.Styles().Help(help.In(s.Language()).Page(cmd))) // the reader has closed the pipe
 	})
 
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
@@ -39,7 +39,7 @@ func addHelp(root *cobra.Command, s cli.Streams) {
 	}
 }
 
-// loadCompletion has the command that loads the completion into each shell, as cobra documents it.
+// completionSetupCommands has the command that loads the completion into each shell, as cobra documents it.
 var loadCompletion = map[string]string{
 	"bash":       "source <(roboconf completion bash)",
 	"zsh":        "source <(roboconf completion zsh)",
@@ -87,6 +87,7 @@ func helpCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
+// completeHelpTopics completes the arguments of roboconf help with the visible commands that begin with prefix.
 func completeTopics(cmd *cobra.Command, args []string, begun string) (names []string, _ cobra.ShellCompDirective) {
 	if topic, rest, err := cmd.Root().Find(args); err == nil && len(rest) == 0 {
 		for _, sub := range topic.Commands() {

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/container/front"
 )
 
-// version is set by the linker (see the Makefile), else by main.
+// version is set by the linker (see the Makefile), or else by main.
 var version string
 
 func main() {

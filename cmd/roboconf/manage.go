@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 )
 
-// manageCommand manages a deployment until that is removed; users do not call it.
+// manageCommand returns the hidden command that runs the manager of a deployment until the deployment is removed; users
+// do not call it.
 func manageCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:    reach.ManageWord,
@@ -21,7 +22,7 @@ func manageCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Short:  "Manage a deployment in the background",
 		Args:   cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			p, err := h.Program("") // the gateway names the root
+			p, err := h.Program("") // the gateway sends the root folder later
 			if err != nil {
 				return err
 			}
@@ -30,6 +31,8 @@ func manageCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 }
 
+// serveCommand returns the hidden command that runs a gateway on standard input and output, for a client on another
+// host.
 func serveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:    reach.ServeWord + " APPLICATION",
@@ -42,7 +45,8 @@ func serveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a manager in this process must end in order
+			// Survive SIGPIPE, because a manager in this process must shut down cleanly.
+			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 			near, far := net.Pipe()
 			go func() {
 				_, _ = io.Copy(near, s.In)

@@ -17,7 +17,7 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// newHost returns this host with all that the program supports.
+// newHost returns a Host with all platforms, brokers, handlers and labs that this program supports.
 func newHost(progress func(i18n.Text)) *reach.Host {
 	return &reach.Host{
 		Version:    version,
@@ -73,7 +73,7 @@ func labKinds() []reach.LabKind {
 	}
 }
 
-// newHandler returns a handler by its name; nil if there is none.
+// newHandler returns the target handler with the given name, or nil if there is none.
 func newHandler(name string) target.Proposer {
 	switch open := clouds()[name]; {
 	case open != nil:

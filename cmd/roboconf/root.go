@@ -63,7 +63,9 @@ func run(args []string, s cli.Streams) int {
 	return cli.ExitUse
 }
 
-// withFolderFirst keeps the meaning of "roboconf DIR" for an application whose folder has the name of a later command.
+// preferFolderOverCommand returns the arguments with "./" before DIR in "roboconf DIR", if DIR is the folder of an
+// application and also the name of an alias or of a command that a later version added. The command line thereby keeps
+// its meaning.
 func withFolderFirst(args []string) []string {
 	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--plain" })
 	later := slices.AppendSeq([]string{"class", "config", "exec", "forward", "kit"}, maps.Values(aliases))
@@ -115,7 +117,7 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	// The template of cobra for this would bring text/template, with which the linker keeps every method of every SDK.
+	// Cobra's own --version flag would import text/template, which makes the linker keep every method of every SDK.
 	root.Flags().BoolVarP(&about, "version", "v", false, "version for roboconf")
 	root.Flags().StringVar(&traced, "trace", "", "show a trace saved by sim, up or the workbench")
 	root.Flags().StringVar(&domain, "domain", "", "labs join the deployment with this name, see roboconf up")
@@ -133,7 +135,7 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return root
 }
 
-// commands returns all commands below the root.
+// subcommands returns all commands below the root.
 func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	why := simulate.WhyCommand(s, h)
 	whatIf := simulate.WhatIfCommand(s, h)

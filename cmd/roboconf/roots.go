@@ -1,4 +1,5 @@
 package main
 
-// The pod of a manager has no CA certificates, and neither have some hosts. Those of the system win if it has any.
+// Embed fallback CA certificates, because the pod of a manager and some hosts have none. The certificates of the system
+// take precedence if it has any.
 import _ "golang.org/x/crypto/x509roots/fallback"

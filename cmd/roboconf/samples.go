@@ -12,14 +12,15 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 )
 
-// acceptSamples lets commands take samples/NAME without a checkout. It stands for the user's copy, which the workbench
-// opens too. NAME alone is enough where it cannot mean a deployment.
+// acceptSamples wraps some commands so that they accept samples/NAME without a checkout of the repository. The argument
+// stands for the user's copy of the sample, which the workbench opens too. NAME alone is enough where it cannot mean a
+// deployment.
 func acceptSamples(s cli.Streams, root *cobra.Command) {
 	for _, line := range []string{
 		"", "up", "sim", "check", "graph", "inspect", "test",
 		"image build", "image save", "status", "down", "logs", "open",
 	} {
-		cmd, _, _ := root.Find(strings.Fields(line)) // they exist
+		cmd, _, _ := root.Find(strings.Fields(line)) // all of these commands exist
 		run := cmd.RunE
 		at := 0
 		bare := slices.Contains([]string{"up", "image build", "image save"}, line)

@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/model/near"
 )
 
-// usualWords are the commands of similar tools, with ours that do the same.
+// commandSynonyms lists the commands of similar tools, together with our commands that do the same.
 var usualWords = []struct{ words, commands string }{
 	{"create generate scaffold", "new"},
 	{"convert import", "init"},
@@ -53,19 +53,19 @@ var usualWords = []struct{ words, commands string }{
 	{"web dashboard browse", "open"},
 }
 
-// usualFlags are flags of similar tools, with ours that do the same, the best first.
+// flagSynonyms maps the flags of similar tools to our flags that do the same, with the best match first.
 var usualFlags = map[string][]string{
 	"env": {"at", "to"}, "environment": {"at", "to"}, "target": {"at", "to"}, "app": {"site"}, "dir": {"site"},
 	"dry-run": {"plan"}, "json": {"format"}, "output": {"format"}, "detach": {"until"}, "tail": {"follow"},
 	"force": {"yes", "confirm"}, "auto-approve": {"yes", "confirm"}, "yes": {"confirm"}, "y": {"confirm"},
 }
 
-// unknown returns an error for an argument that is neither a folder nor a command.
+// unknownCommandError returns the error for an argument that is neither a folder nor a command.
 func unknown(root *cobra.Command, word string) error {
 	return i18n.Errorf("open %s: no such folder or command; %s", word, commandAdvice(root, word))
 }
 
-// commandAdvice names the commands that an unknown word may stand for.
+// commandAdvice returns a text that suggests the commands that the user may have meant by an unknown word.
 func commandAdvice(root *cobra.Command, word string) i18n.Text {
 	similar := root.SuggestionsFor(word)
 	for _, usual := range usualWords {
@@ -81,7 +81,8 @@ func commandAdvice(root *cobra.Command, word string) i18n.Text {
 	return i18n.Textf("did you mean roboconf %s?", i18n.Join(" or roboconf ", i18n.RawAll(similar)...))
 }
 
-// rootArguments accepts one folder. A first word that is no folder was meant as a command.
+// checkRootArguments accepts at most one argument, which must be a folder. A first argument that does not exist is
+// reported as an unknown command.
 func rootArguments(root *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -130,7 +131,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	return i18n.Errorf("%s; %s", cli.FlagMistake(err), advice)
 }
 
-// similarFlag returns the flag of a command that an unknown one may stand for; "" if there is none.
+// similarFlag returns the flag of a command that the user may have meant by an unknown flag, or "" if there is none.
 func similarFlag(cmd *cobra.Command, typed string) string {
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {

@@ -21,7 +21,7 @@ func versionCommand(s cli.Streams) *cobra.Command {
 	}
 }
 
-// versionLine returns what the command and the flag --version say.
+// versionLine returns the line that the version command and the flag --version print.
 func versionLine() string {
 	return fmt.Sprintf("roboconf %s (%s, %s/%s)\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

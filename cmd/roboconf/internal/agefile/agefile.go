@@ -10,13 +10,14 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// ErrEncrypted reports that a file needs a passphrase.
+// ErrEncrypted is returned for an encrypted file if no passphrase was given.
 var ErrEncrypted = i18n.Errorf("it is encrypted")
 
-// workFactor is the logarithm of the cost of scrypt. It needs 256 MiB; tests lower it.
+// workFactor is the base-2 logarithm of the cost of scrypt. This value needs 256 MiB of memory, so tests lower it.
 var workFactor = 18
 
-// Encrypt passes a writer to write that encrypts with a passphrase, unless that is "".
+// Encrypt calls write with a writer that encrypts its input with the passphrase and writes it to w. If the passphrase
+// is "", write gets w itself.
 func Encrypt(w io.Writer, passphrase string, write func(io.Writer) error) error {
 	if passphrase == "" {
 		return write(w)
@@ -40,8 +41,8 @@ func Encrypt(w io.Writer, passphrase string, write func(io.Writer) error) error 
 	return sealed.Close()
 }
 
-// Decrypt returns a function that reads the content of a file from its start. With a passphrase the file must be
-// encrypted, because that also proves who wrote it.
+// Decrypt returns a function that opens a reader of the decrypted content of a file, each time from the start. If a
+// passphrase is given, the file must be encrypted, because the encryption also proves who wrote it.
 func Decrypt(file io.ReaderAt, size int64, passphrase string) (open func() io.Reader, err error) {
 	const magic = "age-encryption.org/"
 	start := make([]byte, len(magic))
@@ -52,7 +53,7 @@ func Decrypt(file io.ReaderAt, size int64, passphrase string) (open func() io.Re
 	case !encrypted && passphrase != "":
 		return nil, i18n.Errorf("it is not encrypted, but a passphrase was given")
 	case encrypted:
-		key, _ := age.NewScryptIdentity(passphrase) // it only refuses an empty one
+		key, _ := age.NewScryptIdentity(passphrase) // only an empty passphrase is an error
 		key.SetMaxWorkFactor(20)
 		if file, size, err = age.DecryptReaderAt(file, size, key); errors.As(err, new(*age.NoIdentityMatchError)) {
 			return nil, i18n.Errorf("the passphrase is wrong")

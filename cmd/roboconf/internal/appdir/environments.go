@@ -8,12 +8,13 @@ import (
 	"github.com/roboconf/workbench/runtime/environment/setup"
 )
 
-// AddCommand returns the command that adds an environment, with its kinds. name is quoted already.
+// AddCommand returns the command line that adds an environment, with all possible values of --on. name must already be
+// quoted for the shell.
 func AddCommand(dir, name string) string {
 	return SelectorOf(dir, "").Command("env add "+name) + " --on " + KindNames("|")
 }
 
-// KindNames returns the values of --on.
+// KindNames returns the possible values of the flag --on, joined by separator.
 func KindNames(separator string) string {
 	var names []string
 	for _, k := range setup.Kinds() {
@@ -22,7 +23,8 @@ func KindNames(separator string) string {
 	return strings.Join(names, separator)
 }
 
-// EnvironmentsOf names the environments of an application, for an error.
+// EnvironmentsOf returns a text for an error message that lists the environments of an application, or says how to add
+// one.
 func EnvironmentsOf(dir string) i18n.Text {
 	if list := environment.List(dir); list != nil {
 		return i18n.Textf("there are %s", strings.Join(list, ", "))

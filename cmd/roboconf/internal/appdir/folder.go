@@ -1,4 +1,4 @@
-// Package appdir finds the application that a command means.
+// Package appdir finds the application that a command refers to.
 package appdir
 
 import (
@@ -13,9 +13,9 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// Current returns the application that a command means by default: the current folder, the one that it is part
-// of, such as "../.." in a recipe, or the model of the project that it is part of. A linked git worktree is a project
-// of its own, even if it is inside of another one.
+// Current returns the folder of the application that a command uses by default. This is the current folder, or the
+// application that contains it (such as "../.." inside a recipe), or the model of the project that contains it. A
+// linked git worktree is a project of its own, even if it is inside of another project.
 func Current() string {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -33,14 +33,15 @@ func Current() string {
 	}
 }
 
-// HasGraphFile reports whether a folder has a graph, as a reusable recipe does. A project may have a folder graph for
-// its own code.
+// HasGraphFile reports whether a folder has a file graph/*.graph, as a reusable recipe does. A folder named graph is
+// not enough, because a project may have one for its own code.
 func HasGraphFile(dir string) bool {
 	found, err := filepath.Glob(filepath.Join(dir, "graph", "*.graph"))
 	return err == nil && len(found) > 0
 }
 
-// ModelOf replaces the root of a project by its model, in an argument that names an application.
+// ModelOf takes an argument that names an application, and replaces the root folder of a project by the folder of its
+// model. Other references are returned unchanged.
 func ModelOf(reference string) string {
 	dir, environment := deployment.SplitReference(reference)
 	if model := workspace.ModelOf(dir); model != dir {
@@ -49,7 +50,8 @@ func ModelOf(reference string) string {
 	return reference
 }
 
-// OrCurrent returns the folders that a user named, or the current one.
+// OrCurrent returns the model folders of the applications that the user has named, or the current application if args
+// is empty.
 func OrCurrent(args []string) []string {
 	if len(args) == 0 {
 		return []string{Current()}
@@ -63,10 +65,11 @@ func OrCurrent(args []string) []string {
 	return dirs
 }
 
-// Of returns the folder that a user named, or the current one.
+// Of returns the model folder of the first application that the user has named, or the current application if args is
+// empty.
 func Of(args []string) string { return OrCurrent(args)[0] }
 
-// Named returns the application that a user named as the first argument; "" for none.
+// Named returns the application that the user has named as the first argument, or "" if there is none.
 func Named(args []string) string {
 	if len(args) == 0 {
 		return ""
@@ -74,13 +77,13 @@ func Named(args []string) string {
 	return args[0]
 }
 
-// IsApplication reports whether a folder has the parts of an application.
+// IsApplication reports whether a folder, or the model of the project in it, has a graph or descriptor folder.
 func IsApplication(dir string) bool {
 	dir = workspace.ModelOf(dir)
 	return CheckFolder(filepath.Join(dir, "graph")) == nil || CheckFolder(filepath.Join(dir, "descriptor")) == nil
 }
 
-// IsRegular reports whether a path is that of a regular file.
+// IsRegular reports whether a path leads to a regular file.
 func IsRegular(file string) bool {
 	info, err := os.Stat(file)
 	return err == nil && info.Mode().IsRegular()
@@ -105,7 +108,7 @@ func CheckFolder(dir string) error {
 	return nil
 }
 
-// HasProcfile reports whether a folder or its src has a Procfile.
+// HasProcfile reports whether a folder or its subfolder src has a Procfile.
 func HasProcfile(dir string) bool {
 	return IsRegular(filepath.Join(dir, "Procfile")) || IsRegular(filepath.Join(dir, "src", "Procfile"))
 }

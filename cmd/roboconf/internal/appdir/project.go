@@ -47,8 +47,8 @@ func (p Project) Owns(application string) bool {
 	return true
 }
 
-// SourcesAbove returns the nearest folder at or above the current one that has a Compose file or the manifest of a
-// program, or that is a linked git worktree. It does not leave the git repository.
+// SourcesAbove returns the relative path of the nearest folder at or above the current one that has a Compose file or
+// the manifest of a program, or that is a linked git worktree. The search does not leave the git repository.
 func SourcesAbove() (up string, found bool) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -72,6 +72,7 @@ func IsHome(dir string) bool {
 	return err == nil && SameFolder(dir, home)
 }
 
+// isMavenProject reports whether a folder has a pom.xml and a model in src/main/model.
 func isMavenProject(dir string) bool {
 	return IsRegular(filepath.Join(dir, "pom.xml")) && hasDescriptor(filepath.Join(dir, "src", "main", "model"))
 }

@@ -11,9 +11,10 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Selector names a deployment in the commands that the program advises, so that they work as they are printed.
+// Selector names a deployment in the command lines that roboconf suggests, so that they work exactly as they are
+// printed.
 type Selector struct {
-	Application string // a word for the shell; "" for the current folder
+	Application string // quoted for the shell; "" for the current folder
 	Environment string
 }
 
@@ -43,7 +44,8 @@ func relativeToCurrent(dir string) string {
 	return dir
 }
 
-// Command returns a command that takes the application as its argument. The words are quoted already.
+// Command returns the command line for a command that takes the application as its argument. words must already be
+// quoted for the shell.
 func (c Selector) Command(words string) string {
 	return strings.TrimSpace("roboconf "+words+" "+c.Application) + c.at()
 }
@@ -56,7 +58,8 @@ func (c Selector) Removal() string {
 	return c.Command("destroy")
 }
 
-// CommandWith returns a command that has arguments of its own, which are quoted already.
+// CommandWith returns the command line for a command that has arguments of its own, and so takes the application with
+// --site. arguments must already be quoted for the shell.
 func (c Selector) CommandWith(verb, arguments string) string {
 	if c.Application != "" {
 		verb += " --site " + c.Application
@@ -64,7 +67,8 @@ func (c Selector) CommandWith(verb, arguments string) string {
 	return "roboconf " + verb + c.at() + " " + arguments
 }
 
-// Apply returns the command that applies the files, with flags.
+// Apply returns the command line that applies the files: roboconf up for a lab, and roboconf push for an environment.
+// flags are appended to it.
 func (c Selector) Apply(flags ...string) string {
 	words := []string{"push", "--to", c.Environment}
 	if c.Environment == "" {
@@ -73,12 +77,13 @@ func (c Selector) Apply(flags ...string) string {
 	return Selector{Application: c.Application}.Command(shellword.Join(append(words, flags...)...))
 }
 
-// Complete names the deployment in the operations that a finished text of the manager advises.
-// Those commands are arguments of its texts, so no translation changes them.
+// Complete adds the deployment to each "roboconf do" command that a translated text of the manager suggests. Those
+// commands are arguments of the manager's texts, so no translation changes them.
 func (c Selector) Complete(text string) string {
 	return strings.ReplaceAll(text, "roboconf do ", c.CommandWith("do", ""))
 }
 
+// atFlag returns " --at ENVIRONMENT", or "" for a lab.
 func (c Selector) at() string {
 	if c.Environment == "" {
 		return ""

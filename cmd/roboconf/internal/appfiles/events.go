@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// WarnOfEvent says that no rule reacts to an event that the user raises. That is no error, because a probe can raise
-// such an event too.
+// WarnOfEvent prints a warning if no rule reacts to an event that the user raises. This is not an error, because a
+// probe can raise such an event too.
 func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 	awaited, measured := automation.Events(scripts)
 	if slices.Contains(awaited, event) {
@@ -49,7 +49,8 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 	}
 }
 
-// ruleReading returns a rule that has a name as a quantity, or as an event, also after the word all.
+// findRuleReading returns the name of a rule that reads name from probes, either as a quantity or as an event, which
+// may follow the word "all".
 func ruleReading(scripts []model.Script, name string) (string, bool) {
 	for _, script := range scripts {
 		if !strings.HasSuffix(script.Name, ".drl") {
@@ -68,7 +69,7 @@ func ruleReading(scripts []model.Script, name string) (string, bool) {
 
 const awaitedText i18n.Text = "the rules wait for %s"
 
-// WarnOfEvents is WarnOfEvent for each event that a scenario raises.
+// WarnOfEvents calls WarnOfEvent once for each event that a scenario raises.
 func WarnOfEvents(s cli.Streams, scripts []model.Script, story *scenario.Story) {
 	seen := map[string]bool{}
 	for _, a := range story.Acts {

@@ -31,7 +31,7 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
-// onlyProcfile returns an error with the next steps if a folder has a Procfile, and no model yet.
+// checkNotOnlyProcfile returns an error with the next steps if a folder has a Procfile but no model yet.
 func onlyProcfile(dir string) error {
 	_, procfile := os.Stat(filepath.Join(dir, packages.Procfile))
 	if _, graph := os.Stat(filepath.Join(dir, "graph")); procfile != nil || graph == nil {
@@ -48,7 +48,7 @@ func Read(s cli.Streams, dir string) (*model.Application, error) {
 	return ReadFS(s, dir, os.DirFS(workspace.ProjectOf(dir)))
 }
 
-// ReadFS is Read for files in memory.
+// ReadFS is like Read, but loads the given files, which may be in memory. dir is only used in messages.
 func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) {
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) {
@@ -62,7 +62,7 @@ func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) 
 	return result.App, nil
 }
 
-// ParseStory reads a scenario.
+// ParseStory reads and parses a scenario file.
 func ParseStory(ctx context.Context, s cli.Streams, file string) (*scenario.Story, error) {
 	text, _, err := cli.ReadText(ctx, s, file)
 	if err != nil {
@@ -71,12 +71,13 @@ func ParseStory(ctx context.Context, s cli.Streams, file string) (*scenario.Stor
 	return scenario.Parse(file, text)
 }
 
-// Runnable loads an application without severe problems (DIA-1), its profile and the limits of its rules.
+// Runnable loads an application for a simulation, together with its profile and the limits of its rules. It returns an
+// error if the application has severe problems (DIA-1).
 func Runnable(s cli.Streams, dir string) (*model.Application, simulator.Options, error) {
 	return RunnableWarning(s, dir, func(p diag.Problem) bool { return p.Code == diag.XProfileName })
 }
 
-// RunnableWarning is runnable with a choice of the problems that it prints.
+// RunnableWarning is like Runnable, but lets the caller choose which problems are printed as warnings.
 func RunnableWarning(
 	s cli.Streams, dir string, shown func(diag.Problem) bool,
 ) (*model.Application, simulator.Options, error) {
@@ -136,7 +137,7 @@ func ReadLimits(dir string) (manager.SetLimits, error) {
 	return limits, err
 }
 
-// ReadProfile reads the durations of simulated recipes; nil if there is no profile.
+// ReadProfile reads the durations of simulated recipes. It returns nil if there is no profile.
 func ReadProfile(dir string) (*profile.Profile, error) {
 	file := filepath.Join(dir, ".roboconf", "profile")
 	text, _, err := textfile.ReadFile(file)
@@ -150,7 +151,8 @@ func ReadProfile(dir string) (*profile.Profile, error) {
 	return profile.Parse(file, text)
 }
 
-// warnOf prints some of the problems that do not prevent a simulation, but can change its result.
+// printWarnings prints the problems that shouldPrint selects, with their fixes. They do not prevent a simulation, but
+// can change its result.
 func warnOf(s cli.Streams, dir string, problems []diag.Problem, shown func(diag.Problem) bool) {
 	for _, p := range problems {
 		if !shown(p) {
@@ -166,8 +168,9 @@ func warnOf(s cli.Streams, dir string, problems []diag.Problem, shown func(diag.
 	}
 }
 
-// Template prints the severe findings of an application that cannot be run, and returns an error then. The
-// template is nil if it could not be read.
+// Template reads the template of an application. If the application cannot be run, Template prints its severe findings
+// and returns an error. If reading fails for another reason, both results are nil, because the server reports that
+// error.
 func Template(s cli.Streams, dir, shownDir string) (*template.Template, error) {
 	t, err := template.Read(workspace.ProjectOf(dir))
 	refused, ok := errors.AsType[*template.Refused](err)

@@ -9,29 +9,31 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// This file gives the errors of cobra and pflag as texts that can be translated.
+// This file converts the errors of cobra and pflag into texts that can be translated.
 
-// ExactArgs is cobra.ExactArgs.
+// ExactArgs is like cobra.ExactArgs, with an error that can be translated.
 func ExactArgs(n int) cobra.PositionalArgs {
 	return worded(cobra.ExactArgs(n), i18n.Textf("accepts %d arg(s), received", n))
 }
 
-// MinimumNArgs is cobra.MinimumNArgs.
+// MinimumNArgs is like cobra.MinimumNArgs, with an error that can be translated.
 func MinimumNArgs(n int) cobra.PositionalArgs {
 	return worded(cobra.MinimumNArgs(n), i18n.Textf("requires at least %d arg(s), only received", n))
 }
 
-// MaximumNArgs is cobra.MaximumNArgs.
+// MaximumNArgs is like cobra.MaximumNArgs, with an error that can be translated.
 func MaximumNArgs(n int) cobra.PositionalArgs {
 	return worded(cobra.MaximumNArgs(n), i18n.Textf("accepts at most %d arg(s), received", n))
 }
 
-// RangeArgs is cobra.RangeArgs.
+// RangeArgs is like cobra.RangeArgs, with an error that can be translated. Both bounds are inclusive.
 func RangeArgs(minimum, limit int) cobra.PositionalArgs {
 	return worded(cobra.RangeArgs(minimum, limit),
 		i18n.Textf("accepts between %d and %d arg(s), received", minimum, limit))
 }
 
+// withCountError returns a validator that replaces the error of validate by prefix, followed by the number of
+// arguments.
 func worded(validate cobra.PositionalArgs, beforeCount i18n.Text) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if validate(cmd, args) != nil {
@@ -41,7 +43,8 @@ func worded(validate cobra.PositionalArgs, beforeCount i18n.Text) cobra.Position
 	}
 }
 
-// CheckArguments calls validate, which may be nil. It words the errors of the validators of cobra, such as NoArgs.
+// CheckArguments calls validate, which may be nil. It replaces the errors of cobra's own validators, such as NoArgs, by
+// errors that can be translated.
 func CheckArguments(cmd *cobra.Command, validate cobra.PositionalArgs, args []string) error {
 	if validate == nil {
 		return nil
@@ -68,7 +71,8 @@ func CheckArguments(cmd *cobra.Command, validate cobra.PositionalArgs, args []st
 // exclusiveGroups is the annotation that MarkFlagsMutuallyExclusive sets, in flag_groups.go of cobra.
 const exclusiveGroups = "cobra_annotation_mutually_exclusive"
 
-// CheckExclusiveFlags refuses flags that exclude each other. Cobra does so later, with an error that has no type.
+// CheckExclusiveFlags returns an error if flags that exclude each other are set together. Cobra checks this too, but
+// later, and with an error that has no type.
 func CheckExclusiveFlags(cmd *cobra.Command) (err error) {
 	given := map[string]string{}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
@@ -83,7 +87,7 @@ func CheckExclusiveFlags(cmd *cobra.Command) (err error) {
 	return err
 }
 
-// FlagMistake returns the text of an error of pflag.
+// FlagMistake returns a text that can be translated for an error of pflag.
 func FlagMistake(err error) i18n.Text {
 	switch e := err.(type) {
 	case *pflag.NotExistError:
@@ -99,7 +103,8 @@ func FlagMistake(err error) i18n.Text {
 	return i18n.FromError(err)
 }
 
-// asTyped returns a flag with its dashes. letters begin with the flag if it is a short one.
+// flagWithDashes returns a flag as the user typed it, such as --name or -n. For a short flag, shorthands begins with
+// its letter; for a long flag it is empty.
 func asTyped(name, letters string) string {
 	if letters == "" {
 		return "--" + name
@@ -107,7 +112,7 @@ func asTyped(name, letters string) string {
 	return "-" + string([]rune(letters)[0])
 }
 
-// valueAdvice says what a flag takes, in place of the errors of strconv and encoding/csv.
+// valueAdvice returns a text that says which values a flag accepts. It replaces the errors of strconv and encoding/csv.
 func valueAdvice(e *pflag.InvalidValueError) i18n.Text {
 	if cause, ok := e.Unwrap().(i18n.Worded); ok {
 		return cause.Words()

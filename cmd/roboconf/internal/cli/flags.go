@@ -12,24 +12,26 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 )
 
-// DurationFlag defines a flag that takes a duration in the form of files, such as 90s or 1d12h.
+// DurationFlag defines a flag that takes a duration in the syntax of model files, such as 90s or 1d12h.
 func DurationFlag(cmd *cobra.Command, to *time.Duration, name string, value time.Duration, usage string) {
 	*to = value
 	cmd.Flags().Var((*durationValue)(to), name, usage)
 }
 
-// durationValue implements pflag.Value.
+// durationValue is the pflag.Value of a flag that DurationFlag defines.
 type durationValue time.Duration
 
+// Type returns the name of the value in the help.
 func (v *durationValue) Type() string { return "duration" }
 
+// Set parses a duration such as 90s or 1d12h.
 func (v *durationValue) Set(text string) error {
 	d, err := scalar.Duration(text)
 	*v = durationValue(d)
 	return err
 }
 
-// String returns "0" for zero, because pflag then leaves the default out of the help.
+// String formats the duration. It returns "0" for zero, because pflag then leaves the default out of the help.
 func (v *durationValue) String() string {
 	if *v == 0 {
 		return "0"
@@ -45,7 +47,7 @@ func CompleteWords(cmd *cobra.Command, flag string, words ...string) {
 	}
 }
 
-// FormatFlag defines --format, whose default is text. The command does not run with a value that is not in formats.
+// FormatFlag defines --format, whose default is "text". It sets PreRunE to reject a value that is not in formats.
 func FormatFlag(cmd *cobra.Command, to *string, usage string, formats ...string) {
 	cmd.Flags().StringVar(to, "format", "text", usage)
 	CompleteWords(cmd, "format", formats...)
@@ -58,12 +60,13 @@ func FormatFlag(cmd *cobra.Command, to *string, usage string, formats ...string)
 	}
 }
 
-// usualSubcommands are words of similar tools, with our subcommand that does the same.
+// subcommandSynonyms maps the subcommands of similar tools to our subcommand that does the same.
 var usualSubcommands = map[string]string{
 	"delete": "remove", "add": "set", "create": "set", "get": "show",
 }
 
-// UnknownSubcommand returns an error for the arguments of a command that only has subcommands.
+// UnknownSubcommand returns the error for an argument of a command that only has subcommands, with a suggestion if
+// possible. It returns nil if there are no arguments.
 func UnknownSubcommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -83,5 +86,5 @@ func UnknownSubcommand(cmd *cobra.Command, args []string) error {
 	return i18n.Errorf("unknown command %q; use one of %s", args[0], strings.Join(names, ", "))
 }
 
-// AtOnceHelp describes --at-once, of real and of simulated rollouts.
+// AtOnceHelp is the help text of --at-once, for both real and simulated rollouts.
 const AtOnceHelp = `stop all that changes, then upgrade and start it; ignores "at least" and stages`

@@ -10,8 +10,8 @@ import (
 // process group, and npm forwards signals that the terminal already sent.
 const OneSignal = 300 * time.Millisecond
 
-// UntilSignal returns a context that is cancelled by the next signal. If a signal has just ended ctx, its repetitions
-// are ignored.
+// UntilSignal returns a context that is cancelled by the next signal, and not by ctx. If ctx is already cancelled,
+// signals are ignored for the duration OneSignal, because they repeat the signal that cancelled it.
 func UntilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context, context.CancelFunc) {
 	next, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var same <-chan time.Time
@@ -37,8 +37,8 @@ func UntilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context
 	return next, cancel
 }
 
-// Interruptible calls run, but returns early if ctx ends. run then continues in the background, so it must not hold
-// resources.
+// Interruptible calls run, but returns early if ctx is cancelled. run then continues in the background, so it must not
+// hold resources.
 func Interruptible[T any](ctx context.Context, run func() T) (result T, err error) {
 	done := make(chan T, 1)
 	go func() { done <- run() }()

@@ -11,17 +11,19 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// languageFlag is the value of --lang; "" uses the environment.
+// languageFlag is the value of --lang. If it is "", the environment variables determine the language.
 type languageFlag string
 
 // languages are the supported languages by their code.
 var languages = map[languageFlag]diag.Language{"en": diag.English, "fr": diag.French}
 
+// String returns the language code.
 func (t *languageFlag) String() string { return string(*t) }
 
+// Type returns the accepted values, as the help shows them.
 func (t *languageFlag) Type() string { return "en|fr" }
 
-// Set rejects unsupported languages.
+// Set stores a language code, and rejects unsupported languages.
 func (t *languageFlag) Set(word string) error {
 	if _, known := languages[languageFlag(word)]; !known {
 		return i18n.Errorf("unknown language %q: use one of en, fr", word)
@@ -42,8 +44,8 @@ func (s Streams) Language() diag.Language {
 	return languageOf(os.Getenv)
 }
 
-// languageOf returns the language of the environment, in the order defined by POSIX. As in GNU gettext, the first
-// supported language of the list LANGUAGE wins, unless the locale is C.
+// languageFromEnv returns the language that the environment variables select, in the order defined by POSIX. As in GNU
+// gettext, the first supported language of the list LANGUAGE wins, unless the locale is C.
 func languageOf(env func(string) string) diag.Language {
 	locale := cmp.Or(env("LC_ALL"), env("LC_MESSAGES"), env("LANG"))
 	if locale == "C" || locale == "POSIX" {
@@ -59,7 +61,8 @@ func languageOf(env func(string) string) diag.Language {
 	return diag.ParseLanguage(locale)
 }
 
-// FindLanguage reads --lang ahead of the other flags, because their parser stops at the first mistake.
+// FindLanguage sets the language from --lang before the other flags are parsed, because their parser stops at the first
+// error.
 func (s Streams) FindLanguage(args []string) {
 	for i := 0; s.lang != nil && i < len(args) && args[i] != "--"; i++ {
 		if word, ok := strings.CutPrefix(args[i], "--lang="); ok || (i > 0 && args[i-1] == "--lang") {

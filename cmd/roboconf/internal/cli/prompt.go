@@ -12,13 +12,15 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// CanAsk reports whether a user can answer. /dev/null would agree to everything.
+// CanAsk reports whether standard input is a real terminal, on which a user can answer. Unlike IsTerminal, it rejects
+// /dev/null, which would agree to everything.
 func CanAsk(s Streams) bool {
 	in, ok := s.In.(*os.File)
 	return ok && term.IsTerminal(in.Fd())
 }
 
-// Confirm asks a question. Without a terminal, the user has to add --yes.
+// Confirm asks a yes-or-no question, and returns ErrRefused unless the answer is yes. Without a terminal, it returns an
+// error that tells the user to add --yes.
 func Confirm(ctx context.Context, s Streams, question i18n.Text) error {
 	f := TerminalOf(s.In)
 	if f == nil {
@@ -43,8 +45,8 @@ func IsYes(answer string) bool {
 	return false
 }
 
-// ReadLine reads a line, until ctx ends or another terminal undeploys the application. The pending read continues until
-// the program ends.
+// ReadLine reads a line. It returns an error as soon as ctx is cancelled or undeploying is closed, which means that
+// another terminal undeploys the application. The pending read then continues until the program exits.
 func ReadLine(ctx context.Context, in io.Reader, down <-chan struct{}) (string, error) {
 	type result struct {
 		line string
@@ -67,10 +69,11 @@ func ReadLine(ctx context.Context, in io.Reader, down <-chan struct{}) (string, 
 	}
 }
 
-// maxAnswer limits the answer to a question, because the input may have no line end.
+// maxAnswerSize limits the answer to a question in bytes, because the input may have no line ending.
 const maxAnswer = 64 << 10
 
-// readLine reads byte by byte, because the next line belongs to the next question. The end of the input ends the line.
+// readLineUnbuffered reads a line byte by byte, because the next line belongs to the next question. The end of the
+// input also ends the line.
 func readLine(in io.Reader) (string, error) {
 	var line []byte
 	one := make([]byte, 1)
@@ -85,5 +88,5 @@ func readLine(in io.Reader) (string, error) {
 	return "", i18n.Errorf("the answer is longer than %d KiB", maxAnswer>>10)
 }
 
-// ErrRefused reports that the user did not want the plan.
+// ErrRefused is returned when the user declines a plan or answers no to a question.
 var ErrRefused = i18n.Errorf("nothing was changed")

@@ -31,6 +31,7 @@ func trimLastLineEnd(text string) string {
 	return strings.TrimSuffix(text, "\n")
 }
 
+// readSecret reads a secret of at most limit bytes, and applies trim to it. An empty result is an error.
 func readSecret(ctx context.Context, s Streams, name string, limit int, trim func(string) string) (string, error) {
 	text, err := readHidden(ctx, s, name, limit)
 	if err != nil && ctx.Err() != nil {
@@ -48,8 +49,8 @@ func readSecret(ctx context.Context, s Streams, name string, limit int, trim fun
 	return value, nil
 }
 
-// readHidden reads the standard input, or one line of a terminal without echo, because a command line argument would
-// be visible to other users. Ctrl-C cancels, and restores the echo.
+// readHidden reads the standard input, or one line of a terminal without echo, because a command line argument would be
+// visible to other users. Ctrl-C cancels the read and restores the echo.
 func readHidden(ctx context.Context, s Streams, prompt string, limit int) (string, error) {
 	type result struct {
 		text string

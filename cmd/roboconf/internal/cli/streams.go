@@ -15,14 +15,14 @@ import (
 	"github.com/roboconf/workbench/internal/sanitize"
 )
 
-// Results go to out. Progress and summaries go to err, so that the output of every command can be piped. An error is
+// Results go to Out. Progress and summaries go to Err, so that the output of every command can be piped. An error is
 // one line that says what failed, why, and how to fix it.
 
 // Streams are the standard streams of a command.
 type Streams struct {
 	In       io.Reader
 	Out, Err io.Writer
-	// Color and colorErr allow escape sequences on out and on err.
+	// Color and ColorErr allow escape sequences on Out and on Err.
 	Color, ColorErr bool
 	// lang is the value of --lang. Without it, as in tests, the language is English.
 	lang *languageFlag
@@ -40,7 +40,7 @@ func Standard() Streams {
 	}
 }
 
-// colorful reports whether out is a terminal with colours and the user did not disable them.
+// supportsColor reports whether f is a terminal with colours and the user has not disabled them.
 func colorful(f *os.File, env func(string) string) bool {
 	if env("NO_COLOR") != "" || env("TERM") == "dumb" {
 		return false
@@ -88,20 +88,21 @@ func (s Streams) Clean(text string) string {
 	return sanitize.Plain(text)
 }
 
-// Cleaned returns streams that clean all text written to out.
+// Cleaned returns a copy of the streams that applies Clean to all text that is written to Out.
 func (s Streams) Cleaned() Streams {
 	s.Out = cleanWriter{s.Out, s.Clean}
 	return s
 }
 
-// cleanWriter cleans the text of each Write.
+// cleanWriter is a writer that removes unsafe escape sequences from its input.
 type cleanWriter struct {
 	io.Writer
 	clean func(string) string
 }
 
+// Write writes the cleaned text. It returns the length of the original text.
 func (w cleanWriter) Write(text []byte) (int, error) {
-	// a carriage return would overwrite the start of the line
+	// A carriage return would overwrite the start of the line.
 	safe := w.clean(strings.ReplaceAll(string(text), "\r", " "))
 	if _, err := io.WriteString(w.Writer, safe); err != nil {
 		return 0, err
@@ -112,14 +113,14 @@ func (w cleanWriter) Write(text []byte) (int, error) {
 // The exit codes.
 const (
 	ExitFine     = 0
-	ExitProblems = 1 // it ran and found problems
-	ExitUse      = 2 // it could not run
+	ExitProblems = 1 // the command ran and found problems
+	ExitUse      = 2 // the command could not run
 )
 
 // ErrProblems is returned by a command that printed its problems itself.
 var ErrProblems = i18n.Errorf("problems found")
 
-// WriteJSON writes one value without HTML escapes, on one line unless indented.
+// WriteJSON writes one value as JSON without HTML escapes. The output is a single line if indent is empty.
 func WriteJSON(w io.Writer, v any, indent string) error {
 	var b strings.Builder
 	e := json.NewEncoder(&b)
@@ -134,7 +135,7 @@ func WriteJSON(w io.Writer, v any, indent string) error {
 	return err
 }
 
-// TerminalWidth returns the number of columns; 0 if out is not a terminal.
+// TerminalWidth returns the number of columns of a terminal, or 0 if out is not a terminal.
 func TerminalWidth(out any) int {
 	f, ok := out.(*os.File)
 	if !ok || !IsTerminal(f) {
@@ -149,10 +150,11 @@ func TerminalWidth(out any) int {
 	return width
 }
 
-// Report prints what takes time.
+// Report prints a progress message to Err.
 func (s Streams) Report(text i18n.Text) { s.Notify(text) }
 
-// ExitCode is the exit code of the program that ran in the shell. It is returned without a message.
+// ExitCode is an error that carries the exit code of a program that ran in the shell. roboconf exits with that code and
+// prints no message.
 type ExitCode int
 
 func (e ExitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }

@@ -16,29 +16,30 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Styles gives the output of commands the looks of the terminal's theme. Without colours every text stays as it is.
+// Styles applies the theme of the terminal to the output of commands. Without colours, every text stays unchanged.
 type Styles struct {
 	theme *theme.Theme // nil without colours
 }
 
-// Styles returns those for the standard output.
+// Styles returns the styles for the standard output.
 func (s Streams) Styles() Styles { return stylesOf(s.Color) }
 
-// ErrStyles returns those for the standard error.
+// ErrStyles returns the styles for the standard error.
 func (s Streams) ErrStyles() Styles { return stylesOf(s.ColorErr) }
 
-// stylesOf returns styles with or without colours. The colours are the 16 of the terminal, which fit its background.
+// newStyles returns styles with or without colours. It only uses the 16 ANSI colours, because the terminal fits them to
+// its background.
 func stylesOf(color bool) Styles {
 	if !color {
 		return Styles{}
 	}
 
-	_, background, _ := strings.Cut(os.Getenv("COLORFGBG"), ";") // "15;0": some terminals tell their colours there
+	_, background, _ := strings.Cut(os.Getenv("COLORFGBG"), ";") // some terminals set it, for example to "15;0"
 	light := background == "7" || background == "15"
 	return Styles{theme.Choose(os.Getenv, !light).In(colorprofile.ANSI)}
 }
 
-// of returns the style of a role.
+// styleFor returns the style of a role.
 func (s Styles) of(r theme.Role) lipgloss.Style {
 	style := lipgloss.NewStyle().TabWidth(lipgloss.NoTabConversion)
 
@@ -54,7 +55,7 @@ func (s Styles) of(r theme.Role) lipgloss.Style {
 	return style.Bold(appearance.Attrs&uv.AttrBold != 0).Faint(appearance.Attrs&uv.AttrFaint != 0)
 }
 
-// Paint gives a text the look of a role.
+// Paint renders a text in the style of a role.
 func (s Styles) Paint(r theme.Role, text string) string {
 	if s.theme == nil || text == "" {
 		return text
@@ -62,7 +63,7 @@ func (s Styles) Paint(r theme.Role, text string) string {
 	return s.of(r).Render(text)
 }
 
-// Excerpt gives parts of a finding their looks.
+// Excerpt renders a part of a finding in the style of that part.
 func (s Styles) Excerpt(part excerpt.Part, text string) string {
 	return s.Paint(map[excerpt.Part]theme.Role{
 		excerpt.Severe:  theme.Severe,
@@ -72,7 +73,7 @@ func (s Styles) Excerpt(part excerpt.Part, text string) string {
 	}[part], text)
 }
 
-// Table prints rows in aligned columns below an optional head. role is the look of a cell; nil for none.
+// Table prints rows in aligned columns below an optional header. role returns the style of a cell, and may be nil.
 func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row, column int) theme.Role) error {
 	if len(rows) == 0 && head == nil {
 		return nil
@@ -102,7 +103,8 @@ func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 	return nil
 }
 
-// Tree writes the parts of a thing below its head: connected by lines where there are colours, otherwise indented.
+// Tree formats a heading with its parts below it. The parts are connected by lines if colours are enabled, and indented
+// otherwise.
 func (s Styles) Tree(head string, parts []string) string {
 	if s.theme == nil || len(parts) == 0 {
 		return strings.Join(append([]string{head}, parts...), "\n  ") + "\n"
@@ -110,7 +112,7 @@ func (s Styles) Tree(head string, parts []string) string {
 	return tree.Root(head).Child(parts).EnumeratorStyle(s.of(theme.Muted).PaddingRight(1)).String() + "\n"
 }
 
-// Help gives the headings, commands and flags of a help text their looks.
+// Help highlights the headings, commands and flags of a help text.
 func (s Styles) Help(text string) string {
 	if s.theme == nil {
 		return text
@@ -137,7 +139,7 @@ func (s Styles) Help(text string) string {
 // helpEntry matches the name of a command, or the flags, at the start of a line of a list.
 var helpEntry = regexp.MustCompile(`^  (-\w, |    -)?[\w-]+`)
 
-// Sign gives the first word of a line the look of a role.
+// Sign renders the first word of a line, such as a plus sign, in the style of a role.
 func (s Styles) Sign(r theme.Role, line string) string {
 	sign, _, _ := strings.Cut(line, " ")
 	return s.Paint(r, sign) + line[len(sign):]

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// clipboards are the programs that copy their input to a clipboard. Each is tried if its variable is set.
+// clipboards are the programs that copy their input to a clipboard. Each is tried if its environment variable is set.
 //
 // A terminal can also set the clipboard (OSC 52), but many ignore the request. tmux does by default, because its
 // set-clipboard is "external"; its load-buffer -w works (tmux(1)).

@@ -32,7 +32,8 @@ func Diff(s cli.Streams, d api.Diff) {
 	}
 }
 
-// Gate returns the table of the old and the new instances, indented; "" if nothing was measured.
+// Gate returns an indented table that compares the old and the new instances of a rollout, or "" if nothing was
+// measured.
 func Gate(s cli.Streams, g api.Gate) i18n.Text {
 	var lines []i18n.Text
 	for _, line := range present.GateTable(g, func(t i18n.Text) string { return s.Text(t) }) {

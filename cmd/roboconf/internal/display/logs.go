@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// ReportSkipped reports the lines before a line that the reader has missed.
+// ReportSkipped tells the user how many log lines were lost before l, if any.
 func ReportSkipped(s cli.Streams, l api.LogLine) {
 	if l.Skipped > 0 {
 		s.Notify("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
@@ -29,7 +29,7 @@ func LogLine(s cli.Streams, l api.LogLine) string {
 
 	at := l.Time.Local().Format("15:04:05.000")
 	text := locale.LogLine(s.Language(), l.Text)
-	if l.Path == "" { // what a user did, maybe long ago
+	if l.Path == "" { // an action of a user, which may be days old
 		text = s.Text(locale.Restore(l.Text))
 		at = l.Time.Local().Format("2006-01-02 15:04:05")
 	} else {

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// signRoles has the kinds of lines that begin with a sign.
+// signRoles gives the style of the leading sign for the kinds of plan lines that begin with one.
 var signRoles = map[planline.Kind]theme.Role{
 	planline.Addition: theme.Good, planline.Preparation: theme.Warning, planline.Warning: theme.Severe,
 }
@@ -24,17 +24,18 @@ func PlanLines(s cli.Streams, lines []planline.Line) {
 	}
 }
 
-// Conflict prints why there is no plan, and what gives one.
+// Conflict prints why no plan is possible, and what the user can do to get one.
 func Conflict(s cli.Streams, c api.Conflict) {
 	for _, line := range present.Conflict(c) {
 		s.Print(line.Text)
 	}
 }
 
-// timelineWidth lets an indented time line fit into 80 columns.
+// timelineWidth is the width at which an indented timeline fits into 80 columns.
 const timelineWidth = 78
 
-// Rehearsal prints what users will notice of a plan; with faults also what a fault would do.
+// Rehearsal prints the effects of a plan that the users of the application will notice. If faults is set, it also
+// prints what a fault would do.
 func Rehearsal(s cli.Streams, r api.Rehearsal, faults bool) {
 	for _, line := range present.Timeline(r, timelineWidth, func(t i18n.Text) string { return s.Text(t) }) {
 		s.Print("  %s", line)

@@ -11,19 +11,20 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// AdviseUpgrade names the command that upgrades outdated instances.
+// AdviseUpgrade returns a message that suggests the commands that upgrade outdated instances.
 func AdviseUpgrade(of appdir.Selector) i18n.Text {
 	return i18n.Textf("outdated instances have older files or secrets; %s rolls out secrets; to upgrade all, run %s",
 		of.Apply(), of.Apply("--restart"))
 }
 
-// notUndone reports whether the instances are still as an aborted rollout with an order has left them.
+// awaitsRollback reports whether an aborted rollout has asked for the previous release, but instances are still in the
+// intermediate state in which the rollout left them.
 func notUndone(st api.Status) bool {
 	between := func(i api.Instance) bool { return i.Age != "" || i.Weight != nil || i.Surge }
 	return st.Rollout.State == manager.RolloutAborted && st.Rollout.Back && slices.ContainsFunc(st.Instances, between)
 }
 
-// writeRelease writes which release a deployment should run, and what keeps it from that.
+// writeRelease prints the release that a deployment should run, and what keeps the deployment from running it.
 func writeRelease(s cli.Streams, st api.Status) {
 	of := appdir.SelectorOfStatus(st)
 	r := st.Rollout

@@ -22,7 +22,8 @@ import (
 
 func clock(t time.Time) string { return t.Local().Format("15:04:05") }
 
-// Rules prints the alarms, rules, jobs, probes and running commands of a deployment.
+// Rules prints the alerts, rules, jobs, probes and running commands of a deployment. running tells whether its manager
+// is running.
 func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool, now time.Time) error {
 	if !running {
 		s.Print("the manager is not running, so no rule and no job runs: %s starts it", of.Apply())
@@ -66,13 +67,14 @@ func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool
 	return err
 }
 
-// row is a row of a table.
+// tableRow is a row of the table of rules, jobs or probes.
 type row struct {
-	cells  []string
-	failed int // the column that reports a failure; 0 for none
+	cells []string
+	// failedColumn is the index of the cell that reports a failure, or 0 if there is none.
+	failed int
 }
 
-// resultRow returns a row that ends with the result of the last run, and the next run.
+// resultRow returns a row that consists of cells, the result of the last run, and the time of the next run.
 func resultRow(s cli.Streams, cells []string, result i18n.Text, failed bool, next i18n.Text) row {
 	r := row{cells: append(cells, s.Text(result), s.Text(cmp.Or(next, "-")))}
 	if failed {
@@ -172,6 +174,7 @@ func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows
 	return rows
 }
 
+// endingLabels has the text that the RESULT column shows for each outcome of a command.
 var endings = map[manager.Ending]i18n.Text{
 	manager.CommandDone: "[[result]]done", manager.CommandFailed: "[[result]]failed",
 	manager.CommandSkipped: "[[result]]skipped", manager.CommandCancelled: "[[result]]cancelled",

@@ -29,12 +29,14 @@ import (
 
 func updateFailed(i api.Instance) bool { return i.UpdateFailed }
 
-// Complete reports whether the application has settled, and no rollout is unfinished; false if there are no instances.
+// Complete reports whether the application has settled and no rollout is unfinished. It returns false if there are no
+// instances.
 func Complete(st api.Status) bool {
 	return len(st.Instances) > 0 && st.Settled() && !st.Rollout.Open() && !notUndone(st)
 }
 
-// writeSummary prints the lines above the instances.
+// writeSummary prints the lines that precede the table of instances: manager, broker, release, address, expiry, faults
+// and automation.
 func writeSummary(s cli.Streams, st api.Status) {
 	of := appdir.SelectorOfStatus(st)
 	by := i18n.Textf("its manager is not running: %s starts it", of.Apply())
@@ -120,7 +122,7 @@ func Status(s cli.Streams, st api.Status) error {
 	return err
 }
 
-// barrierText returns a line for what the states of the instances do not show; "" for nothing.
+// barrierText returns a line that explains a wait that the states of the instances do not show, or "" if there is none.
 func barrierText(b barrier.Result) i18n.Text {
 	switch b.Cause {
 	case barrier.Updating:
@@ -131,7 +133,7 @@ func barrierText(b barrier.Result) i18n.Text {
 	return ""
 }
 
-// StartedCount says how many instances are started, as far as that is known.
+// StartedCount returns a text that says how many instances are started, as far as that is known.
 func StartedCount(st api.Status) i18n.Text {
 	started, all := st.Started()
 	switch unknown := st.Unknown(); {
@@ -148,7 +150,8 @@ func StartedCount(st api.Status) i18n.Text {
 	return "the state is not known"
 }
 
-// writeHolds writes the alarms, and when the accepted rules that are held can run again.
+// writeAutomationSummary prints the state of backups, the alerts, what is suspended, and when the accepted rules that
+// are on hold can run again.
 func writeHolds(s cli.Streams, st api.Status, now time.Time) {
 	for _, line := range present.Backup(st.Backup, now) {
 		s.Print("%s", line)
@@ -161,6 +164,7 @@ func writeHolds(s cli.Streams, st api.Status, now time.Time) {
 		switch {
 		case !r.Accepted && !r.Last.IsZero():
 			s.Print(observerHint(appdir.SelectorOfStatus(st), r))
+		// No line is needed for this rule.
 		case st.Suspended.Rules, !r.Accepted || r.Hold == "" || len(r.Asks) > 0:
 		case r.Until.IsZero():
 			s.Print("rule %s: no action possible now, because %s", r.Name, r.HoldWords())
@@ -170,18 +174,20 @@ func writeHolds(s cli.Streams, st api.Status, now time.Time) {
 	}
 }
 
-// observerHint reminds of a rule that would have run.
+// observerHint returns a reminder that a rule only observes, with the command that accepts it. It is shown for a rule
+// that would have run.
 func observerHint(of appdir.Selector, r manager.RuleStatus) i18n.Text {
 	return i18n.Textf("rule %s only observes (%s)", r.Name, of.CommandWith("do", "accept rules "+r.Name))
 }
 
+// writeAlarms prints one line for each alert.
 func writeAlarms(s cli.Streams, of appdir.Selector, alarms []i18n.Text) {
 	for _, text := range alarms {
 		fmt.Fprintln(s.Out, of.Complete(s.Text(manager.Alarm{Text: text}.Words())))
 	}
 }
 
-// statusRow is the line of an instance: path, component, state, since when, and what else matters.
+// statusRow returns the cells of the table row of an instance: path, component, state, time in that state, and details.
 func statusRow(i api.Instance) []i18n.Text {
 	details := []i18n.Text{addressDetails(i), conditionDetails(i)}
 	if p := i.Progress; p != nil && i.Problem == "" && !i.Unknown {
@@ -208,7 +214,7 @@ func statusRow(i api.Instance) []i18n.Text {
 	}
 }
 
-// addressDetails returns the address that a machine announces, and those at which users reach it.
+// addressDetails returns the address that a machine announces, and the addresses at which users reach it.
 func addressDetails(i api.Instance) i18n.Text {
 	outside := Addresses(i.Published)
 	if outside == nil {
@@ -230,7 +236,8 @@ func addressDetails(i api.Instance) i18n.Text {
 	return details
 }
 
-// conditionDetails says why an instance has failed, drains or is outdated, and its part in a rollout.
+// conditionDetails returns a text that says why an instance has failed, is draining or is outdated, and which part it
+// has in a rollout.
 func conditionDetails(i api.Instance) i18n.Text {
 	var parts []i18n.Text
 
@@ -268,7 +275,7 @@ func conditionDetails(i api.Instance) i18n.Text {
 	return i18n.Join("; ", parts...)
 }
 
-// conditionRole returns the look of the state of an instance.
+// conditionRole returns the style in which the state of an instance is shown.
 func conditionRole(i api.Instance) theme.Role {
 	switch {
 	case i.Condition == "":
@@ -279,7 +286,7 @@ func conditionRole(i api.Instance) theme.Role {
 	return theme.Warning
 }
 
-// LastOutput formats the last output of a failed recipe; "" if there is none.
+// LastOutput formats the last output of a failed recipe. It returns "" if there is no output.
 func LastOutput(of appdir.Selector, path string, lines []string) i18n.Text {
 	if len(lines) == 0 {
 		return ""
@@ -295,7 +302,8 @@ func LastOutput(of appdir.Selector, path string, lines []string) i18n.Text {
 	return i18n.Textf("last output of %s (show all: %s):\n%s", path, of.CommandWith("logs", shellword.Join(path)), text)
 }
 
-// Addresses returns the addresses on this host of the published ports of a machine, see deployment.Published.
+// Addresses returns the addresses at which the published ports of a machine are reached on this host. See
+// deployment.Published.
 func Addresses(published string) []i18n.Text {
 	var all []i18n.Text
 	for _, port := range strings.Fields(published) {
@@ -309,10 +317,10 @@ func Addresses(published string) []i18n.Text {
 	return all
 }
 
-// notHTTP are the usual ports of databases, queues and debuggers.
+// nonHTTPPorts are the usual ports of databases, queues and debuggers. Their addresses are shown without "http://".
 var notHTTP = []string{"1433", "1883", "3306", "5432", "5672", "5678", "6379", "9092", "9229", "11211", "27017"}
 
-// Ago formats the time since a moment, in one unit.
+// Ago formats the time that has passed since a moment in a single unit, such as "5m". It returns "-" for the zero time.
 func Ago(since time.Time) string {
 	d := time.Since(since)
 	switch {
@@ -329,10 +337,11 @@ func Ago(since time.Time) string {
 	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }
 
-// StateRole returns the role of a state.
+// StateRole returns the style in which a lifecycle state is shown.
 func StateRole(s lifecycle.State) theme.Role { return pane.StyleOf(theme.Plain(), s).Role }
 
-// NamesCause reports whether the text of a failure has the line of its cause, as for the program of an image.
+// NamesCause reports whether the text of a failure already contains the output line of its cause, as it does for the
+// program of an image.
 func NamesCause(failure i18n.Text, c lifecycle.Cause) bool {
 	return c.Output != "" && strings.Contains(failure.String(), c.Output)
 }
@@ -341,7 +350,7 @@ func NamesCause(failure i18n.Text, c lifecycle.Cause) bool {
 func NotStarted(of appdir.Selector, i api.Instance) i18n.Text {
 	state, _ := i.Now()
 	head := i18n.Textf("[[state]]%s is %s", i.Path, state)
-	if i.Service && i.Problem != "" && i.State == lifecycle.Unresolved && i.Condition != "" { // between two tries
+	if i.Service && i.Problem != "" && i.State == lifecycle.Unresolved && i.Condition != "" { // between two attempts
 		head = i18n.Textf("%s has failed", i.Path)
 	}
 
@@ -353,7 +362,7 @@ func NotStarted(of appdir.Selector, i api.Instance) i18n.Text {
 	return i18n.Textf("%s\n%s", i18n.Join("\n  ", lines...), LastOutput(of, i.Path, i.Output))
 }
 
-// CostsLine says which machines cost money, and how that ends; "" if none does.
+// CostsLine returns a line that says which machines cost money and how to remove them, or "" if no machine does.
 func CostsLine(w api.Waiting, of appdir.Selector) i18n.Text {
 	costs := present.Costs(w)
 	if costs == "" {
@@ -362,7 +371,8 @@ func CostsLine(w api.Waiting, of appdir.Selector) i18n.Text {
 	return i18n.Textf("%s; to end that, run %s", costs, of.Command("destroy"))
 }
 
-// TroubleText returns why machines are silent, and with costs which machines cost money.
+// TroubleText returns lines that explain why machines do not answer. It adds which machines cost money if there is such
+// a line, or if withCosts is set.
 func TroubleText(st api.Status, of appdir.Selector, costs bool) i18n.Text {
 	w := st.Waiting()
 	lines := planline.Texts(slices.Concat(present.Troubles(w)...))

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// writeSuspended says which rules and schedules do not run, and how they resume.
+// writeSuspended prints which rules and schedules do not run, and how they resume.
 func writeSuspended(s cli.Streams, of appdir.Selector, suspended api.Suspended) {
 	if suspended.RulesResume {
 		s.Print("all rules are frozen since the restore; they resume when everything is started")

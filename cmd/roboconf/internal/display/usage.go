@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Usage prints a deployment with the figures of its instances.
+// Usage prints a deployment with the restarts, CPU, memory, requests and errors of each instance.
 func Usage(s cli.Streams, st api.Status) error {
 	writeSummary(s, st)
 	var rows [][]string

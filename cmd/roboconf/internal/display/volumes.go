@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// ReportKeptVolumes says which volumes a removal has kept, and how to remove those that cost.
+// ReportKeptVolumes tells the user which volumes a removal has kept, and how to remove the volumes that cost money.
 func ReportKeptVolumes(s cli.Streams, of appdir.Selector, r api.Removal) {
 	if r.Environment == "" {
 		of = appdir.Selector{}

@@ -16,10 +16,11 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Part is a part of an excerpt that can have a look of its own.
+// Part identifies a part of an excerpt that can have its own style.
 type Part uint8
 
-// The parts: the level of a finding with the underline, and the margin with line numbers.
+// Severe, Warning and Hint stand for the level of a finding and for its underline. Margin stands for the column with
+// the line numbers.
 const (
 	Severe Part = iota
 	Warning
@@ -27,9 +28,9 @@ const (
 	Margin
 )
 
-// Options of a rendering.
+// Options control how a finding is rendered.
 type Options struct {
-	// Paint gives a part its look; nil changes nothing.
+	// Paint applies the style of a part to a text. If it is nil, the text is not styled.
 	Paint func(part Part, text string) string
 	// Dir is a prefix for file names, so that a terminal can open them.
 	Dir string
@@ -38,12 +39,13 @@ type Options struct {
 	// Width is the number of columns of the terminal. Sentences are wrapped, and only the relevant part of long lines
 	// is shown. 0 turns this off.
 	Width int
-	// File returns the text of a file with its lines; nil lines if it cannot be read. The excerpt is then left out.
+	// File returns the text of a file and the index of its lines. If the file cannot be read, lines is nil and the
+	// excerpt is left out.
 	File func(name string) (text string, lines *source.Lines)
 }
 
-// Write prints one finding: the line of DIA-5, the line of text with the words underlined, the fixes, the related
-// places.
+// Write prints one finding: its heading in the format of DIA-5, the source line with the relevant words underlined, the
+// fixes, and the related places.
 func Write(w io.Writer, p diag.Problem, o Options) error {
 	e := &excerpt{o: o}
 	e.head(p)
@@ -77,12 +79,13 @@ func Write(w io.Writer, p diag.Problem, o Options) error {
 // maxFixes is the number of fixes that are listed. Editors offer all of them.
 const maxFixes = 3
 
+// excerpt collects the rendered text of one finding.
 type excerpt struct {
 	b strings.Builder
 	o Options
 }
 
-// tab is how wide a tab is shown.
+// tabWidth is the number of columns between two tab stops.
 const tab = 4
 
 var parts = map[diag.Level]Part{diag.Severe: Severe, diag.Warning: Warning, diag.Hint: Hint}
@@ -94,6 +97,7 @@ func (e *excerpt) paint(part Part, text string) string {
 	return e.o.Paint(part, text)
 }
 
+// writeHeading writes the line with the place, level, code and message of a finding.
 func (e *excerpt) head(p diag.Problem) {
 	if p.Place.File != "" {
 		p.Place.File = path.Join(e.o.Dir, p.Place.File)
@@ -105,7 +109,8 @@ func (e *excerpt) head(p diag.Problem) {
 	fmt.Fprintln(&e.b, strings.Replace(line, strings.ReplaceAll(level, " ", glue), e.paint(parts[p.Level()], level), 1))
 }
 
-// lines prints the line of a place with its words underlined. For a place of several lines it prints the first.
+// writeSourceLine writes the source line of a place, with the words of the place underlined. For a place that spans
+// several lines, it writes only the first.
 func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 	if p.IsZero() || e.o.File == nil {
 		return
@@ -141,7 +146,8 @@ func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 		e.paint(parts[level], strings.Repeat("^", max(end-start, 1))))
 }
 
-// near shortens a very long line to the part around the words.
+// shortenAround shortens a very long line to the part around text[from:to]. It returns the new line, and the offsets of
+// that range in it.
 func near(text string, from, to int) (string, int, int) {
 	const limit, cut = 2000, "…"
 	if len(text) <= limit {
@@ -171,6 +177,7 @@ func near(text string, from, to int) (string, int, int) {
 	return before + text[start:end] + after, from - start + len(before), min(to, end) - start + len(before)
 }
 
+// writeNote writes a line below the excerpt that begins with a label, such as "fix:".
 func (e *excerpt) note(kind i18n.Text, text string) {
 	label := locale.In(e.o.Language, kind)
 	const lead = "      = "
@@ -178,7 +185,8 @@ func (e *excerpt) note(kind i18n.Text, text string) {
 	fmt.Fprintf(&e.b, "%s %s\n", e.paint(Margin, lead+label), e.wrap(text, len(indent), indent))
 }
 
-// expand replaces tabs by blanks and control characters by a mark. It returns the column after the text.
+// expandTabs replaces tabs by spaces and control characters by U+FFFD, in a text that starts at the given column. It
+// also returns the column after the text.
 func expand(text string, column int) (string, int) {
 	var b strings.Builder
 	for rest, state := text, -1; rest != ""; {
@@ -201,6 +209,7 @@ func expand(text string, column int) (string, int) {
 	return b.String(), column
 }
 
+// formatPlace returns a place as file:line:column, or "" for the zero place.
 func place(dir string, p source.Place, r source.Range) string {
 	if p.IsZero() {
 		return ""

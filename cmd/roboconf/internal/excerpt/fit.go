@@ -6,13 +6,15 @@ import (
 	"github.com/rivo/uniseg"
 )
 
-// gutter is the width of the columns before a line of text: its number, a bar, a blank.
+// gutterWidth is the width of the margin before a source line: its number, a bar and a space.
 const gutter = 8
 
-// glue joins words that have one colour, so that they are not wrapped. No sentence contains this character.
+// nonBreakingMark temporarily replaces the spaces between words of one colour, so that they are not wrapped. No
+// sentence contains this character.
 const glue = "\x00"
 
-// wrap breaks a text between words to fit the width. It starts at a column; the next lines are indented.
+// wrap breaks a text between words to fit the width. The first line starts at the given column, and the following lines
+// begin with indent.
 func (e *excerpt) wrap(text string, at int, indent string) string {
 	text = brief(text)
 
@@ -40,11 +42,12 @@ func (e *excerpt) wrap(text string, at int, indent string) string {
 	return b.String()
 }
 
-// minimum is the number of columns beside the indentation below which a text is not wrapped.
+// minTextWidth is the number of columns that must be left beside the indentation. With fewer, a text is not wrapped or
+// cropped.
 const minimum = 20
 
-// window returns the part of a line around the columns [start, end) that fits the room, and the columns in that part.
-// Dots replace the omitted text.
+// cropLine returns the part of a line around the columns [start, end) that fits into room columns, and the position of
+// that range in the result. An ellipsis replaces the omitted text.
 func window(line string, start, end, room int) (shown string, from, to int) {
 	width := uniseg.StringWidth(line)
 	if width <= room || room < minimum {
@@ -81,7 +84,7 @@ func window(line string, start, end, room int) (shown string, from, to int) {
 		case column >= left && column+cells <= right:
 			b.WriteString(cluster)
 		case column < left && column+cells > left, column < right && column+cells > right:
-			// a wide character at the edge
+			// A wide character crosses the edge.
 			b.WriteByte(' ')
 		}
 
@@ -95,7 +98,7 @@ func window(line string, start, end, room int) (shown string, from, to int) {
 	return b.String(), max(start, left) - shift, max(min(end, right), max(start, left)) - shift
 }
 
-// brief shortens words in a sentence that are too long to read, such as a name of several megabytes.
+// shortenLongWords shortens the words of a sentence that are too long to read, such as a name of several megabytes.
 func brief(sentence string) string {
 	const limit = 2000
 	if len(sentence) <= limit {

@@ -1,7 +1,7 @@
 // Package help writes the help of commands in the language of the user.
 //
-// Commands describe themselves in plain English strings. Each whole string is a key of internal/locale/french/help.
-// Of an example only the comments are translated, and of a usage line the words in capitals.
+// Commands describe themselves in plain English strings. Each whole string is a key of internal/locale/french/help. In
+// an example, only the comments are translated. In a usage line, only the words in capitals are.
 package help
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// Translator returns a text of the help in another language.
+// Translator translates an English text of the help into another language.
 type Translator func(english string) string
 
 // In returns the translator for a language. A text that the catalogue lacks stays English.
@@ -33,7 +33,7 @@ func In(lang diag.Language) Translator {
 // FlagAlias is the annotation of a flag that has a second name.
 const FlagAlias = "alias"
 
-// Page returns the help of a command. Only the commands of examples can be wider than Width.
+// Page returns the help of a command. Only the command lines of examples can be wider than Width.
 func (tr Translator) Page(cmd *cobra.Command) string {
 	cmd.InitDefaultHelpFlag()
 	parts := []string{reflow(tr(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))))}
@@ -75,12 +75,13 @@ func (tr Translator) Page(cmd *cobra.Command) string {
 
 var placeholder = regexp.MustCompile(`[A-Z]{2,}`)
 
-// Usage returns a command with its arguments.
+// Usage returns the usage line of a command, with translated placeholders for its arguments.
 func (tr Translator) Usage(cmd *cobra.Command) string {
 	return strings.TrimSuffix(cmd.CommandPath(), cmd.Name()) + placeholder.ReplaceAllStringFunc(cmd.Use, tr)
 }
 
-// examples translates comments. One that does not fit beside its command stands above it.
+// formatExamples translates the comments of examples. A comment that does not fit beside its command is placed above
+// it.
 func (tr Translator) examples(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -97,6 +98,7 @@ func (tr Translator) examples(text string) string {
 	return b.String()
 }
 
+// formatCommands lists the visible subcommands of a group with their short descriptions.
 func (tr Translator) commands(parent *cobra.Command, group string) string {
 	var b strings.Builder
 	for _, cmd := range parent.Commands() {
@@ -107,6 +109,7 @@ func (tr Translator) commands(parent *cobra.Command, group string) string {
 	return b.String()
 }
 
+// formatFlags lists the visible flags with their descriptions.
 func (tr Translator) flags(set *pflag.FlagSet) string {
 	var rows [][2]string
 	set.VisitAll(func(f *pflag.Flag) {
@@ -117,9 +120,10 @@ func (tr Translator) flags(set *pflag.FlagSet) string {
 	return table(rows)
 }
 
-// valueNames are the words for the types of pflag that mean nothing to users.
+// valueNames replaces those type names of pflag that mean nothing to users.
 var valueNames = map[string]string{"stringArray": "strings", "uint": "int", "uint16": "int", "float": "number"}
 
+// flagName returns the first column for a flag: its short and long name, and the kind of its value.
 func (tr Translator) flagName(f *pflag.Flag) string {
 	name := "      --" + f.Name
 	if f.Shorthand != "" {
@@ -145,7 +149,7 @@ func (tr Translator) flagUsage(f *pflag.Flag) string {
 	return strings.ReplaceAll(tr(f.Usage), "`", "")
 }
 
-// flagNotes returns the other name and the default of a flag.
+// flagNotes returns the remarks that follow the description of a flag: its alias and its default value.
 func (tr Translator) flagNotes(f *pflag.Flag) (notes string) {
 	for _, alias := range f.Annotations[FlagAlias] {
 		notes += " " + fmt.Sprintf(tr("(also --%s)"), alias)
@@ -163,7 +167,8 @@ func (tr Translator) flagNotes(f *pflag.Flag) (notes string) {
 	return notes + " " + fmt.Sprintf(tr("(default %s)"), value)
 }
 
-// Completions translates, in place, the descriptions that cobra gives to a shell.
+// Completions translates, in place, the descriptions of a command, its flags and its subcommands that cobra passes to a
+// shell for completion.
 func (tr Translator) Completions(cmd *cobra.Command) {
 	cmd.Short = tr(cmd.Short)
 	cmd.InitDefaultHelpFlag()

@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	// Width is the number of columns that the help fits.
+	// Width is the number of columns into which the help fits.
 	Width = 80
-	// widestColumn limits the first column of a table. A longer name has its description on the next line.
+	// maxNameWidth limits the first column of a table. The description of a longer name begins on the next line.
 	widestColumn = 32
 )
 
 func columns(text string) int { return utf8.RuneCountInString(text) }
 
-// word keeps French signs with the word that they belong to.
+// wordPattern matches a word together with the French punctuation that must stay on the same line.
 var word = regexp.MustCompile(`(« )?\S+( [:;?!»]\S*)*`)
 
-// wrap returns the lines of a text. The first one begins with head, and the others are indented.
+// wrap breaks a text into lines that fit Width. The first line begins with head, and the others are indented.
 func wrap(head string, indent int, text string) string {
 	var b strings.Builder
 	line := head
@@ -38,7 +38,7 @@ func wrap(head string, indent int, text string) string {
 	return b.String() + strings.TrimRight(line, " ") + "\n"
 }
 
-// row returns a name, with a description that begins in a column.
+// formatRow returns a name followed by its description, which begins at the given column.
 func row(name string, column int, text string) string {
 	if gap := column - columns(name); gap > 0 {
 		return wrap(name+strings.Repeat(" ", gap), column, text)
@@ -46,7 +46,7 @@ func row(name string, column int, text string) string {
 	return wrap(name[:len(name)-len(strings.TrimLeft(name, " "))], 6, name) + row("", column, text)
 }
 
-// table aligns the descriptions of names.
+// formatTable formats pairs of a name and a description, with the descriptions aligned.
 func table(rows [][2]string) string {
 	column := 0
 	for _, r := range rows {
@@ -62,13 +62,13 @@ func table(rows [][2]string) string {
 }
 
 var (
-	// softBreak is a line break inside a sentence.
+	// softBreak matches a line break inside a sentence.
 	softBreak = regexp.MustCompile(`(?m)^(\S.*[^.:\n])\n(\S)`)
 	tableRow  = regexp.MustCompile(`^( +\S.*?)  +(\S.*)$`)
 )
 
-// reflow wraps a description. A line break after a sentence stays. Indented lines are the rows of a table if two blanks
-// divide them.
+// reflow wraps the description of a command again. A line break after a sentence is kept. An indented line that is
+// divided by two spaces is treated as the row of a table.
 func reflow(text string) string {
 	for softBreak.MatchString(text) {
 		text = softBreak.ReplaceAllString(text, "$1 $2")
@@ -97,8 +97,8 @@ func reflow(text string) string {
 
 var link = regexp.MustCompile(`\[([^]]+)\]\(([^)#]*)[^)]*\)`)
 
-// Markdown returns a page of docs/start for a terminal. Code stays as it is, without indentation, because readers copy
-// it. A link becomes the path of its page.
+// Markdown formats a page of docs/start for a terminal. Code blocks stay unchanged and are not indented, because
+// readers copy them. A link is followed by the path of its page.
 func Markdown(page string) string {
 	var b strings.Builder
 	for i, part := range strings.Split(page, "```") {

@@ -15,16 +15,17 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// This file has the rule that chooses the deployment of a command.
+// This file implements the rule that chooses the deployment on which a command acts.
 //
-//  1. What the user names counts. An application without an environment means its lab.
+//  1. A deployment that the user names takes precedence. An application without an environment means its lab.
 //  2. Inside a project, the default is its lab, or else its only environment with a manager on this host.
 //     It is never a deployment of another project.
 //  3. Outside of any project, the default is the only deployment of this host.
 //
-// Every default but the lab of the current project is named on standard error.
+// Every default except the lab of the current project is reported on standard error.
 
-// Scope divides the deployments of this host for a command whose user has named none.
+// Scope divides the deployments of this host into those of the current project and all others. It is used when the user
+// has not named a deployment.
 type Scope struct {
 	Project *appdir.Project // nil outside of any project
 	// Own are the deployments of the project, or all of them outside of any project.
@@ -34,7 +35,8 @@ type Scope struct {
 	// Damaged reports records that cannot be read, and that may belong to Own.
 	Damaged error
 
-	lab *deployment.Record // of the current application
+	// lab is the lab of the current application, or nil if it has none.
+	lab *deployment.Record
 }
 
 // CurrentScope returns the scope of the current folder.
@@ -70,7 +72,7 @@ func (h *Host) CurrentScope() (Scope, error) {
 	return scope, nil
 }
 
-// damagedEnvironments reports the environments of an application whose records cannot be read.
+// damagedEnvironments returns the joined errors of those environments of an application whose records cannot be read.
 func damagedEnvironments(host deployment.Host, dir string) error {
 	var damaged error
 	for _, name := range environment.List(dir) {
@@ -82,12 +84,13 @@ func damagedEnvironments(host deployment.Host, dir string) error {
 	return damaged
 }
 
+// inApplication reports whether the current folder belongs to a project that has a model.
 func (s Scope) inApplication() bool { return s.Project != nil && s.Project.HasModel }
 
 // HasLab reports whether the application of the current folder runs in a lab.
 func (s Scope) HasLab() bool { return s.lab != nil }
 
-// candidates returns the deployments that the user may mean.
+// candidates returns the deployments that the user may mean: the lab if there is one, otherwise all of Own.
 func (s Scope) candidates() []deployment.Record {
 	if s.lab != nil {
 		return []deployment.Record{*s.lab}
@@ -96,7 +99,8 @@ func (s Scope) candidates() []deployment.Record {
 	return s.Own
 }
 
-// Default returns the deployment that the rule chooses, if there is exactly one.
+// Default returns the deployment that the rule chooses. It returns false if there is not exactly one candidate, or if a
+// damaged record could be another candidate.
 func (s Scope) Default() (deployment.Record, bool) {
 	candidates := s.candidates()
 	if len(candidates) != 1 || s.Damaged != nil {
@@ -106,7 +110,8 @@ func (s Scope) Default() (deployment.Record, bool) {
 	return candidates[0], true
 }
 
-// DefaultToRemove is Default for down. In the folder of an application, down never falls back to an environment.
+// DefaultToRemove is like Default, but for the down command. In the folder of an application, down never falls back to
+// an environment.
 func (s Scope) DefaultToRemove() (deployment.Record, bool) {
 	if s.inApplication() && s.lab == nil {
 		return deployment.Record{}, false
@@ -115,7 +120,7 @@ func (s Scope) DefaultToRemove() (deployment.Record, bool) {
 	return s.Default()
 }
 
-// whyNoDefault returns the error for a scope without a default.
+// noDefaultError returns an error that explains why the scope has no default deployment, and what the user can do.
 func (s Scope) whyNoDefault() error {
 	elsewhere := environment.ElsewhereHint(appdir.Current())
 
@@ -142,7 +147,7 @@ func (s Scope) whyNoDefault() error {
 		api.ErrNoDeployment, elsewhere)
 }
 
-// atFlags returns the flags that choose one of some environments.
+// formatAtFlags returns a text such as "--at a or --at b", with one flag for the environment of each deployment.
 func atFlags(list []deployment.Record) i18n.Text {
 	var flags []string
 	for _, f := range list {
@@ -153,8 +158,8 @@ func atFlags(list []deployment.Record) i18n.Text {
 	return i18n.Join(" or ", i18n.RawAll(flags)...)
 }
 
-// Choose returns the deployment that a command acts on. named is the application that the user has named, with its
-// environment; "" for none.
+// Choose returns a connection to the deployment that a command acts on. named is the application that the user has
+// named, including its environment, or "" if the user has named none.
 func (h *Host) Choose(ctx context.Context, named string) (Deployed, error) {
 	if named != "" || UsesLogin(appdir.Current()) {
 		return h.chooseNamed(ctx, named)
@@ -174,7 +179,8 @@ func (h *Host) Choose(ctx context.Context, named string) (Deployed, error) {
 	return h.ConnectTo(ctx, f)
 }
 
-// chooseNamed is Choose for a deployment that an argument or the variables of a login name.
+// chooseNamed implements Choose for a deployment that is named by an argument or by the environment variables of a
+// login.
 func (h *Host) chooseNamed(ctx context.Context, named string) (Deployed, error) {
 	d, err := h.FindDeployed(ctx, cmp.Or(named, appdir.Current()))
 	if errors.Is(err, api.ErrNoDeployment) && named != "" {
@@ -193,8 +199,8 @@ func (h *Host) chooseNamed(ctx context.Context, named string) (Deployed, error) 
 	return d, nil
 }
 
-// ChooseAll is Choose for commands that can show several deployments. Its list is empty if this host has none. It may
-// come with an error for damaged ones.
+// ChooseAll is like Choose, but for commands that can show several deployments. The list is empty if this host has no
+// deployment. ChooseAll may return both a list and an error, which then reports the damaged deployments.
 func (h *Host) ChooseAll(ctx context.Context, named string) ([]Deployed, error) {
 	if named == "" && !UsesLogin(appdir.Current()) {
 		scope, err := h.CurrentScope()
@@ -218,8 +224,8 @@ func (h *Host) ChooseAll(ctx context.Context, named string) ([]Deployed, error) 
 	return []Deployed{d}, nil
 }
 
-// ChooseReference is Choose for commands that also work on files alone. Without a default, it returns the current
-// application.
+// ChooseReference is like Choose, but returns a reference without connecting. It is for commands that also work on
+// files alone. If there is no default deployment, it returns the current application.
 func (h *Host) ChooseReference(named string) (string, error) {
 	if named != "" || UsesLogin(appdir.Current()) {
 		return cmp.Or(named, appdir.Current()), nil
@@ -243,7 +249,7 @@ func (h *Host) ChooseReference(named string) (string, error) {
 	return f.Reference(), nil
 }
 
-// AllDeployed returns every deployment of this host, with an error for those that are damaged.
+// AllDeployed connects to every deployment of this host. It also returns an error that reports the damaged deployments.
 func (h *Host) AllDeployed(ctx context.Context) ([]Deployed, error) {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
@@ -275,6 +281,7 @@ func (h *Host) DeploymentsOf(dir string) []deployment.Record {
 // NameDefault tells the user which deployment was chosen, unless it is the lab of the current application.
 func (h *Host) NameDefault(scope Scope, f deployment.Record) {
 	switch {
+	// The lab of the current application is the expected default, and needs no notice.
 	case scope.HasLab():
 	case scope.inApplication():
 		h.NameEnvironment("", Deployed{Name: f.Name, Environment: f.Environment})
@@ -285,14 +292,16 @@ func (h *Host) NameDefault(scope Scope, f deployment.Record) {
 	}
 }
 
-// NameEnvironment tells the user the environment of a deployment, unless named has it.
+// NameEnvironment tells the user in which environment the deployment runs, unless the reference named already includes
+// the environment.
 func (h *Host) NameEnvironment(named string, d Deployed) {
 	if _, name := deployment.SplitReference(named); name == "" && d.Environment != "" {
 		h.notify(i18n.Textf("no environment was named: this acts on %s in %s", d.Name, d.Environment))
 	}
 }
 
-// NameSimulation tells the user that the files of an application are simulated, if it may run in an environment.
+// NameSimulation tells the user that the command simulates the files of an application. It does so only if the
+// application may run in an environment, which the user could ask instead.
 func (h *Host) NameSimulation(dir string) {
 	hint := environment.ElsewhereHint(dir)
 	if running := h.DeploymentsOf(dir); len(running) > 0 && running[0].Environment != "" {
@@ -304,7 +313,8 @@ func (h *Host) NameSimulation(dir string) {
 	}
 }
 
-// notify says something once, although a command that waits chooses its deployment many times.
+// notifyOnce shows a notice unless it repeats the previous one, because a command that waits chooses its deployment
+// many times.
 func (h *Host) notify(notice i18n.Text) {
 	if notice == h.lastNotice || h.Progress == nil {
 		return

@@ -22,16 +22,17 @@ import (
 	"github.com/roboconf/workbench/server"
 )
 
-// Deployed is an application that a command asks about, on this host, through a tunnel or with a login.
+// Deployed is a connection to the application that a command acts on. Its manager is reached on this host, through a
+// tunnel or with a login.
 type Deployed struct {
 	*client.Client
 	Name, Source, Environment string
-	Remote                    *remote.Application // nil without a tunnel
-	Manager                   *remote.Manager     // nil without a login
-	Project                   *origin.Project     // nil without a folder on this host
+	Remote                    *remote.Application // nil unless a tunnel is used
+	Manager                   *remote.Manager     // nil unless a login is used
+	Project                   *origin.Project     // nil unless this host has the application's folder
 }
 
-// Selector names the deployment in advised commands.
+// Selector returns the selector that names the deployment in commands that are suggested to the user.
 func (d Deployed) Selector() appdir.Selector { return appdir.SelectorOf(d.Source, d.Environment) }
 
 // LocalGateway returns the gateway of this host for an application, see server.Gateway.
@@ -49,7 +50,7 @@ func (h *Host) LocalGateway(reference string) (*server.Gateway, error) {
 	return &server.Gateway{Program: p, Reference: h.DeployedAs(root, reference)}, err
 }
 
-// ConnectLocal returns a client for an application of this host, until ctx ends.
+// ConnectLocal returns a client for an application of this host. The client is disconnected when ctx is cancelled.
 func (h *Host) ConnectLocal(ctx context.Context, reference string) (*client.Client, error) {
 	g, err := h.LocalGateway(reference)
 	if err != nil {
@@ -57,18 +58,19 @@ func (h *Host) ConnectLocal(ctx context.Context, reference string) (*client.Clie
 	}
 
 	c, disconnect := g.Connect()
-	context.AfterFunc(ctx, func() { _ = disconnect() }) // it has no manager of its own
+	context.AfterFunc(ctx, func() { _ = disconnect() }) // the gateway runs no manager of its own
 	return c, nil
 }
 
-// ConnectTo is ConnectLocal for a deployment that was found.
+// ConnectTo is like ConnectLocal, but takes the record of a deployment that was already found.
 func (h *Host) ConnectTo(ctx context.Context, f deployment.Record) (Deployed, error) {
 	c, err := h.ConnectLocal(ctx, f.Reference())
 	return Deployed{Client: c, Name: f.Name, Source: f.Source, Environment: f.Environment}.withProject(), err
 }
 
-// remoteOf returns the application of a reference if its environment has the manager on another host; nil otherwise. A
-// deployment of this host is reached whatever its files say by now.
+// openIfRemote returns the remote application of a reference if the manager of its environment runs on another host,
+// and nil otherwise. It also returns nil for a deployment that exists on this host, even if its files now name another
+// host.
 func (h *Host) remoteOf(reference string, o remote.Options) (*remote.Application, error) {
 	dir, name := deployment.SplitReference(reference)
 	root, err := deployment.Root(os.Getenv)
@@ -83,7 +85,8 @@ func (h *Host) remoteOf(reference string, o remote.Options) (*remote.Application
 	return h.OpenRemote(dir, name, o)
 }
 
-// OpenRemote is remoteOf by the files alone.
+// OpenRemote returns the remote application if the files of the environment put its manager on another host, and nil
+// otherwise. Unlike openIfRemote, it does not look for a deployment on this host.
 func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Application, error) {
 	e, err := environment.Open(dir, name)
 	if err == nil {
@@ -134,8 +137,9 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 	return remote.Open(e, o)
 }
 
-// Connect returns the application of a reference, wherever its manager runs and whether it is deployed or not. adjust
-// changes a gateway of this host; it may be nil. far is for another host.
+// Connect connects to the application of a reference, wherever its manager runs and whether it is deployed or not. If
+// the manager is on this host, adjust may change the gateway before it is used; adjust may be nil. remoteOptions apply
+// if the manager is on another host.
 func (h *Host) Connect(
 	reference string, far remote.Options, adjust func(*server.Gateway),
 ) (d Deployed, disconnect func() error, err error) {
@@ -166,7 +170,7 @@ func (h *Host) Connect(
 	}
 
 	d.Source, d.Environment = deployment.SplitReference(g.Reference)
-	if f, err := g.Options.Host().Identify(g.Reference); err == nil && !g.Folder { // requests say what is wrong
+	if f, err := g.Options.Host().Identify(g.Reference); err == nil && !g.Folder { // later requests report the error
 		d.Name = f.Name
 		d.Source = f.Source
 		d.Environment = f.Environment
@@ -184,7 +188,8 @@ func (h *Host) Connect(
 	return d.withProject(), disconnect, nil
 }
 
-// ConnectCommand is connect until the end of the command.
+// ConnectCommand is like Connect, but the connection stays open until the Host is closed at the end of the command.
+// Later calls with the same reference return the same connection.
 func (h *Host) ConnectCommand(reference string) (Deployed, error) {
 	if d, known := h.known[reference]; known {
 		return d, nil
@@ -201,8 +206,9 @@ func (h *Host) ConnectCommand(reference string) (Deployed, error) {
 	return d, err
 }
 
-// ConnectFiles is ConnectCommand for requests that need the files, but no deployment. A manager on another host gets
-// the files for that time, and with admit access to the hosts.
+// ConnectFiles is like ConnectCommand, but for requests that need the files of the application and no deployment. A
+// manager on another host receives the files until the command has finished. For commands that query the hosts of the
+// environment, it also gets access to those hosts.
 func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment string) (Deployed, error) {
 	ctx := cmd.Context()
 
@@ -217,7 +223,7 @@ func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment 
 	if takeBack != nil {
 		h.closers = append(h.closers, func() error {
 			if err := takeBack(context.WithoutCancel(ctx)); err != nil {
-				s.Notify("%v", err) // the result of the command counts
+				s.Notify("%v", err) // this must not change the result of the command
 			}
 			return nil
 		})
@@ -230,7 +236,7 @@ func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment 
 	return d, err
 }
 
-// connectToAll is ConnectTo for several deployments.
+// connectToAll calls ConnectTo for each of the deployments.
 func (h *Host) connectToAll(ctx context.Context, records []deployment.Record) ([]Deployed, error) {
 	var list []Deployed
 	for _, f := range records {
@@ -244,7 +250,8 @@ func (h *Host) connectToAll(ctx context.Context, records []deployment.Record) ([
 	return list, nil
 }
 
-// FindDeployed returns the deployment of a folder or a name, wherever its manager runs. It has no default, see Choose.
+// FindDeployed connects to the deployment of a folder or a name, wherever its manager runs. Unlike Choose, it never
+// falls back to a default.
 func (h *Host) FindDeployed(ctx context.Context, what string) (Deployed, error) {
 	what = appdir.ModelOf(what)
 	if UsesLogin(what) {
@@ -279,7 +286,8 @@ func (h *Host) FindDeployed(ctx context.Context, what string) (Deployed, error) 
 	return d, nil
 }
 
-// MaybeDeployed is FindDeployed for commands that otherwise simulate the files. A missing lab is no error.
+// MaybeDeployed is like FindDeployed, but for commands that simulate the files if nothing is deployed. A missing lab is
+// not an error: found is then false, and the user may be told that the files are simulated.
 func (h *Host) MaybeDeployed(ctx context.Context, what string) (d Deployed, there bool, err error) {
 	d, err = h.FindDeployed(ctx, what)
 	if _, environment := deployment.SplitReference(what); errors.Is(err, api.ErrNoDeployment) && environment == "" {
@@ -289,8 +297,8 @@ func (h *Host) MaybeDeployed(ctx context.Context, what string) (d Deployed, ther
 	return d, err == nil, err
 }
 
-// DeployedAs returns the folder or name of a deployment. For the model of a Maven project it is the folder of the
-// project, unless the model was deployed alone.
+// DeployedAs returns the folder or name under which an application is deployed. For the model of a Maven project this
+// is the folder of the project, unless the model was deployed alone.
 func (h *Host) DeployedAs(root, what string) string {
 	project := workspace.ProjectOf(what)
 	if project == what {
@@ -304,7 +312,7 @@ func (h *Host) DeployedAs(root, what string) string {
 	return project
 }
 
-// AskGateway sends requests about an environment to a gateway of this host.
+// AskGateway connects to the gateway of this host for an environment, calls requests with the client, and disconnects.
 func (h *Host) AskGateway(ctx context.Context, dir, environment string, requests func(*client.Client) error) error {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()

@@ -18,8 +18,9 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// InEnvironments gives commands the flag --at. They work on deployments in environments, wherever the manager of those
-// runs.
+// InEnvironments adds the flag --at to commands and their subcommands, so that they can act on a deployment in an
+// environment, wherever its manager runs. It wraps RunE to add the environment to the argument or flag that names the
+// application.
 func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
 	for _, cmd := range commands {
 		InEnvironments(s, cmd.Commands()...)
@@ -61,14 +62,15 @@ func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
 	}
 }
 
-// refuseEmpty returns an error if a command that can do harm got an empty word, such as an unset variable of the shell.
-// Its default would concern something else, or everything.
+// checkNoEmptyArguments returns an error if a destructive command got an empty argument, --at or --site, as happens
+// with an unset shell variable. The default value would then apply to something else, or to everything.
 func refuseEmpty(cmd *cobra.Command, args []string) error {
 	blank := func(word string) bool { return strings.TrimSpace(word) == "" }
 	empty := func(name string) bool {
 		return cmd.Flags().Changed(name) && blank(cmd.Flags().Lookup(name).Value.String())
 	}
 	switch {
+	// Only commands with --confirm are destructive.
 	case cmd.Flags().Lookup("confirm") == nil:
 	case empty("at"):
 		return i18n.Errorf("--at is empty: name an environment, or leave the flag out for this host")
@@ -84,7 +86,8 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 // siteIsArgument is the annotation of commands whose flag --site stands for their first argument.
 const siteIsArgument = "site is argument"
 
-// SiteFlag returns the flag from which a command reads its application; nil if that is its first argument.
+// SiteFlag returns the flag from which a command reads its application. It returns nil if the command takes the
+// application as its first argument.
 func SiteFlag(cmd *cobra.Command) *pflag.Flag {
 	if cmd.Annotations[siteIsArgument] != "" {
 		return nil
@@ -99,8 +102,9 @@ func (h *Host) AcceptSite(commands ...*cobra.Command) {
 	}
 }
 
-// PrependApplication makes the application the first argument of a command, if --site names it. In a command with other
-// arguments, named reports whether they begin with the application; otherwise "" is put there.
+// PrependApplication adds --site to a command, and wraps RunE so that the value of the flag is passed as the first
+// argument. For a command that has other arguments, beginsWithApp reports whether the arguments already begin with the
+// application. If they do not and --site is not set, "" is inserted as the first argument.
 func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) bool) {
 	cmd.Annotations = map[string]string{siteIsArgument: "true"}
 
@@ -131,13 +135,15 @@ func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) 
 	}
 }
 
-// isEnvironment reports whether the argument for the application is an environment of the current one instead.
+// isEnvironment reports whether the argument that should name an application names an environment of the current
+// application instead.
 func (h *Host) isEnvironment(cmd *cobra.Command, arg string) bool {
 	return cmd.Flags().Lookup("at") != nil && slices.Contains(environment.List(appdir.Current()), arg) &&
 		h.meaningOf(arg) != anApplication
 }
 
-// AcceptApplication lets a command that has --site, and an instance as its first argument, begin with the application.
+// AcceptApplication lets the user name the application as an extra first argument of a command that has --site and
+// normally begins with an instance. It wraps RunE to move that argument to --site.
 func (h *Host) AcceptApplication(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -149,14 +155,15 @@ func (h *Host) AcceptApplication(cmd *cobra.Command) {
 	}
 }
 
-// AddHostFlags adds --at and --site to a command about the host of a manager, see ConnectHost.
+// AddHostFlags adds --at and --site to a command that acts on the host of a manager. ConnectHost reads them.
 func AddHostFlags(cmd *cobra.Command, atUsage string) {
 	cmd.Flags().String("at", "", atUsage)
 	cmd.Flags().String("site", "", "with --at, the folder of the application (default: this folder)")
 	appdir.CompleteEnvironments(cmd, "at")
 }
 
-// ConnectHost returns a client for the environment that the flags of a command name, otherwise for this host.
+// ConnectHost returns a client for the environment that the flags of a command name, or for this host if they name
+// none.
 func (h *Host) ConnectHost(cmd *cobra.Command, s cli.Streams) (*client.Client, error) {
 	at := cmd.Flags().Lookup("at").Value.String()
 	if at == "" {

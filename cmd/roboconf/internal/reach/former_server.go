@@ -18,7 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
-// lastServer returns remote.Options.Last. It refuses an environment whose files have lost its server.
+// checkLastServer returns the value for remote.Options.Last, which is "" unless the environment runs on one server. It
+// returns an error if the files of the environment no longer name the server on which it was last seen.
 func lastServer(dir string, e environment.Environment) (remote.LastServer, error) {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
@@ -33,8 +34,8 @@ func lastServer(dir string, e environment.Environment) (remote.LastServer, error
 	return last, nil
 }
 
-// doubtingAbsence returns a transport that calls check before it passes on a first plan that could be applied, or that
-// there is nothing to remove.
+// checkWhenNotDeployed wraps a transport so that check is called before two kinds of answers are passed on: a first
+// plan that could be applied, and the error that there is nothing to remove. An error from check replaces the answer.
 func doubtingAbsence(next client.Transport, check func(context.Context) error) client.Transport {
 	return func(ctx context.Context, request client.Request, take client.Take) error {
 		if _, plans := request.Parameters.(*api.PlanQuery); plans {
@@ -58,15 +59,15 @@ func doubtingAbsence(next client.Transport, check func(context.Context) error) c
 	}
 }
 
-// checkPreviousServer refuses an environment without one server if its cloud or one of its first hosts has that. So a
-// new clone notices a removed line too. What cannot be asked counts as no server, because most environments never had
-// one.
+// checkPreviousServer returns an error if the files of an environment do not put it on one server, but such a server
+// exists in its cloud or on one of its first hosts. This way, even a new clone of the project notices that the line was
+// removed. A host or cloud that cannot be reached counts as having no server, because most environments never had one.
 func (h *Host) checkPreviousServer(ctx context.Context, dir, name string) error {
 	const maxHosts, timeout = 8, 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	e, _ := environment.Open(dir, name) // without files, it has no possible servers
+	e, _ := environment.Open(dir, name) // an environment without files has no possible servers
 
 	possible := e.PossibleServers()
 	found := make([]string, maxHosts)

@@ -16,43 +16,47 @@ import (
 	"github.com/roboconf/workbench/simulator/player"
 )
 
-// Host is this host, with what package main gives to commands. It owns the connections of one command: ConnectCommand
-// makes at most one for each reference, on the goroutine of the command, and each lasts until Close.
+// Host represents this host, and holds the dependencies that package main passes to commands. It owns the connections
+// of one command: ConnectCommand makes at most one for each reference, on the goroutine of the command, and each lasts
+// until Close.
 type Host struct {
 	Version   string
 	Labs      func() []LabKind
 	Platforms func() platform.Registry
-	// Brokers returns the drivers of brokers. command starts this program as a broker.
+	// Brokers returns the broker drivers. command is the command line that starts this program as a broker.
 	Brokers func(command ...string) brokers.Drivers
-	// NewHandler returns a handler by its name; nil if there is none.
+	// NewHandler returns the target handler with the given name, or nil if there is none.
 	NewHandler func(name string) target.Proposer
-	// Progress receives what takes time while a connection is made, and which deployment was chosen by default.
+	// Progress receives messages about slow steps while a connection is made, and about the deployment that was chosen
+	// by default.
 	Progress func(i18n.Text)
 	// Reopen is only set in a preview build. See tui.Config.
 	Reopen func(dir string) error
 
 	known      map[string]Deployed // by reference
 	closers    []func() error
-	lastNotice i18n.Text // see notify
+	lastNotice i18n.Text // the last message of notifyOnce
 }
 
-// Close ends the connections, the last one first.
+// Close closes the connections in reverse order.
 func (h *Host) Close() {
 	for _, closer := range slices.Backward(h.closers) {
-		_ = closer() // requests have reported what matters
+		_ = closer() // the requests have already reported relevant errors
 	}
 }
 
-// BrokerWord starts this program as the broker of a deployment whose machines cannot reach this host.
+// BrokerWord is the hidden command that starts this program as the broker of a deployment whose machines cannot reach
+// this host.
 const BrokerWord = "__broker"
 
-// AgentWord starts this program as an agent, so that machines without network need only one program.
+// AgentWord is the hidden command that starts this program as an agent, so that machines without network need only one
+// program.
 const AgentWord = "__agent"
 
-// ManageWord starts this program as the manager of a deployment, in the background.
+// ManageWord is the hidden command that starts this program as the manager of a deployment, in the background.
 const ManageWord = "__manage"
 
-// Program returns what this program gives to the deployments below a root.
+// Program returns the configuration with which gateways and managers run the deployments that are stored below root.
 func (h *Host) Program(root string) (server.Program, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -79,17 +83,18 @@ func (h *Host) Program(root string) (server.Program, error) {
 	}, nil
 }
 
-// Programs returns the Linux programs of this installation. progress may be nil.
+// Programs returns a finder for the Linux executables of this installation. progress may be nil.
 func Programs(progress func(i18n.Text)) linuxbin.Finder {
-	self, _ := os.Executable() // the finder reports what is missing then
+	self, _ := os.Executable() // after an error, the finder reports what is missing
 	root, _ := deployment.Root(os.Getenv)
 	return linuxbin.New([]string{self, AgentWord}, root, progress)
 }
 
-// ServeWord starts this program as the gateway for a client on another host, on its input and output.
+// ServeWord is the hidden command that starts this program as the gateway for a client on another host. The gateway
+// communicates over standard input and output.
 const ServeWord = "__serve"
 
-// LabKind is a choice of --machines and --recipes that the terminal offers.
+// LabKind is a combination of --machines and --recipes that the terminal offers.
 type LabKind struct {
 	Name, Key   string
 	Title       i18n.Text
@@ -98,7 +103,7 @@ type LabKind struct {
 	Recipes     string
 }
 
-// At returns the deployments below a root, see deployment.Root.
+// At returns the deployment.Host that manages the deployments stored below root. See deployment.Root.
 func (h *Host) At(root string) deployment.Host {
 	return deployment.Host{Root: root, Platforms: h.Platforms(), Brokers: h.Brokers()}
 }

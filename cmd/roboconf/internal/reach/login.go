@@ -15,10 +15,11 @@ import (
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
-// Logins are those of the user.
+// Logins is the store of the user's logins to remote managers.
 var Logins = remote.Logins(os.Getenv)
 
-// NamedBy returns the application of a reference: by its folder if it is one, otherwise by its name.
+// NamedBy converts a reference into a remote.Named. It identifies the application by its folder if the reference is the
+// folder of an application, and by its name otherwise.
 func NamedBy(reference string) (n remote.Named) {
 	what, environment := deployment.SplitReference(reference)
 	n.Environment = environment
@@ -31,13 +32,14 @@ func NamedBy(reference string) (n remote.Named) {
 	return n
 }
 
-// UsesLogin reports whether a reference is reached with a token. connect reports a login that cannot be read.
+// UsesLogin reports whether the manager of a reference is reached with a token. It also returns true if the login
+// cannot be read, so that Connect reports the error.
 func UsesLogin(reference string) bool {
 	l, err := Logins.Find(NamedBy(reference))
 	return err != nil || l.Address != ""
 }
 
-// connectLogin is connect for a reference that uses a login.
+// connectWithLogin implements Connect for a reference that uses a login.
 func connectLogin(reference string, allow remote.Consent) (d Deployed, disconnect func() error, err error) {
 	n := NamedBy(reference)
 	n.Lock = lockOf(deployment.In(n.Dir, n.Environment))
@@ -67,7 +69,7 @@ func connectLogin(reference string, allow remote.Consent) (d Deployed, disconnec
 	return d, d.Manager.Close, nil
 }
 
-// findByLogin is FindDeployed for a reference that uses a login.
+// findByLogin implements FindDeployed for a reference that uses a login.
 func (h *Host) findByLogin(ctx context.Context, reference string) (Deployed, error) {
 	d, err := h.ConnectCommand(reference)
 	if err != nil {
@@ -84,15 +86,17 @@ func (h *Host) findByLogin(ctx context.Context, reference string) (Deployed, err
 	return d, nil
 }
 
-// namesByLogin reports whether an argument that is no path of an instance is left to the manager of a login.
+// isResolvedByLogin reports whether an argument is treated as the name of an application that the manager of a login
+// looks up. The path of an instance never is.
 func namesByLogin(cmd *cobra.Command, arg string) bool {
 	at, _ := cmd.Flags().GetString("at") // a command without the flag names no environment
 	return !strings.Contains(arg, "/") && UsesLogin(deployment.In(arg, at))
 }
 
-// ManagerHost returns the other host on which a login or the files of an environment put its manager; "" for none.
+// ManagerHost returns the remote host on which the manager of an environment runs, according to a login or to the files
+// of the environment. It returns "" if the manager runs on this host.
 func ManagerHost(dir, name string) string {
-	if l, _ := Logins.Find(NamedBy(deployment.In(dir, name))); l.Address != "" { // connect reports errors
+	if l, _ := Logins.Find(NamedBy(deployment.In(dir, name))); l.Address != "" { // Connect reports errors
 		return l.Address
 	}
 

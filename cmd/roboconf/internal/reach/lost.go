@@ -20,7 +20,8 @@ func (h *Host) CheckLostState(ctx context.Context, scope Scope) error {
 	return h.checkLostState(ctx, scope.Project.Dir)
 }
 
-// checkLostState is CheckLostState for a reference that has no record; "" for all applications.
+// checkLostState implements CheckLostState for a reference that has no record. The reference "" stands for all
+// applications.
 func (h *Host) checkLostState(ctx context.Context, reference string) error {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// withProject lets the client of an application know the project in its folder, if this host has that.
+// withProject returns d with Project set, and wraps the transport of its client with that project. It changes nothing
+// if this host does not have the folder of the application.
 func (d Deployed) withProject() Deployed {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil || d.Client == nil || appdir.CheckFolder(d.Source) != nil {

@@ -53,7 +53,8 @@ func PodOf(dir string, e environment.Environment) (*managerpod.Pod, error) {
 	})
 }
 
-// withPod adds to the options what reaches a manager in Kubernetes, and what answers while there is none.
+// withPod returns the options with two additions for a manager in Kubernetes: the pod through which the manager is
+// reached, and a local gateway that answers while the manager does not exist.
 func (h *Host) withPod(o remote.Options, e environment.Environment) (remote.Options, error) {
 	pod, err := PodOf(o.Dir, e)
 	if err != nil {
@@ -74,7 +75,8 @@ func (h *Host) withPod(o remote.Options, e environment.Environment) (remote.Opti
 	return o, nil
 }
 
-// ConnectPlanner is ConnectLocal for the first plan of an environment. In Kubernetes, that includes its manager.
+// ConnectPlanner is like ConnectLocal, but returns a client that can make the first plan of an environment. In
+// Kubernetes, that plan includes the manager itself.
 func (h *Host) ConnectPlanner(ctx context.Context, dir, name string) (*client.Client, error) {
 	e, err := environment.Open(dir, name)
 	if reference := deployment.In(dir, name); err != nil || !e.Manager.IsPod() || UsesLogin(reference) {
@@ -88,7 +90,7 @@ func (h *Host) ConnectPlanner(ctx context.Context, dir, name string) (*client.Cl
 
 	c, disconnect := o.StandIn()
 	context.AfterFunc(ctx, func() {
-		_ = disconnect() // it has no manager
+		_ = disconnect() // the gateway runs no manager
 		o.Pod.Close()
 	})
 

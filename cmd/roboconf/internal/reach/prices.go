@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
-// Prices returns what an application costs in the environment of a report, by the stored prices. For the lab, it
-// returns those of all environments that have some. It sends no request.
+// Prices returns what an application costs in the environment of a report, according to the stored prices. For a report
+// about the lab, it returns the costs in all environments that have prices. It sends no request.
 func (h *Host) Prices(dir string, s *weak.Subject, r *weak.Report) (list []weak.Price) {
 	if r.Environment != "" {
 		return []weak.Price{h.price(dir, r.Environment, s.App, r.Capacities)}
@@ -30,10 +30,12 @@ func (h *Host) Prices(dir string, s *weak.Subject, r *weak.Report) (list []weak.
 	return list
 }
 
-// price is unknown if the files have mistakes, which check reports.
+// environmentPrice returns the monthly cost of an application in one environment. The price is unknown if the files of
+// the environment have errors, which roboconf check reports.
 func (h *Host) price(dir, name string, app *model.Application, scales []weak.Capacity) weak.Price {
 	var bill, maximum price.Bill
 	switch e, err := environment.Read(dir, name); {
+	// The bills stay empty.
 	case err != nil:
 	case e.OneServer():
 		bill.Add(h.partsOf(dir, e.Server, true))
@@ -49,7 +51,8 @@ func (h *Host) price(dir, name string, app *model.Application, scales []weak.Cap
 	return p
 }
 
-// machineBills returns the bill of the declared machines, and that with all the copies that scales add.
+// machineBills returns the bill for the declared machines, and the bill that also includes all replicas that scaling
+// adds. It modifies scales.
 func (h *Host) machineBills(
 	dir string, e environment.Environment, app *model.Application, scales []weak.Capacity,
 ) (bill, maximum price.Bill) {
@@ -68,7 +71,7 @@ func (h *Host) machineBills(
 		maximum.Add(table, parts)
 
 		for _, i := range model.Walk([]*model.Instance{model.Find(app.Instances, m.Path)}) {
-			for k := range scales { // a scale copies the first machine of its component
+			for k := range scales { // scaling replicates the first machine of a component
 				for c := &scales[k]; c.Component == i.Component && c.Declared < c.Reached; c.Declared++ {
 					maximum.Add(table, parts)
 				}
@@ -79,7 +82,8 @@ func (h *Host) machineBills(
 	return bill, maximum
 }
 
-// partsOf returns the parts of a machine of a cloud, with their prices.
+// pricedParts returns the price table of the cloud of a machine, and the parts of the machine that are billed. Both are
+// empty if the machine is not in a cloud or no prices are stored.
 func (h *Host) partsOf(dir string, machine map[string]string, oneServer bool) (price.Table, []target.Part) {
 	kind, _ := targetkeys.Find(machine["handler"])
 	if !kind.IsCloud() {

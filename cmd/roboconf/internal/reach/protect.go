@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// ConfirmHelp is the paragraph of the help of commands that have --confirm.
+// ConfirmHelp is the paragraph that explains --confirm in the help of the commands that have this flag.
 const ConfirmHelp = "In an environment it asks for the name of the environment first; " +
 	"--confirm NAME answers that. Without a\n" +
 	"terminal it does not ask, and needs --confirm if the environment has protected = true.\n"
@@ -27,7 +27,8 @@ func AddConfirm(cmd *cobra.Command) {
 	cmd.Flags().String("confirm", "", "the name of the environment, in place of typing it when asked")
 }
 
-// ChooseToChange is Choose for a command with --site that may have to confirm what it does.
+// ChooseToChange is like Choose, but for a command with --site that changes the deployment. It also sets up the client
+// to confirm the change, see AnswerQuestions.
 func (h *Host) ChooseToChange(cmd *cobra.Command, s cli.Streams) (Deployed, error) {
 	d, err := h.Choose(cmd.Context(), SiteFlag(cmd).Value.String())
 	if err != nil {
@@ -38,8 +39,8 @@ func (h *Host) ChooseToChange(cmd *cobra.Command, s cli.Streams) (Deployed, erro
 	return d, nil
 }
 
-// AnswerQuestions lets a client confirm with the flag of a command, otherwise by asking in the terminal. The server
-// decides what needs that.
+// AnswerQuestions configures a client to confirm dangerous requests with the value of --confirm, or else by asking the
+// user in the terminal. The server decides which requests need a confirmation.
 func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 	terminal := cli.TerminalOf(s.In)
 	c.Caller.Confirmed, _ = cmd.Flags().GetString("confirm") // the commands that call this have the flag

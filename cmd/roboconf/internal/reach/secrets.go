@@ -17,14 +17,16 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// Secrets are those of the application of a client, in its environment or lab. The host of its manager stores them.
+// Secrets gives access to the secrets of a client's application, in its environment or lab. They are stored on the host
+// of its manager.
 type Secrets struct {
 	Client *client.Client
+	// selects the secrets of the account instead
 	shared bool
 }
 
-// SecretsOf returns the secrets of the application in a folder, in an environment; "" for its lab. It need not be
-// deployed.
+// SecretsOf returns the secrets of the application in dir for the environment at, or for its lab if at is "". The
+// application need not be deployed.
 func (h *Host) SecretsOf(cmd *cobra.Command, s cli.Streams, dir, at string) (Secrets, error) {
 	dir = appdir.ModelOf(dir)
 
@@ -44,7 +46,7 @@ func (h *Host) SecretsOf(cmd *cobra.Command, s cli.Streams, dir, at string) (Sec
 // Shared returns the secrets of the account on the same host, which are the fallback for all applications.
 func (x Secrets) Shared() Secrets { return Secrets{x.Client, true} }
 
-// Names returns the names, sorted.
+// Names returns the sorted names of the secrets.
 func (x Secrets) Names(ctx context.Context) ([]string, error) {
 	return client.Get(ctx, x.Client, routeOf(x, api.GetOwnSecrets, api.GetSecrets), api.None{})
 }
@@ -64,12 +66,14 @@ func (x Secrets) Ask(ctx context.Context, s cli.Streams, name string) error {
 	return x.Set(ctx, name, value)
 }
 
-// Remove deletes secrets. One that does not exist is an error.
+// Remove deletes secrets. It returns an error if one of them does not exist.
 func (x Secrets) Remove(ctx context.Context, names ...string) error {
 	q := api.NamesRequest{Names: names}
 	return client.Post(ctx, x.Client, routeOf(x, api.PostOwnSecretRemoval, api.PostSecretRemoval), q)
 }
 
+// chooseRoute returns the route for shared secrets if x is shared, and the route for the application's own secrets
+// otherwise.
 func routeOf[R any](x Secrets, own, shared R) R {
 	if x.shared {
 		return shared
@@ -77,8 +81,8 @@ func routeOf[R any](x Secrets, own, shared R) R {
 	return own
 }
 
-// OwnersOfSecret returns the environments on this host in which the application in a folder has a secret of its own;
-// "" is the lab. A folder without an application has none.
+// OwnersOfSecret returns the environments on this host in which the application in dir has its own secret with the
+// given name; "" stands for the lab. The result is empty for a folder without an application.
 func OwnersOfSecret(dir, name string) []string {
 	root, err := deployment.Root(os.Getenv)
 	owner, failed := deployment.OwnerOf(root, appdir.ModelOf(dir), "")

@@ -11,7 +11,7 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// CloudServer returns the one server of an environment in a cloud. It sends no request.
+// CloudServer returns the cloud machine of an environment that runs on one server. It sends no request.
 func (h *Host) CloudServer(dir, name string) (oneserver.Server, error) {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {

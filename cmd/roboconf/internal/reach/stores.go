@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// Consent refuses a build or a push that reads outside of its project, unless the user has allowed that.
+// Consent returns a function that rejects a build or a push that reads outside of its project, unless the user has
+// allowed that in the trust store or allowAll is set.
 func Consent(dir string, allowAll bool) func([]trust.Use) error {
 	return func(uses []trust.Use) error {
 		store, err := TrustStore()
@@ -28,10 +29,11 @@ func Consent(dir string, allowAll bool) func([]trust.Use) error {
 	}
 }
 
-// lockOf returns the file with the last build for a reference, which a manager on another host gets with the files.
+// buildLockPath returns the path of the file that records the last build for a reference. A manager on another host
+// receives this file together with the files of the application.
 func lockOf(reference string) string {
 	root, err := deployment.Root(os.Getenv)
-	if err != nil { // then nothing was built
+	if err != nil { // without a state folder, nothing was built
 		return ""
 	}
 

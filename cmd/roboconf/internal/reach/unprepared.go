@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/container"
 )
 
-// unpreparedPlanner returns what makes the plans of an environment until its one server has an engine.
+// unpreparedPlanner returns a function that connects to a local gateway, which makes the plans of an environment on one
+// server until that server has a container engine.
 func (h *Host) unpreparedPlanner(
 	dir string, e environment.Environment,
 ) (connect func() (*client.Client, func() error), err error) {

@@ -12,18 +12,19 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// meaning is what the first argument of a command names.
+// argumentKind tells whether the first argument of a command names an application.
 type meaning int
 
 const (
 	noApplication meaning = iota
 	anApplication
-	// ambiguous is the name of a deployment of another project, and also that of an instance or an environment of the
-	// current project.
+	// argumentIsAmbiguous means that the argument is the name of a deployment of another project, and also the name of
+	// an instance or an environment of the current project.
 	ambiguous
 )
 
-// meaningOf reports whether an argument is the folder of an application or the name of a deployed one.
+// classifyArgument determines whether an argument names an application, either as its folder or as the name of a
+// deployment.
 func (h *Host) meaningOf(arg string) meaning {
 	name, _ := deployment.SplitReference(arg)
 	if appdir.IsApplication(name) || appdir.IsApplication(name+"/src/main/model") {

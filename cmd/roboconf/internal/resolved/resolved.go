@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// The resolved model as JSON.
+// These types are the JSON form of the resolved model.
 type (
 	Model struct {
 		Components map[string]Component `json:"components"`
@@ -17,7 +17,7 @@ type (
 	}
 	Component struct {
 		Installer string             `json:"installer"`
-		Exports   map[string]*string `json:"exports"` // null: no value
+		Exports   map[string]*string `json:"exports"` // null for a variable without a value
 		Imports   []Import           `json:"imports"`
 		Children  []string           `json:"children"`
 		Facets    []string           `json:"facets"`
@@ -55,6 +55,7 @@ func Of(app *model.Application) Model {
 	return v
 }
 
+// resolveComponent returns a component with everything that it inherits in the graph.
 func component(g *model.Graph, c *model.Component) Component {
 	v := Component{
 		Installer: g.Installer(c),
@@ -81,6 +82,7 @@ func component(g *model.Graph, c *model.Component) Component {
 	return v
 }
 
+// valuesByName maps the names of variables to their values. A variable without a value maps to nil.
 func values(vars []model.Variable) map[string]*string {
 	out := make(map[string]*string, len(vars))
 	for _, v := range vars {

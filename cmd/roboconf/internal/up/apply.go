@@ -24,14 +24,14 @@ import (
 
 const newPlan i18n.Text = "the files or the deployment changed after the plan was shown; this is the new plan:"
 
-// planAndApply prints the plan, asks for what it needs, then lets the manager begin it. If the plan is another one by
-// then, it begins again.
+// planAndApply prints the plan, asks the user for what the plan needs, and then lets the manager begin it. If the plan
+// has changed in the meantime, it starts over with the new plan, unless --apply names a digest.
 func (u *runner) planAndApply(ctx context.Context) error {
 	pushing, cancel := context.WithCancel(ctx)
 	defer cancel()
 
 	for {
-		pushImages := func() error { return nil } // propose sends those of a former release
+		pushImages := func() error { return nil } // proposePlan sends the images of a previous release
 		if !u.back {
 			pushImages = u.buildStep(u.dir, u.out.progress).BeginPush(pushing)
 		}
@@ -40,7 +40,7 @@ func (u *runner) planAndApply(ctx context.Context) error {
 		var err error
 
 		if a := u.agreed; a != nil && a.Empty && len(a.Unknown) > 0 && u.apply == "" {
-			u.agreed = nil // the new manager knows more, such as that machines have ended by their timer
+			u.agreed = nil // the new manager knows more, for example that machines have expired
 		}
 
 		if u.agreed != nil {
@@ -54,7 +54,7 @@ func (u *runner) planAndApply(ctx context.Context) error {
 		}
 
 		if err = u.send(ctx, p, pushImages); errors.Is(err, api.ErrOtherPlan) && u.apply != "" && p.New {
-			_, other := u.propose(ctx) // a server that has its images knows more
+			_, other := u.propose(ctx) // a server that has received its images may make a different plan
 			return cmp.Or(other, err)
 		} else if !errors.Is(err, api.ErrOtherPlan) || u.apply != "" {
 			return u.adviseConsent(ctx, err)
@@ -64,7 +64,8 @@ func (u *runner) planAndApply(ctx context.Context) error {
 	}
 }
 
-// propose prints the plan, and asks whether it should be applied if the command wants that.
+// proposePlan waits for the build, fetches the plan and prints it. If the command needs a confirmation, it asks the
+// user whether to apply the plan. It stores facts about the plan in u.
 func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	if err := u.built(); err != nil {
 		return api.Plan{}, err
@@ -81,7 +82,8 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	u.joins = len(p.Joins) > 0
 
 	err = cmp.Or(p.Is(u.apply), p.Blocked())
-	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
+	// following a running rollout changes nothing
+	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning
 	if err != nil || ((p.Doable == 0 || follows) && !p.Retargeted) {
 		shown := p
 		if errors.Is(err, api.ErrBlocked) { // the error has the reasons
@@ -112,7 +114,8 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	return p, u.agree(ctx, p)
 }
 
-// agree asks the question of the command. If the plan wants the name of its environment, the answer goes to the server.
+// askApproval asks the user whether to apply a plan, and returns cli.ErrRefused if the user declines. If the plan must
+// be confirmed with the name of its environment, the answer is stored in u.confirmedName for the server.
 func (u *runner) agree(ctx context.Context, p api.Plan) error {
 	if u.cannotAsk {
 		return i18n.Errorf("this is no terminal; add --yes or --upgrade")
@@ -150,17 +153,19 @@ func (u *runner) agree(ctx context.Context, p api.Plan) error {
 	return err
 }
 
-// answered returns a context with the confirmation of the plan that was proposed last.
+// withConfirmation returns a context that carries the user's confirmation of the plan that was proposed last.
 func (u *runner) answered(ctx context.Context) context.Context {
 	return api.WithConfirmation(ctx, u.confirmed)
 }
 
-// approval returns what the flags allow for a plan that was shown. The manager decides whether that is enough.
+// approval returns the approval that the flags give to a plan that was shown. The manager decides whether it is
+// sufficient.
 func (o options) approval(p api.Plan) api.Approval {
 	return api.Approval{Digest: o.apply, Shown: p.Digest, Upgrade: o.upgrade}
 }
 
-// adviseConsent says how a command without a question confirms a plan.
+// addApprovalAdvice replaces an error about a missing approval by one that names the flags with which a non-interactive
+// command approves the plan. Other errors are returned unchanged.
 func (u *runner) adviseConsent(ctx context.Context, err error) error {
 	digest := api.Arg(err, "digest")
 	losses := strings.ReplaceAll(u.out.s.Text(api.ArgText(err, "losses")), "\n", "\n  ")
@@ -188,7 +193,8 @@ func (u *runner) adviseConsent(ctx context.Context, err error) error {
 	return err
 }
 
-// send asks for the permissions and the secrets that a plan needs, then lets the manager begin it.
+// submitPlan asks the user for the permissions and the secrets that a plan needs, pushes the images, and then lets the
+// manager begin the plan.
 func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) (err error) {
 	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: u.approval(p)}
 	q.OrBack = u.orBack && !u.back
@@ -198,7 +204,7 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 		u.backups().Admit(ctx, u.out.s.Report)
 	}
 
-	acts := p.Doable > 0 || (p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0)) // those are no steps
+	acts := p.Doable > 0 || (p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0)) // settings are not steps
 
 	if err := u.buildStep(u.dir, u.out.progress).Restore(ctx, u.c, p); err != nil {
 		return err
@@ -241,7 +247,7 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 		return nil
 	})
 
-	if u.begun != 0 { // the manager has stored it, whatever happened to the response
+	if u.begun != 0 { // the manager has stored the release, whatever happened to the response
 		return nil
 	}
 
@@ -249,13 +255,15 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 	return err
 }
 
+// notifyStuck tells the user that the deployment makes no more progress, and which commands to try.
 func (u *runner) notifyStuck(st api.Status) {
 	u.out.notify(i18n.Textf("%s: %s, no more progress; see %s, or run %s again to retry", u.name,
 		display.StartedCount(st),
 		u.out.of.Command("status"), u.out.of.Apply()))
 }
 
-// offerBack asks after a push with which not everything is started whether to return to the last good version.
+// offerRollback asks the user whether to return to the last good release, after an interactive push that did not start
+// everything. If the user agrees, it applies and follows the rollback. It switches u to the options of roboconf back.
 func (u *runner) offerBack(ctx context.Context) error {
 	if u.environment == "" || u.back || u.orBack || u.confirm == "" {
 		return nil
@@ -265,7 +273,8 @@ func (u *runner) offerBack(ctx context.Context) error {
 	u.restart = true
 	u.apply = ""
 
-	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err != nil || p.Empty { // there is none
+	// there is nothing to return to
+	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err != nil || p.Empty {
 		return nil
 	}
 
@@ -285,7 +294,7 @@ func (u *runner) offerBack(ctx context.Context) error {
 	return u.reportStarted(ctx)
 }
 
-// question returns the question about a plan. For a return, it names the version.
+// approvalQuestion returns the question that asks whether to apply a plan. For a rollback, it names the release.
 func (o options) question(p api.Plan) i18n.Text {
 	if p.Version == nil {
 		return o.confirm
@@ -293,8 +302,9 @@ func (o options) question(p api.Plan) i18n.Text {
 	return i18n.Textf("Return to release %d, the version of %s?", p.Version.Release, p.Version.Time())
 }
 
-// askPermission returns the uses of the host of the manager that the user allows the application in a folder, by
-// --trust or by an answer; nil if a plan needs no permission. down is closed when the deployment ends meanwhile.
+// askPermission returns the uses of the manager's host that the user allows the application in folder, with --trust or
+// by answering a question. It returns nil if the plan needs no permission. undeployed is closed if the deployment is
+// removed while the question is open.
 func (o options) askPermission(
 	ctx context.Context, s cli.Streams, folder string, p api.Plan, down <-chan struct{},
 ) ([]trust.Use, error) {

@@ -12,11 +12,12 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// errTerminalGone is the cause of a context that ended because nobody reads the output any more.
+// errTerminalGone is the cause of a context that was cancelled because the output has no reader any more.
 var errTerminalGone = i18n.Errorf("the terminal is gone")
 
-// attached returns a context that also ends when the output has no more reader, as in "roboconf up | head", or when
-// the terminal is closed. Its cause is errTerminalGone then. Otherwise the system would kill the process.
+// cancelOnHangup returns a context that is also cancelled when the output has no more reader, as in "roboconf up |
+// head", or when the terminal is closed. Its cause is then errTerminalGone. Without this, the system would kill the
+// process. The caller must write to the returned streams.
 func attached(ctx context.Context, s cli.Streams) (context.Context, cli.Streams, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	gone := func() { cancel(errTerminalGone) }
@@ -33,12 +34,13 @@ func attached(ctx context.Context, s cli.Streams) (context.Context, cli.Streams,
 	return ctx, s, func() { cancel(nil) }
 }
 
-// closeDetector calls gone when its reader is closed.
+// closeDetector is a writer that calls onClosed when its reader has gone away.
 type closeDetector struct {
 	io.Writer
 	gone func()
 }
 
+// Write writes the text, and calls onClosed if the error means that the pipe or terminal is closed.
 func (w closeDetector) Write(text []byte) (int, error) {
 	n, err := w.Writer.Write(text)
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.EIO) || errors.Is(err, io.ErrClosedPipe) {

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
+// imageBuild returns the build of the images of the application in dir, configured from the options.
 func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
 	return imaging.Build{
 		Host:        o.host,
@@ -24,7 +25,9 @@ func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
 	}
 }
 
-// beginBuild builds while the manager of a lab starts. An environment changes only after its build. end cancels it.
+// beginBuild builds the images. For a lab, the build runs in the background while the manager starts, and
+// u.waitForBuild waits for it. For an environment, it finishes before beginBuild returns, so that nothing changes there
+// earlier. The returned function cancels a background build.
 func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func(), err error) {
 	b := u.buildStep(u.dir, u.out.progress)
 	u.built = func() error { return nil }
@@ -52,8 +55,8 @@ func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func
 	}, nil
 }
 
-// awaitBuild waits for the build, after the start of the manager has ended with an error or nil. If the build has
-// failed, it removes a deployment that this command began; any other one stays as it is.
+// awaitBuild waits for the build after the manager was started; startErr is the result of that start. If the build has
+// failed, awaitBuild removes an empty deployment that this command created. Any other deployment stays as it is.
 func (u *runner) awaitBuild(ctx context.Context, started error) error {
 	if started != nil && ctx.Err() == nil {
 		return started

@@ -11,13 +11,14 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// The pause between two tables of a gate doubles, because a gate may wait for hours.
+// The pause between two comparison tables at a gate doubles each time, because a rollout may wait there for hours.
 const (
 	firstGatePause = 5 * time.Second
 	lastGatePause  = 5 * time.Minute
 )
 
-// reportGate prints how old and new compare, until the rollout leaves its gate or stop is called.
+// reportGate periodically prints how the old and the new instances compare, until the rollout leaves its gate or stop
+// is called.
 func (u *runner) reportGate(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -25,7 +26,7 @@ func (u *runner) reportGate(ctx context.Context) (stop func()) {
 		backoff := retry.NewBackoff(firstGatePause, lastGatePause)
 		for backoff.Sleep(ctx) == nil {
 			switch g, err := client.Get(ctx, u.c, api.GetGate, api.None{}); {
-			case err != nil || g.Since.IsZero(): // older managers have no figures
+			case err != nil || g.Since.IsZero(): // older managers send no measurements
 				return
 			case len(g.Sides) == 0:
 			case u.out.json:

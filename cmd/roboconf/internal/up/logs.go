@@ -8,16 +8,18 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// logPrinter prints the output of recipes for up --logs, each line once, over all managers of the deployment.
+// logPrinter prints the output of recipes for up --logs. It prints each line once, even if the manager is restarted or
+// replaced.
 type logPrinter struct {
 	out   *writer
-	begun time.Time // of the command; older lines are not printed
+	begun time.Time // older lines are not printed
 	after uint64    // Seq of the last line that was read
-	// unnumbered is set if the manager is of a version that cannot continue after a line.
+	// isUnnumbered is set if the manager is too old to number its lines, and so cannot continue after a given line.
 	unnumbered bool
 }
 
-// follow prints new lines until ctx or the manager ends, then those that the reader of the output was too slow for.
+// follow prints new lines until ctx is cancelled or the manager exits. After a cancellation, it fetches the remaining
+// lines, which a slow reader of the output may have held back.
 func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
 	err := client.Stream(ctx, c, api.GetLogs, api.LogQuery{Follow: true, After: p.after}, p.print)
 	if ctx.Err() != nil {
@@ -32,6 +34,7 @@ func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
 	}
 }
 
+// printLine records the position of a line, and prints the line unless it is older than the command.
 func (p *logPrinter) print(l api.LogLine) error {
 	p.after = l.Seq
 	p.unnumbered = l.Seq == 0

@@ -15,7 +15,8 @@ func withoutOlderTries(failure i18n.Text) i18n.Text {
 	return failure.MapRaw(func(s string) string { return olderTries.ReplaceAllString(s, "") })
 }
 
-// olderOutline reads the outline from the reasons of an older manager. It finds only the paths of the list.
+// olderOutline derives the depth and the instance of each reason from its text, because older managers do not send the
+// outline. It only recognizes the paths of the instances in list.
 func olderOutline(reasons []i18n.Text, list []api.Instance) []api.ReasonPlace {
 	outline := make([]api.ReasonPlace, len(reasons))
 	for n, line := range i18n.Strings(reasons) {

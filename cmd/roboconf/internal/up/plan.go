@@ -35,7 +35,8 @@ func DiffCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	})
 }
 
-// planning completes a command that shows the plan of a push.
+// setUpPlanCommand adds the arguments, flags and RunE of a command that shows the plan of a push, and returns the
+// command.
 func planning(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
 	o.plan = true
 	o.beat = time.Second

@@ -76,7 +76,8 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	return nil
 }
 
-// showDiff prints a plan, then the lines that it changes. The exit code does not depend on those.
+// showDiff prints a plan, followed by the lines of files that it changes. It returns cli.ErrProblems if the environment
+// differs from the files or its state is unknown. The changed lines have no influence on that result.
 func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) error {
 	if !p.New && !p.Same {
 		d, err := client.Get(ctx, c, api.GetDiff, api.DiffQuery{Digest: p.Digest})
@@ -101,7 +102,8 @@ func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) err
 	return nil
 }
 
-// flagsOfPlan returns the flags that the user gave for a plan, without those that select or display it.
+// flagsOfPlan returns the flags that the user has set and that affect a plan. It leaves out the flags that only select
+// the deployment or control the output.
 func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
@@ -135,7 +137,8 @@ func (o options) planQuery() api.PlanQuery {
 	}
 }
 
-// rehearse returns what a plan will do; nil if there is nothing to say. A plan does not depend on it.
+// rehearse asks the manager to simulate a plan. It returns nil if the plan needs no rehearsal or the request fails,
+// because a plan can be applied without one.
 func (o options) rehearse(ctx context.Context, c *client.Client, p api.Plan) *api.Rehearsal {
 	q, wanted := p.RehearsalIn(o.environment)
 	if !wanted {
@@ -152,14 +155,15 @@ func (o options) rehearse(ctx context.Context, c *client.Client, p api.Plan) *ap
 	return &r
 }
 
-// conflict prints why there is no plan, and what gives one.
+// printConflict prints why no plan is possible, and what the user can do to get one.
 func (w *writer) conflict(c api.Conflict) {
 	w.lock()
 	defer w.mu.Unlock()
 	display.Conflict(w.s, c)
 }
 
-// rehearsal prints what users will notice of a plan; on request also what a fault would do.
+// printRehearsal prints the effects of a plan that the users of the application will notice. With --faults, it also
+// prints what a fault would do.
 func (w *writer) rehearsal(r api.Rehearsal) {
 	if w.json {
 		w.line(jsonLine{Rehearsal: &r})

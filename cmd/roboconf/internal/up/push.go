@@ -82,12 +82,12 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// environmentFlags adds the flags that all commands with a plan for an environment have.
+// addEnvironmentFlags adds the flags that are common to all commands that make a plan for an environment.
 func (o *options) environmentFlags(cmd *cobra.Command, to *string) {
 	cmd.Flags().StringVar(to, "to", "", "the environment: a file of .roboconf/environments")
 	cmd.Flags().StringVar(&o.as, "as", "", "folder of the user")
 
-	if err := cmd.Flags().MarkHidden("as"); err != nil { // 7c6d33f runs push on the host of a manager with it
+	if err := cmd.Flags().MarkHidden("as"); err != nil { // version 7c6d33f passes it to push on the host of a manager
 		panic(err) // the flag exists
 	}
 
@@ -96,7 +96,7 @@ func (o *options) environmentFlags(cmd *cobra.Command, to *string) {
 	appdir.CompleteEnvironments(cmd, "to")
 }
 
-// push runs the application in an environment.
+// push deploys the application in dir to the environment to, or only shows the plan if o.planOnly is set.
 func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bool) error {
 	if to == "" {
 		return i18n.Errorf("name an environment with --to; %s", appdir.EnvironmentsOf(dir))
@@ -135,7 +135,8 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 	return o.run(cmd.Context(), s, dir)
 }
 
-// checkManagerMoved refuses an environment that names another host for a manager that runs on this one.
+// checkManagerMoved returns an error if the files of an environment name another host for a manager that already runs
+// on this host.
 func checkManagerMoved(h *reach.Host, dir string, e environment.Environment) error {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil || e.Manager == (environment.Host{}) {

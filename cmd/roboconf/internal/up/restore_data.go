@@ -25,7 +25,7 @@ import (
 	"github.com/roboconf/workbench/server"
 )
 
-// restoreOptions are those of roboconf backup restore.
+// restoreOptions are the options of roboconf backup restore.
 type restoreOptions struct {
 	options
 	id, file string
@@ -61,6 +61,7 @@ func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// restore fetches the backup to this host if necessary, replaces the data with it, and then deploys the application.
 func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 	dir, at, err := backups.Named(cmd)
 	switch direct, _ := cmd.Flags().GetBool("direct"); { // backups.Command adds it
@@ -105,7 +106,8 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 	return err
 }
 
-// replaceData restores the data. What could keep the application from starting again is tried first.
+// replaceData replaces the data of the deployment with the backup. It first builds the images and checks the plan,
+// because a failure there would keep the application from starting again.
 func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir string) (err error) {
 	ctx := cmd.Context()
 	build := o.buildStep(dir, s.Report)
@@ -143,13 +145,14 @@ func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir strin
 	reach.AnswerQuestions(cmd, s, d.Client)
 	to := backups.Server{Client: d.Client, Streams: s, Dir: dir, Environment: o.environment}
 	if err = to.Restore(ctx, o.id, o.file); err == nil {
-		to.Admit(ctx, s.Report) // only now does the server have its key, and the next plan is not its first one
+		to.Admit(ctx, s.Report) // the server has its key only now, and the next plan is not its first one
 	}
 
 	return err
 }
 
-// prepareServer gives a server what a restore needs. For a new one it shows the plan, and in a terminal it asks.
+// prepareServer sends a server the files and tools that a restore needs. For a new server, it first shows the plan,
+// asks for approval if there is a terminal, and sets the server up.
 func (o restoreOptions) prepareServer(ctx context.Context, s cli.Streams, build imaging.Build) error {
 	server := build.To.Remote
 	prepared, err := server.Prepared(ctx)
@@ -177,6 +180,7 @@ func (o restoreOptions) prepareServer(ctx context.Context, s cli.Streams, build 
 	return build.SendTools(ctx)
 }
 
+// backupServer returns a client for the backups of the deployment.
 func (u *runner) backups() backups.Server {
 	return backups.Server{Client: u.c, Streams: u.out.s, Dir: u.dir, Environment: u.environment}
 }

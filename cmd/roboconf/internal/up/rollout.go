@@ -20,11 +20,12 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// notReleased begins the last line after the manager went back by itself.
+// notReleasedText begins the last line of output after the manager has rolled back automatically.
 const notReleased i18n.Text = "the new files were not released"
 
-// follow prints the progress of the rollout of a release until it is done, and with started until everything is
-// started. It returns api.ErrStuck if that does not happen, also after a way back. The next manager can be asked again.
+// followRollout prints the progress of the rollout of a release until it is done or, if untilStarted is set, until
+// everything is started. It returns api.ErrStuck if that does not happen, and also after a rollback. If the manager
+// exits, it can be called again for the next manager.
 func (u *runner) follow(ctx context.Context, release int, started bool) error {
 	if release == 0 {
 		return nil
@@ -37,7 +38,7 @@ func (u *runner) follow(ctx context.Context, release int, started bool) error {
 	return err
 }
 
-// printRollout is follow without a change of u. returned is as in runner.
+// printRollout implements followRollout, but does not modify u. It returns the value for runner.rollbackMessage.
 func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned i18n.Text, err error) {
 	var stuck *api.ApplyPart
 	leaveGate := func() {}
@@ -96,7 +97,8 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 	return returned, err
 }
 
-// reportDetached says after the end of a response whether the manager goes on without this command.
+// reportDetached is called when a response has ended. If the command was interrupted or disconnected while a plan is
+// being applied, it tells the user that the manager continues. It also updates u.isApplying.
 func (u *runner) reportDetached(ctx context.Context, err error) {
 	left := ctx.Err() != nil || errors.Is(err, client.ErrConnection)
 	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
@@ -110,7 +112,7 @@ func (u *runner) reportDetached(ctx context.Context, err error) {
 	}
 }
 
-// report prints the rollout of a release and its result in the background, until stop is called.
+// reportInBackground prints the rollout of a release and its result in a goroutine, until stop is called.
 func (u *runner) report(ctx context.Context, release int, save present.Save) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -124,7 +126,7 @@ func (u *runner) report(ctx context.Context, release int, save present.Save) (st
 		u.returned = returned
 
 		if err == nil || (returned != "" && errors.Is(err, api.ErrStuck)) {
-			err = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
+			err = u.reportStarted(ctx) // it prints the result; watchUntilInterrupt notices if the manager exits
 		}
 		if returned != "" {
 			u.out.notify(returned)
@@ -143,8 +145,8 @@ func (u *runner) report(ctx context.Context, release int, save present.Save) (st
 	}
 }
 
-// failedStop returns an error if a stop recipe has paused a requested restart, because released programs exit with 2
-// then.
+// checkFailedStop returns an error if a failed stop recipe has paused a restart that the user requested, because
+// released versions of roboconf exit with code 2 in that case.
 func (u *runner) failedStop(ctx context.Context) error {
 	if !u.restart {
 		return nil
@@ -161,7 +163,7 @@ func (u *runner) failedStop(ctx context.Context) error {
 	return nil
 }
 
-// reportStuck says that the rollout or the instances make no progress, and why.
+// reportStuck tells the user that the rollout or the instances make no progress, and why.
 func (u *runner) reportStuck(ctx context.Context) error {
 	st, err := u.c.Status(ctx)
 	if err != nil {
@@ -173,7 +175,8 @@ func (u *runner) reportStuck(ctx context.Context) error {
 	return u.explainStuck(ctx)
 }
 
-// explainStuck lists the instances that are not started, and offers the way back.
+// explainStuck lists the instances that are not started, and offers a rollback. It returns cli.ErrProblems unless the
+// status cannot be read.
 func (u *runner) explainStuck(ctx context.Context) error {
 	st, err := u.c.Status(ctx)
 	if err != nil {
@@ -189,7 +192,7 @@ func (u *runner) explainStuck(ctx context.Context) error {
 		u.suggestRollback(st)
 	}
 
-	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
+	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user has paused it
 		return cli.ErrProblems
 	}
 	if st.Rollout.Open() && st.Rollout.NoReturn != "" {
@@ -203,7 +206,8 @@ func (u *runner) explainStuck(ctx context.Context) error {
 	return cli.ErrProblems
 }
 
-// suggestRollback names the line that undoes a failed release, for an environment that does not have the key.
+// suggestRollback tells the user which setting rolls back failed releases automatically, if the release has failed and
+// the environment does not have that setting.
 func (u *runner) suggestRollback(st api.Status) {
 	if u.environment == "" || u.back || !st.Rollout.Failed {
 		return
@@ -216,7 +220,7 @@ func (u *runner) suggestRollback(st api.Status) {
 	}
 }
 
-// neverGood reports whether it is known that no release has been good.
+// hasNoGoodRelease reports whether it is known that no release has ever succeeded.
 func (u *runner) neverGood(ctx context.Context) bool {
 	list, err := client.Get(ctx, u.c, api.GetReleases, api.None{})
 	return err == nil && !slices.ContainsFunc(list, func(r api.Release) bool { return r.Result == api.ReleaseGood })

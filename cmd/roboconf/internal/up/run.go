@@ -27,7 +27,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// runner is a roboconf up that is connected to the manager of its deployment.
+// runner is one run of roboconf up, push or back that is connected to the manager of its deployment.
 type runner struct {
 	options
 	dir     string // the folder of the application
@@ -35,44 +35,68 @@ type runner struct {
 	manager api.ManagerRequest
 	out     *writer
 	output  logPrinter
-	built   func() error // waits for the first build of the images
+	// waitForBuild waits for the first build of the images, and returns its error.
+	built func() error
 
-	name      string    // of the application
-	recipes   string    // how they are executed
-	confirmed string    // the name of the environment, as the user typed it
-	agreed    *api.Plan // for which the manager was replaced; nil once it is applied
-	fresh     bool      // this command started the manager
-	alone     bool      // no other up attends the deployment, so this one decides when it ends
-	// the files are applied; after the end of a manager they are not applied again, because users may have stopped
-	// instances since
-	done  bool
-	ended chan struct{} // closed when the manager ends
+	// appName is the name of the application.
+	name string
+	// recipes tells whether the recipes are executed or simulated.
+	recipes string
+	// confirmedName is the name of the environment, as the user typed it to confirm a plan.
+	confirmed string
+	// approvedPlan is the plan that the user approved before the manager was replaced for it. It is nil once it is
+	// applied.
+	agreed *api.Plan
+	// startedManager is set if this command started the manager.
+	fresh bool
+	// ownsDeployment is set if no other roboconf up attends the deployment, so that this one decides when it is
+	// removed.
+	alone bool
+	// filesApplied is set once the files are applied. They are not applied again after the manager has exited, because
+	// users may have stopped instances since then.
+	done bool
+	// managerExited is closed when the manager exits.
+	ended chan struct{}
 
-	applying  bool        // a manager has begun a plan, and the end of that was not seen
-	begun     int         // the release that the manager has stored for this command; 0 for none
-	returned  i18n.Text   // the last line, if the manager has left that release for the last good one
-	invalid   i18n.Text   // what was said last about saved files that could not be applied
-	refused   i18n.Text   // the same without its reason
-	told      i18n.Text   // invalid, if it was printed since the last save of the project
-	existed   bool        // it was deployed before this command
-	joins     bool        // the plan adds it to other applications of an environment
-	unapplied []i18n.Text // the changes of the files that the plan refuses
+	// isApplying is set if a manager has begun a plan, and this command has not seen it finish.
+	applying bool
+	// storedRelease is the release that the manager has stored for this command, or 0.
+	begun int
+	// rollbackMessage is the last line of output if the manager has rolled that release back to the last good one.
+	returned i18n.Text
+	// reloadError is the latest message about saved files that could not be applied.
+	invalid i18n.Text
+	// reloadErrorSummary is reloadError without its reason.
+	refused i18n.Text
+	// printedReloadError is reloadError if it was printed since the last save of the project, and "" otherwise.
+	told i18n.Text
+	// wasDeployed is set if the application was deployed before this command.
+	existed bool
+	// joinsOthers is set if the plan adds the application to other applications of an environment.
+	joins bool
+	// refusedChanges are the changes of the files that the plan refuses.
+	unapplied []i18n.Text
 
 	session  *saves.Session    // nil without live reload
-	rebuilds chan present.Save // of the project; nil without live reload
+	rebuilds chan present.Save // saves of the project that need a build; nil without live reload
 
-	started *api.Status // of an environment in which everything has started; its address is printed last
+	// startedStatus is the status of an environment in which everything has started. Its address is printed last.
+	started *api.Status
 
-	printed atomic.Uint64 // revision of the last event that was printed
-	more    chan struct{} // receives a value after that
+	// printedRevision is the revision of the last event that was printed.
+	printed atomic.Uint64
+	// eventPrinted receives a value after printedRevision has changed.
+	more chan struct{}
 }
 
 const (
-	// maxQuickCrashes is how many managers in a row may end unexpectedly within a short time before up gives up.
+	// maxQuickCrashes is how many managers in a row may exit unexpectedly within quickCrashWindow before up gives up.
 	maxQuickCrashes = 10
 	brief           = 10 * time.Second
 )
 
+// run starts the manager, applies the files and follows the deployment. It starts the manager again if it exits
+// unexpectedly.
 func (u *runner) run(ctx context.Context) (err error) {
 	u.out.faults = u.faults
 	u.output = logPrinter{out: u.out, begun: time.Now()}
@@ -108,7 +132,8 @@ func (u *runner) run(ctx context.Context) (err error) {
 	return err
 }
 
-// start makes sure that a manager runs. One that must be replaced for a plan stays until the user has agreed to that.
+// startManager makes sure that a manager runs. If a manager must be replaced or installed for a plan, startManager
+// first shows the plan, and the old manager keeps running until the user has approved it.
 func (u *runner) start(ctx context.Context) (err error) {
 	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.progress)
 	for errors.Is(err, api.ErrRestart) || (errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "") {
@@ -127,11 +152,11 @@ func (u *runner) start(ctx context.Context) (err error) {
 			if err = u.install(ctx, p); !errors.Is(err, api.ErrOtherPlan) {
 				return err
 			}
-			u.agreed = &p // a server that was off, or its volume, has a deployment
+			u.agreed = &p // a server that was switched off, or its volume, already has a deployment
 			continue
 		}
 
-		if err = u.askSecrets(ctx, p.Missing); err != nil { // the next manager uses them at once
+		if err = u.askSecrets(ctx, p.Missing); err != nil { // the next manager uses them immediately
 			return err
 		}
 
@@ -149,7 +174,8 @@ func (u *runner) start(ctx context.Context) (err error) {
 	return u.adviseConsent(ctx, err)
 }
 
-// install creates the manager for a plan that was made without it.
+// installManager creates the manager for a plan that was made without one. If the new manager makes the same plan, it
+// is stored in u.approvedPlan.
 func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	q := u.manager
 	q.Approval = u.approval(shown)
@@ -170,7 +196,7 @@ func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 
 	u.agreed = &p
 
-	if !u.out.json { // only the manager knows some things of its host
+	if !u.out.json { // some facts about the host are only known to the manager
 		u.out.planLines(slices.DeleteFunc(slices.Clone(p.Lines), func(l planline.Line) bool {
 			return (l.Kind != planline.Warning && l.Topic != planline.Port) || slices.Contains(shown.Lines, l)
 		}))
@@ -179,8 +205,8 @@ func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	return nil
 }
 
-// replaced waits for a moment for the manager of another command: a newer version ends the older one, then starts its
-// own.
+// awaitOtherManager waits briefly for a manager that another command has started, and reports whether one runs. A newer
+// version of roboconf stops the older manager and then starts its own.
 func (u *runner) replaced(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -191,7 +217,8 @@ func (u *runner) replaced(ctx context.Context) bool {
 	})
 }
 
-// connected applies the files to the deployment, then watches it until the command or the manager ends.
+// runWithManager applies the files to the deployment, and prints its events until the command finishes or the manager
+// exits.
 func (u *runner) connected(ctx context.Context) error {
 	st, err := u.c.Status(ctx)
 	if err != nil {
@@ -213,7 +240,7 @@ func (u *runner) connected(ctx context.Context) error {
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() {
-		err := u.c.Events(following, api.EventQuery{Since: st.Revision}, u.print) // it ends with the manager
+		err := u.c.Events(following, api.EventQuery{Since: st.Revision}, u.print) // it returns when the manager exits
 		if errors.Is(err, api.ErrMissed) {
 			u.out.notify("further changes are not shown, because the output was read too slowly; see roboconf status")
 		}
@@ -231,7 +258,7 @@ func (u *runner) connected(ctx context.Context) error {
 			first <- alone
 			return nil
 		}
-		_ = client.Follow(following, u.c, api.GetAttend, api.None{}, take) // how it ends is asked below
+		_ = client.Follow(following, u.c, api.GetAttend, api.None{}, take) // the reason for its end is queried later
 	})
 
 	select {
@@ -267,7 +294,8 @@ func (u *runner) connected(ctx context.Context) error {
 	return err
 }
 
-// lost returns api.ErrManagerEnded if an error was caused by the end of the manager.
+// detectManagerExit returns api.ErrManagerEnded if err was caused by an unexpected exit of the manager, and err
+// otherwise.
 func (u *runner) lost(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) || errors.Is(err, client.ErrConnection) {
 		return err
@@ -289,14 +317,15 @@ func (u *runner) lost(ctx context.Context, err error) error {
 	return err
 }
 
-// work applies the files once. If no other up attends the deployment, it then stays until Ctrl-C.
+// applyAndFollow applies the files unless they are already applied. If this command owns the deployment and has no
+// --until, it then keeps running until Ctrl-C. Otherwise it follows the rollout and reports the result.
 func (u *runner) work(ctx context.Context) error {
 	var scans <-chan watch.Rescan
-	if u.watch { // before the files are read: applying them may take long
+	if u.watch { // start before the files are read, because applying them may take long
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
 		scans = watch.StartScoped(watching, u.dir, u.scope)
-		<-scans // the watch is active
+		<-scans // wait until the watch is active
 	}
 
 	if !u.done {
@@ -320,7 +349,7 @@ func (u *runner) work(ctx context.Context) error {
 
 	err := u.follow(ctx, u.begun, u.until != "")
 	switch {
-	case u.returned != "" && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
+	case u.returned != "" && errors.Is(err, api.ErrStuck): // the automatic rollback was already shown
 		defer u.out.notify(u.returned)
 		return cmp.Or(u.reportStarted(ctx), cli.ErrProblems)
 	case errors.Is(err, api.ErrStuck) && u.until != "":
@@ -348,10 +377,10 @@ func (u *runner) work(ctx context.Context) error {
 	return err
 }
 
-// gathered is how long changes of an instance are merged into one event, with a margin.
+// eventMergeDelay is the time during which the changes of an instance are merged into one event, plus a margin.
 const gathered = 200 * time.Millisecond
 
-// print prints an event. Events of other applications have only a revision.
+// printEvent prints an event and records its revision. Events of other applications have only a revision.
 func (u *runner) print(e feed.Event) error {
 	if e.What != "" {
 		u.out.event(e)
@@ -367,8 +396,8 @@ func (u *runner) print(e feed.Event) error {
 	return nil
 }
 
-// awaitPrinted waits until all events up to a revision are printed, but not for ever: the stream of events may have
-// ended.
+// awaitPrinted waits until all events up to a revision are printed. It has a timeout, because the stream of events may
+// have ended.
 func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 10*gathered)
 	defer cancel()
@@ -376,7 +405,7 @@ func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
 	for u.printed.Load() < revision {
 		select {
 		case <-u.more:
-		case <-u.ended: // the rest is lost
+		case <-u.ended: // the remaining events are lost
 			return
 		case <-ctx.Done():
 			return
@@ -427,7 +456,8 @@ func (u *runner) reportStarted(ctx context.Context) error {
 	return nil
 }
 
-// stay waits for Ctrl-C, or for the end of the manager. It applies the files at each look.
+// watchUntilInterrupt waits for Ctrl-C or for the manager to exit. In the meantime, it applies the files again after
+// each scan and each save that needs a build.
 func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 	u.trust = false // --trust is only valid for the first plan
 	stop := u.report(ctx, u.begun, present.Save{})
@@ -458,7 +488,7 @@ func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 
 			save = present.Save{At: time.Now(), Rebuild: true}
 			select {
-			case save = <-u.rebuilds: // a change of branch has both
+			case save = <-u.rebuilds: // a change of the git branch causes both a scan and a rebuild
 			default:
 			}
 
@@ -476,8 +506,9 @@ func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 	}
 }
 
-// end removes the deployment after Ctrl-C, unless it should stay. A second Ctrl-C exits at once, while the manager
-// continues. why is the error so far.
+// tearDown removes the deployment after Ctrl-C, unless it should keep running. After a failure, it only removes an
+// empty deployment that this command created. A second Ctrl-C exits immediately, while the manager continues. cause is
+// the error of the command so far.
 func (u *runner) end(ctx context.Context, cause error) error {
 	if errors.Is(context.Cause(ctx), errTerminalGone) {
 		return nil
@@ -497,7 +528,7 @@ func (u *runner) end(ctx context.Context, cause error) error {
 	down := func() (err error) {
 		// An environment is only removed while it is empty.
 		confirmed := api.WithConfirmation(last, u.environment)
-		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {}) // its progress comes as events
+		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {}) // progress arrives as events
 		return err
 	}
 
@@ -513,7 +544,7 @@ func (u *runner) end(ctx context.Context, cause error) error {
 	}
 
 	if u.keep || u.until != "" || (cause != nil && ctx.Err() == nil) {
-		// Most tokens may not remove them.
+		// Most tokens do not have the permission to remove the machines.
 		if (cause == nil || ctx.Err() != nil) && !reach.UsesLogin(deployment.In(u.dir, u.environment)) {
 			u.out.notify("the machines keep running; to remove them, run %s", u.out.of.Removal())
 		}

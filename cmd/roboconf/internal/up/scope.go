@@ -9,15 +9,16 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// modelScope has the files whose change always needs a plan for the lab. It leaves the sources of recipes to the
-// session while that follows them.
+// modelScope selects the files whose change always needs a plan for the lab. It leaves out the sources of recipes while
+// the live reload session follows them.
 type modelScope struct {
 	*sources.Scope
 	dir     string
-	whole   bool           // the folder has only the model, and Scope is empty
+	whole   bool           // the folder contains only the model, and Scope is empty
 	session *saves.Session // may be nil
 }
 
+// watchScope returns the files in dir that up --watch watches. The second result is always true.
 func (u *runner) scope(ctx context.Context, dir string) (modelScope, bool) {
 	scope, ok := sources.ScopeWithoutImages(ctx, dir)
 	if !ok {
@@ -26,10 +27,13 @@ func (u *runner) scope(ctx context.Context, dir string) (modelScope, bool) {
 	return modelScope{Scope: scope, dir: dir, whole: !ok, session: u.session}, true
 }
 
+// InSource reports whether a path is a source of recipes that the session does not already follow.
 func (s modelScope) InSource(path string, created bool) bool {
 	return (s.session == nil || !s.session.FollowsSources()) && s.Scope.InSource(path, created)
 }
 
+// InModel reports whether a path belongs to the model. The files of environments do not, because they do not affect the
+// lab.
 func (s modelScope) InModel(path string, folder bool) bool {
 	name, _ := filepath.Rel(s.dir, path) // both are absolute
 	name = filepath.ToSlash(name)

@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// askSecrets asks for the secrets that the host of the manager lacks. Without a terminal it returns how to store them,
-// because no machine can start without them.
+// askSecrets asks the user for the secrets that the manager's host lacks, and stores them. Without a terminal, it
+// returns an error that says how to store them, because no machine can start without them.
 func (u *runner) askSecrets(ctx context.Context, names []string) error {
 	s := u.out.s
 
@@ -49,7 +49,7 @@ func (u *runner) askSecrets(ctx context.Context, names []string) error {
 	return nil
 }
 
-// setCommand returns the command that stores a secret for this deployment only.
+// secretSetCommand returns the command line that stores a secret for this deployment only.
 func (o options) setCommand(of appdir.Selector, name string) string {
 	if o.environment == "" {
 		return of.CommandWith("secret set", shellword.Join("--lab", name))
@@ -57,7 +57,8 @@ func (o options) setCommand(of appdir.Selector, name string) string {
 	return of.CommandWith("secret set", shellword.Join(name))
 }
 
-// refuseUntrusted says how lines are allowed without a terminal.
+// untrustedError returns the error for a plan that needs a permission when there is no terminal. It says how to allow
+// the marked lines of the plan.
 func (o options) refuseUntrusted(needed *trust.Needed, of appdir.Selector, p api.Plan) error {
 	err := i18n.Errorf("%w; check the lines marked ! in the plan, "+
 		"then allow them with --trust or roboconf trust add", needed)

@@ -25,8 +25,8 @@ type scenarioRun struct {
 	story *scenario.Story
 }
 
-// play runs a scenario on the deployment, which this process manages, then removes the deployment unless it should
-// stay.
+// playScenario manages the deployment in this process and runs a scenario on it. It then removes the deployment, unless
+// --keep is set or the scenario could not be played.
 func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	out := o.out
 	story, err := appfiles.ParseStory(ctx, out.s, o.scenario)
@@ -53,7 +53,7 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 			out.event(e)
 			return nil
 		}
-		// until the manager ends
+		// Follow returns when the manager stops.
 		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show)
 	}()
 
@@ -89,8 +89,8 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	return err
 }
 
-// play plays the scenario, on a new deployment or on what an earlier command left. It reports whether all
-// expectations were met.
+// play plays the scenario, on a new deployment or on the deployment that an earlier command left. passed is true if all
+// expectations were met, or if another terminal undeployed the application.
 func (p *scenarioRun) play(
 	ctx context.Context, here *deployment.Running, out *writer, beat time.Duration, permit func(deployment.Plan) error,
 ) (asTold bool, err error) {
@@ -141,7 +141,7 @@ func (p *scenarioRun) play(
 	return len(failed) == 0, err
 }
 
-// failed prints an expectation that was not met.
+// printFailedExpectation prints an expectation of the scenario that was not met.
 func (w *writer) failed(text i18n.Text) {
 	if w.json {
 		w.line(jsonLine{Story: text.String()})

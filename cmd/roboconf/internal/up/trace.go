@@ -19,10 +19,10 @@ type recorder struct {
 	file  *os.File
 	lines *trace.Encoder
 	began time.Time
-	err   error // the first thing that could not be written
+	err   error // the first write error
 }
 
-// newRecorder creates the file; nil for "".
+// newRecorder creates the trace file. It returns a nil recorder if file is "".
 func newRecorder(file string, lang diag.Language) (*recorder, error) {
 	if file == "" {
 		return nil, nil
@@ -38,7 +38,7 @@ func newRecorder(file string, lang diag.Language) (*recorder, error) {
 	return &recorder{file: f, lines: lines, began: time.Now()}, nil
 }
 
-// found writes the initial states.
+// recordInitialStates writes the states in which the deployed instances are when the command begins.
 func (r *recorder) found(st api.Status) {
 	if r == nil {
 		return
@@ -59,7 +59,7 @@ func (r *recorder) found(st api.Status) {
 	}
 }
 
-// event writes an event, unless traces have no entry for it.
+// recordEvent writes an event, unless traces have no entry for that kind of event.
 func (r *recorder) event(e feed.Event) {
 	if r == nil {
 		return

@@ -1,4 +1,4 @@
-// Package up has the commands that bring files to a deployment: up, push, plan, diff, back.
+// Package up has the commands that apply files to a deployment: up, push, plan, diff, back.
 package up
 
 import (
@@ -28,35 +28,40 @@ import (
 	"github.com/roboconf/workbench/server"
 )
 
+// options holds the flags and settings that the commands of this package share.
 type options struct {
-	deployed reach.Deployed // set once it is connected
+	deployed reach.Deployed // set once the command is connected
 
 	host                                   *reach.Host
 	machines                               platform.Kind
 	broker, recipes, until, format, domain string
 	apply                                  string
-	environment                            string    // "" for this host
-	as                                     string    // folder of the user, if this is a copy on the host of the manager
-	flagsOfPlan                            []string  // the flags that the user gave, which roboconf up --apply needs again
-	confirm                                i18n.Text // question before a plan is applied; "" for none
-	outdated                               i18n.Text // see TellIfOutdated
-	plan                                   bool
-	diff                                   bool // with plan: only the steps, and ErrProblems if there are any
-	faults                                 bool // plans say what a fault during them would do
-	atOnce                                 bool // see cli.AtOnceHelp
-	freePorts                              bool // see freePortsHelp
-	copyVolumes                            bool // see copyVolumesHelp
-	upgrade                                bool // see upgradeHelp
-	orBack                                 bool // return to the last good files if not everything is started
-	noRollback                             bool // --or-back=false
-	cannotAsk                              bool // a plan with steps needs a flag, because there is no terminal
-	back                                   bool // apply the last good files, see roboconf back
-	release                                int  // with back: those of this release instead
-	reports, reportsTo, scenario, trace    string
-	watch, restart, keep, verbose, trust   bool
-	logs, attached                         bool
-	beat, grace                            time.Duration
-	observer                               build.Observer // of its builds; nil without live reload
+	environment                            string // "" for this host
+	// userDir is the user's folder if this command runs on a copy of it, on the host of the manager.
+	as string
+	// flagsOfPlan are the flags that the user has set, and that roboconf up --apply needs again.
+	flagsOfPlan []string
+	// question is asked before a plan is applied. It is "" if nothing is asked.
+	confirm i18n.Text
+	// outdatedReason says why the model lacks changes of its project. See projects.WarnIfOutdated.
+	outdated                             i18n.Text
+	plan                                 bool
+	diff                                 bool // with planOnly: print only the steps, and return ErrProblems if there are any
+	faults                               bool // plans also show what a fault during them would do
+	atOnce                               bool // see cli.AtOnceHelp
+	freePorts                            bool // see freePortsHelp
+	copyVolumes                          bool // see copyVolumesHelp
+	upgrade                              bool // see upgradeHelp
+	orBack                               bool // roll back if not everything is started
+	noRollback                           bool // --or-back=false
+	cannotAsk                            bool // a plan with steps needs a flag, because there is no terminal
+	back                                 bool // apply the last good files; see roboconf back
+	release                              int  // with back: apply the files of this release instead
+	reports, reportsTo, scenario, trace  string
+	watch, restart, keep, verbose, trust bool
+	logs, attached                       bool
+	beat, grace                          time.Duration
+	observer                             build.Observer // observes the builds; nil without live reload
 }
 
 const trustHelp = "allow the application to use the host of its manager as the plan shows; see roboconf trust"
@@ -177,7 +182,7 @@ func (o *options) flags(cmd *cobra.Command) {
 	cli.CompleteWords(cmd, "format", "text", "json")
 }
 
-// check validates the options.
+// validate returns an error for invalid values and combinations of the flags.
 func (o options) check() error {
 	switch {
 	case o.format != "text" && o.format != "json":
@@ -212,6 +217,8 @@ func (o options) check() error {
 	return brokers.Choice(o.broker).Check()
 }
 
+// run checks the files, connects to the deployment of the application in dir, and applies the files or plays the
+// scenario.
 func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error) {
 	if err := o.check(); err != nil {
 		return err
@@ -276,7 +283,7 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	return errors.Join(u.buildAndRun(ctx, files, local), u.out.record.close())
 }
 
-// buildAndRun gets the images of the files, which may be nil, then applies them or plays the scenario.
+// buildAndRun builds the images of the files, which may be nil, and then applies the files or plays the scenario.
 func (u *runner) buildAndRun(ctx context.Context, files *template.Template, local *server.Gateway) error {
 	if u.watch && u.restart {
 		defer u.watchProject(ctx)()
@@ -303,7 +310,7 @@ func (o options) choices() api.Choices {
 	return api.Choices{Domain: o.domain, Machines: o.machines, Recipes: o.recipes}
 }
 
-// managerRequest describes the manager that the options need. Its folders do not depend on the working directory.
+// managerRequest returns the request that starts a manager with these options. The folders in it are absolute.
 func (o options) managerRequest() (q api.ManagerRequest, err error) {
 	q = api.ManagerRequest{
 		Choices:   o.choices(),

@@ -11,7 +11,8 @@ import (
 
 const copyVolumesHelp = "start new volumes with a copy of the earlier data that the plan names"
 
-// wantsCopies reports whether the user wants the copies of volumes that a plan offers, by the flag or by an answer.
+// askCopyVolumes returns whether the user wants the copies of volumes that a plan offers. Without --copy-volumes, it
+// asks in the terminal if it can.
 func (u *runner) wantsCopies(ctx context.Context, p api.Plan) (bool, error) {
 	if len(p.VolumeCopies) == 0 || p.Doable == 0 {
 		return false, nil

@@ -17,25 +17,25 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
-// How often a log repeats what machines wait for.
+// These intervals control how often a log repeats what machines are waiting for.
 const (
 	firstWaitingLine = 2 * time.Second  // shorter activities are not mentioned
-	changedWaiting   = 5 * time.Second  // the least time between two lines
-	sameWaiting      = 30 * time.Second // while nothing changes
+	changedWaiting   = 5 * time.Second  // the minimum time between two lines
+	sameWaiting      = 30 * time.Second // the time between two lines while nothing changes
 )
 
-// maxWaitingLines is how many lines of a terminal say what machines wait for.
+// maxWaitingLines is the maximum number of terminal lines that show what machines are waiting for.
 const maxWaitingLines = 8
 
-// waitingLog decides what a log says while machines wait. The zero value has said nothing.
+// waitingLog decides which lines a log gets while machines are waiting. The zero value has printed nothing.
 type waitingLog struct {
-	activities string    // those of the last line, without times
-	last       time.Time // when that was said
-	troubles   []string  // those that were said, and still hold
-	costs      bool      // it has said which machines cost money
+	activities string    // the activities in the last line, without times
+	last       time.Time // when the last line was printed
+	troubles   []string  // the problems that were printed and still exist
+	costs      bool      // whether the machines that cost money were printed
 }
 
-// due reports whether the activities are worth a line now.
+// claimLine returns true if the activities should be printed now, and then records them as printed.
 func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
 	activities := strings.Join(i18n.Strings(present.Activities(w, time.Time{})), "; ")
 	lasting := func(m api.WaitingMachine) bool { return now.Sub(m.Since) >= firstWaitingLine }
@@ -50,7 +50,8 @@ func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
 	return true
 }
 
-// news returns the lines of the troubles that were not said yet. A console is shown once, although it may grow.
+// takeNewTroubles returns the lines for the problems that were not printed yet, and records them as printed. The
+// console output of a machine is shown once, although it may grow.
 func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text) {
 	said := l.troubles
 	l.troubles = nil
@@ -69,7 +70,8 @@ func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text)
 	return lines
 }
 
-// waiting prints what machines wait for: in a terminal as last lines that are replaced, otherwise now and then.
+// printWaiting prints what machines are waiting for. In a terminal, it updates status lines at the bottom in place.
+// Otherwise it prints a line from time to time.
 func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 	news := w.waits.news(waiting, w.of)
 
@@ -96,7 +98,8 @@ func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 	}
 }
 
-// showLast shows lines in the terminal until the next output. They must fit its width.
+// showStatusLines shows lines in the terminal until the next output erases them. They must fit the width of the
+// terminal.
 func (w *writer) showLast(lines []string) {
 	w.lock()
 	defer w.mu.Unlock()
@@ -108,7 +111,7 @@ func (w *writer) showLast(lines []string) {
 	w.lastShown = len(lines)
 }
 
-// lock locks the writer, and erases the lines of showLast.
+// lockAndErase locks the writer, and erases the lines of showStatusLines. The caller must unlock w.mu.
 func (w *writer) lock() {
 	w.mu.Lock()
 	if w.lastShown > 0 {
@@ -117,7 +120,7 @@ func (w *writer) lock() {
 	}
 }
 
-// address prints where the application is. Its address is the last line, alone, for scripts.
+// printAddress prints where the application can be reached. Its address is printed alone on the last line, for scripts.
 func (w *writer) address(st api.Status) {
 	var endpoints, machines []string
 	for _, i := range st.Instances {

@@ -15,14 +15,15 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// watchProject copies saved files into the containers, and passes those that need a build to stay.
+// watchProject starts the live reload session, which copies saved files into the containers. Saves that need a build
+// are sent to u.rebuilds for watchUntilInterrupt. The returned function closes the session.
 func (u *runner) watchProject(ctx context.Context) (end func()) {
 	u.rebuilds = make(chan present.Save, 1)
 	session := u.buildStep(u.dir, nil).Watch(ctx, u.c, func(s present.Save) {
 		if s.Rebuild {
 			select {
 			case u.rebuilds <- s:
-			default: // the build that waits takes these files too
+			default: // the pending build includes these files too
 			}
 			return
 		}
@@ -41,7 +42,7 @@ func (u *runner) watchProject(ctx context.Context) (end func()) {
 	return session.Close
 }
 
-// yields reports whether another process follows the saves, and says so.
+// yieldToOtherWatcher returns true, and tells the user, if another process follows the saves.
 func (u *runner) yields() bool {
 	if u.session == nil {
 		return false
@@ -55,14 +56,14 @@ func (u *runner) yields() bool {
 	return other != ""
 }
 
-// reportReleased ends the lines of a save that needed a plan. It says nothing for the zero value.
+// reportReleased prints the final line for a save that needed a plan. It prints nothing for the zero Save.
 func (u *runner) reportReleased(ctx context.Context, s present.Save, started bool) {
 	if s.Rebuild && ctx.Err() == nil {
 		u.out.notify(s.Released(time.Now(), started).MapRaw(sanitize.Plain))
 	}
 }
 
-// rebuild is reload for a save of the project.
+// reloadProjectSave calls reload for a save in the project, and prints the outcome if no release has begun.
 func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
 	projects.WarnIfOutdated(ctx, u.out.s, u.dir)
 	u.told = ""
@@ -80,8 +81,9 @@ func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
 	return release
 }
 
-// reload lets the manager begin to apply changed files, and returns the number of their release. It returns 0 for
-// files that are invalid or equal to those that were applied last.
+// reload builds the changed files and lets the manager begin to apply them. It returns the number of their release, or
+// 0 if the files are invalid or equal to the files that were applied last. It prints errors, and stores them in
+// u.reloadError.
 func (u *runner) reload(ctx context.Context) (release int) {
 	var p api.Plan
 	var failure i18n.Text = "nothing was changed"
@@ -132,7 +134,7 @@ func (u *runner) reload(ctx context.Context) (release int) {
 	} else if err != nil && ctx.Err() == nil {
 		u.refused = failure
 		u.invalid = i18n.Textf("%s: %s", failure, err)
-		if u.invalid != said { // one save may cause two looks
+		if u.invalid != said { // one save may cause two scans
 			u.out.notify(u.invalid)
 		}
 		u.told = u.invalid

@@ -22,28 +22,31 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// writer prints the output of up: results to out, messages to err. Two goroutines use it.
+// writer prints the output of up: results to Out, and messages to Err. Two goroutines use it.
 type writer struct {
 	s      cli.Streams
 	of     appdir.Selector
 	json   bool
 	faults bool      // see options
-	diff   *api.Diff // of the plan, if that is wanted
+	diff   *api.Diff // the diff of the plan, if it was requested
 	record *recorder
-	// retried has the printed failure of each instance that is tried again; nil if all tries are printed.
+	// retriedFailures has the printed failure of each instance that is being retried. It is nil if every attempt is
+	// printed.
 	retried map[string]string
-	// output returns the last lines of a failed recipe; nil while nothing runs.
+	// lastOutput returns the last lines of a failed recipe. It is nil while nothing runs.
 	output func(path, op string) []string
-	told   map[string]failed    // the failure of each instance that was shown last
-	raised map[string]time.Time // when each event of a probe was raised last
-	// reasons has the machine for which each reason of a failure was printed.
+	// lastFailures has the failure that was last printed for each instance.
+	told map[string]failed
+	// probeRaisedAt has the time at which each event of a probe was last raised.
+	raised map[string]time.Time
+	// machineByReason has the machine for which each reason of a failure was first printed.
 	reasons   map[string]string
 	waits     waitingLog
-	lastShown int // how many lines showLast has written
+	lastShown int // how many lines showStatusLines has written
 	mu        sync.Mutex
 }
 
-// failed is a failure that was printed, with the output of its recipe.
+// printedFailure is a failure that was printed, with the output of its recipe.
 type failed struct {
 	at      time.Time
 	printed string
@@ -59,12 +62,12 @@ func newWriter(s cli.Streams, of appdir.Selector, format string) *writer {
 	return w
 }
 
-// The lines as JSON: each has one of the keys.
+// jsonLine is a line of the output with --format json. Each line has one of the keys.
 type (
 	jsonLine struct {
 		Plan      *api.Plan      `json:"plan,omitempty"`
-		Diff      *api.Diff      `json:"diff,omitempty"` // beside the plan of roboconf diff
-		Gate      *api.Gate      `json:"gate,omitempty"` // how old and new compare at a gate
+		Diff      *api.Diff      `json:"diff,omitempty"` // accompanies the plan of roboconf diff
+		Gate      *api.Gate      `json:"gate,omitempty"` // how the old and new instances compare at a gate
 		Event     *feed.Event    `json:"event,omitempty"`
 		Stuck     *api.Status    `json:"stuck,omitempty"`
 		Output    *api.LogLine   `json:"output,omitempty"`    // with --logs
@@ -78,7 +81,7 @@ type (
 func (w *writer) line(l jsonLine) {
 	w.lock()
 	defer w.mu.Unlock()
-	_ = cli.WriteJSON(w.s.Out, l, "") // the reader is gone
+	_ = cli.WriteJSON(w.s.Out, l, "") // the reader has closed the pipe
 }
 
 func (w *writer) print(format i18n.Text, args ...any) {
@@ -93,13 +96,14 @@ func (w *writer) notify(text i18n.Text, args ...any) {
 	w.s.Notify(text, args...)
 }
 
-// progress prints what takes time.
+// progress prints a message about a step that takes time.
 func (w *writer) progress(text i18n.Text) { w.notify(text) }
 
-// advise prints a text of the manager, with commands that name this deployment.
+// notifyWithSelector prints a text of the manager, after adding this deployment to the commands that the text suggests.
 func (w *writer) advise(text i18n.Text) { w.notify("%s", w.of.Complete(w.s.Text(text))) }
 
-// plan prints the plan before it is applied. A rehearsal comes before steps, and after phases.
+// printPlan prints a plan before it is applied. The rehearsal, which may be nil, is printed before a list of steps, but
+// after a list of phases.
 func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 	if w.json {
 		w.jsonPlan(p, r)
@@ -127,8 +131,9 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 	}
 }
 
+// printJSONPlan prints a plan and its rehearsal, which may be nil, as JSON.
 func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
-	// the steps contain it
+	// The steps already contain this information.
 	p.Lines = nil
 	p.English = nil
 	p.Destroys = 0
@@ -147,7 +152,7 @@ func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
 	}
 }
 
-// steps prints the lines of a plan, with its rehearsal unless that is nil.
+// printSteps prints the lines of a plan, and its rehearsal unless r is nil.
 func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
 	lead, rest := present.PlanLead(p.Lines, cmp.Or(r, &api.Rehearsal{}).Visitor)
 	w.planLines(lead)
@@ -171,7 +176,7 @@ func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
 	}
 }
 
-// event prints a change.
+// printEvent prints an event of the deployment, and adds it to the trace.
 func (w *writer) event(e feed.Event) {
 	w.record.event(e)
 
@@ -199,7 +204,8 @@ func (w *writer) event(e feed.Event) {
 	}
 }
 
-// probe prints the event of a probe when it begins. Probes raise it again at each check.
+// printProbeEvent prints the event of a probe unless it was raised during the last minute, because probes raise it
+// again at each check.
 func (w *writer) probe(at string, e feed.Event) {
 	key := e.App + e.Machine + " " + e.Probe()
 	last := w.raised[key]
@@ -209,8 +215,8 @@ func (w *writer) probe(at string, e feed.Event) {
 	}
 }
 
-// change prints the new state of an instance. A failure is printed once, with the last output of the recipe. Of a
-// failed machine, each event is printed, such as the withdrawal of its exports.
+// printStateChange prints the new state of an instance. A failure is printed once, with the last output of the recipe.
+// For a failed machine, every event is printed, such as the withdrawal of its exports.
 func (w *writer) change(at string, e feed.Event) {
 	fresh := e.Failure != nil && !w.told[e.Path].at.Equal(e.Failure.Time)
 	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
@@ -236,7 +242,7 @@ func (w *writer) change(at string, e feed.Event) {
 
 	to := w.s.Styles().Paint(display.StateRole(e.To), w.s.Text(e.To.Words()))
 
-	// a service between its tries
+	// A service between two attempts is shown as failed.
 	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() {
 		to = w.s.Styles().Paint(theme.StateProblem, w.s.Text("failed"))
 	}
@@ -257,7 +263,8 @@ func (w *writer) change(at string, e feed.Event) {
 	}
 }
 
-// repeats reports whether an event only begins another try, or ends it like the one before.
+// trackRetry updates retriedFailures. It returns true if an event only begins another attempt, or ends an attempt with
+// the same failure as the previous one.
 func (w *writer) repeats(e feed.Event, fresh bool) bool {
 	before, retried := w.retried[e.Path]
 	switch {
@@ -272,13 +279,14 @@ func (w *writer) repeats(e feed.Event, fresh bool) bool {
 	return false
 }
 
-// newOutput returns the last output of the recipe that has failed; "" if an earlier try had the same.
+// takeNewOutput records a failure as printed, and returns the last output of the failed recipe. It returns "" if the
+// previous attempt had the same output.
 func (w *writer) newOutput(e feed.Event) string {
 	printed := ""
 	if w.output != nil {
 		lines := w.output(e.Path, e.Failure.Operation)
 		if e.From == lifecycle.DeployedStarted && e.Failure.Operation == lifecycle.Unready {
-			lines = lines[slices.Index(lines, "…")+1:] // it may have served since an error from further up
+			lines = lines[slices.Index(lines, "…")+1:] // it may have served requests since an earlier error
 		}
 		output := display.LastOutput(w.of, e.Path, lines)
 		printed = strings.TrimSuffix("\n"+w.s.Text(output), "\n")
@@ -288,7 +296,7 @@ func (w *writer) newOutput(e feed.Event) string {
 		printed += "\n" + causeLine(c)
 	}
 
-	essence := digits.ReplaceAllString(printed, "") // times and process numbers differ between tries
+	essence := digits.ReplaceAllString(printed, "") // times and process IDs differ between attempts
 	if essence == w.told[e.Path].printed {
 		printed = ""
 	}
@@ -299,8 +307,9 @@ func (w *writer) newOutput(e feed.Event) string {
 
 var digits = regexp.MustCompile(`\d+`)
 
-// toldFor returns the machine for which the reason of the failure of a machine was printed; "" if it is new. A machine
-// that gets another state without a failure makes its reasons new again.
+// trackMachineFailure records the reason for the failure of a machine. It returns the machine for which that reason was
+// printed first, or "" if the reason is new. When a machine changes its state without a failure, its reasons are
+// forgotten.
 func (w *writer) toldFor(e feed.Event) string {
 	if e.Failure == nil && e.From != e.To {
 		maps.DeleteFunc(w.reasons, func(_, path string) bool { return path == e.Path })
@@ -317,15 +326,17 @@ func (w *writer) toldFor(e feed.Event) string {
 	return first
 }
 
-// requestID matches the UUID of a request, which differs between tries.
+// requestID matches the UUID of a request, which differs between attempts.
 var requestID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
-// withoutPath returns the reason in the text of a failure, for comparisons with that of another machine or try.
+// comparableReason returns the text of a failure without the path, the request IDs and the number of attempts, so that
+// it can be compared with the failure of another machine or attempt.
 func withoutPath(failure i18n.Text, path string) string {
 	return requestID.ReplaceAllString(strings.ReplaceAll(withoutOlderTries(failure.Stage()).String(), path, ""), "")
 }
 
-// failureOf returns what the failure of an event adds to its cause; "" for nothing.
+// failureDetails returns what the failure of an event says in addition to the cause of the event, or "" if it adds
+// nothing.
 func failureOf(e feed.Event) i18n.Text {
 	f, cause := e.Failure, e.Cause.String()
 	if f.Message == cause || (display.NamesCause(e.Cause, f.Cause) && strings.Contains(cause, f.Message)) {
@@ -346,7 +357,7 @@ func failureOf(e feed.Event) i18n.Text {
 	return i18n.Textf(" (%s)", text)
 }
 
-// printed prints a line of a recipe's output.
+// printLogLine prints a line of a recipe's output.
 func (w *writer) printed(l api.LogLine) {
 	w.lock()
 	display.ReportSkipped(w.s, l)
@@ -360,7 +371,7 @@ func (w *writer) printed(l api.LogLine) {
 	w.print("%s", display.LogLine(w.s, l))
 }
 
-// stuck prints the instances that are not started, with the reasons.
+// printNotStarted prints the instances that are not started, with the reasons.
 func (w *writer) stuck(st api.Status) {
 	if w.json {
 		w.line(jsonLine{Stuck: &st})
@@ -380,7 +391,7 @@ func (w *writer) stuck(st api.Status) {
 	}
 
 	for _, i := range rest {
-		if display.NamesCause(i.Problem, i.Cause) { // its line says all, so the output ends with it
+		if display.NamesCause(i.Problem, i.Cause) { // this line explains everything, so it is printed last
 			texts = append(texts, display.LastOutput(w.of, i.Path, i.Output))
 			i.Waits = nil
 			i.Advice = nil
@@ -397,7 +408,8 @@ func (w *writer) stuck(st api.Status) {
 	fmt.Fprint(w.s.Out, w.s.Text(i18n.Join("", append(texts, last...)...)))
 }
 
-// failedMachines tells the failure that several machines share once. rest has neither them nor what is on them.
+// groupFailedMachines returns one text for each failure that several machines share. rest is the list without those
+// machines and the instances on them.
 func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance) {
 	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem, i.Path) }
 	sharing := map[string][]string{}
@@ -424,7 +436,8 @@ func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance
 	return texts, rest
 }
 
-// briefly removes reasons that the list already gives for another instance.
+// withoutRepeatedReasons returns the reasons for which an instance is waiting. It leaves out the nested reasons of an
+// instance that has its own entry in list.
 func briefly(of api.Instance, list []api.Instance) (brief []i18n.Text) {
 	outline := of.WaitsOutline
 	if len(outline) != len(of.Waits) {
@@ -448,7 +461,7 @@ func briefly(of api.Instance, list []api.Instance) (brief []i18n.Text) {
 	return brief
 }
 
-// causeLine returns the line of a recipe that the output of a failure names.
+// causeLine formats the file and line of a recipe that caused a failure, with the output that names them.
 func causeLine(c lifecycle.Cause) string {
 	at := c.File
 	if c.Line > 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/tui"
 )
 
-// Sample returns the user's copy of a sample, which is created the first time.
+// Sample returns the folder of the user's copy of a sample. The first call creates the copy, in the given language.
 func Sample(s samples.Sample, lang diag.Language, env func(string) string) (string, error) {
 	home, err := DataHome(env)
 	if err != nil {
@@ -65,7 +65,7 @@ func (p Store) Tour(lang diag.Language) *tui.Tour {
 // tourPrefix starts the name of the temporary folder of a tour.
 const tourPrefix = "roboconf-tour-"
 
-// tourCopy creates a temporary copy of the sample for the tour.
+// copyTourSample creates a temporary copy of the sample for the tour, and returns its folder.
 func tourCopy(lang diag.Language) (string, error) {
 	lamp, err := samples.Find("lamp")
 	if err != nil {

@@ -25,10 +25,11 @@ import (
 	"github.com/roboconf/workbench/tui/settings"
 )
 
-// mostRecent is the number of folders that are remembered.
+// maxRecentFolders is the number of folders that are remembered.
 const mostRecent = 12
 
-// recentFile has the folders that the workbench opened, one a line, the latest first.
+// recentFile returns the path of the file that lists the folders that the workbench has opened, one per line, the
+// latest first.
 func (p Store) recentFile() string { return filepath.Join(filepath.Dir(p.sessions), "recent") }
 
 // RecentFolders returns the remembered folders that still exist.
@@ -40,10 +41,10 @@ func (p Store) RecentFolders() []string {
 	})
 }
 
-// Remember puts a folder first among the recent ones. Exercises and the tour have their own entries on the welcome
-// screen.
+// Remember moves a folder to the top of the recent folders. It ignores exercises and the tour, because they have their
+// own entries on the welcome screen.
 func (p Store) Remember(dir string) error {
-	home, _ := DataHome(os.Getenv) // without one, there are no exercises
+	home, _ := DataHome(os.Getenv) // without a data folder, there are no exercises
 	exercise := home != "" && strings.HasPrefix(dir, filepath.Join(home, "exercises")+string(filepath.Separator))
 	tour := strings.HasPrefix(filepath.Base(filepath.Dir(dir)), tourPrefix)
 	if p.sessions == "" || exercise || tour || strings.Contains(dir, "\n") {
@@ -59,13 +60,13 @@ func (p Store) Remember(dir string) error {
 
 // Store stores the user's settings, and the last session of each project.
 type Store struct {
-	file     string // settings file; "" if there is no folder for it
-	sessions string // a folder
+	file     string // "" if there is no configuration folder
+	sessions string // "" if no sessions are stored
 	mu       *sync.Mutex
 }
 
-// New returns the paths: $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to the folder root of the
-// deployments. With an empty root, no session is stored.
+// New returns a store that keeps the settings in $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to root,
+// which is the folder of the deployments. If root is empty, no session is stored.
 func New(env func(string) string, root string) Store {
 	p := Store{mu: &sync.Mutex{}}
 	if root != "" {
@@ -84,7 +85,7 @@ func New(env func(string) string, root string) Store {
 	return p
 }
 
-// Settings reads the settings. A missing file is empty.
+// Settings reads the settings. A missing file counts as empty.
 func (p Store) Settings() tui.Settings {
 	s := tui.Settings{File: p.file}
 
@@ -139,7 +140,7 @@ func (p Store) Set(name, value string) error {
 	return replace(p.file, data)
 }
 
-// replace writes a file atomically.
+// writeFileAtomically replaces a file, and creates its folder if necessary.
 func replace(file string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
@@ -156,7 +157,8 @@ func replace(file string, data []byte) error {
 	return nil
 }
 
-// Watch returns a command that waits for the next change of the settings; nil if there is no file.
+// Watch starts to watch the settings file, and returns a function that makes a command that waits for the next change.
+// It returns nil if there is no folder for the file.
 func (p Store) Watch(ctx context.Context) func() tea.Cmd {
 	if p.file == "" || os.MkdirAll(filepath.Dir(p.file), 0o700) != nil {
 		return nil
@@ -181,7 +183,7 @@ func (p Store) sessionFile(dir string) string {
 	return filepath.Join(p.sessions, fmt.Sprintf("%x.json", sha256.Sum256([]byte(dir))))
 }
 
-// Autosave returns the store for autosaved text; nil if there is no folder for it.
+// Autosave returns the store for autosaved text, or nil if there is no folder for it.
 func (p Store) Autosave() *autosave.Store {
 	if p.sessions == "" {
 		return nil
@@ -189,13 +191,13 @@ func (p Store) Autosave() *autosave.Store {
 	return autosave.Open(filepath.Join(filepath.Dir(p.sessions), "unsaved"), time.Now)
 }
 
-// LoadSession returns how a project was left; nil if that is unknown.
+// LoadSession returns the state of the workbench when the user last closed a project, or nil if it is unknown.
 func (p Store) LoadSession(dir string) []byte {
 	data, _ := os.ReadFile(p.sessionFile(dir)) // without a session, the project opens with the defaults
 	return data
 }
 
-// SaveSession stores how a project is left.
+// SaveSession stores the state of the workbench for the next time that the user opens the project.
 func (p Store) SaveSession(dir string, session []byte) error {
 	if p.sessions == "" {
 		return nil

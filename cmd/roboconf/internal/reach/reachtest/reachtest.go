@@ -44,7 +44,7 @@ func ConnectStaging(t *testing.T, settings, target string) *client.Client {
 	return c
 }
 
-// Hello is the folder of a sample, seen from a package of commands.
+// Hello is the folder of the sample hello, relative to a package in cmd/roboconf/internal.
 const Hello = "../../../../samples/hello"
 
 // Host returns a host with the platforms that need no SDK.
