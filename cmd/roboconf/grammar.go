@@ -44,7 +44,7 @@ var aliases = map[string]string{
 
 // disableCommandSorting makes the help list commands in the order in which they were added. Cobra has one global
 // setting for this.
-var keepOrder = sync.OnceFunc(func() { cobra.EnableCommandSorting = false })
+var disableCommandSorting = sync.OnceFunc(func() { cobra.EnableCommandSorting = false })
 
 // addInGroups adds the commands to the root, in the order of the help.
 func addInGroups(root *cobra.Command, commands []*cobra.Command) {

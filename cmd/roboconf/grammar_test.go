@@ -54,7 +54,7 @@ func TestEnvironmentsAreNamedInOneWay(t *testing.T) {
 }
 
 func TestSuggestedCommandsExist(t *testing.T) {
-	for _, usual := range usualWords {
+	for _, usual := range commandSynonyms {
 		for line := range strings.SplitSeq(usual.commands, ", ") {
 			root := rootCommand(cli.Streams{}, newHost(nil))
 			cmd, args, err := root.Find(strings.Fields(line))

@@ -33,14 +33,14 @@ func addHelp(root *cobra.Command, s cli.Streams) {
 	completion.Long = "Prints the script with which a shell completes commands, flags and names. " +
 		"Put the line for your shell into its startup file. Bash needs the package bash-completion, and zsh compinit."
 	for _, shell := range completion.Commands() {
-		shell.Example = "  " + loadCompletion[shell.Name()]
+		shell.Example = "  " + completionSetupCommands[shell.Name()]
 		shell.Long = completion.Long
 		completion.Example += shell.Example + "\n"
 	}
 }
 
 // completionSetupCommands has the command that loads the completion into each shell, as cobra documents it.
-var loadCompletion = map[string]string{
+var completionSetupCommands = map[string]string{
 	"bash":       "source <(roboconf completion bash)",
 	"zsh":        "source <(roboconf completion zsh)",
 	"fish":       "roboconf completion fish | source",
@@ -65,7 +65,7 @@ func helpCommand(s cli.Streams) *cobra.Command {
 
 			return i18n.Errorf("unknown command %q; %s", rest[0], commandAdvice(topic, rest[0]))
 		},
-		ValidArgsFunction: completeTopics,
+		ValidArgsFunction: completeHelpTopics,
 	}
 
 	cmd.AddCommand(&cobra.Command{
@@ -88,10 +88,10 @@ func helpCommand(s cli.Streams) *cobra.Command {
 }
 
 // completeHelpTopics completes the arguments of roboconf help with the visible commands that begin with prefix.
-func completeTopics(cmd *cobra.Command, args []string, begun string) (names []string, _ cobra.ShellCompDirective) {
+func completeHelpTopics(cmd *cobra.Command, args []string, prefix string) (names []string, _ cobra.ShellCompDirective) {
 	if topic, rest, err := cmd.Root().Find(args); err == nil && len(rest) == 0 {
 		for _, sub := range topic.Commands() {
-			if !sub.Hidden && strings.HasPrefix(sub.Name(), begun) {
+			if !sub.Hidden && strings.HasPrefix(sub.Name(), prefix) {
 				names = append(names, cobra.CompletionWithDesc(sub.Name(), sub.Short))
 			}
 		}

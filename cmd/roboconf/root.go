@@ -43,7 +43,7 @@ func run(args []string, s cli.Streams) int {
 
 	s.FindLanguage(args)
 	root := rootCommand(s, h)
-	root.SetArgs(withFolderFirst(args))
+	root.SetArgs(preferFolderOverCommand(args))
 
 	ran, err := root.ExecuteContextC(ctx)
 	var other cli.ExitCode
@@ -66,7 +66,7 @@ func run(args []string, s cli.Streams) int {
 // preferFolderOverCommand returns the arguments with "./" before DIR in "roboconf DIR", if DIR is the folder of an
 // application and also the name of an alias or of a command that a later version added. The command line thereby keeps
 // its meaning.
-func withFolderFirst(args []string) []string {
+func preferFolderOverCommand(args []string) []string {
 	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--plain" })
 	later := slices.AppendSeq([]string{"class", "config", "exec", "forward", "kit"}, maps.Values(aliases))
 	if len(words) == 1 && slices.Contains(later, words[0]) && appdir.IsApplication(words[0]) {
@@ -79,11 +79,11 @@ func withFolderFirst(args []string) []string {
 
 // rootCommand builds the command tree. The documentation is generated from it.
 func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	keepOrder()
+	disableCommandSorting()
 
 	plain := false
-	about := false
-	traced := ""
+	showVersion := false
+	traceFile := ""
 	domain := ""
 	root := &cobra.Command{
 		Use:   "roboconf [--trace FILE] [DIR]",
@@ -104,22 +104,22 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		SilenceErrors:              true,
 		SuggestionsMinimumDistance: 2,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if about {
+			if showVersion {
 				_, err := io.WriteString(s.Out, versionLine())
 				return err
 			}
 
-			if err := rootArguments(cmd, args); err != nil {
+			if err := checkRootArguments(cmd, args); err != nil {
 				return err
 			}
 
-			return workbench.Open(cmd.Context(), s, h, args, traced, domain, plain)
+			return workbench.Open(cmd.Context(), s, h, args, traceFile, domain, plain)
 		},
 	}
 
 	// Cobra's own --version flag would import text/template, which makes the linker keep every method of every SDK.
-	root.Flags().BoolVarP(&about, "version", "v", false, "version for roboconf")
-	root.Flags().StringVar(&traced, "trace", "", "show a trace saved by sim, up or the workbench")
+	root.Flags().BoolVarP(&showVersion, "version", "v", false, "version for roboconf")
+	root.Flags().StringVar(&traceFile, "trace", "", "show a trace saved by sim, up or the workbench")
 	root.Flags().StringVar(&domain, "domain", "", "labs join the deployment with this name, see roboconf up")
 	cli.AddLanguage(root, s)
 	workbench.AddPlain(root, &plain)
@@ -127,7 +127,7 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	root.SetOut(s.Out)
 	root.SetErr(s.Err)
 	root.SetFlagErrorFunc(flagError)
-	addInGroups(root, commands(s, h))
+	addInGroups(root, subcommands(s, h))
 	acceptSamples(s, root)
 	addHelp(root, s)
 	applyGrammar(root, s)
@@ -136,7 +136,7 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // subcommands returns all commands below the root.
-func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
+func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	why := simulate.WhyCommand(s, h)
 	whatIf := simulate.WhatIfCommand(s, h)
 	logs := operate.LogsCommand(s, h)

@@ -22,24 +22,25 @@ func acceptSamples(s cli.Streams, root *cobra.Command) {
 	} {
 		cmd, _, _ := root.Find(strings.Fields(line)) // all of these commands exist
 		run := cmd.RunE
-		at := 0
-		bare := slices.Contains([]string{"up", "image build", "image save"}, line)
+		argIndex := 0
+		acceptsBareName := slices.Contains([]string{"up", "image build", "image save"}, line)
 
 		if line == "image save" {
-			at = 1
+			argIndex = 1
 		}
 
 		cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-			if site := reach.SiteFlag(cmd); len(args) <= at || (site != nil && site.Changed) {
+			if site := reach.SiteFlag(cmd); len(args) <= argIndex || (site != nil && site.Changed) {
 				return run(cmd, args)
 			}
 
-			if sample, ok := userconfig.NamedSample(args[at]); ok && (bare || strings.HasPrefix(args[at], "samples")) {
-				args[at], err = userconfig.Sample(sample, s.Language(), os.Getenv)
+			if sample, ok := userconfig.NamedSample(args[argIndex]); ok &&
+				(acceptsBareName || strings.HasPrefix(args[argIndex], "samples")) {
+				args[argIndex], err = userconfig.Sample(sample, s.Language(), os.Getenv)
 				if err != nil {
 					return err
-				} else if bare {
-					s.Notify("your copy of the sample is in %s", args[at])
+				} else if acceptsBareName {
+					s.Notify("your copy of the sample is in %s", args[argIndex])
 				}
 			}
 

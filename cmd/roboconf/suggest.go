@@ -16,7 +16,7 @@ import (
 )
 
 // commandSynonyms lists the commands of similar tools, together with our commands that do the same.
-var usualWords = []struct{ words, commands string }{
+var commandSynonyms = []struct{ words, commands string }{
 	{"create generate scaffold", "new"},
 	{"convert import", "init"},
 	{"lint verify vet", "check"},
@@ -54,21 +54,21 @@ var usualWords = []struct{ words, commands string }{
 }
 
 // flagSynonyms maps the flags of similar tools to our flags that do the same, with the best match first.
-var usualFlags = map[string][]string{
+var flagSynonyms = map[string][]string{
 	"env": {"at", "to"}, "environment": {"at", "to"}, "target": {"at", "to"}, "app": {"site"}, "dir": {"site"},
 	"dry-run": {"plan"}, "json": {"format"}, "output": {"format"}, "detach": {"until"}, "tail": {"follow"},
 	"force": {"yes", "confirm"}, "auto-approve": {"yes", "confirm"}, "yes": {"confirm"}, "y": {"confirm"},
 }
 
 // unknownCommandError returns the error for an argument that is neither a folder nor a command.
-func unknown(root *cobra.Command, word string) error {
+func unknownCommandError(root *cobra.Command, word string) error {
 	return i18n.Errorf("open %s: no such folder or command; %s", word, commandAdvice(root, word))
 }
 
 // commandAdvice returns a text that suggests the commands that the user may have meant by an unknown word.
 func commandAdvice(root *cobra.Command, word string) i18n.Text {
 	similar := root.SuggestionsFor(word)
-	for _, usual := range usualWords {
+	for _, usual := range commandSynonyms {
 		if slices.Contains(strings.Fields(usual.words), strings.ToLower(word)) {
 			similar = strings.Split(usual.commands, ", ")
 		}
@@ -83,13 +83,13 @@ func commandAdvice(root *cobra.Command, word string) i18n.Text {
 
 // checkRootArguments accepts at most one argument, which must be a folder. A first argument that does not exist is
 // reported as an unknown command.
-func rootArguments(root *cobra.Command, args []string) error {
+func checkRootArguments(root *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
 
 	if _, err := os.Stat(args[0]); err != nil {
-		return unknown(root, args[0])
+		return unknownCommandError(root, args[0])
 	}
 
 	if len(args) > 1 {
@@ -114,7 +114,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 
 	if before := cmd.Flags().Args(); len(before) > 0 && !cmd.HasParent() {
-		if err := rootArguments(cmd, before[:1]); err != nil {
+		if err := checkRootArguments(cmd, before[:1]); err != nil {
 			return err
 		}
 	}
@@ -140,7 +140,7 @@ func similarFlag(cmd *cobra.Command, typed string) string {
 		}
 	})
 
-	similar := usualFlags[typed]
+	similar := flagSynonyms[typed]
 	if len(typed) > 3 {
 		similar = slices.Concat(similar, near.Names(typed, names))
 	}

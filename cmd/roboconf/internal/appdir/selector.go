@@ -47,7 +47,7 @@ func relativeToCurrent(dir string) string {
 // Command returns the command line for a command that takes the application as its argument. words must already be
 // quoted for the shell.
 func (c Selector) Command(words string) string {
-	return strings.TrimSpace("roboconf "+words+" "+c.Application) + c.at()
+	return strings.TrimSpace("roboconf "+words+" "+c.Application) + c.atFlag()
 }
 
 // Removal returns the command that removes the deployment.
@@ -64,7 +64,7 @@ func (c Selector) CommandWith(verb, arguments string) string {
 	if c.Application != "" {
 		verb += " --site " + c.Application
 	}
-	return "roboconf " + verb + c.at() + " " + arguments
+	return "roboconf " + verb + c.atFlag() + " " + arguments
 }
 
 // Apply returns the command line that applies the files: roboconf up for a lab, and roboconf push for an environment.
@@ -84,7 +84,7 @@ func (c Selector) Complete(text string) string {
 }
 
 // atFlag returns " --at ENVIRONMENT", or "" for a lab.
-func (c Selector) at() string {
+func (c Selector) atFlag() string {
 	if c.Environment == "" {
 		return ""
 	}

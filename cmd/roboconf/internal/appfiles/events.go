@@ -23,7 +23,7 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 		return
 	}
 
-	if name, found := ruleReading(scripts, event); found {
+	if name, found := findRuleReading(scripts, event); found {
 		s.Notify("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
 		return
 	}
@@ -39,7 +39,7 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 	if similar := near.Names(event, candidates); len(similar) > 0 {
 		hint = "; " + diag.DidYouMean(similar).In(s.Language())
 	} else if len(awaited) > 0 {
-		hint = "; " + s.Text(awaitedText, strings.Join(awaited, ", "))
+		hint = "; " + s.Text(awaitedEventsText, strings.Join(awaited, ", "))
 	}
 
 	if known {
@@ -51,7 +51,7 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 
 // findRuleReading returns the name of a rule that reads name from probes, either as a quantity or as an event, which
 // may follow the word "all".
-func ruleReading(scripts []model.Script, name string) (string, bool) {
+func findRuleReading(scripts []model.Script, name string) (string, bool) {
 	for _, script := range scripts {
 		if !strings.HasSuffix(script.Name, ".drl") {
 			continue
@@ -67,7 +67,7 @@ func ruleReading(scripts []model.Script, name string) (string, bool) {
 	return "", false
 }
 
-const awaitedText i18n.Text = "the rules wait for %s"
+const awaitedEventsText i18n.Text = "the rules wait for %s"
 
 // WarnOfEvents calls WarnOfEvent once for each event that a scenario raises.
 func WarnOfEvents(s cli.Streams, scripts []model.Script, story *scenario.Story) {

@@ -13,7 +13,7 @@ func TestRuleReading(t *testing.T) {
 	}
 
 	for name, want := range map[string]string{"sessions": "web", "idle": "calm", "busy": ""} {
-		if got, _ := ruleReading(scripts, name); got != want {
+		if got, _ := findRuleReading(scripts, name); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}

@@ -32,7 +32,7 @@ import (
 )
 
 // checkNotOnlyProcfile returns an error with the next steps if a folder has a Procfile but no model yet.
-func onlyProcfile(dir string) error {
+func checkNotOnlyProcfile(dir string) error {
 	_, procfile := os.Stat(filepath.Join(dir, packages.Procfile))
 	if _, graph := os.Stat(filepath.Join(dir, "graph")); procfile != nil || graph == nil {
 		return nil
@@ -79,7 +79,7 @@ func Runnable(s cli.Streams, dir string) (*model.Application, simulator.Options,
 
 // RunnableWarning is like Runnable, but lets the caller choose which problems are printed as warnings.
 func RunnableWarning(
-	s cli.Streams, dir string, shown func(diag.Problem) bool,
+	s cli.Streams, dir string, shouldPrint func(diag.Problem) bool,
 ) (*model.Application, simulator.Options, error) {
 	if err := appdir.CheckFolder(dir); err != nil {
 		return nil, simulator.Options{}, err
@@ -89,12 +89,12 @@ func RunnableWarning(
 	files := os.DirFS(project)
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) || !result.HasGraph {
-		return nil, simulator.Options{}, cmp.Or(onlyProcfile(dir), i18n.Errorf(
+		return nil, simulator.Options{}, cmp.Or(checkNotOnlyProcfile(dir), i18n.Errorf(
 			"run %s: it has %s; fix them first, see roboconf check %s", dir, report.Count(problems,
 				s.Language()), shellword.File(dir)))
 	}
 
-	warnOf(s, project, problems, shown)
+	printWarnings(s, project, problems, shouldPrint)
 	p, err := ReadProfile(project)
 	if p == nil && err == nil {
 		p, err = ReadProfile(dir) // a model may have its own
@@ -153,9 +153,9 @@ func ReadProfile(dir string) (*profile.Profile, error) {
 
 // printWarnings prints the problems that shouldPrint selects, with their fixes. They do not prevent a simulation, but
 // can change its result.
-func warnOf(s cli.Streams, dir string, problems []diag.Problem, shown func(diag.Problem) bool) {
+func printWarnings(s cli.Streams, dir string, problems []diag.Problem, shouldPrint func(diag.Problem) bool) {
 	for _, p := range problems {
-		if !shown(p) {
+		if !shouldPrint(p) {
 			continue
 		}
 
@@ -178,7 +178,7 @@ func Template(s cli.Streams, dir, shownDir string) (*template.Template, error) {
 		return t, nil // the server reports other errors
 	}
 
-	if err := onlyProcfile(dir); err != nil {
+	if err := checkNotOnlyProcfile(dir); err != nil {
 		return nil, err
 	}
 

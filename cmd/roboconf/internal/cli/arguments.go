@@ -13,31 +13,31 @@ import (
 
 // ExactArgs is like cobra.ExactArgs, with an error that can be translated.
 func ExactArgs(n int) cobra.PositionalArgs {
-	return worded(cobra.ExactArgs(n), i18n.Textf("accepts %d arg(s), received", n))
+	return withCountError(cobra.ExactArgs(n), i18n.Textf("accepts %d arg(s), received", n))
 }
 
 // MinimumNArgs is like cobra.MinimumNArgs, with an error that can be translated.
 func MinimumNArgs(n int) cobra.PositionalArgs {
-	return worded(cobra.MinimumNArgs(n), i18n.Textf("requires at least %d arg(s), only received", n))
+	return withCountError(cobra.MinimumNArgs(n), i18n.Textf("requires at least %d arg(s), only received", n))
 }
 
 // MaximumNArgs is like cobra.MaximumNArgs, with an error that can be translated.
 func MaximumNArgs(n int) cobra.PositionalArgs {
-	return worded(cobra.MaximumNArgs(n), i18n.Textf("accepts at most %d arg(s), received", n))
+	return withCountError(cobra.MaximumNArgs(n), i18n.Textf("accepts at most %d arg(s), received", n))
 }
 
 // RangeArgs is like cobra.RangeArgs, with an error that can be translated. Both bounds are inclusive.
-func RangeArgs(minimum, limit int) cobra.PositionalArgs {
-	return worded(cobra.RangeArgs(minimum, limit),
-		i18n.Textf("accepts between %d and %d arg(s), received", minimum, limit))
+func RangeArgs(minimum, maximum int) cobra.PositionalArgs {
+	return withCountError(cobra.RangeArgs(minimum, maximum),
+		i18n.Textf("accepts between %d and %d arg(s), received", minimum, maximum))
 }
 
 // withCountError returns a validator that replaces the error of validate by prefix, followed by the number of
 // arguments.
-func worded(validate cobra.PositionalArgs, beforeCount i18n.Text) cobra.PositionalArgs {
+func withCountError(validate cobra.PositionalArgs, prefix i18n.Text) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if validate(cmd, args) != nil {
-			return i18n.Errorf("%s %d", beforeCount, len(args))
+			return i18n.Errorf("%s %d", prefix, len(args))
 		}
 		return nil
 	}
@@ -68,15 +68,15 @@ func CheckArguments(cmd *cobra.Command, validate cobra.PositionalArgs, args []st
 	return i18n.Errorf("an argument is missing")
 }
 
-// exclusiveGroups is the annotation that MarkFlagsMutuallyExclusive sets, in flag_groups.go of cobra.
-const exclusiveGroups = "cobra_annotation_mutually_exclusive"
+// exclusiveGroupsAnnotation is the annotation that MarkFlagsMutuallyExclusive sets, in flag_groups.go of cobra.
+const exclusiveGroupsAnnotation = "cobra_annotation_mutually_exclusive"
 
 // CheckExclusiveFlags returns an error if flags that exclude each other are set together. Cobra checks this too, but
 // later, and with an error that has no type.
 func CheckExclusiveFlags(cmd *cobra.Command) (err error) {
 	given := map[string]string{}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		for _, group := range f.Annotations[exclusiveGroups] {
+		for _, group := range f.Annotations[exclusiveGroupsAnnotation] {
 			if other := given[group]; other != "" {
 				err = i18n.Errorf("--%s and --%s exclude each other: use one of them", other, f.Name)
 			}
@@ -91,9 +91,10 @@ func CheckExclusiveFlags(cmd *cobra.Command) (err error) {
 func FlagMistake(err error) i18n.Text {
 	switch e := err.(type) {
 	case *pflag.NotExistError:
-		return i18n.Textf("unknown flag: %s", asTyped(e.GetSpecifiedName(), e.GetSpecifiedShortnames()))
+		return i18n.Textf("unknown flag: %s", flagWithDashes(e.GetSpecifiedName(), e.GetSpecifiedShortnames()))
 	case *pflag.ValueRequiredError:
-		return i18n.Textf("flag needs an argument: %s", asTyped(e.GetSpecifiedName(), e.GetSpecifiedShortnames()))
+		return i18n.Textf("flag needs an argument: %s",
+			flagWithDashes(e.GetSpecifiedName(), e.GetSpecifiedShortnames()))
 	case *pflag.InvalidSyntaxError:
 		return i18n.Textf("bad flag syntax: %s", e.GetSpecifiedFlag())
 	case *pflag.InvalidValueError:
@@ -105,11 +106,11 @@ func FlagMistake(err error) i18n.Text {
 
 // flagWithDashes returns a flag as the user typed it, such as --name or -n. For a short flag, shorthands begins with
 // its letter; for a long flag it is empty.
-func asTyped(name, letters string) string {
-	if letters == "" {
+func flagWithDashes(name, shorthands string) string {
+	if shorthands == "" {
 		return "--" + name
 	}
-	return "-" + string([]rune(letters)[0])
+	return "-" + string([]rune(shorthands)[0])
 }
 
 // valueAdvice returns a text that says which values a flag accepts. It replaces the errors of strconv and encoding/csv.

@@ -61,7 +61,7 @@ func FormatFlag(cmd *cobra.Command, to *string, usage string, formats ...string)
 }
 
 // subcommandSynonyms maps the subcommands of similar tools to our subcommand that does the same.
-var usualSubcommands = map[string]string{
+var subcommandSynonyms = map[string]string{
 	"delete": "remove", "add": "set", "create": "set", "get": "show",
 }
 
@@ -77,7 +77,7 @@ func UnknownSubcommand(cmd *cobra.Command, args []string) error {
 		names = append(names, sub.Name())
 	}
 
-	for _, name := range append([]string{usualSubcommands[args[0]]}, near.Names(args[0], names)...) {
+	for _, name := range append([]string{subcommandSynonyms[args[0]]}, near.Names(args[0], names)...) {
 		if slices.Contains(names, name) {
 			return i18n.Errorf("unknown command %q; did you mean %s %s?", args[0], cmd.CommandPath(), name)
 		}

@@ -14,18 +14,18 @@ const OneSignal = 300 * time.Millisecond
 // signals are ignored for the duration OneSignal, because they repeat the signal that cancelled it.
 func UntilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context, context.CancelFunc) {
 	next, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var same <-chan time.Time
+	var ignoreUntil <-chan time.Time
 	if ctx.Err() != nil {
-		same = time.After(OneSignal)
+		ignoreUntil = time.After(OneSignal)
 	}
 
 	go func() {
 		for {
 			select {
-			case <-same:
-				same = nil
+			case <-ignoreUntil:
+				ignoreUntil = nil
 			case <-signals:
-				if same == nil {
+				if ignoreUntil == nil {
 					cancel()
 				}
 			case <-next.Done():

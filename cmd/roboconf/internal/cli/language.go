@@ -41,12 +41,12 @@ func (s Streams) Language() diag.Language {
 		return languages[*s.lang]
 	}
 
-	return languageOf(os.Getenv)
+	return languageFromEnv(os.Getenv)
 }
 
 // languageFromEnv returns the language that the environment variables select, in the order defined by POSIX. As in GNU
 // gettext, the first supported language of the list LANGUAGE wins, unless the locale is C.
-func languageOf(env func(string) string) diag.Language {
+func languageFromEnv(env func(string) string) diag.Language {
 	locale := cmp.Or(env("LC_ALL"), env("LC_MESSAGES"), env("LANG"))
 	if locale == "C" || locale == "POSIX" {
 		return diag.English

@@ -21,7 +21,7 @@ func TestLanguage(t *testing.T) {
 		{map[string]string{"LC_ALL": "fr", "LC_MESSAGES": "en", "LANG": "en"}, diag.French},
 		{map[string]string{"LANG": "de_DE.UTF-8"}, diag.English},
 	} {
-		if got := languageOf(func(name string) string { return c.env[name] }); got != c.want {
+		if got := languageFromEnv(func(name string) string { return c.env[name] }); got != c.want {
 			t.Errorf("%v: %d, want %d", c.env, got, c.want)
 		}
 	}

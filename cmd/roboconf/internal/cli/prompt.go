@@ -47,7 +47,7 @@ func IsYes(answer string) bool {
 
 // ReadLine reads a line. It returns an error as soon as ctx is cancelled or undeploying is closed, which means that
 // another terminal undeploys the application. The pending read then continues until the program exits.
-func ReadLine(ctx context.Context, in io.Reader, down <-chan struct{}) (string, error) {
+func ReadLine(ctx context.Context, in io.Reader, undeploying <-chan struct{}) (string, error) {
 	type result struct {
 		line string
 		err  error
@@ -55,14 +55,14 @@ func ReadLine(ctx context.Context, in io.Reader, down <-chan struct{}) (string, 
 
 	done := make(chan result, 1)
 	go func() {
-		line, err := readLine(in)
+		line, err := readLineUnbuffered(in)
 		done <- result{line, err}
 	}()
 
 	select {
 	case r := <-done:
 		return r.line, r.err
-	case <-down:
+	case <-undeploying:
 		return "", i18n.Errorf("another terminal is undeploying it")
 	case <-ctx.Done():
 		return "", ctx.Err()
@@ -70,14 +70,14 @@ func ReadLine(ctx context.Context, in io.Reader, down <-chan struct{}) (string, 
 }
 
 // maxAnswerSize limits the answer to a question in bytes, because the input may have no line ending.
-const maxAnswer = 64 << 10
+const maxAnswerSize = 64 << 10
 
 // readLineUnbuffered reads a line byte by byte, because the next line belongs to the next question. The end of the
 // input also ends the line.
-func readLine(in io.Reader) (string, error) {
+func readLineUnbuffered(in io.Reader) (string, error) {
 	var line []byte
 	one := make([]byte, 1)
-	for len(line) <= maxAnswer {
+	for len(line) <= maxAnswerSize {
 		if _, err := io.ReadFull(in, one); err != nil || one[0] == '\n' {
 			return string(line), nil
 		}
@@ -85,7 +85,7 @@ func readLine(in io.Reader) (string, error) {
 		line = append(line, one[0])
 	}
 
-	return "", i18n.Errorf("the answer is longer than %d KiB", maxAnswer>>10)
+	return "", i18n.Errorf("the answer is longer than %d KiB", maxAnswerSize>>10)
 }
 
 // ErrRefused is returned when the user declines a plan or answers no to a question.

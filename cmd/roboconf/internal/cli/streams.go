@@ -35,13 +35,13 @@ func Standard() Streams {
 		Out:      os.Stdout,
 		Err:      os.Stderr,
 		lang:     new(languageFlag),
-		Color:    colorful(os.Stdout, os.Getenv),
-		ColorErr: colorful(os.Stderr, os.Getenv),
+		Color:    supportsColor(os.Stdout, os.Getenv),
+		ColorErr: supportsColor(os.Stderr, os.Getenv),
 	}
 }
 
 // supportsColor reports whether f is a terminal with colours and the user has not disabled them.
-func colorful(f *os.File, env func(string) string) bool {
+func supportsColor(f *os.File, env func(string) string) bool {
 	if env("NO_COLOR") != "" || env("TERM") == "dumb" {
 		return false
 	}

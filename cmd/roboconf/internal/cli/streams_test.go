@@ -30,7 +30,7 @@ func TestColorsAreForTerminalsOfPeopleWhoWantThem(t *testing.T) {
 		{"NO_COLOR", terminal, map[string]string{"NO_COLOR": "1"}, false},
 		{"dumb", terminal, map[string]string{"TERM": "dumb"}, false},
 	} {
-		if got := colorful(c.f, func(name string) string { return c.env[name] }); got != c.want {
+		if got := supportsColor(c.f, func(name string) string { return c.env[name] }); got != c.want {
 			t.Errorf("%s: %v", c.name, got)
 		}
 	}

@@ -22,14 +22,14 @@ type Styles struct {
 }
 
 // Styles returns the styles for the standard output.
-func (s Streams) Styles() Styles { return stylesOf(s.Color) }
+func (s Streams) Styles() Styles { return newStyles(s.Color) }
 
 // ErrStyles returns the styles for the standard error.
-func (s Streams) ErrStyles() Styles { return stylesOf(s.ColorErr) }
+func (s Streams) ErrStyles() Styles { return newStyles(s.ColorErr) }
 
 // newStyles returns styles with or without colours. It only uses the 16 ANSI colours, because the terminal fits them to
 // its background.
-func stylesOf(color bool) Styles {
+func newStyles(color bool) Styles {
 	if !color {
 		return Styles{}
 	}
@@ -40,7 +40,7 @@ func stylesOf(color bool) Styles {
 }
 
 // styleFor returns the style of a role.
-func (s Styles) of(r theme.Role) lipgloss.Style {
+func (s Styles) styleFor(r theme.Role) lipgloss.Style {
 	style := lipgloss.NewStyle().TabWidth(lipgloss.NoTabConversion)
 
 	if s.theme == nil {
@@ -60,7 +60,7 @@ func (s Styles) Paint(r theme.Role, text string) string {
 	if s.theme == nil || text == "" {
 		return text
 	}
-	return s.of(r).Render(text)
+	return s.styleFor(r).Render(text)
 }
 
 // Excerpt renders a part of a finding in the style of that part.
@@ -91,7 +91,7 @@ func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 				style = role(row, column)
 			}
 
-			return s.of(style).PaddingRight(2)
+			return s.styleFor(style).PaddingRight(2)
 		})
 
 	for line := range strings.SplitSeq(t.String(), "\n") {
@@ -109,7 +109,7 @@ func (s Styles) Tree(head string, parts []string) string {
 	if s.theme == nil || len(parts) == 0 {
 		return strings.Join(append([]string{head}, parts...), "\n  ") + "\n"
 	}
-	return tree.Root(head).Child(parts).EnumeratorStyle(s.of(theme.Muted).PaddingRight(1)).String() + "\n"
+	return tree.Root(head).Child(parts).EnumeratorStyle(s.styleFor(theme.Muted).PaddingRight(1)).String() + "\n"
 }
 
 // Help highlights the headings, commands and flags of a help text.
@@ -121,7 +121,7 @@ func (s Styles) Help(text string) string {
 	heading := ""
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		entry := helpEntry.FindString(line)
+		entry := helpEntryPattern.FindString(line)
 		switch {
 		case strings.HasSuffix(line, ":") && !strings.HasPrefix(line, " "):
 			heading = line
@@ -136,8 +136,8 @@ func (s Styles) Help(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// helpEntry matches the name of a command, or the flags, at the start of a line of a list.
-var helpEntry = regexp.MustCompile(`^  (-\w, |    -)?[\w-]+`)
+// helpEntryPattern matches the name of a command, or the flags, at the start of a line of a list.
+var helpEntryPattern = regexp.MustCompile(`^  (-\w, |    -)?[\w-]+`)
 
 // Sign renders the first word of a line, such as a plus sign, in the style of a role.
 func (s Styles) Sign(r theme.Role, line string) string {

@@ -12,7 +12,7 @@ func TestTree(t *testing.T) {
 		t.Errorf("without colours: got %q, want %q", got, want)
 	}
 
-	got := ansi.Strip(stylesOf(true).Tree("/vm/web",
+	got := ansi.Strip(newStyles(true).Tree("/vm/web",
 		parts))
 	want := "/vm/web\n├── runs on /vm\n└── needs MySQL\n"
 	if got != want {

@@ -12,36 +12,37 @@ import (
 )
 
 // AdviseUpgrade returns a message that suggests the commands that upgrade outdated instances.
-func AdviseUpgrade(of appdir.Selector) i18n.Text {
+func AdviseUpgrade(selector appdir.Selector) i18n.Text {
 	return i18n.Textf("outdated instances have older files or secrets; %s rolls out secrets; to upgrade all, run %s",
-		of.Apply(), of.Apply("--restart"))
+		selector.Apply(), selector.Apply("--restart"))
 }
 
 // awaitsRollback reports whether an aborted rollout has asked for the previous release, but instances are still in the
 // intermediate state in which the rollout left them.
-func notUndone(st api.Status) bool {
+func awaitsRollback(st api.Status) bool {
 	between := func(i api.Instance) bool { return i.Age != "" || i.Weight != nil || i.Surge }
 	return st.Rollout.State == manager.RolloutAborted && st.Rollout.Back && slices.ContainsFunc(st.Instances, between)
 }
 
 // writeRelease prints the release that a deployment should run, and what keeps the deployment from running it.
 func writeRelease(s cli.Streams, st api.Status) {
-	of := appdir.SelectorOfStatus(st)
+	selector := appdir.SelectorOfStatus(st)
 	r := st.Rollout
 	var name, gate i18n.Text = "no release", ""
 	if st.Release.Number != 0 {
 		name = st.Release.Words()
 	}
 	if r.Stage != "" {
-		gate = present.Gate(r, clock)
+		gate = present.Gate(r, formatTimeOfDay)
 	}
 	switch {
 	case r.Open():
-		s.Print("%s: %s", name, i18n.Join("\n  ", present.Rollout(r), gate, present.RolloutAdvice(r, of.CommandWith)))
-	case notUndone(st):
-		s.Print("%s: %s\n  the way back has not begun; run %s", name, present.Rollout(r), of.Command("back"))
+		s.Print("%s: %s",
+			name, i18n.Join("\n  ", present.Rollout(r), gate, present.RolloutAdvice(r, selector.CommandWith)))
+	case awaitsRollback(st):
+		s.Print("%s: %s\n  the way back has not begun; run %s", name, present.Rollout(r), selector.Command("back"))
 	case st.Outdated() > 0:
-		s.Print("%s: %s", name, AdviseUpgrade(of))
+		s.Print("%s: %s", name, AdviseUpgrade(selector))
 	case st.Release.Number != 0:
 		s.Print(name)
 	}

@@ -20,22 +20,22 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-func clock(t time.Time) string { return t.Local().Format("15:04:05") }
+func formatTimeOfDay(t time.Time) string { return t.Local().Format("15:04:05") }
 
 // Rules prints the alerts, rules, jobs, probes and running commands of a deployment. running tells whether its manager
 // is running.
-func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool, now time.Time) error {
+func Rules(s cli.Streams, selector appdir.Selector, a manager.Automation, running bool, now time.Time) error {
 	if !running {
-		s.Print("the manager is not running, so no rule and no job runs: %s starts it", of.Apply())
+		s.Print("the manager is not running, so no rule and no job runs: %s starts it", selector.Apply())
 	}
 	if len(a.Rules) == 0 {
 		s.Print("there are no rules; see docs/reference/rules.md")
 	}
 	if a.Frozen {
-		s.Print("all rules are frozen; %s lets them run again", of.CommandWith("do", "thaw rules"))
+		s.Print("all rules are frozen; %s lets them run again", selector.CommandWith("do", "thaw rules"))
 	}
 
-	writeAlarms(s, of, a.AlarmWords())
+	writeAlarms(s, selector, a.AlarmWords())
 
 	err := errors.Join(
 		writeColumns(s, ruleRows(s, a.Rules, now), "RULE", "EVENT", "COMMANDS", "SEEN", "RAN", "RESULT", "NEXT"),
@@ -46,7 +46,7 @@ func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool
 
 	for _, r := range a.Rules {
 		if !r.Accepted && !r.Last.IsZero() {
-			s.Print(observerHint(of, r))
+			s.Print(observerHint(selector, r))
 		}
 	}
 
@@ -56,7 +56,7 @@ func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool
 			text = i18n.Textf("runs for %s: %s", Ago(r.Started), r.Line)
 		}
 
-		text = i18n.Textf("%s; to end it: %s", text, of.CommandWith("do", shellword.Join("cancel", r.ID)))
+		text = i18n.Textf("%s; to end it: %s", text, selector.CommandWith("do", shellword.Join("cancel", r.ID)))
 		if !running {
 			text = "waits for the manager"
 		}
@@ -68,28 +68,28 @@ func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool
 }
 
 // tableRow is a row of the table of rules, jobs or probes.
-type row struct {
+type tableRow struct {
 	cells []string
 	// failedColumn is the index of the cell that reports a failure, or 0 if there is none.
-	failed int
+	failedColumn int
 }
 
 // resultRow returns a row that consists of cells, the result of the last run, and the time of the next run.
-func resultRow(s cli.Streams, cells []string, result i18n.Text, failed bool, next i18n.Text) row {
-	r := row{cells: append(cells, s.Text(result), s.Text(cmp.Or(next, "-")))}
+func resultRow(s cli.Streams, cells []string, result i18n.Text, failed bool, next i18n.Text) tableRow {
+	r := tableRow{cells: append(cells, s.Text(result), s.Text(cmp.Or(next, "-")))}
 	if failed {
-		r.failed = len(cells)
+		r.failedColumn = len(cells)
 	}
 	return r
 }
 
 // writeColumns writes a table without the columns that are empty in all rows.
-func writeColumns(s cli.Streams, rows []row, heads ...i18n.Text) error {
+func writeColumns(s cli.Streams, rows []tableRow, heads ...i18n.Text) error {
 	var head []string
 	var columns []int
 	shown := make([][]string, len(rows))
 	for column, name := range heads {
-		if !slices.ContainsFunc(rows, func(r row) bool { return r.cells[column] != "" }) {
+		if !slices.ContainsFunc(rows, func(r tableRow) bool { return r.cells[column] != "" }) {
 			continue
 		}
 
@@ -102,14 +102,14 @@ func writeColumns(s cli.Streams, rows []row, heads ...i18n.Text) error {
 	}
 
 	return s.Styles().Table(s.Out, head, shown, func(i, column int) theme.Role {
-		if rows[i].failed > 0 && rows[i].failed == columns[column] {
+		if rows[i].failedColumn > 0 && rows[i].failedColumn == columns[column] {
 			return theme.StateProblem
 		}
 		return theme.Text
 	})
 }
 
-func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []row) {
+func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []tableRow) {
 	for _, r := range rules {
 		when := r.WhenWords()
 		then := i18n.Raw(strings.Join(r.Commands, ", "))
@@ -118,7 +118,7 @@ func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []
 			then = r.Scale.SizeWords()
 		}
 
-		result := endings[r.Result.Ending]
+		result := endingLabels[r.Result.Ending]
 		failed := r.Result.Ending == manager.CommandFailed
 		if r.Observed {
 			result = "dry run"
@@ -126,13 +126,13 @@ func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []
 		}
 
 		cells := []string{r.Name, s.Text(when), s.Text(then), Ago(r.Event), Ago(r.Last)}
-		rows = append(rows, resultRow(s, cells, result, failed, i18n.Join("; ", r.NextWords(now, clock)...)))
+		rows = append(rows, resultRow(s, cells, result, failed, i18n.Join("; ", r.NextWords(now, formatTimeOfDay)...)))
 	}
 
 	return rows
 }
 
-func jobRows(s cli.Streams, jobs []manager.JobStatus) (rows []row) {
+func jobRows(s cli.Streams, jobs []manager.JobStatus) (rows []tableRow) {
 	for _, j := range jobs {
 		var next i18n.Text
 		if j.Suspended {
@@ -143,13 +143,13 @@ func jobRows(s cli.Streams, jobs []manager.JobStatus) (rows []row) {
 
 		cells := []string{j.Name, j.Times, j.Command, Ago(j.Last)}
 		ending := j.Result.Ending
-		rows = append(rows, resultRow(s, cells, endings[ending], ending == manager.CommandFailed, next))
+		rows = append(rows, resultRow(s, cells, endingLabels[ending], ending == manager.CommandFailed, next))
 	}
 
 	return rows
 }
 
-func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows []row) {
+func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows []tableRow) {
 	const chartWidth = 15
 	glyphs := theme.Choose(os.Getenv, true).Glyphs()
 	for _, p := range probes {
@@ -165,7 +165,7 @@ func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows
 
 		means, _ := p.Series(chartWidth, now)
 		chart, _, _ := widget.Chart(glyphs, means, 1)
-		rows = append(rows, row{cells: []string{
+		rows = append(rows, tableRow{cells: []string{
 			p.Name(), p.Component, quantity, fmt.Sprintf("%.30s", cmp.Or(p.Value(), "-")), minimum, maximum,
 			strconv.Itoa(p.Instances), Ago(p.At), chart[0], s.Text(i18n.Join("; ", p.NotesWords()...)),
 		}})
@@ -175,7 +175,7 @@ func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows
 }
 
 // endingLabels has the text that the RESULT column shows for each outcome of a command.
-var endings = map[manager.Ending]i18n.Text{
+var endingLabels = map[manager.Ending]i18n.Text{
 	manager.CommandDone: "[[result]]done", manager.CommandFailed: "[[result]]failed",
 	manager.CommandSkipped: "[[result]]skipped", manager.CommandCancelled: "[[result]]cancelled",
 	manager.RepairPending: "not repaired yet",

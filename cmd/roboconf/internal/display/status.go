@@ -27,19 +27,19 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-func updateFailed(i api.Instance) bool { return i.UpdateFailed }
+func hasFailedUpdate(i api.Instance) bool { return i.UpdateFailed }
 
 // Complete reports whether the application has settled and no rollout is unfinished. It returns false if there are no
 // instances.
 func Complete(st api.Status) bool {
-	return len(st.Instances) > 0 && st.Settled() && !st.Rollout.Open() && !notUndone(st)
+	return len(st.Instances) > 0 && st.Settled() && !st.Rollout.Open() && !awaitsRollback(st)
 }
 
 // writeSummary prints the lines that precede the table of instances: manager, broker, release, address, expiry, faults
 // and automation.
 func writeSummary(s cli.Streams, st api.Status) {
-	of := appdir.SelectorOfStatus(st)
-	by := i18n.Textf("its manager is not running: %s starts it", of.Apply())
+	selector := appdir.SelectorOfStatus(st)
+	by := i18n.Textf("its manager is not running: %s starts it", selector.Apply())
 	if st.Running {
 		by = i18n.Textf("managed by process %d", st.Pid)
 	}
@@ -70,15 +70,15 @@ func writeSummary(s cli.Streams, st api.Status) {
 	}
 
 	for _, a := range st.Faults {
-		s.Print("fault for %s: %s; end it with %s", Ago(a.Since), a.Fault, of.CommandWith("fault", a.Ends))
+		s.Print("fault for %s: %s; end it with %s", Ago(a.Since), a.Fault, selector.CommandWith("fault", a.Ends))
 	}
 
-	writeHolds(s, st, time.Now())
+	writeAutomationSummary(s, st, time.Now())
 }
 
 // Status prints a deployment with its instances.
 func Status(s cli.Streams, st api.Status) error {
-	of := appdir.SelectorOfStatus(st)
+	selector := appdir.SelectorOfStatus(st)
 	writeSummary(s, st)
 
 	if len(st.Instances) == 0 {
@@ -113,12 +113,12 @@ func Status(s cli.Streams, st api.Status) error {
 			s.Print("%s imports from an application that is not bound: %s", i.Path, command)
 		}
 
-		if _, err := io.WriteString(s.Out, s.Text(LastOutput(of, i.Path, i.Output))); err != nil {
+		if _, err := io.WriteString(s.Out, s.Text(LastOutput(selector, i.Path, i.Output))); err != nil {
 			return err
 		}
 	}
 
-	_, err = io.WriteString(s.Out, s.Text("%s%s", barrierText(st.Barrier), TroubleText(st, of, false)))
+	_, err = io.WriteString(s.Out, s.Text("%s%s", barrierText(st.Barrier), TroubleText(st, selector, false)))
 	return err
 }
 
@@ -137,7 +137,7 @@ func barrierText(b barrier.Result) i18n.Text {
 func StartedCount(st api.Status) i18n.Text {
 	started, all := st.Started()
 	switch unknown := st.Unknown(); {
-	case unknown == 0 && slices.ContainsFunc(st.Instances, updateFailed):
+	case unknown == 0 && slices.ContainsFunc(st.Instances, hasFailedUpdate):
 		return i18n.Textf("%d of %d started, but an update failed", started, all)
 	case unknown == 0 && st.Outdated() > 0:
 		return i18n.Textf("%d of %d started, %d outdated", started, all, st.Outdated())
@@ -152,7 +152,7 @@ func StartedCount(st api.Status) i18n.Text {
 
 // writeAutomationSummary prints the state of backups, the alerts, what is suspended, and when the accepted rules that
 // are on hold can run again.
-func writeHolds(s cli.Streams, st api.Status, now time.Time) {
+func writeAutomationSummary(s cli.Streams, st api.Status, now time.Time) {
 	for _, line := range present.Backup(st.Backup, now) {
 		s.Print("%s", line)
 	}
@@ -169,21 +169,21 @@ func writeHolds(s cli.Streams, st api.Status, now time.Time) {
 		case r.Until.IsZero():
 			s.Print("rule %s: no action possible now, because %s", r.Name, r.HoldWords())
 		case r.Until.After(now):
-			s.Print("rule %s: next action possible at %s, because %s", r.Name, clock(r.Until), r.HoldWords())
+			s.Print("rule %s: next action possible at %s, because %s", r.Name, formatTimeOfDay(r.Until), r.HoldWords())
 		}
 	}
 }
 
 // observerHint returns a reminder that a rule only observes, with the command that accepts it. It is shown for a rule
 // that would have run.
-func observerHint(of appdir.Selector, r manager.RuleStatus) i18n.Text {
-	return i18n.Textf("rule %s only observes (%s)", r.Name, of.CommandWith("do", "accept rules "+r.Name))
+func observerHint(selector appdir.Selector, r manager.RuleStatus) i18n.Text {
+	return i18n.Textf("rule %s only observes (%s)", r.Name, selector.CommandWith("do", "accept rules "+r.Name))
 }
 
 // writeAlarms prints one line for each alert.
-func writeAlarms(s cli.Streams, of appdir.Selector, alarms []i18n.Text) {
+func writeAlarms(s cli.Streams, selector appdir.Selector, alarms []i18n.Text) {
 	for _, text := range alarms {
-		fmt.Fprintln(s.Out, of.Complete(s.Text(manager.Alarm{Text: text}.Words())))
+		fmt.Fprintln(s.Out, selector.Complete(s.Text(manager.Alarm{Text: text}.Words())))
 	}
 }
 
@@ -287,7 +287,7 @@ func conditionRole(i api.Instance) theme.Role {
 }
 
 // LastOutput formats the last output of a failed recipe. It returns "" if there is no output.
-func LastOutput(of appdir.Selector, path string, lines []string) i18n.Text {
+func LastOutput(selector appdir.Selector, path string, lines []string) i18n.Text {
 	if len(lines) == 0 {
 		return ""
 	}
@@ -299,7 +299,8 @@ func LastOutput(of appdir.Selector, path string, lines []string) i18n.Text {
 		return text
 	})
 
-	return i18n.Textf("last output of %s (show all: %s):\n%s", path, of.CommandWith("logs", shellword.Join(path)), text)
+	return i18n.Textf("last output of %s (show all: %s):\n%s",
+		path, selector.CommandWith("logs", shellword.Join(path)), text)
 }
 
 // Addresses returns the addresses at which the published ports of a machine are reached on this host. See
@@ -308,7 +309,7 @@ func Addresses(published string) []i18n.Text {
 	var all []i18n.Text
 	for _, port := range strings.Fields(published) {
 		outside, inside, _ := strings.Cut(port, "->")
-		if !slices.Contains(notHTTP, inside) {
+		if !slices.Contains(nonHTTPPorts, inside) {
 			outside = "http://" + outside
 		}
 		all = append(all, i18n.Textf("port %s: %s", inside, outside))
@@ -318,7 +319,7 @@ func Addresses(published string) []i18n.Text {
 }
 
 // nonHTTPPorts are the usual ports of databases, queues and debuggers. Their addresses are shown without "http://".
-var notHTTP = []string{"1433", "1883", "3306", "5432", "5672", "5678", "6379", "9092", "9229", "11211", "27017"}
+var nonHTTPPorts = []string{"1433", "1883", "3306", "5432", "5672", "5678", "6379", "9092", "9229", "11211", "27017"}
 
 // Ago formats the time that has passed since a moment in a single unit, such as "5m". It returns "-" for the zero time.
 func Ago(since time.Time) string {
@@ -347,7 +348,7 @@ func NamesCause(failure i18n.Text, c lifecycle.Cause) bool {
 }
 
 // NotStarted returns the lines that say why an instance is not started.
-func NotStarted(of appdir.Selector, i api.Instance) i18n.Text {
+func NotStarted(selector appdir.Selector, i api.Instance) i18n.Text {
 	state, _ := i.Now()
 	head := i18n.Textf("[[state]]%s is %s", i.Path, state)
 	if i.Service && i.Problem != "" && i.State == lifecycle.Unresolved && i.Condition != "" { // between two attempts
@@ -359,24 +360,24 @@ func NotStarted(of appdir.Selector, i api.Instance) i18n.Text {
 		lines = append(lines, i18n.Textf("→ %s", command))
 	}
 
-	return i18n.Textf("%s\n%s", i18n.Join("\n  ", lines...), LastOutput(of, i.Path, i.Output))
+	return i18n.Textf("%s\n%s", i18n.Join("\n  ", lines...), LastOutput(selector, i.Path, i.Output))
 }
 
 // CostsLine returns a line that says which machines cost money and how to remove them, or "" if no machine does.
-func CostsLine(w api.Waiting, of appdir.Selector) i18n.Text {
+func CostsLine(w api.Waiting, selector appdir.Selector) i18n.Text {
 	costs := present.Costs(w)
 	if costs == "" {
 		return ""
 	}
-	return i18n.Textf("%s; to end that, run %s", costs, of.Command("destroy"))
+	return i18n.Textf("%s; to end that, run %s", costs, selector.Command("destroy"))
 }
 
 // TroubleText returns lines that explain why machines do not answer. It adds which machines cost money if there is such
 // a line, or if withCosts is set.
-func TroubleText(st api.Status, of appdir.Selector, costs bool) i18n.Text {
+func TroubleText(st api.Status, selector appdir.Selector, withCosts bool) i18n.Text {
 	w := st.Waiting()
 	lines := planline.Texts(slices.Concat(present.Troubles(w)...))
-	if line := CostsLine(w, of); line != "" && (costs || len(lines) > 0) {
+	if line := CostsLine(w, selector); line != "" && (withCosts || len(lines) > 0) {
 		lines = append(lines, line)
 	}
 

@@ -68,7 +68,7 @@ func TestStatusOfHeldRules(t *testing.T) {
 	}
 
 	want := "\nalarm: nothing is repaired\nrule grow: next action possible at " +
-		clock(soon) + ", because its sleep period is 2h0m0s\n" +
+		formatTimeOfDay(soon) + ", because its sleep period is 2h0m0s\n" +
 		"rule heal: no action possible now, because all rules are frozen\n" +
 		"rule web only observes (roboconf do --site '' accept rules web)\n"
 

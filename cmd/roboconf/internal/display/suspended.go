@@ -9,11 +9,11 @@ import (
 )
 
 // writeSuspended prints which rules and schedules do not run, and how they resume.
-func writeSuspended(s cli.Streams, of appdir.Selector, suspended api.Suspended) {
+func writeSuspended(s cli.Streams, selector appdir.Selector, suspended api.Suspended) {
 	if suspended.RulesResume {
 		s.Print("all rules are frozen since the restore; they resume when everything is started")
 	} else if suspended.Rules {
-		s.Print("all rules are frozen; %s lets them run again", of.CommandWith("do", "thaw rules"))
+		s.Print("all rules are frozen; %s lets them run again", selector.CommandWith("do", "thaw rules"))
 	}
 
 	var byRestore, byUser []string
@@ -31,6 +31,6 @@ func writeSuspended(s cli.Streams, of appdir.Selector, suspended api.Suspended) 
 	}
 	if len(byUser) > 0 {
 		s.Print("suspended schedules: %s; %s lets them run again",
-			strings.Join(byUser, ", "), of.CommandWith("do", "resume jobs"))
+			strings.Join(byUser, ", "), selector.CommandWith("do", "resume jobs"))
 	}
 }

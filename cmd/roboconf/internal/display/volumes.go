@@ -10,12 +10,12 @@ import (
 )
 
 // ReportKeptVolumes tells the user which volumes a removal has kept, and how to remove the volumes that cost money.
-func ReportKeptVolumes(s cli.Streams, of appdir.Selector, r api.Removal) {
+func ReportKeptVolumes(s cli.Streams, selector appdir.Selector, r api.Removal) {
 	if r.Environment == "" {
-		of = appdir.Selector{}
+		selector = appdir.Selector{}
 	}
 
-	list := strings.TrimSpace(of.CommandWith("volume list", ""))
+	list := strings.TrimSpace(selector.CommandWith("volume list", ""))
 	if r.Volumes > len(r.CloudVolumes)+len(r.HostVolumes) {
 		s.Notify("its volumes are kept: see %s", list)
 	}
@@ -36,7 +36,7 @@ func ReportKeptVolumes(s cli.Streams, of appdir.Selector, r api.Removal) {
 	}
 
 	if names != nil {
-		s.Notify("to remove the data for good: %s", of.CommandWith("volume remove", shellword.Join(names...)))
+		s.Notify("to remove the data for good: %s", selector.CommandWith("volume remove", shellword.Join(names...)))
 	}
 	if r.VolumesUnknown != "" {
 		s.Notify("warning: it is not known whether volumes are kept, and cost: %s; see %s", r.VolumesUnknown, list)

@@ -47,32 +47,32 @@ type Options struct {
 // Write prints one finding: its heading in the format of DIA-5, the source line with the relevant words underlined, the
 // fixes, and the related places.
 func Write(w io.Writer, p diag.Problem, o Options) error {
-	e := &excerpt{o: o}
-	e.head(p)
-	e.lines(p.Place, p.Range, p.Level())
+	e := &excerpt{options: o}
+	e.writeHeading(p)
+	e.writeSourceLine(p.Place, p.Range, p.Level())
 
 	for _, f := range p.Fixes[:min(len(p.Fixes), maxFixes)] {
-		e.note("fix:", f.Title.In(o.Language))
+		e.writeNote("fix:", f.Title.In(o.Language))
 	}
 
 	if more := len(p.Fixes) - maxFixes; more > 0 {
-		e.note("fix:", locale.In(o.Language, "… %d more in an editor", more))
+		e.writeNote("fix:", locale.In(o.Language, "… %d more in an editor", more))
 	}
 
 	for _, r := range p.Related {
-		where := place(o.Dir, r.Place, r.Range)
+		where := formatPlace(o.Dir, r.Place, r.Range)
 		if where != "" {
 			where += ": "
 		}
 
-		e.note("see:", where+r.Message.In(o.Language))
+		e.writeNote("see:", where+r.Message.In(o.Language))
 
 		if r.Place != p.Place || r.Range != p.Range {
-			e.lines(r.Place, r.Range, diag.Hint)
+			e.writeSourceLine(r.Place, r.Range, diag.Hint)
 		}
 	}
 
-	_, err := io.WriteString(w, e.b.String())
+	_, err := io.WriteString(w, e.text.String())
 	return err
 }
 
@@ -81,42 +81,43 @@ const maxFixes = 3
 
 // excerpt collects the rendered text of one finding.
 type excerpt struct {
-	b strings.Builder
-	o Options
+	text    strings.Builder
+	options Options
 }
 
 // tabWidth is the number of columns between two tab stops.
-const tab = 4
+const tabWidth = 4
 
-var parts = map[diag.Level]Part{diag.Severe: Severe, diag.Warning: Warning, diag.Hint: Hint}
+var partByLevel = map[diag.Level]Part{diag.Severe: Severe, diag.Warning: Warning, diag.Hint: Hint}
 
 func (e *excerpt) paint(part Part, text string) string {
-	if e.o.Paint == nil {
+	if e.options.Paint == nil {
 		return text
 	}
-	return e.o.Paint(part, text)
+	return e.options.Paint(part, text)
 }
 
 // writeHeading writes the line with the place, level, code and message of a finding.
-func (e *excerpt) head(p diag.Problem) {
+func (e *excerpt) writeHeading(p diag.Problem) {
 	if p.Place.File != "" {
-		p.Place.File = path.Join(e.o.Dir, p.Place.File)
+		p.Place.File = path.Join(e.options.Dir, p.Place.File)
 	}
 
-	line := locale.FindingLine(e.o.Language, p)
-	level := p.Level().Word(e.o.Language) + " " + string(p.Code)
-	line = e.wrap(strings.Replace(line, level, strings.ReplaceAll(level, " ", glue), 1), 0, "    ")
-	fmt.Fprintln(&e.b, strings.Replace(line, strings.ReplaceAll(level, " ", glue), e.paint(parts[p.Level()], level), 1))
+	line := locale.FindingLine(e.options.Language, p)
+	level := p.Level().Word(e.options.Language) + " " + string(p.Code)
+	line = e.wrap(strings.Replace(line, level, strings.ReplaceAll(level, " ", nonBreakingMark), 1), 0, "    ")
+	fmt.Fprintln(&e.text, strings.Replace(line, strings.ReplaceAll(level, " ", nonBreakingMark),
+		e.paint(partByLevel[p.Level()], level), 1))
 }
 
 // writeSourceLine writes the source line of a place, with the words of the place underlined. For a place that spans
 // several lines, it writes only the first.
-func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
-	if p.IsZero() || e.o.File == nil {
+func (e *excerpt) writeSourceLine(p source.Place, r source.Range, level diag.Level) {
+	if p.IsZero() || e.options.File == nil {
 		return
 	}
 
-	whole, lines := e.o.File(p.File)
+	whole, lines := e.options.File(p.File)
 	if lines == nil || r.Start.Line < 1 {
 		return
 	}
@@ -131,24 +132,25 @@ func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 		to = min(max(p.Span.End-span.Start, from), len(text))
 	}
 
-	text, from, to = near(text, from, to)
+	text, from, to = shortenAround(text, from, to)
 
-	before, start := expand(text[:from], 0)
-	marked, end := expand(text[from:to], start)
-	after, _ := expand(text[to:], end)
+	before, start := expandTabs(text[:from], 0)
+	marked, end := expandTabs(text[from:to], start)
+	after, _ := expandTabs(text[to:], end)
 	shown := before + marked + after
-	if room := e.o.Width - gutter; e.o.Width > 0 && room > 0 {
-		shown, start, end = window(shown, start, end, room)
+	if room := e.options.Width - gutterWidth; e.options.Width > 0 && room > 0 {
+		shown, start, end = cropLine(shown, start, end, room)
 	}
 
-	fmt.Fprintf(&e.b, "%s%s\n", e.paint(Margin, fmt.Sprintf("%5d |", r.Start.Line)), strings.TrimRight(" "+shown, " "))
-	fmt.Fprintf(&e.b, "%s %s%s\n", e.paint(Margin, "      |"), strings.Repeat(" ", start),
-		e.paint(parts[level], strings.Repeat("^", max(end-start, 1))))
+	fmt.Fprintf(&e.text, "%s%s\n",
+		e.paint(Margin, fmt.Sprintf("%5d |", r.Start.Line)), strings.TrimRight(" "+shown, " "))
+	fmt.Fprintf(&e.text, "%s %s%s\n", e.paint(Margin, "      |"), strings.Repeat(" ", start),
+		e.paint(partByLevel[level], strings.Repeat("^", max(end-start, 1))))
 }
 
 // shortenAround shortens a very long line to the part around text[from:to]. It returns the new line, and the offsets of
 // that range in it.
-func near(text string, from, to int) (string, int, int) {
+func shortenAround(text string, from, to int) (string, int, int) {
 	const limit, cut = 2000, "…"
 	if len(text) <= limit {
 		return text, from, to
@@ -178,16 +180,16 @@ func near(text string, from, to int) (string, int, int) {
 }
 
 // writeNote writes a line below the excerpt that begins with a label, such as "fix:".
-func (e *excerpt) note(kind i18n.Text, text string) {
-	label := locale.In(e.o.Language, kind)
+func (e *excerpt) writeNote(kind i18n.Text, text string) {
+	label := locale.In(e.options.Language, kind)
 	const lead = "      = "
 	indent := strings.Repeat(" ", len(lead)+uniseg.StringWidth(label)+1)
-	fmt.Fprintf(&e.b, "%s %s\n", e.paint(Margin, lead+label), e.wrap(text, len(indent), indent))
+	fmt.Fprintf(&e.text, "%s %s\n", e.paint(Margin, lead+label), e.wrap(text, len(indent), indent))
 }
 
 // expandTabs replaces tabs by spaces and control characters by U+FFFD, in a text that starts at the given column. It
 // also returns the column after the text.
-func expand(text string, column int) (string, int) {
+func expandTabs(text string, column int) (string, int) {
 	var b strings.Builder
 	for rest, state := text, -1; rest != ""; {
 		var cluster string
@@ -195,7 +197,7 @@ func expand(text string, column int) (string, int) {
 		cluster, rest, width, state = uniseg.FirstGraphemeClusterInString(rest, state)
 		switch {
 		case cluster == "\t":
-			width = tab - column%tab
+			width = tabWidth - column%tabWidth
 			cluster = strings.Repeat(" ", width)
 		case cluster < " " || cluster == "\x7f":
 			cluster = "\uFFFD"
@@ -210,7 +212,7 @@ func expand(text string, column int) (string, int) {
 }
 
 // formatPlace returns a place as file:line:column, or "" for the zero place.
-func place(dir string, p source.Place, r source.Range) string {
+func formatPlace(dir string, p source.Place, r source.Range) string {
 	if p.IsZero() {
 		return ""
 	}

@@ -102,7 +102,7 @@ func TestColorsChangeNothingButColors(t *testing.T) {
 
 // A terminal must never get the control characters of a file.
 func TestControlCharactersAreMarked(t *testing.T) {
-	if shown, width := expand("a\x1b[31m\x07\tb", 0); strings.ContainsAny(shown, "\x1b\x07\t") || width != 9 {
+	if shown, width := expandTabs("a\x1b[31m\x07\tb", 0); strings.ContainsAny(shown, "\x1b\x07\t") || width != 9 {
 		t.Errorf("got %q, %d cells", shown, width)
 	}
 }

@@ -7,18 +7,18 @@ import (
 )
 
 // gutterWidth is the width of the margin before a source line: its number, a bar and a space.
-const gutter = 8
+const gutterWidth = 8
 
 // nonBreakingMark temporarily replaces the spaces between words of one colour, so that they are not wrapped. No
 // sentence contains this character.
-const glue = "\x00"
+const nonBreakingMark = "\x00"
 
 // wrap breaks a text between words to fit the width. The first line starts at the given column, and the following lines
 // begin with indent.
-func (e *excerpt) wrap(text string, at int, indent string) string {
-	text = brief(text)
+func (e *excerpt) wrap(text string, column int, indent string) string {
+	text = shortenLongWords(text)
 
-	if e.o.Width <= len(indent)+minimum {
+	if e.options.Width <= len(indent)+minTextWidth {
 		return text
 	}
 
@@ -27,16 +27,16 @@ func (e *excerpt) wrap(text string, at int, indent string) string {
 		width := uniseg.StringWidth(word)
 		switch {
 		case i == 0:
-		case at+1+width > e.o.Width:
+		case column+1+width > e.options.Width:
 			b.WriteString("\n" + indent)
-			at = len(indent)
+			column = len(indent)
 		default:
 			b.WriteByte(' ')
-			at++
+			column++
 		}
 
 		b.WriteString(word)
-		at += width
+		column += width
 	}
 
 	return b.String()
@@ -44,13 +44,13 @@ func (e *excerpt) wrap(text string, at int, indent string) string {
 
 // minTextWidth is the number of columns that must be left beside the indentation. With fewer, a text is not wrapped or
 // cropped.
-const minimum = 20
+const minTextWidth = 20
 
 // cropLine returns the part of a line around the columns [start, end) that fits into room columns, and the position of
 // that range in the result. An ellipsis replaces the omitted text.
-func window(line string, start, end, room int) (shown string, from, to int) {
+func cropLine(line string, start, end, room int) (shown string, from, to int) {
 	width := uniseg.StringWidth(line)
-	if width <= room || room < minimum {
+	if width <= room || room < minTextWidth {
 		return line, start, end
 	}
 
@@ -99,7 +99,7 @@ func window(line string, start, end, room int) (shown string, from, to int) {
 }
 
 // shortenLongWords shortens the words of a sentence that are too long to read, such as a name of several megabytes.
-func brief(sentence string) string {
+func shortenLongWords(sentence string) string {
 	const limit = 2000
 	if len(sentence) <= limit {
 		return sentence

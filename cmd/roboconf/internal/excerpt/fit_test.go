@@ -27,7 +27,7 @@ func TestWindows(t *testing.T) {
 		{"longer than the room", abc, 0, 36, "abcdefghijklmnopqrstuvwx…", 0, 24},
 		{"wide characters are not cut", wide, 40, 44, "… 本" + strings.Repeat("日本", 5) + "…", 8, 12},
 	} {
-		shown, from, to := window(c.line, c.start, c.end, 25)
+		shown, from, to := cropLine(c.line, c.start, c.end, 25)
 		if got := uniseg.StringWidth(shown); got > 25 {
 			t.Errorf("%s: %d columns", c.name, got)
 		}
@@ -44,13 +44,13 @@ func FuzzWindow(f *testing.F) {
 	f.Add(strings.Repeat("日本é", 20), 41, 44, 31)
 
 	f.Fuzz(func(t *testing.T, line string, start, end, room int) {
-		line, _ = expand(line, 0)
+		line, _ = expandTabs(line, 0)
 		width := uniseg.StringWidth(line)
-		if start < 0 || end < start || start > width || end > width || room < minimum || room > 1000 {
+		if start < 0 || end < start || start > width || end > width || room < minTextWidth || room > 1000 {
 			return
 		}
 
-		shown, from, to := window(line, start, end, room)
+		shown, from, to := cropLine(line, start, end, room)
 		if got := uniseg.StringWidth(shown); got > room {
 			t.Fatalf("%q has %d columns, room is %d", shown, got, room)
 		}
@@ -88,7 +88,7 @@ func TestWidth(t *testing.T) {
 	}
 
 	colored := render(t, p, Options{Width: 40, Paint: bold})
-	if !strings.Contains(colored, "\x1b[2mhint X_TRAILING_BLANKS\x1b[m") || strings.Contains(colored, glue) {
+	if !strings.Contains(colored, "\x1b[2mhint X_TRAILING_BLANKS\x1b[m") || strings.Contains(colored, nonBreakingMark) {
 		t.Errorf("level and code are coloured as one:\n%q", colored)
 	}
 }

@@ -54,16 +54,16 @@ func (tr Translator) Page(cmd *cobra.Command) string {
 		section("Aliases:", wrap("  ", 2, cmd.NameAndAliases()))
 	}
 
-	section("Examples:", tr.examples(cmd.Example))
+	section("Examples:", tr.formatExamples(cmd.Example))
 	others := "Available Commands:"
 	for _, group := range cmd.Groups() {
-		section(group.Title, tr.commands(cmd, group.ID))
+		section(group.Title, tr.formatCommands(cmd, group.ID))
 		others = "Additional Commands:"
 	}
 
-	section(others, tr.commands(cmd, ""))
-	section("Flags:", tr.flags(cmd.LocalFlags()))
-	section("Global Flags:", tr.flags(cmd.InheritedFlags()))
+	section(others, tr.formatCommands(cmd, ""))
+	section("Flags:", tr.formatFlags(cmd.LocalFlags()))
+	section("Global Flags:", tr.formatFlags(cmd.InheritedFlags()))
 
 	if cmd.HasAvailableSubCommands() {
 		more := tr(`Use "%s [command] --help" for more information about a command.`)
@@ -73,22 +73,22 @@ func (tr Translator) Page(cmd *cobra.Command) string {
 	return strings.Join(parts, "\n")
 }
 
-var placeholder = regexp.MustCompile(`[A-Z]{2,}`)
+var placeholderPattern = regexp.MustCompile(`[A-Z]{2,}`)
 
 // Usage returns the usage line of a command, with translated placeholders for its arguments.
 func (tr Translator) Usage(cmd *cobra.Command) string {
-	return strings.TrimSuffix(cmd.CommandPath(), cmd.Name()) + placeholder.ReplaceAllStringFunc(cmd.Use, tr)
+	return strings.TrimSuffix(cmd.CommandPath(), cmd.Name()) + placeholderPattern.ReplaceAllStringFunc(cmd.Use, tr)
 }
 
 // formatExamples translates the comments of examples. A comment that does not fit beside its command is placed above
 // it.
-func (tr Translator) examples(text string) string {
+func (tr Translator) formatExamples(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		command, comment, found := strings.Cut(strings.TrimSuffix(line, "\n"), " # ")
 		if !found {
 			b.WriteString(command + "\n")
-		} else if both := command + " # " + tr(comment); columns(both) <= Width {
+		} else if both := command + " # " + tr(comment); textWidth(both) <= Width {
 			b.WriteString(both + "\n")
 		} else {
 			b.WriteString("  # " + tr(comment) + "\n" + strings.TrimRight(command, " ") + "\n")
@@ -99,25 +99,25 @@ func (tr Translator) examples(text string) string {
 }
 
 // formatCommands lists the visible subcommands of a group with their short descriptions.
-func (tr Translator) commands(parent *cobra.Command, group string) string {
+func (tr Translator) formatCommands(parent *cobra.Command, group string) string {
 	var b strings.Builder
 	for _, cmd := range parent.Commands() {
 		if !cmd.Hidden && cmd.GroupID == group {
-			b.WriteString(row("  "+cmd.Name(), cmd.NamePadding()+3, tr(cmd.Short)))
+			b.WriteString(formatRow("  "+cmd.Name(), cmd.NamePadding()+3, tr(cmd.Short)))
 		}
 	}
 	return b.String()
 }
 
 // formatFlags lists the visible flags with their descriptions.
-func (tr Translator) flags(set *pflag.FlagSet) string {
+func (tr Translator) formatFlags(set *pflag.FlagSet) string {
 	var rows [][2]string
 	set.VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
 			rows = append(rows, [2]string{tr.flagName(f), tr.flagUsage(f) + tr.flagNotes(f)})
 		}
 	})
-	return table(rows)
+	return formatTable(rows)
 }
 
 // valueNames replaces those type names of pflag that mean nothing to users.

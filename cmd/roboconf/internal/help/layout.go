@@ -11,23 +11,23 @@ const (
 	// Width is the number of columns into which the help fits.
 	Width = 80
 	// maxNameWidth limits the first column of a table. The description of a longer name begins on the next line.
-	widestColumn = 32
+	maxNameWidth = 32
 )
 
-func columns(text string) int { return utf8.RuneCountInString(text) }
+func textWidth(text string) int { return utf8.RuneCountInString(text) }
 
 // wordPattern matches a word together with the French punctuation that must stay on the same line.
-var word = regexp.MustCompile(`(« )?\S+( [:;?!»]\S*)*`)
+var wordPattern = regexp.MustCompile(`(« )?\S+( [:;?!»]\S*)*`)
 
 // wrap breaks a text into lines that fit Width. The first line begins with head, and the others are indented.
 func wrap(head string, indent int, text string) string {
 	var b strings.Builder
 	line := head
-	for i, w := range word.FindAllString(text, -1) {
+	for i, w := range wordPattern.FindAllString(text, -1) {
 		switch {
 		case i == 0:
 			line += w
-		case columns(line)+1+columns(w) > Width:
+		case textWidth(line)+1+textWidth(w) > Width:
 			b.WriteString(line + "\n")
 			line = strings.Repeat(" ", indent) + w
 		default:
@@ -39,23 +39,23 @@ func wrap(head string, indent int, text string) string {
 }
 
 // formatRow returns a name followed by its description, which begins at the given column.
-func row(name string, column int, text string) string {
-	if gap := column - columns(name); gap > 0 {
+func formatRow(name string, column int, text string) string {
+	if gap := column - textWidth(name); gap > 0 {
 		return wrap(name+strings.Repeat(" ", gap), column, text)
 	}
-	return wrap(name[:len(name)-len(strings.TrimLeft(name, " "))], 6, name) + row("", column, text)
+	return wrap(name[:len(name)-len(strings.TrimLeft(name, " "))], 6, name) + formatRow("", column, text)
 }
 
 // formatTable formats pairs of a name and a description, with the descriptions aligned.
-func table(rows [][2]string) string {
+func formatTable(rows [][2]string) string {
 	column := 0
 	for _, r := range rows {
-		column = min(max(column, columns(r[0])+2), widestColumn)
+		column = min(max(column, textWidth(r[0])+2), maxNameWidth)
 	}
 
 	var b strings.Builder
 	for _, r := range rows {
-		b.WriteString(row(r[0]+" ", column, r[1]))
+		b.WriteString(formatRow(r[0]+" ", column, r[1]))
 	}
 
 	return b.String()
@@ -63,8 +63,8 @@ func table(rows [][2]string) string {
 
 var (
 	// softBreak matches a line break inside a sentence.
-	softBreak = regexp.MustCompile(`(?m)^(\S.*[^.:\n])\n(\S)`)
-	tableRow  = regexp.MustCompile(`^( +\S.*?)  +(\S.*)$`)
+	softBreak       = regexp.MustCompile(`(?m)^(\S.*[^.:\n])\n(\S)`)
+	tableRowPattern = regexp.MustCompile(`^( +\S.*?)  +(\S.*)$`)
 )
 
 // reflow wraps the description of a command again. A line break after a sentence is kept. An indented line that is
@@ -77,7 +77,7 @@ func reflow(text string) string {
 	var b strings.Builder
 	var rows [][2]string
 	for line := range strings.SplitSeq(text, "\n") {
-		if m := tableRow.FindStringSubmatch(line); m != nil {
+		if m := tableRowPattern.FindStringSubmatch(line); m != nil {
 			rows = append(rows, [2]string{m[1], m[2]})
 			continue
 		}
@@ -88,14 +88,14 @@ func reflow(text string) string {
 			continue
 		}
 
-		b.WriteString(table(rows) + wrap(line[:indent], indent, line))
+		b.WriteString(formatTable(rows) + wrap(line[:indent], indent, line))
 		rows = nil
 	}
 
-	return b.String() + table(rows)
+	return b.String() + formatTable(rows)
 }
 
-var link = regexp.MustCompile(`\[([^]]+)\]\(([^)#]*)[^)]*\)`)
+var linkPattern = regexp.MustCompile(`\[([^]]+)\]\(([^)#]*)[^)]*\)`)
 
 // Markdown formats a page of docs/start for a terminal. Code blocks stay unchanged and are not indented, because
 // readers copy them. A link is followed by the path of its page.
@@ -109,8 +109,8 @@ func Markdown(page string) string {
 			continue
 		}
 
-		part = link.ReplaceAllStringFunc(part, func(found string) string {
-			m := link.FindStringSubmatch(found)
+		part = linkPattern.ReplaceAllStringFunc(part, func(found string) string {
+			m := linkPattern.FindStringSubmatch(found)
 			return m[1] + " (" + path.Join("docs/start", m[2]) + ")"
 		})
 

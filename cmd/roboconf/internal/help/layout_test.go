@@ -14,7 +14,7 @@ func TestReflow(t *testing.T) {
 		long + " « mot »":                 long + "\n« mot »\n",
 		"Use:\n  a    x\n  bcd  y\nEnd":   "Use:\n  a    x\n  bcd  y\nEnd\n",
 		"  a  x\n     y":                  "  a  x y\n",
-		"  " + long + "  x":               "  " + long + "\n" + strings.Repeat(" ", widestColumn) + "x\n",
+		"  " + long + "  x":               "  " + long + "\n" + strings.Repeat(" ", maxNameWidth) + "x\n",
 	} {
 		if got := reflow(text); got != want {
 			t.Errorf("%q is\n%s\nwant\n%s", text, got, want)

@@ -121,7 +121,7 @@ func (s Scope) DefaultToRemove() (deployment.Record, bool) {
 }
 
 // noDefaultError returns an error that explains why the scope has no default deployment, and what the user can do.
-func (s Scope) whyNoDefault() error {
+func (s Scope) noDefaultError() error {
 	elsewhere := environment.ElsewhereHint(appdir.Current())
 
 	switch {
@@ -130,7 +130,8 @@ func (s Scope) whyNoDefault() error {
 	case s.Damaged != nil:
 		return i18n.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", s.Damaged)
 	case len(s.Own) > 1 && s.inApplication():
-		return i18n.Errorf("this application has no lab, and runs in several environments; add %s", atFlags(s.Own))
+		return i18n.Errorf("this application has no lab, and runs in several environments; add %s",
+			formatAtFlags(s.Own))
 	case len(s.Own) > 1:
 		return i18n.Errorf("find the deployment: there are %d on this host; choose one with --site", len(s.Own))
 	case len(s.Others) == 1:
@@ -148,7 +149,7 @@ func (s Scope) whyNoDefault() error {
 }
 
 // formatAtFlags returns a text such as "--at a or --at b", with one flag for the environment of each deployment.
-func atFlags(list []deployment.Record) i18n.Text {
+func formatAtFlags(list []deployment.Record) i18n.Text {
 	var flags []string
 	for _, f := range list {
 		flags = append(flags, shellword.Join("--at", f.Environment))
@@ -172,7 +173,7 @@ func (h *Host) Choose(ctx context.Context, named string) (Deployed, error) {
 
 	f, found := scope.Default()
 	if !found {
-		return Deployed{}, cmp.Or(h.CheckLostState(ctx, scope), scope.whyNoDefault())
+		return Deployed{}, cmp.Or(h.CheckLostState(ctx, scope), scope.noDefaultError())
 	}
 
 	h.NameDefault(scope, f)
@@ -191,7 +192,7 @@ func (h *Host) chooseNamed(ctx context.Context, named string) (Deployed, error) 
 	}
 
 	if named == "" {
-		h.notify(i18n.Textf("no application was named: this acts on %s", d.Name))
+		h.notifyOnce(i18n.Textf("no application was named: this acts on %s", d.Name))
 	} else {
 		h.NameEnvironment(named, d)
 	}
@@ -286,9 +287,10 @@ func (h *Host) NameDefault(scope Scope, f deployment.Record) {
 	case scope.inApplication():
 		h.NameEnvironment("", Deployed{Name: f.Name, Environment: f.Environment})
 	case f.Environment == "":
-		h.notify(i18n.Textf("no application was named: this acts on the lab of %s (%s)", f.Name, f.Source))
+		h.notifyOnce(i18n.Textf("no application was named: this acts on the lab of %s (%s)", f.Name, f.Source))
 	default:
-		h.notify(i18n.Textf("no application was named: this acts on %s in %s (%s)", f.Name, f.Environment, f.Source))
+		h.notifyOnce(i18n.Textf("no application was named: this acts on %s in %s (%s)",
+			f.Name, f.Environment, f.Source))
 	}
 }
 
@@ -296,7 +298,7 @@ func (h *Host) NameDefault(scope Scope, f deployment.Record) {
 // the environment.
 func (h *Host) NameEnvironment(named string, d Deployed) {
 	if _, name := deployment.SplitReference(named); name == "" && d.Environment != "" {
-		h.notify(i18n.Textf("no environment was named: this acts on %s in %s", d.Name, d.Environment))
+		h.notifyOnce(i18n.Textf("no environment was named: this acts on %s in %s", d.Name, d.Environment))
 	}
 }
 
@@ -305,17 +307,17 @@ func (h *Host) NameEnvironment(named string, d Deployed) {
 func (h *Host) NameSimulation(dir string) {
 	hint := environment.ElsewhereHint(dir)
 	if running := h.DeploymentsOf(dir); len(running) > 0 && running[0].Environment != "" {
-		hint = i18n.Textf("; to ask an environment, add %s", atFlags(running))
+		hint = i18n.Textf("; to ask an environment, add %s", formatAtFlags(running))
 	}
 
 	if hint != "" {
-		h.notify(i18n.Textf("no lab runs, so this simulates the files%s", hint))
+		h.notifyOnce(i18n.Textf("no lab runs, so this simulates the files%s", hint))
 	}
 }
 
 // notifyOnce shows a notice unless it repeats the previous one, because a command that waits chooses its deployment
 // many times.
-func (h *Host) notify(notice i18n.Text) {
+func (h *Host) notifyOnce(notice i18n.Text) {
 	if notice == h.lastNotice || h.Progress == nil {
 		return
 	}

@@ -71,7 +71,7 @@ func (h *Host) ConnectTo(ctx context.Context, f deployment.Record) (Deployed, er
 // openIfRemote returns the remote application of a reference if the manager of its environment runs on another host,
 // and nil otherwise. It also returns nil for a deployment that exists on this host, even if its files now name another
 // host.
-func (h *Host) remoteOf(reference string, o remote.Options) (*remote.Application, error) {
+func (h *Host) openIfRemote(reference string, o remote.Options) (*remote.Application, error) {
 	dir, name := deployment.SplitReference(reference)
 	root, err := deployment.Root(os.Getenv)
 	if err != nil || name == "" || appdir.CheckFolder(dir) != nil {
@@ -90,7 +90,7 @@ func (h *Host) remoteOf(reference string, o remote.Options) (*remote.Application
 func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Application, error) {
 	e, err := environment.Open(dir, name)
 	if err == nil {
-		o.Last, err = lastServer(dir, e)
+		o.Last, err = checkLastServer(dir, e)
 	}
 
 	if err != nil || e.Manager == (environment.Host{}) {
@@ -106,7 +106,7 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 		o.Allow = Consent(dir, false)
 	}
 
-	o.Platforms, o.Lock = h.Platforms(), lockOf(deployment.In(dir, name))
+	o.Platforms, o.Lock = h.Platforms(), buildLockPath(deployment.In(dir, name))
 	o.Programs = Programs(o.Progress)
 	o.Committed = server.Committed()
 	o.Dir = dir
@@ -141,13 +141,13 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 // the manager is on this host, adjust may change the gateway before it is used; adjust may be nil. remoteOptions apply
 // if the manager is on another host.
 func (h *Host) Connect(
-	reference string, far remote.Options, adjust func(*server.Gateway),
+	reference string, remoteOptions remote.Options, adjust func(*server.Gateway),
 ) (d Deployed, disconnect func() error, err error) {
 	if UsesLogin(reference) {
-		return connectLogin(reference, far.Allow)
+		return connectWithLogin(reference, remoteOptions.Allow)
 	}
 
-	r, err := h.remoteOf(reference, far)
+	r, err := h.openIfRemote(reference, remoteOptions)
 	if err != nil {
 		return d, nil, err
 	}
@@ -182,7 +182,7 @@ func (h *Host) Connect(
 	name := d.Environment
 	if name != "" {
 		check := func(ctx context.Context) error { return h.checkPreviousServer(ctx, dir, name) }
-		d.Transport = doubtingAbsence(d.Transport, check)
+		d.Transport = checkWhenNotDeployed(d.Transport, check)
 	}
 
 	return d.withProject(), disconnect, nil
@@ -191,16 +191,16 @@ func (h *Host) Connect(
 // ConnectCommand is like Connect, but the connection stays open until the Host is closed at the end of the command.
 // Later calls with the same reference return the same connection.
 func (h *Host) ConnectCommand(reference string) (Deployed, error) {
-	if d, known := h.known[reference]; known {
+	if d, known := h.connections[reference]; known {
 		return d, nil
 	}
 
 	d, disconnect, err := h.Connect(reference, remote.Options{Progress: h.Progress}, nil)
 	if err == nil {
-		if h.known == nil {
-			h.known = map[string]Deployed{}
+		if h.connections == nil {
+			h.connections = map[string]Deployed{}
 		}
-		h.known[reference], h.closers = d, append(h.closers, disconnect)
+		h.connections[reference], h.closers = d, append(h.closers, disconnect)
 	}
 
 	return d, err
@@ -252,10 +252,10 @@ func (h *Host) connectToAll(ctx context.Context, records []deployment.Record) ([
 
 // FindDeployed connects to the deployment of a folder or a name, wherever its manager runs. Unlike Choose, it never
 // falls back to a default.
-func (h *Host) FindDeployed(ctx context.Context, what string) (Deployed, error) {
-	what = appdir.ModelOf(what)
-	if UsesLogin(what) {
-		return h.findByLogin(ctx, what)
+func (h *Host) FindDeployed(ctx context.Context, reference string) (Deployed, error) {
+	reference = appdir.ModelOf(reference)
+	if UsesLogin(reference) {
+		return h.findByLogin(ctx, reference)
 	}
 
 	root, err := deployment.Root(os.Getenv)
@@ -263,21 +263,21 @@ func (h *Host) FindDeployed(ctx context.Context, what string) (Deployed, error) 
 		return Deployed{}, err
 	}
 
-	what = h.DeployedAs(root, what)
-	f, notHere := h.At(root).Find(what)
-	if notHere == nil {
+	reference = h.DeployedAs(root, reference)
+	f, findErr := h.At(root).Find(reference)
+	if findErr == nil {
 		return h.ConnectTo(ctx, f.Record)
 	}
-	if _, name := deployment.SplitReference(what); name == "" || !errors.Is(notHere, api.ErrNoDeployment) {
-		return Deployed{}, notHere
+	if _, name := deployment.SplitReference(reference); name == "" || !errors.Is(findErr, api.ErrNoDeployment) {
+		return Deployed{}, findErr
 	}
 
-	d, err := h.ConnectCommand(what)
+	d, err := h.ConnectCommand(reference)
 	if err != nil {
 		return Deployed{}, err
 	}
 	if d.Remote == nil {
-		return Deployed{}, notHere
+		return Deployed{}, findErr
 	}
 	if _, err := client.Get(ctx, d.Client, api.GetApplications, api.None{}); err != nil {
 		return Deployed{}, err
@@ -288,10 +288,11 @@ func (h *Host) FindDeployed(ctx context.Context, what string) (Deployed, error) 
 
 // MaybeDeployed is like FindDeployed, but for commands that simulate the files if nothing is deployed. A missing lab is
 // not an error: found is then false, and the user may be told that the files are simulated.
-func (h *Host) MaybeDeployed(ctx context.Context, what string) (d Deployed, there bool, err error) {
-	d, err = h.FindDeployed(ctx, what)
-	if _, environment := deployment.SplitReference(what); errors.Is(err, api.ErrNoDeployment) && environment == "" {
-		h.NameSimulation(what)
+func (h *Host) MaybeDeployed(ctx context.Context, reference string) (d Deployed, found bool, err error) {
+	d, err = h.FindDeployed(ctx, reference)
+	if _, environment := deployment.SplitReference(reference); errors.Is(err, api.ErrNoDeployment) &&
+		environment == "" {
+		h.NameSimulation(reference)
 		return d, false, nil
 	}
 	return d, err == nil, err
@@ -299,14 +300,14 @@ func (h *Host) MaybeDeployed(ctx context.Context, what string) (d Deployed, ther
 
 // DeployedAs returns the folder or name under which an application is deployed. For the model of a Maven project this
 // is the folder of the project, unless the model was deployed alone.
-func (h *Host) DeployedAs(root, what string) string {
-	project := workspace.ProjectOf(what)
-	if project == what {
-		return what
+func (h *Host) DeployedAs(root, reference string) string {
+	project := workspace.ProjectOf(reference)
+	if project == reference {
+		return reference
 	}
 
-	if _, err := h.At(root).Find(what); err == nil {
-		return what
+	if _, err := h.At(root).Find(reference); err == nil {
+		return reference
 	}
 
 	return project

@@ -35,7 +35,7 @@ func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
 		appdir.CompleteEnvironments(cmd, "at")
 
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			if err := refuseEmpty(cmd, args); err != nil {
+			if err := checkNoEmptyArguments(cmd, args); err != nil {
 				return err
 			}
 
@@ -64,7 +64,7 @@ func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
 
 // checkNoEmptyArguments returns an error if a destructive command got an empty argument, --at or --site, as happens
 // with an unset shell variable. The default value would then apply to something else, or to everything.
-func refuseEmpty(cmd *cobra.Command, args []string) error {
+func checkNoEmptyArguments(cmd *cobra.Command, args []string) error {
 	blank := func(word string) bool { return strings.TrimSpace(word) == "" }
 	empty := func(name string) bool {
 		return cmd.Flags().Changed(name) && blank(cmd.Flags().Lookup(name).Value.String())
@@ -83,13 +83,13 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// siteIsArgument is the annotation of commands whose flag --site stands for their first argument.
-const siteIsArgument = "site is argument"
+// siteIsArgumentAnnotation is the annotation of commands whose flag --site stands for their first argument.
+const siteIsArgumentAnnotation = "site is argument"
 
 // SiteFlag returns the flag from which a command reads its application. It returns nil if the command takes the
 // application as its first argument.
 func SiteFlag(cmd *cobra.Command) *pflag.Flag {
-	if cmd.Annotations[siteIsArgument] != "" {
+	if cmd.Annotations[siteIsArgumentAnnotation] != "" {
 		return nil
 	}
 	return cmd.Flags().Lookup("site")
@@ -105,25 +105,25 @@ func (h *Host) AcceptSite(commands ...*cobra.Command) {
 // PrependApplication adds --site to a command, and wraps RunE so that the value of the flag is passed as the first
 // argument. For a command that has other arguments, beginsWithApp reports whether the arguments already begin with the
 // application. If they do not and --site is not set, "" is inserted as the first argument.
-func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) bool) {
-	cmd.Annotations = map[string]string{siteIsArgument: "true"}
+func (h *Host) PrependApplication(cmd *cobra.Command, beginsWithApp func(args []string) bool) {
+	cmd.Annotations = map[string]string{siteIsArgumentAnnotation: "true"}
 
 	application := cmd.Flags().String("site", "", "the application, in place of the first argument")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		given := len(args) > 0 && (named == nil || named(args))
+		given := len(args) > 0 && (beginsWithApp == nil || beginsWithApp(args))
 		switch {
 		case given && h.isEnvironment(cmd, args[0]):
 			return i18n.Errorf("%s is an environment of this application: write --at %s", args[0],
 				shellword.Join(args[0]))
-		case given && h.meaningOf(args[0]) == ambiguous:
+		case given && h.classifyArgument(args[0]) == argumentIsAmbiguous:
 			return i18n.Errorf("%s is a part of this application, and also the name of another one; "+
 				"to choose the other one, write --site %s", args[0], shellword.Join(args[0]))
 		case *application != "" && given:
 			return i18n.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
 		case *application != "":
 			args = append([]string{*application}, args...)
-		case !given && named != nil:
+		case !given && beginsWithApp != nil:
 			args = append([]string{""}, args...)
 		}
 
@@ -139,7 +139,7 @@ func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) 
 // application instead.
 func (h *Host) isEnvironment(cmd *cobra.Command, arg string) bool {
 	return cmd.Flags().Lookup("at") != nil && slices.Contains(environment.List(appdir.Current()), arg) &&
-		h.meaningOf(arg) != anApplication
+		h.classifyArgument(arg) != argumentIsApplication
 }
 
 // AcceptApplication lets the user name the application as an extra first argument of a command that has --site and
@@ -148,7 +148,7 @@ func (h *Host) AcceptApplication(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 || cmd.ArgsLenAtDash() == 1 || SiteFlag(cmd).Changed || cmd.ValidateArgs(args[1:]) != nil ||
-			(h.meaningOf(args[0]) != anApplication && !namesByLogin(cmd, args[0])) {
+			(h.classifyArgument(args[0]) != argumentIsApplication && !isResolvedByLogin(cmd, args[0])) {
 			return run(cmd, args)
 		}
 		return errors.Join(cmd.Flags().Set("site", appdir.ModelOf(args[0])), run(cmd, args[1:]))

@@ -20,7 +20,7 @@ import (
 
 // checkLastServer returns the value for remote.Options.Last, which is "" unless the environment runs on one server. It
 // returns an error if the files of the environment no longer name the server on which it was last seen.
-func lastServer(dir string, e environment.Environment) (remote.LastServer, error) {
+func checkLastServer(dir string, e environment.Environment) (remote.LastServer, error) {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return "", err
@@ -36,7 +36,7 @@ func lastServer(dir string, e environment.Environment) (remote.LastServer, error
 
 // checkWhenNotDeployed wraps a transport so that check is called before two kinds of answers are passed on: a first
 // plan that could be applied, and the error that there is nothing to remove. An error from check replaces the answer.
-func doubtingAbsence(next client.Transport, check func(context.Context) error) client.Transport {
+func checkWhenNotDeployed(next client.Transport, check func(context.Context) error) client.Transport {
 	return func(ctx context.Context, request client.Request, take client.Take) error {
 		if _, plans := request.Parameters.(*api.PlanQuery); plans {
 			return next(ctx, request, func(text json.RawMessage) error {

@@ -18,7 +18,9 @@ func TestOnlyAbsenceIsDoubted(t *testing.T) {
 			return absent
 		}
 
-		c := &client.Client{Transport: doubtingAbsence(gateway, func(context.Context) error { return api.ErrRefused })}
+		c := &client.Client{
+			Transport: checkWhenNotDeployed(gateway, func(context.Context) error { return api.ErrRefused }),
+		}
 		_, planned := client.Get(t.Context(), c, api.GetPlan, api.PlanQuery{})
 		_, removed := c.Remove(t.Context(), api.RemovalRequest{}, nil)
 		if want := absent != nil; errors.Is(planned, api.ErrRefused) != want ||

@@ -33,9 +33,9 @@ type Host struct {
 	// Reopen is only set in a preview build. See tui.Config.
 	Reopen func(dir string) error
 
-	known      map[string]Deployed // by reference
-	closers    []func() error
-	lastNotice i18n.Text // the last message of notifyOnce
+	connections map[string]Deployed // by reference
+	closers     []func() error
+	lastNotice  i18n.Text // the last message of notifyOnce
 }
 
 // Close closes the connections in reverse order.

@@ -40,9 +40,9 @@ func UsesLogin(reference string) bool {
 }
 
 // connectWithLogin implements Connect for a reference that uses a login.
-func connectLogin(reference string, allow remote.Consent) (d Deployed, disconnect func() error, err error) {
+func connectWithLogin(reference string, allow remote.Consent) (d Deployed, disconnect func() error, err error) {
 	n := NamedBy(reference)
-	n.Lock = lockOf(deployment.In(n.Dir, n.Environment))
+	n.Lock = buildLockPath(deployment.In(n.Dir, n.Environment))
 
 	l, err := Logins.Find(n)
 	if err == nil {
@@ -88,7 +88,7 @@ func (h *Host) findByLogin(ctx context.Context, reference string) (Deployed, err
 
 // isResolvedByLogin reports whether an argument is treated as the name of an application that the manager of a login
 // looks up. The path of an instance never is.
-func namesByLogin(cmd *cobra.Command, arg string) bool {
+func isResolvedByLogin(cmd *cobra.Command, arg string) bool {
 	at, _ := cmd.Flags().GetString("at") // a command without the flag names no environment
 	return !strings.Contains(arg, "/") && UsesLogin(deployment.In(arg, at))
 }

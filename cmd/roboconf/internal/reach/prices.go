@@ -18,11 +18,11 @@ import (
 // about the lab, it returns the costs in all environments that have prices. It sends no request.
 func (h *Host) Prices(dir string, s *weak.Subject, r *weak.Report) (list []weak.Price) {
 	if r.Environment != "" {
-		return []weak.Price{h.price(dir, r.Environment, s.App, r.Capacities)}
+		return []weak.Price{h.environmentPrice(dir, r.Environment, s.App, r.Capacities)}
 	}
 
 	for _, name := range environment.List(dir) {
-		if p := h.price(dir, name, s.App, r.Capacities); p.Currency != "" {
+		if p := h.environmentPrice(dir, name, s.App, r.Capacities); p.Currency != "" {
 			list = append(list, p)
 		}
 	}
@@ -32,13 +32,13 @@ func (h *Host) Prices(dir string, s *weak.Subject, r *weak.Report) (list []weak.
 
 // environmentPrice returns the monthly cost of an application in one environment. The price is unknown if the files of
 // the environment have errors, which roboconf check reports.
-func (h *Host) price(dir, name string, app *model.Application, scales []weak.Capacity) weak.Price {
+func (h *Host) environmentPrice(dir, name string, app *model.Application, scales []weak.Capacity) weak.Price {
 	var bill, maximum price.Bill
 	switch e, err := environment.Read(dir, name); {
 	// The bills stay empty.
 	case err != nil:
 	case e.OneServer():
-		bill.Add(h.partsOf(dir, e.Server, true))
+		bill.Add(h.pricedParts(dir, e.Server, true))
 	default:
 		bill, maximum = h.machineBills(dir, e, app, slices.Clone(scales))
 	}
@@ -66,7 +66,7 @@ func (h *Host) machineBills(
 
 	targets, _ := template.Targets(os.DirFS(dir), app.Graph)
 	for m := range platform.ModelMachines(&template.Template{App: app, Targets: targets}) {
-		table, parts := h.partsOf(dir, provider.Properties(m, nil), false)
+		table, parts := h.pricedParts(dir, provider.Properties(m, nil), false)
 		bill.Add(table, parts)
 		maximum.Add(table, parts)
 
@@ -84,7 +84,7 @@ func (h *Host) machineBills(
 
 // pricedParts returns the price table of the cloud of a machine, and the parts of the machine that are billed. Both are
 // empty if the machine is not in a cloud or no prices are stored.
-func (h *Host) partsOf(dir string, machine map[string]string, oneServer bool) (price.Table, []target.Part) {
+func (h *Host) pricedParts(dir string, machine map[string]string, oneServer bool) (price.Table, []target.Part) {
 	kind, _ := targetkeys.Find(machine["handler"])
 	if !kind.IsCloud() {
 		return price.Table{}, nil

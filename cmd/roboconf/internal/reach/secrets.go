@@ -48,13 +48,13 @@ func (x Secrets) Shared() Secrets { return Secrets{x.Client, true} }
 
 // Names returns the sorted names of the secrets.
 func (x Secrets) Names(ctx context.Context) ([]string, error) {
-	return client.Get(ctx, x.Client, routeOf(x, api.GetOwnSecrets, api.GetSecrets), api.None{})
+	return client.Get(ctx, x.Client, chooseRoute(x, api.GetOwnSecrets, api.GetSecrets), api.None{})
 }
 
 // Set stores a secret.
 func (x Secrets) Set(ctx context.Context, name, value string) error {
 	q := api.SecretRequest{Body: api.Body{Content: strings.NewReader(value)}, Name: name}
-	return client.Post(ctx, x.Client, routeOf(x, api.PostOwnSecret, api.PostSecret), q)
+	return client.Post(ctx, x.Client, chooseRoute(x, api.PostOwnSecret, api.PostSecret), q)
 }
 
 // Ask reads a secret from the user, and stores it.
@@ -69,12 +69,12 @@ func (x Secrets) Ask(ctx context.Context, s cli.Streams, name string) error {
 // Remove deletes secrets. It returns an error if one of them does not exist.
 func (x Secrets) Remove(ctx context.Context, names ...string) error {
 	q := api.NamesRequest{Names: names}
-	return client.Post(ctx, x.Client, routeOf(x, api.PostOwnSecretRemoval, api.PostSecretRemoval), q)
+	return client.Post(ctx, x.Client, chooseRoute(x, api.PostOwnSecretRemoval, api.PostSecretRemoval), q)
 }
 
 // chooseRoute returns the route for shared secrets if x is shared, and the route for the application's own secrets
 // otherwise.
-func routeOf[R any](x Secrets, own, shared R) R {
+func chooseRoute[R any](x Secrets, own, shared R) R {
 	if x.shared {
 		return shared
 	}

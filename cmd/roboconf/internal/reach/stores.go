@@ -31,7 +31,7 @@ func Consent(dir string, allowAll bool) func([]trust.Use) error {
 
 // buildLockPath returns the path of the file that records the last build for a reference. A manager on another host
 // receives this file together with the files of the application.
-func lockOf(reference string) string {
+func buildLockPath(reference string) string {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil { // without a state folder, nothing was built
 		return ""

@@ -13,22 +13,22 @@ import (
 )
 
 // argumentKind tells whether the first argument of a command names an application.
-type meaning int
+type argumentKind int
 
 const (
-	noApplication meaning = iota
-	anApplication
+	argumentIsOther argumentKind = iota
+	argumentIsApplication
 	// argumentIsAmbiguous means that the argument is the name of a deployment of another project, and also the name of
 	// an instance or an environment of the current project.
-	ambiguous
+	argumentIsAmbiguous
 )
 
 // classifyArgument determines whether an argument names an application, either as its folder or as the name of a
 // deployment.
-func (h *Host) meaningOf(arg string) meaning {
+func (h *Host) classifyArgument(arg string) argumentKind {
 	name, _ := deployment.SplitReference(arg)
 	if appdir.IsApplication(name) || appdir.IsApplication(name+"/src/main/model") {
-		return anApplication
+		return argumentIsApplication
 	}
 
 	scope, _ := h.CurrentScope() // the command reports damaged deployments
@@ -36,14 +36,14 @@ func (h *Host) meaningOf(arg string) meaning {
 
 	switch {
 	case slices.ContainsFunc(scope.Own, hasName):
-		return anApplication
+		return argumentIsApplication
 	case !slices.ContainsFunc(scope.Others, hasName):
-		return noApplication
+		return argumentIsOther
 	case scope.inApplication() && isPartOf(scope.Project.Dir, arg):
-		return ambiguous
+		return argumentIsAmbiguous
 	}
 
-	return anApplication
+	return argumentIsApplication
 }
 
 // isPartOf reports whether a word is an environment, an instance or a component of the application in a folder.

@@ -37,7 +37,7 @@ type (
 func Of(app *model.Application) Model {
 	v := Model{Components: map[string]Component{}, Facets: []string{}, Instances: map[string]Instance{}}
 	for _, c := range app.Graph.Components() {
-		v.Components[c.Name] = component(app.Graph, app.Graph.Component(c.Name))
+		v.Components[c.Name] = resolveComponent(app.Graph, app.Graph.Component(c.Name))
 	}
 
 	for _, f := range app.Graph.Facets() {
@@ -49,17 +49,17 @@ func Of(app *model.Application) Model {
 
 	for path, i := range model.Walk(app.Instances) {
 		exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
-		v.Instances[path] = Instance{i.Component, values(exports)}
+		v.Instances[path] = Instance{i.Component, valuesByName(exports)}
 	}
 
 	return v
 }
 
 // resolveComponent returns a component with everything that it inherits in the graph.
-func component(g *model.Graph, c *model.Component) Component {
+func resolveComponent(g *model.Graph, c *model.Component) Component {
 	v := Component{
 		Installer: g.Installer(c),
-		Exports:   values(g.Exports(c)),
+		Exports:   valuesByName(g.Exports(c)),
 		Imports:   []Import{},
 		Children:  []string{},
 		Facets:    []string{},
@@ -83,7 +83,7 @@ func component(g *model.Graph, c *model.Component) Component {
 }
 
 // valuesByName maps the names of variables to their values. A variable without a value maps to nil.
-func values(vars []model.Variable) map[string]*string {
+func valuesByName(vars []model.Variable) map[string]*string {
 	out := make(map[string]*string, len(vars))
 	for _, v := range vars {
 		out[v.Name] = nil

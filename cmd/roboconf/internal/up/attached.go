@@ -18,7 +18,7 @@ var errTerminalGone = i18n.Errorf("the terminal is gone")
 // cancelOnHangup returns a context that is also cancelled when the output has no more reader, as in "roboconf up |
 // head", or when the terminal is closed. Its cause is then errTerminalGone. Without this, the system would kill the
 // process. The caller must write to the returned streams.
-func attached(ctx context.Context, s cli.Streams) (context.Context, cli.Streams, context.CancelFunc) {
+func cancelOnHangup(ctx context.Context, s cli.Streams) (context.Context, cli.Streams, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	gone := func() { cancel(errTerminalGone) }
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // writing returns an error instead
@@ -37,14 +37,14 @@ func attached(ctx context.Context, s cli.Streams) (context.Context, cli.Streams,
 // closeDetector is a writer that calls onClosed when its reader has gone away.
 type closeDetector struct {
 	io.Writer
-	gone func()
+	onClosed func()
 }
 
 // Write writes the text, and calls onClosed if the error means that the pipe or terminal is closed.
 func (w closeDetector) Write(text []byte) (int, error) {
 	n, err := w.Writer.Write(text)
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.EIO) || errors.Is(err, io.ErrClosedPipe) {
-		w.gone()
+		w.onClosed()
 	}
 	return n, err
 }

@@ -15,13 +15,13 @@ import (
 // BackCommand returns roboconf back.
 func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := options{
-		host:    h,
-		until:   "started",
-		beat:    time.Second,
-		grace:   removal.Grace,
-		format:  "text",
-		back:    true,
-		restart: true,
+		host:      h,
+		until:     "started",
+		heartbeat: time.Second,
+		grace:     removal.Grace,
+		format:    "text",
+		back:      true,
+		restart:   true,
 	}
 
 	yes := false
@@ -42,9 +42,9 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return i18n.Errorf("--release needs a number from 1 on; roboconf history lists them")
 			}
 
-			if !yes && !o.upgrade && o.apply == "" {
+			if !yes && !o.upgrade && o.applyDigest == "" {
 				o.cannotAsk = !cli.IsTerminal(s.In)
-				o.confirm = "Return to the last good version?"
+				o.question = "Return to the last good version?"
 			}
 
 			f, err := h.FindDeployed(cmd.Context(), appdir.Of(args))
@@ -60,7 +60,7 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false,
 		"do not ask, unless the plan stops something that runs in an environment")
 	cmd.Flags().BoolVar(&o.upgrade, "upgrade", false, upgradeHelp)
-	cmd.Flags().StringVar(&o.apply, "apply",
+	cmd.Flags().StringVar(&o.applyDigest, "apply",
 		"", "apply only the plan with this digest, which --yes prints when it refuses")
 	cmd.Flags().IntVar(&o.release, "release", 0, "return to this release instead of the last good one")
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)

@@ -12,7 +12,7 @@ import (
 )
 
 // imageBuild returns the build of the images of the application in dir, configured from the options.
-func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
+func (o options) imageBuild(dir string, progress func(i18n.Text)) imaging.Build {
 	return imaging.Build{
 		Host:        o.host,
 		Dir:         dir,
@@ -29,8 +29,8 @@ func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
 // u.waitForBuild waits for it. For an environment, it finishes before beginBuild returns, so that nothing changes there
 // earlier. The returned function cancels a background build.
 func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func(), err error) {
-	b := u.buildStep(u.dir, u.out.progress)
-	u.built = func() error { return nil }
+	b := u.imageBuild(u.dir, u.out.progress)
+	u.waitForBuild = func() error { return nil }
 
 	if !imaging.HasImages(t) || u.environment != "" {
 		return func() {}, b.Run(ctx, t)
@@ -44,7 +44,7 @@ func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func
 		failure = b.Run(ctx, t)
 	}()
 
-	u.built = func() error {
+	u.waitForBuild = func() error {
 		<-done
 		return failure
 	}
@@ -57,19 +57,19 @@ func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func
 
 // awaitBuild waits for the build after the manager was started; startErr is the result of that start. If the build has
 // failed, awaitBuild removes an empty deployment that this command created. Any other deployment stays as it is.
-func (u *runner) awaitBuild(ctx context.Context, started error) error {
-	if started != nil && ctx.Err() == nil {
-		return started
+func (u *runner) awaitBuild(ctx context.Context, startErr error) error {
+	if startErr != nil && ctx.Err() == nil {
+		return startErr
 	}
 
-	failure := u.built()
-	if failure == nil || started != nil {
-		return cmp.Or(failure, started)
+	failure := u.waitForBuild()
+	if failure == nil || startErr != nil {
+		return cmp.Or(failure, startErr)
 	}
 
 	ctx = context.WithoutCancel(ctx)
-	if st, err := u.c.Status(ctx); err == nil && len(st.Instances) == 0 && u.fresh {
-		_, err = u.c.Remove(ctx, api.RemovalRequest{}, func(i18n.Text) {})
+	if st, err := u.client.Status(ctx); err == nil && len(st.Instances) == 0 && u.startedManager {
+		_, err = u.client.Remove(ctx, api.RemovalRequest{}, func(i18n.Text) {})
 		return errors.Join(failure, err)
 	}
 

@@ -11,22 +11,22 @@ import (
 // logPrinter prints the output of recipes for up --logs. It prints each line once, even if the manager is restarted or
 // replaced.
 type logPrinter struct {
-	out   *writer
-	begun time.Time // older lines are not printed
-	after uint64    // Seq of the last line that was read
+	out          *writer
+	commandStart time.Time // older lines are not printed
+	lastSeq      uint64    // Seq of the last line that was read
 	// isUnnumbered is set if the manager is too old to number its lines, and so cannot continue after a given line.
-	unnumbered bool
+	isUnnumbered bool
 }
 
 // follow prints new lines until ctx is cancelled or the manager exits. After a cancellation, it fetches the remaining
 // lines, which a slow reader of the output may have held back.
 func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
-	err := client.Stream(ctx, c, api.GetLogs, api.LogQuery{Follow: true, After: p.after}, p.print)
+	err := client.Stream(ctx, c, api.GetLogs, api.LogQuery{Follow: true, After: p.lastSeq}, p.printLine)
 	if ctx.Err() != nil {
-		if p.unnumbered {
+		if p.isUnnumbered {
 			return
 		}
-		err = client.Stream(context.WithoutCancel(ctx), c, api.GetLogs, api.LogQuery{After: p.after}, p.print)
+		err = client.Stream(context.WithoutCancel(ctx), c, api.GetLogs, api.LogQuery{After: p.lastSeq}, p.printLine)
 	}
 
 	if err != nil {
@@ -35,12 +35,12 @@ func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
 }
 
 // printLine records the position of a line, and prints the line unless it is older than the command.
-func (p *logPrinter) print(l api.LogLine) error {
-	p.after = l.Seq
-	p.unnumbered = l.Seq == 0
+func (p *logPrinter) printLine(l api.LogLine) error {
+	p.lastSeq = l.Seq
+	p.isUnnumbered = l.Seq == 0
 
-	if !l.Time.Before(p.begun) {
-		p.out.printed(l)
+	if !l.Time.Before(p.commandStart) {
+		p.out.printLogLine(l)
 	}
 
 	return nil

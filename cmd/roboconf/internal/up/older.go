@@ -8,11 +8,11 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-var olderTries = regexp.MustCompile(`gave up after \d+ tr(y|ies): `)
+var olderTriesPattern = regexp.MustCompile(`gave up after \d+ tr(y|ies): `)
 
 // withoutOlderTries removes the number of tries from a failure that an older manager has sent in English.
 func withoutOlderTries(failure i18n.Text) i18n.Text {
-	return failure.MapRaw(func(s string) string { return olderTries.ReplaceAllString(s, "") })
+	return failure.MapRaw(func(s string) string { return olderTriesPattern.ReplaceAllString(s, "") })
 }
 
 // olderOutline derives the depth and the instance of each reason from its text, because older managers do not send the

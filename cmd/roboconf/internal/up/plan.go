@@ -13,7 +13,7 @@ import (
 
 // PlanCommand returns roboconf plan.
 func PlanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	return planning(s, options{host: h}, &cobra.Command{
+	return setUpPlanCommand(s, options{host: h}, &cobra.Command{
 		Use:   "plan [DIR] --to ENVIRONMENT",
 		Short: "Show what a push would do",
 		Long: "Shows the plan for an environment, its simulation and its digest, and changes nothing. It is roboconf push --plan.\n" +
@@ -25,7 +25,7 @@ func PlanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // DiffCommand returns roboconf diff.
 func DiffCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	return planning(s, options{host: h, diff: true}, &cobra.Command{
+	return setUpPlanCommand(s, options{host: h, diff: true}, &cobra.Command{
 		Use:   "diff [DIR] --to ENVIRONMENT",
 		Short: "Show what differs between the files and an environment",
 		Long: "Shows the steps that would bring an environment to the state of the files, and the instances that run\n" +
@@ -37,21 +37,21 @@ func DiffCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // setUpPlanCommand adds the arguments, flags and RunE of a command that shows the plan of a push, and returns the
 // command.
-func planning(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
-	o.plan = true
-	o.beat = time.Second
+func setUpPlanCommand(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
+	o.planOnly = true
+	o.heartbeat = time.Second
 	o.grace = removal.Grace
 
 	to := ""
 	cmd.Args = cli.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, appdir.Of(args), to, false) }
-	o.environmentFlags(cmd, &to)
+	o.addEnvironmentFlags(cmd, &to)
 
 	if !o.diff {
 		cmd.Flags().BoolVar(&o.restart, "restart", false, "show the plan of push --restart")
 		cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "show the plan of push --at-once")
 		cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
-		cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
+		cmd.Flags().BoolVar(&o.showFaults, "faults", false, faultsHelp)
 	}
 
 	return cmd

@@ -23,15 +23,15 @@ import (
 
 // showPlan prints what up would do and the digest for --apply. It changes nothing.
 func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error {
-	if err := o.check(); err != nil {
+	if err := o.validate(); err != nil {
 		return err
 	}
 
 	out := newWriter(s, o.selector(dir), o.format)
-	out.faults = o.faults
+	out.showFaults = o.showFaults
 
-	far := remote.Options{Progress: out.progress, Allow: reach.Consent(dir, o.trust)}
-	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
+	remoteOptions := remote.Options{Progress: out.progress, Allow: reach.Consent(dir, o.trust)}
+	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), remoteOptions,
 		func(g *server.Gateway) {
 			g.Options.Progress = out.progress
 			g.Folder = true
@@ -42,9 +42,9 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	defer disconnect()
 
 	o.deployed = d
-	files, err := appfiles.Template(s, dir, o.as)
+	files, err := appfiles.Template(s, dir, o.userDir)
 	if err == nil && !o.back {
-		err = o.buildStep(dir, out.progress).Run(ctx, files)
+		err = o.imageBuild(dir, out.progress).Run(ctx, files)
 	}
 
 	if err != nil {
@@ -61,7 +61,7 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 		return out.showDiff(ctx, c, p)
 	}
 
-	out.plan(p, o.rehearse(ctx, c, p))
+	out.printPlan(p, o.rehearse(ctx, c, p))
 
 	if p.Blocked() != nil || len(p.Refused) > 0 {
 		out.notify("this plan is refused, for the reasons that it lists")
@@ -70,7 +70,7 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 
 	if !out.json && !p.Empty {
 		out.print("the digest of this plan is %s; to apply it: %s", p.Digest,
-			out.of.Apply(append(o.flagsOfPlan, "--apply", p.Digest)...))
+			out.selector.Apply(append(o.flagsOfPlan, "--apply", p.Digest)...))
 	}
 
 	return nil
@@ -88,11 +88,11 @@ func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) err
 		}
 	}
 
-	w.plan(p, nil)
+	w.printPlan(p, nil)
 
 	if w.diff != nil && !w.json {
 		w.print("")
-		display.Diff(w.s, *w.diff)
+		display.Diff(w.streams, *w.diff)
 	}
 
 	if !p.Empty || p.Retargeted || len(p.Unknown) > 0 || len(p.Behind) > 0 || len(p.ChangedSettings) > 0 {
@@ -120,7 +120,7 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 
 // selector returns the selector of the application in a folder.
 func (o options) selector(dir string) appdir.Selector {
-	return appdir.SelectorOf(cmp.Or(o.as, dir), o.environment)
+	return appdir.SelectorOf(cmp.Or(o.userDir, dir), o.environment)
 }
 
 func (o options) planQuery() api.PlanQuery {
@@ -133,7 +133,7 @@ func (o options) planQuery() api.PlanQuery {
 		AtOnce:     o.atOnce,
 		FreePorts:  o.freePorts,
 		NoRollback: o.noRollback,
-		Unadmitted: o.plan && o.as != "",
+		Unadmitted: o.planOnly && o.userDir != "",
 	}
 }
 
@@ -156,28 +156,28 @@ func (o options) rehearse(ctx context.Context, c *client.Client, p api.Plan) *ap
 }
 
 // printConflict prints why no plan is possible, and what the user can do to get one.
-func (w *writer) conflict(c api.Conflict) {
-	w.lock()
+func (w *writer) printConflict(c api.Conflict) {
+	w.lockAndErase()
 	defer w.mu.Unlock()
-	display.Conflict(w.s, c)
+	display.Conflict(w.streams, c)
 }
 
 // printRehearsal prints the effects of a plan that the users of the application will notice. With --faults, it also
 // prints what a fault would do.
-func (w *writer) rehearsal(r api.Rehearsal) {
+func (w *writer) printRehearsal(r api.Rehearsal) {
 	if w.json {
-		w.line(jsonLine{Rehearsal: &r})
+		w.printJSON(jsonLine{Rehearsal: &r})
 		return
 	}
 
-	w.lock()
+	w.lockAndErase()
 	defer w.mu.Unlock()
 
-	display.Rehearsal(w.s, r, w.faults)
+	display.Rehearsal(w.streams, r, w.showFaults)
 }
 
-func (w *writer) planLines(lines []planline.Line) {
-	w.lock()
+func (w *writer) printPlanLines(lines []planline.Line) {
+	w.lockAndErase()
 	defer w.mu.Unlock()
-	display.PlanLines(w.s, lines)
+	display.PlanLines(w.streams, lines)
 }

@@ -23,7 +23,7 @@ const faultsHelp = "also show what to check if the network, an agent or the mana
 
 // PushCommand returns roboconf push.
 func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	o := options{host: h, until: "started", beat: time.Second, grace: removal.Grace, format: "text"}
+	o := options{host: h, until: "started", heartbeat: time.Second, grace: removal.Grace, format: "text"}
 	to := ""
 	yes := false
 	cmd := &cobra.Command{
@@ -63,29 +63,29 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs")
-	cmd.Flags().BoolVar(&o.plan, "plan", false, "show what would be done and its digest, and change nothing")
+	cmd.Flags().BoolVar(&o.planOnly, "plan", false, "show what would be done and its digest, and change nothing")
 	cmd.Flags().BoolVar(&o.orBack, "or-back", false,
 		"roll back if the release fails; the default is the key rollback of the environment")
 	cmd.Flags().BoolVar(&o.upgrade, "upgrade", false, upgradeHelp)
-	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, from --plan")
+	cmd.Flags().StringVar(&o.applyDigest, "apply", "", "apply only the plan with this digest, from --plan")
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp)
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
 	cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
 	cmd.Flags().BoolVar(&o.copyVolumes, "copy-volumes", false, copyVolumesHelp)
-	cmd.Flags().BoolVar(&o.logs, "logs", false,
+	cmd.Flags().BoolVar(&o.showLogs, "logs", false,
 		"also show the output of recipes; without it, only the last lines of failed recipes")
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
-	cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
-	o.environmentFlags(cmd, &to)
+	cmd.Flags().BoolVar(&o.showFaults, "faults", false, faultsHelp)
+	o.addEnvironmentFlags(cmd, &to)
 
 	return cmd
 }
 
 // addEnvironmentFlags adds the flags that are common to all commands that make a plan for an environment.
-func (o *options) environmentFlags(cmd *cobra.Command, to *string) {
+func (o *options) addEnvironmentFlags(cmd *cobra.Command, to *string) {
 	cmd.Flags().StringVar(to, "to", "", "the environment: a file of .roboconf/environments")
-	cmd.Flags().StringVar(&o.as, "as", "", "folder of the user")
+	cmd.Flags().StringVar(&o.userDir, "as", "", "folder of the user")
 
 	if err := cmd.Flags().MarkHidden("as"); err != nil { // version 7c6d33f passes it to push on the host of a manager
 		panic(err) // the flag exists
@@ -112,21 +112,21 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 
 	o.environment = to
 	o.noRollback = cmd.Flags().Changed("or-back") && !o.orBack
-	o.outdated = projects.WarnIfOutdated(cmd.Context(), s, dir)
+	o.outdatedReason = projects.WarnIfOutdated(cmd.Context(), s, dir)
 
-	if !yes && !o.upgrade && o.apply == "" && !o.plan {
+	if !yes && !o.upgrade && o.applyDigest == "" && !o.planOnly {
 		if !cli.IsTerminal(s.In) {
 			return i18n.Errorf("push: this is no terminal; add --yes, --upgrade, " +
 				"or --apply with the digest that --plan prints")
 		}
-		o.confirm = i18n.Textf("Do this in %s?", to)
+		o.question = i18n.Textf("Do this in %s?", to)
 	}
 
 	if err := checkManagerMoved(o.host, dir, e); err != nil {
 		return err
 	}
 
-	if o.plan {
+	if o.planOnly {
 		o.flagsOfPlan = flagsOfPlan(cmd)
 		o.until = ""
 		return o.showPlan(cmd.Context(), s, dir)

@@ -35,7 +35,7 @@ type restoreOptions struct {
 // RestoreCommand returns roboconf backup restore.
 func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o restoreOptions
-	o.options = options{host: h, until: "started", beat: time.Second, grace: removal.Grace, format: "text"}
+	o.options = options{host: h, until: "started", heartbeat: time.Second, grace: removal.Grace, format: "text"}
 	cmd := &cobra.Command{
 		Use:   "restore [ID]",
 		Short: "Bring back the data of a backup, and start the application with them",
@@ -110,15 +110,15 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 // because a failure there would keep the application from starting again.
 func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir string) (err error) {
 	ctx := cmd.Context()
-	build := o.buildStep(dir, s.Report)
+	build := o.imageBuild(dir, s.Report)
 
 	files, err := appfiles.Template(s, dir, "")
 	if err != nil {
 		return err
 	}
 
-	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust), Restores: true}
-	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
+	remoteOptions := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust), Restores: true}
+	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), remoteOptions,
 		func(g *server.Gateway) { g.Folder = true })
 	if err != nil {
 		return err
@@ -157,14 +157,14 @@ func (o restoreOptions) prepareServer(ctx context.Context, s cli.Streams, build 
 	server := build.To.Remote
 	prepared, err := server.Prepared(ctx)
 	if err == nil && !prepared {
-		u := &runner{options: o.options, c: build.To.Client, out: newWriter(s, o.selector(build.Dir), o.format)}
-		u.built = func() error { return nil }
+		u := &runner{options: o.options, client: build.To.Client, out: newWriter(s, o.selector(build.Dir), o.format)}
+		u.waitForBuild = func() error { return nil }
 
 		if cli.CanAsk(s) {
-			u.confirm = i18n.Textf("Prepare the server of %s?", o.environment)
+			u.question = i18n.Textf("Prepare the server of %s?", o.environment)
 		}
 
-		if _, err = u.propose(ctx); err == nil {
+		if _, err = u.proposePlan(ctx); err == nil {
 			err = server.PrepareServer(ctx)
 		}
 	}
@@ -181,6 +181,6 @@ func (o restoreOptions) prepareServer(ctx context.Context, s cli.Streams, build 
 }
 
 // backupServer returns a client for the backups of the deployment.
-func (u *runner) backups() backups.Server {
-	return backups.Server{Client: u.c, Streams: u.out.s, Dir: u.dir, Environment: u.environment}
+func (u *runner) backupServer() backups.Server {
+	return backups.Server{Client: u.client, Streams: u.out.streams, Dir: u.dir, Environment: u.environment}
 }

@@ -30,76 +30,76 @@ import (
 // runner is one run of roboconf up, push or back that is connected to the manager of its deployment.
 type runner struct {
 	options
-	dir     string // the folder of the application
-	c       *client.Client
-	manager api.ManagerRequest
-	out     *writer
-	output  logPrinter
+	dir        string // the folder of the application
+	client     *client.Client
+	managerReq api.ManagerRequest
+	out        *writer
+	recipeLogs logPrinter
 	// waitForBuild waits for the first build of the images, and returns its error.
-	built func() error
+	waitForBuild func() error
 
 	// appName is the name of the application.
-	name string
+	appName string
 	// recipes tells whether the recipes are executed or simulated.
 	recipes string
 	// confirmedName is the name of the environment, as the user typed it to confirm a plan.
-	confirmed string
+	confirmedName string
 	// approvedPlan is the plan that the user approved before the manager was replaced for it. It is nil once it is
 	// applied.
-	agreed *api.Plan
+	approvedPlan *api.Plan
 	// startedManager is set if this command started the manager.
-	fresh bool
+	startedManager bool
 	// ownsDeployment is set if no other roboconf up attends the deployment, so that this one decides when it is
 	// removed.
-	alone bool
+	ownsDeployment bool
 	// filesApplied is set once the files are applied. They are not applied again after the manager has exited, because
 	// users may have stopped instances since then.
-	done bool
+	filesApplied bool
 	// managerExited is closed when the manager exits.
-	ended chan struct{}
+	managerExited chan struct{}
 
 	// isApplying is set if a manager has begun a plan, and this command has not seen it finish.
-	applying bool
+	isApplying bool
 	// storedRelease is the release that the manager has stored for this command, or 0.
-	begun int
+	storedRelease int
 	// rollbackMessage is the last line of output if the manager has rolled that release back to the last good one.
-	returned i18n.Text
+	rollbackMessage i18n.Text
 	// reloadError is the latest message about saved files that could not be applied.
-	invalid i18n.Text
+	reloadError i18n.Text
 	// reloadErrorSummary is reloadError without its reason.
-	refused i18n.Text
+	reloadErrorSummary i18n.Text
 	// printedReloadError is reloadError if it was printed since the last save of the project, and "" otherwise.
-	told i18n.Text
+	printedReloadError i18n.Text
 	// wasDeployed is set if the application was deployed before this command.
-	existed bool
+	wasDeployed bool
 	// joinsOthers is set if the plan adds the application to other applications of an environment.
-	joins bool
+	joinsOthers bool
 	// refusedChanges are the changes of the files that the plan refuses.
-	unapplied []i18n.Text
+	refusedChanges []i18n.Text
 
 	session  *saves.Session    // nil without live reload
 	rebuilds chan present.Save // saves of the project that need a build; nil without live reload
 
 	// startedStatus is the status of an environment in which everything has started. Its address is printed last.
-	started *api.Status
+	startedStatus *api.Status
 
 	// printedRevision is the revision of the last event that was printed.
-	printed atomic.Uint64
+	printedRevision atomic.Uint64
 	// eventPrinted receives a value after printedRevision has changed.
-	more chan struct{}
+	eventPrinted chan struct{}
 }
 
 const (
 	// maxQuickCrashes is how many managers in a row may exit unexpectedly within quickCrashWindow before up gives up.
-	maxQuickCrashes = 10
-	brief           = 10 * time.Second
+	maxQuickCrashes  = 10
+	quickCrashWindow = 10 * time.Second
 )
 
 // run starts the manager, applies the files and follows the deployment. It starts the manager again if it exits
 // unexpectedly.
 func (u *runner) run(ctx context.Context) (err error) {
-	u.out.faults = u.faults
-	u.output = logPrinter{out: u.out, begun: time.Now()}
+	u.out.showFaults = u.showFaults
+	u.recipeLogs = logPrinter{out: u.out, commandStart: time.Now()}
 
 	if u.watch && u.restart {
 		u.out.notify("live reload is on: a save upgrades the instances that it changes; --restart=false turns it off")
@@ -107,22 +107,22 @@ func (u *runner) run(ctx context.Context) (err error) {
 		u.out.notify("live reload is off: saved files are applied, but only rollouts and services restart instances")
 	}
 
-	for ended := 0; ended < maxQuickCrashes; ended++ {
+	for quickCrashes := 0; quickCrashes < maxQuickCrashes; quickCrashes++ {
 		begun := time.Now()
 
-		if err = u.awaitBuild(ctx, u.start(ctx)); err == nil {
-			err = u.connected(ctx)
+		if err = u.awaitBuild(ctx, u.startManager(ctx)); err == nil {
+			err = u.runWithManager(ctx)
 		}
 
 		if !errors.Is(err, api.ErrManagerEnded) {
 			return err
 		}
 
-		if time.Since(begun) > brief {
-			ended = 0
+		if time.Since(begun) > quickCrashWindow {
+			quickCrashes = 0
 		}
 
-		if u.replaced(ctx) {
+		if u.awaitOtherManager(ctx) {
 			u.out.notify("another version of roboconf manages the deployment now")
 		} else {
 			u.out.notify("the manager ended unexpectedly; starting it again")
@@ -134,25 +134,26 @@ func (u *runner) run(ctx context.Context) (err error) {
 
 // startManager makes sure that a manager runs. If a manager must be replaced or installed for a plan, startManager
 // first shows the plan, and the old manager keeps running until the user has approved it.
-func (u *runner) start(ctx context.Context) (err error) {
-	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.progress)
-	for errors.Is(err, api.ErrRestart) || (errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "") {
-		if u.agreed != nil {
-			u.out.notify(newPlan)
+func (u *runner) startManager(ctx context.Context) (err error) {
+	u.startedManager, err = u.client.Manage(ctx, u.managerReq, u.out.progress)
+	for errors.Is(err, api.ErrRestart) ||
+		(errors.Is(err, api.ErrOtherPlan) && u.approvedPlan != nil && u.applyDigest == "") {
+		if u.approvedPlan != nil {
+			u.out.notify(planChangedText)
 		}
 
 		var p api.Plan
 		installs := api.Arg(err, api.ArgInstalls) != ""
-		if p, err = u.propose(ctx); err != nil {
+		if p, err = u.proposePlan(ctx); err != nil {
 			return err
 		}
 
 		if installs {
-			u.agreed = nil
-			if err = u.install(ctx, p); !errors.Is(err, api.ErrOtherPlan) {
+			u.approvedPlan = nil
+			if err = u.installManager(ctx, p); !errors.Is(err, api.ErrOtherPlan) {
 				return err
 			}
-			u.agreed = &p // a server that was switched off, or its volume, already has a deployment
+			u.approvedPlan = &p // a server that was switched off, or its volume, already has a deployment
 			continue
 		}
 
@@ -161,43 +162,43 @@ func (u *runner) start(ctx context.Context) (err error) {
 		}
 
 		p.Missing = nil
-		q := u.manager
-		u.agreed = &p
+		q := u.managerReq
+		u.approvedPlan = &p
 		q.Approval = u.approval(p)
-		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
+		u.startedManager, err = u.client.Manage(u.withConfirmation(ctx), q, u.out.progress)
 	}
 
-	if err == nil && !u.fresh && u.reports != "" {
+	if err == nil && !u.startedManager && u.reports != "" {
 		u.out.notify("--reports does not change a manager that runs; for other folders, run roboconf down first")
 	}
 
-	return u.adviseConsent(ctx, err)
+	return u.addApprovalAdvice(ctx, err)
 }
 
 // installManager creates the manager for a plan that was made without one. If the new manager makes the same plan, it
 // is stored in u.approvedPlan.
-func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
-	q := u.manager
+func (u *runner) installManager(ctx context.Context, shown api.Plan) (err error) {
+	q := u.managerReq
 	q.Approval = u.approval(shown)
 
-	u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
+	u.startedManager, err = u.client.Manage(u.withConfirmation(ctx), q, u.out.progress)
 	if err != nil {
-		return u.adviseConsent(ctx, err)
+		return u.addApprovalAdvice(ctx, err)
 	}
 
-	if err := u.buildStep(u.dir, u.out.progress).RunOnNewServer(ctx); err != nil {
+	if err := u.imageBuild(u.dir, u.out.progress).RunOnNewServer(ctx); err != nil {
 		return err
 	}
 
-	p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery())
+	p, err := client.Get(ctx, u.client, api.GetPlan, u.planQuery())
 	if err != nil || p.Digest != shown.Digest || p.Blocked() != nil || p.Confirm != shown.Confirm {
 		return nil // the plan is proposed again, with its error
 	}
 
-	u.agreed = &p
+	u.approvedPlan = &p
 
 	if !u.out.json { // some facts about the host are only known to the manager
-		u.out.planLines(slices.DeleteFunc(slices.Clone(p.Lines), func(l planline.Line) bool {
+		u.out.printPlanLines(slices.DeleteFunc(slices.Clone(p.Lines), func(l planline.Line) bool {
 			return (l.Kind != planline.Warning && l.Topic != planline.Port) || slices.Contains(shown.Lines, l)
 		}))
 	}
@@ -207,88 +208,90 @@ func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 
 // awaitOtherManager waits briefly for a manager that another command has started, and reports whether one runs. A newer
 // version of roboconf stops the older manager and then starts its own.
-func (u *runner) replaced(ctx context.Context) bool {
+func (u *runner) awaitOtherManager(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 
 	return retry.Poll(ctx, 100*time.Millisecond, func() bool {
-		st, err := u.c.Status(ctx)
+		st, err := u.client.Status(ctx)
 		return err == nil && st.Running
 	})
 }
 
 // runWithManager applies the files to the deployment, and prints its events until the command finishes or the manager
 // exits.
-func (u *runner) connected(ctx context.Context) error {
-	st, err := u.c.Status(ctx)
+func (u *runner) runWithManager(ctx context.Context) error {
+	st, err := u.client.Status(ctx)
 	if err != nil {
 		return err
 	}
 
-	u.name = st.Name
+	u.appName = st.Name
 	u.recipes = st.Recipes
 
-	u.out.output = func(path, op string) []string {
-		lines, _ := client.Get(context.WithoutCancel(ctx), u.c, api.GetOutput, api.OutputQuery{Path: path, Op: op})
+	u.out.lastOutput = func(path, op string) []string {
+		lines, _ := client.Get(context.WithoutCancel(ctx), u.client, api.GetOutput, api.OutputQuery{Path: path, Op: op})
 		return lines // the failure is printed without them too
 	}
 
-	u.out.record.found(st)
-	u.printed.Store(st.Revision)
-	u.more = make(chan struct{}, 1)
+	u.out.recorder.recordInitialStates(st)
+	u.printedRevision.Store(st.Revision)
+	u.eventPrinted = make(chan struct{}, 1)
 
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() {
-		err := u.c.Events(following, api.EventQuery{Since: st.Revision}, u.print) // it returns when the manager exits
+		// it returns when the manager exits
+		err := u.client.Events(following, api.EventQuery{Since: st.Revision}, u.printEvent)
 		if errors.Is(err, api.ErrMissed) {
 			u.out.notify("further changes are not shown, because the output was read too slowly; see roboconf status")
 		}
 	})
 
-	if u.logs {
-		work.Go(func() { u.output.follow(following, u.c) })
+	if u.showLogs {
+		work.Go(func() { u.recipeLogs.follow(following, u.client) })
 	}
 
 	first := make(chan bool, 1)
-	u.ended = make(chan struct{})
+	u.managerExited = make(chan struct{})
 	work.Go(func() {
-		defer close(u.ended)
+		defer close(u.managerExited)
 		take := func(alone bool) error {
 			first <- alone
 			return nil
 		}
-		_ = client.Follow(following, u.c, api.GetAttend, api.None{}, take) // the reason for its end is queried later
+		// the reason for its end is queried later
+		_ = client.Follow(following, u.client, api.GetAttend, api.None{}, take)
 	})
 
 	select {
 	case alone := <-first:
-		u.alone = u.alone || alone // also after another manager took over
-	case <-u.ended:
+		u.ownsDeployment = u.ownsDeployment || alone // also after another manager took over
+	case <-u.managerExited:
 	}
 
-	if !u.alone && (u.watch || u.trace != "") {
+	if !u.ownsDeployment && (u.watch || u.trace != "") {
 		stop()
 		work.Wait()
 		return i18n.Errorf("%w (process %d); wait until it is done, or end it", api.ErrHeld, st.Pid)
 	}
 
-	err = u.lost(ctx, u.work(ctx))
-	if u.alone || (err != nil && ctx.Err() == nil) {
-		err = u.end(ctx, err)
+	err = u.detectManagerExit(ctx, u.applyAndFollow(ctx))
+	if u.ownsDeployment || (err != nil && ctx.Err() == nil) {
+		err = u.tearDown(ctx, err)
 	}
 
 	if printed := err == nil || errors.Is(err, cli.ErrProblems); u.until == "" || !printed {
-		time.AfterFunc(gathered, stop) // the last events are still printed
+		time.AfterFunc(eventMergeDelay, stop) // the last events are still printed
 	} else {
 		stop()
 	}
 
 	work.Wait()
 
-	if err == nil && u.started != nil {
-		u.backups().OfferKey(ctx)
-		u.out.address(*u.started)
+	if err == nil && u.startedStatus != nil {
+		u.backupServer().OfferKey(ctx)
+		u.out.printAddress(*u.startedStatus)
 	}
 
 	return err
@@ -296,17 +299,17 @@ func (u *runner) connected(ctx context.Context) error {
 
 // detectManagerExit returns api.ErrManagerEnded if err was caused by an unexpected exit of the manager, and err
 // otherwise.
-func (u *runner) lost(ctx context.Context, err error) error {
+func (u *runner) detectManagerExit(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) || errors.Is(err, client.ErrConnection) {
 		return err
 	}
 
-	moment := time.NewTimer(gathered)
+	moment := time.NewTimer(eventMergeDelay)
 	defer moment.Stop()
 
 	select {
-	case <-u.ended:
-		if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); errors.Is(err, client.ErrConnection) {
+	case <-u.managerExited:
+		if removed, err := client.Get(ctx, u.client, api.GetExit, api.None{}); errors.Is(err, client.ErrConnection) {
 			return err
 		} else if !removed {
 			return api.ErrManagerEnded
@@ -319,17 +322,17 @@ func (u *runner) lost(ctx context.Context, err error) error {
 
 // applyAndFollow applies the files unless they are already applied. If this command owns the deployment and has no
 // --until, it then keeps running until Ctrl-C. Otherwise it follows the rollout and reports the result.
-func (u *runner) work(ctx context.Context) error {
+func (u *runner) applyAndFollow(ctx context.Context) error {
 	var scans <-chan watch.Rescan
 	if u.watch { // start before the files are read, because applying them may take long
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
-		scans = watch.StartScoped(watching, u.dir, u.scope)
+		scans = watch.StartScoped(watching, u.dir, u.watchScope)
 		<-scans // wait until the watch is active
 	}
 
-	if !u.done {
-		if err := u.c.AwaitAgents(ctx, u.out.progress); err != nil {
+	if !u.filesApplied {
+		if err := u.client.AwaitAgents(ctx, u.out.progress); err != nil {
 			return err
 		}
 
@@ -337,25 +340,25 @@ func (u *runner) work(ctx context.Context) error {
 			return err
 		}
 
-		u.done = true
+		u.filesApplied = true
 	}
 
-	if u.alone && u.until == "" {
-		if u.existed && !u.keep {
-			u.out.notify("Ctrl-C removes %s with its machines; to leave it running, close this terminal", u.name)
+	if u.ownsDeployment && u.until == "" {
+		if u.wasDeployed && !u.keep {
+			u.out.notify("Ctrl-C removes %s with its machines; to leave it running, close this terminal", u.appName)
 		}
-		return u.stay(ctx, scans)
+		return u.watchUntilInterrupt(ctx, scans)
 	}
 
-	err := u.follow(ctx, u.begun, u.until != "")
+	err := u.followRollout(ctx, u.storedRelease, u.until != "")
 	switch {
-	case u.returned != "" && errors.Is(err, api.ErrStuck): // the automatic rollback was already shown
-		defer u.out.notify(u.returned)
+	case u.rollbackMessage != "" && errors.Is(err, api.ErrStuck): // the automatic rollback was already shown
+		defer u.out.notify(u.rollbackMessage)
 		return cmp.Or(u.reportStarted(ctx), cli.ErrProblems)
 	case errors.Is(err, api.ErrStuck) && u.until != "":
-		return cmp.Or(u.failedStop(ctx), u.reportStuck(ctx))
+		return cmp.Or(u.checkFailedStop(ctx), u.reportStuck(ctx))
 	case errors.Is(err, api.ErrStuck):
-		return cmp.Or(u.failedStop(ctx), cli.ErrProblems)
+		return cmp.Or(u.checkFailedStop(ctx), cli.ErrProblems)
 	case err != nil || u.until == "":
 		return err
 	}
@@ -364,13 +367,14 @@ func (u *runner) work(ctx context.Context) error {
 		return u.explainStuck(ctx)
 	}
 
-	if err == nil && len(u.unapplied) > 0 {
-		u.out.notify("the deployment still differs from the files; cannot %s", i18n.Join("; cannot ", u.unapplied...))
+	if err == nil && len(u.refusedChanges) > 0 {
+		u.out.notify("the deployment still differs from the files; cannot %s",
+			i18n.Join("; cannot ", u.refusedChanges...))
 		return cli.ErrProblems
 	}
 
-	if err == nil && u.outdated != "" && !u.back {
-		u.out.notify("the deployment still differs from the project: %s", u.outdated)
+	if err == nil && u.outdatedReason != "" && !u.back {
+		u.out.notify("the deployment still differs from the project: %s", u.outdatedReason)
 		return cli.ErrProblems
 	}
 
@@ -378,18 +382,18 @@ func (u *runner) work(ctx context.Context) error {
 }
 
 // eventMergeDelay is the time during which the changes of an instance are merged into one event, plus a margin.
-const gathered = 200 * time.Millisecond
+const eventMergeDelay = 200 * time.Millisecond
 
 // printEvent prints an event and records its revision. Events of other applications have only a revision.
-func (u *runner) print(e feed.Event) error {
+func (u *runner) printEvent(e feed.Event) error {
 	if e.What != "" {
-		u.out.event(e)
+		u.out.printEvent(e)
 	}
 
-	u.printed.Store(e.Rev)
+	u.printedRevision.Store(e.Rev)
 
 	select {
-	case u.more <- struct{}{}:
+	case u.eventPrinted <- struct{}{}:
 	default:
 	}
 
@@ -399,13 +403,13 @@ func (u *runner) print(e feed.Event) error {
 // awaitPrinted waits until all events up to a revision are printed. It has a timeout, because the stream of events may
 // have ended.
 func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
-	ctx, cancel := context.WithTimeout(ctx, 10*gathered)
+	ctx, cancel := context.WithTimeout(ctx, 10*eventMergeDelay)
 	defer cancel()
 
-	for u.printed.Load() < revision {
+	for u.printedRevision.Load() < revision {
 		select {
-		case <-u.more:
-		case <-u.ended: // the remaining events are lost
+		case <-u.eventPrinted:
+		case <-u.managerExited: // the remaining events are lost
 			return
 		case <-ctx.Done():
 			return
@@ -415,14 +419,14 @@ func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
 
 // reportStarted waits until everything is started or there is no more progress, and prints the result.
 func (u *runner) reportStarted(ctx context.Context) error {
-	err := u.c.AwaitStarted(ctx)
+	err := u.client.AwaitStarted(ctx)
 	if ctx.Err() != nil || (err != nil && !errors.Is(err, api.ErrStuck)) {
 		return err
 	}
 
-	st, invalid := u.c.Status(ctx)
-	if invalid != nil {
-		return invalid
+	st, statusErr := u.client.Status(ctx)
+	if statusErr != nil {
+		return statusErr
 	}
 
 	u.awaitPrinted(ctx, st.Revision)
@@ -432,14 +436,14 @@ func (u *runner) reportStarted(ctx context.Context) error {
 		return err
 	}
 
-	u.out.notify("%s: %s", u.name, display.StartedCount(st))
+	u.out.notify("%s: %s", u.appName, display.StartedCount(st))
 
 	if st.Outdated() > 0 && !st.Rollout.Open() {
-		u.out.notify(display.AdviseUpgrade(u.out.of))
+		u.out.notify(display.AdviseUpgrade(u.out.selector))
 	}
 
 	if st.Environment != "" && u.until != "" {
-		u.started = &st
+		u.startedStatus = &st
 		return nil
 	}
 
@@ -458,9 +462,9 @@ func (u *runner) reportStarted(ctx context.Context) error {
 
 // watchUntilInterrupt waits for Ctrl-C or for the manager to exit. In the meantime, it applies the files again after
 // each scan and each save that needs a build.
-func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
+func (u *runner) watchUntilInterrupt(ctx context.Context, scans <-chan watch.Rescan) error {
 	u.trust = false // --trust is only valid for the first plan
-	stop := u.report(ctx, u.begun, present.Save{})
+	stop := u.reportInBackground(ctx, u.storedRelease, present.Save{})
 	defer func() { stop() }()
 
 	for {
@@ -470,8 +474,8 @@ func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 		case <-ctx.Done():
 			return ctx.Err()
 
-		case <-u.ended:
-			if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); !removed {
+		case <-u.managerExited:
+			if removed, err := client.Get(ctx, u.client, api.GetExit, api.None{}); !removed {
 				return errors.Join(api.ErrManagerEnded, err)
 			}
 			return nil
@@ -482,7 +486,7 @@ func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 				continue
 			}
 
-			if u.yields() {
+			if u.yieldToOtherWatcher() {
 				continue
 			}
 
@@ -495,13 +499,13 @@ func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 			release = u.reload(ctx)
 
 		case save = <-u.rebuilds:
-			release = u.rebuild(ctx, save)
+			release = u.reloadProjectSave(ctx, save)
 		}
 
 		if release != 0 {
 			stop()
-			stop = u.report(ctx, release, save)
-			u.begun = release
+			stop = u.reportInBackground(ctx, release, save)
+			u.storedRelease = release
 		}
 	}
 }
@@ -509,7 +513,7 @@ func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 // tearDown removes the deployment after Ctrl-C, unless it should keep running. After a failure, it only removes an
 // empty deployment that this command created. A second Ctrl-C exits immediately, while the manager continues. cause is
 // the error of the command so far.
-func (u *runner) end(ctx context.Context, cause error) error {
+func (u *runner) tearDown(ctx context.Context, cause error) error {
 	if errors.Is(context.Cause(ctx), errTerminalGone) {
 		return nil
 	}
@@ -528,39 +532,41 @@ func (u *runner) end(ctx context.Context, cause error) error {
 	down := func() (err error) {
 		// An environment is only removed while it is empty.
 		confirmed := api.WithConfirmation(last, u.environment)
-		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {}) // progress arrives as events
+		// progress arrives as events
+		removal, err = u.client.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {})
 		return err
 	}
 
-	if cause != nil && (ctx.Err() == nil || (u.until != "" && !u.applying)) { // a failure, or Ctrl-C at a question
-		if st, err := u.c.Status(last); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
+	if cause != nil && (ctx.Err() == nil || (u.until != "" && !u.isApplying)) { // a failure, or Ctrl-C at a question
+		// only the broker was started
+		if st, err := u.client.Status(last); err == nil && len(st.Instances) == 0 && u.startedManager {
 			return errors.Join(cause, down())
 		}
 	}
 
 	if cause == nil && ctx.Err() == nil && u.until == "" { // another terminal removed it
-		u.out.notify("%s is undeployed and its machines are removed", u.name)
+		u.out.notify("%s is undeployed and its machines are removed", u.appName)
 		return nil
 	}
 
 	if u.keep || u.until != "" || (cause != nil && ctx.Err() == nil) {
 		// Most tokens do not have the permission to remove the machines.
 		if (cause == nil || ctx.Err() != nil) && !reach.UsesLogin(deployment.In(u.dir, u.environment)) {
-			u.out.notify("the machines keep running; to remove them, run %s", u.out.of.Removal())
+			u.out.notify("the machines keep running; to remove them, run %s", u.out.selector.Removal())
 		}
 		return cause
 	}
 
-	u.out.notify("undeploying %s; press Ctrl-C to exit at once", u.name)
+	u.out.notify("undeploying %s; press Ctrl-C to exit at once", u.appName)
 
 	if err := down(); err != nil {
-		return i18n.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.Removal())
+		return i18n.Errorf("undeploy %s: %w; retry with %s", u.appName, err, u.out.selector.Removal())
 	}
 
-	u.out.notify("%s is undeployed and its machines are removed", u.name)
-	display.ReportKeptVolumes(u.out.s, u.out.of, removal)
+	u.out.notify("%s is undeployed and its machines are removed", u.appName)
+	display.ReportKeptVolumes(u.out.streams, u.out.selector, removal)
 
-	if u.returned != "" && !u.watch {
+	if u.rollbackMessage != "" && !u.watch {
 		return cli.ErrProblems
 	}
 

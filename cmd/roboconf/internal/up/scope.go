@@ -13,18 +13,18 @@ import (
 // the live reload session follows them.
 type modelScope struct {
 	*sources.Scope
-	dir     string
-	whole   bool           // the folder contains only the model, and Scope is empty
-	session *saves.Session // may be nil
+	dir         string
+	isModelOnly bool           // the folder contains only the model, and Scope is empty
+	session     *saves.Session // may be nil
 }
 
 // watchScope returns the files in dir that up --watch watches. The second result is always true.
-func (u *runner) scope(ctx context.Context, dir string) (modelScope, bool) {
+func (u *runner) watchScope(ctx context.Context, dir string) (modelScope, bool) {
 	scope, ok := sources.ScopeWithoutImages(ctx, dir)
 	if !ok {
 		scope = &sources.Scope{}
 	}
-	return modelScope{Scope: scope, dir: dir, whole: !ok, session: u.session}, true
+	return modelScope{Scope: scope, dir: dir, isModelOnly: !ok, session: u.session}, true
 }
 
 // InSource reports whether a path is a source of recipes that the session does not already follow.
@@ -38,5 +38,5 @@ func (s modelScope) InModel(path string, folder bool) bool {
 	name, _ := filepath.Rel(s.dir, path) // both are absolute
 	name = filepath.ToSlash(name)
 	ofEnvironments := config.IsEnvironmental(name) || config.IsEnvironmental(name+"/") // a file, or its folder
-	return !ofEnvironments && (s.whole || s.Scope.InModel(path, folder))
+	return !ofEnvironments && (s.isModelOnly || s.Scope.InModel(path, folder))
 }

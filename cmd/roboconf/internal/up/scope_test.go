@@ -7,7 +7,7 @@ import (
 
 func TestFilesOfEnvironmentsDoNotWakeTheLab(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "roboconf")
-	scope, _ := (&runner{}).scope(t.Context(), dir)
+	scope, _ := (&runner{}).watchScope(t.Context(), dir)
 	for name, want := range map[string]bool{
 		"graph/main.graph": true, ".roboconf": true, ".roboconf/lab.properties": true, ".roboconf/targets": false,
 		".roboconf/environments/staging.properties": false,

@@ -18,16 +18,16 @@ import (
 // askSecrets asks the user for the secrets that the manager's host lacks, and stores them. Without a terminal, it
 // returns an error that says how to store them, because no machine can start without them.
 func (u *runner) askSecrets(ctx context.Context, names []string) error {
-	s := u.out.s
+	s := u.out.streams
 
-	names, err := imaging.ShareSealingKeys(ctx, u.c, names)
+	names, err := imaging.ShareSealingKeys(ctx, u.client, names)
 	if err != nil {
 		return err
 	}
 
 	var missing []string
 	for _, name := range names {
-		set := u.setCommand(u.out.of, name)
+		set := u.secretSetCommand(u.out.selector, name)
 
 		if cli.TerminalOf(s.In) == nil {
 			missing = append(missing, set)
@@ -36,7 +36,7 @@ func (u *runner) askSecrets(ctx context.Context, names []string) error {
 
 		s.Notify("the application needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
 
-		if err := (reach.Secrets{Client: u.c}).Ask(ctx, s, name); err != nil {
+		if err := (reach.Secrets{Client: u.client}).Ask(ctx, s, name); err != nil {
 			return err
 		}
 	}
@@ -50,27 +50,27 @@ func (u *runner) askSecrets(ctx context.Context, names []string) error {
 }
 
 // secretSetCommand returns the command line that stores a secret for this deployment only.
-func (o options) setCommand(of appdir.Selector, name string) string {
+func (o options) secretSetCommand(selector appdir.Selector, name string) string {
 	if o.environment == "" {
-		return of.CommandWith("secret set", shellword.Join("--lab", name))
+		return selector.CommandWith("secret set", shellword.Join("--lab", name))
 	}
-	return of.CommandWith("secret set", shellword.Join(name))
+	return selector.CommandWith("secret set", shellword.Join(name))
 }
 
 // untrustedError returns the error for a plan that needs a permission when there is no terminal. It says how to allow
 // the marked lines of the plan.
-func (o options) refuseUntrusted(needed *trust.Needed, of appdir.Selector, p api.Plan) error {
+func (o options) untrustedError(needed *trust.Needed, selector appdir.Selector, p api.Plan) error {
 	err := i18n.Errorf("%w; check the lines marked ! in the plan, "+
 		"then allow them with --trust or roboconf trust add", needed)
 	if o.environment != "" {
 		err = i18n.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust, or in advance "+
-			"with %s; with a token, both need the role admin", needed, of.Command("trust add"))
+			"with %s; with a token, both need the role admin", needed, selector.Command("trust add"))
 	}
 
 	for _, name := range p.Missing {
 		if !secret.IsSealingKey(name) {
 			err = i18n.Errorf("%w\n%s is not stored yet, and needs no permission after: %s", err, name,
-				o.setCommand(of, name))
+				o.secretSetCommand(selector, name))
 		}
 	}
 

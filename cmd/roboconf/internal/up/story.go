@@ -27,62 +27,62 @@ type scenarioRun struct {
 
 // playScenario manages the deployment in this process and runs a scenario on it. It then removes the deployment, unless
 // --keep is set or the scenario could not be played.
-func (o *runner) play(ctx context.Context, g *server.Gateway) error {
-	out := o.out
-	story, err := appfiles.ParseStory(ctx, out.s, o.scenario)
+func (u *runner) playScenario(ctx context.Context, g *server.Gateway) error {
+	out := u.out
+	story, err := appfiles.ParseStory(ctx, out.streams, u.scenario)
 	if err != nil {
 		return err
 	}
 
-	here, err := g.Open(ctx, o.manager, out.progress)
+	running, err := g.Open(ctx, u.managerReq, out.progress)
 	if err != nil {
 		return err
 	}
 
-	if t, err := template.Read(here.Source); err == nil { // the plan reports files that cannot be read
-		appfiles.WarnOfEvents(out.s, t.App.Scripts, story)
+	if t, err := template.Read(running.Source); err == nil { // the plan reports files that cannot be read
+		appfiles.WarnOfEvents(out.streams, t.App.Scripts, story)
 	}
 
-	out.output = here.LastOutput
-	out.record.found(here.Status())
+	out.lastOutput = running.LastOutput
+	out.recorder.recordInitialStates(running.Status())
 
-	told := make(chan struct{})
+	eventsDone := make(chan struct{})
 	go func() {
-		defer close(told)
+		defer close(eventsDone)
 		show := func(e feed.Event) error {
-			out.event(e)
+			out.printEvent(e)
 			return nil
 		}
 		// Follow returns when the manager stops.
-		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show)
+		_ = running.Feed().Follow(context.WithoutCancel(ctx), running.Feed().Revision(), feed.Burst, show)
 	}()
 
-	p := &scenarioRun{o.scenario, story}
-	asTold, err := p.play(ctx, here, out, o.beat, func(c deployment.Plan) error {
-		allowed, err := o.askPermission(ctx, out.s, here.Source, c.Summary(), here.DownRequested())
+	p := &scenarioRun{u.scenario, story}
+	passed, err := p.play(ctx, running, out, u.heartbeat, func(c deployment.Plan) error {
+		allowed, err := u.askPermission(ctx, out.streams, running.Source, c.Summary(), running.DownRequested())
 		if allowed != nil {
-			err = here.Trust(c, allowed)
+			err = running.Trust(c, allowed)
 		}
 		return err
 	})
 
-	if o.keep || (err != nil && ctx.Err() == nil) {
-		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
+	if u.keep || (err != nil && ctx.Err() == nil) {
+		err = errors.Join(err, running.Leave(context.WithoutCancel(ctx)))
 	} else {
-		out.notify("undeploying %s", here.Name)
+		out.notify("undeploying %s", running.Name)
 
-		if err = here.Down(context.WithoutCancel(ctx), removal.LabTimeout,
+		if err = running.Down(context.WithoutCancel(ctx), removal.LabTimeout,
 			func(r api.Report) { out.notify(r.Text) }); err == nil {
-			out.notify("%s is undeployed and its machines are removed", here.Name)
+			out.notify("%s is undeployed and its machines are removed", running.Name)
 			var removal api.Removal
-			removal.KeptVolumes, err = here.Current().Volumes().Leave(context.WithoutCancel(ctx), false)
-			display.ReportKeptVolumes(out.s, out.of, removal)
+			removal.KeptVolumes, err = running.Current().Volumes().Leave(context.WithoutCancel(ctx), false)
+			display.ReportKeptVolumes(out.streams, out.selector, removal)
 		}
 	}
 
-	<-told
+	<-eventsDone
 
-	if err == nil && !asTold {
+	if err == nil && !passed {
 		return cli.ErrProblems
 	}
 
@@ -92,16 +92,20 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 // play plays the scenario, on a new deployment or on the deployment that an earlier command left. passed is true if all
 // expectations were met, or if another terminal undeployed the application.
 func (p *scenarioRun) play(
-	ctx context.Context, here *deployment.Running, out *writer, beat time.Duration, permit func(deployment.Plan) error,
-) (asTold bool, err error) {
-	changes, err := here.Plan(ctx)
+	ctx context.Context,
+	running *deployment.Running,
+	out *writer,
+	beat time.Duration,
+	permit func(deployment.Plan) error,
+) (passed bool, err error) {
+	changes, err := running.Plan(ctx)
 	if err == nil && changes.New {
 		if len(changes.Uses) > 0 {
-			out.plan(changes.Summary(), nil)
+			out.printPlan(changes.Summary(), nil)
 		}
 
 		if err = permit(changes); err == nil {
-			err = here.Create(ctx, changes)
+			err = running.Create(ctx, changes)
 		}
 	}
 
@@ -115,7 +119,7 @@ func (p *scenarioRun) play(
 	asked := make(chan bool, 1)
 	go func() {
 		select {
-		case <-here.DownRequested(): // another terminal undeploys it
+		case <-running.DownRequested(): // another terminal undeploys it
 			asked <- true
 			stop()
 		case <-playing.Done():
@@ -123,13 +127,13 @@ func (p *scenarioRun) play(
 		}
 	}()
 
-	failed, err := player.Play(playing, p.story, here, player.Options{
+	failed, err := player.Play(playing, p.story, running, player.Options{
 		Quiet:  time.Second + 5*beat, // an agent is lost after three missed heartbeats
 		OnStep: func(step string) { out.notify(i18n.Textf("story: %s", step)) },
 	})
 
 	for _, f := range failed {
-		out.failed(i18n.Textf("%s: %s", p.file, f))
+		out.printFailedExpectation(i18n.Textf("%s: %s", p.file, f))
 	}
 
 	stop()
@@ -142,9 +146,9 @@ func (p *scenarioRun) play(
 }
 
 // printFailedExpectation prints an expectation of the scenario that was not met.
-func (w *writer) failed(text i18n.Text) {
+func (w *writer) printFailedExpectation(text i18n.Text) {
 	if w.json {
-		w.line(jsonLine{Story: text.String()})
+		w.printJSON(jsonLine{Story: text.String()})
 		return
 	}
 	w.print("%s", text)

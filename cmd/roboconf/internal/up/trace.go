@@ -16,10 +16,10 @@ import (
 
 // recorder writes events to a file, in the format of roboconf sim --trace. A nil recorder writes nothing.
 type recorder struct {
-	file  *os.File
-	lines *trace.Encoder
-	began time.Time
-	err   error // the first write error
+	file      *os.File
+	encoder   *trace.Encoder
+	startTime time.Time
+	err       error // the first write error
 }
 
 // newRecorder creates the trace file. It returns a nil recorder if file is "".
@@ -35,11 +35,11 @@ func newRecorder(file string, lang diag.Language) (*recorder, error) {
 
 	lines := trace.NewEncoder(f)
 	lines.Texts = lang != diag.English
-	return &recorder{file: f, lines: lines, began: time.Now()}, nil
+	return &recorder{file: f, encoder: lines, startTime: time.Now()}, nil
 }
 
 // recordInitialStates writes the states in which the deployed instances are when the command begins.
-func (r *recorder) found(st api.Status) {
+func (r *recorder) recordInitialStates(st api.Status) {
 	if r == nil {
 		return
 	}
@@ -60,19 +60,19 @@ func (r *recorder) found(st api.Status) {
 }
 
 // recordEvent writes an event, unless traces have no entry for that kind of event.
-func (r *recorder) event(e feed.Event) {
+func (r *recorder) recordEvent(e feed.Event) {
 	if r == nil {
 		return
 	}
 
-	if entry, told := lab.EntryOf(e); told {
-		entry.At = max(0, e.Time.Sub(r.began))
+	if entry, ok := lab.EntryOf(e); ok {
+		entry.At = max(0, e.Time.Sub(r.startTime))
 		r.write(entry)
 	}
 }
 
 func (r *recorder) write(e trace.Entry) {
-	if err := r.lines.Encode(e); err != nil && r.err == nil {
+	if err := r.encoder.Encode(e); err != nil && r.err == nil {
 		r.err = i18n.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
 	}
 }

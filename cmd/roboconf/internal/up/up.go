@@ -35,19 +35,19 @@ type options struct {
 	host                                   *reach.Host
 	machines                               platform.Kind
 	broker, recipes, until, format, domain string
-	apply                                  string
+	applyDigest                            string
 	environment                            string // "" for this host
 	// userDir is the user's folder if this command runs on a copy of it, on the host of the manager.
-	as string
+	userDir string
 	// flagsOfPlan are the flags that the user has set, and that roboconf up --apply needs again.
 	flagsOfPlan []string
 	// question is asked before a plan is applied. It is "" if nothing is asked.
-	confirm i18n.Text
+	question i18n.Text
 	// outdatedReason says why the model lacks changes of its project. See projects.WarnIfOutdated.
-	outdated                             i18n.Text
-	plan                                 bool
+	outdatedReason                       i18n.Text
+	planOnly                             bool
 	diff                                 bool // with planOnly: print only the steps, and return ErrProblems if there are any
-	faults                               bool // plans also show what a fault during them would do
+	showFaults                           bool // plans also show what a fault during them would do
 	atOnce                               bool // see cli.AtOnceHelp
 	freePorts                            bool // see freePortsHelp
 	copyVolumes                          bool // see copyVolumesHelp
@@ -59,8 +59,8 @@ type options struct {
 	release                              int  // with back: apply the files of this release instead
 	reports, reportsTo, scenario, trace  string
 	watch, restart, keep, verbose, trust bool
-	logs, attached                       bool
-	beat, grace                          time.Duration
+	showLogs, attached                   bool
+	heartbeat, grace                     time.Duration
 	observer                             build.Observer // observes the builds; nil without live reload
 }
 
@@ -121,13 +121,13 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			if o.plan {
+			if o.planOnly {
 				projects.WarnIfOutdated(cmd.Context(), s, dir)
 				o.flagsOfPlan = flagsOfPlan(cmd)
 				return o.showPlan(cmd.Context(), s, dir)
 			}
 
-			o.outdated, err = projects.OfferUpdate(cmd.Context(), s, dir)
+			o.outdatedReason, err = projects.OfferUpdate(cmd.Context(), s, dir)
 			if err != nil {
 				return err
 			}
@@ -136,11 +136,11 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	o.flags(cmd)
+	o.addFlags(cmd)
 	return cmd
 }
 
-func (o *options) flags(cmd *cobra.Command) {
+func (o *options) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.broker, "broker",
 		"", "embedded, beside, rabbitmq, container or an address (default: as last time, or embedded)")
 	cmd.Flags().StringVar(&o.domain, "domain", "", "join the deployment with this name, or begin it; "+
@@ -151,8 +151,8 @@ func (o *options) flags(cmd *cobra.Command) {
 		"", "run, or pretend to simulate them (default: as last time, or run in containers, pretend in processes)")
 	cmd.Flags().StringVar(&o.until, "until",
 		"", "started: exit when everything is started; the machines keep running until roboconf down")
-	cmd.Flags().BoolVar(&o.plan, "plan", false, "show what would be done and its digest, and change nothing")
-	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, from --plan")
+	cmd.Flags().BoolVar(&o.planOnly, "plan", false, "show what would be done and its digest, and change nothing")
+	cmd.Flags().StringVar(&o.applyDigest, "apply", "", "apply only the plan with this digest, from --plan")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
 	cmd.Flags().StringVar(&o.reports, "reports",
 		"", "folder with templates (*.tpl) for reports about the deployment, kept up to date")
@@ -167,11 +167,11 @@ func (o *options) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
-	cmd.Flags().BoolVar(&o.logs, "logs", false,
+	cmd.Flags().BoolVar(&o.showLogs, "logs", false,
 		"also show the output of recipes; without it, only the last lines of failed recipes")
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")
-	cli.DurationFlag(cmd, &o.beat, "beat", time.Second, "interval between two heartbeats of an agent")
+	cli.DurationFlag(cmd, &o.heartbeat, "beat", time.Second, "interval between two heartbeats of an agent")
 	cli.DurationFlag(cmd, &o.grace, "grace", removal.Grace, "when undeploying, kill recipes that made no progress "+
 		"for this long")
 	cli.CompleteWords(cmd, "broker", string(brokers.Embedded), string(brokers.Sidecar), string(brokers.RabbitMQ),
@@ -183,7 +183,7 @@ func (o *options) flags(cmd *cobra.Command) {
 }
 
 // validate returns an error for invalid values and combinations of the flags.
-func (o options) check() error {
+func (o options) validate() error {
 	switch {
 	case o.format != "text" && o.format != "json":
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
@@ -194,9 +194,9 @@ func (o options) check() error {
 	case o.environment == "" && o.machines != "" && !o.host.Platforms().Find(o.machines).Local:
 		return i18n.Errorf("unknown value %q for --machines: use %s",
 			o.machines, i18n.Join(" or ", i18n.RawAll(o.host.Platforms().Local())...))
-	case o.plan && (o.apply != "" || o.until != "" || o.watch || o.scenario != ""):
+	case o.planOnly && (o.applyDigest != "" || o.until != "" || o.watch || o.scenario != ""):
 		return i18n.Errorf("--plan cannot be used with --apply, --until, --watch or --scenario")
-	case o.apply != "" && o.scenario != "":
+	case o.applyDigest != "" && o.scenario != "":
 		return i18n.Errorf("--apply and --scenario cannot be used together")
 	case o.until != "" && o.watch:
 		return i18n.Errorf("--until and --watch cannot be used together")
@@ -208,8 +208,8 @@ func (o options) check() error {
 		return i18n.Errorf("--scenario cannot be used with --until or --watch")
 	case o.grace < time.Second:
 		return i18n.Errorf("--grace %s is too short: the minimum is 1s", o.grace)
-	case o.beat < 10*time.Millisecond:
-		return i18n.Errorf("--beat %s is too short: the minimum is 10ms", o.beat)
+	case o.heartbeat < 10*time.Millisecond:
+		return i18n.Errorf("--beat %s is too short: the minimum is 10ms", o.heartbeat)
 	case o.broker == "":
 		return nil
 	}
@@ -220,7 +220,7 @@ func (o options) check() error {
 // run checks the files, connects to the deployment of the application in dir, and applies the files or plays the
 // scenario.
 func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error) {
-	if err := o.check(); err != nil {
+	if err := o.validate(); err != nil {
 		return err
 	}
 
@@ -231,17 +231,17 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 
 	var files *template.Template
 	if missing == nil && !o.back { // the manager reports a missing folder
-		if files, err = appfiles.Template(s, dir, o.as); err != nil {
+		if files, err = appfiles.Template(s, dir, o.userDir); err != nil {
 			return err
 		}
 	}
 
-	ctx, s, detach := attached(ctx, s)
+	ctx, s, detach := cancelOnHangup(ctx, s)
 	defer detach()
 
 	var local *server.Gateway
-	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust)}
-	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
+	remoteOptions := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust)}
+	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), remoteOptions,
 		func(g *server.Gateway) {
 			local = g
 			g.Folder = true
@@ -265,22 +265,22 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	o.deployed = d
 	o.attached = o.attached || o.verbose
 
-	u := &runner{options: o, dir: dir, c: d.Client, out: newWriter(s, o.selector(dir), o.format)}
+	u := &runner{options: o, dir: dir, client: d.Client, out: newWriter(s, o.selector(dir), o.format)}
 	if o.watch {
-		u.out.retried = map[string]string{}
+		u.out.retriedFailures = map[string]string{}
 	}
 
-	u.manager, err = o.managerRequest()
+	u.managerReq, err = o.managerRequest()
 	if err != nil {
 		return err
 	}
 
-	u.out.record, err = newRecorder(o.trace, s.Language())
+	u.out.recorder, err = newRecorder(o.trace, s.Language())
 	if err != nil {
 		return err
 	}
 
-	return errors.Join(u.buildAndRun(ctx, files, local), u.out.record.close())
+	return errors.Join(u.buildAndRun(ctx, files, local), u.out.recorder.close())
 }
 
 // buildAndRun builds the images of the files, which may be nil, and then applies the files or plays the scenario.
@@ -299,11 +299,11 @@ func (u *runner) buildAndRun(ctx context.Context, files *template.Template, loca
 		return u.run(ctx)
 	}
 
-	if err := u.built(); err != nil {
+	if err := u.waitForBuild(); err != nil {
 		return err
 	}
 
-	return u.play(ctx, local)
+	return u.playScenario(ctx, local)
 }
 
 func (o options) choices() api.Choices {
@@ -320,7 +320,7 @@ func (o options) managerRequest() (q api.ManagerRequest, err error) {
 		Restart:   o.restart,
 		Attached:  o.attached,
 		Broker:    o.broker,
-		Beat:      o.beat,
+		Beat:      o.heartbeat,
 		Grace:     o.grace,
 		AtOnce:    o.atOnce,
 		FreePorts: o.freePorts,

@@ -13,7 +13,7 @@ const copyVolumesHelp = "start new volumes with a copy of the earlier data that 
 
 // askCopyVolumes returns whether the user wants the copies of volumes that a plan offers. Without --copy-volumes, it
 // asks in the terminal if it can.
-func (u *runner) wantsCopies(ctx context.Context, p api.Plan) (bool, error) {
+func (u *runner) askCopyVolumes(ctx context.Context, p api.Plan) (bool, error) {
 	if len(p.VolumeCopies) == 0 || p.Doable == 0 {
 		return false, nil
 	}
@@ -25,10 +25,10 @@ func (u *runner) wantsCopies(ctx context.Context, p api.Plan) (bool, error) {
 	sources := strings.Join(names, ", ")
 
 	wanted := u.copyVolumes
-	asksNothing := u.environment != "" && u.confirm == "" // as with push --yes
-	if in := cli.TerminalOf(u.out.s.In); in != nil && !wanted && !asksNothing {
-		fmt.Fprint(u.out.s.Err, u.out.s.Text("Start with a copy of the data in %s? [y/N]", sources)+" ")
-		answer, err := cli.ReadLine(ctx, in, u.ended)
+	asksNothing := u.environment != "" && u.question == "" // as with push --yes
+	if in := cli.TerminalOf(u.out.streams.In); in != nil && !wanted && !asksNothing {
+		fmt.Fprint(u.out.streams.Err, u.out.streams.Text("Start with a copy of the data in %s? [y/N]", sources)+" ")
+		answer, err := cli.ReadLine(ctx, in, u.managerExited)
 		if err != nil {
 			return false, err
 		}

@@ -19,9 +19,9 @@ import (
 
 // These intervals control how often a log repeats what machines are waiting for.
 const (
-	firstWaitingLine = 2 * time.Second  // shorter activities are not mentioned
-	changedWaiting   = 5 * time.Second  // the minimum time between two lines
-	sameWaiting      = 30 * time.Second // the time between two lines while nothing changes
+	minWaitToReport          = 2 * time.Second  // shorter activities are not mentioned
+	minWaitingInterval       = 5 * time.Second  // the minimum time between two lines
+	unchangedWaitingInterval = 30 * time.Second // the time between two lines while nothing changes
 )
 
 // maxWaitingLines is the maximum number of terminal lines that show what machines are waiting for.
@@ -29,30 +29,30 @@ const maxWaitingLines = 8
 
 // waitingLog decides which lines a log gets while machines are waiting. The zero value has printed nothing.
 type waitingLog struct {
-	activities string    // the activities in the last line, without times
-	last       time.Time // when the last line was printed
-	troubles   []string  // the problems that were printed and still exist
-	costs      bool      // whether the machines that cost money were printed
+	activities   string    // the activities in the last line, without times
+	printedAt    time.Time // when the last line was printed
+	troubles     []string  // the problems that were printed and still exist
+	costsPrinted bool      // whether the machines that cost money were printed
 }
 
 // claimLine returns true if the activities should be printed now, and then records them as printed.
-func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
+func (l *waitingLog) claimLine(w api.Waiting, now time.Time) bool {
 	activities := strings.Join(i18n.Strings(present.Activities(w, time.Time{})), "; ")
-	lasting := func(m api.WaitingMachine) bool { return now.Sub(m.Since) >= firstWaitingLine }
-	since := now.Sub(l.last)
-	if !slices.ContainsFunc(w.Machines, lasting) || since < changedWaiting ||
-		(activities == l.activities && since < sameWaiting) {
+	lasting := func(m api.WaitingMachine) bool { return now.Sub(m.Since) >= minWaitToReport }
+	since := now.Sub(l.printedAt)
+	if !slices.ContainsFunc(w.Machines, lasting) || since < minWaitingInterval ||
+		(activities == l.activities && since < unchangedWaitingInterval) {
 		return false
 	}
 
 	l.activities = activities
-	l.last = now
+	l.printedAt = now
 	return true
 }
 
 // takeNewTroubles returns the lines for the problems that were not printed yet, and records them as printed. The
 // console output of a machine is shown once, although it may grow.
-func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text) {
+func (l *waitingLog) takeNewTroubles(w api.Waiting, selector appdir.Selector) (lines []i18n.Text) {
 	said := l.troubles
 	l.troubles = nil
 	for _, trouble := range present.Troubles(w) {
@@ -62,9 +62,9 @@ func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text)
 		}
 	}
 
-	if costs := display.CostsLine(w, of); lines != nil && costs != "" && !l.costs {
+	if costs := display.CostsLine(w, selector); lines != nil && costs != "" && !l.costsPrinted {
 		lines = append(lines, costs)
-		l.costs = true
+		l.costsPrinted = true
 	}
 
 	return lines
@@ -72,12 +72,12 @@ func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text)
 
 // printWaiting prints what machines are waiting for. In a terminal, it updates status lines at the bottom in place.
 // Otherwise it prints a line from time to time.
-func (w *writer) waiting(waiting api.Waiting, now time.Time) {
-	news := w.waits.news(waiting, w.of)
+func (w *writer) printWaiting(waiting api.Waiting, now time.Time) {
+	news := w.waitingLog.takeNewTroubles(waiting, w.selector)
 
 	if w.json {
-		if w.waits.due(waiting, now) || news != nil {
-			w.line(jsonLine{Waiting: &waiting})
+		if w.waitingLog.claimLine(waiting, now) || news != nil {
+			w.printJSON(jsonLine{Waiting: &waiting})
 		}
 		return
 	}
@@ -87,41 +87,41 @@ func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 	}
 
 	activities := present.Activities(waiting, now)
-	if width := cli.TerminalWidth(w.s.Err); width > 1 && w.s.ColorErr {
-		lines := w.s.Texts(activities[:min(len(activities), maxWaitingLines)]...)
+	if width := cli.TerminalWidth(w.streams.Err); width > 1 && w.streams.ColorErr {
+		lines := w.streams.Texts(activities[:min(len(activities), maxWaitingLines)]...)
 		for i, line := range lines {
 			lines[i] = cell.Cut(sanitize.Plain(line), width-1, "...")
 		}
-		w.showLast(lines)
-	} else if w.waits.due(waiting, now) {
+		w.showStatusLines(lines)
+	} else if w.waitingLog.claimLine(waiting, now) {
 		w.notify(i18n.Join("; ", activities...))
 	}
 }
 
 // showStatusLines shows lines in the terminal until the next output erases them. They must fit the width of the
 // terminal.
-func (w *writer) showLast(lines []string) {
-	w.lock()
+func (w *writer) showStatusLines(lines []string) {
+	w.lockAndErase()
 	defer w.mu.Unlock()
 
 	for _, line := range lines {
-		fmt.Fprintln(w.s.Err, line)
+		fmt.Fprintln(w.streams.Err, line)
 	}
 
-	w.lastShown = len(lines)
+	w.statusLineCount = len(lines)
 }
 
 // lockAndErase locks the writer, and erases the lines of showStatusLines. The caller must unlock w.mu.
-func (w *writer) lock() {
+func (w *writer) lockAndErase() {
 	w.mu.Lock()
-	if w.lastShown > 0 {
-		fmt.Fprintf(w.s.Err, "\r\x1b[%dA\x1b[J", w.lastShown) // up, then erase below (ECMA-48, CUU and ED)
-		w.lastShown = 0
+	if w.statusLineCount > 0 {
+		fmt.Fprintf(w.streams.Err, "\r\x1b[%dA\x1b[J", w.statusLineCount) // up, then erase below (ECMA-48, CUU and ED)
+		w.statusLineCount = 0
 	}
 }
 
 // printAddress prints where the application can be reached. Its address is printed alone on the last line, for scripts.
-func (w *writer) address(st api.Status) {
+func (w *writer) printAddress(st api.Status) {
 	var endpoints, machines []string
 	for _, i := range st.Instances {
 		for _, e := range i.Endpoints {
@@ -145,7 +145,7 @@ func (w *writer) address(st api.Status) {
 
 	switch {
 	case st.Endpoint != "" && w.json:
-		w.line(jsonLine{Endpoint: st.Endpoint})
+		w.printJSON(jsonLine{Endpoint: st.Endpoint})
 	case st.Endpoint != "":
 		w.print("%s", st.Endpoint)
 	case machines != nil:

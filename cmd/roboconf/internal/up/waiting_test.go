@@ -30,7 +30,7 @@ func TestWaitingInALog(t *testing.T) {
 
 		waiting.Add("/a", &p, true)
 		waiting.Add("/b", &p, true)
-		w.waiting(waiting, begun.Add(time.Duration(second)*time.Second))
+		w.printWaiting(waiting, begun.Add(time.Duration(second)*time.Second))
 	}
 
 	text := out.String()
@@ -51,7 +51,7 @@ func TestOneReasonIsToldOnce(t *testing.T) {
 		for n, path := range []string{"/a", "/b", "/c"} {
 			f := &lifecycle.Failure{Operation: "create machine", Time: time.Unix(int64(try+1), 0)}
 			f.Message = fmt.Sprintf("no image for %s (request 1234567%d-0000-0000-0000-00000000000%d)", path, try, n)
-			w.event(feed.Event{Path: path, What: feed.Changed, From: lifecycle.Deploying, To: to, Failure: f})
+			w.printEvent(feed.Event{Path: path, What: feed.Changed, From: lifecycle.Deploying, To: to, Failure: f})
 			if to == lifecycle.NotDeployed {
 				st.Instances = append(st.Instances, api.Instance{Path: path, Machine: true, Problem: f.Words()},
 					api.Instance{Path: path + "/app", Waits: []i18n.Text{f.Reason()}})
@@ -64,7 +64,7 @@ func TestOneReasonIsToldOnce(t *testing.T) {
 	}
 
 	out.Reset()
-	w.stuck(st)
+	w.printNotStarted(st)
 	if text := out.String(); strings.Count(text, "\n") != 1 || !strings.HasPrefix(text, "/a, /b, /c have failed: ") {
 		t.Error(text)
 	}

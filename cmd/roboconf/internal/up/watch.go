@@ -19,7 +19,7 @@ import (
 // are sent to u.rebuilds for watchUntilInterrupt. The returned function closes the session.
 func (u *runner) watchProject(ctx context.Context) (end func()) {
 	u.rebuilds = make(chan present.Save, 1)
-	session := u.buildStep(u.dir, nil).Watch(ctx, u.c, func(s present.Save) {
+	session := u.imageBuild(u.dir, nil).Watch(ctx, u.client, func(s present.Save) {
 		if s.Rebuild {
 			select {
 			case u.rebuilds <- s:
@@ -43,7 +43,7 @@ func (u *runner) watchProject(ctx context.Context) (end func()) {
 }
 
 // yieldToOtherWatcher returns true, and tells the user, if another process follows the saves.
-func (u *runner) yields() bool {
+func (u *runner) yieldToOtherWatcher() bool {
 	if u.session == nil {
 		return false
 	}
@@ -64,15 +64,15 @@ func (u *runner) reportReleased(ctx context.Context, s present.Save, started boo
 }
 
 // reloadProjectSave calls reload for a save in the project, and prints the outcome if no release has begun.
-func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
-	projects.WarnIfOutdated(ctx, u.out.s, u.dir)
-	u.told = ""
+func (u *runner) reloadProjectSave(ctx context.Context, s present.Save) (release int) {
+	projects.WarnIfOutdated(ctx, u.out.streams, u.dir)
+	u.printedReloadError = ""
 
 	release = u.reload(ctx)
 	switch {
 	case release != 0:
-	case u.invalid != "":
-		u.out.notify(s.Refused(time.Now(), u.refused).MapRaw(sanitize.Plain))
+	case u.reloadError != "":
+		u.out.notify(s.Refused(time.Now(), u.reloadErrorSummary).MapRaw(sanitize.Plain))
 	default:
 		s.Took = time.Since(s.At)
 		u.out.notify(s.Line().MapRaw(sanitize.Plain))
@@ -87,19 +87,19 @@ func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
 func (u *runner) reload(ctx context.Context) (release int) {
 	var p api.Plan
 	var failure i18n.Text = "nothing was changed"
-	err := u.buildStep(u.dir, u.out.progress).RunSaved(ctx)
+	err := u.imageBuild(u.dir, u.out.progress).RunSaved(ctx)
 	if err == nil {
-		p, err = client.Get(ctx, u.c, api.GetPlan, u.planQuery())
+		p, err = client.Get(ctx, u.client, api.GetPlan, u.planQuery())
 		failure = "invalid files, nothing was changed"
 	}
 
-	mended := u.invalid != "" && err == nil
+	isFixed := u.reloadError != "" && err == nil
 	switch {
-	case err == nil && (p.Empty || p.Same) && mended:
+	case err == nil && (p.Empty || p.Same) && isFixed:
 		u.out.notify("the files are valid again, and equal to those that run")
 
 	case err == nil && !p.Empty && !p.Same:
-		u.out.plan(p, u.rehearse(ctx, u.c, p))
+		u.out.printPlan(p, u.rehearse(ctx, u.client, p))
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
 
 		failure = "nothing was changed"
@@ -110,34 +110,34 @@ func (u *runner) reload(ctx context.Context) (release int) {
 		}
 
 		if err == nil {
-			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
+			q.Trust, err = u.askPermission(ctx, u.out.streams, trust.Folder(u.dir), p, u.managerExited)
 		}
 		if err == nil {
-			err = u.buildStep(u.dir, u.out.progress).Push(ctx)
+			err = u.imageBuild(u.dir, u.out.progress).Push(ctx)
 		}
 
 		if err == nil {
 			failure = "not all changes could be applied"
 			q.Shown = p.Digest
-			err = client.Stream(ctx, u.c, api.PostApply, q, func(part api.ApplyPart) error {
+			err = client.Stream(ctx, u.client, api.PostApply, q, func(part api.ApplyPart) error {
 				release = cmp.Or(part.Release, release)
 				return nil
 			})
 		}
 	}
 
-	said := u.told
-	u.invalid = ""
-	u.told = ""
+	alreadyPrinted := u.printedReloadError
+	u.reloadError = ""
+	u.printedReloadError = ""
 	if errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
 		return u.reload(ctx)
 	} else if err != nil && ctx.Err() == nil {
-		u.refused = failure
-		u.invalid = i18n.Textf("%s: %s", failure, err)
-		if u.invalid != said { // one save may cause two scans
-			u.out.notify(u.invalid)
+		u.reloadErrorSummary = failure
+		u.reloadError = i18n.Textf("%s: %s", failure, err)
+		if u.reloadError != alreadyPrinted { // one save may cause two scans
+			u.out.notify(u.reloadError)
 		}
-		u.told = u.invalid
+		u.printedReloadError = u.reloadError
 	}
 
 	return release

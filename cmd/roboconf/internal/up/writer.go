@@ -24,39 +24,45 @@ import (
 
 // writer prints the output of up: results to Out, and messages to Err. Two goroutines use it.
 type writer struct {
-	s      cli.Streams
-	of     appdir.Selector
-	json   bool
-	faults bool      // see options
-	diff   *api.Diff // the diff of the plan, if it was requested
-	record *recorder
+	streams    cli.Streams
+	selector   appdir.Selector
+	json       bool
+	showFaults bool      // see options
+	diff       *api.Diff // the diff of the plan, if it was requested
+	recorder   *recorder
 	// retriedFailures has the printed failure of each instance that is being retried. It is nil if every attempt is
 	// printed.
-	retried map[string]string
+	retriedFailures map[string]string
 	// lastOutput returns the last lines of a failed recipe. It is nil while nothing runs.
-	output func(path, op string) []string
+	lastOutput func(path, op string) []string
 	// lastFailures has the failure that was last printed for each instance.
-	told map[string]failed
+	lastFailures map[string]printedFailure
 	// probeRaisedAt has the time at which each event of a probe was last raised.
-	raised map[string]time.Time
+	probeRaisedAt map[string]time.Time
 	// machineByReason has the machine for which each reason of a failure was first printed.
-	reasons   map[string]string
-	waits     waitingLog
-	lastShown int // how many lines showStatusLines has written
-	mu        sync.Mutex
+	machineByReason map[string]string
+	waitingLog      waitingLog
+	statusLineCount int // how many lines showStatusLines has written
+	mu              sync.Mutex
 }
 
 // printedFailure is a failure that was printed, with the output of its recipe.
-type failed struct {
-	at      time.Time
-	printed string
+type printedFailure struct {
+	at     time.Time
+	output string
 }
 
-func newWriter(s cli.Streams, of appdir.Selector, format string) *writer {
-	w := &writer{s: s, of: of, json: format == "json", told: map[string]failed{}, raised: map[string]time.Time{}}
-	w.reasons = map[string]string{}
+func newWriter(s cli.Streams, selector appdir.Selector, format string) *writer {
+	w := &writer{
+		streams:       s,
+		selector:      selector,
+		json:          format == "json",
+		lastFailures:  map[string]printedFailure{},
+		probeRaisedAt: map[string]time.Time{},
+	}
+	w.machineByReason = map[string]string{}
 	if !w.json {
-		w.s = s.Cleaned()
+		w.streams = s.Cleaned()
 	}
 
 	return w
@@ -78,45 +84,47 @@ type (
 	}
 )
 
-func (w *writer) line(l jsonLine) {
-	w.lock()
+func (w *writer) printJSON(l jsonLine) {
+	w.lockAndErase()
 	defer w.mu.Unlock()
-	_ = cli.WriteJSON(w.s.Out, l, "") // the reader has closed the pipe
+	_ = cli.WriteJSON(w.streams.Out, l, "") // the reader has closed the pipe
 }
 
 func (w *writer) print(format i18n.Text, args ...any) {
-	w.lock()
+	w.lockAndErase()
 	defer w.mu.Unlock()
-	w.s.Print(format, args...)
+	w.streams.Print(format, args...)
 }
 
 func (w *writer) notify(text i18n.Text, args ...any) {
-	w.lock()
+	w.lockAndErase()
 	defer w.mu.Unlock()
-	w.s.Notify(text, args...)
+	w.streams.Notify(text, args...)
 }
 
 // progress prints a message about a step that takes time.
 func (w *writer) progress(text i18n.Text) { w.notify(text) }
 
 // notifyWithSelector prints a text of the manager, after adding this deployment to the commands that the text suggests.
-func (w *writer) advise(text i18n.Text) { w.notify("%s", w.of.Complete(w.s.Text(text))) }
+func (w *writer) notifyWithSelector(text i18n.Text) {
+	w.notify("%s", w.selector.Complete(w.streams.Text(text)))
+}
 
 // printPlan prints a plan before it is applied. The rehearsal, which may be nil, is printed before a list of steps, but
 // after a list of phases.
-func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
+func (w *writer) printPlan(p api.Plan, r *api.Rehearsal) {
 	if w.json {
-		w.jsonPlan(p, r)
+		w.printJSONPlan(p, r)
 		return
 	}
 
 	if p.Conflict != nil && p.Phases == 0 {
 		for k, fix := range p.Conflict.Cures {
-			if fix.Kind == api.CurePushAtOnce && w.of.Environment == "" {
+			if fix.Kind == api.CurePushAtOnce && w.selector.Environment == "" {
 				p.Conflict.Cures[k].Text = i18n.Raw("up --at-once")
 			}
 		}
-		w.conflict(*p.Conflict)
+		w.printConflict(*p.Conflict)
 		return
 	}
 
@@ -127,12 +135,12 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 		r = nil
 	}
 	if stepsFollow {
-		w.steps(p, r)
+		w.printSteps(p, r)
 	}
 }
 
 // printJSONPlan prints a plan and its rehearsal, which may be nil, as JSON.
-func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
+func (w *writer) printJSONPlan(p api.Plan, r *api.Rehearsal) {
 	// The steps already contain this information.
 	p.Lines = nil
 	p.English = nil
@@ -141,75 +149,75 @@ func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
 	p.Untrusted = nil
 
 	if r != nil && r.Quick && p.Phases == 0 { // scripts read such a plan as one line
-		w.line(jsonLine{Plan: &p, Rehearsal: r})
+		w.printJSON(jsonLine{Plan: &p, Rehearsal: r})
 		return
 	}
 
-	w.line(jsonLine{Plan: &p, Diff: w.diff})
+	w.printJSON(jsonLine{Plan: &p, Diff: w.diff})
 
 	if r != nil {
-		w.rehearsal(*r)
+		w.printRehearsal(*r)
 	}
 }
 
 // printSteps prints the lines of a plan, and its rehearsal unless r is nil.
-func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
+func (w *writer) printSteps(p api.Plan, r *api.Rehearsal) {
 	lead, rest := present.PlanLead(p.Lines, cmp.Or(r, &api.Rehearsal{}).Visitor)
-	w.planLines(lead)
+	w.printPlanLines(lead)
 
 	if r != nil && r.Quick {
 		r = nil
 	}
 	if r != nil && p.Phases == 0 {
-		w.rehearsal(*r)
+		w.printRehearsal(*r)
 	}
 
-	w.planLines(rest)
+	w.printPlanLines(rest)
 
 	switch {
 	case p.Conflict != nil:
-		w.conflict(*p.Conflict)
+		w.printConflict(*p.Conflict)
 	case p.Phases > 0 && r != nil:
-		w.rehearsal(*r)
+		w.printRehearsal(*r)
 	case p.Phases == 0 && r == nil && p.Destroys > 0:
 		w.print("  steps that stop something running: %d", p.Destroys)
 	}
 }
 
 // printEvent prints an event of the deployment, and adds it to the trace.
-func (w *writer) event(e feed.Event) {
-	w.record.event(e)
+func (w *writer) printEvent(e feed.Event) {
+	w.recorder.recordEvent(e)
 
 	if w.json {
-		w.line(jsonLine{Event: &e})
+		w.printJSON(jsonLine{Event: &e})
 		return
 	}
 
-	at := w.s.Styles().Paint(theme.Muted, e.Time.Local().Format("15:04:05.000"))
+	at := w.streams.Styles().Paint(theme.Muted, e.Time.Local().Format("15:04:05.000"))
 	switch {
 	case e.What == feed.Progress:
 		w.notify(e.Text)
 	case e.What == feed.Said && e.Machine != "" && e.Op == "":
-		w.probe(at, e)
+		w.printProbeEvent(at, e)
 	case e.Path == "" &&
 		(e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
-		w.advise(i18n.Textf("%s %s", at, e.Text))
+		w.notifyWithSelector(i18n.Textf("%s %s", at, e.Text))
 	case e.Path == "" || e.What == feed.Created || (e.What == feed.Finished && e.Outcome() != message.Rejected):
 	case e.What == feed.Deleted:
 		w.print("%s %s is removed", at, e.Path)
 	case e.What == feed.Finished:
 		w.print("%s %s: rejected: %s", at, e.Path, e.Text)
 	default:
-		w.change(at, e)
+		w.printStateChange(at, e)
 	}
 }
 
 // printProbeEvent prints the event of a probe unless it was raised during the last minute, because probes raise it
 // again at each check.
-func (w *writer) probe(at string, e feed.Event) {
+func (w *writer) printProbeEvent(at string, e feed.Event) {
 	key := e.App + e.Machine + " " + e.Probe()
-	last := w.raised[key]
-	w.raised[key] = e.Time
+	last := w.probeRaisedAt[key]
+	w.probeRaisedAt[key] = e.Time
 	if e.Time.Sub(last) > time.Minute {
 		w.notify("%s %s %s", at, e.Machine, e.Text)
 	}
@@ -217,111 +225,111 @@ func (w *writer) probe(at string, e feed.Event) {
 
 // printStateChange prints the new state of an instance. A failure is printed once, with the last output of the recipe.
 // For a failed machine, every event is printed, such as the withdrawal of its exports.
-func (w *writer) change(at string, e feed.Event) {
-	fresh := e.Failure != nil && !w.told[e.Path].at.Equal(e.Failure.Time)
-	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
-		if e.Why == message.WhyRestarting && w.retried[e.Path] == "" {
+func (w *writer) printStateChange(at string, e feed.Event) {
+	isNewFailure := e.Failure != nil && !w.lastFailures[e.Path].at.Equal(e.Failure.Time)
+	if e.From == e.To && !isNewFailure && e.To != lifecycle.Problem {
+		if e.Why == message.WhyRestarting && w.retriedFailures[e.Path] == "" {
 			w.notify("%s %s %s", at, e.Path, e.Cause)
 		}
 		return
 	}
 
-	if first := w.toldFor(e); fresh && first != "" {
-		w.told[e.Path] = (failed{at: e.Failure.Time})
+	if first := w.trackMachineFailure(e); isNewFailure && first != "" {
+		w.lastFailures[e.Path] = (printedFailure{at: e.Failure.Time})
 
 		if e.From == e.To {
 			return
 		}
 
-		fresh = false
+		isNewFailure = false
 		e.Cause = "for the same reason"
 		if first != e.Path {
 			e.Cause = i18n.Textf("for the same reason as %s", first)
 		}
 	}
 
-	to := w.s.Styles().Paint(display.StateRole(e.To), w.s.Text(e.To.Words()))
+	to := w.streams.Styles().Paint(display.StateRole(e.To), w.streams.Text(e.To.Words()))
 
 	// A service between two attempts is shown as failed.
-	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() {
-		to = w.s.Styles().Paint(theme.StateProblem, w.s.Text("failed"))
+	if f := e.Failure; isNewFailure && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() {
+		to = w.streams.Styles().Paint(theme.StateProblem, w.streams.Text("failed"))
 	}
 
-	text := w.s.Text("%s %s %s -> %s  %s", at, e.Path, e.From, to, e.Cause)
+	text := w.streams.Text("%s %s %s -> %s  %s", at, e.Path, e.From, to, e.Cause)
 	if e.From == e.To {
-		text = w.s.Text("%s %s is still %s  %s", at, e.Path, to, e.Cause)
+		text = w.streams.Text("%s %s is still %s  %s", at, e.Path, to, e.Cause)
 	}
 
 	output := ""
-	if fresh {
-		output = w.newOutput(e)
-		text += w.s.Text(failureOf(e)) + output
+	if isNewFailure {
+		output = w.takeNewOutput(e)
+		text += w.streams.Text(failureDetails(e)) + output
 	}
 
-	if !w.repeats(e, fresh) || output != "" {
+	if !w.trackRetry(e, isNewFailure) || output != "" {
 		w.print("%s", text)
 	}
 }
 
 // trackRetry updates retriedFailures. It returns true if an event only begins another attempt, or ends an attempt with
 // the same failure as the previous one.
-func (w *writer) repeats(e feed.Event, fresh bool) bool {
-	before, retried := w.retried[e.Path]
+func (w *writer) trackRetry(e feed.Event, isNewFailure bool) bool {
+	before, retried := w.retriedFailures[e.Path]
 	switch {
-	case w.retried != nil && fresh && !e.Failure.Next.IsZero() && !e.Failure.OfMachine():
-		w.retried[e.Path] = withoutPath(e.Failure.Reason(), e.Path)
-		return retried && before == w.retried[e.Path]
-	case !fresh && e.To == lifecycle.Starting:
+	case w.retriedFailures != nil && isNewFailure && !e.Failure.Next.IsZero() && !e.Failure.OfMachine():
+		w.retriedFailures[e.Path] = comparableReason(e.Failure.Reason(), e.Path)
+		return retried && before == w.retriedFailures[e.Path]
+	case !isNewFailure && e.To == lifecycle.Starting:
 		return retried
 	}
 
-	delete(w.retried, e.Path)
+	delete(w.retriedFailures, e.Path)
 	return false
 }
 
 // takeNewOutput records a failure as printed, and returns the last output of the failed recipe. It returns "" if the
 // previous attempt had the same output.
-func (w *writer) newOutput(e feed.Event) string {
+func (w *writer) takeNewOutput(e feed.Event) string {
 	printed := ""
-	if w.output != nil {
-		lines := w.output(e.Path, e.Failure.Operation)
+	if w.lastOutput != nil {
+		lines := w.lastOutput(e.Path, e.Failure.Operation)
 		if e.From == lifecycle.DeployedStarted && e.Failure.Operation == lifecycle.Unready {
 			lines = lines[slices.Index(lines, "…")+1:] // it may have served requests since an earlier error
 		}
-		output := display.LastOutput(w.of, e.Path, lines)
-		printed = strings.TrimSuffix("\n"+w.s.Text(output), "\n")
+		output := display.LastOutput(w.selector, e.Path, lines)
+		printed = strings.TrimSuffix("\n"+w.streams.Text(output), "\n")
 	}
 
 	if c := e.Failure.Cause; c.File != "" {
 		printed += "\n" + causeLine(c)
 	}
 
-	essence := digits.ReplaceAllString(printed, "") // times and process IDs differ between attempts
-	if essence == w.told[e.Path].printed {
+	essence := digitsPattern.ReplaceAllString(printed, "") // times and process IDs differ between attempts
+	if essence == w.lastFailures[e.Path].output {
 		printed = ""
 	}
 
-	w.told[e.Path] = failed{e.Failure.Time, essence}
+	w.lastFailures[e.Path] = printedFailure{e.Failure.Time, essence}
 	return printed
 }
 
-var digits = regexp.MustCompile(`\d+`)
+var digitsPattern = regexp.MustCompile(`\d+`)
 
 // trackMachineFailure records the reason for the failure of a machine. It returns the machine for which that reason was
 // printed first, or "" if the reason is new. When a machine changes its state without a failure, its reasons are
 // forgotten.
-func (w *writer) toldFor(e feed.Event) string {
+func (w *writer) trackMachineFailure(e feed.Event) string {
 	if e.Failure == nil && e.From != e.To {
-		maps.DeleteFunc(w.reasons, func(_, path string) bool { return path == e.Path })
+		maps.DeleteFunc(w.machineByReason, func(_, path string) bool { return path == e.Path })
 	}
 
 	if e.Failure == nil || !e.Failure.OfMachine() {
 		return ""
 	}
 
-	reason := withoutPath(e.Failure.Reason(), e.Path)
-	first := w.reasons[reason]
-	w.reasons[reason] = cmp.Or(first, e.Path)
+	reason := comparableReason(e.Failure.Reason(), e.Path)
+	first := w.machineByReason[reason]
+	w.machineByReason[reason] = cmp.Or(first, e.Path)
 
 	return first
 }
@@ -331,13 +339,13 @@ var requestID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
 // comparableReason returns the text of a failure without the path, the request IDs and the number of attempts, so that
 // it can be compared with the failure of another machine or attempt.
-func withoutPath(failure i18n.Text, path string) string {
+func comparableReason(failure i18n.Text, path string) string {
 	return requestID.ReplaceAllString(strings.ReplaceAll(withoutOlderTries(failure.Stage()).String(), path, ""), "")
 }
 
 // failureDetails returns what the failure of an event says in addition to the cause of the event, or "" if it adds
 // nothing.
-func failureOf(e feed.Event) i18n.Text {
+func failureDetails(e feed.Event) i18n.Text {
 	f, cause := e.Failure, e.Cause.String()
 	if f.Message == cause || (display.NamesCause(e.Cause, f.Cause) && strings.Contains(cause, f.Message)) {
 		return ""
@@ -358,27 +366,27 @@ func failureOf(e feed.Event) i18n.Text {
 }
 
 // printLogLine prints a line of a recipe's output.
-func (w *writer) printed(l api.LogLine) {
-	w.lock()
-	display.ReportSkipped(w.s, l)
+func (w *writer) printLogLine(l api.LogLine) {
+	w.lockAndErase()
+	display.ReportSkipped(w.streams, l)
 	w.mu.Unlock()
 
 	if w.json {
-		w.line(jsonLine{Output: &l})
+		w.printJSON(jsonLine{Output: &l})
 		return
 	}
 
-	w.print("%s", display.LogLine(w.s, l))
+	w.print("%s", display.LogLine(w.streams, l))
 }
 
 // printNotStarted prints the instances that are not started, with the reasons.
-func (w *writer) stuck(st api.Status) {
+func (w *writer) printNotStarted(st api.Status) {
 	if w.json {
-		w.line(jsonLine{Stuck: &st})
+		w.printJSON(jsonLine{Stuck: &st})
 		return
 	}
 
-	w.lock()
+	w.lockAndErase()
 	defer w.mu.Unlock()
 
 	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool {
@@ -387,31 +395,31 @@ func (w *writer) stuck(st api.Status) {
 	var texts, last []i18n.Text
 	rest := list
 	if st.Environment != "" {
-		texts, rest = failedMachines(list)
+		texts, rest = groupFailedMachines(list)
 	}
 
 	for _, i := range rest {
 		if display.NamesCause(i.Problem, i.Cause) { // this line explains everything, so it is printed last
-			texts = append(texts, display.LastOutput(w.of, i.Path, i.Output))
+			texts = append(texts, display.LastOutput(w.selector, i.Path, i.Output))
 			i.Waits = nil
 			i.Advice = nil
 			i.Output = nil
-			last = append(last, display.NotStarted(w.of, i))
+			last = append(last, display.NotStarted(w.selector, i))
 			continue
 		}
 
-		i.Waits = briefly(i, list)
-		texts = append(texts, display.NotStarted(w.of, i))
+		i.Waits = withoutRepeatedReasons(i, list)
+		texts = append(texts, display.NotStarted(w.selector, i))
 	}
 
-	texts = append(texts, display.TroubleText(st, w.of, true))
-	fmt.Fprint(w.s.Out, w.s.Text(i18n.Join("", append(texts, last...)...)))
+	texts = append(texts, display.TroubleText(st, w.selector, true))
+	fmt.Fprint(w.streams.Out, w.streams.Text(i18n.Join("", append(texts, last...)...)))
 }
 
 // groupFailedMachines returns one text for each failure that several machines share. rest is the list without those
 // machines and the instances on them.
-func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance) {
-	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem, i.Path) }
+func groupFailedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance) {
+	reason := func(i api.Instance) string { return i.State.Word() + comparableReason(i.Problem, i.Path) }
 	sharing := map[string][]string{}
 	for _, i := range list {
 		if i.Machine && i.Problem != "" {
@@ -438,10 +446,10 @@ func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance
 
 // withoutRepeatedReasons returns the reasons for which an instance is waiting. It leaves out the nested reasons of an
 // instance that has its own entry in list.
-func briefly(of api.Instance, list []api.Instance) (brief []i18n.Text) {
-	outline := of.WaitsOutline
-	if len(outline) != len(of.Waits) {
-		outline = olderOutline(of.Waits, list)
+func withoutRepeatedReasons(instance api.Instance, list []api.Instance) (reasons []i18n.Text) {
+	outline := instance.WaitsOutline
+	if len(outline) != len(instance.Waits) {
+		outline = olderOutline(instance.Waits, list)
 	}
 
 	below := -1 // depth of the reason whose subreasons are removed
@@ -455,10 +463,10 @@ func briefly(of api.Instance, list []api.Instance) (brief []i18n.Text) {
 			below = r.Depth
 		}
 
-		brief = append(brief, of.Waits[n])
+		reasons = append(reasons, instance.Waits[n])
 	}
 
-	return brief
+	return reasons
 }
 
 // causeLine formats the file and line of a recipe that caused a failure, with the output that names them.

@@ -21,13 +21,13 @@ func TestUpTellsTriesBriefly(t *testing.T) {
 	w := newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text")
 
 	printed := "no such program"
-	w.output = func(string, string) []string { return []string{printed} }
+	w.lastOutput = func(string, string) []string { return []string{printed} }
 	for try := range 3 {
 		if try == 2 {
 			printed = "no such file"
 		}
 
-		w.event(feed.Event{
+		w.printEvent(feed.Event{
 			App:     "shop",
 			Path:    "/db/db",
 			What:    feed.Changed,
@@ -59,7 +59,7 @@ func TestUpTellsWithdrawal(t *testing.T) {
 		e.What = feed.Changed
 		e.To = lifecycle.Problem
 		e.Failure = lost
-		w.event(e)
+		w.printEvent(e)
 	}
 
 	if text := out.String(); strings.Count(text, "3 heartbeats") != 1 ||
@@ -73,7 +73,12 @@ func TestUpTellsProbesOnce(t *testing.T) {
 	var out bytes.Buffer
 	w := newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text")
 	for _, second := range []int64{0, 10, 20, 120} {
-		w.event(feed.Event{What: feed.Said, Machine: "/front", Text: "busy: sessions: 250", Time: time.Unix(second, 0)})
+		w.printEvent(feed.Event{
+			What:    feed.Said,
+			Machine: "/front",
+			Text:    "busy: sessions: 250",
+			Time:    time.Unix(second, 0),
+		})
 	}
 
 	if text := out.String(); strings.Count(text, "/front busy: sessions: 250") != 2 {
@@ -84,14 +89,17 @@ func TestUpTellsProbesOnce(t *testing.T) {
 // Of what is not started, each instance has its reasons once.
 func TestUpTellsReasonsOnce(t *testing.T) {
 	var out bytes.Buffer
-	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").stuck(api.Status{Instances: []api.Instance{
-		{Path: "/api", State: lifecycle.Unresolved, Waits: []i18n.Text{
-			"/api waits for Db", "  /db could give Db, but it is stopped", "    /db is stopped: it starts on request",
-			"/api waits for Mail", "  no instance can give Mail",
-		}},
-		{Path: "/db", State: lifecycle.DeployedStopped, Problem: "start: exit code 1"},
-		{Path: "/web", State: lifecycle.DeployedStarted},
-	}})
+	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").printNotStarted(api.Status{
+		Instances: []api.Instance{
+			{Path: "/api", State: lifecycle.Unresolved, Waits: []i18n.Text{
+				"/api waits for Db", "  /db could give Db, but it is stopped",
+				"    /db is stopped: it starts on request",
+				"/api waits for Mail", "  no instance can give Mail",
+			}},
+			{Path: "/db", State: lifecycle.DeployedStopped, Problem: "start: exit code 1"},
+			{Path: "/web", State: lifecycle.DeployedStarted},
+		},
+	})
 
 	const want = "/api is unresolved\n  /api waits for Db\n    /db could give Db, but it is stopped\n  /api waits for Mail\n" +
 		"    no instance can give Mail\n/db is stopped: start: exit code 1\n"
@@ -102,14 +110,16 @@ func TestUpTellsReasonsOnce(t *testing.T) {
 
 func TestUpEndsWithTheCause(t *testing.T) {
 	var out bytes.Buffer
-	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").stuck(api.Status{Instances: []api.Instance{
-		{
-			Path: "/api", State: lifecycle.DeployedStopped, Problem: "start: ended with KeyError (exit 1)",
-			Cause: lifecycle.Cause{Output: "KeyError"}, Output: []string{"KeyError", "bye"},
-			Waits: []i18n.Text{"it has failed"},
+	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").printNotStarted(api.Status{
+		Instances: []api.Instance{
+			{
+				Path: "/api", State: lifecycle.DeployedStopped, Problem: "start: ended with KeyError (exit 1)",
+				Cause: lifecycle.Cause{Output: "KeyError"}, Output: []string{"KeyError", "bye"},
+				Waits: []i18n.Text{"it has failed"},
+			},
+			{Path: "/front", State: lifecycle.Unresolved},
 		},
-		{Path: "/front", State: lifecycle.Unresolved},
-	}})
+	})
 
 	const want = "  bye\n/front is unresolved\n/api is stopped: start: ended with KeyError (exit 1)\n"
 	if !strings.HasSuffix(out.String(), want) {
@@ -121,7 +131,7 @@ func TestUpEndsWithTheCause(t *testing.T) {
 func TestAlarmIsShown(t *testing.T) {
 	e := feed.Event{What: feed.Alarm, App: "Shop", Text: "alarm: nothing is repaired"}
 	var out strings.Builder
-	(&writer{s: cli.Streams{Out: &out, Err: &out}}).event(e)
+	(&writer{streams: cli.Streams{Out: &out, Err: &out}}).printEvent(e)
 	if !strings.Contains(out.String(), e.Text.String()) {
 		t.Errorf("up prints %q", out.String())
 	}
@@ -139,7 +149,8 @@ func TestRepeatedReasonsAreFoundWithoutTheirWording(t *testing.T) {
 		},
 	}
 
-	if got := i18n.Join("", briefly(i, []api.Instance{{Path: "/api"}, {Path: "/db"}})...).String(); got != "abd" {
+	if got := i18n.Join("", withoutRepeatedReasons(i, []api.Instance{{Path: "/api"}, {Path: "/db"}})...).
+		String(); got != "abd" {
 		t.Errorf("the reasons are %q", got)
 	}
 
@@ -147,7 +158,7 @@ func TestRepeatedReasonsAreFoundWithoutTheirWording(t *testing.T) {
 		i18n.Join("", i18n.Aside("again: "), "full"),
 		i18n.Raw("gave up after 2 tries: full"),
 	} {
-		if got := withoutPath(failure, "/vm"); got != "full" {
+		if got := comparableReason(failure, "/vm"); got != "full" {
 			t.Errorf("the reason is %q", got)
 		}
 	}
@@ -156,10 +167,10 @@ func TestRepeatedReasonsAreFoundWithoutTheirWording(t *testing.T) {
 func TestWatchTellsARepeatedFailureOnce(t *testing.T) {
 	var out bytes.Buffer
 	w := newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text")
-	w.retried = map[string]string{}
+	w.retriedFailures = map[string]string{}
 
 	change := func(from, to lifecycle.State, f *lifecycle.Failure) {
-		w.event(feed.Event{Path: "/web/web", What: feed.Changed, From: from, To: to, Failure: f})
+		w.printEvent(feed.Event{Path: "/web/web", What: feed.Changed, From: from, To: to, Failure: f})
 	}
 	for try, reason := range []string{"KeyError", "KeyError", "NameError", "NameError"} {
 		at := time.Unix(int64(try), 0)

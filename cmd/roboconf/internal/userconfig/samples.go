@@ -51,12 +51,12 @@ func DataHome(env func(string) string) (string, error) {
 
 // Tour returns the guided tour, which uses the lamp sample. A marker file records that the user took it.
 func (p Store) Tour(lang diag.Language) *tui.Tour {
-	t := &tui.Tour{Open: func() (string, error) { return tourCopy(lang) }, Take: func() error { return nil }}
-	if p.sessions != "" {
-		file := filepath.Join(filepath.Dir(p.sessions), "toured")
+	t := &tui.Tour{Open: func() (string, error) { return copyTourSample(lang) }, Take: func() error { return nil }}
+	if p.sessionsDir != "" {
+		file := filepath.Join(filepath.Dir(p.sessionsDir), "toured")
 		_, err := os.Stat(file)
 		t.Taken = err == nil
-		t.Take = func() error { return replace(file, nil) }
+		t.Take = func() error { return writeFileAtomically(file, nil) }
 	}
 
 	return t
@@ -66,7 +66,7 @@ func (p Store) Tour(lang diag.Language) *tui.Tour {
 const tourPrefix = "roboconf-tour-"
 
 // copyTourSample creates a temporary copy of the sample for the tour, and returns its folder.
-func tourCopy(lang diag.Language) (string, error) {
+func copyTourSample(lang diag.Language) (string, error) {
 	lamp, err := samples.Find("lamp")
 	if err != nil {
 		return "", err

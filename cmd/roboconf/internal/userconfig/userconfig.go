@@ -26,11 +26,11 @@ import (
 )
 
 // maxRecentFolders is the number of folders that are remembered.
-const mostRecent = 12
+const maxRecentFolders = 12
 
 // recentFile returns the path of the file that lists the folders that the workbench has opened, one per line, the
 // latest first.
-func (p Store) recentFile() string { return filepath.Join(filepath.Dir(p.sessions), "recent") }
+func (p Store) recentFile() string { return filepath.Join(filepath.Dir(p.sessionsDir), "recent") }
 
 // RecentFolders returns the remembered folders that still exist.
 func (p Store) RecentFolders() []string {
@@ -47,7 +47,7 @@ func (p Store) Remember(dir string) error {
 	home, _ := DataHome(os.Getenv) // without a data folder, there are no exercises
 	exercise := home != "" && strings.HasPrefix(dir, filepath.Join(home, "exercises")+string(filepath.Separator))
 	tour := strings.HasPrefix(filepath.Base(filepath.Dir(dir)), tourPrefix)
-	if p.sessions == "" || exercise || tour || strings.Contains(dir, "\n") {
+	if p.sessionsDir == "" || exercise || tour || strings.Contains(dir, "\n") {
 		return nil
 	}
 
@@ -55,14 +55,14 @@ func (p Store) Remember(dir string) error {
 	defer p.mu.Unlock()
 
 	list := slices.Insert(slices.DeleteFunc(p.RecentFolders(), func(other string) bool { return other == dir }), 0, dir)
-	return replace(p.recentFile(), []byte(strings.Join(list[:min(len(list), mostRecent)], "\n")+"\n"))
+	return writeFileAtomically(p.recentFile(), []byte(strings.Join(list[:min(len(list), maxRecentFolders)], "\n")+"\n"))
 }
 
 // Store stores the user's settings, and the last session of each project.
 type Store struct {
-	file     string // "" if there is no configuration folder
-	sessions string // "" if no sessions are stored
-	mu       *sync.Mutex
+	settingsFile string // "" if there is no configuration folder
+	sessionsDir  string // "" if no sessions are stored
+	mu           *sync.Mutex
 }
 
 // New returns a store that keeps the settings in $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to root,
@@ -70,7 +70,7 @@ type Store struct {
 func New(env func(string) string, root string) Store {
 	p := Store{mu: &sync.Mutex{}}
 	if root != "" {
-		p.sessions = filepath.Join(filepath.Dir(root), "desks")
+		p.sessionsDir = filepath.Join(filepath.Dir(root), "desks")
 	}
 
 	config := env("XDG_CONFIG_HOME")
@@ -79,7 +79,7 @@ func New(env func(string) string, root string) Store {
 	}
 
 	if filepath.IsAbs(config) {
-		p.file = filepath.Join(config, "roboconf", "settings")
+		p.settingsFile = filepath.Join(config, "roboconf", "settings")
 	}
 
 	return p
@@ -87,9 +87,9 @@ func New(env func(string) string, root string) Store {
 
 // Settings reads the settings. A missing file counts as empty.
 func (p Store) Settings() tui.Settings {
-	s := tui.Settings{File: p.file}
+	s := tui.Settings{File: p.settingsFile}
 
-	if p.file == "" {
+	if p.settingsFile == "" {
 		return s
 	}
 
@@ -99,12 +99,12 @@ func (p Store) Settings() tui.Settings {
 
 // readSettings reads the settings file and its encoding.
 func (p Store) readSettings() (string, textfile.Form, error) {
-	text, form, err := textfile.ReadFile(p.file)
+	text, form, err := textfile.ReadFile(p.settingsFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return "", form, nil
 	case err == nil && !form.Readable():
-		err = i18n.Errorf("%s: %w", p.file, textfile.ErrEncoding)
+		err = i18n.Errorf("%s: %w", p.settingsFile, textfile.ErrEncoding)
 	}
 
 	if err != nil {
@@ -116,7 +116,7 @@ func (p Store) readSettings() (string, textfile.Form, error) {
 
 // Set saves one setting. The rest of the file does not change.
 func (p Store) Set(name, value string) error {
-	if p.file == "" {
+	if p.settingsFile == "" {
 		return i18n.Errorf("save the setting: there is no folder for it; set XDG_CONFIG_HOME")
 	}
 
@@ -128,7 +128,7 @@ func (p Store) Set(name, value string) error {
 		return err
 	}
 	if settings.IsNewer(text) {
-		return i18n.Errorf("remember the choice: %s is of a newer version of roboconf", p.file)
+		return i18n.Errorf("remember the choice: %s is of a newer version of roboconf", p.settingsFile)
 	}
 
 	if text == "" {
@@ -137,11 +137,11 @@ func (p Store) Set(name, value string) error {
 	}
 
 	data, _ := form.Encode(settings.Set(text, name, value))
-	return replace(p.file, data)
+	return writeFileAtomically(p.settingsFile, data)
 }
 
 // writeFileAtomically replaces a file, and creates its folder if necessary.
-func replace(file string, data []byte) error {
+func writeFileAtomically(file string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
@@ -160,11 +160,11 @@ func replace(file string, data []byte) error {
 // Watch starts to watch the settings file, and returns a function that makes a command that waits for the next change.
 // It returns nil if there is no folder for the file.
 func (p Store) Watch(ctx context.Context) func() tea.Cmd {
-	if p.file == "" || os.MkdirAll(filepath.Dir(p.file), 0o700) != nil {
+	if p.settingsFile == "" || os.MkdirAll(filepath.Dir(p.settingsFile), 0o700) != nil {
 		return nil
 	}
 
-	scans := watch.Start(ctx, filepath.Dir(p.file))
+	scans := watch.Start(ctx, filepath.Dir(p.settingsFile))
 	return func() tea.Cmd {
 		return func() tea.Msg {
 			if _, open := <-scans; !open {
@@ -180,15 +180,15 @@ func (p Store) sessionFile(dir string) string {
 	if abs, err := filepath.Abs(dir); err == nil {
 		dir = abs
 	}
-	return filepath.Join(p.sessions, fmt.Sprintf("%x.json", sha256.Sum256([]byte(dir))))
+	return filepath.Join(p.sessionsDir, fmt.Sprintf("%x.json", sha256.Sum256([]byte(dir))))
 }
 
 // Autosave returns the store for autosaved text, or nil if there is no folder for it.
 func (p Store) Autosave() *autosave.Store {
-	if p.sessions == "" {
+	if p.sessionsDir == "" {
 		return nil
 	}
-	return autosave.Open(filepath.Join(filepath.Dir(p.sessions), "unsaved"), time.Now)
+	return autosave.Open(filepath.Join(filepath.Dir(p.sessionsDir), "unsaved"), time.Now)
 }
 
 // LoadSession returns the state of the workbench when the user last closed a project, or nil if it is unknown.
@@ -199,8 +199,8 @@ func (p Store) LoadSession(dir string) []byte {
 
 // SaveSession stores the state of the workbench for the next time that the user opens the project.
 func (p Store) SaveSession(dir string, session []byte) error {
-	if p.sessions == "" {
+	if p.sessionsDir == "" {
 		return nil
 	}
-	return replace(p.sessionFile(dir), session)
+	return writeFileAtomically(p.sessionFile(dir), session)
 }

@@ -53,12 +53,12 @@ func TestSettingsAndSessionsAreKept(t *testing.T) {
 
 	dots := filepath.Join(home, "dots")
 
-	if err := os.MkdirAll(filepath.Dir(p.file), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(p.settingsFile), 0o700); err != nil {
 		t.Fatal(err)
 	}
 
 	for _, err := range []error{
-		os.WriteFile(dots, []byte("# mine\n"), 0o600), os.Symlink(dots, p.file),
+		os.WriteFile(dots, []byte("# mine\n"), 0o600), os.Symlink(dots, p.settingsFile),
 		p.Set("theme", "dark"), p.Set("theme", "light"),
 	} {
 		if err != nil {
