@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// WithPortCommands adds the commands about the TCP port to roboconf manage.
+// WithPortCommands adds the subcommands about the manager's TCP port to roboconf manage, and returns that command.
 func WithPortCommands(s cli.Streams, h *reach.Host, manage *cobra.Command) *cobra.Command {
 	commands := []*cobra.Command{listenCommand(s, h), auditCommand(s, h)}
 	reach.InEnvironments(s, commands...)
@@ -57,7 +57,8 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// listenAs changes the port if there is an argument, and describes it.
+// getOrSetListening changes where the manager listens if args has an address or "off", and returns the current
+// settings.
 func listenAs(
 	cmd *cobra.Command, s cli.Streams, h *reach.Host, q api.ListenSettings, args []string,
 ) (l api.Listening, _ error) {
@@ -87,6 +88,7 @@ func listenAs(
 	return client.Get(cmd.Context(), d.Client, api.PostListen, q)
 }
 
+// writeListening prints where the manager listens, as text, as JSON, or as its PEM certificate.
 func writeListening(s cli.Streams, l api.Listening, format string) (err error) {
 	switch {
 	case format == "json":

@@ -61,7 +61,7 @@ func LoginCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// logIn stores a login if the manager accepts it.
+// logIn verifies a login with the manager, and stores it if the manager accepts it.
 func logIn(cmd *cobra.Command, s cli.Streams, n remote.Named, l client.Login) error {
 	m, err := remote.OpenManager(l, n)
 	if err != nil {
@@ -120,7 +120,7 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// namedByFlags returns what a login is for.
+// loginTargetFromFlags returns the application and the environment that --site and --at name for a login.
 func namedByFlags(cmd *cobra.Command) (remote.Named, error) {
 	n := reach.NamedBy(cmp.Or(reach.SiteFlag(cmd).Value.String(), appdir.Current()))
 	n.Environment = cmd.Flags().Lookup("at").Value.String()

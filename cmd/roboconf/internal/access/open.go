@@ -62,6 +62,8 @@ func wordsOf[T ~string](values []T) (words []string) {
 	return words
 }
 
+// run prints a link to the console, and opens it in the browser. If the link needs a tunnel, run keeps it open until
+// Ctrl-C.
 func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
 	if views := wordsOf(api.ConsoleViews()); o.view != "" && !slices.Contains(views, o.view) {
 		return i18n.Errorf("unknown view %q: use one of %s", o.view, strings.Join(views, ", "))
@@ -105,7 +107,8 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	return nil
 }
 
-// link returns a new link, and its tunnel if it needs one.
+// createLink asks the manager for a new link to the console. It opens a tunnel if the link needs one; otherwise tunnel
+// is nil.
 func (o openOptions) link(
 	ctx context.Context, d reach.Deployed,
 ) (link api.Credential, tunnel *client.Tunnel, err error) {

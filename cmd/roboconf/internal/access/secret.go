@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// secretOptions say which secrets a command is about.
+// secretOptions select the secrets on which a command acts.
 type secretOptions struct {
 	s           cli.Streams
 	h           *reach.Host
@@ -68,10 +68,12 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// isForOwnSecrets reports whether the flags select the application's own secrets, and not the shared ones.
 func (o *secretOptions) own() bool { return o.lab || (o.at != "" && !o.shared) }
 
 func (o *secretOptions) dir() string { return cmp.Or(o.site, appdir.Current()) }
 
+// openSecrets validates the flags, and connects to the secrets that they select.
 func (o *secretOptions) open(cmd *cobra.Command) (x reach.Secrets, err error) {
 	switch {
 	case cmd.Flags().Changed("at") && strings.TrimSpace(o.at) == "":
@@ -106,7 +108,8 @@ func (o *secretOptions) set(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// warnIfHidden says where the application does not get a shared secret.
+// warnIfHidden prints a warning for each environment in which the application's own secret hides the shared secret with
+// the same name.
 func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, name string) {
 	var places []string
 	if o.at == "" {
@@ -125,7 +128,8 @@ func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, n
 	}
 }
 
-// list prints the names that an application can refer to, and says which of them are only fallbacks.
+// list prints the names of the secrets that an application can refer to, and says which of them are only shared
+// fallbacks.
 func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
 	x, err := o.open(cmd)
 	if err != nil {
@@ -144,6 +148,8 @@ func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
 	return err
 }
 
+// listNames returns the names of the secrets in x. For an application's own secrets, it also returns the shared secrets
+// that they do not hide.
 func (o *secretOptions) names(cmd *cobra.Command, x reach.Secrets) (names, fallbacks []string, err error) {
 	if names, err = x.Names(cmd.Context()); err == nil && o.own() {
 		fallbacks, err = x.Shared().Names(cmd.Context())
@@ -151,6 +157,7 @@ func (o *secretOptions) names(cmd *cobra.Command, x reach.Secrets) (names, fallb
 	return names, slices.DeleteFunc(fallbacks, func(name string) bool { return slices.Contains(names, name) }), err
 }
 
+// remove deletes secrets. It refuses to delete a shared secret when the flags select the application's own secrets.
 func (o *secretOptions) remove(cmd *cobra.Command, args []string) error {
 	x, err := o.open(cmd)
 	if err != nil {

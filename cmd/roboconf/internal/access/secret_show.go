@@ -59,7 +59,8 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// showSecret prints the value of the secret that the arguments select; without arguments, what they can select.
+// showSecret prints the value of the generated secret that the arguments select. Without arguments, it lists the paths
+// and names that can be selected.
 func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 	const none i18n.Text = "no secret was generated; that happens at the first recipe that needs one"
 

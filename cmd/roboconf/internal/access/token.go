@@ -35,7 +35,8 @@ func roleFlag(cmd *cobra.Command, to *string, value api.Role, usage string) {
 	cli.CompleteWords(cmd, "role", wordsOf(api.Roles())...)
 }
 
-// roleOf returns the role that a user means. The manager refuses unknown ones.
+// parseRole returns the role that the user has typed. It does not validate the role, because the manager refuses
+// unknown roles.
 func roleOf(typed string) api.Role {
 	typed = strings.ToLower(typed)
 	if typed == "administrator" {

@@ -134,7 +134,7 @@ func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 	}
 }
 
-// trustAt allows the files and the targets of an environment to use the host of its manager.
+// trustEnvironment allows the files and the targets of an environment to use the host of its manager.
 func trustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
 	folder, lines, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
 	if err != nil {
@@ -157,11 +157,12 @@ func trustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string)
 	return err
 }
 
-// distrustAt takes back what trustAt allowed.
+// distrustEnvironment revokes the permissions that trustEnvironment has granted.
 func distrustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
 	e, _ := environment.Open(dir, name) // changeTrust reports errors
 
-	// A request may install the pod of a manager, so that is only asked if the files have such lines.
+	// A request may install the pod of a manager, so a pod is only contacted if the files have lines that need a
+	// permission.
 	_, lines, _ := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
 	var hadLines bool
 	var ofTargets error
@@ -179,13 +180,14 @@ func distrustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name stri
 	return ofTargets
 }
 
-// changeTrust calls ofTargets for each host that stores permissions of the targets of an environment. With lines, it
-// calls ofLines for the host of its manager.
+// changeTrust calls forTargets for each host that stores permissions for the targets of an environment. If hasLines is
+// set, it also calls forLines for the host of the manager, which stores the permissions for lines of the application's
+// files.
 func changeTrust(
 	cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string, lines bool,
 	ofTargets, ofLines func(*client.Client) error,
 ) error {
-	targets := !lines // with a token, the manager then says that it cannot do that
+	targets := !lines // with a token, the manager then answers that it cannot change them
 	if !reach.UsesLogin(deployment.In(dir, name)) {
 		e, err := environment.Read(dir, name)
 		if err != nil {
@@ -193,9 +195,9 @@ func changeTrust(
 		}
 
 		here := reach.ManagerHost(dir, name) == ""
-		targets = !here || h.Platforms().ForTarget(e.Target).SharesHost // there, authors need a permission
+		targets = !here || h.Platforms().ForTarget(e.Target).SharesHost // authors need a permission there
 		if own := deployment.KubeconfigUses(e.Target); len(own) > 0 && (e.Manager.IsPod() || here) {
-			if err := h.AskGateway(cmd.Context(), dir, name, ofTargets); err != nil { // this host reads them
+			if err := h.AskGateway(cmd.Context(), dir, name, ofTargets); err != nil { // this host reads the kubeconfigs
 				return err
 			}
 			targets = e.Manager.IsPod() && len(own) < len(deployment.TargetUses(e.Target))

@@ -1,4 +1,4 @@
-// Package imaging provides the images of an application, also as roboconf image.
+// Package imaging provides the images of an application, also through the command roboconf image.
 package imaging
 
 import (
@@ -27,10 +27,10 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/container"
 )
 
-// Build gets the images of an application before a plan is made for it.
+// Build builds or pulls the images of an application before a plan is made for it.
 type Build struct {
 	Host             *reach.Host
-	To               reach.Deployed // only one server needs it
+	To               reach.Deployed // only needed for an environment on one server
 	Dir, Environment string
 	Choices          api.Choices
 	Trust            bool // builds may read outside of the project
@@ -38,13 +38,15 @@ type Build struct {
 	Observer         build.Observer                        // may be nil
 	Track            func(component string, s build.State) // may be nil
 
-	consent <-chan struct{} // no image is sent until it is closed; nil for none
+	consent <-chan struct{} // if not nil, no image is sent until it is closed
 }
 
-// HasImages reports whether an application has something to build or pull. It has not if its files are invalid.
+// HasImages reports whether an application has images to build or pull. It returns false if t is nil, which stands for
+// invalid files.
 func HasImages(t *template.Template) bool { return t != nil && len(t.UsedImages()) > 0 }
 
-// RunSaved is run for the files as they are now. The plan reports invalid ones.
+// RunSaved reads the files as they are now, and calls Run with them. It does not report invalid files, because the plan
+// does.
 func (b Build) RunSaved(ctx context.Context) error {
 	if !build.MayHaveImages(b.Dir) && (b.Observer == nil || !load.MayHaveGitSources(os.DirFS(b.Dir))) {
 		return nil
@@ -53,7 +55,8 @@ func (b Build) RunSaved(ctx context.Context) error {
 	return b.Run(ctx, t)
 }
 
-// Run writes the lock of the images. It does nothing if the machines cannot run images, or only simulate recipes.
+// Run builds or pulls the images, and writes the lock file that records them. It does nothing if the machines cannot
+// run images, or if they only simulate recipes.
 func (b Build) Run(ctx context.Context, t *template.Template) error {
 	b.Observer = b.observeRecipes(ctx, t)
 
@@ -90,7 +93,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 
 	if b.Environment == "" {
 		q.SeesFiles = e.Sees
-	} else if to, err := environment.Read(b.Dir, b.Environment); err == nil { // engines has reported errors
+	} else if to, err := environment.Read(b.Dir, b.Environment); err == nil { // chooseEngine has reported errors
 		q.CopiesMounts, q.LosesWrites = to.CopiesMounts(), b.clusterTarget() != nil
 	}
 
@@ -106,9 +109,10 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	return build.Write(file, lock)
 }
 
+// needsLock reports whether an application has images or env files, which a lock file records.
 func needsLock(t *template.Template) bool { return HasImages(t) || (t != nil && t.HasEnvFiles()) }
 
-// lockVariables writes the lock of an application without images.
+// lockVariables writes the lock file of an application that has env files but no images.
 func (b Build) lockVariables(ctx context.Context, root string, t *template.Template) error {
 	q := b.request(t)
 	lock, err := build.Run(ctx, nil, q)
@@ -119,6 +123,7 @@ func (b Build) lockVariables(ctx context.Context, root string, t *template.Templ
 	return build.Write(deployment.LockPath(root, q.Source, b.Environment), lock)
 }
 
+// newRequest returns the build request for the files t, which may be nil.
 func (b Build) request(t *template.Template) build.Request {
 	changes, _ := environment.ReadChanges(b.Dir, b.Environment) // the plan reports errors
 	source := trust.Folder(b.Dir)
@@ -137,7 +142,8 @@ func (b Build) request(t *template.Template) build.Request {
 	}
 }
 
-// engines returns where the images are built: on the engine of the machines, and for a cluster on that of this host.
+// chooseEngine returns how to find the engine that builds the images: the engine of the machines, or the engine of this
+// host for a cluster. builds is false if no images should be built.
 func (b Build) engines(ctx context.Context, root, name string) (from docker.Discovery, builds bool, err error) {
 	o := deployment.Options{
 		Root:        root,
@@ -184,7 +190,8 @@ func (b Build) engines(ctx context.Context, root, name string) (from docker.Disc
 	return from, true, nil
 }
 
-// BuildUses returns how the builds of the application in a folder use this host. A build reports mistakes.
+// BuildUses returns how the builds of the application in a folder use this host. It ignores errors, because a build
+// reports them.
 func BuildUses(h *reach.Host, dir string) []trust.Use {
 	t, _ := template.Read(dir)
 	if !needsLock(t) {
@@ -195,6 +202,7 @@ func BuildUses(h *reach.Host, dir string) []trust.Use {
 	return uses
 }
 
+// sealValue encrypts a value with the user's sealing key.
 func seal(value string) (string, error) {
 	store, err := secret.Own(os.Getenv)
 	if err != nil {
@@ -203,7 +211,8 @@ func seal(value string) (string, error) {
 	return store.Seal(value)
 }
 
-// ShareSealingKeys stores the keys of sealed values on the host of a manager, and returns the other secrets.
+// ShareSealingKeys sends the sealing keys among the missing secrets to the host of the manager, and returns the names
+// of the other missing secrets.
 func ShareSealingKeys(ctx context.Context, c *client.Client, missing []string) (others []string, err error) {
 	for _, name := range missing {
 		if !secret.IsSealingKey(name) {

@@ -20,8 +20,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/container"
 )
 
-// addMachineImages builds the images for recipes that the registry of a cluster lacks, such as that of a database, and
-// adds them to those that are pushed.
+// addMachineImages builds the machine images that the registry of a cluster lacks, such as the image for the recipe of
+// a database. It adds them to images, which maps the names to push to their local tags.
 func (b Build) addMachineImages(
 	ctx context.Context, e *docker.Engine, t *template.Template, images map[string]string,
 ) error {
@@ -44,7 +44,8 @@ func (b Build) addMachineImages(
 	return nil
 }
 
-// prepareExactly builds the image of a machine for a name in a registry. It refuses a substitute.
+// prepareExactly builds the image of a machine that will be pushed under name. It returns an error if the engine could
+// only provide a substitute.
 func prepareExactly(
 	ctx context.Context, e *docker.Engine, name string, image docker.Image, progress func(i18n.Text),
 ) (tag string, err error) {
@@ -55,7 +56,8 @@ func prepareExactly(
 	return tag, err
 }
 
-// nodeProcessors returns the processors of the cluster; none if this host cannot ask it, as with a token.
+// nodeProcessors returns the CPU architectures of the nodes of the cluster. It returns nil if this host cannot query
+// the cluster, as when it only has a token.
 func (b Build) nodeProcessors(ctx context.Context) []string {
 	own := b.clusterTarget()
 	reference := deployment.In(b.Dir, b.Environment)
@@ -75,7 +77,8 @@ type imageFinder interface {
 	Find(ctx context.Context, name, platform string) (id string, err error)
 }
 
-// checkProcessor refuses an image that runs on none of some processors, if any are known.
+// checkProcessor returns an error if an image runs on none of the given CPU architectures. It accepts any image if the
+// list is empty.
 func checkProcessor(ctx context.Context, e imageFinder, tag string, processors []string) error {
 	if len(processors) == 0 {
 		return nil

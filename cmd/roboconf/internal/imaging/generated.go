@@ -23,16 +23,17 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// generated is the way of source files from the container of an instance into its project.
+// sourceCollector copies the source files that a command has generated in the container of an instance into the
+// project.
 type generated struct {
 	*lab
 	s                            cli.Streams
 	instance, container, project string
-	route                        *route.Route // nil if there is no way
+	route                        *route.Route // nil if the container has no sources of the project
 }
 
-// CollectGenerated is called before a command runs in an instance. In a lab, finish copies the source files that were
-// written meanwhile into the project.
+// CollectGenerated must be called before a command runs in an instance, and finish afterwards. If the command ran in a
+// lab, finish copies the source files that were written in the meantime into the project.
 func CollectGenerated(
 	ctx context.Context, s cli.Streams, h *reach.Host, d reach.Deployed, instance string,
 ) (finish func(ran bool)) {
@@ -67,6 +68,7 @@ func CollectGenerated(
 	}
 }
 
+// findRoute looks up the container of the instance and the route of its sources, and stores them in g.
 func (g *generated) find(ctx context.Context) error {
 	t, err := template.Read(g.Dir)
 	if !HasImages(t) {
@@ -89,8 +91,10 @@ func (g *generated) find(ctx context.Context) error {
 	return err
 }
 
+// collect copies the source files that were written in the container after the given time into the project. It skips
+// files that git ignores.
 func (g *generated) collect(ctx context.Context, since time.Time) error {
-	names := map[string]string{} // in the project, by place
+	names := map[string]string{} // names in the project, by path in the container
 	ignored := sync.OnceValues(func() (func(string) bool, error) { return gitfiles.Ignored(ctx, g.project) })
 	var unknown error
 	files, err := g.engine.WrittenSince(ctx, g.container, since, func(place string) bool {
@@ -120,7 +124,7 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 		saved = append(saved, f)
 	}
 
-	if saved != nil { // the agent adopts them; if it cannot, they only go on counting as data
+	if saved != nil { // the agent adopts them; if that fails, they merely continue to count as data
 		if conn, err := g.Open(ctx, g.container); err == nil {
 			_, _ = conn.Apply(ctx, saved)
 			_ = conn.Close()
@@ -130,7 +134,8 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 	return errors.Join(err, unknown)
 }
 
-// createSource creates a file of a project, unless that has an equal one. It replaces nothing and follows no link.
+// createSource creates a file in a project, unless an identical file exists. It never replaces a file, and never
+// follows a link.
 func createSource(project, name string, f patch.File) (created bool, err error) {
 	root, err := os.OpenRoot(project)
 	if err != nil {

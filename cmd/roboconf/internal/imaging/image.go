@@ -96,7 +96,7 @@ func imageBuild(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// cleanBases builds the bases of some images again.
+// rebuildBaseImages builds clean base images for the Debian releases that the images use.
 func cleanBases(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image) error {
 	for _, r := range debian.Releases() {
 		if !slices.ContainsFunc(images, func(i docker.Image) bool { return i.System() == r.System() }) {
@@ -113,6 +113,7 @@ func cleanBases(ctx context.Context, s cli.Streams, e *docker.Engine, images []d
 	return nil
 }
 
+// buildImages builds the images that do not exist yet, or all of them if clean is set, and prints their tags.
 func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image, clean bool) error {
 	if clean {
 		if err := cleanBases(ctx, s, e, images); err != nil {
@@ -139,7 +140,7 @@ func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []
 	return nil
 }
 
-// imagesOf returns the images for the machines of an application, without duplicates, sorted by tag.
+// readMachineImages returns the images for the machines of an application, without duplicates, sorted by tag.
 func imagesOf(s cli.Streams, dir string) ([]docker.Image, error) {
 	app, err := appfiles.Read(s, dir)
 	if err != nil {

@@ -63,6 +63,8 @@ func imagePush(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 }
 
+// pushImages builds the machine images, checks that they run on one of the CPU architectures, pushes them and prints
+// their names.
 func pushImages(
 	ctx context.Context, s cli.Streams, e *docker.Engine, images map[string]docker.Image, processors []string,
 ) error {
@@ -88,7 +90,7 @@ func pushImages(
 	return nil
 }
 
-// pushImage runs docker push, so that the logins of the user apply.
+// pushImage gives the local image tag the name, and pushes it. It runs docker push, so that the user's logins apply.
 func pushImage(ctx context.Context, e *docker.Engine, tag, name string, output io.Writer) error {
 	if err := e.TagForOthers(ctx, tag, name); err != nil {
 		return err
@@ -105,7 +107,8 @@ func pushImage(ctx context.Context, e *docker.Engine, tag, name string, output i
 	return nil
 }
 
-// clusterTarget returns the target of the environment if that is a cluster, else nil. The plan reports invalid files.
+// clusterTarget returns the target of the environment if it is a cluster, and nil otherwise. It ignores invalid files,
+// because the plan reports them.
 func (b Build) clusterTarget() map[string]string {
 	if b.Environment == "" {
 		return nil
@@ -119,8 +122,8 @@ func (b Build) clusterTarget() map[string]string {
 	return e.Target
 }
 
-// pinPulled adds their digests to the names of pulled images for a cluster. A node pulls whenever it gets a machine,
-// and the tag may stand for another image by then.
+// pinPulledImages adds digests to the names of pulled images in lock, if the target is a cluster. A node pulls an image
+// whenever it gets a machine, and the tag may stand for another image by then.
 func (b Build) pinPulled(ctx context.Context, e *docker.Engine, lock template.Lock) (err error) {
 	if b.clusterTarget() == nil {
 		return nil
@@ -135,8 +138,8 @@ func (b Build) pinPulled(ctx context.Context, e *docker.Engine, lock template.Lo
 	return err
 }
 
-// Push sends the images to one server, or to the registry of a cluster. It runs when a plan has been accepted, because
-// that names the files which an image should not publish.
+// Push sends the images to the server of an environment on one server, or to the registry of a cluster. It runs after a
+// plan has been accepted, because the plan names the files that an image should not publish.
 func (b Build) Push(ctx context.Context) error {
 	if b.toServer() {
 		return b.sendImages(ctx)

@@ -29,7 +29,8 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// Watch brings saves into the lab of a client. The session must be the Observer of its builds.
+// Watch starts a paused session that copies saved files into the lab that c is connected to. The caller must make the
+// session the Observer of the lab's builds.
 func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.Save)) *saves.Session {
 	var routes []*route.Route
 	if build.MayHaveImages(b.Dir) {
@@ -49,7 +50,7 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 	return session
 }
 
-// lab is the saves.Lab of a deployment.
+// lab implements saves.Lab for a deployment whose machines are containers.
 type lab struct {
 	Build
 	c *client.Client
@@ -60,7 +61,7 @@ type lab struct {
 
 var errNoContainers = i18n.Errorf("the machines of this lab run no images")
 
-// connect returns the engine of the application with a name.
+// connectEngine returns the engine of the application with the given name. It connects on the first call.
 func (l *lab) connect(ctx context.Context, name string) (*docker.Engine, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -83,12 +84,15 @@ func (l *lab) connect(ctx context.Context, name string) (*docker.Engine, error) 
 	return l.engine, err
 }
 
+// Close closes the connection to the engine.
 func (l *lab) Close() {
 	if l.engine != nil {
 		l.engine.Close()
 	}
 }
 
+// Machines returns the running containers with their instances. changing is true if a rollout is running and no
+// instance has failed.
 func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool, err error) {
 	st, err := l.c.Status(ctx)
 	if err != nil {
@@ -120,6 +124,8 @@ func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool
 	return list, st.Rollout.State == manager.RolloutRunning && !failed, err
 }
 
+// Follow calls changed after each event of the application, and each time it has connected to a manager, until ctx is
+// cancelled.
 func (l *lab) Follow(ctx context.Context, changed func()) {
 	for ctx.Err() == nil { // the manager may be replaced
 		if st, err := l.c.Status(ctx); err == nil && st.Running {
@@ -134,11 +140,13 @@ func (l *lab) Follow(ctx context.Context, changed func()) {
 	}
 }
 
+// Settle waits until the manager shows the instances in ready as started, and then until everything is started. It
+// gives up after ten seconds.
 func (l *lab) Settle(ctx context.Context, ready []string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // another instance may be slow
 	defer cancel()
 
-	// While the manager still has the former failure, AwaitStarted would give up at once.
+	// While the manager still shows the previous failure, AwaitStarted would give up immediately.
 	behind := func(i api.Instance) bool {
 		return slices.Contains(ready, i.Path) && i.State != lifecycle.DeployedStarted
 	}
@@ -147,10 +155,10 @@ func (l *lab) Settle(ctx context.Context, ready []string) {
 		return err != nil || !slices.ContainsFunc(st.Instances, behind)
 	})
 
-	_ = l.c.AwaitStarted(ctx) // its events say what has failed
+	_ = l.c.AwaitStarted(ctx) // the events report what has failed
 }
 
-// Open needs a call of Machines before.
+// Open connects to the agent in a container. Machines must have been called first, because it connects to the engine.
 func (l *lab) Open(ctx context.Context, container string) (saves.Container, error) {
 	conn, err := l.engine.OpenPatch(ctx, container)
 	if err != nil {
@@ -159,6 +167,7 @@ func (l *lab) Open(ctx context.Context, container string) (saves.Container, erro
 	return conn, nil
 }
 
+// OpenStage builds a stage of the Dockerfile of a component, and starts a temporary container from it.
 func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scratch, error) {
 	t, err := template.Read(l.Dir)
 	root, invalid := deployment.Root(os.Getenv)
@@ -182,8 +191,8 @@ func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scr
 	return e.OpenScratch(ctx, id)
 }
 
-// Restore undoes what saves have copied into the containers that a plan for a lab keeps. They would otherwise run other
-// files than their release has.
+// Restore undoes what live reload has copied into those containers of a lab that a plan keeps. Otherwise they would run
+// files that differ from their release.
 func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error {
 	if b.Environment != "" || p.New {
 		return nil

@@ -14,16 +14,19 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// withRecipes is an observer that also gets the routes of sources that machines have as files of their recipes.
+// recipeObserver wraps a build observer, and adds the routes of the sources that machines get as files of their
+// recipes.
 type withRecipes struct {
 	build.Observer
 	routes []*route.Route
 }
 
+// Building passes the routes of the images and of the recipes to the wrapped observer.
 func (o withRecipes) Building(images []*route.Route) {
 	o.Observer.Building(slices.Concat(images, o.routes))
 }
 
+// Built passes the routes of the images and of the recipes to the wrapped observer. It passes nil on unchanged.
 func (o withRecipes) Built(images []*route.Route) {
 	if images != nil {
 		images = slices.Concat(images, o.routes)
@@ -31,8 +34,8 @@ func (o withRecipes) Built(images []*route.Route) {
 	o.Observer.Built(images)
 }
 
-// observeRecipes returns the observer for the build of the images. Without images, it tells that there is none to wait
-// for, and returns nil.
+// observeRecipes returns the observer for the build of the images. If the application has no images, it tells
+// b.Observer that there is no build to wait for, and returns nil.
 func (b Build) observeRecipes(ctx context.Context, t *template.Template) build.Observer {
 	if b.Observer == nil || t == nil {
 		return nil
@@ -49,7 +52,8 @@ func (b Build) observeRecipes(ctx context.Context, t *template.Template) build.O
 	return nil
 }
 
-// recipeRoutes returns nil unless the machines are containers.
+// recipeRoutes returns the routes of the sources that are copied into recipes. It returns nil unless the machines are
+// containers.
 func (b Build) recipeRoutes(ctx context.Context, name string) (list []*route.Route) {
 	copied := sources.CopiedOf(b.Dir)
 	root, err := deployment.Root(os.Getenv)
@@ -74,8 +78,8 @@ func (b Build) recipeRoutes(ctx context.Context, name string) (list []*route.Rou
 	return list
 }
 
-// renewsSources reports whether a plan changes all instances with such a source on a machine. Its agent then undoes the
-// copies by itself.
+// renewsSources reports whether a plan changes all instances on a machine whose recipe has a copied source. The agent
+// then undoes the changes of live reload automatically.
 func renewsSources(p api.Plan, m saves.Machine, copied []sources.Copied) (renews bool) {
 	for _, i := range m.Instances {
 		if slices.ContainsFunc(copied, func(c sources.Copied) bool { return c.Component == i.Component }) {

@@ -10,8 +10,9 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// PlanWithImages returns the plan for a query. If one server has lost images of an earlier release, it first sends
-// those that this host still has. The manager refuses the plan for any others.
+// PlanWithImages returns the plan for a query. If the server of an environment on one server has lost images of an
+// earlier release, it first sends the images that this host still has. The manager refuses the plan if others are
+// missing.
 func (b Build) PlanWithImages(ctx context.Context, c *client.Client, q api.PlanQuery) (api.Plan, error) {
 	p, err := client.Get(ctx, c, api.GetPlan, q)
 	if err != nil || len(p.MissingImages) == 0 || !b.toServer() {

@@ -20,14 +20,15 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/container"
 )
 
-// toServer reports whether the images go to one server that is not this host.
+// isForRemoteServer reports whether the environment runs on one server that is not this host.
 func (b Build) toServer() bool {
 	e, _ := environment.Read(b.Dir, b.Environment) // the plan reports invalid files
 	return e.OneServer() && (b.To.Remote != nil || b.To.Manager != nil)
 }
 
-// serverBuilder returns the engine that builds for one server: that of this host, if it has the same processor.
-// Otherwise the server builds, and there is no build until it is prepared.
+// chooseEngineForServer returns the engine that builds for an environment on one server. This is the engine of this
+// host if it has the same CPU architecture. Otherwise the server builds, and builds is false until the server is
+// prepared.
 func (b Build) serverBuilder(ctx context.Context) (from docker.Discovery, builds bool, err error) {
 	from = docker.HostDiscovery()
 
@@ -60,7 +61,7 @@ func (b Build) serverBuilder(ctx context.Context) (from docker.Discovery, builds
 	return from, from.Known != "", err
 }
 
-// RunOnNewServer builds the images on one server that was just prepared, unless this host has built them.
+// RunOnNewServer builds the images on a server that was just prepared, unless this host has built them.
 func (b Build) RunOnNewServer(ctx context.Context) error {
 	if !b.toServer() {
 		return nil
@@ -75,7 +76,8 @@ func (b Build) RunOnNewServer(ctx context.Context) error {
 	return b.RunSaved(ctx)
 }
 
-// SendTools gives one server the image of its proxy and its backups. It does nothing for other environments.
+// SendTools sends the image for the proxy and the backups to the server of an environment on one server. It does
+// nothing for other environments.
 func (b Build) SendTools(ctx context.Context) error {
 	if !b.toServer() {
 		return nil
@@ -83,8 +85,9 @@ func (b Build) SendTools(ctx context.Context) error {
 	return b.sendMachineImage(ctx, docker.ServerImage())
 }
 
-// BeginPush returns Push. For a deployment on one server it exports the first image at once, while the plan is made and
-// read, because that takes longest. Nothing is sent before the call. The end of ctx cancels it.
+// BeginPush returns a function that completes Push. For an existing deployment on one server, it immediately begins to
+// export the first image while the plan is made and read, because the export takes longest. Nothing is sent before push
+// is called. Cancelling ctx stops the export.
 func (b Build) BeginPush(ctx context.Context) (push func() error) {
 	push = func() error { return b.Push(ctx) }
 	if !b.toServer() {
@@ -105,7 +108,7 @@ func (b Build) BeginPush(ctx context.Context) (push func() error) {
 	}
 }
 
-// sendImages gives one server the images that it lacks.
+// sendImages sends the server the images that it lacks.
 func (b Build) sendImages(ctx context.Context) error {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
@@ -143,7 +146,8 @@ func (b Build) sendImages(ctx context.Context) error {
 	return nil
 }
 
-// sendMachineImage sends an image with packages. The server makes it itself if this host cannot.
+// sendMachineImage sends a machine image with its packages to the server. If this host cannot build a suitable image,
+// nothing is sent and the server builds it.
 func (b Build) sendMachineImage(ctx context.Context, i docker.Image) error {
 	err := b.sendIfMissing(ctx, i.Tag, i.Tag, func(e *docker.Engine, processor string) (bool, error) {
 		if own, err := e.Processor(ctx); err != nil || own != processor {
@@ -164,7 +168,8 @@ func (b Build) sendMachineImage(ctx context.Context, i docker.Image) error {
 	return err
 }
 
-// sendIfMissing sends an image that the server lacks, if fits says that the one of this host works there.
+// sendIfMissing sends an image if the server lacks it, and if fits reports that the image of this host works on the
+// server.
 func (b Build) sendIfMissing(
 	ctx context.Context, label, image string, fits func(e *docker.Engine, processor string) (bool, error),
 ) error {
@@ -185,7 +190,8 @@ func (b Build) sendIfMissing(
 	return nil
 }
 
-// send sends the layers that the server lacks. If its engine refuses those alone, as Podman does, it sends all.
+// sendLayers sends the layers of an image that the server lacks. If the server's engine refuses a partial image, as
+// Podman does, it sends all layers.
 func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platform string) error {
 	o, err := e.Outline(ctx, image, platform)
 	if err != nil {
@@ -215,6 +221,7 @@ func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platfor
 	})
 }
 
+// uploadImage streams an exported image to the server, without the first q.Shared layers, and reports the progress.
 func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.ImageContent) error {
 	in, out := io.Pipe()
 	q.Content = in
@@ -231,7 +238,7 @@ func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.I
 	}()
 
 	err := client.Post(api.WithTimeout(ctx, api.Never), b.To.Client, api.PostImage, q)
-	_ = in.Close() // it ends the writer
+	_ = in.Close() // this unblocks the writer
 	<-done
 
 	if err == nil {
@@ -241,13 +248,14 @@ func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.I
 	return err
 }
 
-// counter counts what is written. It calls report, which may be nil, every five seconds.
+// byteCounter is a writer that counts bytes. It calls report, which may be nil, at most every five seconds.
 type counter struct {
 	bytes    int64
 	report   func(bytes int64)
 	reported time.Time
 }
 
+// Write counts the bytes and discards them.
 func (c *counter) Write(p []byte) (int, error) {
 	c.bytes += int64(len(p))
 	if c.report != nil && time.Since(c.reported) > 5*time.Second {

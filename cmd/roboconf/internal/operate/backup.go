@@ -38,6 +38,7 @@ type backupOptions struct {
 	withoutMachines      bool
 }
 
+// addFlags adds the file argument and the flags that backup and restore share to cmd, and returns cmd.
 func (o *backupOptions) addFlags(cmd *cobra.Command, s cli.Streams) *cobra.Command {
 	cmd.Args = cli.ExactArgs(1)
 	cmd.Flags().StringVar(&o.site, "site", "", "the application; by default the current folder")
@@ -46,7 +47,7 @@ func (o *backupOptions) addFlags(cmd *cobra.Command, s cli.Streams) *cobra.Comma
 	return cmd
 }
 
-// passphrase returns "" if the user names none.
+// readPassphrase reads the file that --passphrase-file names. It returns "" if the flag is not set.
 func (o *backupOptions) passphrase(cmd *cobra.Command) (string, error) {
 	if !cmd.Flags().Changed("passphrase-file") {
 		return "", nil
@@ -78,6 +79,7 @@ func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}, s)
 }
 
+// writeBackup downloads a backup of the manager into a new file, which is encrypted if a passphrase is given.
 func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
 	if _, err := os.Lstat(file); err == nil {
 		return i18n.Errorf("%s exists; give the name of a new file", file)
@@ -116,7 +118,7 @@ func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host,
 	return err
 }
 
-// downloadBackup writes a backup, and verifies it meanwhile.
+// downloadBackup writes a backup of the manager to w, and verifies it while it is written.
 func downloadBackup(ctx context.Context, c *client.Client, w io.Writer) (backup.Manifest, error) {
 	in, out := io.Pipe()
 	copied := make(chan error, 1)
@@ -151,12 +153,14 @@ func restoreManagerCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return o.addFlags(cmd, s)
 }
 
-// backupFile is a backup that was verified.
+// backupFile is a backup whose content was verified.
 type backupFile struct {
 	backup.Manifest
+	// reads the decrypted content from the start
 	open func() io.Reader
 }
 
+// readBackup decrypts and verifies a backup file.
 func readBackup(f *os.File, passphrase string) (b backupFile, err error) {
 	info, err := f.Stat()
 	if err == nil {
@@ -172,6 +176,8 @@ func readBackup(f *os.File, passphrase string) (b backupFile, err error) {
 	return b, err
 }
 
+// restore verifies a backup file, and starts a manager from it. If the folder of the application does not exist, it is
+// created from the backup.
 func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
 	passphrase, err := o.passphrase(cmd)
 	if err != nil {
@@ -223,6 +229,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	return b.reportRestored(cmd.Context(), s, h, c, dir)
 }
 
+// atFlagAdvice returns a text that says which --at the restore of this backup needs.
 func (b backupFile) place() i18n.Text {
 	if b.Environment == "" {
 		return "without --at"
@@ -230,7 +237,7 @@ func (b backupFile) place() i18n.Text {
 	return i18n.Textf("with --at %s", shellword.Join(b.Environment))
 }
 
-// writeFiles makes the folder of the application.
+// writeFiles creates the folder of the application with the files from the backup.
 func (b backupFile) writeFiles(dir string) error {
 	all, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-restore-")
 	if err != nil {
@@ -245,7 +252,8 @@ func (b backupFile) writeFiles(dir string) error {
 	return os.Rename(filepath.Join(all, backup.Files, b.Application), dir)
 }
 
-// connectRestored returns a client of the host that the files name for the manager, wherever the former one is.
+// connectForRestore returns a client for the host that the files name for the manager, regardless of where the previous
+// manager runs. The caller must call disconnect.
 func connectRestored(
 	ctx context.Context, s cli.Streams, h *reach.Host, dir, environment string,
 ) (_ *client.Client, end func(), err error) {
@@ -262,7 +270,7 @@ func connectRestored(
 			return nil, nil, err
 		}
 		c, disconnect := g.Connect()
-		return c, func() { _ = disconnect() }, nil // requests have reported what matters
+		return c, func() { _ = disconnect() }, nil // the requests have already reported relevant errors
 	}
 
 	takeBack, err := r.Lend(ctx, true)
@@ -282,7 +290,8 @@ func connectRestored(
 	return r.Client(), end, err
 }
 
-// send restores the backup. After a question it begins again, which the client cannot do with a body.
+// sendToManager uploads the backup to be restored. If the server asks for a confirmation, it asks the user and uploads
+// the backup again, because the client cannot repeat a request that has a body.
 func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines bool, progress func(i18n.Text)) error {
 	ask := c.Confirm
 	for c.Confirm = nil; ; {
@@ -301,10 +310,12 @@ func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines b
 			return err
 		}
 
-		c.Caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one
+		c.Caller.Confirmed = cmp.Or(answer, " ") // an empty answer counts as a wrong answer
 	}
 }
 
+// reportRestored prints the result of a restore and the next steps. It returns cli.ErrProblems if some agents have not
+// answered.
 func (b backupFile) reportRestored(
 	ctx context.Context, s cli.Streams, h *reach.Host, c *client.Client, dir string,
 ) error {
@@ -325,7 +336,7 @@ func (b backupFile) reportRestored(
 	}
 
 	if root, err := deployment.Root(os.Getenv); err == nil && b.Environment != "" {
-		e, _ := environment.Open(dir, b.Environment) // it was read for the restore
+		e, _ := environment.Open(dir, b.Environment) // the restore has already read it
 		if f, err := h.At(root).Find(deployment.In(dir, b.Environment)); err == nil &&
 			e.Manager != (environment.Host{}) {
 			s.Notify("commands of this host reach the new manager after you delete the state of the former one: %s",

@@ -72,7 +72,8 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// exporters returns the only application that exports a prefix.
+// findOnlyExporter returns a list with the only application that exports a prefix that d imports. It returns an error
+// if there is no such application, or more than one.
 func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, error) {
 	all, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
 	if err != nil {
@@ -104,12 +105,13 @@ func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, 
 		strings.Join(imported, ", "))
 }
 
-// binding is a line of the list.
+// binding is a row of the list that roboconf bind prints.
 type binding struct {
 	Application string `json:"application"`
 	api.External
 }
 
+// listBindings prints the external prefixes that the chosen applications import, and the applications that export them.
 func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []string, format string) error {
 	folders, err := h.ChooseAll(ctx, appdir.Named(args))
 	if err != nil && len(folders) == 0 {
@@ -155,10 +157,11 @@ func dashed(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// bindArguments completes an application, then a prefix that it imports, then applications that export it.
+// completeBindArguments returns the shell completions for the next argument: an application, then a prefix that it
+// imports, then the applications that export this prefix.
 func bindArguments(ctx context.Context, h *reach.Host, args []string) (words []string) {
 	if len(args) == 0 {
-		all, _ := h.AllDeployed(ctx) // damaged ones are not offered
+		all, _ := h.AllDeployed(ctx) // damaged deployments are not offered
 		for _, f := range all {
 			words = append(words, f.Name)
 		}

@@ -65,7 +65,7 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// changing returns a command that changes the given dead letters, or all with --all.
+// changeCommand returns a subcommand that applies an action to the given dead letters, or to all of them with --all.
 func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short string) *cobra.Command {
 	all := false
 	cmd := &cobra.Command{
@@ -83,6 +83,7 @@ func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short st
 	return cmd
 }
 
+// run sends a request about dead letters to the manager, and prints the answer.
 func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, q api.LetterRequest) error {
 	if o.format != "text" && o.format != "json" {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)

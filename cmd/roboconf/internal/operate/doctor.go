@@ -45,7 +45,7 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			if at != "" {
-				d, err := h.ConnectFiles(cmd, s, appdir.Of(args), at) // that host has the credentials
+				d, err := h.ConnectFiles(cmd, s, appdir.Of(args), at) // the manager's host has the credentials
 				if err != nil {
 					return err
 				}
@@ -89,6 +89,7 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// checkHost returns what can run on this host without network, and the results of the checks of this host.
 func checkHost(ctx context.Context, s cli.Streams, h *reach.Host) ([]kits.Readiness, []api.Requirement) {
 	offline, err := kits.Survey(ctx)
 	if err != nil {

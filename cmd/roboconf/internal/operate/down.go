@@ -54,6 +54,8 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// runDown implements down and destroy. It removes the named or default deployment. If nothing is deployed, it handles
+// the volumes that an earlier deployment has left.
 func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, volumes bool) error {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
@@ -88,7 +90,7 @@ func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, v
 	return errors.Join(disconnect(), leaveVolumes(cmd, s, h, what, volumes))
 }
 
-// leaveVolumes names or removes the volumes that an earlier deployment has kept.
+// handleLeftoverVolumes lists the volumes that an earlier deployment has kept, or removes them if remove is set.
 func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string, remove bool) error {
 	dir, name := deployment.SplitReference(what)
 	if !mayHaveVolumes(h, dir, name, remove) {
@@ -111,10 +113,10 @@ func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
 		kept := api.KeptVolumes{Volumes: len(all)}
 		kept.CloudVolumes = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Cloud })
 		display.ReportKeptVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
-		return nil // there was nothing to undeploy, whatever the cloud says
+		return nil // there was nothing to undeploy, so an error of the cloud does not matter
 	}
 
-	if err != nil && name == "" { // no failure, because a host need not have an engine
+	if err != nil && name == "" { // not a failure, because a host need not have an engine
 		s.Notify("no volume was removed: %v", err)
 		return nil
 	}
@@ -131,7 +133,7 @@ func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
 	return removeVolumes(cmd, s, d.Client, api.VolumeRemovalRequest{Names: names})
 }
 
-// mayHaveVolumes reports whether leaveVolumes has to look for some.
+// mayHaveVolumes reports whether handleLeftoverVolumes has to look for volumes.
 func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 	if name == "" {
 		return remove && appdir.IsApplication(dir)
@@ -143,10 +145,10 @@ func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 	}
 
 	p, err := h.Platforms().ForEnvironment(e.Target)
-	return err == nil && (remove || !p.HostsStay) // the folders of hosts cost nothing
+	return err == nil && (remove || !p.HostsStay) // folders on hosts cost nothing
 }
 
-// remove removes the application, and says how that went.
+// removeDeployment removes the application, and prints the result.
 func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalRequest) error {
 	removal, err := d.Remove(ctx, q, s.Report)
 	switch {
@@ -183,8 +185,8 @@ func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalR
 	return err
 }
 
-// notDeployed says that an application does not run at a place. It names no other place, because the user wants to
-// remove something.
+// notDeployedText says that an application is not deployed on this host or in an environment. It does not mention other
+// deployments, because the user wants to remove something.
 func notDeployed(of appdir.Selector) i18n.Text {
 	what := cmp.Or(i18n.Raw(of.Application), "this folder")
 	if of.Environment == "" {
@@ -193,8 +195,8 @@ func notDeployed(of appdir.Selector) i18n.Text {
 	return i18n.Textf("%s is not deployed in %s", what, of.Environment)
 }
 
-// defaultToRemove returns what to remove if the user names nothing. here is the current application. Even if that is
-// not deployed, its volumes may be meant.
+// defaultToRemove returns the reference to remove if the user has named none. current is the application of the current
+// folder. It may be returned even if it is not deployed, because the user may mean its volumes.
 func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here string, volumes bool) (string, error) {
 	scope, err := h.CurrentScope()
 	if err != nil || scope.HasLab() {
@@ -230,15 +232,16 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here str
 	return "", cli.ErrProblems
 }
 
-// addLost adds the flag that gives hosts up. It is one text, so that it reaches the host of a manager as typed.
+// addLostFlag adds --lost, which gives up hosts. Its value is a single string, so that it reaches the host of a manager
+// as it was typed.
 func addLost(cmd *cobra.Command) {
 	cmd.Flags().String("lost", "",
 		"give up these hosts, separated by commas, if they do not answer: they are gone for good")
 }
 
-// lostHosts returns the hosts that the user gives up.
+// lostHosts returns the hosts that the user gives up with --lost.
 func lostHosts(cmd *cobra.Command) []string {
-	text, _ := cmd.Flags().GetString("lost") // a command without the flag gives up none
+	text, _ := cmd.Flags().GetString("lost") // a command without the flag gives up no host
 	return strings.Fields(strings.ReplaceAll(text, ",", " "))
 }
 

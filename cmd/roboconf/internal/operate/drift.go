@@ -98,7 +98,8 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// resolveDrifts does something about the differences of one machine. All but accepting them is done once.
+// resolveDrifts applies a choice to the drifts of the machine at path. Accepting is done for each drift, while
+// repairing and replacing are done only once.
 func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choice, path string) error {
 	done := false
 	for _, d := range list {
@@ -120,7 +121,8 @@ func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choi
 	return nil
 }
 
-// awaitMachine waits until a new machine serves and its importers use it. Other instances may have been stopped before.
+// awaitMachine waits until a new machine is in service and its importers use it. It prints the instances that have
+// failed. Other instances that are not started are ignored, because they may have been stopped before.
 func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path string) error {
 	if err := f.AwaitStarted(ctx); !errors.Is(err, api.ErrStuck) {
 		return err

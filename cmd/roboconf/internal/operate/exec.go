@@ -67,7 +67,7 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			err = execute(ctx, s, d.Client, q, func(session *execwire.Session) {
 				keep()
 				ran = true
-				// it may have ended
+				// The program may already have exited.
 				context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) })
 			})
 
@@ -86,7 +86,8 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 var errNoInstance = i18n.Errorf("name an instance first, such as web")
 
-// execTarget returns the path of the instance in which a command runs.
+// chooseExecInstance returns the path of the instance in which a command runs. It tells the user if the instance lacks
+// imports, or is one of several replicas.
 func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name string) (string, error) {
 	st, err := d.Status(ctx)
 	if err != nil {
@@ -112,7 +113,7 @@ func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name strin
 	return found[0].Path, nil
 }
 
-// execute runs the command of a request with the streams of the user.
+// runInInstance runs the command of a request with the user's streams. It calls onStarted once the session is open.
 func execute(
 	ctx context.Context, s cli.Streams, c *client.Client, q execwire.Request, started func(*execwire.Session),
 ) error {
@@ -133,7 +134,7 @@ func execute(
 			for {
 				select {
 				case size := <-t.Sizes:
-					// Run reports errors
+					// Run reports errors of the session.
 					_ = session.Send(execwire.Resize, []byte(execwire.Size(size.Width, size.Height)))
 				case <-ctx.Done():
 					return
@@ -145,7 +146,7 @@ func execute(
 	})
 }
 
-// openSession starts the helper on the machine of an instance.
+// openSession starts the helper program on the machine of an instance, and returns the session with it.
 func openSession(ctx context.Context, c *client.Client, q execwire.Request) (*execwire.Session, error) {
 	transport := func(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error {
 		streams := client.Streams{In: in, Out: out, Err: errOut}
@@ -155,6 +156,7 @@ func openSession(ctx context.Context, c *client.Client, q execwire.Request) (*ex
 	return openOver(ctx, transport, q)
 }
 
+// openSessionOver opens a session over the given transport, and adds the path of the instance to an error.
 func openOver(ctx context.Context, transport execwire.Transport, q execwire.Request) (*execwire.Session, error) {
 	session, err := execwire.Open(ctx, transport, q)
 	if err != nil {

@@ -56,6 +56,7 @@ func FaultCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run injects or ends the fault that words describe, if there is one, and then lists the active faults.
 func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, words []string) error {
 	ctx := cmd.Context()
 

@@ -81,14 +81,15 @@ func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// redialer reaches a deployment again after its connection was lost, as when a laptop has slept.
+// redialer reconnects to a deployment after the connection was lost, for example because a laptop has slept.
 type redialer struct {
 	dial    func() (reach.Deployed, error)
 	mu      sync.Mutex
 	site    reach.Deployed
-	helpers map[string]*execwire.Mux // by path
+	helpers map[string]*execwire.Mux // by instance path
 }
 
+// status returns the status of the deployment. It reconnects first if the connection was lost.
 func (r *redialer) status(ctx context.Context) (api.Status, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -104,7 +105,7 @@ func (r *redialer) status(ctx context.Context) (api.Status, error) {
 	return st, err
 }
 
-// open begins a session within the helper of its instance.
+// openSession opens a session through the helper program of the request's instance.
 func (r *redialer) open(ctx context.Context, q execwire.Request) (*execwire.Session, error) {
 	helper, err := r.helperOf(ctx, q.Path)
 	if err != nil {
@@ -113,7 +114,8 @@ func (r *redialer) open(ctx context.Context, q execwire.Request) (*execwire.Sess
 	return openOver(ctx, helper.Run, q)
 }
 
-// helperOf starts the helper of an instance, unless it runs. It ends with ctx or with its machine.
+// ensureHelper returns the helper program of an instance, and starts it unless it is running. The helper exits when ctx
+// is cancelled or its machine stops.
 func (r *redialer) helperOf(ctx context.Context, path string) (*execwire.Mux, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,9 +131,10 @@ func (r *redialer) helperOf(ctx context.Context, path string) (*execwire.Mux, er
 	return r.helpers[path], nil
 }
 
-// portPair is a port of this host with one of an instance. 0 stands for the default.
+// portPair is a port of this host and the port of an instance to which it leads. 0 stands for the default.
 type portPair struct{ local, remote uint16 }
 
+// parsePorts parses arguments of the form PORT or LOCAL:PORT. Without arguments, it returns one pair of defaults.
 func parsePorts(args []string) (pairs []portPair, err error) {
 	if len(args) == 0 {
 		return []portPair{{}}, nil
@@ -154,7 +157,7 @@ func parsePorts(args []string) (pairs []portPair, err error) {
 	return pairs, nil
 }
 
-// forward opens the ports, says how to use them, and serves them until ctx ends.
+// forwardPorts opens the local ports, prints how to use them, and relays their connections until ctx is cancelled.
 func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair, showPassword bool) error {
 	path, info, err := f.describe(ctx)
 	if err != nil {
@@ -203,7 +206,8 @@ func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair,
 	return context.Cause(serving)
 }
 
-// listenAll opens the local ports. It returns those that are open also with an error.
+// listenAll opens the local ports. If it fails, it still returns the listeners that are open, and the caller must close
+// them.
 func listenAll(ports []portPair, info execwire.Info) (listeners []net.Listener, err error) {
 	listen := func(port uint16) (net.Listener, error) {
 		return net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(port)))
@@ -234,8 +238,8 @@ func listenAll(ports []portPair, info execwire.Info) (listeners []net.Listener, 
 	return listeners, nil
 }
 
-// localURL returns the URL of an instance with a local address; "" if it has none. hidden means that its password or
-// its query, which may have one, is left out.
+// localURL returns the URL that an instance exports, with its host replaced by a local address, or "" if the instance
+// has no URL. hidden is true if the password was left out, or the query, which may contain a password.
 func localURL(exported, address string, showPassword bool) (local string, hidden bool) {
 	u, err := url.Parse(exported)
 	if err != nil || u.Host == "" {

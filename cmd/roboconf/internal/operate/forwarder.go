@@ -16,14 +16,14 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// restartTime is how long a connection waits for a port that is closed.
+// restartTimeout is how long a connection waits for a port that is closed.
 const restartTime = 20 * time.Second
 
-// forwarder relays connections to the instance that a name stands for, each through its own session. It stays with one
-// copy as long as that exists, because a debugger must reach the same process again.
+// forwarder relays connections to the instance that a name stands for, each through its own session. It keeps using the
+// same replica as long as that exists, because a debugger must reach the same process again.
 type forwarder struct {
 	name        string
-	anyInstance bool // the ports are known, so a machine with several instances will do
+	anyInstance bool // the user has named the ports, so a machine with several instances is accepted
 	status      func(context.Context) (api.Status, error)
 	open        func(context.Context, execwire.Request) (*execwire.Session, error)
 	report      func(i18n.Text)
@@ -33,7 +33,7 @@ type forwarder struct {
 	failing bool // a failure was reported, and no connection has worked since
 }
 
-// describe chooses the instance, and returns how it is reached.
+// describeInstance chooses the instance, and returns its path, port and URL.
 func (f *forwarder) describe(ctx context.Context) (path string, info execwire.Info, err error) {
 	if err := f.choose(ctx); err != nil {
 		return "", info, err
@@ -48,7 +48,8 @@ func (f *forwarder) describe(ctx context.Context) (path string, info execwire.In
 	return f.path, session.Info, nil
 }
 
-// choose sets the path, unless its instance is still there.
+// chooseInstance sets f.path to the best instance for the name. It keeps the current instance as long as that is
+// deployed and reachable.
 func (f *forwarder) choose(ctx context.Context) error {
 	st, err := f.status(ctx)
 	if err != nil {
@@ -84,7 +85,7 @@ func (f *forwarder) choose(ctx context.Context) error {
 	return nil
 }
 
-// serve relays the connections of a listener, until ctx ends or the listener fails.
+// serve relays the connections of a listener, until ctx is cancelled or the listener fails.
 func (f *forwarder) serve(ctx context.Context, l net.Listener, port uint16) error {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -110,13 +111,15 @@ func (f *forwarder) serve(ctx context.Context, l net.Listener, port uint16) erro
 			}
 
 			if tcp, ok := conn.(*net.TCPConn); ok && err != nil {
-				_ = tcp.SetLinger(0) // a reset, so that the client does not take half of an answer for the whole
+				// send a reset, so that the client does not mistake a partial answer for a complete one
+				_ = tcp.SetLinger(0)
 			}
 		})
 	}
 }
 
-// connect opens a session to a port. It waits for a restart or a replacement.
+// connect opens a session to a port. It retries for restartTimeout, because the instance may be restarting or being
+// replaced.
 func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session, error) {
 	deadline := time.Now().Add(restartTime)
 	backoff := retry.NewBackoff(50*time.Millisecond, time.Second)
@@ -130,10 +133,12 @@ func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session
 			return nil, err
 		}
 
-		_ = f.choose(ctx) // during a replacement, the name may stand for nothing
+		_ = f.choose(ctx) // during a replacement, the name may match no instance
 	}
 }
 
+// tryConnect makes one attempt to open a session to a port. It tells the user when connections begin to fail, and when
+// they work again.
 func (f *forwarder) try(ctx context.Context, port uint16) (*execwire.Session, error) {
 	f.mu.Lock()
 	q := execwire.Request{Mode: execwire.Connect, Path: f.path, Args: []string{strconv.Itoa(int(port))}}

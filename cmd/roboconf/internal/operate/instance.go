@@ -12,13 +12,14 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// copyNumber matches what count and replicate add to the names in a path.
+// replicaNumberPattern matches the number that count and replicate add to the names in a path.
 var copyNumber = regexp.MustCompile(`[-_ ]?\d+(/|$)`)
 
 func withoutNumbers(path string) string { return copyNumber.ReplaceAllString(path, "$1") }
 
-// instancesNamed returns the instances that a name stands for, the best first. The name is a path, the end of paths
-// with or without the numbers of copies, or a component. A machine stands for the innermost instances on it.
+// instancesNamed returns the instances that a name stands for, with the best candidate first. The name is a path, the
+// last part of a path with or without the numbers of replicas, or a component. A machine stands for the innermost
+// instances on it.
 func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 	name = strings.TrimSuffix(name, "/")
 	exact := func(i api.Instance) bool { return i.Path == name || strings.HasSuffix(i.Path, "/"+name) }
@@ -26,7 +27,7 @@ func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 	for _, matches := range []func(api.Instance) bool{
 		func(i api.Instance) bool { return exact(i) && !isNested(st, i) },
 		func(i api.Instance) bool { return numbered(i) && !isNested(st, i) },
-		exact, numbered, // a binding comes after the program whose name it has
+		exact, numbered, // a binding ranks after the program whose name it has
 		func(i api.Instance) bool { return name != "" && strings.EqualFold(i.Component, name) },
 	} {
 		named := filter(st.Instances, matches)
@@ -55,8 +56,8 @@ func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 	return nil, i18n.Errorf("find %s in %s: no such instance; %s", name, st.Name, advice)
 }
 
-// innermost returns an instance itself, and for a machine its instances without children. Jobs such as a backup count
-// only on a machine that has nothing else.
+// innermostInstances returns the instances without children on a machine. For any other instance, and for an empty
+// machine, it returns the instance itself. Jobs such as a backup count only on a machine that has nothing else.
 func innermost(st api.Status, of api.Instance) []api.Instance {
 	below := filter(st.Instances, func(i api.Instance) bool { return isBelow(i, of) })
 	if !of.Machine || len(below) == 0 {
@@ -69,7 +70,7 @@ func innermost(st api.Status, of api.Instance) []api.Instance {
 	})
 }
 
-// unfitness orders copies by how likely a session with them works and lasts.
+// sessionRank ranks a replica by how likely a session with it is to work and to last. A lower number is better.
 func unfitness(st api.Status, i api.Instance) int {
 	switch {
 	case i.Unreachable != nil || i.State == lifecycle.NotDeployed:
@@ -83,7 +84,8 @@ func unfitness(st api.Status, i api.Instance) int {
 	return 0
 }
 
-// checkCopies returns an error unless some instances are copies of one program. Two databases of a server are not.
+// checkAreReplicas returns an error unless the instances are replicas of one program. Two databases of one server are
+// not.
 func checkCopies(st api.Status, name string, found []api.Instance) error {
 	found = prefer(found, func(i api.Instance) bool { return !isTemporary(st, i) })
 	first := found[0]
@@ -103,15 +105,17 @@ func checkCopies(st api.Status, name string, found []api.Instance) error {
 	return i18n.Errorf("%s stands for several instances; name one of: %s", name, strings.Join(paths, ", "))
 }
 
+// isTemporary reports whether an instance or its machine is a surge replica of a rollout.
 func isTemporary(st api.Status, i api.Instance) bool { return i.Surge || machineOf(st, i).Surge }
 
-// isNested reports whether the parent of an instance is no machine.
+// isNested reports whether an instance is neither a machine nor a direct child of a machine.
 func isNested(st api.Status, i api.Instance) bool {
 	return !i.Machine && path.Dir(i.Path) != machineOf(st, i).Path
 }
 
 func isBelow(i, parent api.Instance) bool { return strings.HasPrefix(i.Path, parent.Path+"/") }
 
+// machineOf returns the innermost machine that contains an instance. For a machine, it returns the machine itself.
 func machineOf(st api.Status, of api.Instance) (machine api.Instance) {
 	for _, i := range st.Instances {
 		if i.Machine && (i.Path == of.Path || isBelow(of, i)) && len(i.Path) > len(machine.Path) {
@@ -125,7 +129,7 @@ func filter(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
 	return slices.DeleteFunc(slices.Clone(list), func(i api.Instance) bool { return !keep(i) })
 }
 
-// prefer is filter, unless that leaves nothing.
+// filterOrAll returns the instances that keep accepts, or the whole list if it accepts none.
 func prefer(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
 	if kept := filter(list, keep); len(kept) > 0 {
 		return kept

@@ -58,6 +58,7 @@ func LogsCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run prints the log of the instance at path and of the instances below it, or of all instances if path is "".
 func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
 	if o.format != "text" && o.format != "json" {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
@@ -103,7 +104,8 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 		s.Notify("nobody did anything yet")
 	} else if err == nil && !printed {
 		st, unread := f.Status(ctx)
-		if err := checkInstance(st, path); err != nil && unread == nil { // the log was read, also without a status
+		// an unreadable status is no error, because the log was read
+		if err := checkInstance(st, path); err != nil && unread == nil {
 			return err
 		}
 
@@ -117,7 +119,8 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	return err
 }
 
-// withSlash completes the path of an instance that lacks its first slash, as the name of a service does in Compose.
+// addLeadingSlash adds the first slash to the path of an instance that lacks it, as the name of a service in Compose
+// does. It returns the path unchanged if no such instance exists.
 func withSlash(ctx context.Context, d reach.Deployed, path string) string {
 	if path == "" || strings.HasPrefix(path, "/") {
 		return path
@@ -130,7 +133,8 @@ func withSlash(ctx context.Context, d reach.Deployed, path string) string {
 	return path
 }
 
-// checkInstance returns an error if a deployment has no instance at a path; "" and "/" stand for all.
+// checkInstance returns an error if a deployment has no instance at a path. The paths "" and "/" stand for all
+// instances.
 func checkInstance(st api.Status, path string) error {
 	paths := []string{""}
 	for _, i := range st.Instances {

@@ -57,8 +57,9 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return manage
 }
 
-// managedFromHere returns the deployments whose managers are meant, and an error for damaged ones. cron runs the
-// command in the home folder, so all are meant there, even if that folder has a model.
+// deploymentsToManage returns the deployments whose managers the command should start, and an error for damaged
+// deployments. In the home folder it returns all of them, even if that folder has a model, because cron runs the
+// command there.
 func managedFromHere(s cli.Streams, h *reach.Host, all bool) ([]deployment.Record, error) {
 	project := appdir.CurrentProject()
 	if all || project == nil || !project.HasModel || appdir.IsHome(".") {

@@ -101,7 +101,8 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// orphansOf finds the orphans of a deployment. Without one, it is known by the environment of the application.
+// findOrphans returns the orphans of a deployment. If the application is not deployed, it looks for them through the
+// files of its environment.
 func orphansOf(
 	cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
 ) (d reach.Deployed, list []api.Orphan, err error) {
@@ -120,7 +121,7 @@ func orphansOf(
 	return d, list, err
 }
 
-// writeOrphans prints the result of orphansOf. It returns listErr unless the list is only incomplete.
+// writeOrphans prints the result of findOrphans. It returns listErr, unless that only says that the list is incomplete.
 func writeOrphans(s cli.Streams, format string, list []api.Orphan, listErr error) error {
 	switch {
 	case listErr != nil && !errors.Is(listErr, api.ErrIncomplete):

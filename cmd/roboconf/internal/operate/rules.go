@@ -55,6 +55,8 @@ func RulesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run prints the automation of a deployment and, with --history, its past runs. It returns cli.ErrProblems if the
+// manager is not running.
 func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
 	if o.format != "text" && o.format != "json" {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
@@ -108,11 +110,11 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 	return stopped
 }
 
-// rulesJSON is the answer of roboconf rules. Its scripts are left out: they are files.
+// rulesJSON is the JSON output of roboconf rules. The scripts are left out, because the user has them as files.
 type rulesJSON struct {
 	manager.Automation
 	Scripts struct{}     `json:"scripts,omitzero"`
-	Running bool         `json:"running"` // whether the manager is
+	Running bool         `json:"running"` // whether the manager is running
 	History []api.Record `json:"history,omitempty"`
 }
 
@@ -181,6 +183,7 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// previewCommand prints the instructions of a script with the values of their variables, without running them.
 func planRun(ctx context.Context, s cli.Streams, f reach.Deployed, name string, given map[string]string) error {
 	lines, err := f.PreviewCommand(ctx, name, given)
 	if err != nil {
@@ -194,7 +197,7 @@ func planRun(ctx context.Context, s cli.Streams, f reach.Deployed, name string, 
 	return nil
 }
 
-// run runs a command and follows it to its end.
+// run runs a script of the folder commands, and prints its instructions when it has finished.
 func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op manager.RunCommand) error {
 	s = s.Cleaned()
 	run, err := f.RunCommand(ctx, op)
@@ -217,7 +220,7 @@ func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op
 	return nil
 }
 
-// await waits for the states that a run of a command has requested, and prints the result.
+// awaitStates waits for the states that a run of a script has requested, and prints the result.
 func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, id string) error {
 	within, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
@@ -251,7 +254,7 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 	return cli.ErrProblems
 }
 
-// somePaths joins the first paths of a list.
+// formatFirstPaths joins the first five paths of a list, and says how many more there are.
 func somePaths(paths []string) i18n.Text {
 	const limit = 5
 	if len(paths) > limit {

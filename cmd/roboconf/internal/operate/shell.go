@@ -51,7 +51,8 @@ func shell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequ
 	return attach(ctx, s, func(ctx context.Context, t client.Streams) (int, error) { return c.Shell(ctx, q, t) })
 }
 
-// terminalSize returns the size of the user's terminal; zero unless input and output are one.
+// terminalSize returns the size of the user's terminal. It returns the zero size unless both input and output are a
+// terminal.
 func terminalSize(s cli.Streams) api.TerminalSize {
 	if out := cli.TerminalOf(s.Out); out != nil && cli.TerminalOf(s.In) != nil {
 		return sizeOf(out)
@@ -59,14 +60,15 @@ func terminalSize(s cli.Streams) api.TerminalSize {
 	return api.TerminalSize{}
 }
 
-// attach gives the streams of the user to a program on a machine. The error has its exit code.
+// attachStreams calls run with the user's streams, for a program on a machine. A terminal is in raw mode until run
+// returns. A nonzero exit code is returned as a cli.ExitCode.
 func attach(ctx context.Context, s cli.Streams, run func(context.Context, client.Streams) (int, error)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
 	t := client.Streams{In: s.In, Out: s.Out, Err: s.Err}
 	if in, err := uv.NewCancelReader(s.In); err == nil { // a regular file cannot be polled
-		defer in.Cancel() // later input is for others
+		defer in.Cancel() // later input must not be consumed here
 		t.In = in
 	}
 
@@ -89,6 +91,7 @@ func attach(ctx context.Context, s cli.Streams, run func(context.Context, client
 	return err
 }
 
+// sizeOrDefault returns the size of a terminal, or 80 by 24 if it is unknown.
 func sizeOf(terminal *os.File) api.TerminalSize {
 	if width, height, err := term.GetSize(terminal.Fd()); err == nil && width > 0 {
 		return api.TerminalSize{Width: width, Height: height}
@@ -96,7 +99,7 @@ func sizeOf(terminal *os.File) api.TerminalSize {
 	return api.TerminalSize{Width: 80, Height: 24}
 }
 
-// sizesOf sends the size of a terminal after each change, until ctx ends.
+// watchTerminalSize sends the size of a terminal after each change, until ctx is cancelled.
 func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
 	resized := make(chan os.Signal, 1)
 	sizes := make(chan api.TerminalSize)

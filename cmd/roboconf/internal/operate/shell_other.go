@@ -4,5 +4,5 @@ package operate
 
 import "os"
 
-// resizes is empty, because this system has no signal for a resized terminal.
+// resizeSignals is empty, because this system has no signal for a resized terminal.
 var resizes []os.Signal

@@ -57,6 +57,8 @@ func StatusCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run prints the status of the chosen deployments. It returns cli.ErrProblems if one of them is not complete or cannot
+// be read.
 func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
 	write, known := map[string]func(cli.Streams, api.Status) error{
 		"text": display.Status,
@@ -103,11 +105,12 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 	return nil
 }
 
-// pollTimeout is how long a manager may take to react to one request of --wait, which keeps its time that way.
+// pollTimeout is how long a manager may take to answer one request of --wait. It keeps the command from exceeding the
+// time that the user has given.
 const pollTimeout = 2 * time.Second
 
-// read returns the status of the chosen deployments, and an error for those that cannot be read. With --wait, it polls
-// until everything is started.
+// readStatuses returns the status of the chosen deployments, and an error for the deployments that cannot be read. With
+// --wait, it polls until everything is started or the time is up.
 func (o statusOptions) read(
 	ctx context.Context, h *reach.Host, args []string, progress func(i18n.Text),
 ) ([]api.Status, error) {
@@ -136,7 +139,8 @@ func (o statusOptions) read(
 		for _, f := range folders {
 			st, unread := f.Status(api.WithTimeout(ctx, timeout))
 			if err = errors.Join(err, unread); unread == nil {
-				if (f.Remote != nil || f.Manager != nil) && o.format == "text" { // commands need the folder of the user
+				// suggested commands need the user's folder
+				if (f.Remote != nil || f.Manager != nil) && o.format == "text" {
 					st.Source = f.Source
 				}
 				if o.usage && st.Running && (display.Complete(st) || time.Until(end) < pollTimeout) {
@@ -175,6 +179,7 @@ func (o statusOptions) choose(ctx context.Context, h *reach.Host, args []string)
 	return h.ChooseAll(ctx, appdir.Named(args))
 }
 
+// addUsage fetches the resource usage of a deployment, and stores it in instances.
 func addUsage(ctx context.Context, d reach.Deployed, instances []api.Instance) error {
 	usage, err := d.Usage(ctx)
 	for k := range instances {

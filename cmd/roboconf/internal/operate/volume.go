@@ -70,7 +70,7 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			var rows [][]string
 			for _, v := range shown {
 				row := []string{v.Name, v.App, v.Path, cmp.Or(v.Folder, "-")}
-				if !v.Cloud && v.Host == "" { // those are all of the environment
+				if !v.Cloud && v.Host == "" { // the other volumes all belong to the environment
 					row = append(row, s.Clean(cmp.Or(v.User, "?")), s.Clean(deploymentOf(v)))
 				}
 				rows = append(rows, row)
@@ -91,7 +91,7 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// deploymentOf returns the deployment of a volume as commands take it.
+// deploymentOf returns the reference by which commands name the deployment of a volume.
 func deploymentOf(v api.Volume) string {
 	return cmp.Or(deployment.In(v.Source, v.Environment), v.Deployment)
 }
@@ -124,9 +124,11 @@ func volumeRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// confirmOwners asks before volumes of other users are removed; in a terminal also for those whose user is not known.
+// confirmOwners asks for a confirmation before volumes of other users are removed. In a terminal, it also asks for
+// volumes whose user is unknown. foreign is true if one of the volumes belongs to another user.
 func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names []string) (foreign bool, err error) {
-	all, _ := client.Get(ctx, c, api.GetVolumes, api.None{}) // the removal reports that, and refuses foreign ones
+	// An error is ignored, because the removal reports it too, and refuses the volumes of other users.
+	all, _ := client.Get(ctx, c, api.GetVolumes, api.None{})
 	unknown := false
 	for _, v := range all {
 		switch {
@@ -147,7 +149,7 @@ func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names [
 	return foreign, err
 }
 
-// removeVolumes removes volumes by name. An environment may ask for its name first.
+// removeVolumes removes volumes by name. In an environment, the user may first have to confirm its name.
 func removeVolumes(cmd *cobra.Command, s cli.Streams, c *client.Client, q api.VolumeRemovalRequest) error {
 	reach.AnswerQuestions(cmd, s, c)
 	removed := func(name string) error {

@@ -21,16 +21,17 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// exportScript prints a folder as an archive. GNU tar fails if a file changes while it is read (tar(1), RETURN VALUE).
+// exportScript writes a folder to standard output as an archive. GNU tar fails if a file changes while it is read
+// (tar(1), RETURN VALUE).
 const exportScript = `cd "$1" && exec tar -czf - .`
 
 //go:embed volume_import.sh
 var importScript string
 
-// keptFiles is the exit code of importScript after it has printed the files that it did not replace.
+// keptFilesExitCode is the exit code of importScript after it has printed the files that it did not replace.
 const keptFiles = 3
 
-// folderScript runs a script for a folder of a machine. It returns an error for any exit code but 0.
+// folderScript runs a script on a folder of a machine. It returns an error for any exit code other than 0.
 type folderScript func(script string, in io.Reader, out io.Writer) (exit int, err error)
 
 // volumeCopyCommands returns roboconf volume export and import.
@@ -56,6 +57,7 @@ func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	return list
 }
 
+// setUpFolderCommand adds the arguments MACHINE FOLDER FILE to cmd, makes it call do with them, and returns cmd.
 func withFolder(
 	s cli.Streams, h *reach.Host, do func(cli.Streams, folderScript, string) error, cmd *cobra.Command,
 ) *cobra.Command {
@@ -77,6 +79,7 @@ func withFolder(
 	return cmd
 }
 
+// newFolderScript returns a folderScript that runs scripts on a machine, with folder as their argument.
 func scriptOn(ctx context.Context, c *client.Client, machine, folder string) folderScript {
 	return func(script string, in io.Reader, out io.Writer) (int, error) {
 		var complaints strings.Builder
@@ -91,6 +94,7 @@ func scriptOn(ctx context.Context, c *client.Client, machine, folder string) fol
 	}
 }
 
+// exportFolder writes the archive of a folder to a file. The file is only replaced by a complete archive.
 func exportFolder(s cli.Streams, run folderScript, file string) error {
 	err := atomicfile.WriteFunc(file, 0o600, func(to io.Writer) error {
 		r, w := io.Pipe()
@@ -111,7 +115,7 @@ func exportFolder(s cli.Streams, run folderScript, file string) error {
 	return err
 }
 
-// checkArchive reads a stream of gzip to its end, which has its checksum.
+// checkArchive reads a gzip stream to its end, which verifies its checksum.
 func checkArchive(r io.Reader) error {
 	content, err := gzip.NewReader(r)
 	if err == nil {
@@ -120,6 +124,8 @@ func checkArchive(r io.Reader) error {
 	return err
 }
 
+// importFolder adds the files of an archive to a folder. It returns cli.ErrProblems if some of them already exist with
+// a different content.
 func importFolder(s cli.Streams, run folderScript, file string) error {
 	f, err := os.Open(file)
 	if err != nil {

@@ -10,15 +10,16 @@ import (
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
-// claim lets one session at a time follow the saves of a lab. Two would both restart its programs, and undo each
-// other's copies.
+// watchLock lets only one session at a time follow the saves of a lab. Two sessions would both restart its programs,
+// and undo each other's changes.
 type claim struct {
 	mu   sync.Mutex
 	file string         // "" if there are no other sessions
-	held *filelock.File // nil unless this session follows
+	held *filelock.File // nil unless this session follows the saves
 }
 
-// TakeTurns names the file that the sessions of a lab lock while they are not paused.
+// TakeTurns sets the file that the sessions of a lab lock while they are not paused, so that only one of them follows
+// the saves.
 func (s *Session) TakeTurns(file string) {
 	s.claim.mu.Lock()
 	defer s.claim.mu.Unlock()
@@ -26,8 +27,8 @@ func (s *Session) TakeTurns(file string) {
 	_ = os.MkdirAll(filepath.Dir(file), 0o700) // without a lock, saves are still followed
 }
 
-// Yields says which other process follows the saves; "" if none does. This session then takes the turn, unless it is
-// paused.
+// Yields returns a message that names the other process that follows the saves, or "" if there is none. In that case
+// this session takes the lock, or releases it if the session is paused.
 func (s *Session) Yields() i18n.Text {
 	c := &s.claim
 

@@ -19,22 +19,26 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// compiler repeats the last step of a stage in a container that keeps the caches of that step.
+// compiler repeats the last step of a Dockerfile stage in a container that keeps the caches of that step.
 type compiler struct {
 	dockerfile.Compiler
 	cancel context.CancelFunc
 	ready  chan struct{} // closed when scratch and programs are set
 
-	scratch  Scratch      // nil if there is none
-	programs []string     // those of Outputs that are files; nil if the container is of no use
-	has      int          // the last save that it has got; 0 for none
-	results  []patch.File // of that save
-	failure  error
+	scratch Scratch // nil if the container could not be started
+	// programs are the Outputs that are files. It is nil if the step does not work in the container.
+	programs []string
+	// lastSave is the last save that was compiled, or 0.
+	has int
+	// results are the programs that were compiled for lastSave.
+	results []patch.File
+	failure error
 }
 
 var errNoCompiler = errors.New("the step only works in a build")
 
-// startCompiler runs the step once in the background, which fills the caches and shows that it works there.
+// startCompiler returns a compiler, and runs its step once in the background. This fills the caches, and shows whether
+// the step works in the container.
 func startCompiler(ctx context.Context, lab Lab, component string, stage dockerfile.Compiler) *compiler {
 	c := &compiler{Compiler: stage, ready: make(chan struct{})}
 	ctx, c.cancel = context.WithCancel(ctx)
@@ -48,7 +52,8 @@ func startCompiler(ctx context.Context, lab Lab, component string, stage dockerf
 
 		c.scratch = scratch
 
-		// A folder must only have source, which is copied like all other. go build touches an unchanged program too.
+		// An output folder may only contain source, which is copied like all other source. go build also touches a
+		// program that has not changed.
 		script := fmt.Sprintf(`tar --help >/dev/null 2>&1 && begun=$(mktemp) && (%s
 ) >&2 && for f in %s; do
 if [ -f "$f" ]; then echo "$f"; elif [ -n "$(find "$f" -type f -newer "$begun")" ]; then exit 1; fi
@@ -70,11 +75,12 @@ func (c *compiler) close() {
 	c.cancel()
 	<-c.ready
 	if c.scratch != nil {
-		_ = c.scratch.Close(context.Background()) // the engine removes it when this process ends
+		_ = c.scratch.Close(context.Background()) // the engine also removes it when this process exits
 	}
 }
 
-// run returns the programs after the changes up to a save.
+// compile applies the changes up to a save in the container, repeats the step, and returns the compiled programs. It
+// returns errNoCompiler if a full build is needed instead.
 func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch.File, error) {
 	<-c.ready
 
@@ -103,10 +109,10 @@ func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch
 	return c.results, c.failure
 }
 
-// longestScript keeps the arguments of rm below their least limit (ARG_MAX in execve(2)).
+// maxScriptLength keeps the arguments of rm below the lowest limit of any system (ARG_MAX in execve(2)).
 const longestScript = 120 << 10
 
-// pack returns an archive of the changed files, and their paths with those of the removed ones.
+// packChanges returns a tar archive of the changed files, and the paths of both the changed and the removed files.
 func pack(changes []change) (archive []byte, paths []string, err error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
@@ -138,6 +144,8 @@ func pack(changes []change) (archive []byte, paths []string, err error) {
 	return out.Bytes(), paths, err
 }
 
+// unpackPrograms reads the compiled programs from a tar archive, and gives them the paths and owners that they have in
+// the image.
 func (c *compiler) unpack(archive []byte) (files []patch.File, err error) {
 	r := tar.NewReader(bytes.NewReader(archive))
 	for _, name := range c.programs {

@@ -17,41 +17,46 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// copier keeps a stream to each container, and knows which saves that has got.
+// copier keeps a connection to each container, and knows which saves each container has received.
 type copier struct {
 	lab       Lab
 	stale     atomic.Bool // the machines may have changed
 	machines  []*machine
-	changing  bool                 // see Lab.Machines
+	changing  bool                 // a rollout is under way; see Lab.Machines
 	handled   int                  // the last save of the last round that reached the machines
 	compilers map[string]*compiler // by image
 }
 
+// machine is a container of the lab, with the state of its synchronization.
 type machine struct {
 	Machine
 	conn Container
 	err  error // why conn is nil
-	has  int   // the last save that it has got; 0 if it may have any files
+	has  int   // the last save that it has received; 0 if its files are unknown
 	seen int   // the last save whose mounted files its programs have read
 
 	programs []patch.Program // nil unless it has the source of a recipe
-	owed     bool            // it gets what it lacks also without another save
+	owed     bool            // it gets the files that it lacks, even without another save
 }
 
-// round brings the containers up to a save, and collects what happened.
+// round is one pass that updates the containers to a save, and collects what happened.
 type round struct {
 	present.Save
 	pending
-	routes      []*route.Route
+	routes []*route.Route
+	// builtSave is the last save that the images contain, and lastSave is the save to which this round updates.
 	built, last int
-	since       func(save int, of *route.Route) []change
-	report      func(present.Save)
-	overtaken   func() bool // reports whether the next save waits
+	// changesSince returns the changes after a save that affect a route.
+	since  func(save int, of *route.Route) []change
+	report func(present.Save)
+	// isOvertaken reports whether the next save is waiting.
+	overtaken func() bool
 }
 
-// answerLimit is how long a container may take for what needs no program. It may be paused.
+// answerTimeout is how long a container may take for a request that runs no program. The container may be paused.
 const answerLimit = 10 * time.Second
 
+// forEachParallel calls f for all items concurrently, and waits for the calls to return.
 func each[T any](list []T, f func(T)) {
 	var work sync.WaitGroup
 	for _, item := range list {
@@ -60,7 +65,8 @@ func each[T any](list []T, f func(T)) {
 	work.Wait()
 }
 
-// begin follows a build.
+// resetAfterBuild marks all machines for synchronization after a build, and starts the compilers that the routes need.
+// It closes the compilers that are outdated or no longer needed.
 func (c *copier) begin(ctx context.Context, routes []*route.Route) {
 	for _, m := range c.machines {
 		m.owed = true
@@ -97,15 +103,16 @@ func (c *copier) close() {
 
 func (m *machine) close() {
 	if m.conn != nil {
-		_ = m.conn.Close() // nothing is under way
+		_ = m.conn.Close() // no request is in progress
 	}
 	m.conn = nil
 	m.has = 0
 }
 
+// isConnectionLost reports whether the connection to the container has failed.
 func (m *machine) lost() bool { return m.conn != nil && m.conn.Err() != nil }
 
-// refresh lists the machines if they may have changed, and connects to new ones.
+// refreshMachines lists the machines if they may have changed, and connects to the new and the disconnected machines.
 func (c *copier) refresh(ctx context.Context) error {
 	unknown := func(m *machine) bool { return m.lost() || (m.conn == nil && !errors.Is(m.err, patch.ErrOlderAgent)) }
 	if !c.stale.Swap(false) && len(c.machines) > 0 && !slices.ContainsFunc(c.machines, unknown) {
@@ -146,7 +153,8 @@ func (c *copier) refresh(ctx context.Context) error {
 	return nil
 }
 
-// refreshFor is refresh. If a job will run, it also waits for the end of a rollout, which may stop its database.
+// refreshForRound calls refreshMachines. If the round will run a job, it also waits until a running rollout has
+// finished, because the rollout may stop the database of the job.
 func (c *copier) refreshFor(ctx context.Context, r *round) error {
 	if err := c.refresh(ctx); err != nil || !slices.ContainsFunc(c.machines, r.migrates) {
 		return err
@@ -162,7 +170,7 @@ func (c *copier) refreshFor(ctx context.Context, r *round) error {
 	}
 }
 
-// migrates reports whether a machine has a job that the round may run.
+// mayRunJobOn reports whether a machine has a job that the round may run.
 func (r *round) migrates(m *machine) bool {
 	return slices.ContainsFunc(r.routes, func(of *route.Route) bool {
 		return slices.ContainsFunc(m.Instances, func(i Instance) bool {
@@ -174,7 +182,8 @@ func (r *round) migrates(m *machine) bool {
 	})
 }
 
-// play does the least that makes the saves of a round visible.
+// playRound does the least work that makes the saves of a round visible in the lab, and records the outcome in r. It
+// sets r.Rebuild if the saves need a build.
 func (c *copier) play(ctx context.Context, r *round) {
 	asked := len(r.Files) > 0 || r.migrate
 
@@ -196,7 +205,7 @@ func (c *copier) play(ctx context.Context, r *round) {
 	tasks := c.tasks(r)
 	if r.Rebuild ||
 		(!asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed })) {
-		return // a save that has failed is tried again with the next one
+		return // a save that has failed is tried again with the next save
 	}
 
 	tasks = slices.DeleteFunc(tasks, func(t *task) bool { return !c.compile(ctx, r, t) })
@@ -205,11 +214,11 @@ func (c *copier) play(ctx context.Context, r *round) {
 	}
 }
 
-// run copies, then migrates, then restarts.
+// runTasks copies the files, then runs the migration jobs, then restarts the programs. It records the outcome in r.
 func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 	each(c.machines, func(m *machine) { m.copy(ctx, r.last, tasks) })
 
-	for _, t := range tasks { // in turn, because they may share a database
+	for _, t := range tasks { // one after another, because they may share a database
 		if t.Job && t.err == nil && (t.restarts || r.migrate) {
 			ended := r.announce(i18n.Textf("saves wait for the job %s", t.Path))
 			t.outcome, t.err = t.machine.conn.Restart(ctx, t.Path)
@@ -228,6 +237,7 @@ func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 	}
 }
 
+// needsBuild reports whether an image is missing, or a change since the last build requires a new one.
 func (r *round) needsBuild() bool {
 	return slices.ContainsFunc(r.routes, func(of *route.Route) bool {
 		return (of.Image == "" && !isRecipe(of)) ||
@@ -235,7 +245,8 @@ func (r *round) needsBuild() bool {
 	})
 }
 
-// tasks returns what the instances lack. It notes those that cannot get it.
+// planTasks returns a task for each instance that lacks changes. For instances that cannot receive them now, it records
+// in r that they wait, have failed or need a build.
 func (c *copier) tasks(r *round) (tasks []*task) {
 	for _, of := range r.routes {
 		concerned := len(r.since(r.after, of)) > 0
@@ -268,7 +279,8 @@ func (c *copier) tasks(r *round) (tasks []*task) {
 	return tasks
 }
 
-// compile adds compiled programs to a task that needs them, and reports whether it goes on.
+// compileForTask adds the compiled programs to a task that needs them, and returns whether the task can continue. A
+// failure is recorded in r.
 func (c *copier) compile(ctx context.Context, r *round, t *task) bool {
 	if !slices.ContainsFunc(t.changes, func(c change) bool { return c.Compiled != nil && c.save > r.built }) {
 		return true
@@ -286,19 +298,21 @@ func (c *copier) compile(ctx context.Context, r *round, t *task) bool {
 		if len(errs) > 1 {
 			r.Output = errs
 		}
-	} else if err != nil { // the builder can do what that container cannot
+	} else if err != nil { // a full build can do what the compiler's container cannot
 		r.Rebuild = len(r.Files) > 0
 	}
 
 	return err == nil
 }
 
-// announce says what the round waits for, unless that ends soon.
+// announceIfSlow tells the user what the round is waiting for, unless the returned function is called within five
+// seconds.
 func (r *round) announce(what i18n.Text) (ended func() bool) {
 	return time.AfterFunc(5*time.Second, func() { r.report(present.Save{Note: what}) }).Stop
 }
 
-// restart replaces the processes of some tasks at once, while balancers hold the requests.
+// restartPrograms restarts the processes of the tasks in parallel, while the load balancers hold back requests. It then
+// waits until the programs are ready, or the next save arrives.
 func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 	if len(tasks) == 0 {
 		return
@@ -315,7 +329,7 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 			}
 
 			if err := call(m.conn, ctx); err != nil {
-				_ = m.conn.Close() // that ends a hold too
+				_ = m.conn.Close() // this also releases the requests
 				once.Do(func() { r.Note = i18n.Textf("%s may not have held requests: %s", m.Path, err) })
 			}
 		})
@@ -376,7 +390,8 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 	}
 }
 
-// settle waits until importers have the programs that run again, unless one has failed.
+// awaitImporters waits until the importers use the restarted programs again. It returns immediately if one of the
+// programs has failed.
 func (c *copier) settle(ctx context.Context, tasks []*task) {
 	var ready []string
 	for _, t := range tasks {

@@ -13,28 +13,30 @@ import (
 	"github.com/roboconf/workbench/runtime/build/route"
 )
 
-// files numbers the saves in the sources of some routes. Every change after follow is found, also one that the system
-// does not report, because a folder is read again after its watch has begun.
+// saveTracker gives each save in the sources of some routes a number, and records which files it has changed. Every
+// change after setRoutes is found, even if the system does not report it, because a folder is read again after its
+// watch has begun.
 type files struct {
 	// watch is watch.Changes.Watch.
 	watch   func(folders []string, interval time.Duration) (reason i18n.Text)
 	trees   map[string]*tree
 	of      map[string][]*tree // by component
-	folders map[string]bool    // those that are watched
-	polling i18n.Text          // what watch has returned
+	folders map[string]bool    // the folders that are watched
+	polling i18n.Text          // why watch polls; "" if it does not
 	last    int                // the number of the last save
 }
 
 // change is a file that was saved or removed.
 type change struct {
 	route.Effect
-	file    string
+	file string
+	// the number of the last save that changed it
 	save    int
-	removed bool // from its source; it may still exist, and be ignored now
-	filled  bool // it has had content
+	removed bool // it has left its source, but may still exist as an ignored file
+	filled  bool // it has or had content
 }
 
-// follow sets the routes, and reads their sources. What it knows about a source that stays is kept.
+// setRoutes sets the routes, and scans their sources. It keeps what it knows about the sources that remain.
 func (f *files) follow(ctx context.Context, routes []*route.Route) error {
 	before := f.trees
 	f.trees = map[string]*tree{}
@@ -62,7 +64,7 @@ func (f *files) follow(ctx context.Context, routes []*route.Route) error {
 	return f.update(ctx, watch.Burst{All: true})
 }
 
-// update takes a burst as the next save.
+// recordSave records a burst of file system events as the next save.
 func (f *files) update(ctx context.Context, b watch.Burst) (err error) {
 	f.last++
 
@@ -96,7 +98,8 @@ const (
 	intervalFactor = 4
 )
 
-// watchFolders reports whether there are new ones.
+// watchFolders watches the current folders of all sources, and returns whether one of them is new. The duration of the
+// last scan determines the polling interval.
 func (f *files) watchFolders(scan time.Duration) (more bool) {
 	var list []string
 	before := f.folders
@@ -115,7 +118,7 @@ func (f *files) watchFolders(scan time.Duration) (more bool) {
 	return more
 }
 
-// since returns the changes after a save that have an effect on a component, sorted.
+// changesSince returns the changes after a save that have an effect on the component of a route, sorted by file.
 func (f *files) since(save int, r *route.Route) (list []change) {
 	found := map[string]change{}
 	for _, t := range f.of[r.Component] {

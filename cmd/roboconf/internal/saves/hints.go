@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/build/route"
 )
 
-// migrationHint says how to apply a saved migration that no job has got.
+// migrationHint returns advice on how to apply a saved migration file if no job has received it, and "" otherwise.
 func migrationHint(files []string, tasks []*task) i18n.Text {
 	at := slices.IndexFunc(tasks, func(t *task) bool { return t.copied || t.mounted })
 	isJob := func(t *task) bool { return t.Job }

@@ -2,7 +2,8 @@ package saves
 
 import "os"
 
-// ignoreOutput keeps the files that a job may have written from running it again, which would never end.
+// ignoreJobOutput clears Migrate in the changes that the job may have written itself. Otherwise its output would run it
+// again, in an endless loop.
 func (t *task) ignoreOutput() {
 	for i, c := range t.changes {
 		if c.MayBeOutput && !t.finishedBeforeChangeOf(c.file) {
@@ -11,6 +12,7 @@ func (t *task) ignoreOutput() {
 	}
 }
 
+// finishedBeforeChangeOf reports whether the last run of the job had finished before a file was modified.
 func (t *task) finishedBeforeChangeOf(file string) bool {
 	info, err := os.Lstat(file)
 

@@ -12,15 +12,17 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// A source that is part of a recipe has a folder for each instance. A plan changes those in place, so no image tells
-// which files an instance has. It gets saves unless it is outdated or a rollout is under way.
+// A source that is part of a recipe has a folder for each instance. A plan changes these folders in place, so no image
+// tells which files an instance has. Such an instance receives saves unless it is outdated or a rollout is under way.
 
 func isRecipe(r *route.Route) bool { return r.Recipe != nil }
 
-// FollowsSources reports whether the session handles the saves in sources of recipes. Otherwise each one needs a plan.
+// FollowsSources reports whether the session handles the saves in the sources of recipes. Otherwise each such save
+// needs a plan.
 func (s *Session) FollowsSources() bool { return s.recipes.Load() }
 
-// findPrograms asks the machines with such sources for their folders. One with other instances gets all saves again.
+// findPrograms asks the machines that have recipe sources for the folders of those sources, and stores the answer in
+// machine.programs. A machine whose instances have changed receives all saves again.
 func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
@@ -48,7 +50,8 @@ func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
 	})
 }
 
-// recipeTask returns what an instance with such a source lacks; nil for nothing, or if it cannot get that now.
+// recipeTask returns the task for an instance whose source is part of its recipe. It returns nil if the instance lacks
+// nothing, or if it cannot receive the changes now, which is recorded in r.
 func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, wanted bool) *task {
 	at := slices.IndexFunc(m.programs, func(p patch.Program) bool { return p.Path == i.Path })
 	t := &task{Instance: i, machine: m, route: of, changes: r.since(m.has, of), after: r.after}
@@ -78,7 +81,7 @@ func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, w
 	return t
 }
 
-// awaitsPlan reports whether the plan after the last build brings all of some changes.
+// awaitsPlan reports whether the plan that follows the last build will deliver all of the changes.
 func (r *round) awaitsPlan(changes []change) bool {
 	return slices.ContainsFunc(changes, func(c change) bool { return c.Rebuild }) &&
 		!slices.ContainsFunc(changes, func(c change) bool { return c.save > r.built })

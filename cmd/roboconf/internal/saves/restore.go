@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/present"
 )
 
-// Restore gives some containers the files of their images again, and restarts the programs that had other ones.
+// Restore resets the files of some containers to their images, and restarts the programs whose files were different.
 func Restore(ctx context.Context, lab Lab, containers []string) error {
 	c := &copier{lab: lab}
 	r := &round{overtaken: func() bool { return false }, report: func(present.Save) {}}

@@ -1,4 +1,7 @@
-// Package saves brings the saved files of a project into the running containers of its lab.
+// Package saves copies the saved files of a project into the running containers of its lab.
+//
+// A save is a burst of changes to files; saves are numbered. A route tells where the files of a source are in the
+// container of a component. A round updates the containers to the latest save, with one task for each instance.
 package saves
 
 import (
@@ -16,16 +19,17 @@ import (
 
 // Session follows the files of one application. It is the build.Observer of its builds.
 //
-// A container gets files only if it has the image of the last build. It then gets every change of the session, so it
-// holds the files of the project whenever it was created. All other cases ask for a build.
+// A container receives files only if it has the image of the last build. It then receives every change of the session,
+// so it has the current files of the project regardless of when it was created. In all other cases, the session asks
+// for a build.
 type Session struct {
 	ctx     context.Context
 	project string
 	report  func(present.Save)
 	changes *watch.Changes
-	saved   chan struct{} // has a value while pending waits
+	saved   chan struct{} // has a value while pending saves are waiting
 	moved   chan struct{} // has a value after the lab has changed
-	begun   chan struct{} // gets a value with the first build
+	begun   chan struct{} // receives a value after the first build
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
 
@@ -36,24 +40,25 @@ type Session struct {
 	mu       sync.Mutex
 	files    files
 	routes   []*route.Route
-	built    int // the last save that the images of the routes have
+	built    int // the last save that the images of the routes contain
 	building bool
 	pending  pending
-	notes    [2]i18n.Text // the last ones about the watch and about a scan
+	notes    [2]i18n.Text // the last problems that were reported about the watch and about a scan
 
 	turn   sync.Mutex // held while containers change, so that a build waits for a migration
 	copier copier
 }
 
-// pending has the saves that were not handled yet.
+// pendingSaves describes the saves that were not handled yet.
 type pending struct {
-	after   int       // the last one that was
-	at      time.Time // of the first one; zero for none
-	inBuild bool      // that one came during a build
+	after   int       // the last save that was handled
+	at      time.Time // the time of the first pending save; zero if there is none
+	inBuild bool      // the first pending save happened during a build
 	migrate bool      // the user wants the jobs to run
 }
 
-// Start watches the files of some routes in a project until Close, paused. report is called from any goroutine.
+// Start watches the files of some routes in a project until Close is called. The session begins paused. report may be
+// called from any goroutine.
 func Start(ctx context.Context, project string, routes []*route.Route, lab Lab, report func(present.Save)) *Session {
 	s := &Session{
 		project: project,
@@ -83,7 +88,7 @@ func Start(ctx context.Context, project string, routes []*route.Route, lab Lab, 
 	return s
 }
 
-// Close ends the session. The containers keep their files.
+// Close stops the session. The containers keep their files.
 func (s *Session) Close() {
 	s.cancel()
 	s.work.Wait()
@@ -96,20 +101,21 @@ func (s *Session) Close() {
 	s.Pause(true)
 }
 
+// wake sends a value on a buffered channel, unless one is already waiting.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
-	default: // it has one
+	default: // a value is already waiting
 	}
 }
 
-// Pause makes saves wait, or ends that.
+// Pause pauses or resumes the session. While it is paused, saves are collected but not copied.
 func (s *Session) Pause(paused bool) {
 	if s.paused.Swap(paused) == paused {
 		return
 	}
 
-	s.Yields() // takes the turn, or gives it up
+	s.Yields() // takes or releases the lock
 
 	if !paused {
 		signal(s.saved)
@@ -122,7 +128,8 @@ func (s *Session) Migrate() {
 	signal(s.saved)
 }
 
-// Building implements build.Observer.
+// Building implements build.Observer. It notes that the build includes all saves so far, and holds back further saves
+// until Built is called.
 func (s *Session) Building(routes []*route.Route) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
@@ -139,7 +146,8 @@ func (s *Session) Building(routes []*route.Route) {
 	s.pending = pending{after: s.files.last}
 }
 
-// Built implements build.Observer.
+// Built implements build.Observer. It follows the routes of the new images unless routes is nil, and resumes the
+// handling of saves.
 func (s *Session) Built(routes []*route.Route) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
@@ -161,13 +169,14 @@ func (s *Session) Built(routes []*route.Route) {
 	signal(s.saved)
 }
 
+// setRoutes makes the session follow the sources of routes.
 func (s *Session) follow(routes []*route.Route) {
 	s.routes = routes
 	s.recipes.Store(slices.ContainsFunc(routes, isRecipe))
 	s.reportOnce(s.files.follow(s.ctx, routes))
 }
 
-// reportOnce reports once why saves are late or unknown.
+// reportWatchProblems tells the user why saves are noticed late or not at all. It does not repeat the previous message.
 func (s *Session) reportOnce(failure error) {
 	var notes [2]i18n.Text
 	if s.files.polling != "" {
@@ -187,6 +196,7 @@ func (s *Session) reportOnce(failure error) {
 	s.notes = notes
 }
 
+// watchFiles records each burst of file changes as a save, until the session is closed.
 func (s *Session) watch() {
 	for {
 		b, open := s.changes.Next(s.ctx)
@@ -201,7 +211,7 @@ func (s *Session) watch() {
 	}
 }
 
-// notice wakes serve if a change after a save has an effect.
+// markPending wakes runRounds if a change after the given save has an effect.
 func (s *Session) notice(at time.Time, save int) {
 	if !slices.ContainsFunc(s.routes, func(r *route.Route) bool { return len(s.files.since(save, r)) > 0 }) {
 		return
@@ -214,9 +224,11 @@ func (s *Session) notice(at time.Time, save int) {
 	signal(s.saved)
 }
 
-// gathered is how long changes of the lab are collected before its machines are listed.
+// labChangeDelay is how long changes of the lab are collected before its machines are listed.
 const gathered = 150 * time.Millisecond
 
+// runRounds plays a round after each save and each change of the lab, and reports the outcome, until the session is
+// closed.
 func (s *Session) serve() {
 	var later <-chan time.Time
 	for {
@@ -244,7 +256,7 @@ func (s *Session) serve() {
 				s.report(r.Save)
 			}
 
-			if s.copier.changing { // a rollout may end without an event
+			if s.copier.changing { // a rollout may finish without an event
 				s.copier.stale.Store(true)
 				if later == nil {
 					later = time.After(rolloutPoll)
@@ -256,18 +268,19 @@ func (s *Session) serve() {
 	}
 }
 
-// rolloutPoll is how often a lab is asked whether its rollout has ended.
+// rolloutPollInterval is how often a lab is asked whether its rollout has finished.
 const rolloutPoll = 500 * time.Millisecond
 
-// hasPending reports whether a save or a migration waits. A signal in saved does not tell, because next may have
-// taken its save already.
+// hasPending reports whether a save or a migration is waiting. A value in s.saved does not prove that, because
+// nextRound may have taken its save already.
 func (s *Session) hasPending() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !s.pending.at.IsZero() || s.migrate.Load()
 }
 
-// next takes the pending saves; nil while the containers must stay as they are.
+// nextRound takes the pending saves, and returns a round for them. It returns nil while the containers must stay as
+// they are.
 func (s *Session) next() *round {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -291,7 +304,7 @@ func (s *Session) next() *round {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return slices.DeleteFunc(s.files.since(save, of), func(c change) bool {
-			return c.save > r.last && p.at.IsZero() // it gets a line of its own
+			return c.save > r.last && p.at.IsZero() // a later save is reported in its own round
 		})
 	}
 

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/build/route"
 )
 
-// setupHint says why a program was not restarted.
+// setupHint returns a text that says why a program was not restarted, or "" if no restart was withheld.
 func setupHint(tasks []*task) i18n.Text {
 	at := slices.IndexFunc(tasks, func(t *task) bool { return t.withheld && !t.restarts })
 	if at < 0 {
@@ -23,6 +23,7 @@ func setupHint(tasks []*task) i18n.Text {
 		t.Component, rerun(t.route.Setup), image.KeyWatchSetup)
 }
 
+// rerunWarning returns a text that says which setup step a restart would run again.
 func rerun(s route.Setup) i18n.Text {
 	if s.Deletes {
 		return i18n.Textf("%s would run again, and seems to delete data", s.Name)

@@ -23,15 +23,18 @@ type task struct {
 	route    *route.Route
 	changes  []change
 	after    int          // the changes after this save are new
-	programs []patch.File // of a compiler
+	programs []patch.File // the output of a compiler
 
+	// These flags record what the changes did. copied: a file was copied. mounted: a mounted file has changed.
+	// leftToProgram: the program reloads the file itself. withheld: a restart was withheld. compiled: a compiled
+	// program has changed. restarts: the program is restarted, or the job runs again.
 	copied, mounted, left, withheld, compiled, restarts bool
 	hidden, written                                     []string // files that were skipped, see patch.Result
 	outcome                                             patch.Outcome
 	err                                                 error
 }
 
-// as returns the present state of a file for one of its places.
+// toPatchFile returns the current state of the changed file, for one of its locations in the container.
 func (c change) as(p dockerfile.ImageFile) patch.File {
 	f := patch.File{Path: p.Path, Owner: p.Owner}
 	switch info, err := os.Lstat(c.file); {
@@ -48,10 +51,11 @@ func (c change) as(p dockerfile.ImageFile) patch.File {
 	return f
 }
 
-// copyLimit ends the copy to a container that is paused.
+// copyTimeout limits the copy to a container, which may be paused.
 const copyLimit = time.Minute
 
-// copy gives a machine the files of its tasks, and decides which of those restart.
+// copyFiles copies the files of those tasks that belong to the machine, decides which of them restart, and runs the
+// commands that their changes require.
 func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	tasks = slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.machine != m })
 	if len(tasks) == 0 {
@@ -77,7 +81,7 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	m.has = max(m.has, 1)
 	m.owed = false
 
-	if err == nil { // otherwise it gets all again with the next save
+	if err == nil { // otherwise it receives everything again with the next save
 		m.has = save
 		m.seen = save
 	}
@@ -96,7 +100,7 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	}
 }
 
-// decide takes the result of the copy, and returns the commands that have to run.
+// evaluateCopy sets the flags of the task from the result of the copy, and returns the commands that have to run.
 func (t *task) decide(result patch.Result) (commands [][]string) {
 	changed := func(name string) bool {
 		_, ok := slices.BinarySearch(result.Changed, name)
@@ -127,7 +131,8 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 			continue
 		}
 
-		// A program that reloads itself may have ended at a broken file. Otherwise its entry point must not run again.
+		// A program that reloads itself may have exited because of a broken file. In any other case, its entry point
+		// must not run again.
 		t.left = t.left || c.Left
 
 		t.withheld = t.withheld || (c.Withheld && (!t.Job || (t.route.Setup.Deletes && route.IsMigration(c.file))))
@@ -154,7 +159,7 @@ const shownLines = 10
 // nodeFrame matches the frames of Node.js itself. They would push the file and the line of an error out of view.
 var nodeFrame = regexp.MustCompile(`^\s+at (.* \()?node:`)
 
-// report adds what happened to the instance.
+// addToReport adds what happened to the instance to the report of a save.
 func (t *task) report(s *present.Save) {
 	if len(t.hidden) > 0 {
 		s.Fail("a volume or mount hides %s, so it was not copied", api.Few(t.hidden))

@@ -20,24 +20,25 @@ import (
 	"github.com/roboconf/workbench/runtime/build/route"
 )
 
-// stamp tells two versions of a file apart.
+// fileStamp identifies a version of a file.
 type stamp struct {
 	size, time int64
 	mode       fs.FileMode
-	sum        uint64 // of the content; 0 until the file changes, and for a large one
-	emptied    bool   // it has had content, and has none now
+	sum        uint64 // a hash of the content; 0 until the file changes, and for a large file
+	emptied    bool   // the file had content, and is empty now
 }
 
 func stampOf(info fs.FileInfo) stamp {
 	return stamp{size: info.Size(), time: info.ModTime().UnixNano(), mode: info.Mode()}
 }
 
+// maxHashedSize is the size in bytes of the largest file whose content is hashed.
 const largestSummed = 4 << 20
 
 var seed = maphash.MakeSeed()
 
-// next returns the stamp of a file that may have changed. The content decides where it is known, because two saves can
-// have the same time, and editors save unchanged text.
+// restamp returns the current stamp of a file, and whether the file differs from s. It compares the content where both
+// hashes are known, because two saves can have the same time, and editors save unchanged text.
 func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
 	now = stampOf(info)
 	if info.Mode().IsRegular() && now.size <= largestSummed {
@@ -55,27 +56,30 @@ func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
 	return now, !s.describes(info)
 }
 
+// matches reports whether a file still has the size, time and mode of the stamp.
 func (s stamp) describes(info fs.FileInfo) bool {
 	s.sum = 0
 	s.emptied = false
 	return s == stampOf(info)
 }
 
-// tree knows the files of a source, which may be a single file. Its names are relative, with slashes.
+// sourceTree tracks the files of a source, which may be a single file. Its names are relative, with slashes.
 type tree struct {
 	route.Source
 	single  bool             // the source is one of route.Route.Files
 	files   map[string]stamp // nil before the first scan
-	folders map[string]int64 // with the time of their newest file
-	admits  func(name string, folder bool) bool
-	failed  bool // the last scan
+	folders map[string]int64 // the modification time of the newest file in each folder
+	// admits reports whether a file or folder belongs to the source.
+	admits func(name string, folder bool) bool
+	failed bool // the last scan has failed
 	// changed has the number of the last save of each file that has changed.
 	changed map[string]int
 }
 
 func (t *tree) path(name string) string { return filepath.Join(t.Dir, filepath.FromSlash(name)) }
 
-// update returns the files that a burst has changed. Only new files and folders need a scan.
+// update applies a burst of events, and returns the files that have changed and whether the whole source was scanned. A
+// single change of a known file needs no scan.
 func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, scanned bool, err error) {
 	scanned = b.All || t.failed
 	for _, file := range b.Paths {
@@ -126,10 +130,10 @@ func (t *tree) stat(file string) (fs.FileInfo, error) {
 
 func isFile(mode fs.FileMode) bool { return mode.IsRegular() || mode&fs.ModeSymlink != 0 }
 
-// draft matches the files that sed, GNOME's editors and others write before they replace the saved one.
+// tempFilePattern matches the files that sed, GNOME's editors and others write before they replace the saved file.
 var draft = regexp.MustCompile(`(^|/)(sed\w{6}|4913|\.goutputstream-\w+)$|\.tmp([.\d]\w*\d\w*)*$|___jb_\w+___$`)
 
-// scan reads the whole source, and returns the files that differ from before.
+// scan reads the whole source, updates the stamps, and returns the files that differ from the previous scan.
 func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 	list, folders, err := t.list(ctx)
 	t.failed = err != nil
@@ -174,6 +178,7 @@ func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 	return slices.AppendSeq(changed, maps.Keys(before)), nil
 }
 
+// listFiles returns the files and folders of the source, from git if possible. It also sets t.admits.
 func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
 	if info, err := t.stat(t.Dir); err != nil || !info.IsDir() || t.single {
 		t.admits = func(string, bool) bool { return false }
@@ -188,7 +193,7 @@ func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []strin
 		if err == nil {
 			t.admits = view.Admits
 			return view.Files, view.Folders, nil
-		} else if !os.IsPermission(err) || t.Also != "" { // a mount may have a folder that a container keeps to itself
+		} else if !os.IsPermission(err) || t.Also != "" { // a mount may have a folder that only a container can read
 			return nil, nil, err
 		}
 	}
@@ -196,13 +201,14 @@ func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []strin
 	return t.walk(ctx)
 }
 
-// ofTools are folders that change without a save. A Dockerfile gets them only because no ignore file names them.
+// toolFolders are folders that change without a save. They are only part of a build context because no ignore file
+// names them.
 var ofTools = []string{
 	".git", ".hg", ".idea", ".venv", "venv", "node_modules",
 	"__pycache__", ".pytest_cache", ".mypy_cache", ".ruff_cache",
 }
 
-// walk lists what the Dockerfile may get.
+// walkContext lists the files and folders of the build context that are not ignored. It also sets t.admits.
 func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
 	seen := dockerfile.Whole(t.Dir, "")
 	if t.Dockerfile != "" {
@@ -221,7 +227,7 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 
 	err = fs.WalkDir(os.DirFS(t.Dir), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
-		case err != nil: // it is gone or private; a build reports that if it matters
+		case err != nil: // the entry is gone or unreadable; a build reports that if it matters
 		case len(files) > gitfiles.MaxFiles:
 			return i18n.Errorf("%s has more than %d files; name those that no image needs in .dockerignore",
 				t.Dir, gitfiles.MaxFiles)
@@ -241,7 +247,8 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 	return files, folders, err
 }
 
-// watched returns the folders in which its changes show, those with the newest files first.
+// foldersToWatch returns the folders in which changes of the source appear. The folders with the newest files come
+// first.
 func (t *tree) watched() (list []string) {
 	if len(t.folders) == 0 {
 		dir := t.Dir

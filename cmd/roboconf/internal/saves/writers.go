@@ -9,10 +9,11 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// writeTime is how long a file may be empty or missing while it is saved. Editors and git first empty or remove it.
+// writeTimeout is how long a file may be empty or missing while it is saved. Editors and git first empty or remove it.
 const writeTime = time.Second
 
-// applyWhole copies the files of some tasks when nobody writes them, because half a file would crash the program.
+// applyCompleteFiles copies the files of some tasks once no other process is writing them, because half a file would
+// crash the program. After writeTimeout, it copies them as they are.
 func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.Result, err error) {
 	patience, cancel := context.WithTimeout(ctx, writeTime)
 	defer cancel()
@@ -39,7 +40,7 @@ func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.R
 	}
 }
 
-// scanSavedFiles returns the stamps of the newly saved files, and whether all seem complete.
+// scanSavedFiles returns the stamps of the newly saved files, and whether all of them seem complete.
 func scanSavedFiles(tasks []*task) (stamps []stamp, whole bool) {
 	whole = true
 	for _, t := range tasks {
@@ -61,6 +62,7 @@ func scanSavedFiles(tasks []*task) (stamps []stamp, whole bool) {
 	return stamps, whole
 }
 
+// patchFilesOf returns the changed files and the compiled programs of the tasks.
 func filesOf(tasks []*task) (files []patch.File) {
 	for _, t := range tasks {
 		for _, c := range t.changes {

@@ -55,7 +55,8 @@ func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// learnFrom updates the profile of an application with the durations of its deployment.
+// calibrateProfile updates the profile of an application with the durations that were measured in its deployment, and
+// prints what has changed.
 func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 	st, err := f.Status(ctx)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/simulator"
 )
 
-// costOf says what the machines of a simulated run would cost in an environment.
+// describeCost returns a text that says what the machines of a simulated run would cost in an environment.
 func costOf(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Text, error) {
 	e, err := environment.Read(dir, name)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/simulator/explore"
 )
 
-// findFlapping searches for a load under which rules undo each other's work, and saves it as a scenario.
+// findFlapping searches for a load under which rules undo each other's work, and prints the result. With --save, it
+// saves the first finding as a scenario.
 func (o simOptions) findFlapping(
 	ctx context.Context, s cli.Streams, app *model.Application, settings simulator.Options, dir string,
 ) error {

@@ -24,13 +24,13 @@ import (
 type lspOptions struct {
 	log   string
 	stdio bool
-	// client is the process ID of the editor, as passed by vscode-languageclient.
+	// clientPID is the process ID of the editor, as passed by vscode-languageclient.
 	client int
-	// elsewhere are the flags for other transports, which are not supported.
+	// otherTransports are the values of unsupportedTransportFlags.
 	elsewhere [3]string
 }
 
-// otherWays are the flags of vscode-languageclient for other transports.
+// unsupportedTransportFlags are the flags with which vscode-languageclient selects other transports than stdio.
 var otherWays = [3]string{"socket", "pipe", "node-ipc"}
 
 // LspCommand returns roboconf lsp.
@@ -67,6 +67,7 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run serves the Language Server Protocol on the standard streams, until the editor exits.
 func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error {
 	for i, way := range otherWays {
 		if o.elsewhere[i] != "" {

@@ -24,14 +24,14 @@ import (
 	"github.com/roboconf/workbench/simulator/rehearsal"
 )
 
-// rolloutOptions are those of sim --from.
+// rolloutOptions are the options of sim --from.
 type rolloutOptions struct {
 	from, to string
 	atOnce   bool
 	budget   time.Duration
 }
 
-// overtime is how long a simulation may go on after its budget, such as for the way back.
+// budgetOvertime is how long a simulation may continue after its budget is used up, for example to finish a rollback.
 const overtime = time.Second
 
 func (o *rolloutOptions) flags(cmd *cobra.Command) {
@@ -43,7 +43,7 @@ func (o *rolloutOptions) flags(cmd *cobra.Command) {
 	appdir.CompleteEnvironments(cmd, "to")
 }
 
-// check refuses the flags that the kind of simulation would ignore.
+// checkFlags returns an error for flags that the chosen kind of simulation would ignore.
 func (o rolloutOptions) check(cmd *cobra.Command) error {
 	names := []string{"from", "to", "at-once", "budget"}
 	format := i18n.Text("--%s needs the former files: add --from " +
@@ -60,7 +60,8 @@ func (o rolloutOptions) check(cmd *cobra.Command) error {
 	return nil
 }
 
-// read returns the application of a folder as it runs in the environment. Former files may lack that.
+// readTemplate returns the application in a folder as it runs in the environment of --to. It ignores the environment if
+// the folder does not have it, as the previous files may not.
 func (o rolloutOptions) read(s cli.Streams, dir string) (*template.Template, error) {
 	if err := appdir.CheckFolder(dir); err != nil {
 		return nil, err
@@ -78,7 +79,7 @@ func (o rolloutOptions) read(s cli.Streams, dir string) (*template.Template, err
 	return deployment.ReadTemplate(project, o.to)
 }
 
-// runRollout simulates the rollout to the application in a folder.
+// runRollout simulates the rollout from the application of --from to the application in dir, and prints the result.
 func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) error {
 	old, err := o.read(s, o.from)
 	if err != nil {
@@ -127,6 +128,8 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	return err
 }
 
+// simulateRollout rehearses the plan of a scene. The result is OK if there is nothing to do, or if the rollout breaks
+// no invariant and starts everything.
 func simulateRollout(scene rehearsal.Scene) simulatedRollout {
 	if scene.Abandoned {
 		return simulatedRollout{Lines: []string{}, Rehearsal: &api.Rehearsal{Abandoned: true}}
@@ -150,7 +153,7 @@ func simulateRollout(scene rehearsal.Scene) simulatedRollout {
 // simulatedRollout is the result of sim --from.
 type simulatedRollout struct {
 	OK        bool           `json:"ok"`
-	Lines     []string       `json:"lines"` // of the plan
+	Lines     []string       `json:"lines"` // the lines of the plan
 	Conflict  *api.Conflict  `json:"conflict,omitempty"`
 	Rehearsal *api.Rehearsal `json:"rehearsal,omitempty"`
 

@@ -83,6 +83,8 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run simulates the deployment or the scenario, and prints the report. It returns cli.ErrProblems if the report is not
+// OK.
 func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir string) error {
 	write := map[string]func(cli.Streams, *simulator.Report) error{"text": reportRun, "json": reportRunJSON}[o.format]
 
@@ -157,13 +159,13 @@ func reportRun(s cli.Streams, r *simulator.Report) error {
 	return err
 }
 
-// The run as JSON.
+// These types are the JSON form of a simulated run.
 type (
 	jsonRun struct {
 		Seed    uint64        `json:"seed"`
 		Events  int           `json:"events"`
 		Virtual string        `json:"virtual"`
-		Trace   string        `json:"trace"` // its SHA-256
+		Trace   string        `json:"trace"` // the SHA-256 of the trace
 		Settled bool          `json:"settled"`
 		Unmet   []jsonUnmet   `json:"unmet"`
 		Broken  []string      `json:"broken"`

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// writeTrace prints a trace in the language of the user. Its hash is that of the English form.
+// writeTrace prints a trace in the language of the user. The hash of a trace is always computed from its English form.
 func writeTrace(s cli.Streams, t *trace.Trace) error {
 	if s.Language() == diag.English {
 		return t.WriteText(s.Out)
@@ -39,7 +39,7 @@ var (
 	kindNames = map[string]i18n.Text{trace.Operation: "operation", trace.Fault: "fault"}
 )
 
-// eventOf returns what has happened in an entry.
+// describeEntry returns a short text that says what has happened in an entry of a trace.
 func eventOf(e trace.Entry) i18n.Text {
 	switch {
 	case e.Kind == trace.State && e.From == "":

@@ -39,7 +39,8 @@ const (
 	scenarioExt = ".story"
 )
 
-// smallWorld is the memory of a simulation of which each core can afford five times as much.
+// smallSimulationBytes is the memory of a simulation up to which each core can afford to use five times as much, so
+// that garbage is collected less often.
 const smallWorld = 8 << 20
 
 type testOptions struct {
@@ -98,6 +99,8 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run plays the scenarios, searches for harmful stories, saves the findings and prints the result. If mayAsk is set, it
+// may offer to open the first failure in the timeline.
 func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir string, mayAsk bool) error {
 	app, settings, err := appfiles.RunnableWarning(s, dir, func(p diag.Problem) bool { return p.Level() != diag.Hint })
 	if err != nil {
@@ -152,7 +155,7 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 	return cli.ErrProblems
 }
 
-// prepareReport creates the folder of a report, so that a wrong path does not cost a search.
+// prepareReport creates the folder of a report file in advance, so that a wrong path is noticed before the search.
 func prepareReport(file string) error {
 	if file == "" {
 		return nil
@@ -169,6 +172,7 @@ func prepareReport(file string) error {
 	return nil
 }
 
+// search explores stories until the time or the number of stories of the options is reached.
 func (o testOptions) search(
 	ctx context.Context, s cli.Streams, app *model.Application, settings simulator.Options,
 ) (explore.Report, error) {
@@ -248,7 +252,8 @@ func playScenarios(
 	return results, first, nil
 }
 
-// saveFinding writes a story into a folder, unless it is there already. It replaces no file.
+// saveFinding writes the story of a finding into a folder, unless a file there already has it, and returns the path of
+// the file. It never replaces a file.
 func saveFinding(folder string, f *explore.Finding) (string, error) {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return "", err
@@ -274,6 +279,7 @@ func saveFinding(folder string, f *explore.Finding) (string, error) {
 	}
 }
 
+// writeResult prints the result of the test, and writes the JUnit report if one was requested.
 func (o testOptions) write(s cli.Streams, r explore.Result, dir string) (err error) {
 	if o.format == "json" {
 		err = cli.WriteJSON(s.Out, r.JSON(), "")
@@ -293,7 +299,8 @@ func (o testOptions) write(s cli.Streams, r explore.Result, dir string) (err err
 	return workspace.ReplaceFile(o.junit, r.JUnit())
 }
 
-// offerTimeline asks a user at a terminal whether to open the timeline. Some CI services have a terminal, but no user.
+// askOpenTimeline asks a user at a terminal whether to open the timeline. It does not ask in CI, because some CI
+// services have a terminal but no user.
 func offerTimeline(ctx context.Context, s cli.Streams) bool {
 	return cli.TerminalOf(s.In) != nil && cli.TerminalWidth(s.Out) > 0 && os.Getenv("CI") == "" &&
 		cli.Confirm(ctx, s, "Open the first failure in the timeline?") == nil

@@ -25,7 +25,7 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
-// weakOptions are the flags of what-if --all.
+// weakOptions are the flags of what-if, most of which concern the search for weak points.
 type weakOptions struct {
 	all, deployed bool
 	fix, backup   string
@@ -36,11 +36,14 @@ type weakOptions struct {
 // The time of the analysis grows with the square of the number of instances.
 const (
 	maxAnalyzed  = 1000 // larger applications are refused
-	slowAnalysis = 300  // for larger ones, the user is warned
+	slowAnalysis = 300  // the user is warned about larger applications
 )
 
+// wantsWeakPoints reports whether the flags ask for the analysis of weak points, and not for the simulation of one
+// change.
 func (o weakOptions) chosen() bool { return o.all || o.fix != "" }
 
+// run analyzes the weak points of an application. It prints the report, or writes the fix that --fix names.
 func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what string) error {
 	options := weak.Options{Seed: o.seed, MaxInstances: maxAnalyzed}
 	dir, lastBackup, err := o.readDeployment(ctx, h, what, &options)
@@ -91,8 +94,9 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what
 	return p.flush()
 }
 
-// readDeployment adds what only a deployment knows to the options, and returns the folder of the application. An
-// environment is only asked on request, because that may need the network.
+// readDeployment adds the facts that only a deployment knows to the options in to. It returns the folder of the
+// application and the time of its last backup. An environment is only queried with --deployed, because that may need
+// the network.
 func (o weakOptions) readDeployment(
 	ctx context.Context, h *reach.Host, named string, to *weak.Options,
 ) (dir string, lastBackup time.Time, err error) {
@@ -131,6 +135,7 @@ func (o weakOptions) readDeployment(
 	return d.Source, lastBackup, err
 }
 
+// applyFix writes the fix that --fix names into the files of the application, and prints what it has changed.
 func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Application, r *weak.Report) error {
 	var names []string
 	for _, f := range r.Fixes {
@@ -168,6 +173,7 @@ func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Applic
 	return p.flush()
 }
 
+// writeFix edits the files of the application as a fix requires, and returns the names of the changed files.
 func (o weakOptions) write(ctx context.Context, app harden.Application, f weak.Fix) (files []string, err error) {
 	d, err := edit.Open(app.Dir)
 	if err != nil {
@@ -193,7 +199,7 @@ func (o weakOptions) write(ctx context.Context, app harden.Application, f weak.F
 	return slices.Compact(files), c.Write(ctx)
 }
 
-// page collects lines that fit into pageWidth.
+// page collects lines of output that fit into pageWidth.
 type page struct {
 	cli.Streams
 	lines []string
@@ -201,6 +207,7 @@ type page struct {
 
 const pageWidth = 80
 
+// addLines wraps the texts and adds them with an indentation. Continuation lines are indented by two more columns.
 func (p *page) add(indent int, texts ...i18n.Text) {
 	for _, text := range texts {
 		for k, line := range cell.Wrap(p.Text(text), pageWidth-indent-2) {
@@ -209,6 +216,7 @@ func (p *page) add(indent int, texts ...i18n.Text) {
 	}
 }
 
+// addParagraph adds an empty line followed by the texts, unless there are none.
 func (p *page) paragraph(texts ...i18n.Text) {
 	if len(texts) > 0 {
 		p.lines = append(p.lines, "")
@@ -216,11 +224,13 @@ func (p *page) paragraph(texts ...i18n.Text) {
 	}
 }
 
+// flush prints the collected lines.
 func (p *page) flush() error {
 	_, err := fmt.Fprintln(p.Cleaned().Out, strings.Join(p.lines, "\n"))
 	return err
 }
 
+// addReport adds the table of losses, the totals, the fixes and the guesses of a report.
 func (p *page) report(r *weak.Report) {
 	p.add(0, i18n.Textf("Weak points of %s %s: %d of %d losses.", r.Application, r.Place(), r.Weak(), len(r.Losses)))
 

@@ -113,8 +113,8 @@ func BeginsWithApplication(args []string) bool {
 	return isChange(args[1:]) || (!isChange(args) && (!isVerb || appdir.IsApplication(args[0])))
 }
 
-// try simulates a change, starting from the deployment. started is the number of started instances
-// before the change.
+// simulateChange simulates a change, starting from the state of the deployment or, if there is none, with everything
+// started. started is the number of started instances before the change.
 func try(
 	ctx context.Context, s cli.Streams, h *reach.Host, what string, seed uint64, change *scenario.Story,
 ) (o whatif.Outcome, started int, err error) {
@@ -136,7 +136,7 @@ func try(
 
 	settings.Seed = seed
 
-	if now != nil { // the deployment has its own
+	if now != nil { // the deployment has its own limits
 		settings.Limits = now.App.Automation.Limits
 		if slices.ContainsFunc(now.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
 			s.Notify("the present state is not known; the simulation begins with the last known one")
@@ -180,8 +180,8 @@ func try(
 	return o, started, err
 }
 
-// currentView returns the current state of a deployment, found by folder or name; nil if there is none. dir is the
-// folder of its application.
+// currentView returns the current state of a deployment, which is found by folder or name, or nil if there is no
+// deployment. dir is the folder of its application.
 func currentView(ctx context.Context, h *reach.Host, named string) (now *api.View, dir string, err error) {
 	what, err := h.ChooseReference(named)
 	if err != nil {

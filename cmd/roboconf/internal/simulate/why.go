@@ -62,13 +62,14 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// run explains the instance at path from its deployment if there is one, and from a simulation otherwise.
 func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named, path string) error {
 	write, known := map[string]func(cli.Streams, whyView) error{"text": writeWhy, "json": writeWhyJSON}[o.format]
 	if !known {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 
-	path = "/" + strings.TrimPrefix(path, "/") // the model finds both forms, a run only this one
+	path = "/" + strings.TrimPrefix(path, "/") // the model accepts both forms, but a run needs the slash
 	dir := cmp.Or(named, appdir.Current())
 	if !o.pretend {
 		var err error
@@ -94,6 +95,7 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 	return o.answer(s, v, write, err)
 }
 
+// printAnswer prints v unless err is set. It returns cli.ErrProblems if the instance is not started.
 func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, whyView) error, err error) error {
 	if err != nil {
 		return err
@@ -114,8 +116,8 @@ func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, why
 	return nil
 }
 
-// whyThere asks the deployment, found by folder or name. there is false if there is no deployment, or it does not
-// have the instance.
+// explainDeployed asks the deployment, which is found by folder or name, to explain an instance. found is false if
+// there is no deployment, or if a lab does not have the instance.
 func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView, there bool, err error) {
 	f, there, err := h.MaybeDeployed(ctx, what)
 	if !there {
@@ -156,7 +158,7 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 	return v, true, err
 }
 
-// addInstances explains the topmost instances on a machine that are not started.
+// addInstances adds the reasons and the advice for the topmost instances on a machine that are not started.
 func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
 	status, err := client.Get(ctx, c, api.GetStatus, api.None{})
 	if err != nil {
@@ -192,7 +194,7 @@ func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
 	return nil
 }
 
-// paths returns the paths of all instances, shortened if there are many.
+// firstInstancePaths returns the paths of the first twelve instances, followed by "..." if there are more.
 func paths(app *model.Application) []string {
 	const limit = 12
 	var all []string
@@ -206,10 +208,10 @@ func paths(app *model.Application) []string {
 	return all
 }
 
-// limit is the maximum virtual time of a simulated deployment.
+// maxVirtualTime is the maximum virtual time of a simulated deployment.
 const limit = 24 * time.Hour
 
-// whyView is the answer, from the model and from a run.
+// whyView is the answer of roboconf why. It combines facts from the model and from a real or simulated run.
 type whyView struct {
 	Path      string      `json:"path"`
 	Component string      `json:"component"`
@@ -226,12 +228,12 @@ type whyView struct {
 	Deployed string     `json:"deployed,omitempty"`
 	State    i18n.Text  `json:"state,omitempty"`
 	Since    *time.Time `json:"since,omitempty"`
-	// Condition, Upgrade and Release are those of api.Instance.
+	// Condition, Upgrade and Release have the same meaning as in api.Instance.
 	Condition i18n.Text       `json:"condition,omitempty"`
 	Upgrade   string          `json:"upgrade,omitempty"`
 	Release   api.ReleaseName `json:"release,omitzero"`
 
-	unknown, problem bool // what State says
+	unknown, problem bool // whether State is unknown, or a problem
 }
 
 // needView is an imported prefix with the instances that export it.
@@ -241,6 +243,8 @@ type needView struct {
 	From     []string `json:"from"`
 }
 
+// explainInstance simulates the deployment, and explains whether the instance at path starts. If it does not, the
+// answer includes the smallest change that makes it start.
 func explainInstance(ctx context.Context, app *model.Application, o simulator.Options, path string) (whyView, error) {
 	i := model.Find(app.Instances, path)
 	v := whyView{
@@ -294,6 +298,7 @@ func explainInstance(ctx context.Context, app *model.Application, o simulator.Op
 	return v, err
 }
 
+// findNeeds returns the prefixes that the instance at path imports, each with the instances that export it.
 func needs(app *model.Application, component, path string) []needView {
 	list := []needView{}
 	links := bind.Links(app)
@@ -310,7 +315,7 @@ func needs(app *model.Application, component, path string) []needView {
 	return list
 }
 
-// startOf returns the virtual time of the instance's last start.
+// lastStartTime returns the virtual time of the instance's last start.
 func startOf(t *trace.Trace, path string) string {
 	at := ""
 	for e := range t.Since(0) {

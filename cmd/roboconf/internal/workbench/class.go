@@ -47,7 +47,7 @@ func ClassCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// classOf returns the course that the arguments name, and the file of its class.
+// findClass returns the course that the arguments name, and the file in which its class is stored.
 func classOf(args []string) (c *course.Course, file string, err error) {
 	if len(args) == 0 {
 		c = course.Own()
@@ -58,6 +58,7 @@ func classOf(args []string) (c *course.Course, file string, err error) {
 	return c, filepath.Join(home, "classes", cmp.Or(c.Name, "own")+".json"), err
 }
 
+// runClass opens a class for students to join, and shows their progress until the trainer quits.
 func teach(ctx context.Context, s cli.Streams, args []string, o trainer.Options, plain bool) error {
 	c, file, err := classOf(args)
 	if err != nil {
@@ -107,7 +108,7 @@ func teach(ctx context.Context, s cli.Streams, args []string, o trainer.Options,
 
 // addressNotes returns what the trainer should know about the address in the code.
 func addressNotes(server *trainer.Server, all []class.Interface) (notes []i18n.Text) {
-	room, _ := server.Room() // the view reports it
+	room, _ := server.Room() // the view reports an error
 	address := room.Code.Address.Addr()
 
 	if server.Moved {

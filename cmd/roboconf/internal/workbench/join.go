@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/tui"
 )
 
-// joinFlags are the flags of learn about a class.
+// joinFlags are the flags with which roboconf learn joins or leaves a class.
 type joinFlags struct {
 	code, name string
 	leave      bool
@@ -33,7 +33,9 @@ func (f *joinFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.leave, "leave", false, "leave the class, and send nothing more")
 }
 
-// wholeCode takes the rest of a code that was typed with blanks out of the arguments. A mistyped one takes them all.
+// completeClassCode reassembles a class code that was typed with spaces, from its first part and some of the arguments.
+// It returns the code and the remaining arguments. If no combination is a valid code, all arguments count as part of
+// it.
 func wholeCode(start string, args []string) (code string, rest []string) {
 	if start == "" {
 		return "", args
@@ -51,7 +53,8 @@ func wholeCode(start string, args []string) (code string, rest []string) {
 	return start + strings.Join(args, ""), nil
 }
 
-// run joins or leaves a class. It reports whether the workbench is to be opened.
+// joinOrLeave joins or leaves a class if the flags ask for that. open tells whether the workbench should be opened
+// afterwards.
 func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain bool) (open bool, err error) {
 	switch joins := cmd.Flags().Changed("join"); {
 	case joins && f.leave:
@@ -80,7 +83,7 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 		return false, err
 	}
 
-	m, _ := client.Membership() // Join reports it
+	m, _ := client.Membership() // Join reports an error
 	name, err := class.ParseName(cmp.Or(f.name, m.Name))
 	if err != nil {
 		return false, i18n.Errorf("%w; give yours with --name", err)
@@ -111,6 +114,8 @@ func exerciseNames(c *course.Course) (names []string) {
 	return names
 }
 
+// newStudentClient returns the client that reports the user's progress in a course to a class, including earlier
+// results.
 func studentOf(c *tui.Course) (*student.Client, error) {
 	desk, err := deskOf(c.Course)
 	if err != nil {
@@ -139,12 +144,13 @@ func studentOf(c *tui.Course) (*student.Client, error) {
 	return student.New(o), nil
 }
 
-// attendClass connects the course of a terminal to its class, once the course is loaded.
+// attendClass changes cfg so that its course reports to the user's class as soon as the course is loaded. stop
+// disconnects from the class.
 func attendClass(ctx context.Context, cfg *tui.Config) (stop func()) {
 	stopClient := func() {}
 	connect := func(c *tui.Course) *tui.Course {
 		client, err := studentOf(c)
-		if err != nil { // opening an exercise reports it
+		if err != nil { // opening an exercise reports the error
 			return c
 		}
 

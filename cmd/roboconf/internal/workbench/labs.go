@@ -32,25 +32,28 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// labs are the labs that a terminal opened. They must be closed when the terminal ends.
+// labs opens labs and environments for a terminal, and keeps track of them. They must be closed when the terminal
+// exits.
 type labs struct {
-	host     *reach.Host
-	domain   string // of the deployments; "" for one for each application
-	attached bool   // this process manages the deployments, not one in the background
+	host *reach.Host
+	// domain is the domain of the deployments. If it is "", each application has its own.
+	domain string
+	// attached is set if this process manages the deployments, instead of a manager in the background.
+	attached bool
 	standby  server.Standby
 
 	mu   sync.Mutex
 	open []*lab.Run
 }
 
-// prepare starts a manager while the user chooses a lab.
+// startStandbyManager starts a manager in advance, while the user chooses a lab.
 func (l *labs) prepare() {
-	if own, err := l.host.Program(""); err == nil && !l.attached { // the lab reports an error
+	if own, err := l.host.Program(""); err == nil && !l.attached { // opening the lab reports an error
 		l.standby.Start(own)
 	}
 }
 
-// offer returns the kinds of labs on this host.
+// availableLabs returns the kinds of labs on this host.
 func (l *labs) offer() []tui.Lab {
 	var all []tui.Lab
 	for _, k := range l.host.Labs() {
@@ -79,7 +82,7 @@ func (l *labs) offer() []tui.Lab {
 	return all
 }
 
-// environment returns the lab on the hosts of an environment.
+// environmentLab returns the tui.Lab that opens and finds the deployment in an environment.
 func (l *labs) environment(name string) tui.Lab {
 	e := tui.Lab{Name: name, Title: i18n.Raw(name), Environment: name, DriftEvery: time.Minute}
 	e.File = config.Path(config.Environments, name)
@@ -92,7 +95,7 @@ func (l *labs) environment(name string) tui.Lab {
 	}
 
 	e.Find = func(ctx context.Context, dir string) (tui.Deployment, bool) {
-		ctx, cancel := context.WithTimeout(ctx, 3*api.AnswerTimeout) // nobody waits for it
+		ctx, cancel := context.WithTimeout(ctx, 3*api.AnswerTimeout) // the user is not waiting for it
 		defer cancel()
 		st, err := l.host.StatusIn(ctx, dir, name)
 		return l.found(e, deployment.In(dir, name), st), err == nil && slices.ContainsFunc(st.Instances, isDeployed)
@@ -101,7 +104,8 @@ func (l *labs) environment(name string) tui.Lab {
 	return e
 }
 
-// unprepared returns a *live.Unprepared for an environment whose server must be prepared, or why that cannot be done.
+// unpreparedError returns a *live.Unprepared error with the plan for an environment whose server must be prepared
+// first. If that plan cannot be made or is refused, it returns the reason instead.
 func (l *labs) unprepared(ctx context.Context, reference string) error {
 	d, disconnect, err := l.host.Connect(reference, remote.Options{Quiet: true}, nil)
 	if err != nil {
@@ -122,6 +126,7 @@ func (l *labs) unprepared(ctx context.Context, reference string) error {
 	}}
 }
 
+// newLabOpener returns the function that opens a lab with the given kind of machines and recipes.
 func (l *labs) opener(
 	machines platform.Kind, recipes string,
 ) func(context.Context, string, func(i18n.Text)) (live.Lab, error) {
@@ -129,7 +134,8 @@ func (l *labs) opener(
 		choices := api.Choices{Domain: l.domain, Machines: machines, Recipes: recipes}
 		opened, err := l.connect(ctx, dir, api.ManagerRequest{Choices: choices}, progress)
 		if find := l.host.Platforms().Find(machines).FindEngine; err != nil && ctx.Err() == nil && find != nil {
-			if _, missing := find(ctx, platform.Deployment{}); missing != nil { // the manager would advise a flag
+			// the manager's error would suggest a flag
+			if _, missing := find(ctx, platform.Deployment{}); missing != nil {
 				err = i18n.Errorf("%w\n\nA simulation, or a lab with processes, needs no engine.", missing)
 			}
 		}
@@ -138,7 +144,7 @@ func (l *labs) opener(
 	}
 }
 
-// connect opens the deployment of an application, and keeps it until the terminal ends.
+// connect opens the deployment of an application, and keeps it open until the terminal exits.
 func (l *labs) connect(
 	ctx context.Context, reference string, q api.ManagerRequest, progress func(i18n.Text),
 ) (live.Lab, error) {
@@ -217,7 +223,8 @@ func readStatus(ctx context.Context, h *reach.Host, f deployment.Record) (api.St
 	return d.Status(ctx)
 }
 
-// deployments returns the deployments of a folder whose state is on this host.
+// findDeployments returns the deployments of a folder whose state is stored on this host. It leaves out deployments
+// that are known to have no deployed instance.
 func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployment) {
 	for _, f := range l.host.DeploymentsOf(dir) {
 		within, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
@@ -235,7 +242,7 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 	return list
 }
 
-// labOf returns the kind of lab that a deployment of this host is.
+// labKindOf returns the kind of lab that best matches a deployment of this host.
 func (l *labs) labOf(f deployment.Record) tui.Lab {
 	found := -1
 	for i, k := range l.host.Labs() {
@@ -246,8 +253,8 @@ func (l *labs) labOf(f deployment.Record) tui.Lab {
 	return l.offer()[max(found, 0)]
 }
 
-// found describes a deployment. Only one with a running manager can be attached to, because starting a manager may
-// change machines.
+// describeDeployment returns a deployment as the terminal lists it. The terminal can only attach to it if its manager
+// is running, because starting a manager may change machines.
 func (l *labs) found(in tui.Lab, reference string, st api.Status) tui.Deployment {
 	d := tui.Deployment{Lab: in, Rollout: st.Rollout}
 	if st.Running && st.Version != "" {
@@ -258,7 +265,7 @@ func (l *labs) found(in tui.Lab, reference string, st api.Status) tui.Deployment
 	return d
 }
 
-// leave closes the labs that are still open. Their machines keep running until roboconf down.
+// closeAll closes the labs that are still open. Their machines keep running until roboconf down.
 func (l *labs) leave(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -272,7 +279,8 @@ func (l *labs) leave(ctx context.Context) error {
 	return err
 }
 
-// changesIn returns what reads the changes that an environment makes in the model. The plan reports errors.
+// newChangeReader returns a function that reads the changes that an environment makes to the model. It ignores errors,
+// because the plan reports them.
 func changesIn(dir, name string) func() lab.Change {
 	return func() lab.Change {
 		changes, _ := environment.ReadChanges(dir, name)
@@ -283,7 +291,8 @@ func changesIn(dir, name string) func() lab.Change {
 	}
 }
 
-// addImages gives a deployment the functions that build its images, and copy saves into their containers.
+// addImageHooks sets the functions with which a deployment builds and pushes its images and, in a lab, copies saves
+// into its containers.
 func addImages(in *lab.Deployment, b imaging.Build) {
 	with := func(progress func(i18n.Text)) imaging.Build {
 		b := b

@@ -60,7 +60,7 @@ func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// ownCourse returns a function that reads the built-in course, with the saved work of the user.
+// builtInCourseLoader returns a function that reads the built-in course, with the user's saved work.
 func ownCourse(lang diag.Language) func() *tui.Course {
 	return func() *tui.Course { return withSavedWork(course.Own(), lang) }
 }
@@ -101,7 +101,7 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 	return own
 }
 
-// deskOf returns the folder where the user's work on a course is saved.
+// openDesk returns the folder in which the user's work on a course is saved.
 func deskOf(c *course.Course) (course.Desk, error) {
 	home, err := userconfig.DataHome(os.Getenv)
 	if err != nil {
@@ -110,7 +110,7 @@ func deskOf(c *course.Course) (course.Desk, error) {
 	return course.Desk{Root: filepath.Join(home, "exercises", cmp.Or(c.Name, "own"))}, nil
 }
 
-// chosenCourse parses the arguments of learn: a course, an exercise, or both.
+// courseFromArgs returns the course for the arguments of learn, which name a course, an exercise, or both.
 func chosenCourse(args []string, lang diag.Language) (*tui.Course, error) {
 	c := withSavedWork(course.Own(), lang)
 	if len(args) > 0 && c.Find(args[0]) < 0 {
@@ -174,7 +174,7 @@ func learnList(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// listed is an exercise in the output of learn list.
+// listedExercise is an exercise in the output of learn list.
 type listed struct {
 	Number  int    `json:"number"`
 	Name    string `json:"name"`
@@ -234,7 +234,7 @@ func learnCheck(s cli.Streams) *cobra.Command {
 	}
 }
 
-// proven reads a course and checks each exercise with its solution.
+// openAndCheckCourse reads a course, and checks each exercise with its solution.
 func proven(s cli.Streams, path string) (*course.Course, error) {
 	c, err := course.Open(path)
 	if err != nil {

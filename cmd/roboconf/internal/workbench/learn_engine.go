@@ -35,10 +35,10 @@ type courseEngine struct {
 
 	mu   sync.Mutex
 	open *course.Exercise
-	lock *filelock.File // of open; it keeps other terminals from removing its containers
+	lock *filelock.File // held for openExercise, so that other terminals do not remove its containers
 }
 
-// holding returns prepare, which also locks its exercise until another one is opened.
+// withExerciseLock wraps prepare so that it also locks its exercise until another exercise is opened.
 func (c *courseEngine) holding(prepare func(*course.Exercise) (string, error)) func(*course.Exercise) (string, error) {
 	return func(e *course.Exercise) (string, error) {
 		dir, err := prepare(e)
@@ -53,20 +53,20 @@ func (c *courseEngine) holding(prepare func(*course.Exercise) (string, error)) f
 		_ = os.Chtimes(dir, time.Time{}, time.Now()) // only for lastOpened
 
 		if c.lock != nil {
-			_ = c.lock.Close() // it has no data
+			_ = c.lock.Close() // the file has no data
 		}
 
 		c.open = e
 		c.lock = nil
 		if e.Engine {
-			c.lock, _ = filelock.Open(c.lockFile(e)) // another terminal may have it
+			c.lock, _ = filelock.Open(c.lockFile(e)) // another terminal may hold the lock
 		}
 
 		return dir, nil
 	}
 }
 
-// lastOpened returns the index of the exercise whose folder was opened or changed last; 0 if there is none.
+// lastOpened returns the index of the exercise whose folder was opened or changed last, or 0 if there is none.
 func lastOpened(desk course.Desk, all []*course.Exercise) (last int) {
 	var latest time.Time
 	for i, e := range all {
@@ -81,7 +81,7 @@ func lastOpened(desk course.Desk, all []*course.Exercise) (last int) {
 
 func (c *courseEngine) lockFile(e *course.Exercise) string { return c.desk.Dir(e) + ".lock" }
 
-// openElsewhere reports whether another terminal shows an exercise, and this one does not.
+// isOpenElsewhere reports whether another terminal shows an exercise, and this terminal does not.
 func (c *courseEngine) openElsewhere(e *course.Exercise) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,13 +92,14 @@ func (c *courseEngine) openElsewhere(e *course.Exercise) bool {
 
 	lock, err := filelock.Open(c.lockFile(e))
 	if err == nil {
-		_ = lock.Close() // it has no data
+		_ = lock.Close() // the file has no data
 	}
 
 	return errors.Is(err, filelock.ErrLocked)
 }
 
-// addEngine lets the course of a terminal use the engine. Call sayKept once the terminal is closed.
+// addEngine changes cfg so that its course can use the container engine. After the terminal is closed, the caller must
+// call reportKept, which lists the exercises that still have containers.
 func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (reportKept func(cli.Streams)) {
 	var opened atomic.Pointer[tui.Course]
 	add := func(c *tui.Course) *tui.Course {
@@ -111,7 +112,7 @@ func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (reportKept 
 			opened.Store(c)
 		}
 
-		if c.Begin == 0 { // the list comes first
+		if c.Begin == 0 { // the list of exercises is shown first
 			c.NoEngine = missingEngine(ctx, c.Course)
 		}
 
@@ -134,7 +135,8 @@ func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (reportKept 
 	}
 }
 
-// missingEngine returns why some exercises cannot be done. It is for lists, so a slow engine counts as present.
+// missingEngine returns why the exercises that need a container engine cannot be done, or "" if they can. It is used
+// for lists, which must appear quickly, so a slow engine counts as present.
 func missingEngine(ctx context.Context, c *course.Course) i18n.Text {
 	if !slices.ContainsFunc(c.Exercises, func(e *course.Exercise) bool { return e.Engine }) {
 		return ""
@@ -150,6 +152,7 @@ func missingEngine(ctx context.Context, c *course.Course) i18n.Text {
 	return ""
 }
 
+// Missing returns why the container engine cannot be used and what to do about it, or "" if the engine answers.
 func (*courseEngine) Missing(ctx context.Context) i18n.Text {
 	found := docker.HostDiscovery()
 	switch e, err := docker.Connect(ctx, found, ""); {
@@ -165,6 +168,7 @@ func (*courseEngine) Missing(ctx context.Context) i18n.Text {
 	return "The engine does not answer. Start it; roboconf doctor tells more."
 }
 
+// Page fetches a web page of an exercise in the language of the user.
 func (c *courseEngine) Page(ctx context.Context, url string) (p course.Page) {
 	language := "en"
 	if c.desk.Language == diag.French {
@@ -175,13 +179,15 @@ func (c *courseEngine) Page(ctx context.Context, url string) (p course.Page) {
 	return p
 }
 
+// Deployed returns those of the exercises that still have containers.
 func (c *courseEngine) Deployed(of []*course.Exercise) []*course.Exercise {
 	return slices.DeleteFunc(slices.Clone(of), func(e *course.Exercise) bool {
 		return !e.Engine || c.deployments(e) == nil
 	})
 }
 
-// deployments returns those that end with some exercises.
+// findDeployments returns the deployments that are removed together with the exercises. It leaves out exercises that
+// another terminal shows.
 func (c *courseEngine) deployments(of ...*course.Exercise) (found []deployment.Record) {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
@@ -201,6 +207,7 @@ func (c *courseEngine) deployments(of ...*course.Exercise) (found []deployment.R
 	return found
 }
 
+// Undeploy removes the deployments of the exercises with their volumes, and returns the joined errors.
 func (c *courseEngine) Undeploy(ctx context.Context, of []*course.Exercise) (failed error) {
 	for _, f := range c.deployments(of...) {
 		if err := c.remove(ctx, f); err != nil {
@@ -211,8 +218,8 @@ func (c *courseEngine) Undeploy(ctx context.Context, of []*course.Exercise) (fai
 	return failed
 }
 
-// isPractice reports whether a deployment is a lab, or the practice destination. One that the user has moved to a
-// server or a cloud is not.
+// isPractice reports whether a deployment is a lab, or runs in the practice environment on this host. It returns false
+// if the user has moved that environment to a server or a cloud.
 func isPractice(f deployment.Record, on platform.Platform) bool {
 	if f.Environment != course.Practice {
 		return f.Environment == ""
@@ -221,6 +228,7 @@ func isPractice(f deployment.Record, on platform.Platform) bool {
 	return on.Local && on.Containers && e.Server == nil && reach.ManagerHost(f.Source, f.Environment) == ""
 }
 
+// removeDeployment removes a deployment and its volumes without asking for a confirmation.
 func (c *courseEngine) remove(ctx context.Context, f deployment.Record) error {
 	d, disconnect, err := c.host.Connect(f.Reference(), remote.Options{Quiet: true}, nil)
 	if err != nil {

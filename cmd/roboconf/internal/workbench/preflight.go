@@ -17,7 +17,8 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// preflight checks where an application can be deployed from this host, what is missing, and the plan.
+// runPreflight finds the destinations to which an application can be deployed from this host, with what each one lacks
+// and its plan.
 func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, error) {
 	a := destinations.Application{
 		Connect: func(ctx context.Context, name string) (*client.Client, error) {
@@ -41,7 +42,8 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 	for _, name := range environment.List(dir) {
 		e := destinations.Environment{Name: name, Manager: reach.ManagerHost(dir, name)}
 		read, err := environment.Read(dir, name)
-		onNode := e.Manager != "" && platform.HandlerOf(read.Target) == swarm.Name // its socket is one of that host
+		// its socket is on the manager's host
+		onNode := e.Manager != "" && platform.HandlerOf(read.Target) == swarm.Name
 		e.Unchecked = onNode || reach.UsesLogin(deployment.In(dir, name))
 		e.Invalid = err
 
@@ -61,7 +63,8 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 	return a.Find(ctx)
 }
 
-// withoutFile returns the environments among the deployments of an application whose files are gone.
+// environmentsWithoutFile returns the environments in which an application is deployed, but whose files no longer
+// exist.
 func withoutFile(running []deployment.Record, dir string) (names []string) {
 	known := environment.List(dir)
 	for _, f := range running {

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/tui"
 )
 
-// recent returns the applications that are deployed from this host, then the others that were opened lately.
+// recentApplications returns the applications that are deployed from this host, followed by the others that were opened
+// recently.
 func recent(ctx context.Context, h *reach.Host, p userconfig.Store, root string) (list []tui.Recent) {
 	if root == "" {
 		return nil

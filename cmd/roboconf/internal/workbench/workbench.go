@@ -1,4 +1,4 @@
-// Package workbench opens the terminal with what it needs of this host.
+// Package workbench opens the terminal, with the services of this host that it needs.
 package workbench
 
 import (
@@ -33,8 +33,7 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Open opens the terminal on a folder, or on the welcome screen. traced is a trace file to show; "" for
-// none.
+// Open opens the terminal on a folder, or on the welcome screen. traceFile is a trace to show, or "" for none.
 func Open(ctx context.Context, s cli.Streams, h *reach.Host, args []string, traced, domain string, plain bool) error {
 	cfg := tui.Config{LoadCourse: ownCourse(s.Language())}
 	go cell.Prepare()
@@ -87,9 +86,10 @@ func OpenRecord(ctx context.Context, s cli.Streams, h *reach.Host, dir string, r
 	return show(ctx, s, h, cfg, "", plain)
 }
 
-// show opens the terminal, or the plain mode with --plain or a dumb terminal.
+// runTerminal completes cfg with the services of this host, and runs the terminal until the user quits. It uses the
+// plain mode if plain is set or the terminal is dumb.
 func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, domain string, plain bool) error {
-	root, _ := deployment.Root(os.Getenv) // without one, no session is kept
+	root, _ := deployment.Root(os.Getenv) // without a state folder, no session is stored
 	own := userconfig.New(os.Getenv, root)
 	open := &labs{host: h, domain: domain}
 	cfg.Samples, cfg.Version, cfg.Language = offered(s.Language()), h.Version, s.Language()
@@ -162,7 +162,8 @@ func restrictToLabs(cfg *tui.Config, reopen func(dir string) error) {
 	}
 }
 
-// openAll opens an application, or all applications in a folder that only contains applications.
+// openWorkspaces opens an application, or all applications in a folder that only contains applications, and stores them
+// in cfg.
 func openAll(cfg *tui.Config, dir string) error {
 	dirs, err := workspace.Discover(dir)
 	if err != nil || len(dirs) == 0 {
@@ -184,7 +185,7 @@ func hasApplications(dir string) bool {
 	return len(found) > 0
 }
 
-// offered returns the samples for the welcome screen.
+// welcomeSamples returns the samples for the welcome screen.
 func offered(lang diag.Language) []tui.Sample {
 	var list []tui.Sample
 	for _, s := range samples.All() {
