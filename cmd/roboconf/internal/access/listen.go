@@ -38,7 +38,7 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf manage listen 0.0.0.0:8181\n  roboconf manage listen --at staging --format pem > manager.pem",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			l, err := listenAs(cmd, s, h, q, args)
+			l, err := getOrSetListening(cmd, s, h, q, args)
 			if err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // getOrSetListening changes where the manager listens if args has an address or "off", and returns the current
 // settings.
-func listenAs(
+func getOrSetListening(
 	cmd *cobra.Command, s cli.Streams, h *reach.Host, q api.ListenSettings, args []string,
 ) (l api.Listening, _ error) {
 	if len(args) == 0 && q != (api.ListenSettings{}) {

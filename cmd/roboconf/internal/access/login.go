@@ -32,7 +32,7 @@ func LoginCommand(s cli.Streams) *cobra.Command {
 		Example: "  roboconf login https://ops.example.org:8443 --at staging",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			n, err := namedByFlags(cmd)
+			n, err := loginTargetFromFlags(cmd)
 			if err != nil {
 				return err
 			}
@@ -101,7 +101,7 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 		Example: "  roboconf logout --at staging",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			n, err := namedByFlags(cmd)
+			n, err := loginTargetFromFlags(cmd)
 			if err == nil {
 				err = reach.Logins.Remove(n)
 			}
@@ -121,7 +121,7 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 }
 
 // loginTargetFromFlags returns the application and the environment that --site and --at name for a login.
-func namedByFlags(cmd *cobra.Command) (remote.Named, error) {
+func loginTargetFromFlags(cmd *cobra.Command) (remote.Named, error) {
 	n := reach.NamedBy(cmp.Or(reach.SiteFlag(cmd).Value.String(), appdir.Current()))
 	n.Environment = cmd.Flags().Lookup("at").Value.String()
 	if n.Environment == "" {

@@ -17,8 +17,8 @@ import (
 )
 
 type openOptions struct {
-	site, role, view string
-	print, direct    bool
+	site, role, view  string
+	printOnly, direct bool
 }
 
 // OpenCommand returns roboconf open.
@@ -43,19 +43,19 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	appdir.AddSite(cmd, &o.site)
-	roleFlag(cmd, &o.role, "", "reader, operator or author (default: author, or less if your token allows less)")
+	addRoleFlag(cmd, &o.role, "", "reader, operator or author (default: author, or less if your token allows less)")
 
-	views := wordsOf(api.ConsoleViews())
+	views := toStrings(api.ConsoleViews())
 	cmd.Flags().StringVar(&o.view, "view", "", "begin with this view: "+strings.Join(views, ", "))
 	cli.CompleteWords(cmd, "view", views...)
-	cmd.Flags().BoolVar(&o.print, "print", false, "only print the link")
+	cmd.Flags().BoolVar(&o.printOnly, "print", false, "only print the link")
 	cmd.Flags().BoolVar(&o.direct, "direct", false,
 		"use the port of manager.listen instead of SSH, for a link to pass on")
 
 	return cmd
 }
 
-func wordsOf[T ~string](values []T) (words []string) {
+func toStrings[T ~string](values []T) (words []string) {
 	for _, v := range values {
 		words = append(words, string(v))
 	}
@@ -65,7 +65,7 @@ func wordsOf[T ~string](values []T) (words []string) {
 // run prints a link to the console, and opens it in the browser. If the link needs a tunnel, run keeps it open until
 // Ctrl-C.
 func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
-	if views := wordsOf(api.ConsoleViews()); o.view != "" && !slices.Contains(views, o.view) {
+	if views := toStrings(api.ConsoleViews()); o.view != "" && !slices.Contains(views, o.view) {
 		return i18n.Errorf("unknown view %q: use one of %s", o.view, strings.Join(views, ", "))
 	}
 
@@ -78,7 +78,7 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 		return err
 	}
 
-	link, tunnel, err := o.link(ctx, d)
+	link, tunnel, err := o.createLink(ctx, d)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 
 	printFingerprint(s, link.Fingerprint)
 
-	if !o.print && cli.Browse(url) != nil {
+	if !o.printOnly && cli.Browse(url) != nil {
 		s.Notify("no browser could be started: open the link yourself; it works once, within 10 minutes")
 	}
 
@@ -109,10 +109,10 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 
 // createLink asks the manager for a new link to the console. It opens a tunnel if the link needs one; otherwise tunnel
 // is nil.
-func (o openOptions) link(
+func (o openOptions) createLink(
 	ctx context.Context, d reach.Deployed,
 ) (link api.Credential, tunnel *client.Tunnel, err error) {
-	q := api.LinkRequest{Role: roleOf(o.role), Tunnel: d.Remote != nil && !o.direct}
+	q := api.LinkRequest{Role: parseRole(o.role), Tunnel: d.Remote != nil && !o.direct}
 
 	if d.Remote != nil && o.direct {
 		if l, err := client.Get(ctx, d.Client, api.GetListen, api.None{}); err == nil && l.Listen == "" {

@@ -16,8 +16,8 @@ import (
 
 // secretOptions select the secrets on which a command acts.
 type secretOptions struct {
-	s           cli.Streams
-	h           *reach.Host
+	streams     cli.Streams
+	host        *reach.Host
 	site, at    string
 	lab, shared bool
 }
@@ -36,7 +36,7 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args: cobra.NoArgs,
 	}
 
-	o := &secretOptions{s: s, h: h}
+	o := &secretOptions{streams: s, host: h}
 	cmd.AddCommand(&cobra.Command{
 		Use:   "set NAME",
 		Short: "Store a secret, typed in or read from the standard input",
@@ -69,24 +69,24 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // isForOwnSecrets reports whether the flags select the application's own secrets, and not the shared ones.
-func (o *secretOptions) own() bool { return o.lab || (o.at != "" && !o.shared) }
+func (o *secretOptions) isForOwnSecrets() bool { return o.lab || (o.at != "" && !o.shared) }
 
 func (o *secretOptions) dir() string { return cmp.Or(o.site, appdir.Current()) }
 
 // openSecrets validates the flags, and connects to the secrets that they select.
-func (o *secretOptions) open(cmd *cobra.Command) (x reach.Secrets, err error) {
+func (o *secretOptions) openSecrets(cmd *cobra.Command) (x reach.Secrets, err error) {
 	switch {
 	case cmd.Flags().Changed("at") && strings.TrimSpace(o.at) == "":
 		err = i18n.Errorf("--at is empty: name an environment, or leave the flag out for this host")
 	case o.lab && (o.at != "" || o.shared):
 		err = i18n.Errorf("--lab goes with neither --at nor --shared; leave one out")
 	case o.lab || o.at != "":
-		x, err = o.h.SecretsOf(cmd, o.s, o.dir(), o.at)
+		x, err = o.host.SecretsOf(cmd, o.streams, o.dir(), o.at)
 	default:
-		x.Client, err = o.h.ConnectLocal(cmd.Context(), "")
+		x.Client, err = o.host.ConnectLocal(cmd.Context(), "")
 	}
 
-	if !o.own() {
+	if !o.isForOwnSecrets() {
 		x = x.Shared()
 	}
 
@@ -94,13 +94,13 @@ func (o *secretOptions) open(cmd *cobra.Command) (x reach.Secrets, err error) {
 }
 
 func (o *secretOptions) set(cmd *cobra.Command, args []string) error {
-	x, err := o.open(cmd)
+	x, err := o.openSecrets(cmd)
 	if err == nil {
-		err = x.Ask(cmd.Context(), o.s, args[0])
+		err = x.Ask(cmd.Context(), o.streams, args[0])
 	}
 
-	if err == nil && o.own() {
-		o.s.Notify("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
+	if err == nil && o.isForOwnSecrets() {
+		o.streams.Notify("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
 	} else if err == nil {
 		o.warnIfHidden(cmd, x, args[0])
 	}
@@ -123,7 +123,7 @@ func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, n
 		if at == "" {
 			args += " --lab"
 		}
-		o.s.Notify("warning: the application has its own secret %s, which hides the shared one; to change it, run %s",
+		o.streams.Notify("warning: the application has its own secret %s, which hides the shared one; to change it, run %s",
 			name, appdir.SelectorOf(o.dir(), at).CommandWith("secret set", args))
 	}
 }
@@ -131,18 +131,18 @@ func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, n
 // list prints the names of the secrets that an application can refer to, and says which of them are only shared
 // fallbacks.
 func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
-	x, err := o.open(cmd)
+	x, err := o.openSecrets(cmd)
 	if err != nil {
 		return err
 	}
 
-	names, fallbacks, err := o.names(cmd, x)
+	names, fallbacks, err := o.listNames(cmd, x)
 	for _, name := range slices.Sorted(slices.Values(slices.Concat(names, fallbacks))) {
-		fmt.Fprintln(o.s.Out, name)
+		fmt.Fprintln(o.streams.Out, name)
 	}
 
 	if len(fallbacks) > 0 {
-		o.s.Notify("shared with other applications and environments: %s", strings.Join(fallbacks, ", "))
+		o.streams.Notify("shared with other applications and environments: %s", strings.Join(fallbacks, ", "))
 	}
 
 	return err
@@ -150,8 +150,8 @@ func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
 
 // listNames returns the names of the secrets in x. For an application's own secrets, it also returns the shared secrets
 // that they do not hide.
-func (o *secretOptions) names(cmd *cobra.Command, x reach.Secrets) (names, fallbacks []string, err error) {
-	if names, err = x.Names(cmd.Context()); err == nil && o.own() {
+func (o *secretOptions) listNames(cmd *cobra.Command, x reach.Secrets) (names, fallbacks []string, err error) {
+	if names, err = x.Names(cmd.Context()); err == nil && o.isForOwnSecrets() {
 		fallbacks, err = x.Shared().Names(cmd.Context())
 	}
 	return names, slices.DeleteFunc(fallbacks, func(name string) bool { return slices.Contains(names, name) }), err
@@ -159,12 +159,12 @@ func (o *secretOptions) names(cmd *cobra.Command, x reach.Secrets) (names, fallb
 
 // remove deletes secrets. It refuses to delete a shared secret when the flags select the application's own secrets.
 func (o *secretOptions) remove(cmd *cobra.Command, args []string) error {
-	x, err := o.open(cmd)
+	x, err := o.openSecrets(cmd)
 	if err != nil {
 		return err
 	}
 
-	_, fallbacks, err := o.names(cmd, x)
+	_, fallbacks, err := o.listNames(cmd, x)
 	if err != nil {
 		return err
 	}

@@ -30,14 +30,14 @@ func TokenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-func roleFlag(cmd *cobra.Command, to *string, value api.Role, usage string) {
+func addRoleFlag(cmd *cobra.Command, to *string, value api.Role, usage string) {
 	cmd.Flags().StringVar(to, "role", string(value), usage)
-	cli.CompleteWords(cmd, "role", wordsOf(api.Roles())...)
+	cli.CompleteWords(cmd, "role", toStrings(api.Roles())...)
 }
 
 // parseRole returns the role that the user has typed. It does not validate the role, because the manager refuses
 // unknown roles.
-func roleOf(typed string) api.Role {
+func parseRole(typed string) api.Role {
 	typed = strings.ToLower(typed)
 	if typed == "administrator" {
 		return api.Admin
@@ -62,7 +62,7 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			q.Name = args[0]
-			q.Role = roleOf(role)
+			q.Role = parseRole(role)
 
 			c, err := client.Get(cmd.Context(), d.Client, api.PostToken, q)
 			if err != nil {
@@ -87,7 +87,7 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	appdir.AddSite(cmd, new(string))
-	roleFlag(cmd, &role, api.Reader, "reader, operator, author or admin")
+	addRoleFlag(cmd, &role, api.Reader, "reader, operator, author or admin")
 	cmd.Flags().StringVar(&q.Expires, "expires", "30d", "how long the token is valid")
 	cmd.Flags().BoolVar(&q.Only, "only", false, "for a reader: show no other application of this manager")
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")

@@ -69,7 +69,7 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				case at == "":
 					err = store.Remove(trust.Folder(dir))
 				default:
-					err = distrustAt(cmd, s, h, workspace.ProjectOf(dir), at)
+					err = distrustEnvironment(cmd, s, h, workspace.ProjectOf(dir), at)
 				}
 			}
 
@@ -96,7 +96,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			dir := workspace.ProjectOf(appdir.Of(args))
 
 			if at != "" {
-				return trustAt(cmd, s, h, dir, at)
+				return trustEnvironment(cmd, s, h, dir, at)
 			}
 
 			folder, uses, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir)
@@ -135,7 +135,7 @@ func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 }
 
 // trustEnvironment allows the files and the targets of an environment to use the host of its manager.
-func trustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
+func trustEnvironment(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
 	folder, lines, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
 	if err != nil {
 		return err
@@ -158,36 +158,36 @@ func trustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string)
 }
 
 // distrustEnvironment revokes the permissions that trustEnvironment has granted.
-func distrustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
+func distrustEnvironment(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
 	e, _ := environment.Open(dir, name) // changeTrust reports errors
 
 	// A request may install the pod of a manager, so a pod is only contacted if the files have lines that need a
 	// permission.
 	_, lines, _ := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
 	var hadLines bool
-	var ofTargets error
+	var targetsErr error
 	err := changeTrust(cmd, s, h, dir, name, len(lines) > 0 || !e.Manager.IsPod(), func(c *client.Client) error {
-		ofTargets = client.Post(cmd.Context(), c, api.PostTrustRemoval, api.None{})
+		targetsErr = client.Post(cmd.Context(), c, api.PostTrustRemoval, api.None{})
 		return nil
 	}, func(c *client.Client) (err error) {
 		hadLines, err = client.Get(cmd.Context(), c, api.PostAllowedRemoval, api.None{})
 		return err
 	})
-	if err != nil || (hadLines && errors.Is(ofTargets, api.ErrUntrusted)) {
+	if err != nil || (hadLines && errors.Is(targetsErr, api.ErrUntrusted)) {
 		return err
 	}
 
-	return ofTargets
+	return targetsErr
 }
 
 // changeTrust calls forTargets for each host that stores permissions for the targets of an environment. If hasLines is
 // set, it also calls forLines for the host of the manager, which stores the permissions for lines of the application's
 // files.
 func changeTrust(
-	cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string, lines bool,
-	ofTargets, ofLines func(*client.Client) error,
+	cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string, hasLines bool,
+	forTargets, forLines func(*client.Client) error,
 ) error {
-	targets := !lines // with a token, the manager then answers that it cannot change them
+	targets := !hasLines // with a token, the manager then answers that it cannot change them
 	if !reach.UsesLogin(deployment.In(dir, name)) {
 		e, err := environment.Read(dir, name)
 		if err != nil {
@@ -197,25 +197,26 @@ func changeTrust(
 		here := reach.ManagerHost(dir, name) == ""
 		targets = !here || h.Platforms().ForTarget(e.Target).SharesHost // authors need a permission there
 		if own := deployment.KubeconfigUses(e.Target); len(own) > 0 && (e.Manager.IsPod() || here) {
-			if err := h.AskGateway(cmd.Context(), dir, name, ofTargets); err != nil { // this host reads the kubeconfigs
+			// this host reads the kubeconfigs
+			if err := h.AskGateway(cmd.Context(), dir, name, forTargets); err != nil {
 				return err
 			}
 			targets = e.Manager.IsPod() && len(own) < len(deployment.TargetUses(e.Target))
 		}
-	} else if lines {
+	} else if hasLines {
 		s.Notify("a token leaves the permissions of the targets as they are")
 	}
 
-	if !targets && !lines {
+	if !targets && !hasLines {
 		return nil
 	}
 
 	d, err := h.ConnectFiles(cmd, s, dir, name)
 	if err == nil && targets {
-		err = ofTargets(d.Client)
+		err = forTargets(d.Client)
 	}
-	if err == nil && lines {
-		err = ofLines(d.Client)
+	if err == nil && hasLines {
+		err = forLines(d.Client)
 	}
 
 	return err

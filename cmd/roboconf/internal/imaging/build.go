@@ -38,7 +38,7 @@ type Build struct {
 	Observer         build.Observer                        // may be nil
 	Track            func(component string, s build.State) // may be nil
 
-	consent <-chan struct{} // if not nil, no image is sent until it is closed
+	approved <-chan struct{} // if not nil, no image is sent until it is closed
 }
 
 // HasImages reports whether an application has images to build or pull. It returns false if t is nil, which stands for
@@ -73,7 +73,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 		return b.lockVariables(ctx, root, t)
 	}
 
-	engines, builds, err := b.engines(ctx, root, t.Name)
+	engines, builds, err := b.chooseEngine(ctx, root, t.Name)
 	if err != nil || !builds {
 		return err
 	}
@@ -84,7 +84,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	}
 	defer e.Close()
 
-	q := b.request(t)
+	q := b.newRequest(t)
 	file := deployment.LockPath(root, q.Source, b.Environment)
 	q.Mirrors = mirrors.ThisHost()
 	q.Cache = filepath.Dir(file)
@@ -99,7 +99,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 
 	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
 	if err == nil {
-		err = b.pinPulled(ctx, e, lock)
+		err = b.pinPulledImages(ctx, e, lock)
 	}
 
 	if err != nil {
@@ -114,7 +114,7 @@ func needsLock(t *template.Template) bool { return HasImages(t) || (t != nil && 
 
 // lockVariables writes the lock file of an application that has env files but no images.
 func (b Build) lockVariables(ctx context.Context, root string, t *template.Template) error {
-	q := b.request(t)
+	q := b.newRequest(t)
 	lock, err := build.Run(ctx, nil, q)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (b Build) lockVariables(ctx context.Context, root string, t *template.Templ
 }
 
 // newRequest returns the build request for the files t, which may be nil.
-func (b Build) request(t *template.Template) build.Request {
+func (b Build) newRequest(t *template.Template) build.Request {
 	changes, _ := environment.ReadChanges(b.Dir, b.Environment) // the plan reports errors
 	source := trust.Folder(b.Dir)
 	return build.Request{
@@ -133,7 +133,7 @@ func (b Build) request(t *template.Template) build.Request {
 		Project:     deployment.ProjectOf(source),
 		Environment: b.Environment,
 		Shell:       os.LookupEnv,
-		Seal:        seal,
+		Seal:        sealValue,
 		Allow:       reach.Consent(b.Dir, b.Trust),
 		Progress:    b.Progress,
 		Observer:    b.Observer,
@@ -144,7 +144,7 @@ func (b Build) request(t *template.Template) build.Request {
 
 // chooseEngine returns how to find the engine that builds the images: the engine of the machines, or the engine of this
 // host for a cluster. builds is false if no images should be built.
-func (b Build) engines(ctx context.Context, root, name string) (from docker.Discovery, builds bool, err error) {
+func (b Build) chooseEngine(ctx context.Context, root, name string) (from docker.Discovery, builds bool, err error) {
 	o := deployment.Options{
 		Root:        root,
 		Platforms:   b.Host.Platforms(),
@@ -164,8 +164,8 @@ func (b Build) engines(ctx context.Context, root, name string) (from docker.Disc
 		o.Machines = o.Platforms.ForTarget(e.Target).Kind
 	}
 
-	if b.toServer() {
-		return b.serverBuilder(ctx)
+	if b.isForRemoteServer() {
+		return b.chooseEngineForServer(ctx)
 	}
 
 	f, err := deployment.Planned(ctx, o, name)
@@ -198,12 +198,12 @@ func BuildUses(h *reach.Host, dir string) []trust.Use {
 		return nil
 	}
 
-	uses, _ := build.Uses(Build{Host: h, Dir: dir}.request(t))
+	uses, _ := build.Uses(Build{Host: h, Dir: dir}.newRequest(t))
 	return uses
 }
 
 // sealValue encrypts a value with the user's sealing key.
-func seal(value string) (string, error) {
+func sealValue(value string) (string, error) {
 	store, err := secret.Own(os.Getenv)
 	if err != nil {
 		return "", err

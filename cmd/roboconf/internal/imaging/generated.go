@@ -25,9 +25,9 @@ import (
 
 // sourceCollector copies the source files that a command has generated in the container of an instance into the
 // project.
-type generated struct {
+type sourceCollector struct {
 	*lab
-	s                            cli.Streams
+	streams                      cli.Streams
 	instance, container, project string
 	route                        *route.Route // nil if the container has no sources of the project
 }
@@ -42,12 +42,12 @@ func CollectGenerated(
 	}
 
 	b := Build{Host: h, Dir: d.Source, Progress: func(i18n.Text) {}}
-	g := generated{lab: &lab{Build: b, c: d.Client}, s: s, instance: instance}
+	g := sourceCollector{lab: &lab{Build: b, client: d.Client}, streams: s, instance: instance}
 	ctx, cancel := context.WithCancel(ctx)
 	began := time.Now()
 
 	found := make(chan error, 1)
-	go func() { found <- g.find(ctx) }()
+	go func() { found <- g.findRoute(ctx) }()
 	return func(ran bool) {
 		defer cancel()
 		defer time.AfterFunc(20*time.Second, cancel).Stop()
@@ -69,13 +69,13 @@ func CollectGenerated(
 }
 
 // findRoute looks up the container of the instance and the route of its sources, and stores them in g.
-func (g *generated) find(ctx context.Context) error {
+func (g *sourceCollector) findRoute(ctx context.Context) error {
 	t, err := template.Read(g.Dir)
 	if !HasImages(t) {
 		return err
 	}
 
-	q := g.request(t)
+	q := g.newRequest(t)
 	machines, _, err := g.Machines(ctx)
 	for _, r := range build.Routes(q) {
 		runs := func(i saves.Instance) bool { return i.Path == g.instance && i.Component == r.Component }
@@ -93,7 +93,7 @@ func (g *generated) find(ctx context.Context) error {
 
 // collect copies the source files that were written in the container after the given time into the project. It skips
 // files that git ignores.
-func (g *generated) collect(ctx context.Context, since time.Time) error {
+func (g *sourceCollector) collect(ctx context.Context, since time.Time) error {
 	names := map[string]string{} // names in the project, by path in the container
 	ignored := sync.OnceValues(func() (func(string) bool, error) { return gitfiles.Ignored(ctx, g.project) })
 	var unknown error
@@ -115,11 +115,11 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 	for _, f := range files {
 		switch created, err := createSource(g.project, names[f.Path], f); {
 		case err != nil:
-			g.s.Notify("%s was written only in the container: %s; to get it: roboconf exec %s -- cat %q",
+			g.streams.Notify("%s was written only in the container: %s; to get it: roboconf exec %s -- cat %q",
 				names[f.Path], err, g.instance, f.Path)
 			continue
 		case created:
-			g.s.Notify("copied %s into the project", names[f.Path])
+			g.streams.Notify("copied %s into the project", names[f.Path])
 		}
 		saved = append(saved, f)
 	}

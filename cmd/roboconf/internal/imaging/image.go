@@ -38,7 +38,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args:    cobra.NoArgs,
 	}
 
-	cmd.AddCommand(imageBuild(s), imageList(s), imageSave(s), imageLoad(s), imagePush(s, h), imageRemove(s))
+	cmd.AddCommand(buildCommand(s), listCommand(s), saveCommand(s), loadCommand(s), pushCommand(s, h), removeCommand(s))
 	return cmd
 }
 
@@ -51,7 +51,7 @@ func withEngine(ctx context.Context, do func(e *docker.Engine) error) error {
 	return errors.Join(do(e), e.Close())
 }
 
-func imageBuild(s cli.Streams) *cobra.Command {
+func buildCommand(s cli.Streams) *cobra.Command {
 	var packages []string
 	var clean bool
 	cmd := &cobra.Command{
@@ -74,7 +74,7 @@ func imageBuild(s cli.Streams) *cobra.Command {
 
 			if packages == nil {
 				var err error
-				if images, err = imagesOf(s, appdir.Of(args)); err == nil {
+				if images, err = readMachineImages(s, appdir.Of(args)); err == nil {
 					err = TrustedImages(s, appdir.Of(args))
 				}
 
@@ -97,7 +97,7 @@ func imageBuild(s cli.Streams) *cobra.Command {
 }
 
 // rebuildBaseImages builds clean base images for the Debian releases that the images use.
-func cleanBases(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image) error {
+func rebuildBaseImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image) error {
 	for _, r := range debian.Releases() {
 		if !slices.ContainsFunc(images, func(i docker.Image) bool { return i.System() == r.System() }) {
 			continue
@@ -116,7 +116,7 @@ func cleanBases(ctx context.Context, s cli.Streams, e *docker.Engine, images []d
 // buildImages builds the images that do not exist yet, or all of them if clean is set, and prints their tags.
 func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image, clean bool) error {
 	if clean {
-		if err := cleanBases(ctx, s, e, images); err != nil {
+		if err := rebuildBaseImages(ctx, s, e, images); err != nil {
 			return err
 		}
 	}
@@ -141,7 +141,7 @@ func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []
 }
 
 // readMachineImages returns the images for the machines of an application, without duplicates, sorted by tag.
-func imagesOf(s cli.Streams, dir string) ([]docker.Image, error) {
+func readMachineImages(s cli.Streams, dir string) ([]docker.Image, error) {
 	app, err := appfiles.Read(s, dir)
 	if err != nil {
 		return nil, err
@@ -188,7 +188,7 @@ func TrustedImages(s cli.Streams, dir string) error {
 	return err
 }
 
-func imageList(s cli.Streams) *cobra.Command {
+func listCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:     "list",
@@ -224,7 +224,7 @@ func writeImages(s cli.Streams, list []docker.Made) error {
 	return s.Styles().Table(s.Out, nil, rows, nil)
 }
 
-func imageSave(s cli.Streams) *cobra.Command {
+func saveCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "save FILE [DIR]",
 		Short:   "Save the images of an application to a file",
@@ -232,7 +232,7 @@ func imageSave(s cli.Streams) *cobra.Command {
 		Example: "  roboconf image save lamp.tar.gz",
 		Args:    cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			images, err := imagesOf(s, appdir.Of(args[1:]))
+			images, err := readMachineImages(s, appdir.Of(args[1:]))
 			if err != nil {
 				return err
 			}
@@ -259,7 +259,7 @@ func imageSave(s cli.Streams) *cobra.Command {
 	}
 }
 
-func imageLoad(s cli.Streams) *cobra.Command {
+func loadCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "load FILE",
 		Short:   "Load images from a file written by save",
@@ -285,7 +285,7 @@ func imageLoad(s cli.Streams) *cobra.Command {
 	}
 }
 
-func imageRemove(s cli.Streams) *cobra.Command {
+func removeCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove TAG...",
 		Short:   "Remove images built for machines",

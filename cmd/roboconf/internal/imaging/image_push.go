@@ -27,7 +27,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/cluster"
 )
 
-func imagePush(s cli.Streams, h *reach.Host) *cobra.Command {
+func pushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "push ENVIRONMENT [DIR]",
 		Short: "Push the images of an application to the registry of a cluster",
@@ -124,7 +124,7 @@ func (b Build) clusterTarget() map[string]string {
 
 // pinPulledImages adds digests to the names of pulled images in lock, if the target is a cluster. A node pulls an image
 // whenever it gets a machine, and the tag may stand for another image by then.
-func (b Build) pinPulled(ctx context.Context, e *docker.Engine, lock template.Lock) (err error) {
+func (b Build) pinPulledImages(ctx context.Context, e *docker.Engine, lock template.Lock) (err error) {
 	if b.clusterTarget() == nil {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (b Build) pinPulled(ctx context.Context, e *docker.Engine, lock template.Lo
 // Push sends the images to the server of an environment on one server, or to the registry of a cluster. It runs after a
 // plan has been accepted, because the plan names the files that an image should not publish.
 func (b Build) Push(ctx context.Context) error {
-	if b.toServer() {
+	if b.isForRemoteServer() {
 		return b.sendImages(ctx)
 	}
 

@@ -35,14 +35,14 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 	var routes []*route.Route
 	if build.MayHaveImages(b.Dir) {
 		if t, _ := template.Read(b.Dir); HasImages(t) { // the plan reports invalid files
-			routes = build.Routes(b.request(t))
+			routes = build.Routes(b.newRequest(t))
 		}
 	}
 
 	b.Progress = func(i18n.Text) {}
 
-	q := b.request(nil)
-	session := saves.Start(ctx, q.Project, routes, &lab{Build: b, c: c}, report)
+	q := b.newRequest(nil)
+	session := saves.Start(ctx, q.Project, routes, &lab{Build: b, client: c}, report)
 	if root, err := deployment.Root(os.Getenv); err == nil { // the plan reports an error
 		session.TakeTurns(deployment.LockPath(root, q.Source, "") + ".watch")
 	}
@@ -53,7 +53,7 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 // lab implements saves.Lab for a deployment whose machines are containers.
 type lab struct {
 	Build
-	c *client.Client
+	client *client.Client
 
 	mu     sync.Mutex
 	engine *docker.Engine // nil until it is needed
@@ -62,7 +62,7 @@ type lab struct {
 var errNoContainers = i18n.Errorf("the machines of this lab run no images")
 
 // connectEngine returns the engine of the application with the given name. It connects on the first call.
-func (l *lab) connect(ctx context.Context, name string) (*docker.Engine, error) {
+func (l *lab) connectEngine(ctx context.Context, name string) (*docker.Engine, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -75,7 +75,7 @@ func (l *lab) connect(ctx context.Context, name string) (*docker.Engine, error) 
 		return nil, err
 	}
 
-	from, builds, err := l.engines(ctx, root, name)
+	from, builds, err := l.chooseEngine(ctx, root, name)
 	if err != nil || !builds {
 		return nil, cmp.Or(err, errNoContainers)
 	}
@@ -94,12 +94,12 @@ func (l *lab) Close() {
 // Machines returns the running containers with their instances. changing is true if a rollout is running and no
 // instance has failed.
 func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool, err error) {
-	st, err := l.c.Status(ctx)
+	st, err := l.client.Status(ctx)
 	if err != nil {
 		return nil, false, err
 	}
 
-	e, err := l.connect(ctx, st.Name)
+	e, err := l.connectEngine(ctx, st.Name)
 	if err != nil {
 		return nil, false, err
 	}
@@ -128,9 +128,9 @@ func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool
 // cancelled.
 func (l *lab) Follow(ctx context.Context, changed func()) {
 	for ctx.Err() == nil { // the manager may be replaced
-		if st, err := l.c.Status(ctx); err == nil && st.Running {
+		if st, err := l.client.Status(ctx); err == nil && st.Running {
 			changed()
-			_ = l.c.Events(ctx, api.EventQuery{Since: st.Revision}, func(feed.Event) error {
+			_ = l.client.Events(ctx, api.EventQuery{Since: st.Revision}, func(feed.Event) error {
 				changed()
 				return nil
 			})
@@ -151,11 +151,11 @@ func (l *lab) Settle(ctx context.Context, ready []string) {
 		return slices.Contains(ready, i.Path) && i.State != lifecycle.DeployedStarted
 	}
 	retry.Poll(ctx, 20*time.Millisecond, func() bool {
-		st, err := l.c.Status(ctx)
+		st, err := l.client.Status(ctx)
 		return err != nil || !slices.ContainsFunc(st.Instances, behind)
 	})
 
-	_ = l.c.AwaitStarted(ctx) // the events report what has failed
+	_ = l.client.AwaitStarted(ctx) // the events report what has failed
 }
 
 // Open connects to the agent in a container. Machines must have been called first, because it connects to the engine.
@@ -175,12 +175,12 @@ func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scr
 		return nil, err
 	}
 
-	e, err := l.connect(ctx, t.Name)
+	e, err := l.connectEngine(ctx, t.Name)
 	if err != nil {
 		return nil, err
 	}
 
-	q := l.request(t)
+	q := l.newRequest(t)
 	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(deployment.LockPath(root, q.Source, ""))
 
 	id, err := build.Stage(ctx, &docker.Builder{Engine: e}, q, component, stage)
@@ -203,7 +203,7 @@ func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error 
 		return nil
 	}
 
-	l := &lab{Build: b, c: c}
+	l := &lab{Build: b, client: c}
 	defer l.Close()
 
 	machines, _, err := l.Machines(ctx)

@@ -16,18 +16,18 @@ import (
 
 // recipeObserver wraps a build observer, and adds the routes of the sources that machines get as files of their
 // recipes.
-type withRecipes struct {
+type recipeObserver struct {
 	build.Observer
 	routes []*route.Route
 }
 
 // Building passes the routes of the images and of the recipes to the wrapped observer.
-func (o withRecipes) Building(images []*route.Route) {
+func (o recipeObserver) Building(images []*route.Route) {
 	o.Observer.Building(slices.Concat(images, o.routes))
 }
 
 // Built passes the routes of the images and of the recipes to the wrapped observer. It passes nil on unchanged.
-func (o withRecipes) Built(images []*route.Route) {
+func (o recipeObserver) Built(images []*route.Route) {
 	if images != nil {
 		images = slices.Concat(images, o.routes)
 	}
@@ -41,7 +41,7 @@ func (b Build) observeRecipes(ctx context.Context, t *template.Template) build.O
 		return nil
 	}
 
-	o := withRecipes{b.Observer, b.recipeRoutes(ctx, t.Name)}
+	o := recipeObserver{b.Observer, b.recipeRoutes(ctx, t.Name)}
 
 	if HasImages(t) {
 		return o
@@ -61,7 +61,7 @@ func (b Build) recipeRoutes(ctx context.Context, name string) (list []*route.Rou
 		return nil
 	}
 
-	if _, containers, _ := b.engines(ctx, root, name); !containers {
+	if _, containers, _ := b.chooseEngine(ctx, root, name); !containers {
 		return nil
 	}
 

@@ -15,7 +15,7 @@ import (
 // missing.
 func (b Build) PlanWithImages(ctx context.Context, c *client.Client, q api.PlanQuery) (api.Plan, error) {
 	p, err := client.Get(ctx, c, api.GetPlan, q)
-	if err != nil || len(p.MissingImages) == 0 || !b.toServer() {
+	if err != nil || len(p.MissingImages) == 0 || !b.isForRemoteServer() {
 		return p, err
 	}
 

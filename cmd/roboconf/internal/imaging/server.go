@@ -21,7 +21,7 @@ import (
 )
 
 // isForRemoteServer reports whether the environment runs on one server that is not this host.
-func (b Build) toServer() bool {
+func (b Build) isForRemoteServer() bool {
 	e, _ := environment.Read(b.Dir, b.Environment) // the plan reports invalid files
 	return e.OneServer() && (b.To.Remote != nil || b.To.Manager != nil)
 }
@@ -29,7 +29,7 @@ func (b Build) toServer() bool {
 // chooseEngineForServer returns the engine that builds for an environment on one server. This is the engine of this
 // host if it has the same CPU architecture. Otherwise the server builds, and builds is false until the server is
 // prepared.
-func (b Build) serverBuilder(ctx context.Context) (from docker.Discovery, builds bool, err error) {
+func (b Build) chooseEngineForServer(ctx context.Context) (from docker.Discovery, builds bool, err error) {
 	from = docker.HostDiscovery()
 
 	if b.To.Remote == nil {
@@ -63,13 +63,13 @@ func (b Build) serverBuilder(ctx context.Context) (from docker.Discovery, builds
 
 // RunOnNewServer builds the images on a server that was just prepared, unless this host has built them.
 func (b Build) RunOnNewServer(ctx context.Context) error {
-	if !b.toServer() {
+	if !b.isForRemoteServer() {
 		return nil
 	}
 
 	silent := b
 	silent.Progress = func(i18n.Text) {}
-	if from, _, err := silent.serverBuilder(ctx); err != nil || from.Known == "" {
+	if from, _, err := silent.chooseEngineForServer(ctx); err != nil || from.Known == "" {
 		return err
 	}
 
@@ -79,7 +79,7 @@ func (b Build) RunOnNewServer(ctx context.Context) error {
 // SendTools sends the image for the proxy and the backups to the server of an environment on one server. It does
 // nothing for other environments.
 func (b Build) SendTools(ctx context.Context) error {
-	if !b.toServer() {
+	if !b.isForRemoteServer() {
 		return nil
 	}
 	return b.sendMachineImage(ctx, docker.ServerImage())
@@ -90,7 +90,7 @@ func (b Build) SendTools(ctx context.Context) error {
 // is called. Cancelling ctx stops the export.
 func (b Build) BeginPush(ctx context.Context) (push func() error) {
 	push = func() error { return b.Push(ctx) }
-	if !b.toServer() {
+	if !b.isForRemoteServer() {
 		return push
 	} else if st, err := b.To.Client.Status(ctx); err != nil || len(st.Instances) == 0 {
 		return push
@@ -99,7 +99,7 @@ func (b Build) BeginPush(ctx context.Context) (push func() error) {
 	early := b
 	consent := make(chan struct{})
 	result := make(chan error, 1)
-	early.consent = consent
+	early.approved = consent
 	go func() { result <- early.Push(ctx) }()
 
 	return func() error {
@@ -179,7 +179,7 @@ func (b Build) sendIfMissing(
 			if does, err := fits(e, need.Processor); err != nil || !does {
 				return err
 			}
-			return b.send(ctx, e, label, image, "linux/"+need.Processor)
+			return b.sendLayers(ctx, e, label, image, "linux/"+need.Processor)
 		})
 	}
 
@@ -192,7 +192,7 @@ func (b Build) sendIfMissing(
 
 // sendLayers sends the layers of an image that the server lacks. If the server's engine refuses a partial image, as
 // Podman does, it sends all layers.
-func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platform string) error {
+func (b Build) sendLayers(ctx context.Context, e *docker.Engine, label, image, platform string) error {
 	o, err := e.Outline(ctx, image, platform)
 	if err != nil {
 		return err
@@ -204,17 +204,17 @@ func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platfor
 	}
 
 	return e.Export(ctx, image, platform, func(i transfer.Image) error {
-		if b.consent != nil {
+		if b.approved != nil {
 			select {
-			case <-b.consent:
+			case <-b.approved:
 			case <-ctx.Done():
 				return ctx.Err()
 			}
 		}
 
-		err := b.post(ctx, label, i, api.ImageContent{Image: image, Shared: need.Shared})
+		err := b.uploadImage(ctx, label, i, api.ImageContent{Image: image, Shared: need.Shared})
 		if need.Shared > 0 && errors.Is(err, api.ErrRefused) && api.Arg(err, api.ArgFull) == "" {
-			err = b.post(ctx, label, i, api.ImageContent{Image: image})
+			err = b.uploadImage(ctx, label, i, api.ImageContent{Image: image})
 		}
 
 		return err
@@ -222,14 +222,14 @@ func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platfor
 }
 
 // uploadImage streams an exported image to the server, without the first q.Shared layers, and reports the progress.
-func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.ImageContent) error {
+func (b Build) uploadImage(ctx context.Context, label string, i transfer.Image, q api.ImageContent) error {
 	in, out := io.Pipe()
 	q.Content = in
 
 	size := i.Size(q.Shared)
-	sent := new(counter)
+	sent := new(byteCounter)
 	done := make(chan struct{})
-	read := &counter{reported: time.Now(), report: func(bytes int64) {
+	read := &byteCounter{reportedAt: time.Now(), report: func(bytes int64) {
 		b.Progress(i18n.Progress(i18n.Textf("sending %s", label), i18n.Textf("%d of %d MB", bytes>>20, size>>20)))
 	}}
 	go func() {
@@ -249,17 +249,17 @@ func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.I
 }
 
 // byteCounter is a writer that counts bytes. It calls report, which may be nil, at most every five seconds.
-type counter struct {
-	bytes    int64
-	report   func(bytes int64)
-	reported time.Time
+type byteCounter struct {
+	bytes      int64
+	report     func(bytes int64)
+	reportedAt time.Time
 }
 
 // Write counts the bytes and discards them.
-func (c *counter) Write(p []byte) (int, error) {
+func (c *byteCounter) Write(p []byte) (int, error) {
 	c.bytes += int64(len(p))
-	if c.report != nil && time.Since(c.reported) > 5*time.Second {
-		c.reported = time.Now()
+	if c.report != nil && time.Since(c.reportedAt) > 5*time.Second {
+		c.reportedAt = time.Now()
 		c.report(c.bytes)
 	}
 	return len(p), nil

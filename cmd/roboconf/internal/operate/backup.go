@@ -48,7 +48,7 @@ func (o *backupOptions) addFlags(cmd *cobra.Command, s cli.Streams) *cobra.Comma
 }
 
 // readPassphrase reads the file that --passphrase-file names. It returns "" if the flag is not set.
-func (o *backupOptions) passphrase(cmd *cobra.Command) (string, error) {
+func (o *backupOptions) readPassphrase(cmd *cobra.Command) (string, error) {
 	if !cmd.Flags().Changed("passphrase-file") {
 		return "", nil
 	}
@@ -75,17 +75,17 @@ func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Writes the state, history, releases, files, secrets and tokens of a manager to a new file, while it runs.\n" +
 			"The file has credentials, and is only encrypted with --passphrase-file.",
 		Example: "  roboconf manage backup shop.backup --at staging --passphrase-file ~/.phrase",
-		RunE:    func(cmd *cobra.Command, args []string) error { return o.backUp(cmd, s, h, args[0]) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return o.writeBackup(cmd, s, h, args[0]) },
 	}, s)
 }
 
 // writeBackup downloads a backup of the manager into a new file, which is encrypted if a passphrase is given.
-func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
+func (o *backupOptions) writeBackup(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
 	if _, err := os.Lstat(file); err == nil {
 		return i18n.Errorf("%s exists; give the name of a new file", file)
 	}
 
-	passphrase, err := o.passphrase(cmd)
+	passphrase, err := o.readPassphrase(cmd)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func readBackup(f *os.File, passphrase string) (b backupFile, err error) {
 // restore verifies a backup file, and starts a manager from it. If the folder of the application does not exist, it is
 // created from the backup.
 func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
-	passphrase, err := o.passphrase(cmd)
+	passphrase, err := o.readPassphrase(cmd)
 	if err != nil {
 		return err
 	}
@@ -198,7 +198,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	dir, environment := deployment.SplitReference(cmp.Or(o.site, appdir.Current()))
 	if environment != b.Environment {
 		return i18n.Errorf("%s is a backup of %s; restore it %s", file, deployment.In(b.Application, b.Environment),
-			b.place())
+			b.atFlagAdvice())
 	}
 
 	if reach.UsesLogin(deployment.In(dir, environment)) {
@@ -214,7 +214,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 		s.Notify("%s has the files of %s from the backup", dir, b.Application)
 	}
 
-	c, disconnect, err := connectRestored(cmd.Context(), s, h, dir, environment)
+	c, disconnect, err := connectForRestore(cmd.Context(), s, h, dir, environment)
 	if err != nil {
 		return err
 	}
@@ -222,7 +222,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 
 	reach.AnswerQuestions(cmd, s, c)
 
-	if err := b.send(cmd.Context(), *c, o.withoutMachines, s.Report); err != nil {
+	if err := b.sendToManager(cmd.Context(), *c, o.withoutMachines, s.Report); err != nil {
 		return err
 	}
 
@@ -230,7 +230,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 }
 
 // atFlagAdvice returns a text that says which --at the restore of this backup needs.
-func (b backupFile) place() i18n.Text {
+func (b backupFile) atFlagAdvice() i18n.Text {
 	if b.Environment == "" {
 		return "without --at"
 	}
@@ -239,24 +239,24 @@ func (b backupFile) place() i18n.Text {
 
 // writeFiles creates the folder of the application with the files from the backup.
 func (b backupFile) writeFiles(dir string) error {
-	all, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-restore-")
+	tempDir, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-restore-")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(all)
+	defer os.RemoveAll(tempDir)
 
-	if _, err := backup.Unpack(b.open(), all); err != nil {
+	if _, err := backup.Unpack(b.open(), tempDir); err != nil {
 		return err
 	}
 
-	return os.Rename(filepath.Join(all, backup.Files, b.Application), dir)
+	return os.Rename(filepath.Join(tempDir, backup.Files, b.Application), dir)
 }
 
 // connectForRestore returns a client for the host that the files name for the manager, regardless of where the previous
 // manager runs. The caller must call disconnect.
-func connectRestored(
+func connectForRestore(
 	ctx context.Context, s cli.Streams, h *reach.Host, dir, environment string,
-) (_ *client.Client, end func(), err error) {
+) (_ *client.Client, disconnectAll func(), err error) {
 	var r *remote.Application
 	if environment != "" {
 		if r, err = h.OpenRemote(dir, environment, remote.Options{Progress: s.Report}); err != nil {
@@ -274,7 +274,7 @@ func connectRestored(
 	}
 
 	takeBack, err := r.Lend(ctx, true)
-	end = func() {
+	disconnectAll = func() {
 		if takeBack != nil {
 			if err := takeBack(context.WithoutCancel(ctx)); err != nil {
 				s.Notify("%v", err)
@@ -284,15 +284,17 @@ func connectRestored(
 	}
 
 	if err != nil {
-		end()
+		disconnectAll()
 	}
 
-	return r.Client(), end, err
+	return r.Client(), disconnectAll, err
 }
 
 // sendToManager uploads the backup to be restored. If the server asks for a confirmation, it asks the user and uploads
 // the backup again, because the client cannot repeat a request that has a body.
-func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines bool, progress func(i18n.Text)) error {
+func (b backupFile) sendToManager(
+	ctx context.Context, c client.Client, withoutMachines bool, progress func(i18n.Text),
+) error {
 	ask := c.Confirm
 	for c.Confirm = nil; ; {
 		q := api.RestoreRequest{Body: api.Body{Content: b.open()}, WithoutMachines: withoutMachines}
@@ -329,10 +331,10 @@ func (b backupFile) reportRestored(
 		deployment.In(b.Application, b.Environment), b.Time.Local().Format(time.DateTime),
 		started[lifecycle.DeployedStarted], len(v.App.Statuses))))
 
-	if of := appdir.SelectorOf(dir, b.Environment); b.Environment == "" {
-		s.Notify("%s deploys it", of.Command("up"))
+	if selector := appdir.SelectorOf(dir, b.Environment); b.Environment == "" {
+		s.Notify("%s deploys it", selector.Command("up"))
 	} else {
-		s.Notify("push your current files next; %s shows what differs", of.Command("plan"))
+		s.Notify("push your current files next; %s shows what differs", selector.Command("plan"))
 	}
 
 	if root, err := deployment.Root(os.Getenv); err == nil && b.Environment != "" {

@@ -31,7 +31,7 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf new lamp --from lamp\n  roboconf up --domain demo lamp\n" +
 			"  roboconf up --domain demo shop\n  roboconf bind shop Lamp",
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-			return bindArguments(cmd.Context(), h, args), cobra.ShellCompDirectiveNoFileComp
+			return completeBindArguments(cmd.Context(), h, args), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
@@ -41,26 +41,26 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return listBindings(cmd.Context(), s, h, args, format)
 			}
 
-			f, err := h.Choose(cmd.Context(), args[0])
+			d, err := h.Choose(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 
 			to := args[2:]
 			if len(to) == 0 && !none {
-				if to, err = exporters(cmd.Context(), f, args[1]); err != nil {
+				if to, err = findOnlyExporter(cmd.Context(), d, args[1]); err != nil {
 					return err
 				}
 			}
 
-			if err := f.Operate(cmd.Context(), manager.Bind{Prefix: args[1], Apps: to}); err != nil {
+			if err := d.Operate(cmd.Context(), manager.Bind{Prefix: args[1], Apps: to}); err != nil {
 				return err
 			}
 
 			if none {
-				s.Notify("%s gets %s from nobody now", f.Name, args[1])
+				s.Notify("%s gets %s from nobody now", d.Name, args[1])
 			} else {
-				s.Notify("%s gets %s from %s", f.Name, args[1], strings.Join(to, ", "))
+				s.Notify("%s gets %s from %s", d.Name, args[1], strings.Join(to, ", "))
 			}
 
 			return nil
@@ -74,8 +74,8 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // findOnlyExporter returns a list with the only application that exports a prefix that d imports. It returns an error
 // if there is no such application, or more than one.
-func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, error) {
-	all, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
+func findOnlyExporter(ctx context.Context, d reach.Deployed, prefix string) ([]string, error) {
+	all, err := client.Get(ctx, d.Client, api.GetExternals, api.None{})
 	if err != nil {
 		return nil, err
 	}
@@ -88,20 +88,20 @@ func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, 
 		case len(found) == 1:
 			return found, nil
 		case len(found) > 1:
-			return nil, i18n.Errorf("bind %s of %s: several applications export it, name one: %s", prefix, f.Name,
+			return nil, i18n.Errorf("bind %s of %s: several applications export it, name one: %s", prefix, d.Name,
 				strings.Join(found, ", "))
 		default:
-			st, err := f.Status(ctx)
+			st, err := d.Status(ctx)
 			return nil, cmp.Or(err, i18n.Errorf("bind %s of %s: no application of the deployment exports it; "+
-				"add one with roboconf up --domain %s DIR", prefix, f.Name, st.Domain))
+				"add one with roboconf up --domain %s DIR", prefix, d.Name, st.Domain))
 		}
 	}
 
 	if imported == nil {
-		return nil, i18n.Errorf("bind %s of %s: it imports nothing from other applications", prefix, f.Name)
+		return nil, i18n.Errorf("bind %s of %s: it imports nothing from other applications", prefix, d.Name)
 	}
 
-	return nil, i18n.Errorf("bind %s of %s: it does not import that, but %s", prefix, f.Name,
+	return nil, i18n.Errorf("bind %s of %s: it does not import that, but %s", prefix, d.Name,
 		strings.Join(imported, ", "))
 }
 
@@ -113,22 +113,22 @@ type binding struct {
 
 // listBindings prints the external prefixes that the chosen applications import, and the applications that export them.
 func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []string, format string) error {
-	folders, err := h.ChooseAll(ctx, appdir.Named(args))
-	if err != nil && len(folders) == 0 {
+	deployments, err := h.ChooseAll(ctx, appdir.Named(args))
+	if err != nil && len(deployments) == 0 {
 		return err
 	} else if err != nil {
 		s.Notify("skipped: %v", err)
 	}
 
 	all := []binding{}
-	for _, f := range folders {
-		list, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
+	for _, d := range deployments {
+		list, err := client.Get(ctx, d.Client, api.GetExternals, api.None{})
 		if err != nil {
 			return err
 		}
 
 		for _, e := range list {
-			all = append(all, binding{f.Name, e})
+			all = append(all, binding{d.Name, e})
 		}
 	}
 
@@ -143,14 +143,14 @@ func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []stri
 
 	var rows [][]string
 	for _, b := range all {
-		rows = append(rows, []string{b.Application, b.Prefix, dashed(b.Bound), dashed(b.Others)})
+		rows = append(rows, []string{b.Application, b.Prefix, joinOrDash(b.Bound), joinOrDash(b.Others)})
 	}
 
 	return s.Styles().Table(s.Out, s.Texts("APPLICATION", "PREFIX", "FROM", "NOT BOUND"), rows,
 		func(int, int) theme.Role { return theme.Text })
 }
 
-func dashed(names []string) string {
+func joinOrDash(names []string) string {
 	if len(names) == 0 {
 		return "-"
 	}
@@ -159,21 +159,21 @@ func dashed(names []string) string {
 
 // completeBindArguments returns the shell completions for the next argument: an application, then a prefix that it
 // imports, then the applications that export this prefix.
-func bindArguments(ctx context.Context, h *reach.Host, args []string) (words []string) {
+func completeBindArguments(ctx context.Context, h *reach.Host, args []string) (words []string) {
 	if len(args) == 0 {
 		all, _ := h.AllDeployed(ctx) // damaged deployments are not offered
-		for _, f := range all {
-			words = append(words, f.Name)
+		for _, d := range all {
+			words = append(words, d.Name)
 		}
 		return words
 	}
 
-	f, err := h.FindDeployed(ctx, args[0])
+	d, err := h.FindDeployed(ctx, args[0])
 	if err != nil {
 		return nil
 	}
 
-	list, _ := client.Get(ctx, f.Client, api.GetExternals, api.None{})
+	list, _ := client.Get(ctx, d.Client, api.GetExternals, api.None{})
 	for _, e := range list {
 		if len(args) == 1 {
 			words = append(words, e.Prefix)

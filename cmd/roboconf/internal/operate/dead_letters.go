@@ -60,13 +60,14 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.AddCommand(list, show, o.changing(s, h, "replay", "Publish dead letters again to their original destination"),
-		o.changing(s, h, "purge", "Delete dead letters"))
+	cmd.AddCommand(list, show,
+		o.changeCommand(s, h, "replay", "Publish dead letters again to their original destination"),
+		o.changeCommand(s, h, "purge", "Delete dead letters"))
 	return cmd
 }
 
 // changeCommand returns a subcommand that applies an action to the given dead letters, or to all of them with --all.
-func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short string) *cobra.Command {
+func (o *deadLettersOptions) changeCommand(s cli.Streams, h *reach.Host, do, short string) *cobra.Command {
 	all := false
 	cmd := &cobra.Command{
 		Use:   do + " (REF... | --all)",
@@ -89,12 +90,12 @@ func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 
-	f, err := h.Choose(ctx, o.site)
+	d, err := h.Choose(ctx, o.site)
 	if err != nil {
 		return err
 	}
 
-	found, err := client.Get(ctx, f.Client, api.PostLetters, q)
+	found, err := client.Get(ctx, d.Client, api.PostLetters, q)
 	if err != nil {
 		return err
 	}

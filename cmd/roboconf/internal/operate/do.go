@@ -42,12 +42,12 @@ func DoCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			f, err := h.ChooseToChange(cmd, s)
+			d, err := h.ChooseToChange(cmd, s)
 			if err != nil {
 				return err
 			}
 
-			if err := f.Operate(cmd.Context(), op); err != nil {
+			if err := d.Operate(cmd.Context(), op); err != nil {
 				return err
 			}
 
@@ -61,7 +61,7 @@ func DoCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			if raise, ok := op.(manager.Raise); ok {
-				if v, err := f.View(cmd.Context()); err == nil { // the operation was accepted either way
+				if v, err := d.View(cmd.Context()); err == nil { // the operation was accepted either way
 					appfiles.WarnOfEvent(s, v.App.Automation.Scripts, raise.Event)
 				}
 			}

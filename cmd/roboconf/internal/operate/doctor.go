@@ -74,7 +74,7 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				kits.WriteSurvey(s, offline)
 			}
 
-			if lacking(needs) > 0 {
+			if countProblems(needs) > 0 {
 				return cli.ErrProblems
 			}
 
@@ -101,7 +101,7 @@ func checkHost(ctx context.Context, s cli.Streams, h *reach.Host) ([]kits.Readin
 	return offline, doctor.Check(ctx, host)
 }
 
-func lacking(needs []api.Requirement) int {
+func countProblems(needs []api.Requirement) int {
 	n := 0
 	for _, need := range needs {
 		if !need.Fine() {
@@ -116,16 +116,16 @@ func writeHealthJSON(s cli.Streams, needs []api.Requirement, offline []kits.Read
 		Fine    bool              `json:"fine"`
 		Checks  []api.Requirement `json:"checks"`
 		Offline []kits.Readiness  `json:"offline,omitempty"`
-	}{lacking(needs) == 0, needs, offline}, "")
+	}{countProblems(needs) == 0, needs, offline}, "")
 }
 
 // writeHealth prints a line for each check, and a solution below each problem.
 func writeHealth(s cli.Streams, needs []api.Requirement) error {
-	looks := s.Styles()
+	styles := s.Styles()
 	for _, n := range needs {
-		sign := looks.Paint(theme.Good, "ok")
+		sign := styles.Paint(theme.Good, "ok")
 		if !n.Fine() {
-			sign = looks.Paint(theme.Severe, "--")
+			sign = styles.Paint(theme.Severe, "--")
 		} else if n.Unchecked {
 			sign = "??"
 		}

@@ -42,57 +42,57 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf down\n  roboconf down Lamp",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return takeDown(cmd, s, h, args, volumes)
+			return runDown(cmd, s, h, args, volumes)
 		},
 	}
 
 	cmd.Flags().BoolVar(&volumes, "volumes", false,
 		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
 	reach.AddConfirm(cmd)
-	addLost(cmd)
+	addLostFlag(cmd)
 
 	return cmd
 }
 
 // runDown implements down and destroy. It removes the named or default deployment. If nothing is deployed, it handles
 // the volumes that an earlier deployment has left.
-func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, volumes bool) error {
+func runDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, volumes bool) error {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
 	}
 
-	what := h.DeployedAs(root, appdir.Of(args))
-	byDefault := len(args) == 0 && !reach.UsesLogin(what)
+	reference := h.DeployedAs(root, appdir.Of(args))
+	byDefault := len(args) == 0 && !reach.UsesLogin(reference)
 	if byDefault {
-		if what, err = defaultToRemove(cmd.Context(), s, h, what, volumes); err != nil {
+		if reference, err = defaultToRemove(cmd.Context(), s, h, reference, volumes); err != nil {
 			return err
 		}
 	}
 
-	d, disconnect, err := h.Connect(what, remote.Options{Progress: s.Report}, nil)
+	d, disconnect, err := h.Connect(reference, remote.Options{Progress: s.Report}, nil)
 	if err != nil {
 		return err
 	}
 
 	if !byDefault {
-		h.NameEnvironment(what, d)
+		h.NameEnvironment(reference, d)
 	}
 
 	reach.AnswerQuestions(cmd, s, d.Client)
 
-	err = remove(cmd.Context(), s, d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
+	err = removeDeployment(cmd.Context(), s, d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return errors.Join(err, disconnect())
 	}
 
-	s.Notify("nothing to undeploy: %s", notDeployed(d.Selector()))
-	return errors.Join(disconnect(), leaveVolumes(cmd, s, h, what, volumes))
+	s.Notify("nothing to undeploy: %s", notDeployedText(d.Selector()))
+	return errors.Join(disconnect(), handleLeftoverVolumes(cmd, s, h, reference, volumes))
 }
 
 // handleLeftoverVolumes lists the volumes that an earlier deployment has kept, or removes them if remove is set.
-func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string, remove bool) error {
-	dir, name := deployment.SplitReference(what)
+func handleLeftoverVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, reference string, remove bool) error {
+	dir, name := deployment.SplitReference(reference)
 	if !mayHaveVolumes(h, dir, name, remove) {
 		return nil
 	}
@@ -149,7 +149,7 @@ func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 }
 
 // removeDeployment removes the application, and prints the result.
-func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalRequest) error {
+func removeDeployment(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalRequest) error {
 	removal, err := d.Remove(ctx, q, s.Report)
 	switch {
 	case errors.Is(err, api.ErrMistaken):
@@ -187,20 +187,20 @@ func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalR
 
 // notDeployedText says that an application is not deployed on this host or in an environment. It does not mention other
 // deployments, because the user wants to remove something.
-func notDeployed(of appdir.Selector) i18n.Text {
-	what := cmp.Or(i18n.Raw(of.Application), "this folder")
-	if of.Environment == "" {
+func notDeployedText(selector appdir.Selector) i18n.Text {
+	what := cmp.Or(i18n.Raw(selector.Application), "this folder")
+	if selector.Environment == "" {
 		return i18n.Textf("%s is not deployed on this host", what)
 	}
-	return i18n.Textf("%s is not deployed in %s", what, of.Environment)
+	return i18n.Textf("%s is not deployed in %s", what, selector.Environment)
 }
 
 // defaultToRemove returns the reference to remove if the user has named none. current is the application of the current
 // folder. It may be returned even if it is not deployed, because the user may mean its volumes.
-func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here string, volumes bool) (string, error) {
+func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, current string, volumes bool) (string, error) {
 	scope, err := h.CurrentScope()
 	if err != nil || scope.HasLab() {
-		return here, nil // the removal repairs a damaged record
+		return current, nil // the removal repairs a damaged record
 	}
 
 	if f, found := scope.DefaultToRemove(); found {
@@ -209,15 +209,15 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here str
 	}
 
 	if lost := h.CheckLostState(ctx, scope); lost != nil {
-		if appdir.IsApplication(here) {
-			return here, nil
+		if appdir.IsApplication(current) {
+			return current, nil
 		}
 		return "", lost
 	}
 
 	all := slices.Concat(scope.Own, scope.Others)
-	if scope.Damaged != nil || len(all) == 0 || (volumes && appdir.IsApplication(here)) {
-		return here, scope.Damaged
+	if scope.Damaged != nil || len(all) == 0 || (volumes && appdir.IsApplication(current)) {
+		return current, scope.Damaged
 	}
 
 	dir, err := os.Getwd()
@@ -234,7 +234,7 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here str
 
 // addLostFlag adds --lost, which gives up hosts. Its value is a single string, so that it reaches the host of a manager
 // as it was typed.
-func addLost(cmd *cobra.Command) {
+func addLostFlag(cmd *cobra.Command) {
 	cmd.Flags().String("lost", "",
 		"give up these hosts, separated by commas, if they do not answer: they are gone for good")
 }
@@ -261,14 +261,14 @@ func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if _, environment := deployment.SplitReference(appdir.Of(args)); environment == "" {
 				return i18n.Errorf("name an environment with --at; roboconf down removes what runs on this host")
 			}
-			return takeDown(cmd, s, h, args, volumes)
+			return runDown(cmd, s, h, args, volumes)
 		},
 	}
 
 	cmd.Flags().BoolVar(&volumes, "volumes", false,
 		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
 	reach.AddConfirm(cmd)
-	addLost(cmd)
+	addLostFlag(cmd)
 
 	return cmd
 }

@@ -22,7 +22,7 @@ func TestInterruptedDestroySaysWhatIsLeft(t *testing.T) {
 	cancel()
 
 	var screen strings.Builder
-	err := remove(ctx, cli.Streams{Out: &screen, Err: &screen}, d, api.RemovalRequest{})
+	err := removeDeployment(ctx, cli.Streams{Out: &screen, Err: &screen}, d, api.RemovalRequest{})
 	const want = "machines may be left, and cost money; to remove them, run roboconf destroy shop --at staging again"
 	if err == nil || !strings.Contains(screen.String(), want) {
 		t.Errorf("%v: %s", err, &screen)

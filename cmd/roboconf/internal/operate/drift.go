@@ -48,14 +48,14 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				named = appdir.Of(args) // machines of an environment are only changed if the user names it
 			}
 
-			f, err := h.Choose(cmd.Context(), named)
+			d, err := h.Choose(cmd.Context(), named)
 			if err != nil {
 				return err
 			}
 
-			reach.AnswerQuestions(cmd, s, f.Client)
+			reach.AnswerQuestions(cmd, s, d.Client)
 
-			list, err := client.Get(cmd.Context(), f.Client, api.GetDrifts, api.None{})
+			list, err := client.Get(cmd.Context(), d.Client, api.GetDrifts, api.None{})
 			if err != nil {
 				return err
 			}
@@ -65,11 +65,11 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 					continue
 				}
 
-				if err := resolveDrifts(cmd.Context(), f, list, choice, *at); err != nil || choice != api.DriftReplace {
+				if err := resolveDrifts(cmd.Context(), d, list, choice, *at); err != nil || choice != api.DriftReplace {
 					return err
 				}
 
-				return awaitMachine(cmd.Context(), s, f, *at)
+				return awaitMachine(cmd.Context(), s, d, *at)
 			}
 
 			if format == "json" {
@@ -123,16 +123,16 @@ func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choi
 
 // awaitMachine waits until a new machine is in service and its importers use it. It prints the instances that have
 // failed. Other instances that are not started are ignored, because they may have been stopped before.
-func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path string) error {
-	if err := f.AwaitStarted(ctx); !errors.Is(err, api.ErrStuck) {
+func awaitMachine(ctx context.Context, s cli.Streams, d reach.Deployed, path string) error {
+	if err := d.AwaitStarted(ctx); !errors.Is(err, api.ErrStuck) {
 		return err
 	}
 
-	st, err := f.Status(ctx)
+	st, err := d.Status(ctx)
 	for _, i := range st.Instances {
 		if i.UpdateFailed ||
 			(!i.Started() && (strings.HasPrefix(i.Path+"/", path+"/") || (!i.Machine && i.Problem != ""))) {
-			fmt.Fprint(s.Out, s.Text(display.NotStarted(f.Selector(), i)))
+			fmt.Fprint(s.Out, s.Text(display.NotStarted(d.Selector(), i)))
 			err = cli.ErrProblems
 		}
 	}

@@ -54,7 +54,7 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			path, err := execTarget(ctx, s, d, args[0])
+			path, err := chooseExecInstance(ctx, s, d, args[0])
 			if err != nil {
 				return err
 			}
@@ -64,7 +64,7 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			ran := false
 			defer func() { finish(ran) }()
 
-			err = execute(ctx, s, d.Client, q, func(session *execwire.Session) {
+			err = runInInstance(ctx, s, d.Client, q, func(session *execwire.Session) {
 				keep()
 				ran = true
 				// The program may already have exited.
@@ -88,7 +88,7 @@ var errNoInstance = i18n.Errorf("name an instance first, such as web")
 
 // chooseExecInstance returns the path of the instance in which a command runs. It tells the user if the instance lacks
 // imports, or is one of several replicas.
-func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name string) (string, error) {
+func chooseExecInstance(ctx context.Context, s cli.Streams, d reach.Deployed, name string) (string, error) {
 	st, err := d.Status(ctx)
 	if err != nil {
 		return "", err
@@ -96,7 +96,7 @@ func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name strin
 
 	found, err := instancesNamed(st, name)
 	if err == nil {
-		err = checkCopies(st, name, found)
+		err = checkAreReplicas(st, name, found)
 	}
 
 	switch {
@@ -114,8 +114,8 @@ func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name strin
 }
 
 // runInInstance runs the command of a request with the user's streams. It calls onStarted once the session is open.
-func execute(
-	ctx context.Context, s cli.Streams, c *client.Client, q execwire.Request, started func(*execwire.Session),
+func runInInstance(
+	ctx context.Context, s cli.Streams, c *client.Client, q execwire.Request, onStarted func(*execwire.Session),
 ) error {
 	if size := terminalSize(s); size.Width > 0 {
 		q.Mode = execwire.Terminal
@@ -128,8 +128,8 @@ func execute(
 	}
 	defer session.Close()
 
-	started(session)
-	return attach(ctx, s, func(ctx context.Context, t client.Streams) (int, error) {
+	onStarted(session)
+	return attachStreams(ctx, s, func(ctx context.Context, t client.Streams) (int, error) {
 		go func() {
 			for {
 				select {
@@ -153,11 +153,11 @@ func openSession(ctx context.Context, c *client.Client, q execwire.Request) (*ex
 		_, err := c.Shell(ctx, api.ShellRequest{Path: q.Path, Command: command}, streams)
 		return err
 	}
-	return openOver(ctx, transport, q)
+	return openSessionOver(ctx, transport, q)
 }
 
 // openSessionOver opens a session over the given transport, and adds the path of the instance to an error.
-func openOver(ctx context.Context, transport execwire.Transport, q execwire.Request) (*execwire.Session, error) {
+func openSessionOver(ctx context.Context, transport execwire.Transport, q execwire.Request) (*execwire.Session, error) {
 	session, err := execwire.Open(ctx, transport, q)
 	if err != nil {
 		return nil, i18n.Errorf("%s: %w", q.Path, err)

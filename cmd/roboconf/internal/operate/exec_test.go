@@ -49,7 +49,7 @@ func TestShortNames(t *testing.T) {
 	} {
 		found, err := instancesNamed(st, name)
 		if err == nil {
-			err = checkCopies(st, name, found)
+			err = checkAreReplicas(st, name, found)
 		}
 
 		if (err == nil && found[0].Path != want) ||
@@ -66,7 +66,7 @@ func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 
 		f := &forwarder{name: "web", report: func(i18n.Text) {}}
 		f.status = func(context.Context) (api.Status, error) { return statusWith(states[min(len(tried), 3)]), nil }
-		f.open = func(_ context.Context, q execwire.Request) (*execwire.Session, error) {
+		f.openSession = func(_ context.Context, q execwire.Request) (*execwire.Session, error) {
 			tried = append(tried, q.Path)
 			if q.Path != "/w2/web" || q.Args[0] != "80" {
 				return nil, errors.New("closed")
@@ -74,7 +74,7 @@ func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 			return &execwire.Session{}, nil
 		}
 
-		_ = f.choose(t.Context())
+		_ = f.chooseInstance(t.Context())
 
 		if _, err := f.connect(t.Context(), 80); err != nil || slices.Index(tried, "/w2/web") != 3 {
 			t.Errorf("tried %v: %v", tried, err)

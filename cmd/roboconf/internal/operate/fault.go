@@ -64,7 +64,7 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 
-	f, err := h.ChooseToChange(cmd, s)
+	d, err := h.ChooseToChange(cmd, s)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
 		if err == nil {
-			err = client.Post(ctx, f.Client, api.PostFault, api.FaultRequest{Fault: what.Fault()})
+			err = client.Post(ctx, d.Client, api.PostFault, api.FaultRequest{Fault: what.Fault()})
 		}
 
 		if err != nil {
@@ -83,7 +83,7 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 		done = i18n.Textf("%s: done", line)
 	}
 
-	st, err := f.Status(ctx)
+	st, err := d.Status(ctx)
 	if err != nil {
 		return err
 	}
@@ -93,13 +93,13 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 	}
 
 	if len(st.Faults) == 0 {
-		s.Notify(i18n.Join("; ", done, i18n.Textf("%s has no active faults", f.Name)))
+		s.Notify(i18n.Join("; ", done, i18n.Textf("%s has no active faults", d.Name)))
 		return nil
 	}
 
 	var rows [][]string
 	for _, a := range st.Faults {
-		rows = append(rows, []string{a.Fault, display.Ago(a.Since), f.Selector().CommandWith("fault", a.Ends)})
+		rows = append(rows, []string{a.Fault, display.Ago(a.Since), d.Selector().CommandWith("fault", a.Ends)})
 	}
 
 	return s.Styles().Table(s.Out, s.Texts("FAULT", "SINCE", "TO END IT"), rows, nil)

@@ -59,20 +59,20 @@ func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			link := &redialer{
-				site:    d,
-				helpers: map[string]*execwire.Mux{},
-				dial:    func() (reach.Deployed, error) { return h.Choose(ctx, named) },
+				deployed: d,
+				helpers:  map[string]*execwire.Mux{},
+				dial:     func() (reach.Deployed, error) { return h.Choose(ctx, named) },
 			}
 
 			f := &forwarder{
 				name:        args[0],
 				anyInstance: len(args) > 1,
 				status:      link.status,
-				open:        link.open,
+				openSession: link.openSession,
 				report:      s.Report,
 			}
 
-			return forward(ctx, s, f, ports, showPassword)
+			return forwardPorts(ctx, s, f, ports, showPassword)
 		},
 	}
 
@@ -83,10 +83,10 @@ func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // redialer reconnects to a deployment after the connection was lost, for example because a laptop has slept.
 type redialer struct {
-	dial    func() (reach.Deployed, error)
-	mu      sync.Mutex
-	site    reach.Deployed
-	helpers map[string]*execwire.Mux // by instance path
+	dial     func() (reach.Deployed, error)
+	mu       sync.Mutex
+	deployed reach.Deployed
+	helpers  map[string]*execwire.Mux // by instance path
 }
 
 // status returns the status of the deployment. It reconnects first if the connection was lost.
@@ -94,10 +94,11 @@ func (r *redialer) status(ctx context.Context) (api.Status, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	st, err := r.site.Status(ctx)
+	st, err := r.deployed.Status(ctx)
 	if errors.Is(err, client.ErrConnection) || errors.Is(err, api.ErrEnded) {
-		if again, err := r.dial(); err == nil && again.Name == r.site.Name && again.Environment == r.site.Environment {
-			r.site = again
+		if again, err := r.dial(); err == nil && again.Name == r.deployed.Name &&
+			again.Environment == r.deployed.Environment {
+			r.deployed = again
 			return again.Status(ctx)
 		}
 	}
@@ -106,22 +107,22 @@ func (r *redialer) status(ctx context.Context) (api.Status, error) {
 }
 
 // openSession opens a session through the helper program of the request's instance.
-func (r *redialer) open(ctx context.Context, q execwire.Request) (*execwire.Session, error) {
-	helper, err := r.helperOf(ctx, q.Path)
+func (r *redialer) openSession(ctx context.Context, q execwire.Request) (*execwire.Session, error) {
+	helper, err := r.ensureHelper(ctx, q.Path)
 	if err != nil {
 		return nil, err
 	}
-	return openOver(ctx, helper.Run, q)
+	return openSessionOver(ctx, helper.Run, q)
 }
 
 // ensureHelper returns the helper program of an instance, and starts it unless it is running. The helper exits when ctx
 // is cancelled or its machine stops.
-func (r *redialer) helperOf(ctx context.Context, path string) (*execwire.Mux, error) {
+func (r *redialer) ensureHelper(ctx context.Context, path string) (*execwire.Mux, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if helper := r.helpers[path]; helper == nil || helper.Ended() {
-		session, err := openSession(ctx, r.site.Client, execwire.Request{Mode: execwire.Multiplex, Path: path})
+		session, err := openSession(ctx, r.deployed.Client, execwire.Request{Mode: execwire.Multiplex, Path: path})
 		if err != nil {
 			return nil, err
 		}
@@ -158,8 +159,8 @@ func parsePorts(args []string) (pairs []portPair, err error) {
 }
 
 // forwardPorts opens the local ports, prints how to use them, and relays their connections until ctx is cancelled.
-func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair, showPassword bool) error {
-	path, info, err := f.describe(ctx)
+func forwardPorts(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair, showPassword bool) error {
+	path, info, err := f.describeInstance(ctx)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // restartTimeout is how long a connection waits for a port that is closed.
-const restartTime = 20 * time.Second
+const restartTimeout = 20 * time.Second
 
 // forwarder relays connections to the instance that a name stands for, each through its own session. It keeps using the
 // same replica as long as that exists, because a debugger must reach the same process again.
@@ -25,21 +25,21 @@ type forwarder struct {
 	name        string
 	anyInstance bool // the user has named the ports, so a machine with several instances is accepted
 	status      func(context.Context) (api.Status, error)
-	open        func(context.Context, execwire.Request) (*execwire.Session, error)
+	openSession func(context.Context, execwire.Request) (*execwire.Session, error)
 	report      func(i18n.Text)
 
-	mu      sync.Mutex
-	path    string
-	failing bool // a failure was reported, and no connection has worked since
+	mu        sync.Mutex
+	path      string
+	isFailing bool // a failure was reported, and no connection has worked since
 }
 
 // describeInstance chooses the instance, and returns its path, port and URL.
-func (f *forwarder) describe(ctx context.Context) (path string, info execwire.Info, err error) {
-	if err := f.choose(ctx); err != nil {
+func (f *forwarder) describeInstance(ctx context.Context) (path string, info execwire.Info, err error) {
+	if err := f.chooseInstance(ctx); err != nil {
 		return "", info, err
 	}
 
-	session, err := f.open(ctx, execwire.Request{Mode: execwire.Describe, Path: f.path})
+	session, err := f.openSession(ctx, execwire.Request{Mode: execwire.Describe, Path: f.path})
 	if err != nil {
 		return "", info, err
 	}
@@ -50,7 +50,7 @@ func (f *forwarder) describe(ctx context.Context) (path string, info execwire.In
 
 // chooseInstance sets f.path to the best instance for the name. It keeps the current instance as long as that is
 // deployed and reachable.
-func (f *forwarder) choose(ctx context.Context) error {
+func (f *forwarder) chooseInstance(ctx context.Context) error {
 	st, err := f.status(ctx)
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func (f *forwarder) choose(ctx context.Context) error {
 		return err
 	}
 
-	if err := checkCopies(st, f.name, found); err != nil {
+	if err := checkAreReplicas(st, f.name, found); err != nil {
 		machine := machineOf(st, found[0])
 		elsewhere := func(i api.Instance) bool { return machineOf(st, i).Path != machine.Path }
 		if !f.anyInstance || slices.ContainsFunc(found, elsewhere) {
@@ -76,7 +76,7 @@ func (f *forwarder) choose(ctx context.Context) error {
 	stays := func(i api.Instance) bool {
 		return i.Path == f.path && i.Unreachable == nil && i.State != lifecycle.NotDeployed
 	}
-	next := prefer(found, stays)[0].Path
+	next := filterOrAll(found, stays)[0].Path
 	if f.path != "" && next != f.path {
 		f.report(i18n.Textf("new connections go to %s", next))
 	}
@@ -121,10 +121,10 @@ func (f *forwarder) serve(ctx context.Context, l net.Listener, port uint16) erro
 // connect opens a session to a port. It retries for restartTimeout, because the instance may be restarting or being
 // replaced.
 func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session, error) {
-	deadline := time.Now().Add(restartTime)
+	deadline := time.Now().Add(restartTimeout)
 	backoff := retry.NewBackoff(50*time.Millisecond, time.Second)
 	for {
-		session, err := f.try(ctx, port)
+		session, err := f.tryConnect(ctx, port)
 		if err == nil || time.Now().After(deadline) {
 			return session, err
 		}
@@ -133,30 +133,30 @@ func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session
 			return nil, err
 		}
 
-		_ = f.choose(ctx) // during a replacement, the name may match no instance
+		_ = f.chooseInstance(ctx) // during a replacement, the name may match no instance
 	}
 }
 
 // tryConnect makes one attempt to open a session to a port. It tells the user when connections begin to fail, and when
 // they work again.
-func (f *forwarder) try(ctx context.Context, port uint16) (*execwire.Session, error) {
+func (f *forwarder) tryConnect(ctx context.Context, port uint16) (*execwire.Session, error) {
 	f.mu.Lock()
 	q := execwire.Request{Mode: execwire.Connect, Path: f.path, Args: []string{strconv.Itoa(int(port))}}
 	f.mu.Unlock()
 
-	session, err := f.open(ctx, q)
+	session, err := f.openSession(ctx, q)
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
 	switch {
 	case ctx.Err() != nil:
-	case err != nil && !f.failing:
-		f.report(i18n.Textf("%s; connections wait up to %v", err, restartTime))
-	case err == nil && f.failing:
+	case err != nil && !f.isFailing:
+		f.report(i18n.Textf("%s; connections wait up to %v", err, restartTimeout))
+	case err == nil && f.isFailing:
 		f.report(i18n.Textf("%s accepts connections again", q.Path))
 	}
 
-	f.failing = err != nil
+	f.isFailing = err != nil
 	return session, err
 }

@@ -13,9 +13,11 @@ import (
 )
 
 // replicaNumberPattern matches the number that count and replicate add to the names in a path.
-var copyNumber = regexp.MustCompile(`[-_ ]?\d+(/|$)`)
+var replicaNumberPattern = regexp.MustCompile(`[-_ ]?\d+(/|$)`)
 
-func withoutNumbers(path string) string { return copyNumber.ReplaceAllString(path, "$1") }
+func withoutReplicaNumbers(path string) string {
+	return replicaNumberPattern.ReplaceAllString(path, "$1")
+}
 
 // instancesNamed returns the instances that a name stands for, with the best candidate first. The name is a path, the
 // last part of a path with or without the numbers of replicas, or a component. A machine stands for the innermost
@@ -23,21 +25,24 @@ func withoutNumbers(path string) string { return copyNumber.ReplaceAllString(pat
 func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 	name = strings.TrimSuffix(name, "/")
 	exact := func(i api.Instance) bool { return i.Path == name || strings.HasSuffix(i.Path, "/"+name) }
-	numbered := func(i api.Instance) bool { return name != "" && strings.HasSuffix(withoutNumbers(i.Path), "/"+name) }
+	numbered := func(i api.Instance) bool {
+		return name != "" &&
+			strings.HasSuffix(withoutReplicaNumbers(i.Path), "/"+name)
+	}
 	for _, matches := range []func(api.Instance) bool{
 		func(i api.Instance) bool { return exact(i) && !isNested(st, i) },
 		func(i api.Instance) bool { return numbered(i) && !isNested(st, i) },
 		exact, numbered, // a binding ranks after the program whose name it has
 		func(i api.Instance) bool { return name != "" && strings.EqualFold(i.Component, name) },
 	} {
-		named := filter(st.Instances, matches)
+		named := filterInstances(st.Instances, matches)
 		var found []api.Instance
-		for _, i := range prefer(named, func(i api.Instance) bool { return !i.Machine }) {
-			found = append(found, innermost(st, i)...)
+		for _, i := range filterOrAll(named, func(i api.Instance) bool { return !i.Machine }) {
+			found = append(found, innermostInstances(st, i)...)
 		}
 
 		if len(found) > 0 {
-			slices.SortStableFunc(found, func(a, b api.Instance) int { return unfitness(st, a) - unfitness(st, b) })
+			slices.SortStableFunc(found, func(a, b api.Instance) int { return sessionRank(st, a) - sessionRank(st, b) })
 			return found, nil
 		}
 	}
@@ -58,20 +63,20 @@ func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 
 // innermostInstances returns the instances without children on a machine. For any other instance, and for an empty
 // machine, it returns the instance itself. Jobs such as a backup count only on a machine that has nothing else.
-func innermost(st api.Status, of api.Instance) []api.Instance {
-	below := filter(st.Instances, func(i api.Instance) bool { return isBelow(i, of) })
-	if !of.Machine || len(below) == 0 {
-		return []api.Instance{of}
+func innermostInstances(st api.Status, instance api.Instance) []api.Instance {
+	below := filterInstances(st.Instances, func(i api.Instance) bool { return isBelow(i, instance) })
+	if !instance.Machine || len(below) == 0 {
+		return []api.Instance{instance}
 	}
 
-	below = prefer(below, func(i api.Instance) bool { return !i.Job })
-	return filter(below, func(i api.Instance) bool {
+	below = filterOrAll(below, func(i api.Instance) bool { return !i.Job })
+	return filterInstances(below, func(i api.Instance) bool {
 		return !slices.ContainsFunc(below, func(child api.Instance) bool { return isBelow(child, i) })
 	})
 }
 
 // sessionRank ranks a replica by how likely a session with it is to work and to last. A lower number is better.
-func unfitness(st api.Status, i api.Instance) int {
+func sessionRank(st api.Status, i api.Instance) int {
 	switch {
 	case i.Unreachable != nil || i.State == lifecycle.NotDeployed:
 		return 3
@@ -86,15 +91,15 @@ func unfitness(st api.Status, i api.Instance) int {
 
 // checkAreReplicas returns an error unless the instances are replicas of one program. Two databases of one server are
 // not.
-func checkCopies(st api.Status, name string, found []api.Instance) error {
-	found = prefer(found, func(i api.Instance) bool { return !isTemporary(st, i) })
+func checkAreReplicas(st api.Status, name string, found []api.Instance) error {
+	found = filterOrAll(found, func(i api.Instance) bool { return !isTemporary(st, i) })
 	first := found[0]
 	copies := true
 	paths := []string{first.Path}
 	for _, i := range found[1:] {
 		paths = append(paths, i.Path)
 		sameName := path.Base(i.Path) == path.Base(first.Path)
-		numbered := withoutNumbers(i.Path) == withoutNumbers(first.Path)
+		numbered := withoutReplicaNumbers(i.Path) == withoutReplicaNumbers(first.Path)
 		copies = copies && i.Component == first.Component && numbered && (sameName || !isNested(st, i))
 	}
 
@@ -116,22 +121,22 @@ func isNested(st api.Status, i api.Instance) bool {
 func isBelow(i, parent api.Instance) bool { return strings.HasPrefix(i.Path, parent.Path+"/") }
 
 // machineOf returns the innermost machine that contains an instance. For a machine, it returns the machine itself.
-func machineOf(st api.Status, of api.Instance) (machine api.Instance) {
+func machineOf(st api.Status, instance api.Instance) (machine api.Instance) {
 	for _, i := range st.Instances {
-		if i.Machine && (i.Path == of.Path || isBelow(of, i)) && len(i.Path) > len(machine.Path) {
+		if i.Machine && (i.Path == instance.Path || isBelow(instance, i)) && len(i.Path) > len(machine.Path) {
 			machine = i
 		}
 	}
 	return machine
 }
 
-func filter(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
+func filterInstances(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
 	return slices.DeleteFunc(slices.Clone(list), func(i api.Instance) bool { return !keep(i) })
 }
 
 // filterOrAll returns the instances that keep accepts, or the whole list if it accepts none.
-func prefer(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
-	if kept := filter(list, keep); len(kept) > 0 {
+func filterOrAll(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
+	if kept := filterInstances(list, keep); len(kept) > 0 {
 		return kept
 	}
 	return list

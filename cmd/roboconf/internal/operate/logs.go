@@ -64,9 +64,9 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 
-	f, err := h.Choose(ctx, o.site)
+	d, err := h.Choose(ctx, o.site)
 	if err == nil {
-		path = withSlash(ctx, f, path)
+		path = addLeadingSlash(ctx, d, path)
 	}
 
 	if path != "" && !strings.HasPrefix(path, "/") {
@@ -94,7 +94,7 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	}
 
 	q := api.LogQuery{Path: path, Actions: o.actions, Follow: o.follow, Stay: o.follow}
-	err = client.Stream(ctx, f.Client, api.GetLogs, q, write)
+	err = client.Stream(ctx, d.Client, api.GetLogs, q, write)
 
 	if o.follow && ctx.Err() != nil {
 		return nil // stopped with Ctrl-C
@@ -103,7 +103,7 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	if err == nil && !printed && o.actions {
 		s.Notify("nobody did anything yet")
 	} else if err == nil && !printed {
-		st, unread := f.Status(ctx)
+		st, unread := d.Status(ctx)
 		// an unreadable status is no error, because the log was read
 		if err := checkInstance(st, path); err != nil && unread == nil {
 			return err
@@ -121,7 +121,7 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 
 // addLeadingSlash adds the first slash to the path of an instance that lacks it, as the name of a service in Compose
 // does. It returns the path unchanged if no such instance exists.
-func withSlash(ctx context.Context, d reach.Deployed, path string) string {
+func addLeadingSlash(ctx context.Context, d reach.Deployed, path string) string {
 	if path == "" || strings.HasPrefix(path, "/") {
 		return path
 	}

@@ -29,7 +29,7 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf manage\n  roboconf manage --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, invalid := managedFromHere(s, h, all)
+			list, invalid := deploymentsToManage(s, h, all)
 			for _, f := range list {
 				if f.Environment == "" || f.Superseded {
 					continue
@@ -60,7 +60,7 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // deploymentsToManage returns the deployments whose managers the command should start, and an error for damaged
 // deployments. In the home folder it returns all of them, even if that folder has a model, because cron runs the
 // command there.
-func managedFromHere(s cli.Streams, h *reach.Host, all bool) ([]deployment.Record, error) {
+func deploymentsToManage(s cli.Streams, h *reach.Host, all bool) ([]deployment.Record, error) {
 	project := appdir.CurrentProject()
 	if all || project == nil || !project.HasModel || appdir.IsHome(".") {
 		root, err := deployment.Root(os.Getenv)

@@ -42,7 +42,7 @@ func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			_, list, err := orphansOf(cmd, s, h, what)
+			_, list, err := findOrphans(cmd, s, h, what)
 			if err := writeOrphans(s, format, list, err); err != nil {
 				return err
 			}
@@ -73,7 +73,7 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf clean --at staging\n  roboconf clean --at staging --lost shop-1a2b3c4d",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, list, listErr := orphansOf(cmd, s, h, appdir.Of(args))
+			d, list, listErr := findOrphans(cmd, s, h, appdir.Of(args))
 			q.Orphans = slices.DeleteFunc(list, func(o api.Orphan) bool { return !q.Allows(o) })
 			if err := writeOrphans(s, "text", q.Orphans, listErr); err != nil || len(q.Orphans) == 0 {
 				return cmp.Or(err, listErr)
@@ -103,11 +103,11 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // findOrphans returns the orphans of a deployment. If the application is not deployed, it looks for them through the
 // files of its environment.
-func orphansOf(
-	cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
+func findOrphans(
+	cmd *cobra.Command, s cli.Streams, h *reach.Host, reference string,
 ) (d reach.Deployed, list []api.Orphan, err error) {
-	d, err = h.FindDeployed(cmd.Context(), what)
-	dir, environment := deployment.SplitReference(what)
+	d, err = h.FindDeployed(cmd.Context(), reference)
+	dir, environment := deployment.SplitReference(reference)
 	if err == nil && environment != "" { // only the host of the manager knows whether it is deployed
 		_, err = client.Get(cmd.Context(), d.Client, api.GetApplications, api.None{})
 	}

@@ -69,8 +69,8 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-func listReleases(ctx context.Context, s cli.Streams, f reach.Deployed, format string) error {
-	list, err := client.Get(ctx, f.Client, api.GetReleases, api.None{})
+func listReleases(ctx context.Context, s cli.Streams, d reach.Deployed, format string) error {
+	list, err := client.Get(ctx, d.Client, api.GetReleases, api.None{})
 	switch {
 	case err != nil:
 		return err
@@ -81,7 +81,7 @@ func listReleases(ctx context.Context, s cli.Streams, f reach.Deployed, format s
 		return nil
 	}
 
-	f.Project.NameSources(ctx, list)
+	d.Project.NameSources(ctx, list)
 	head := s.Texts("RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES")
 	if slices.ContainsFunc(list, func(r api.Release) bool { return r.Origin.Commit != "" }) {
 		head = append(head, "COMMIT")

@@ -65,12 +65,12 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 		return i18n.Errorf("--page counts from 1, and needs --history with the number of runs on a page")
 	}
 
-	f, err := h.Choose(ctx, appdir.Named(args))
+	d, err := h.Choose(ctx, appdir.Named(args))
 	if err != nil {
 		return err
 	}
 
-	st, err := f.Status(ctx)
+	st, err := d.Status(ctx)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 		stopped = cli.ErrProblems
 	}
 
-	v, err := f.View(ctx)
+	v, err := d.View(ctx)
 	a := v.App.Automation
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 
 	var past []api.Record
 	if o.history > 0 {
-		if past, err = f.PastCommands(ctx, f.Name, o.history, o.page); err != nil {
+		if past, err = d.PastCommands(ctx, d.Name, o.history, o.page); err != nil {
 			return err
 		}
 	}
@@ -98,7 +98,7 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 	}
 
 	s = s.Cleaned()
-	if err := display.Rules(s, f.Selector(), a, st.Running, time.Now()); err != nil {
+	if err := display.Rules(s, d.Selector(), a, st.Running, time.Now()); err != nil {
 		return err
 	}
 
@@ -156,7 +156,7 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				given[name] = value
 			}
 
-			f, err := h.ChooseToChange(cmd, s)
+			d, err := h.ChooseToChange(cmd, s)
 			if err != nil {
 				return err
 			}
@@ -164,10 +164,10 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			name := strings.TrimSuffix(args[0], ".commands")
 
 			if o.plan {
-				return planRun(cmd.Context(), s, f, name, given)
+				return previewCommand(cmd.Context(), s, d, name, given)
 			}
 
-			return o.run(cmd.Context(), s, f, manager.RunCommand{
+			return o.run(cmd.Context(), s, d, manager.RunCommand{
 				Command: name,
 				Given:   given,
 				By:      cmp.Or(os.Getenv("USER"), ""),
@@ -184,8 +184,8 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // previewCommand prints the instructions of a script with the values of their variables, without running them.
-func planRun(ctx context.Context, s cli.Streams, f reach.Deployed, name string, given map[string]string) error {
-	lines, err := f.PreviewCommand(ctx, name, given)
+func previewCommand(ctx context.Context, s cli.Streams, d reach.Deployed, name string, given map[string]string) error {
+	lines, err := d.PreviewCommand(ctx, name, given)
 	if err != nil {
 		return i18n.Errorf("run %s: %w", name, err)
 	}
@@ -198,9 +198,9 @@ func planRun(ctx context.Context, s cli.Streams, f reach.Deployed, name string, 
 }
 
 // run runs a script of the folder commands, and prints its instructions when it has finished.
-func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op manager.RunCommand) error {
+func (o runOptions) run(ctx context.Context, s cli.Streams, d reach.Deployed, op manager.RunCommand) error {
 	s = s.Cleaned()
-	run, err := f.RunCommand(ctx, op)
+	run, err := d.RunCommand(ctx, op)
 	for _, l := range run.Lines {
 		s.Print("%s", l)
 	}
@@ -211,25 +211,25 @@ func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op
 	case err != nil:
 		return err
 	case o.wait > 0:
-		return o.await(ctx, s, f, run.ID)
+		return o.awaitStates(ctx, s, d, run.ID)
 	case len(run.Open) > 0:
-		s.Print("not yet in the requested state: %s; see %s, or run with --wait", somePaths(run.Open),
-			f.Selector().Command("status"))
+		s.Print("not yet in the requested state: %s; see %s, or run with --wait", formatFirstPaths(run.Open),
+			d.Selector().Command("status"))
 	}
 
 	return nil
 }
 
 // awaitStates waits for the states that a run of a script has requested, and prints the result.
-func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, id string) error {
+func (o runOptions) awaitStates(ctx context.Context, s cli.Streams, d reach.Deployed, id string) error {
 	within, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
 
-	open, err := client.Get(within, f.Client, api.GetResult, api.ResultQuery{Operation: id})
-	of := f.Selector()
+	open, err := client.Get(within, d.Client, api.GetResult, api.ResultQuery{Operation: id})
+	selector := d.Selector()
 	switch {
 	case err != nil && ctx.Err() == nil && within.Err() != nil:
-		s.Print("the requested states are not reached after %s; see %s", o.wait, of.Command("status"))
+		s.Print("the requested states are not reached after %s; see %s", o.wait, selector.Command("status"))
 		return cli.ErrProblems
 	case err != nil:
 		return i18n.Errorf("wait for the requested states: %w", err)
@@ -238,16 +238,16 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 		return nil
 	}
 
-	st, err := f.Status(ctx)
+	st, err := d.Status(ctx)
 	if err != nil {
 		return err
 	}
 
-	s.Print("not in the requested state: %s", somePaths(open))
+	s.Print("not in the requested state: %s", formatFirstPaths(open))
 
 	for _, i := range st.Instances {
 		if slices.Contains(open, i.Path) {
-			fmt.Fprint(s.Out, s.Text(display.NotStarted(of, i)))
+			fmt.Fprint(s.Out, s.Text(display.NotStarted(selector, i)))
 		}
 	}
 
@@ -255,7 +255,7 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 }
 
 // formatFirstPaths joins the first five paths of a list, and says how many more there are.
-func somePaths(paths []string) i18n.Text {
+func formatFirstPaths(paths []string) i18n.Text {
 	const limit = 5
 	if len(paths) > limit {
 		return i18n.Textf("%s and %d more", strings.Join(paths[:limit], ", "), len(paths)-limit)

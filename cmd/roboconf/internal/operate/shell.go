@@ -35,8 +35,8 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			return shell(cmd.Context(), s, d.Client, api.ShellRequest{
-				Path:    withSlash(cmd.Context(), d, args[0]),
+			return runShell(cmd.Context(), s, d.Client, api.ShellRequest{
+				Path:    addLeadingSlash(cmd.Context(), d, args[0]),
 				Command: args[1:],
 			})
 		},
@@ -46,23 +46,23 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-func shell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequest) error {
+func runShell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequest) error {
 	q.TerminalSize = terminalSize(s)
-	return attach(ctx, s, func(ctx context.Context, t client.Streams) (int, error) { return c.Shell(ctx, q, t) })
+	return attachStreams(ctx, s, func(ctx context.Context, t client.Streams) (int, error) { return c.Shell(ctx, q, t) })
 }
 
 // terminalSize returns the size of the user's terminal. It returns the zero size unless both input and output are a
 // terminal.
 func terminalSize(s cli.Streams) api.TerminalSize {
 	if out := cli.TerminalOf(s.Out); out != nil && cli.TerminalOf(s.In) != nil {
-		return sizeOf(out)
+		return sizeOrDefault(out)
 	}
 	return api.TerminalSize{}
 }
 
 // attachStreams calls run with the user's streams, for a program on a machine. A terminal is in raw mode until run
 // returns. A nonzero exit code is returned as a cli.ExitCode.
-func attach(ctx context.Context, s cli.Streams, run func(context.Context, client.Streams) (int, error)) error {
+func attachStreams(ctx context.Context, s cli.Streams, run func(context.Context, client.Streams) (int, error)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -75,7 +75,7 @@ func attach(ctx context.Context, s cli.Streams, run func(context.Context, client
 	in := cli.TerminalOf(s.In)
 	out := cli.TerminalOf(s.Out)
 	if in != nil && out != nil {
-		t.Sizes = sizesOf(ctx, out)
+		t.Sizes = watchTerminalSize(ctx, out)
 		was, err := term.MakeRaw(in.Fd()) // the machine handles every key itself
 		if err != nil {
 			return i18n.Errorf("use this terminal: %w", err)
@@ -92,7 +92,7 @@ func attach(ctx context.Context, s cli.Streams, run func(context.Context, client
 }
 
 // sizeOrDefault returns the size of a terminal, or 80 by 24 if it is unknown.
-func sizeOf(terminal *os.File) api.TerminalSize {
+func sizeOrDefault(terminal *os.File) api.TerminalSize {
 	if width, height, err := term.GetSize(terminal.Fd()); err == nil && width > 0 {
 		return api.TerminalSize{Width: width, Height: height}
 	}
@@ -100,10 +100,10 @@ func sizeOf(terminal *os.File) api.TerminalSize {
 }
 
 // watchTerminalSize sends the size of a terminal after each change, until ctx is cancelled.
-func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
+func watchTerminalSize(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
 	resized := make(chan os.Signal, 1)
 	sizes := make(chan api.TerminalSize)
-	signal.Notify(resized, resizes...)
+	signal.Notify(resized, resizeSignals...)
 	go func() {
 		defer signal.Stop(resized)
 
@@ -111,7 +111,7 @@ func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
 			select {
 			case <-resized:
 				pending = sizes
-			case pending <- sizeOf(terminal):
+			case pending <- sizeOrDefault(terminal):
 				pending = nil
 			case <-ctx.Done():
 				return

@@ -5,4 +5,4 @@ package operate
 import "os"
 
 // resizeSignals is empty, because this system has no signal for a resized terminal.
-var resizes []os.Signal
+var resizeSignals []os.Signal

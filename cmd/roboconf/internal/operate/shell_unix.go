@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// resizes are the signals for a resized terminal.
-var resizes = []os.Signal{syscall.SIGWINCH}
+// resizeSignals are the signals for a resized terminal.
+var resizeSignals = []os.Signal{syscall.SIGWINCH}

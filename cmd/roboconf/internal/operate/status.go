@@ -72,9 +72,9 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 		write = display.Usage
 	}
 
-	all, unread := o.read(ctx, h, args, s.Report)
-	if unread != nil && len(all) == 0 {
-		return unread
+	all, readErr := o.readStatuses(ctx, h, args, s.Report)
+	if readErr != nil && len(all) == 0 {
+		return readErr
 	}
 
 	if len(all) == 0 {
@@ -94,11 +94,11 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 		missing = missing || !display.Complete(st)
 	}
 
-	if unread != nil {
-		s.Notify("skipped: %v", unread)
+	if readErr != nil {
+		s.Notify("skipped: %v", readErr)
 	}
 
-	if missing || unread != nil {
+	if missing || readErr != nil {
 		return cli.ErrProblems
 	}
 
@@ -111,7 +111,7 @@ const pollTimeout = 2 * time.Second
 
 // readStatuses returns the status of the chosen deployments, and an error for the deployments that cannot be read. With
 // --wait, it polls until everything is started or the time is up.
-func (o statusOptions) read(
+func (o statusOptions) readStatuses(
 	ctx context.Context, h *reach.Host, args []string, progress func(i18n.Text),
 ) ([]api.Status, error) {
 	end := time.Now().Add(o.wait)
@@ -130,26 +130,26 @@ func (o statusOptions) read(
 		var all []api.Status
 
 		round, disconnect := context.WithCancel(ctx)
-		folders, err := o.choose(round, h, args)
-		if o.wait > 0 && len(folders) == 0 && err == nil {
+		deployments, err := o.chooseDeployments(round, h, args)
+		if o.wait > 0 && len(deployments) == 0 && err == nil {
 			err = i18n.Errorf("wait for the application: %w; start it with roboconf up", api.ErrNoDeployment)
 		}
 
-		good := len(folders) > 0
-		for _, f := range folders {
-			st, unread := f.Status(api.WithTimeout(ctx, timeout))
-			if err = errors.Join(err, unread); unread == nil {
+		good := len(deployments) > 0
+		for _, d := range deployments {
+			st, readErr := d.Status(api.WithTimeout(ctx, timeout))
+			if err = errors.Join(err, readErr); readErr == nil {
 				// suggested commands need the user's folder
-				if (f.Remote != nil || f.Manager != nil) && o.format == "text" {
-					st.Source = f.Source
+				if (d.Remote != nil || d.Manager != nil) && o.format == "text" {
+					st.Source = d.Source
 				}
 				if o.usage && st.Running && (display.Complete(st) || time.Until(end) < pollTimeout) {
-					err = errors.Join(err, addUsage(ctx, f, st.Instances))
+					err = errors.Join(err, addUsage(ctx, d, st.Instances))
 				}
 				all = append(all, st)
 			}
 
-			good = good && unread == nil && display.Complete(st)
+			good = good && readErr == nil && display.Complete(st)
 		}
 
 		disconnect()
@@ -171,7 +171,7 @@ func (o statusOptions) read(
 	}
 }
 
-func (o statusOptions) choose(ctx context.Context, h *reach.Host, args []string) ([]reach.Deployed, error) {
+func (o statusOptions) chooseDeployments(ctx context.Context, h *reach.Host, args []string) ([]reach.Deployed, error) {
 	if o.all {
 		return h.AllDeployed(ctx)
 	}

@@ -29,7 +29,7 @@ const exportScript = `cd "$1" && exec tar -czf - .`
 var importScript string
 
 // keptFilesExitCode is the exit code of importScript after it has printed the files that it did not replace.
-const keptFiles = 3
+const keptFilesExitCode = 3
 
 // folderScript runs a script on a folder of a machine. It returns an error for any exit code other than 0.
 type folderScript func(script string, in io.Reader, out io.Writer) (exit int, err error)
@@ -37,14 +37,14 @@ type folderScript func(script string, in io.Reader, out io.Writer) (exit int, er
 // volumeCopyCommands returns roboconf volume export and import.
 func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	list := []*cobra.Command{
-		withFolder(s, h, exportFolder, &cobra.Command{
+		setUpFolderCommand(s, h, exportFolder, &cobra.Command{
 			Use:   "export MACHINE FOLDER FILE",
 			Short: "Copy a folder of a machine to a file",
 			Long: "Writes a folder of a machine to FILE, as a tar archive with gzip. Only a complete one replaces FILE.\n" +
 				"Nothing is paused, so export the dumps of a database, not the files that it has open.",
 			Example: "  roboconf volume export --at prod /postgresql /var/backups/postgresql db.tgz",
 		}),
-		withFolder(s, h, importFolder, &cobra.Command{
+		setUpFolderCommand(s, h, importFolder, &cobra.Command{
 			Use:   "import MACHINE FOLDER FILE",
 			Short: "Add the files of an export to a folder of a machine",
 			Long: "Adds the files of an export to a folder of a machine. It replaces no file or folder that is there.\n" +
@@ -58,7 +58,7 @@ func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 }
 
 // setUpFolderCommand adds the arguments MACHINE FOLDER FILE to cmd, makes it call do with them, and returns cmd.
-func withFolder(
+func setUpFolderCommand(
 	s cli.Streams, h *reach.Host, do func(cli.Streams, folderScript, string) error, cmd *cobra.Command,
 ) *cobra.Command {
 	named := cmd.Flags().String("site", "", appdir.SiteUsage)
@@ -73,14 +73,15 @@ func withFolder(
 			return err
 		}
 
-		return do(s, scriptOn(cmd.Context(), d.Client, withSlash(cmd.Context(), d, args[0]), args[1]), args[2])
+		return do(s, newFolderScript(cmd.Context(), d.Client, addLeadingSlash(cmd.Context(), d, args[0]), args[1]),
+			args[2])
 	}
 
 	return cmd
 }
 
 // newFolderScript returns a folderScript that runs scripts on a machine, with folder as their argument.
-func scriptOn(ctx context.Context, c *client.Client, machine, folder string) folderScript {
+func newFolderScript(ctx context.Context, c *client.Client, machine, folder string) folderScript {
 	return func(script string, in io.Reader, out io.Writer) (int, error) {
 		var complaints strings.Builder
 		q := api.ShellRequest{Path: machine, Command: execwire.AsAgent(script, folder)}
@@ -143,7 +144,7 @@ func importFolder(s cli.Streams, run folderScript, file string) error {
 
 	var kept strings.Builder
 	exit, err := run(importScript, f, &kept)
-	if exit == keptFiles {
+	if exit == keptFilesExitCode {
 		s.Notify("imported %s, except for what exists with another content: %s", file,
 			strings.ReplaceAll(strings.TrimSpace(kept.String()), "\n", ", "))
 		return cli.ErrProblems

@@ -29,7 +29,7 @@ type compiler struct {
 	// programs are the Outputs that are files. It is nil if the step does not work in the container.
 	programs []string
 	// lastSave is the last save that was compiled, or 0.
-	has int
+	lastSave int
 	// results are the programs that were compiled for lastSave.
 	results []patch.File
 	failure error
@@ -60,14 +60,14 @@ if [ -f "$f" ]; then echo "$f"; elif [ -n "$(find "$f" -type f -newer "$begun")"
 done`, stage.Command, shellword.Join(slices.Sorted(maps.Keys(stage.Outputs))...))
 
 		if out, err := scratch.Run(ctx, script, nil); err == nil {
-			c.programs = lines(string(out))
+			c.programs = splitLines(string(out))
 		}
 	}()
 
 	return c
 }
 
-func lines(text string) []string {
+func splitLines(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
 }
 
@@ -81,39 +81,39 @@ func (c *compiler) close() {
 
 // compile applies the changes up to a save in the container, repeats the step, and returns the compiled programs. It
 // returns errNoCompiler if a full build is needed instead.
-func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch.File, error) {
+func (c *compiler) compile(ctx context.Context, save int, changes []change) ([]patch.File, error) {
 	<-c.ready
 
 	if len(c.programs) == 0 {
 		return nil, errNoCompiler
 	}
 
-	input, replaced, err := pack(changes)
+	input, replaced, err := packChanges(changes)
 	if len(replaced) == 0 || err != nil {
 		return c.results, cmp.Or(err, c.failure)
 	}
 
 	script := fmt.Sprintf("rm -rf %s && tar -xmf - -C / && cat >/dev/null && (%s\n) >&2 && tar -chf - %s",
 		shellword.Join(replaced...), c.Command, shellword.Join(c.programs...))
-	if len(script) > longestScript {
+	if len(script) > maxScriptLength {
 		return nil, errNoCompiler
 	}
 
 	var out []byte
 	out, c.failure = c.scratch.Run(ctx, script, input)
 	if c.failure == nil {
-		c.results, c.failure = c.unpack(out)
+		c.results, c.failure = c.unpackPrograms(out)
 	}
 
-	c.has = save
+	c.lastSave = save
 	return c.results, c.failure
 }
 
 // maxScriptLength keeps the arguments of rm below the lowest limit of any system (ARG_MAX in execve(2)).
-const longestScript = 120 << 10
+const maxScriptLength = 120 << 10
 
 // packChanges returns a tar archive of the changed files, and the paths of both the changed and the removed files.
-func pack(changes []change) (archive []byte, paths []string, err error) {
+func packChanges(changes []change) (archive []byte, paths []string, err error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 
@@ -121,7 +121,7 @@ func pack(changes []change) (archive []byte, paths []string, err error) {
 	err = w.WriteHeader(&tar.Header{Name: "tmp", Typeflag: tar.TypeDir, Mode: 0o1777})
 	for _, c := range changes {
 		for _, p := range c.Compiled {
-			f := c.as(p)
+			f := c.toPatchFile(p)
 			h := tar.Header{Name: f.Path[1:], Typeflag: tar.TypeSymlink, Mode: int64(f.Mode), Linkname: f.Target}
 			paths = append(paths, f.Path)
 
@@ -146,7 +146,7 @@ func pack(changes []change) (archive []byte, paths []string, err error) {
 
 // unpackPrograms reads the compiled programs from a tar archive, and gives them the paths and owners that they have in
 // the image.
-func (c *compiler) unpack(archive []byte) (files []patch.File, err error) {
+func (c *compiler) unpackPrograms(archive []byte) (files []patch.File, err error) {
 	r := tar.NewReader(bytes.NewReader(archive))
 	for _, name := range c.programs {
 		h, err := r.Next()

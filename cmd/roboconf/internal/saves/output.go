@@ -4,7 +4,7 @@ import "os"
 
 // ignoreJobOutput clears Migrate in the changes that the job may have written itself. Otherwise its output would run it
 // again, in an endless loop.
-func (t *task) ignoreOutput() {
+func (t *task) ignoreJobOutput() {
 	for i, c := range t.changes {
 		if c.MayBeOutput && !t.finishedBeforeChangeOf(c.file) {
 			t.changes[i].Migrate = false

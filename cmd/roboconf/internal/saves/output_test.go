@@ -34,7 +34,7 @@ func TestAJobDoesNotRunForItsOwnOutput(t *testing.T) {
 		effect := route.Effect{Migrate: true, MayBeOutput: c.writable}
 		job := task{Instance: c.job, changes: []change{{Effect: effect, file: c.file}}}
 
-		job.ignoreOutput()
+		job.ignoreJobOutput()
 		if job.changes[0].Migrate != c.runs {
 			t.Errorf("%s: the job runs: %t", name, !c.runs)
 		}

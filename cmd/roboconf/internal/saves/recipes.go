@@ -19,12 +19,12 @@ func isRecipe(r *route.Route) bool { return r.Recipe != nil }
 
 // FollowsSources reports whether the session handles the saves in the sources of recipes. Otherwise each such save
 // needs a plan.
-func (s *Session) FollowsSources() bool { return s.recipes.Load() }
+func (s *Session) FollowsSources() bool { return s.followsRecipes.Load() }
 
 // findPrograms asks the machines that have recipe sources for the folders of those sources, and stores the answer in
 // machine.programs. A machine whose instances have changed receives all saves again.
 func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 
 	hasSource := func(i Instance) bool {
@@ -34,7 +34,7 @@ func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
 		})
 	}
 
-	each(c.machines, func(m *machine) {
+	forEachParallel(c.machines, func(m *machine) {
 		if m.conn == nil || !slices.ContainsFunc(m.Instances, hasSource) {
 			return
 		}
@@ -44,28 +44,34 @@ func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
 		if m.err != nil {
 			m.close()
 		} else if !slices.Equal(before, m.programs) {
-			m.has = min(m.has, 1)
-			m.owed = true
+			m.receivedSave = min(m.receivedSave, 1)
+			m.needsSync = true
 		}
 	})
 }
 
 // recipeTask returns the task for an instance whose source is part of its recipe. It returns nil if the instance lacks
 // nothing, or if it cannot receive the changes now, which is recorded in r.
-func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, wanted bool) *task {
+func (c *copier) recipeTask(r *round, m *machine, i Instance, rt *route.Route, wanted bool) *task {
 	at := slices.IndexFunc(m.programs, func(p patch.Program) bool { return p.Path == i.Path })
-	t := &task{Instance: i, machine: m, route: of, changes: r.since(m.has, of), after: r.after}
+	t := &task{
+		Instance:     i,
+		machine:      m,
+		route:        rt,
+		changes:      r.changesSince(m.receivedSave, rt),
+		newAfterSave: r.handledSave,
+	}
 	switch {
-	case !c.changing && (i.Outdated || errors.Is(m.err, patch.ErrOlderAgent)):
+	case !c.inRollout && (i.Outdated || errors.Is(m.err, patch.ErrOlderAgent)):
 		r.Rebuild = r.Rebuild || wanted
 		return nil
-	case c.changing || m.conn == nil || at < 0:
-		m.owed = true
+	case c.inRollout || m.conn == nil || at < 0:
+		m.needsSync = true
 		if wanted {
 			r.Add(present.Waits, i.Path)
 		}
 		return nil
-	case !wanted && m.has != 0 && (len(t.changes) == 0 || r.awaitsPlan(t.changes)):
+	case !wanted && m.receivedSave != 0 && (len(t.changes) == 0 || r.awaitsPlan(t.changes)):
 		return nil
 	}
 
@@ -84,5 +90,5 @@ func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, w
 // awaitsPlan reports whether the plan that follows the last build will deliver all of the changes.
 func (r *round) awaitsPlan(changes []change) bool {
 	return slices.ContainsFunc(changes, func(c change) bool { return c.Rebuild }) &&
-		!slices.ContainsFunc(changes, func(c change) bool { return c.save > r.built })
+		!slices.ContainsFunc(changes, func(c change) bool { return c.save > r.builtSave })
 }

@@ -11,11 +11,11 @@ import (
 // Restore resets the files of some containers to their images, and restarts the programs whose files were different.
 func Restore(ctx context.Context, lab Lab, containers []string) error {
 	c := &copier{lab: lab}
-	r := &round{overtaken: func() bool { return false }, report: func(present.Save) {}}
-	if err := c.refresh(ctx); err != nil {
+	r := &round{isOvertaken: func() bool { return false }, report: func(present.Save) {}}
+	if err := c.refreshMachines(ctx); err != nil {
 		return err
 	}
-	defer each(c.machines, (*machine).close)
+	defer forEachParallel(c.machines, (*machine).close)
 
 	var tasks []*task
 	for _, m := range c.machines {
@@ -29,7 +29,7 @@ func Restore(ctx context.Context, lab Lab, containers []string) error {
 		}
 	}
 
-	c.run(ctx, r, tasks)
+	c.runTasks(ctx, r, tasks)
 
 	if len(r.Problems) > 0 {
 		return i18n.Errorf("%s", r.Line())

@@ -20,11 +20,11 @@ func setupHint(tasks []*task) i18n.Text {
 
 	t := tasks[at]
 	return i18n.Textf("%s was not restarted, because %s; %s = true in its recipe allows that",
-		t.Component, rerun(t.route.Setup), image.KeyWatchSetup)
+		t.Component, rerunWarning(t.route.Setup), image.KeyWatchSetup)
 }
 
 // rerunWarning returns a text that says which setup step a restart would run again.
-func rerun(s route.Setup) i18n.Text {
+func rerunWarning(s route.Setup) i18n.Text {
 	if s.Deletes {
 		return i18n.Textf("%s would run again, and seems to delete data", s.Name)
 	}
@@ -41,8 +41,8 @@ func (s *Session) CheckSteps(ctx context.Context, steps []api.Step) error {
 		return nil
 	}
 
-	s.turn.Lock()
-	defer s.turn.Unlock()
+	s.containersMu.Lock()
+	defer s.containersMu.Unlock()
 
 	machines, _, err := s.copier.lab.Machines(ctx)
 	for _, m := range machines {
@@ -51,7 +51,7 @@ func (s *Session) CheckSteps(ctx context.Context, steps []api.Step) error {
 			ends := func(step api.Step) bool { return step.Destroy && model.Within(i.Path, step.Path) }
 			if at >= 0 && slices.ContainsFunc(steps, ends) {
 				return i18n.Errorf("in %s, %s; to apply the plan anyway, run roboconf up in another terminal",
-					i.Component, rerun(deleting[at].Setup))
+					i.Component, rerunWarning(deleting[at].Setup))
 			}
 		}
 	}

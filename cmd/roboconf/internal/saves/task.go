@@ -19,23 +19,23 @@ import (
 // task is the part of a round for one instance.
 type task struct {
 	Instance
-	machine  *machine
-	route    *route.Route
-	changes  []change
-	after    int          // the changes after this save are new
-	programs []patch.File // the output of a compiler
+	machine      *machine
+	route        *route.Route
+	changes      []change
+	newAfterSave int          // the changes after this save are new
+	programs     []patch.File // the output of a compiler
 
 	// These flags record what the changes did. copied: a file was copied. mounted: a mounted file has changed.
 	// leftToProgram: the program reloads the file itself. withheld: a restart was withheld. compiled: a compiled
 	// program has changed. restarts: the program is restarted, or the job runs again.
-	copied, mounted, left, withheld, compiled, restarts bool
-	hidden, written                                     []string // files that were skipped, see patch.Result
-	outcome                                             patch.Outcome
-	err                                                 error
+	copied, mounted, leftToProgram, withheld, compiled, restarts bool
+	hidden, written                                              []string // files that were skipped, see patch.Result
+	outcome                                                      patch.Outcome
+	err                                                          error
 }
 
 // toPatchFile returns the current state of the changed file, for one of its locations in the container.
-func (c change) as(p dockerfile.ImageFile) patch.File {
+func (c change) toPatchFile(p dockerfile.ImageFile) patch.File {
 	f := patch.File{Path: p.Path, Owner: p.Owner}
 	switch info, err := os.Lstat(c.file); {
 	case c.removed || err != nil || !isFile(info.Mode()):
@@ -52,11 +52,11 @@ func (c change) as(p dockerfile.ImageFile) patch.File {
 }
 
 // copyTimeout limits the copy to a container, which may be paused.
-const copyLimit = time.Minute
+const copyTimeout = time.Minute
 
 // copyFiles copies the files of those tasks that belong to the machine, decides which of them restart, and runs the
 // commands that their changes require.
-func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
+func (m *machine) copyFiles(ctx context.Context, save int, tasks []*task) {
 	tasks = slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.machine != m })
 	if len(tasks) == 0 {
 		return
@@ -68,22 +68,22 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 		err    error
 	)
 
-	limited, cancel := context.WithTimeout(ctx, copyLimit)
+	limited, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 
-	if m.has == 0 {
+	if m.receivedSave == 0 {
 		undone, err = m.conn.Reset(limited)
 	}
 	if err == nil {
-		result, err = m.applyWhole(limited, tasks)
+		result, err = m.applyCompleteFiles(limited, tasks)
 	}
 
-	m.has = max(m.has, 1)
-	m.owed = false
+	m.receivedSave = max(m.receivedSave, 1)
+	m.needsSync = false
 
 	if err == nil { // otherwise it receives everything again with the next save
-		m.has = save
-		m.seen = save
+		m.receivedSave = save
+		m.seenSave = save
 	}
 
 	slices.Sort(result.Changed)
@@ -91,7 +91,7 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	for _, t := range tasks {
 		t.err = err
 		t.restarts = undone && !t.Job
-		for _, args := range t.decide(result) {
+		for _, args := range t.evaluateCopy(result) {
 			if t.err != nil { // a command needs the files, and the commands before it
 				break
 			}
@@ -101,7 +101,7 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 }
 
 // evaluateCopy sets the flags of the task from the result of the copy, and returns the commands that have to run.
-func (t *task) decide(result patch.Result) (commands [][]string) {
+func (t *task) evaluateCopy(result patch.Result) (commands [][]string) {
 	changed := func(name string) bool {
 		_, ok := slices.BinarySearch(result.Changed, name)
 		return ok
@@ -110,7 +110,7 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 	t.compiled = !t.Job && slices.ContainsFunc(t.programs, func(f patch.File) bool { return changed(f.Path) })
 
 	for _, c := range t.changes {
-		isNew := c.save > t.after
+		isNew := c.save > t.newAfterSave
 		arrived := isNew && (c.Mounted || len(c.Places) == 0)
 		t.mounted = t.mounted || (isNew && c.Mounted)
 		for _, p := range c.Places {
@@ -133,7 +133,7 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 
 		// A program that reloads itself may have exited because of a broken file. In any other case, its entry point
 		// must not run again.
-		t.left = t.left || c.Left
+		t.leftToProgram = t.leftToProgram || c.Left
 
 		t.withheld = t.withheld || (c.Withheld && (!t.Job || (t.route.Setup.Deletes && route.IsMigration(c.file))))
 		stuck := t.Failed && (t.Job || !t.Starting || (!c.Left && !c.Withheld))
@@ -154,13 +154,13 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 	return commands
 }
 
-const shownLines = 10
+const maxOutputLines = 10
 
-// nodeFrame matches the frames of Node.js itself. They would push the file and the line of an error out of view.
-var nodeFrame = regexp.MustCompile(`^\s+at (.* \()?node:`)
+// nodeFramePattern matches the frames of Node.js itself. They would push the file and the line of an error out of view.
+var nodeFramePattern = regexp.MustCompile(`^\s+at (.* \()?node:`)
 
 // addToReport adds what happened to the instance to the report of a save.
-func (t *task) report(s *present.Save) {
+func (t *task) addToReport(s *present.Save) {
 	if len(t.hidden) > 0 {
 		s.Fail("a volume or mount hides %s, so it was not copied", api.Few(t.hidden))
 	}
@@ -174,8 +174,8 @@ func (t *task) report(s *present.Save) {
 	case t.outcome.Failed():
 		s.Fail("%s: %s", t.Component, t.outcome.Cause)
 		if s.Output == nil {
-			own := slices.DeleteFunc(t.outcome.Lines, nodeFrame.MatchString)
-			s.Output = own[max(0, len(own)-shownLines):]
+			own := slices.DeleteFunc(t.outcome.Lines, nodeFramePattern.MatchString)
+			s.Output = own[max(0, len(own)-maxOutputLines):]
 		}
 	case t.Job && t.outcome.State != patch.Idle:
 		s.Add(present.Ran, t.Path)
@@ -186,7 +186,7 @@ func (t *task) report(s *present.Save) {
 	case t.Job:
 	case t.restarts:
 		s.Add(present.Waits, t.Path)
-	case t.left:
+	case t.leftToProgram:
 		s.Add(present.Left, t.Path)
 	case t.copied:
 		s.Add(present.Copied, t.Path)

@@ -21,67 +21,67 @@ import (
 )
 
 // fileStamp identifies a version of a file.
-type stamp struct {
+type fileStamp struct {
 	size, time int64
 	mode       fs.FileMode
-	sum        uint64 // a hash of the content; 0 until the file changes, and for a large file
+	hash       uint64 // a hash of the content; 0 until the file changes, and for a large file
 	emptied    bool   // the file had content, and is empty now
 }
 
-func stampOf(info fs.FileInfo) stamp {
-	return stamp{size: info.Size(), time: info.ModTime().UnixNano(), mode: info.Mode()}
+func stampOf(info fs.FileInfo) fileStamp {
+	return fileStamp{size: info.Size(), time: info.ModTime().UnixNano(), mode: info.Mode()}
 }
 
 // maxHashedSize is the size in bytes of the largest file whose content is hashed.
-const largestSummed = 4 << 20
+const maxHashedSize = 4 << 20
 
-var seed = maphash.MakeSeed()
+var hashSeed = maphash.MakeSeed()
 
 // restamp returns the current stamp of a file, and whether the file differs from s. It compares the content where both
 // hashes are known, because two saves can have the same time, and editors save unchanged text.
-func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
+func (s fileStamp) restamp(file string, info fs.FileInfo) (now fileStamp, changed bool) {
 	now = stampOf(info)
-	if info.Mode().IsRegular() && now.size <= largestSummed {
+	if info.Mode().IsRegular() && now.size <= maxHashedSize {
 		if content, err := os.ReadFile(file); err == nil {
-			now.sum = maphash.Bytes(seed, content) | 1
+			now.hash = maphash.Bytes(hashSeed, content) | 1
 		}
 	}
 
 	now.emptied = now.size == 0 && (s.size > 0 || s.emptied)
 
-	if s.sum != 0 && now.sum != 0 {
-		return now, s.sum != now.sum || s.mode != now.mode
+	if s.hash != 0 && now.hash != 0 {
+		return now, s.hash != now.hash || s.mode != now.mode
 	}
 
-	return now, !s.describes(info)
+	return now, !s.matches(info)
 }
 
 // matches reports whether a file still has the size, time and mode of the stamp.
-func (s stamp) describes(info fs.FileInfo) bool {
-	s.sum = 0
+func (s fileStamp) matches(info fs.FileInfo) bool {
+	s.hash = 0
 	s.emptied = false
 	return s == stampOf(info)
 }
 
 // sourceTree tracks the files of a source, which may be a single file. Its names are relative, with slashes.
-type tree struct {
+type sourceTree struct {
 	route.Source
-	single  bool             // the source is one of route.Route.Files
-	files   map[string]stamp // nil before the first scan
-	folders map[string]int64 // the modification time of the newest file in each folder
+	isSingleFile bool                 // the source is one of route.Route.Files
+	files        map[string]fileStamp // nil before the first scan
+	folders      map[string]int64     // the modification time of the newest file in each folder
 	// admits reports whether a file or folder belongs to the source.
-	admits func(name string, folder bool) bool
-	failed bool // the last scan has failed
-	// changed has the number of the last save of each file that has changed.
-	changed map[string]int
+	admits     func(name string, folder bool) bool
+	scanFailed bool // the last scan has failed
+	// lastSaveByFile has the number of the last save of each file that has changed.
+	lastSaveByFile map[string]int
 }
 
-func (t *tree) path(name string) string { return filepath.Join(t.Dir, filepath.FromSlash(name)) }
+func (t *sourceTree) path(name string) string { return filepath.Join(t.Dir, filepath.FromSlash(name)) }
 
 // update applies a burst of events, and returns the files that have changed and whether the whole source was scanned. A
 // single change of a known file needs no scan.
-func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, scanned bool, err error) {
-	scanned = b.All || t.failed
+func (t *sourceTree) update(ctx context.Context, b watch.Burst) (changed []string, scanned bool, err error) {
+	scanned = b.All || t.scanFailed
 	for _, file := range b.Paths {
 		scanned = scanned ||
 			(t.Git && slices.Contains([]string{".gitignore", gitfiles.IgnoreFile, "HEAD"}, filepath.Base(file)))
@@ -101,13 +101,13 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 			changed = append(changed, name)
 		case known && isFile(info.Mode()):
 			var differs bool
-			t.files[name], differs = old.next(file, info)
+			t.files[name], differs = old.restamp(file, info)
 			if differs {
 				changed = append(changed, name)
 			}
 		case !scanned:
 			isNew := err == nil &&
-				(name == "." || (t.admits(name, info.IsDir()) && (info.IsDir() || !draft.MatchString(name))))
+				(name == "." || (t.admits(name, info.IsDir()) && (info.IsDir() || !tempFilePattern.MatchString(name))))
 			scanned = known || wasFolder || isNew
 		}
 	}
@@ -121,8 +121,8 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 	return changed, false, nil
 }
 
-func (t *tree) stat(file string) (fs.FileInfo, error) {
-	if t.single {
+func (t *sourceTree) stat(file string) (fs.FileInfo, error) {
+	if t.isSingleFile {
 		return os.Stat(file)
 	}
 	return os.Lstat(file)
@@ -131,18 +131,18 @@ func (t *tree) stat(file string) (fs.FileInfo, error) {
 func isFile(mode fs.FileMode) bool { return mode.IsRegular() || mode&fs.ModeSymlink != 0 }
 
 // tempFilePattern matches the files that sed, GNOME's editors and others write before they replace the saved file.
-var draft = regexp.MustCompile(`(^|/)(sed\w{6}|4913|\.goutputstream-\w+)$|\.tmp([.\d]\w*\d\w*)*$|___jb_\w+___$`)
+var tempFilePattern = regexp.MustCompile(`(^|/)(sed\w{6}|4913|\.goutputstream-\w+)$|\.tmp([.\d]\w*\d\w*)*$|___jb_\w+___$`)
 
 // scan reads the whole source, updates the stamps, and returns the files that differ from the previous scan.
-func (t *tree) scan(ctx context.Context) (changed []string, err error) {
-	list, folders, err := t.list(ctx)
-	t.failed = err != nil
-	if t.failed {
+func (t *sourceTree) scan(ctx context.Context) (changed []string, err error) {
+	list, folders, err := t.listFiles(ctx)
+	t.scanFailed = err != nil
+	if t.scanFailed {
 		return nil, err
 	}
 
 	before := t.files
-	t.files = make(map[string]stamp, len(list))
+	t.files = make(map[string]fileStamp, len(list))
 
 	t.folders = make(map[string]int64, len(folders))
 	for _, name := range folders {
@@ -152,14 +152,14 @@ func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 	for _, f := range list {
 		s := before[f.Name]
 		differs := false
-		if before != nil && s == (stamp{}) && !f.Tracked && draft.MatchString(f.Name) {
+		if before != nil && s == (fileStamp{}) && !f.Tracked && tempFilePattern.MatchString(f.Name) {
 			continue
 		}
 
 		if before == nil {
 			s = stampOf(f.Info)
-		} else if !s.describes(f.Info) {
-			s, differs = s.next(t.path(f.Name), f.Info)
+		} else if !s.matches(f.Info) {
+			s, differs = s.restamp(t.path(f.Name), f.Info)
 		}
 
 		t.files[f.Name] = s
@@ -179,8 +179,8 @@ func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 }
 
 // listFiles returns the files and folders of the source, from git if possible. It also sets t.admits.
-func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
-	if info, err := t.stat(t.Dir); err != nil || !info.IsDir() || t.single {
+func (t *sourceTree) listFiles(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
+	if info, err := t.stat(t.Dir); err != nil || !info.IsDir() || t.isSingleFile {
 		t.admits = func(string, bool) bool { return false }
 		if err == nil && isFile(info.Mode()) {
 			files = []gitfiles.File{{Name: ".", Info: info}}
@@ -198,18 +198,18 @@ func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []strin
 		}
 	}
 
-	return t.walk(ctx)
+	return t.walkContext(ctx)
 }
 
 // toolFolders are folders that change without a save. They are only part of a build context because no ignore file
 // names them.
-var ofTools = []string{
+var toolFolders = []string{
 	".git", ".hg", ".idea", ".venv", "venv", "node_modules",
 	"__pycache__", ".pytest_cache", ".mypy_cache", ".ruff_cache",
 }
 
 // walkContext lists the files and folders of the build context that are not ignored. It also sets t.admits.
-func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
+func (t *sourceTree) walkContext(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
 	seen := dockerfile.Whole(t.Dir, "")
 	if t.Dockerfile != "" {
 		if seen, err = dockerfile.Open(t.Dir, t.Dockerfile); err != nil {
@@ -219,7 +219,8 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 
 	t.admits = func(name string, folder bool) bool {
 		base := path.Base(name)
-		if slices.Contains(t.Without, name) || (folder && slices.Contains(ofTools, base)) || textfile.IsStray(base) {
+		if slices.Contains(t.Without, name) ||
+			(folder && slices.Contains(toolFolders, base)) || textfile.IsStray(base) {
 			return false
 		}
 		return !seen.Ignores(name) || (folder && seen.MayKeepBelow(name))
@@ -249,7 +250,7 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 
 // foldersToWatch returns the folders in which changes of the source appear. The folders with the newest files come
 // first.
-func (t *tree) watched() (list []string) {
+func (t *sourceTree) foldersToWatch() (list []string) {
 	if len(t.folders) == 0 {
 		dir := t.Dir
 		for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {

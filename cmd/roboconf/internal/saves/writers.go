@@ -10,22 +10,22 @@ import (
 )
 
 // writeTimeout is how long a file may be empty or missing while it is saved. Editors and git first empty or remove it.
-const writeTime = time.Second
+const writeTimeout = time.Second
 
 // applyCompleteFiles copies the files of some tasks once no other process is writing them, because half a file would
 // crash the program. After writeTimeout, it copies them as they are.
-func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.Result, err error) {
-	patience, cancel := context.WithTimeout(ctx, writeTime)
+func (m *machine) applyCompleteFiles(ctx context.Context, tasks []*task) (result patch.Result, err error) {
+	writeCtx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 
 	for tick := time.Tick(10 * time.Millisecond); ; <-tick {
 		before, whole := scanSavedFiles(tasks)
-		last := patience.Err() != nil
+		last := writeCtx.Err() != nil
 		if !whole && !last {
 			continue
 		}
 
-		files := filesOf(tasks)
+		files := patchFilesOf(tasks)
 		earlier := result.Changed
 		if len(files) == 0 {
 			return result, nil
@@ -41,33 +41,33 @@ func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.R
 }
 
 // scanSavedFiles returns the stamps of the newly saved files, and whether all of them seem complete.
-func scanSavedFiles(tasks []*task) (stamps []stamp, whole bool) {
-	whole = true
+func scanSavedFiles(tasks []*task) (stamps []fileStamp, complete bool) {
+	complete = true
 	for _, t := range tasks {
 		for _, c := range t.changes {
-			if c.save <= t.after || c.removed {
+			if c.save <= t.newAfterSave || c.removed {
 				continue
 			}
 
-			var s stamp
+			var s fileStamp
 			if info, err := os.Lstat(c.file); err == nil {
 				s = stampOf(info)
 			}
 
 			stamps = append(stamps, s)
-			whole = whole && (s.size > 0 || !c.filled)
+			complete = complete && (s.size > 0 || !c.hadContent)
 		}
 	}
 
-	return stamps, whole
+	return stamps, complete
 }
 
 // patchFilesOf returns the changed files and the compiled programs of the tasks.
-func filesOf(tasks []*task) (files []patch.File) {
+func patchFilesOf(tasks []*task) (files []patch.File) {
 	for _, t := range tasks {
 		for _, c := range t.changes {
 			for _, p := range c.Places {
-				files = append(files, c.as(p))
+				files = append(files, c.toPatchFile(p))
 			}
 		}
 		files = append(files, t.programs...)

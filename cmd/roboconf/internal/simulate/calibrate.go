@@ -41,12 +41,12 @@ func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				named = deployment.In(appdir.Of(args), at)
 			}
 
-			f, err := h.Choose(cmd.Context(), named)
+			d, err := h.Choose(cmd.Context(), named)
 			if err != nil {
 				return err
 			}
 
-			return learnFrom(cmd.Context(), s, f)
+			return calibrateProfile(cmd.Context(), s, d)
 		},
 	}
 
@@ -57,33 +57,33 @@ func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // calibrateProfile updates the profile of an application with the durations that were measured in its deployment, and
 // prints what has changed.
-func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
-	st, err := f.Status(ctx)
+func calibrateProfile(ctx context.Context, s cli.Streams, d reach.Deployed) error {
+	st, err := d.Status(ctx)
 	if err != nil {
 		return err
 	}
 
 	if st.Recipes != deployment.Run {
 		return i18n.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, "+
-			"then roboconf up --recipes run", f.Name)
+			"then roboconf up --recipes run", d.Name)
 	}
 
-	events, err := history.Events(ctx, f.Client)
+	events, err := history.Events(ctx, d.Client)
 	if err != nil {
 		return err
 	}
 
 	learned := calibrate.Learn(events)
 	if len(learned) == 0 {
-		return i18n.Errorf("calibrate from %s: nothing was started yet", f.Name)
+		return i18n.Errorf("calibrate from %s: nothing was started yet", d.Name)
 	}
 
-	app, settings, err := appfiles.Runnable(s, f.Source)
+	app, settings, err := appfiles.Runnable(s, d.Source)
 	if err != nil {
 		return err
 	}
 
-	file := filepath.Join(f.Source, ".roboconf", "profile")
+	file := filepath.Join(d.Source, ".roboconf", "profile")
 	text, form, err := textfile.ReadFile(file)
 	switch {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
@@ -123,10 +123,10 @@ func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 	before, _ := calibrate.Predict(app, settings.Profile)
 	if after, starts := calibrate.Predict(app, p); started && starts {
 		s.Print("everything was started after %s; the simulation now predicts %s, before it predicted %s",
-			short(took), short(after), short(before))
+			roundToTenths(took), roundToTenths(after), roundToTenths(before))
 	}
 
 	return nil
 }
 
-func short(d time.Duration) time.Duration { return d.Round(100 * time.Millisecond) }
+func roundToTenths(d time.Duration) time.Duration { return d.Round(100 * time.Millisecond) }

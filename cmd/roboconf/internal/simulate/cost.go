@@ -12,7 +12,7 @@ import (
 )
 
 // describeCost returns a text that says what the machines of a simulated run would cost in an environment.
-func costOf(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Text, error) {
+func describeCost(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Text, error) {
 	e, err := environment.Read(dir, name)
 	if err != nil {
 		return "", err

@@ -22,16 +22,16 @@ import (
 )
 
 type lspOptions struct {
-	log   string
-	stdio bool
+	logFile string
+	stdio   bool
 	// clientPID is the process ID of the editor, as passed by vscode-languageclient.
-	client int
+	clientPID int
 	// otherTransports are the values of unsupportedTransportFlags.
-	elsewhere [3]string
+	otherTransports [3]string
 }
 
 // unsupportedTransportFlags are the flags with which vscode-languageclient selects other transports than stdio.
-var otherWays = [3]string{"socket", "pipe", "node-ipc"}
+var unsupportedTransportFlags = [3]string{"socket", "pipe", "node-ipc"}
 
 // LspCommand returns roboconf lsp.
 func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
@@ -52,12 +52,12 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	f := cmd.Flags()
-	f.StringVar(&o.log, "log", "", "append a debug log to this file")
+	f.StringVar(&o.logFile, "log", "", "append a debug log to this file")
 	f.BoolVar(&o.stdio, "stdio", true, "use the standard input and output; always on, some editors pass it")
-	f.IntVar(&o.client, "clientProcessId", 0, "exit when this process ends; some editors pass it")
+	f.IntVar(&o.clientPID, "clientProcessId", 0, "exit when this process ends; some editors pass it")
 
-	for i, way := range otherWays {
-		f.StringVar(&o.elsewhere[i], way, "", "")
+	for i, way := range unsupportedTransportFlags {
+		f.StringVar(&o.otherTransports[i], way, "", "")
 		if err := f.MarkHidden(way); err != nil {
 			panic(err) // the flag was just defined
 		}
@@ -69,8 +69,8 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // run serves the Language Server Protocol on the standard streams, until the editor exits.
 func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error {
-	for i, way := range otherWays {
-		if o.elsewhere[i] != "" {
+	for i, way := range unsupportedTransportFlags {
+		if o.otherTransports[i] != "" {
 			return i18n.Errorf("serve the editor: --%s is not supported, only the standard input and output; "+
 				"set the transport of the client to stdio", way)
 		}
@@ -81,10 +81,10 @@ func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error
 	}
 
 	logger := slog.New(slog.DiscardHandler)
-	if o.log != "" {
-		file, err := os.OpenFile(o.log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if o.logFile != "" {
+		file, err := os.OpenFile(o.logFile, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		if err != nil {
-			return i18n.Errorf("open the log %s: %w", o.log, cli.Cause(err))
+			return i18n.Errorf("open the log %s: %w", o.logFile, cli.Cause(err))
 		}
 		defer file.Close()
 		logger = slog.New(slog.NewTextHandler(file, nil))
@@ -95,7 +95,7 @@ func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error
 		Language: s.Language(),
 		Log:      logger,
 		Simulate: simulateText,
-		Parent:   o.client,
+		Parent:   o.clientPID,
 	})
 
 	switch {

@@ -32,9 +32,9 @@ type rolloutOptions struct {
 }
 
 // budgetOvertime is how long a simulation may continue after its budget is used up, for example to finish a rollback.
-const overtime = time.Second
+const budgetOvertime = time.Second
 
-func (o *rolloutOptions) flags(cmd *cobra.Command) {
+func (o *rolloutOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.from, "from", "", "simulate the rollout from the application in this folder to DIR")
 	cmd.Flags().StringVar(&o.to, "to", "", "with --from: use the rollout file and the values of this environment")
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "with --from: "+cli.AtOnceHelp)
@@ -44,7 +44,7 @@ func (o *rolloutOptions) flags(cmd *cobra.Command) {
 }
 
 // checkFlags returns an error for flags that the chosen kind of simulation would ignore.
-func (o rolloutOptions) check(cmd *cobra.Command) error {
+func (o rolloutOptions) checkFlags(cmd *cobra.Command) error {
 	names := []string{"from", "to", "at-once", "budget"}
 	format := i18n.Text("--%s needs the former files: add --from " +
 		"DIR")
@@ -62,7 +62,7 @@ func (o rolloutOptions) check(cmd *cobra.Command) error {
 
 // readTemplate returns the application in a folder as it runs in the environment of --to. It ignores the environment if
 // the folder does not have it, as the previous files may not.
-func (o rolloutOptions) read(s cli.Streams, dir string) (*template.Template, error) {
+func (o rolloutOptions) readTemplate(s cli.Streams, dir string) (*template.Template, error) {
 	if err := appdir.CheckFolder(dir); err != nil {
 		return nil, err
 	}
@@ -81,12 +81,12 @@ func (o rolloutOptions) read(s cli.Streams, dir string) (*template.Template, err
 
 // runRollout simulates the rollout from the application of --from to the application in dir, and prints the result.
 func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) error {
-	old, err := o.read(s, o.from)
+	old, err := o.readTemplate(s, o.from)
 	if err != nil {
 		return err
 	}
 
-	next, err := o.read(s, dir)
+	next, err := o.readTemplate(s, dir)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	want := plan.Want{App: next.App, Recipes: managerd.RecipesOf(next), Start: true, Resume: true, AtOnce: o.atOnce}
 
 	begun := time.Now()
-	settings.Abandon = func() bool { return o.budget > 0 && time.Since(begun) > o.budget+overtime }
+	settings.Abandon = func() bool { return o.budget > 0 && time.Since(begun) > o.budget+budgetOvertime }
 	result, err := cli.Interruptible(ctx, func() simulatedRollout {
 		scene := rehearsal.Between(old.App, settings, want)
 		scene.Enough = func() bool { return o.budget > 0 && time.Since(begun) > o.budget }

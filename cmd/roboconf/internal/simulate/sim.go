@@ -54,7 +54,7 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"  roboconf sim --from ../released --to prod .",
 		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.check(cmd); err != nil {
+			if err := o.checkFlags(cmd); err != nil {
 				return err
 			}
 
@@ -77,7 +77,7 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().StringVar(&o.prices, "prices",
 		"", "also tell what the machines of the run would cost in this environment, see roboconf push")
 	appdir.CompleteEnvironments(cmd, "prices")
-	o.flags(cmd)
+	o.addFlags(cmd)
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
 
 	return cmd
@@ -129,7 +129,7 @@ func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir s
 	}
 
 	if o.prices != "" {
-		text, err := costOf(h, report, workspace.ProjectOf(dir), o.prices)
+		text, err := describeCost(h, report, workspace.ProjectOf(dir), o.prices)
 		if err != nil {
 			return err
 		}

@@ -25,7 +25,7 @@ func writeTrace(s cli.Streams, t *trace.Trace) error {
 		if e.Problem {
 			reason = "! " + reason
 		}
-		line := fmt.Sprintf("%s %-24s %-31s %s", trace.Seconds(e.At), e.Path, s.Text(eventOf(e)), reason)
+		line := fmt.Sprintf("%s %-24s %-31s %s", trace.Seconds(e.At), e.Path, s.Text(describeEntry(e)), reason)
 		fmt.Fprintln(out, strings.TrimRight(line, " "))
 	}
 
@@ -40,7 +40,7 @@ var (
 )
 
 // describeEntry returns a short text that says what has happened in an entry of a trace.
-func eventOf(e trace.Entry) i18n.Text {
+func describeEntry(e trace.Entry) i18n.Text {
 	switch {
 	case e.Kind == trace.State && e.From == "":
 		return "[[trace]]new"

@@ -41,15 +41,15 @@ const (
 
 // smallSimulationBytes is the memory of a simulation up to which each core can afford to use five times as much, so
 // that garbage is collected less often.
-const smallWorld = 8 << 20
+const smallSimulationBytes = 8 << 20
 
 type testOptions struct {
-	time, overtime      time.Duration
-	stories             int
-	seed                uint64
-	stateful            []string
-	save, junit, format string
-	open, plain         bool
+	searchTime, overtime time.Duration
+	stories              int
+	seed                 uint64
+	stateful             []string
+	save, junit, format  string
+	open, plain          bool
 }
 
 // TestCommand returns roboconf test.
@@ -70,12 +70,12 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			switch given := cmd.Flags().Changed; {
 			case given("stories") && o.stories < 1:
 				return i18n.Errorf("--stories must be 1 or more")
-			case o.time <= 0:
+			case o.searchTime <= 0:
 				return i18n.Errorf("--time must be more than 0")
 			case o.open && o.format == "json":
 				return i18n.Errorf("--open and --format json cannot be used together")
 			case given("stories") && !given("time"):
-				o.time = 0
+				o.searchTime = 0
 			case !given("time"):
 				o.overtime = 10 * time.Minute
 			}
@@ -85,7 +85,7 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	f := cmd.Flags()
-	cli.DurationFlag(cmd, &o.time, "time", 20*time.Second,
+	cli.DurationFlag(cmd, &o.searchTime, "time", 20*time.Second,
 		"how long to search; without this flag, an incomplete search goes on for up to 10m")
 	f.IntVar(&o.stories, "stories", 0, "search this many stories instead, with the same result on every host")
 	f.Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
@@ -144,11 +144,11 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 		first = cmp.Or(first, &tui.Record{Name: string(f.Kind), Trace: f.Trace})
 	}
 
-	if err := o.write(s, result, dir); err != nil || result.OK() {
+	if err := o.writeResult(s, result, dir); err != nil || result.OK() {
 		return err
 	}
 
-	if o.open || (mayAsk && o.format == "text" && o.junit == "" && offerTimeline(ctx, s)) {
+	if o.open || (mayAsk && o.format == "text" && o.junit == "" && askOpenTimeline(ctx, s)) {
 		return cmp.Or(workbench.OpenRecord(ctx, s, h, dir, first, o.plain), cli.ErrProblems)
 	}
 
@@ -179,12 +179,12 @@ func (o testOptions) search(
 	switch {
 	case !cli.IsTerminal(s.Err):
 	case o.overtime > 0:
-		s.Notify("searching for %s, or up to %s if the directed stories need it", o.time, o.overtime)
-	case o.time > 0:
-		s.Notify("searching for up to %s", o.time)
+		s.Notify("searching for %s, or up to %s if the directed stories need it", o.searchTime, o.overtime)
+	case o.searchTime > 0:
+		s.Notify("searching for up to %s", o.searchTime)
 	}
 
-	if os.Getenv("GOGC") == "" && simulator.Memory(app) < smallWorld {
+	if os.Getenv("GOGC") == "" && simulator.Memory(app) < smallSimulationBytes {
 		defer debug.SetGCPercent(debug.SetGCPercent(400)) // stories leave much garbage; this saves a third of the time
 	}
 
@@ -194,8 +194,11 @@ func (o testOptions) search(
 			Simulation: settings,
 			Stories:    o.stories,
 			Stateful:   o.stateful,
-			Enough:     func() bool { return ctx.Err() != nil || (o.time > 0 && time.Since(begun) > o.time) },
-			Overtime:   func() bool { return ctx.Err() == nil && time.Since(begun) < o.overtime },
+			Enough: func() bool {
+				return ctx.Err() != nil ||
+					(o.searchTime > 0 && time.Since(begun) > o.searchTime)
+			},
+			Overtime: func() bool { return ctx.Err() == nil && time.Since(begun) < o.overtime },
 		})
 	})
 
@@ -280,7 +283,7 @@ func saveFinding(folder string, f *explore.Finding) (string, error) {
 }
 
 // writeResult prints the result of the test, and writes the JUnit report if one was requested.
-func (o testOptions) write(s cli.Streams, r explore.Result, dir string) (err error) {
+func (o testOptions) writeResult(s cli.Streams, r explore.Result, dir string) (err error) {
 	if o.format == "json" {
 		err = cli.WriteJSON(s.Out, r.JSON(), "")
 	} else {
@@ -301,7 +304,7 @@ func (o testOptions) write(s cli.Streams, r explore.Result, dir string) (err err
 
 // askOpenTimeline asks a user at a terminal whether to open the timeline. It does not ask in CI, because some CI
 // services have a terminal but no user.
-func offerTimeline(ctx context.Context, s cli.Streams) bool {
+func askOpenTimeline(ctx context.Context, s cli.Streams) bool {
 	return cli.TerminalOf(s.In) != nil && cli.TerminalWidth(s.Out) > 0 && os.Getenv("CI") == "" &&
 		cli.Confirm(ctx, s, "Open the first failure in the timeline?") == nil
 }

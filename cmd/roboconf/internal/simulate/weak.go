@@ -35,18 +35,18 @@ type weakOptions struct {
 
 // The time of the analysis grows with the square of the number of instances.
 const (
-	maxAnalyzed  = 1000 // larger applications are refused
-	slowAnalysis = 300  // the user is warned about larger applications
+	maxAnalyzedInstances  = 1000 // larger applications are refused
+	slowAnalysisInstances = 300  // the user is warned about larger applications
 )
 
 // wantsWeakPoints reports whether the flags ask for the analysis of weak points, and not for the simulation of one
 // change.
-func (o weakOptions) chosen() bool { return o.all || o.fix != "" }
+func (o weakOptions) wantsWeakPoints() bool { return o.all || o.fix != "" }
 
 // run analyzes the weak points of an application. It prints the report, or writes the fix that --fix names.
-func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what string) error {
-	options := weak.Options{Seed: o.seed, MaxInstances: maxAnalyzed}
-	dir, lastBackup, err := o.readDeployment(ctx, h, what, &options)
+func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named string) error {
+	options := weak.Options{Seed: o.seed, MaxInstances: maxAnalyzedInstances}
+	dir, lastBackup, err := o.readDeployment(ctx, h, named, &options)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what
 	if err != nil {
 		return err
 	}
-	if count > slowAnalysis {
+	if count > slowAnalysisInstances {
 		s.Notify("simulating the losses of %d instances; this can take several minutes", count)
 	}
 
@@ -85,12 +85,12 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case o.fix != "":
-		return o.apply(ctx, s, app, r)
+		return o.applyFix(ctx, s, app, r)
 	case o.format == "json":
 		return cli.WriteJSON(s.Out, r, "")
 	}
 	p := page{Streams: s}
-	p.report(r)
+	p.addReport(r)
 	return p.flush()
 }
 
@@ -136,7 +136,7 @@ func (o weakOptions) readDeployment(
 }
 
 // applyFix writes the fix that --fix names into the files of the application, and prints what it has changed.
-func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Application, r *weak.Report) error {
+func (o weakOptions) applyFix(ctx context.Context, s cli.Streams, app harden.Application, r *weak.Report) error {
 	var names []string
 	for _, f := range r.Fixes {
 		names = append(names, f.Name)
@@ -157,7 +157,7 @@ func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Applic
 		return err == nil
 	}
 
-	files, err := o.write(ctx, app, r.Fixes[at])
+	files, err := o.writeFix(ctx, app, r.Fixes[at])
 	if err != nil {
 		return err
 	}
@@ -167,14 +167,14 @@ func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Applic
 	}
 
 	p := page{Streams: s}
-	p.fix(r.Fixes[at])
-	p.add(0, i18n.Textf("Written, and not deployed yet: %s", strings.Join(files, ", ")))
+	p.addFix(r.Fixes[at])
+	p.addLines(0, i18n.Textf("Written, and not deployed yet: %s", strings.Join(files, ", ")))
 
 	return p.flush()
 }
 
 // writeFix edits the files of the application as a fix requires, and returns the names of the changed files.
-func (o weakOptions) write(ctx context.Context, app harden.Application, f weak.Fix) (files []string, err error) {
+func (o weakOptions) writeFix(ctx context.Context, app harden.Application, f weak.Fix) (files []string, err error) {
 	d, err := edit.Open(app.Dir)
 	if err != nil {
 		return nil, err
@@ -208,7 +208,7 @@ type page struct {
 const pageWidth = 80
 
 // addLines wraps the texts and adds them with an indentation. Continuation lines are indented by two more columns.
-func (p *page) add(indent int, texts ...i18n.Text) {
+func (p *page) addLines(indent int, texts ...i18n.Text) {
 	for _, text := range texts {
 		for k, line := range cell.Wrap(p.Text(text), pageWidth-indent-2) {
 			p.lines = append(p.lines, strings.Repeat(" ", indent+2*min(k, 1))+line)
@@ -217,10 +217,10 @@ func (p *page) add(indent int, texts ...i18n.Text) {
 }
 
 // addParagraph adds an empty line followed by the texts, unless there are none.
-func (p *page) paragraph(texts ...i18n.Text) {
+func (p *page) addParagraph(texts ...i18n.Text) {
 	if len(texts) > 0 {
 		p.lines = append(p.lines, "")
-		p.add(0, texts...)
+		p.addLines(0, texts...)
 	}
 }
 
@@ -231,46 +231,47 @@ func (p *page) flush() error {
 }
 
 // addReport adds the table of losses, the totals, the fixes and the guesses of a report.
-func (p *page) report(r *weak.Report) {
-	p.add(0, i18n.Textf("Weak points of %s %s: %d of %d losses.", r.Application, r.Place(), r.Weak(), len(r.Losses)))
+func (p *page) addReport(r *weak.Report) {
+	p.addLines(0, i18n.Textf("Weak points of %s %s: %d of %d losses.",
+		r.Application, r.Place(), r.Weak(), len(r.Losses)))
 
 	if len(r.Entries) > 0 {
-		p.paragraph(i18n.Textf("What visitors of %s notice after the loss of:", strings.Join(r.Entries, ", ")))
+		p.addParagraph(i18n.Textf("What visitors of %s notice after the loss of:", strings.Join(r.Entries, ", ")))
 	} else if len(r.Losses) > 0 {
-		p.paragraph("There is no port for visitors. What happens after the loss of:")
+		p.addParagraph("There is no port for visitors. What happens after the loss of:")
 	}
 
 	guesses := slices.Clone(r.Guesses)
 	for k, row := range r.Table(pageWidth, func(t i18n.Text) string { return p.Text(t) }, cell.Wrap) {
 		p.lines = append(p.lines, row...)
-		p.add(6, r.Notes(r.Losses[k])...)
+		p.addLines(6, r.Notes(r.Losses[k])...)
 		guesses = append(guesses, r.Losses[k].Guesses...)
 	}
 
-	p.paragraph(r.Totals()...)
+	p.addParagraph(r.Totals()...)
 
 	if r.Fixes != nil {
-		p.paragraph("These fixes have helped in a simulation. Add --fix NAME to write one:")
+		p.addParagraph("These fixes have helped in a simulation. Add --fix NAME to write one:")
 	}
 
 	for _, f := range r.Fixes {
-		p.fix(f)
+		p.addFix(f)
 	}
 
 	slices.Sort(guesses)
 	if len(guesses) > 0 {
-		p.paragraph("Guesses:")
+		p.addParagraph("Guesses:")
 	}
 
 	for _, g := range slices.Compact(guesses) {
-		p.add(2, r.Explain(g))
+		p.addLines(2, r.Explain(g))
 	}
 }
 
-func (p *page) fix(f weak.Fix) {
-	p.add(2, i18n.Textf("%s - %s", f.Name, f.Title()))
+func (p *page) addFix(f weak.Fix) {
+	p.addLines(2, i18n.Textf("%s - %s", f.Name, f.Title()))
 	for _, g := range f.Gains {
-		p.add(6, g.Words())
+		p.addLines(6, g.Words())
 	}
-	p.add(6, f.Cautions()...)
+	p.addLines(6, f.Cautions()...)
 }

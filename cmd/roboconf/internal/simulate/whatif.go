@@ -48,16 +48,16 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			switch {
 			case o.backup != "" && o.fix == "":
 				return i18n.Errorf("--fix backup and --backup PLACE need each other")
-			case !o.chosen():
+			case !o.wantsWeakPoints():
 				return cli.MinimumNArgs(1)(cmd, args)
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
-			case o.chosen() && len(args) > 1:
+			case o.wantsWeakPoints() && len(args) > 1:
 				return i18n.Errorf("--all and --fix take no change; leave out %s", strings.Join(args[1:], " "))
-			case o.chosen():
+			case o.wantsWeakPoints():
 				return o.run(cmd.Context(), s, h, args[0])
 			case len(args) == 1:
 				usage := help.In(s.Language()).Usage(cmd)
@@ -69,7 +69,7 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return i18n.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Reason())
 			}
 
-			outcome, started, err := try(cmd.Context(), s, h, args[0], o.seed, change)
+			outcome, started, err := simulateChange(cmd.Context(), s, h, args[0], o.seed, change)
 			if err != nil {
 				return err
 			}
@@ -115,10 +115,10 @@ func BeginsWithApplication(args []string) bool {
 
 // simulateChange simulates a change, starting from the state of the deployment or, if there is none, with everything
 // started. started is the number of started instances before the change.
-func try(
-	ctx context.Context, s cli.Streams, h *reach.Host, what string, seed uint64, change *scenario.Story,
+func simulateChange(
+	ctx context.Context, s cli.Streams, h *reach.Host, named string, seed uint64, change *scenario.Story,
 ) (o whatif.Outcome, started int, err error) {
-	now, dir, err := currentView(ctx, h, what)
+	view, dir, err := currentView(ctx, h, named)
 	if err != nil {
 		return o, 0, err
 	}
@@ -136,9 +136,9 @@ func try(
 
 	settings.Seed = seed
 
-	if now != nil { // the deployment has its own limits
-		settings.Limits = now.App.Automation.Limits
-		if slices.ContainsFunc(now.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
+	if view != nil { // the deployment has its own limits
+		settings.Limits = view.App.Automation.Limits
+		if slices.ContainsFunc(view.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
 			s.Notify("the present state is not known; the simulation begins with the last known one")
 		}
 	}
@@ -146,21 +146,21 @@ func try(
 	world := func() *simulator.World {
 		w := simulator.New(app, settings)
 
-		if now == nil {
+		if view == nil {
 			w.Do(manager.DeployAndStart{})
-			w.Settle(limit)
+			w.Settle(maxVirtualTime)
 			w.Do(manager.SetRule{Do: manager.Accept})
 			return w
 		}
 
 		var faults []string
-		for _, f := range now.Faults {
+		for _, f := range view.Faults {
 			faults = append(faults, f.Fault)
 		}
 
-		whatif.Complete(w, now.App.Instances)
-		whatif.Bring(w, now.App.Statuses, faults)
-		whatif.Steer(w, now.App.Automation)
+		whatif.Complete(w, view.App.Instances)
+		whatif.Bring(w, view.App.Statuses, faults)
+		whatif.Steer(w, view.App.Automation)
 
 		return w
 	}
@@ -182,16 +182,16 @@ func try(
 
 // currentView returns the current state of a deployment, which is found by folder or name, or nil if there is no
 // deployment. dir is the folder of its application.
-func currentView(ctx context.Context, h *reach.Host, named string) (now *api.View, dir string, err error) {
+func currentView(ctx context.Context, h *reach.Host, named string) (view *api.View, dir string, err error) {
 	what, err := h.ChooseReference(named)
 	if err != nil {
 		return nil, "", err
 	}
 
-	f, there, err := h.MaybeDeployed(ctx, what)
+	d, there, err := h.MaybeDeployed(ctx, what)
 	if !there {
 		return nil, what, err
 	}
-	v, err := f.View(ctx)
-	return &v, f.Source, err
+	v, err := d.View(ctx)
+	return &v, d.Source, err
 }

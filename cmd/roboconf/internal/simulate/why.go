@@ -30,9 +30,9 @@ import (
 )
 
 type whyOptions struct {
-	seed    uint64
-	format  string
-	pretend bool
+	seed     uint64
+	format   string
+	simulate bool
 }
 
 // WhyCommand returns roboconf why.
@@ -55,7 +55,7 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
-	cmd.Flags().BoolVar(&o.pretend, "simulate", false, "answer from a simulation, even if the application is deployed")
+	cmd.Flags().BoolVar(&o.simulate, "simulate", false, "answer from a simulation, even if the application is deployed")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
 	cli.CompleteWords(cmd, "format", "text", "json")
 
@@ -71,14 +71,14 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 
 	path = "/" + strings.TrimPrefix(path, "/") // the model accepts both forms, but a run needs the slash
 	dir := cmp.Or(named, appdir.Current())
-	if !o.pretend {
+	if !o.simulate {
 		var err error
 		if dir, err = h.ChooseReference(named); err != nil {
 			return err
 		}
 
-		if v, there, err := whyThere(ctx, h, dir, path); there || err != nil {
-			return o.answer(s, v, write, err)
+		if v, there, err := explainDeployed(ctx, h, dir, path); there || err != nil {
+			return o.printAnswer(s, v, write, err)
 		}
 	}
 
@@ -87,16 +87,17 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 		return err
 	}
 	if model.Find(app.Instances, path) == nil {
-		return i18n.Errorf("find %s in %s: no such instance; there are %s", path, dir, strings.Join(paths(app), ", "))
+		return i18n.Errorf("find %s in %s: no such instance; there are %s",
+			path, dir, strings.Join(firstInstancePaths(app), ", "))
 	}
 
 	settings.Seed = o.seed
 	v, err := explainInstance(ctx, app, settings, path)
-	return o.answer(s, v, write, err)
+	return o.printAnswer(s, v, write, err)
 }
 
 // printAnswer prints v unless err is set. It returns cli.ErrProblems if the instance is not started.
-func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, whyView) error, err error) error {
+func (o whyOptions) printAnswer(s cli.Streams, v whyView, write func(cli.Streams, whyView) error, err error) error {
 	if err != nil {
 		return err
 	}
@@ -118,14 +119,14 @@ func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, why
 
 // explainDeployed asks the deployment, which is found by folder or name, to explain an instance. found is false if
 // there is no deployment, or if a lab does not have the instance.
-func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView, there bool, err error) {
-	f, there, err := h.MaybeDeployed(ctx, what)
-	if !there {
+func explainDeployed(ctx context.Context, h *reach.Host, reference, path string) (v whyView, found bool, err error) {
+	d, found, err := h.MaybeDeployed(ctx, reference)
+	if !found {
 		return v, false, err
 	}
 
-	e, err := client.Get(ctx, f.Client, api.GetWhy, api.PathQuery{Path: path})
-	if errors.Is(err, api.ErrNoInstance) && f.Environment == "" {
+	e, err := client.Get(ctx, d.Client, api.GetWhy, api.PathQuery{Path: path})
+	if errors.Is(err, api.ErrNoInstance) && d.Environment == "" {
 		return v, false, nil
 	}
 	if err != nil {
@@ -138,7 +139,7 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 		Component: e.Component,
 		Parent:    model.Parent(path),
 		Needs:     []needView{},
-		Deployed:  f.Name,
+		Deployed:  d.Name,
 		State:     state,
 		Since:     &since,
 		Started:   e.Started(),
@@ -152,7 +153,7 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 	}
 
 	if e.Machine && v.Started {
-		err = v.addInstances(ctx, f.Client)
+		err = v.addInstances(ctx, d.Client)
 	}
 
 	return v, true, err
@@ -195,7 +196,7 @@ func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
 }
 
 // firstInstancePaths returns the paths of the first twelve instances, followed by "..." if there are more.
-func paths(app *model.Application) []string {
+func firstInstancePaths(app *model.Application) []string {
 	const limit = 12
 	var all []string
 	for path := range model.Walk(app.Instances) {
@@ -209,7 +210,7 @@ func paths(app *model.Application) []string {
 }
 
 // maxVirtualTime is the maximum virtual time of a simulated deployment.
-const limit = 24 * time.Hour
+const maxVirtualTime = 24 * time.Hour
 
 // whyView is the answer of roboconf why. It combines facts from the model and from a real or simulated run.
 type whyView struct {
@@ -251,7 +252,7 @@ func explainInstance(ctx context.Context, app *model.Application, o simulator.Op
 		Path:      path,
 		Component: i.Component,
 		Parent:    model.Parent(path),
-		Needs:     needs(app, i.Component, path),
+		Needs:     findNeeds(app, i.Component, path),
 		Reasons:   []i18n.Text{},
 		Advice:    []i18n.Text{},
 	}
@@ -259,7 +260,7 @@ func explainInstance(ctx context.Context, app *model.Application, o simulator.Op
 	deployed := func() *simulator.World {
 		w := simulator.New(app, o)
 		w.Do(manager.DeployAndStart{})
-		w.Settle(limit)
+		w.Settle(maxVirtualTime)
 		return w
 	}
 
@@ -271,7 +272,7 @@ func explainInstance(ctx context.Context, app *model.Application, o simulator.Op
 	answer := explain.Why(app.Graph, world.Statuses(), path)
 	v.Started = answer.State == lifecycle.DeployedStarted
 	if v.Started {
-		v.After = startOf(world.Trace(), path)
+		v.After = lastStartTime(world.Trace(), path)
 		return v, nil
 	}
 
@@ -299,7 +300,7 @@ func explainInstance(ctx context.Context, app *model.Application, o simulator.Op
 }
 
 // findNeeds returns the prefixes that the instance at path imports, each with the instances that export it.
-func needs(app *model.Application, component, path string) []needView {
+func findNeeds(app *model.Application, component, path string) []needView {
 	list := []needView{}
 	links := bind.Links(app)
 	for _, n := range bind.Needs(app.Graph, app.Graph.Component(component)) {
@@ -316,7 +317,7 @@ func needs(app *model.Application, component, path string) []needView {
 }
 
 // lastStartTime returns the virtual time of the instance's last start.
-func startOf(t *trace.Trace, path string) string {
+func lastStartTime(t *trace.Trace, path string) string {
 	at := ""
 	for e := range t.Since(0) {
 		if e.Kind == trace.State && e.Path == path && e.To == lifecycle.DeployedStarted.String() {

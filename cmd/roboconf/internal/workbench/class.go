@@ -34,7 +34,7 @@ func ClassCommand(s cli.Streams) *cobra.Command {
 			"The code and the table stay until --new. See docs/guides/teaching.md.",
 		Example: "  roboconf class\n  roboconf class workshop.exercises --new\n  roboconf class --address 127.0.0.1",
 		Args:    cli.MaximumNArgs(1),
-		RunE:    func(cmd *cobra.Command, args []string) error { return teach(cmd.Context(), s, args, o, plain) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return runClass(cmd.Context(), s, args, o, plain) },
 	}
 
 	cmd.Flags().BoolVar(&o.New, "new", false, "begin a class with a new code and an empty table")
@@ -42,13 +42,13 @@ func ClassCommand(s cli.Streams) *cobra.Command {
 		"the interface or IPv4 address that students reach (default: as last time, or that of the local network)")
 	cmd.Flags().Uint16Var(&o.Port, "port", 0, "the TCP port (default: as last time, or one from 17460 to 17467)")
 	AddPlain(cmd, &plain)
-	cmd.AddCommand(classShow(s))
+	cmd.AddCommand(classShowCommand(s))
 
 	return cmd
 }
 
 // findClass returns the course that the arguments name, and the file in which its class is stored.
-func classOf(args []string) (c *course.Course, file string, err error) {
+func findClass(args []string) (c *course.Course, file string, err error) {
 	if len(args) == 0 {
 		c = course.Own()
 	} else if c, err = openCourse(args[0]); err != nil {
@@ -59,8 +59,8 @@ func classOf(args []string) (c *course.Course, file string, err error) {
 }
 
 // runClass opens a class for students to join, and shows their progress until the trainer quits.
-func teach(ctx context.Context, s cli.Streams, args []string, o trainer.Options, plain bool) error {
-	c, file, err := classOf(args)
+func runClass(ctx context.Context, s cli.Streams, args []string, o trainer.Options, plain bool) error {
+	c, file, err := findClass(args)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func addressNotes(server *trainer.Server, all []class.Interface) (notes []i18n.T
 	return notes
 }
 
-func classShow(s cli.Streams) *cobra.Command {
+func classShowCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:     "show [FILE|DIR]",
@@ -137,7 +137,7 @@ func classShow(s cli.Streams) *cobra.Command {
 		Example: "  roboconf class show\n  roboconf class show --format csv > class.csv",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			_, file, err := classOf(args)
+			_, file, err := findClass(args)
 			if err != nil {
 				return err
 			}

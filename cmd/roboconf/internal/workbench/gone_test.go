@@ -25,7 +25,7 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 	file := filepath.Join(dir, ".roboconf", "environments", "gone.properties")
 	clitest.Write(t, file, "target = here\n")
 
-	run, err := (&labs{host: reachtest.Host(), attached: true}).environment("gone").Open(t.Context(), dir,
+	run, err := (&labs{host: reachtest.Host(), attached: true}).environmentLab("gone").Open(t.Context(), dir,
 		func(i18n.Text) {})
 	if err == nil {
 		err = os.Remove(file)
@@ -35,7 +35,7 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	out, err := preflight(t.Context(), reachtest.Host(), dir)
+	out, err := runPreflight(t.Context(), reachtest.Host(), dir)
 	if err := errors.Join(err, run.End()(t.Context(), func(i18n.Text) {})); err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ type joinFlags struct {
 	leave      bool
 }
 
-func (f *joinFlags) add(cmd *cobra.Command) {
+func (f *joinFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.code, "join", "", "join the class with this code; the trainer gets your name and progress")
 	cmd.Flags().StringVar(&f.name, "name", "",
 		"your name in the class (default: as last time, or that of your account)")
@@ -36,7 +36,7 @@ func (f *joinFlags) add(cmd *cobra.Command) {
 // completeClassCode reassembles a class code that was typed with spaces, from its first part and some of the arguments.
 // It returns the code and the remaining arguments. If no combination is a valid code, all arguments count as part of
 // it.
-func wholeCode(start string, args []string) (code string, rest []string) {
+func completeClassCode(start string, args []string) (code string, rest []string) {
 	if start == "" {
 		return "", args
 	}
@@ -55,7 +55,7 @@ func wholeCode(start string, args []string) (code string, rest []string) {
 
 // joinOrLeave joins or leaves a class if the flags ask for that. open tells whether the workbench should be opened
 // afterwards.
-func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain bool) (open bool, err error) {
+func (f *joinFlags) joinOrLeave(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain bool) (open bool, err error) {
 	switch joins := cmd.Flags().Changed("join"); {
 	case joins && f.leave:
 		return false, i18n.Errorf("give either --join or --leave")
@@ -65,7 +65,7 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 		return true, nil
 	}
 
-	client, err := studentOf(c)
+	client, err := newStudentClient(c)
 	if err != nil {
 		return false, err
 	}
@@ -116,8 +116,8 @@ func exerciseNames(c *course.Course) (names []string) {
 
 // newStudentClient returns the client that reports the user's progress in a course to a class, including earlier
 // results.
-func studentOf(c *tui.Course) (*student.Client, error) {
-	desk, err := deskOf(c.Course)
+func newStudentClient(c *tui.Course) (*student.Client, error) {
+	desk, err := openDesk(c.Course)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func studentOf(c *tui.Course) (*student.Client, error) {
 func attendClass(ctx context.Context, cfg *tui.Config) (stop func()) {
 	stopClient := func() {}
 	connect := func(c *tui.Course) *tui.Course {
-		client, err := studentOf(c)
+		client, err := newStudentClient(c)
 		if err != nil { // opening an exercise reports the error
 			return c
 		}

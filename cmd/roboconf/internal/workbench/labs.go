@@ -42,19 +42,19 @@ type labs struct {
 	attached bool
 	standby  server.Standby
 
-	mu   sync.Mutex
-	open []*lab.Run
+	mu     sync.Mutex
+	opened []*lab.Run
 }
 
 // startStandbyManager starts a manager in advance, while the user chooses a lab.
-func (l *labs) prepare() {
+func (l *labs) startStandbyManager() {
 	if own, err := l.host.Program(""); err == nil && !l.attached { // opening the lab reports an error
 		l.standby.Start(own)
 	}
 }
 
 // availableLabs returns the kinds of labs on this host.
-func (l *labs) offer() []tui.Lab {
+func (l *labs) availableLabs() []tui.Lab {
 	var all []tui.Lab
 	for _, k := range l.host.Labs() {
 		flags := []string{"--machines", string(k.Machines)}
@@ -62,7 +62,7 @@ func (l *labs) offer() []tui.Lab {
 			flags = append(flags, "--recipes", k.Recipes)
 		}
 
-		open := l.opener(k.Machines, k.Recipes)
+		open := l.newLabOpener(k.Machines, k.Recipes)
 		all = append(all, tui.Lab{
 			Name:       k.Name,
 			Key:        k.Key,
@@ -83,13 +83,13 @@ func (l *labs) offer() []tui.Lab {
 }
 
 // environmentLab returns the tui.Lab that opens and finds the deployment in an environment.
-func (l *labs) environment(name string) tui.Lab {
+func (l *labs) environmentLab(name string) tui.Lab {
 	e := tui.Lab{Name: name, Title: i18n.Raw(name), Environment: name, DriftEvery: time.Minute}
 	e.File = config.Path(config.Environments, name)
 	e.Open = func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
 		opened, err := l.connect(ctx, deployment.In(dir, name), api.ManagerRequest{Keep: true}, progress)
 		if api.Arg(err, api.ArgInstalls) != "" {
-			err = l.unprepared(ctx, deployment.In(dir, name))
+			err = l.unpreparedError(ctx, deployment.In(dir, name))
 		}
 		return opened, err
 	}
@@ -98,7 +98,8 @@ func (l *labs) environment(name string) tui.Lab {
 		ctx, cancel := context.WithTimeout(ctx, 3*api.AnswerTimeout) // the user is not waiting for it
 		defer cancel()
 		st, err := l.host.StatusIn(ctx, dir, name)
-		return l.found(e, deployment.In(dir, name), st), err == nil && slices.ContainsFunc(st.Instances, isDeployed)
+		return l.describeDeployment(e, deployment.In(dir, name), st), err == nil &&
+			slices.ContainsFunc(st.Instances, isDeployed)
 	}
 
 	return e
@@ -106,7 +107,7 @@ func (l *labs) environment(name string) tui.Lab {
 
 // unpreparedError returns a *live.Unprepared error with the plan for an environment whose server must be prepared
 // first. If that plan cannot be made or is refused, it returns the reason instead.
-func (l *labs) unprepared(ctx context.Context, reference string) error {
+func (l *labs) unpreparedError(ctx context.Context, reference string) error {
 	d, disconnect, err := l.host.Connect(reference, remote.Options{Quiet: true}, nil)
 	if err != nil {
 		return err
@@ -127,7 +128,7 @@ func (l *labs) unprepared(ctx context.Context, reference string) error {
 }
 
 // newLabOpener returns the function that opens a lab with the given kind of machines and recipes.
-func (l *labs) opener(
+func (l *labs) newLabOpener(
 	machines platform.Kind, recipes string,
 ) func(context.Context, string, func(i18n.Text)) (live.Lab, error) {
 	return func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
@@ -156,19 +157,19 @@ func (l *labs) connect(
 	opening, opened := context.WithCancel(ctx)
 	defer opened()
 
-	far := remote.Options{Quiet: true, Progress: func(text i18n.Text) {
+	remoteOptions := remote.Options{Quiet: true, Progress: func(text i18n.Text) {
 		if progress != nil && opening.Err() == nil { // later, the terminal shows what the gateway reports
 			progress(text)
 		}
 	}}
 
-	here := func(g *server.Gateway) {
+	adjustGateway := func(g *server.Gateway) {
 		g.Waiting = l.standby.Take()
 		g.Folder = true
 		q.Attached = l.attached
 	}
 
-	d, disconnect, err := l.host.Connect(reference, far, here)
+	d, disconnect, err := l.host.Connect(reference, remoteOptions, adjustGateway)
 	if err != nil {
 		return nil, err
 	}
@@ -185,10 +186,16 @@ func (l *labs) connect(
 	}
 
 	if dir, name := deployment.SplitReference(reference); name != "" {
-		in.Changes = changesIn(dir, name)
+		in.Changes = newChangeReader(dir, name)
 	}
 
-	addImages(&in, imaging.Build{Host: l.host, To: d, Dir: d.Source, Environment: d.Environment, Choices: q.Choices})
+	addImageHooks(&in, imaging.Build{
+		Host:        l.host,
+		To:          d,
+		Dir:         d.Source,
+		Environment: d.Environment,
+		Choices:     q.Choices,
+	})
 
 	in.ShareKeys = func(ctx context.Context, missing []string) error {
 		_, err := imaging.ShareSealingKeys(ctx, d.Client, missing)
@@ -207,7 +214,7 @@ func (l *labs) connect(
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	l.open = append(l.open, run)
+	l.opened = append(l.opened, run)
 	return run, nil
 }
 
@@ -225,7 +232,7 @@ func readStatus(ctx context.Context, h *reach.Host, f deployment.Record) (api.St
 
 // findDeployments returns the deployments of a folder whose state is stored on this host. It leaves out deployments
 // that are known to have no deployed instance.
-func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployment) {
+func (l *labs) findDeployments(ctx context.Context, dir string) (list []tui.Deployment) {
 	for _, f := range l.host.DeploymentsOf(dir) {
 		within, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 		st, err := readStatus(within, l.host, f)
@@ -233,9 +240,9 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 		switch {
 		case err == nil && !slices.ContainsFunc(st.Instances, isDeployed):
 		case f.Environment != "":
-			list = append(list, l.found(l.environment(f.Environment), f.Reference(), st))
+			list = append(list, l.describeDeployment(l.environmentLab(f.Environment), f.Reference(), st))
 		default:
-			list = append(list, l.found(l.labOf(f), f.Reference(), st))
+			list = append(list, l.describeDeployment(l.labKindOf(f), f.Reference(), st))
 		}
 	}
 
@@ -243,19 +250,19 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 }
 
 // labKindOf returns the kind of lab that best matches a deployment of this host.
-func (l *labs) labOf(f deployment.Record) tui.Lab {
+func (l *labs) labKindOf(f deployment.Record) tui.Lab {
 	found := -1
 	for i, k := range l.host.Labs() {
 		if k.Machines == f.Machines && (found < 0 || k.Recipes == f.Recipes) {
 			found = i
 		}
 	}
-	return l.offer()[max(found, 0)]
+	return l.availableLabs()[max(found, 0)]
 }
 
 // describeDeployment returns a deployment as the terminal lists it. The terminal can only attach to it if its manager
 // is running, because starting a manager may change machines.
-func (l *labs) found(in tui.Lab, reference string, st api.Status) tui.Deployment {
+func (l *labs) describeDeployment(in tui.Lab, reference string, st api.Status) tui.Deployment {
 	d := tui.Deployment{Lab: in, Rollout: st.Rollout}
 	if st.Running && st.Version != "" {
 		d.Attach = func(ctx context.Context) (live.Lab, error) {
@@ -266,12 +273,12 @@ func (l *labs) found(in tui.Lab, reference string, st api.Status) tui.Deployment
 }
 
 // closeAll closes the labs that are still open. Their machines keep running until roboconf down.
-func (l *labs) leave(ctx context.Context) error {
+func (l *labs) closeAll(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	var err error
-	for _, run := range l.open {
+	for _, run := range l.opened {
 		err = errors.Join(err, run.Leave()(ctx, func(i18n.Text) {}))
 		run.Wait()
 	}
@@ -281,7 +288,7 @@ func (l *labs) leave(ctx context.Context) error {
 
 // newChangeReader returns a function that reads the changes that an environment makes to the model. It ignores errors,
 // because the plan reports them.
-func changesIn(dir, name string) func() lab.Change {
+func newChangeReader(dir, name string) func() lab.Change {
 	return func() lab.Change {
 		changes, _ := environment.ReadChanges(dir, name)
 		return func(app *model.Application) *model.Application {
@@ -293,7 +300,7 @@ func changesIn(dir, name string) func() lab.Change {
 
 // addImageHooks sets the functions with which a deployment builds and pushes its images and, in a lab, copies saves
 // into its containers.
-func addImages(in *lab.Deployment, b imaging.Build) {
+func addImageHooks(in *lab.Deployment, b imaging.Build) {
 	with := func(progress func(i18n.Text)) imaging.Build {
 		b := b
 		b.Progress = progress

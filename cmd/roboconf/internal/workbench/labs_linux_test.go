@@ -43,12 +43,13 @@ func TestReturnToAnotherHostAsksNothing(t *testing.T) {
 	}
 
 	l := &labs{host: reachtest.Host()}
-	prod := l.environment("prod")
+	prod := l.environmentLab("prod")
 	if d, deployed := prod.Find(t.Context(), dir); deployed || d.Attach != nil {
 		t.Errorf("found %+v", d)
 	}
 
-	_, err := l.found(prod, deployment.In(dir, "prod"), api.Status{Running: true, Version: "1"}).Attach(t.Context())
+	_, err := l.describeDeployment(prod, deployment.In(dir, "prod"),
+		api.Status{Running: true, Version: "1"}).Attach(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "try ssh in a terminal") {
 		t.Errorf("attach: %v", err)
 	}

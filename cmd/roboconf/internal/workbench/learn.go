@@ -35,44 +35,44 @@ func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"You can also write exercises and share them as one file: docs/reference/exercises.md.",
 		Example: "  roboconf learn\n  roboconf learn 3\n  roboconf learn workshop.exercises 1",
 		Args: func(cmd *cobra.Command, args []string) error {
-			_, args = wholeCode(join.code, args)
+			_, args = completeClassCode(join.code, args)
 			return cli.MaximumNArgs(2)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			join.code, args = wholeCode(join.code, args)
-			c, err := chosenCourse(args, s.Language())
+			join.code, args = completeClassCode(join.code, args)
+			c, err := courseFromArgs(args, s.Language())
 			if err != nil {
 				return err
 			}
 
-			if open, err := join.run(cmd, s, c, plain); !open {
+			if open, err := join.joinOrLeave(cmd, s, c, plain); !open {
 				return err
 			}
 
-			return show(cmd.Context(), s, h, tui.Config{Course: c}, "", plain)
+			return runTerminal(cmd.Context(), s, h, tui.Config{Course: c}, "", plain)
 		},
 	}
 
 	AddPlain(cmd, &plain)
-	join.add(cmd)
-	cmd.AddCommand(learnList(s), learnCheck(s), learnPack(s), learnUnpack(s))
+	join.addFlags(cmd)
+	cmd.AddCommand(learnListCommand(s), learnCheckCommand(s), learnPackCommand(s), learnUnpackCommand(s))
 
 	return cmd
 }
 
 // builtInCourseLoader returns a function that reads the built-in course, with the user's saved work.
-func ownCourse(lang diag.Language) func() *tui.Course {
+func builtInCourseLoader(lang diag.Language) func() *tui.Course {
 	return func() *tui.Course { return withSavedWork(course.Own(), lang) }
 }
 
 // withSavedWork adds the saved work of the user to a course.
 func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
-	desk, none := deskOf(c)
+	desk, deskErr := openDesk(c)
 	desk.Language = lang
 	on := func(do func(*course.Exercise) (string, error)) func(*course.Exercise) (string, error) {
 		return func(e *course.Exercise) (string, error) {
-			if none != nil {
-				return "", none
+			if deskErr != nil {
+				return "", deskErr
 			}
 			return do(e)
 		}
@@ -86,7 +86,7 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 		Solved: map[string]bool{},
 	}
 
-	if none == nil {
+	if deskErr == nil {
 		own.Solve = desk.Solve
 		own.Note = desk.Note
 		own.WasReset = desk.WasReset
@@ -102,7 +102,7 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 }
 
 // openDesk returns the folder in which the user's work on a course is saved.
-func deskOf(c *course.Course) (course.Desk, error) {
+func openDesk(c *course.Course) (course.Desk, error) {
 	home, err := userconfig.DataHome(os.Getenv)
 	if err != nil {
 		return course.Desk{}, err
@@ -111,7 +111,7 @@ func deskOf(c *course.Course) (course.Desk, error) {
 }
 
 // courseFromArgs returns the course for the arguments of learn, which name a course, an exercise, or both.
-func chosenCourse(args []string, lang diag.Language) (*tui.Course, error) {
+func courseFromArgs(args []string, lang diag.Language) (*tui.Course, error) {
 	c := withSavedWork(course.Own(), lang)
 	if len(args) > 0 && c.Find(args[0]) < 0 {
 		theirs, err := openCourse(args[0])
@@ -150,7 +150,7 @@ func openCourse(path string) (*course.Course, error) {
 	return c, nil
 }
 
-func learnList(s cli.Streams) *cobra.Command {
+func learnListCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:     "list [FILE|DIR]",
@@ -175,7 +175,7 @@ func learnList(s cli.Streams) *cobra.Command {
 }
 
 // listedExercise is an exercise in the output of learn list.
-type listed struct {
+type listedExercise struct {
 	Number  int    `json:"number"`
 	Name    string `json:"name"`
 	Title   string `json:"title"`
@@ -188,7 +188,7 @@ func listCourse(s cli.Streams, c *course.Course, format string, noEngine i18n.Te
 	kept := withSavedWork(c, s.Language())
 	var rows [][]string
 	for i, e := range c.Exercises {
-		l := listed{i + 1, e.Name, e.In(s.Language()).Title, kept.Solved[e.Name], e.Engine, false}
+		l := listedExercise{i + 1, e.Name, e.In(s.Language()).Title, kept.Solved[e.Name], e.Engine, false}
 		l.Skipped = kept.Notes[e.Name].Skipped && !l.Solved
 
 		if format == "json" {
@@ -205,7 +205,7 @@ func listCourse(s cli.Streams, c *course.Course, format string, noEngine i18n.Te
 	return s.Styles().Table(s.Out, nil, rows, nil)
 }
 
-func learnCheck(s cli.Streams) *cobra.Command {
+func learnCheckCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Check exercises for problems",
@@ -216,13 +216,13 @@ func learnCheck(s cli.Streams) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			failed := false
 			for _, path := range args {
-				c, err := proven(s, path)
+				c, err := openAndCheckCourse(s, path)
 				if err != nil {
 					fmt.Fprintln(s.Out, locale.In(s.Language(), i18n.FromError(err)))
 					failed = true
 					continue
 				}
-				s.Notify("%s: %s, no problems", path, howMany(c))
+				s.Notify("%s: %s, no problems", path, exerciseCountText(c))
 			}
 
 			if failed {
@@ -235,7 +235,7 @@ func learnCheck(s cli.Streams) *cobra.Command {
 }
 
 // openAndCheckCourse reads a course, and checks each exercise with its solution.
-func proven(s cli.Streams, path string) (*course.Course, error) {
+func openAndCheckCourse(s cli.Streams, path string) (*course.Course, error) {
 	c, err := course.Open(path)
 	if err != nil {
 		return nil, err
@@ -252,11 +252,11 @@ func proven(s cli.Streams, path string) (*course.Course, error) {
 	return c, err
 }
 
-func howMany(c *course.Course) i18n.Text {
+func exerciseCountText(c *course.Course) i18n.Text {
 	return i18n.Plural(len(c.Exercises), "%d exercise", "%d exercises")
 }
 
-func learnPack(s cli.Streams) *cobra.Command {
+func learnPackCommand(s cli.Streams) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:     "pack DIR",
@@ -269,7 +269,7 @@ func learnPack(s cli.Streams) *cobra.Command {
 				return err
 			}
 
-			c, err := proven(s, args[0])
+			c, err := openAndCheckCourse(s, args[0])
 			if err != nil {
 				return i18n.Errorf("pack %s: fix these problems first:\n%w", args[0], err)
 			}
@@ -283,7 +283,7 @@ func learnPack(s cli.Streams) *cobra.Command {
 				return i18n.Errorf("pack %s: %w", args[0], err)
 			}
 
-			s.Notify("created %s with %s; open it with: roboconf learn %[1]s", out, howMany(c))
+			s.Notify("created %s with %s; open it with: roboconf learn %[1]s", out, exerciseCountText(c))
 			return nil
 		},
 	}
@@ -293,7 +293,7 @@ func learnPack(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-func learnUnpack(s cli.Streams) *cobra.Command {
+func learnUnpackCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unpack FILE DIR",
 		Short:   "Unpack exercises into a folder, to edit them",

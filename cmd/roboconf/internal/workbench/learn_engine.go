@@ -33,13 +33,15 @@ type courseEngine struct {
 	host *reach.Host
 	desk course.Desk
 
-	mu   sync.Mutex
-	open *course.Exercise
-	lock *filelock.File // held for openExercise, so that other terminals do not remove its containers
+	mu           sync.Mutex
+	openExercise *course.Exercise
+	lock         *filelock.File // held for openExercise, so that other terminals do not remove its containers
 }
 
 // withExerciseLock wraps prepare so that it also locks its exercise until another exercise is opened.
-func (c *courseEngine) holding(prepare func(*course.Exercise) (string, error)) func(*course.Exercise) (string, error) {
+func (c *courseEngine) withExerciseLock(
+	prepare func(*course.Exercise) (string, error),
+) func(*course.Exercise) (string, error) {
 	return func(e *course.Exercise) (string, error) {
 		dir, err := prepare(e)
 
@@ -56,7 +58,7 @@ func (c *courseEngine) holding(prepare func(*course.Exercise) (string, error)) f
 			_ = c.lock.Close() // the file has no data
 		}
 
-		c.open = e
+		c.openExercise = e
 		c.lock = nil
 		if e.Engine {
 			c.lock, _ = filelock.Open(c.lockFile(e)) // another terminal may hold the lock
@@ -82,11 +84,11 @@ func lastOpened(desk course.Desk, all []*course.Exercise) (last int) {
 func (c *courseEngine) lockFile(e *course.Exercise) string { return c.desk.Dir(e) + ".lock" }
 
 // isOpenElsewhere reports whether another terminal shows an exercise, and this terminal does not.
-func (c *courseEngine) openElsewhere(e *course.Exercise) bool {
+func (c *courseEngine) isOpenElsewhere(e *course.Exercise) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.open == e {
+	if c.openExercise == e {
 		return false
 	}
 
@@ -103,10 +105,10 @@ func (c *courseEngine) openElsewhere(e *course.Exercise) bool {
 func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (reportKept func(cli.Streams)) {
 	var opened atomic.Pointer[tui.Course]
 	add := func(c *tui.Course) *tui.Course {
-		if desk, err := deskOf(c.Course); err == nil { // otherwise no exercise opens
+		if desk, err := openDesk(c.Course); err == nil { // otherwise no exercise opens
 			desk.Language = cfg.Language
 			e := &courseEngine{host: h, desk: desk}
-			c.Open = e.holding(c.Open)
+			c.Open = e.withExerciseLock(c.Open)
 			c.Engine = e
 			c.Last = lastOpened(desk, c.Exercises)
 			opened.Store(c)
@@ -180,15 +182,15 @@ func (c *courseEngine) Page(ctx context.Context, url string) (p course.Page) {
 }
 
 // Deployed returns those of the exercises that still have containers.
-func (c *courseEngine) Deployed(of []*course.Exercise) []*course.Exercise {
-	return slices.DeleteFunc(slices.Clone(of), func(e *course.Exercise) bool {
-		return !e.Engine || c.deployments(e) == nil
+func (c *courseEngine) Deployed(exercises []*course.Exercise) []*course.Exercise {
+	return slices.DeleteFunc(slices.Clone(exercises), func(e *course.Exercise) bool {
+		return !e.Engine || c.findDeployments(e) == nil
 	})
 }
 
 // findDeployments returns the deployments that are removed together with the exercises. It leaves out exercises that
 // another terminal shows.
-func (c *courseEngine) deployments(of ...*course.Exercise) (found []deployment.Record) {
+func (c *courseEngine) findDeployments(exercises ...*course.Exercise) (found []deployment.Record) {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil // nothing can have been deployed
@@ -197,9 +199,9 @@ func (c *courseEngine) deployments(of ...*course.Exercise) (found []deployment.R
 	records, _ := c.host.At(root).List() // roboconf status reports the damaged ones
 	for _, f := range records {
 		owns := func(e *course.Exercise) bool {
-			return appdir.SameFolder(f.Source, workspace.ModelOf(c.desk.Dir(e))) && !c.openElsewhere(e)
+			return appdir.SameFolder(f.Source, workspace.ModelOf(c.desk.Dir(e))) && !c.isOpenElsewhere(e)
 		}
-		if slices.ContainsFunc(of, owns) && isPractice(f, c.host.Platforms().Find(f.Machines)) {
+		if slices.ContainsFunc(exercises, owns) && isPractice(f, c.host.Platforms().Find(f.Machines)) {
 			found = append(found, f)
 		}
 	}
@@ -208,9 +210,9 @@ func (c *courseEngine) deployments(of ...*course.Exercise) (found []deployment.R
 }
 
 // Undeploy removes the deployments of the exercises with their volumes, and returns the joined errors.
-func (c *courseEngine) Undeploy(ctx context.Context, of []*course.Exercise) (failed error) {
-	for _, f := range c.deployments(of...) {
-		if err := c.remove(ctx, f); err != nil {
+func (c *courseEngine) Undeploy(ctx context.Context, exercises []*course.Exercise) (failed error) {
+	for _, f := range c.findDeployments(exercises...) {
+		if err := c.removeDeployment(ctx, f); err != nil {
 			down := shellword.Join("roboconf", "down", "--volumes", f.Reference())
 			failed = errors.Join(failed, i18n.Errorf("containers of an exercise are left: %w; try: %s", err, down))
 		}
@@ -229,7 +231,7 @@ func isPractice(f deployment.Record, on platform.Platform) bool {
 }
 
 // removeDeployment removes a deployment and its volumes without asking for a confirmation.
-func (c *courseEngine) remove(ctx context.Context, f deployment.Record) error {
+func (c *courseEngine) removeDeployment(ctx context.Context, f deployment.Record) error {
 	d, disconnect, err := c.host.Connect(f.Reference(), remote.Options{Quiet: true}, nil)
 	if err != nil {
 		return err

@@ -15,12 +15,12 @@ func TestExerciseOfAnotherTerminalKeepsItsContainers(t *testing.T) {
 	one := &courseEngine{desk: desk}
 	other := &courseEngine{desk: desk}
 	for _, e := range []*course.Exercise{lab, lab, {Name: "next"}} {
-		if _, err := one.holding(desk.Open)(e); err != nil {
+		if _, err := one.withExerciseLock(desk.Open)(e); err != nil {
 			t.Fatal(err)
 		}
 
-		own := one.openElsewhere(lab)
-		foreign := other.openElsewhere(lab)
+		own := one.isOpenElsewhere(lab)
+		foreign := other.isOpenElsewhere(lab)
 		if own || foreign != (e == lab) {
 			t.Errorf("with %s open: %v for its terminal, %v for the other", e.Name, own, foreign)
 		}
@@ -49,7 +49,7 @@ func TestOnlyLabAndPracticeEndWithAnExercise(t *testing.T) {
 func TestLastOpenedExerciseIsFound(t *testing.T) {
 	desk := course.Desk{Root: t.TempDir()}
 	all := []*course.Exercise{{Name: "a"}, {Name: "b"}, {Name: "c"}}
-	open := (&courseEngine{desk: desk}).holding(desk.Open)
+	open := (&courseEngine{desk: desk}).withExerciseLock(desk.Open)
 	for _, at := range []int{1, 2, 1} {
 		if _, err := open(all[at]); err != nil || lastOpened(desk, all) != at {
 			t.Errorf("after %d: %d, %v", at, lastOpened(desk, all), err)

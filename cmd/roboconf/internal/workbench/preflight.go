@@ -19,7 +19,7 @@ import (
 
 // runPreflight finds the destinations to which an application can be deployed from this host, with what each one lacks
 // and its plan.
-func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, error) {
+func runPreflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, error) {
 	a := destinations.Application{
 		Connect: func(ctx context.Context, name string) (*client.Client, error) {
 			return h.ConnectPlanner(ctx, dir, name)
@@ -35,7 +35,7 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 
 	running := h.DeploymentsOf(dir)
 	if len(running) > 0 && running[0].Environment == "" {
-		deployed := (&labs{host: h}).labOf(running[0])
+		deployed := (&labs{host: h}).labKindOf(running[0])
 		a.Deployed = destinations.Lab{Name: deployed.Name, Title: deployed.Title}
 	}
 
@@ -55,7 +55,7 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 		a.Environments = append(a.Environments, e)
 	}
 
-	for _, name := range withoutFile(running, dir) {
+	for _, name := range environmentsWithoutFile(running, dir) {
 		e := destinations.Environment{Name: name, Reference: deployment.In(dir, name), Lost: true}
 		a.Environments = append(a.Environments, e)
 	}
@@ -65,7 +65,7 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 
 // environmentsWithoutFile returns the environments in which an application is deployed, but whose files no longer
 // exist.
-func withoutFile(running []deployment.Record, dir string) (names []string) {
+func environmentsWithoutFile(running []deployment.Record, dir string) (names []string) {
 	known := environment.List(dir)
 	for _, f := range running {
 		if f.Environment != "" && !slices.Contains(known, f.Environment) {

@@ -20,7 +20,7 @@ func TestOutlook(t *testing.T) {
 	state := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", state)
 
-	out, err := preflight(t.Context(), reachtest.Host(), reachtest.Hello)
+	out, err := runPreflight(t.Context(), reachtest.Host(), reachtest.Hello)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestOutlook(t *testing.T) {
 		t.Errorf("processes of this host: %+v", last)
 	}
 
-	for _, l := range (&labs{host: reachtest.Host(), attached: true}).offer() {
+	for _, l := range (&labs{host: reachtest.Host(), attached: true}).availableLabs() {
 		if l.Name != last.Lab {
 			continue
 		}
@@ -87,7 +87,7 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 		}
 	}
 
-	out, err := preflight(t.Context(), reachtest.Host(), dir)
+	out, err := runPreflight(t.Context(), reachtest.Host(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestSwarmOfAnotherHostIsNotCheckedHere(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	out, err := preflight(t.Context(), reachtest.Host(), dir)
+	out, err := runPreflight(t.Context(), reachtest.Host(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}

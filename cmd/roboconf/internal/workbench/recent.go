@@ -14,7 +14,7 @@ import (
 
 // recentApplications returns the applications that are deployed from this host, followed by the others that were opened
 // recently.
-func recent(ctx context.Context, h *reach.Host, p userconfig.Store, root string) (list []tui.Recent) {
+func recentApplications(ctx context.Context, h *reach.Host, p userconfig.Store, root string) (list []tui.Recent) {
 	if root == "" {
 		return nil
 	}

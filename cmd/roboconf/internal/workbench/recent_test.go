@@ -39,14 +39,15 @@ func TestRecentApplications(t *testing.T) {
 	}
 
 	clitest.Write(t, file, record)
-	if got := recent(t.Context(), reachtest.Host(), p, root); len(got) != 3 || got[2].Dir != dir("deployed") ||
+	if got := recentApplications(t.Context(), reachtest.Host(), p, root); len(got) != 3 ||
+		got[2].Dir != dir("deployed") ||
 		got[2].Unknown != nil {
 		t.Errorf("while nothing is deployed: %+v", got)
 	}
 
 	clitest.Write(t, filepath.Join(filepath.Dir(file), "manager", "state.db"), "damaged")
 	want := []tui.Recent{{Dir: dir("deployed"), Unknown: []string{"staging"}}, {Dir: dir("a")}, {Dir: dir("b")}}
-	if got := recent(t.Context(), reachtest.Host(), p, root); !reflect.DeepEqual(got, want) {
+	if got := recentApplications(t.Context(), reachtest.Host(), p, root); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

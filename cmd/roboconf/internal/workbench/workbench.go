@@ -34,16 +34,18 @@ import (
 )
 
 // Open opens the terminal on a folder, or on the welcome screen. traceFile is a trace to show, or "" for none.
-func Open(ctx context.Context, s cli.Streams, h *reach.Host, args []string, traced, domain string, plain bool) error {
-	cfg := tui.Config{LoadCourse: ownCourse(s.Language())}
+func Open(
+	ctx context.Context, s cli.Streams, h *reach.Host, args []string, traceFile, domain string, plain bool,
+) error {
+	cfg := tui.Config{LoadCourse: builtInCourseLoader(s.Language())}
 	go cell.Prepare()
 
-	if traced != "" {
+	if traceFile != "" {
 		if len(args) == 0 {
-			return i18n.Errorf("show %s: also give the folder of its application", traced)
+			return i18n.Errorf("show %s: also give the folder of its application", traceFile)
 		}
 
-		record, err := tui.ReadRecord(traced)
+		record, err := tui.ReadRecord(traceFile)
 		if err != nil {
 			return err
 		}
@@ -51,9 +53,9 @@ func Open(ctx context.Context, s cli.Streams, h *reach.Host, args []string, trac
 		cfg.Record = &record
 	}
 
-	if dir := appdir.Of(args); traced == "" && projects.LacksModel(dir) != "" && !hasApplications(dir) {
+	if dir := appdir.Of(args); traceFile == "" && projects.LacksModel(dir) != "" && !hasApplications(dir) {
 		cfg.Projects = projects.ForTerminal(s, dir)
-		return show(ctx, s, h, cfg, domain, plain)
+		return runTerminal(ctx, s, h, cfg, domain, plain)
 	}
 
 	if model := appdir.Current(); len(args) == 0 && workspace.RootOf(model) != "" {
@@ -69,30 +71,30 @@ func Open(ctx context.Context, s cli.Streams, h *reach.Host, args []string, trac
 			return err
 		}
 
-		if err := openAll(&cfg, args[0]); err != nil {
+		if err := openWorkspaces(&cfg, args[0]); err != nil {
 			return err
 		}
 	}
 
-	return show(ctx, s, h, cfg, domain, plain)
+	return runTerminal(ctx, s, h, cfg, domain, plain)
 }
 
 // OpenRecord opens the terminal on a folder, with a trace in its timeline.
 func OpenRecord(ctx context.Context, s cli.Streams, h *reach.Host, dir string, record *tui.Record, plain bool) error {
-	cfg := tui.Config{LoadCourse: ownCourse(s.Language()), Record: record}
-	if err := openAll(&cfg, dir); err != nil {
+	cfg := tui.Config{LoadCourse: builtInCourseLoader(s.Language()), Record: record}
+	if err := openWorkspaces(&cfg, dir); err != nil {
 		return err
 	}
-	return show(ctx, s, h, cfg, "", plain)
+	return runTerminal(ctx, s, h, cfg, "", plain)
 }
 
 // runTerminal completes cfg with the services of this host, and runs the terminal until the user quits. It uses the
 // plain mode if plain is set or the terminal is dumb.
-func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, domain string, plain bool) error {
+func runTerminal(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, domain string, plain bool) error {
 	root, _ := deployment.Root(os.Getenv) // without a state folder, no session is stored
-	own := userconfig.New(os.Getenv, root)
-	open := &labs{host: h, domain: domain}
-	cfg.Samples, cfg.Version, cfg.Language = offered(s.Language()), h.Version, s.Language()
+	userStore := userconfig.New(os.Getenv, root)
+	openLabs := &labs{host: h, domain: domain}
+	cfg.Samples, cfg.Version, cfg.Language = welcomeSamples(s.Language()), h.Version, s.Language()
 	cfg.Seed = 1
 	cfg.Getenv = os.Getenv
 	cfg.Now = time.Now
@@ -108,46 +110,46 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 	}
 
 	cfg.Projects = cmp.Or(cfg.Projects, projects.ForTerminal(s, ""))
-	cfg.Remember = own.Remember
-	cfg.Recent = func() []tui.Recent { return recent(ctx, h, own, root) }
-	cfg.PrepareLab = open.prepare
-	cfg.Environment = open.environment
-	cfg.Deployments = open.deployments
+	cfg.Remember = userStore.Remember
+	cfg.Recent = func() []tui.Recent { return recentApplications(ctx, h, userStore, root) }
+	cfg.PrepareLab = openLabs.startStandbyManager
+	cfg.Environment = openLabs.environmentLab
+	cfg.Deployments = openLabs.findDeployments
 	cfg.WeakPoints = !plain
 	cfg.Prices = h.Prices
 	cfg.DeploymentsEvery = 3 * time.Second
-	cfg.Labs = open.offer()
+	cfg.Labs = openLabs.availableLabs()
 	cfg.Browse = cli.Browse
-	cfg.Preflight = func(ctx context.Context, dir string) (live.Preflight, error) { return preflight(ctx, h, dir) }
+	cfg.Preflight = func(ctx context.Context, dir string) (live.Preflight, error) { return runPreflight(ctx, h, dir) }
 	cfg.Setup = func(dir string) setup.Application { return envs.SetupOf(h, dir, cfg.Language) }
-	cfg.Settings = own.Settings()
-	cfg.SavePreference = own.Set
+	cfg.Settings = userStore.Settings()
+	cfg.SavePreference = userStore.Set
 	cfg.Health = func(ctx context.Context) []api.Requirement {
 		return doctor.Check(ctx, doctor.Local(s.Out, reach.Programs(nil)))
 	}
-	cfg.LoadSession = own.LoadSession
-	cfg.SaveSession = own.SaveSession
+	cfg.LoadSession = userStore.LoadSession
+	cfg.SaveSession = userStore.SaveSession
 	if h.Reopen != nil {
 		restrictToLabs(&cfg, h.Reopen)
 	}
 
-	cfg.Autosave = own.Autosave()
+	cfg.Autosave = userStore.Autosave()
 	defer addEngine(ctx, h, &cfg)(s)
 	defer attendClass(ctx, &cfg)()
 
 	terminal := cli.IsTerminal(s.In) && cli.IsTerminal(s.Out)
 	if plain || (terminal && os.Getenv("TERM") == "dumb") {
 		err := tui.Speak(ctx, cfg, s.In, s.Out, cli.IsTerminal(s.In))
-		return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
+		return errors.Join(err, openLabs.closeAll(context.WithoutCancel(ctx)))
 	}
 
 	if !terminal {
 		return i18n.Errorf("open the workbench: this is not a terminal; use --plain, or see roboconf help")
 	}
 
-	cfg.WaitForSettings, cfg.Tour = own.Watch(ctx), own.Tour(cfg.Language)
+	cfg.WaitForSettings, cfg.Tour = userStore.Watch(ctx), userStore.Tour(cfg.Language)
 	err := tui.Show(ctx, cfg, s.In, s.Out)
-	return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
+	return errors.Join(err, openLabs.closeAll(context.WithoutCancel(ctx)))
 }
 
 // restrictToLabs hides the environments from a preview build, which may lack their clients.
@@ -164,7 +166,7 @@ func restrictToLabs(cfg *tui.Config, reopen func(dir string) error) {
 
 // openWorkspaces opens an application, or all applications in a folder that only contains applications, and stores them
 // in cfg.
-func openAll(cfg *tui.Config, dir string) error {
+func openWorkspaces(cfg *tui.Config, dir string) error {
 	dirs, err := workspace.Discover(dir)
 	if err != nil || len(dirs) == 0 {
 		dirs = []string{dir} // an empty folder can become an application
@@ -186,7 +188,7 @@ func hasApplications(dir string) bool {
 }
 
 // welcomeSamples returns the samples for the welcome screen.
-func offered(lang diag.Language) []tui.Sample {
+func welcomeSamples(lang diag.Language) []tui.Sample {
 	var list []tui.Sample
 	for _, s := range samples.All() {
 		list = append(list, tui.Sample{
