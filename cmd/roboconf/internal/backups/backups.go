@@ -1,4 +1,4 @@
-// Package backups has the commands for the backups of one server.
+// Package backups has the commands for the backups of an environment on one server.
 package backups
 
 import (
@@ -25,17 +25,17 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// KeyVariable has the key for a server that lacks it.
+// KeyVariable is the environment variable from which a server that lacks the key of the backups gets it.
 const KeyVariable = "ROBOCONF_BACKUP_KEY"
 
-// Server is the server of an environment, as a command reaches it.
+// Server is a connection to the server of an environment, for commands about its backups.
 type Server struct {
 	*client.Client
 	Streams          cli.Streams
 	Dir, Environment string
 }
 
-// Command returns roboconf backup, with the command that restores.
+// Command returns roboconf backup. restore is its restore subcommand, which package up provides.
 func Command(s cli.Streams, h *reach.Host, restore *cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup",
@@ -68,7 +68,8 @@ func Named(cmd *cobra.Command) (dir, environment string, err error) {
 	return dir, environment, err
 }
 
-// Connect returns the server that the flags of a command name.
+// Connect connects to the server that the flags of a command name. With --direct, it connects to the gateway of this
+// host instead.
 func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err error) {
 	x.Dir, x.Environment, err = Named(cmd)
 	if err != nil {
@@ -77,7 +78,7 @@ func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err er
 
 	var d reach.Deployed
 	switch direct, lacks := cmd.Flags().GetBool("direct"); {
-	case lacks != nil: // such a command is about what was pushed
+	case lacks != nil: // a command without --direct needs an existing deployment
 		d, err = h.FindDeployed(cmd.Context(), deployment.In(x.Dir, x.Environment))
 	case direct:
 		d.Client, err = h.ConnectLocal(cmd.Context(), deployment.In(x.Dir, x.Environment))
@@ -214,7 +215,7 @@ func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 }
 
-// Fetch writes a whole backup to a file. The id of the latest is "".
+// Fetch writes a whole backup to a file. The id "" stands for the latest backup.
 func (x Server) Fetch(ctx context.Context, id, file string) error {
 	return x.withKey(ctx, func(key string) error {
 		return atomicfile.WriteFunc(file, 0o600, func(w io.Writer) error {
@@ -230,10 +231,11 @@ func (x Server) Fetch(ctx context.Context, id, file string) error {
 	})
 }
 
-// Restore replaces the data with a backup, or with a fetched one if file is not "". The client must have Confirm.
+// Restore replaces the data with a backup, or with a fetched archive if file is not "". The client's Confirm must be
+// set.
 func (x Server) Restore(ctx context.Context, id, file string) error {
 	c := *x.Client
-	c.Confirm = nil // it cannot send a body again
+	c.Confirm = nil // the client cannot send a body again, so the loop below asks
 	send := func(body io.ReaderAt) error {
 		for {
 			q := api.DataRestoreRequest{ID: id, Archive: file != ""}
@@ -249,7 +251,7 @@ func (x Server) Restore(ctx context.Context, id, file string) error {
 				return err
 			}
 
-			c.Caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one
+			c.Caller.Confirmed = cmp.Or(answer, " ") // an empty answer counts as a wrong answer
 		}
 	}
 

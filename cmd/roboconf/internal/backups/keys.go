@@ -54,11 +54,13 @@ func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// requestAccess sends q to the server, and returns the keys of its backups and whether it can reach their storage.
 func (x Server) access(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
 	return client.Get(ctx, x.Client, api.PostBackupAccess, q)
 }
 
-// giveKey ends the alarm about the key, once that is written.
+// showKey writes the line with the key, and then tells the server that the user has the key, which clears the alert
+// about it.
 func (x Server) giveKey(ctx context.Context, to io.Writer, line string) error {
 	_, err := fmt.Fprintln(to, line)
 	if err == nil {
@@ -68,7 +70,8 @@ func (x Server) giveKey(ctx context.Context, to io.Writer, line string) error {
 	return err
 }
 
-// place returns where the files send backups. The server reports mistakes.
+// destination returns where the files of the environment send backups. It ignores errors, because the server reports
+// them.
 func (x Server) place() (p sftpHost) {
 	if x.Environment != "" {
 		e, _ := environment.Open(x.Dir, x.Environment)
@@ -78,8 +81,8 @@ func (x Server) place() (p sftpHost) {
 	return p
 }
 
-// OfferKey shows the key in a terminal, unless a user has got it. The log of a script only gets a reminder. After an
-// error the alarm stays.
+// OfferKey shows the key of the backups in a terminal, unless a user has already received it. The log of a script only
+// gets a reminder. If an error occurs, the alert about the key stays active.
 func (x Server) OfferKey(ctx context.Context) {
 	if x.place().Kind == offsite.Nowhere {
 		return
@@ -95,7 +98,8 @@ func (x Server) OfferKey(ctx context.Context) {
 	}
 }
 
-// Admit lets the server use its SFTP host, with the rights of the user. If that fails, it says what to do.
+// Admit authorizes the server on its SFTP host, using the user's own access to that host. If that fails, it tells the
+// user what to do.
 func (x Server) Admit(ctx context.Context, progress func(i18n.Text)) {
 	p := x.place()
 	if p.Kind != offsite.SFTP {
@@ -116,7 +120,8 @@ func (x Server) Admit(ctx context.Context, progress func(i18n.Text)) {
 	}
 }
 
-// withKey repeats a request with the key and the credentials that the server lacks.
+// withKey calls request with the key from KeyVariable. If the server lacks credentials or the key, it asks the user for
+// them and repeats the request.
 func (x Server) withKey(ctx context.Context, request func(key string) error) error {
 	if p := x.place(); p.Kind == offsite.SFTP {
 		if _, err := x.access(ctx, api.BackupAccessRequest{HostKeys: p.knownKeys(ctx)}); err != nil {

@@ -17,10 +17,10 @@ import (
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
-// sftpHost is the host of the backups, as the user reaches it.
+// sftpHost is the host that stores the backups, as the user reaches it.
 type sftpHost struct {
 	offsite.Settings
-	login environment.Login // for the server; it may fit this host too
+	login environment.Login // the login for the server, which may work for this host too
 }
 
 func (p sftpHost) port() string { return cmp.Or(p.Port, "22") }
@@ -29,7 +29,8 @@ func (p sftpHost) knownKeys(ctx context.Context) []string {
 	return remote.BackupHostKeys(ctx, p.Settings, p.login)
 }
 
-// authorize adds a line to authorized_keys, unless that has it. It needs no shell there.
+// authorize appends a line to authorized_keys on the host, unless the file already has its key. It needs no shell
+// there.
 func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err error) {
 	dir, err := os.MkdirTemp("", "roboconf-sftp-")
 	if err != nil {
@@ -46,7 +47,7 @@ func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err e
 		return false, err
 	}
 
-	// A missing file is an error, because one that cannot be read looks the same, and must not be replaced.
+	// A missing file is an error, because an unreadable file looks the same, and must not be replaced.
 	if err := p.batch(ctx, dir, "get .ssh/authorized_keys keys"); err != nil {
 		return false, err
 	}
@@ -60,10 +61,11 @@ func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err e
 		return false, err
 	}
 
-	return true, p.batch(ctx, dir, "reput keys .ssh/authorized_keys") // it only appends (sftp(1))
+	return true, p.batch(ctx, dir, "reput keys .ssh/authorized_keys") // reput only appends (sftp(1))
 }
 
-// batch runs a command of sftp in a folder.
+// runSFTP runs an sftp command with dir as the local folder. It tries the server's key file first, then the user's
+// default keys.
 func (p sftpHost) batch(ctx context.Context, dir, command string) error {
 	options := sshargs.Options(
 		"ConnectTimeout=15",

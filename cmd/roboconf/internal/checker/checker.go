@@ -1,6 +1,6 @@
 // Package checker checks the folders of applications for the command line.
 //
-// It applies their automatic fixes too. Its package report prints the results.
+// It also applies their automatic fixes. Its subpackage report prints the results.
 package checker
 
 import (
@@ -28,10 +28,10 @@ type Result struct {
 	Dir       string // as the user gave it
 	result    *load.Result
 	Problems  []diag.Problem
-	Shown     []diag.Problem // those to show
-	Hidden    []diag.Problem // those that --level and --code leave out
-	OverLimit []diag.Problem // those that --max leaves out
-	fsys      fs.FS          // nil for an example of a page
+	Shown     []diag.Problem // the findings to show
+	Hidden    []diag.Problem // the findings that --level and --code leave out
+	OverLimit []diag.Problem // the findings that --max leaves out
+	fsys      fs.FS          // nil for an example from the documentation
 	beside    []langquery.Neighbour
 }
 
@@ -51,7 +51,7 @@ type Checker struct {
 	puppet  func(manifest string) (message string, ok bool)
 }
 
-// New returns a checker for the folders of applications. ctx limits the runs of Puppet and git.
+// New returns a checker for the folders of applications. Cancelling ctx stops the runs of Puppet and git.
 func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
 	g := &Checker{loading: o, puppet: puppetParser(ctx)}
 	for _, dir := range dirs {
@@ -92,7 +92,7 @@ func (g *Checker) checkFolder(f *folder, files fs.FS) Result {
 	return c
 }
 
-// beside returns the other folders that are checked together with f.
+// neighboursOf returns the other folders that are checked together with f.
 func (g *Checker) beside(f *folder) (others []langquery.Neighbour) {
 	for _, other := range g.folders {
 		if other.abs != f.abs && other.result != nil {
@@ -102,6 +102,7 @@ func (g *Checker) beside(f *folder) (others []langquery.Neighbour) {
 	return others
 }
 
+// checkOptions returns the options with which a folder is checked beside its neighbours.
 func (g *Checker) rules(beside []langquery.Neighbour, f *folder) check.Options {
 	o := check.Options{Strict: g.loading.Strict, Memo: &f.memo, Puppet: g.puppet, Disk: f.disk}
 	for _, other := range beside {
@@ -112,7 +113,8 @@ func (g *Checker) rules(beside []langquery.Neighbour, f *folder) check.Options {
 	return o
 }
 
-// File returns the text of a file that was read.
+// File returns the text of a file of the folder and the index of its lines. The lines are nil if the file cannot be
+// read.
 func (c Result) File(name string) (string, *source.Lines) {
 	if f := c.result.Files[name]; f != nil {
 		return f.Text, f.Lines
@@ -130,8 +132,8 @@ func (c Result) File(name string) (string, *source.Lines) {
 	return text, source.NewLines(text)
 }
 
-// manageable limits for how many findings the expensive fixes are computed, which need the whole model. With more
-// findings, only the fixes attached to each finding are used.
+// maxFindingsWithFixes limits for how many findings the expensive fixes are computed, which need the whole model. With
+// more findings, only the fixes attached to each finding are used.
 const manageable = 300
 
 func (c Result) manageable() bool { return c.fsys != nil && len(c.Shown) <= manageable }
@@ -154,7 +156,8 @@ func (c Result) Fixable(p diag.Problem) bool {
 		!refactor.ApplyFixes(c.snapshot([]diag.Problem{p}, diag.English), "", "").Empty()
 }
 
-// WrongExample checks the wrong example of a page. The result has only the findings that the page explains.
+// WrongExample checks the incorrect example of a documentation page. The result has only the findings that the page
+// explains.
 func WrongExample(p page.Page) Result {
 	fsys := page.Folder(p.Wrong)
 	r := load.Dir(fsys, load.Options{Options: decl.Options{Strict: p.Strict}, Recipe: p.Recipe}, nil)

@@ -8,7 +8,7 @@ import (
 
 // Filter selects the findings to show.
 type Filter struct {
-	Level diag.Level  // the least serious one
+	Level diag.Level  // the least serious level that is shown
 	Codes []diag.Code // empty for all
 	Max   int         // 0 for no limit
 }
@@ -45,7 +45,8 @@ func (o Filter) wanted(p diag.Problem) bool {
 	return p.Level() <= o.Level && (len(o.Codes) == 0 || slices.Contains(o.Codes, p.Code))
 }
 
-// atMost keeps the n most serious findings, in their order.
+// keepMostSerious keeps the n most serious findings in Shown, in their order, and moves the others to OverLimit. It
+// modifies the results in place.
 func atMost(all []Result, n int) {
 	room := [3]int{}
 	for level := range room {

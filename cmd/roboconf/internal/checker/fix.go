@@ -23,8 +23,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// rounds limits how often fixes are applied, because one fix can reveal another problem, and overlapping fixes need
-// several rounds.
+// maxFixRounds limits how often fixes are applied. Several rounds are needed, because one fix can reveal another
+// problem, and because fixes can overlap.
 const rounds = 50
 
 // FixOptions say what to fix, and where to report it.
@@ -74,7 +74,7 @@ type fixer struct {
 	// recoded are the files that were converted to UTF-8.
 	recoded   []string
 	protected map[string]error // files that must not change, with the reason
-	skipped   map[string]bool  // those of them that have fixes
+	skipped   map[string]bool  // the protected files that have fixes
 }
 
 func newFixer(g *Checker, f *folder, w *workspace.Workspace, o FixOptions) *fixer {
@@ -101,7 +101,7 @@ type fixedFinding struct {
 // errAgain reports that another program changed files, so the fixes must be computed again.
 var errAgain = i18n.Errorf("files changed meanwhile")
 
-// protect excludes read-only files, and model files whose encoding is unknown.
+// findProtectedFiles marks read-only files, and model files whose encoding is unknown, as protected.
 func (m *fixer) protect() {
 	now := m.w.Snapshot()
 	for _, name := range now.All {
@@ -118,6 +118,7 @@ func (m *fixer) protect() {
 	}
 }
 
+// run applies fixes in rounds, until none is left or maxFixRounds is reached.
 func (m *fixer) run(ctx context.Context) error {
 	now := m.check()
 	for range rounds {
@@ -146,7 +147,7 @@ func (m *fixer) run(ctx context.Context) error {
 	return nil
 }
 
-// check checks the folder in the workspace.
+// recheck loads and checks the folder as it currently is in the workspace.
 func (m *fixer) check() Result {
 	fsys := m.w.Snapshot().FS
 	m.last = load.Dir(fsys, check.Loading(fsys, m.loading), m.last)
@@ -155,7 +156,8 @@ func (m *fixer) check() Result {
 	return c
 }
 
-// change returns the next fixes: all at once, or those of one requested code after the other.
+// nextChange returns the next fixes to apply: all of them together, or the fixes of the first requested code that has
+// any.
 func (m *fixer) change(c Result) source.Change {
 	g := c.snapshot(m.open(c), diag.English)
 
@@ -172,7 +174,8 @@ func (m *fixer) change(c Result) source.Change {
 	return source.Change{}
 }
 
-// open returns the findings whose fixes change no protected file.
+// unprotectedProblems returns the findings whose fixes change no protected file. It records the protected files that
+// have fixes in m.skipped.
 func (m *fixer) open(c Result) []diag.Problem {
 	if len(m.protected) == 0 {
 		return c.Problems
@@ -197,7 +200,7 @@ func (m *fixer) open(c Result) []diag.Problem {
 	})
 }
 
-// touches returns the protected file that a change would modify.
+// findProtectedFile returns a protected file that a change would modify, if there is one.
 func (m *fixer) touches(c source.Change) (string, bool) {
 	for _, e := range c.Edits {
 		if m.protected[e.Place.File] != nil {
@@ -222,7 +225,8 @@ func (m *fixer) touches(c source.Change) (string, bool) {
 	return "", false
 }
 
-// new removes moves that a dry run already recorded: it does not move files, so they would be found again.
+// withoutRecorded removes the moves and conversions that a dry run has already recorded. A dry run does not perform
+// them, so they would be found again.
 func (m *fixer) new(c source.Change) source.Change {
 	if m.DryRun {
 		c.Moves = slices.DeleteFunc(c.Moves, func(move source.Move) bool { return slices.Contains(m.moved, move) })
@@ -251,7 +255,7 @@ func (m *fixer) do(c source.Change) error {
 	return nil
 }
 
-// rehearse applies a change in memory, for a dry run. Moves are only recorded.
+// applyInMemory applies a change to the workspace without saving it, for a dry run. Moves are only recorded.
 func (m *fixer) rehearse(c source.Change) error {
 	edits := map[string][]source.Edit{}
 	for _, e := range c.Edits {
@@ -301,7 +305,8 @@ func (m *fixer) write(c source.Change) error {
 	return nil
 }
 
-// save writes a file with everything that changed together with it. Files that cannot be written are reverted.
+// saveFile writes a file together with everything that changed with it. Files that cannot be written are reverted, and
+// marked as protected.
 func (m *fixer) save(name string) error {
 	for {
 		_, err := m.w.Save(name, false)
@@ -339,7 +344,7 @@ func (m *fixer) credit(before, after []diag.Problem) {
 	}
 }
 
-// report prints the changes; for a dry run, also the patch.
+// printReport prints the changes. For a dry run, it also prints the patch.
 func (m *fixer) report() error {
 	did := i18n.Text("fixed %s: %s")
 	made := i18n.Text("created %s")
@@ -375,7 +380,7 @@ func (m *fixer) report() error {
 	return nil
 }
 
-// byFile returns the fixed codes of each file, such as "2 X_TRAILING_BLANKS, 1 X_TRAILING_COMMA".
+// fixedByFile iterates over the files with their fixed codes, such as "2 X_TRAILING_BLANKS, 1 X_TRAILING_COMMA".
 func (m *fixer) byFile() func(yield func(file, what string) bool) {
 	order := slices.SortedFunc(maps.Keys(m.fixed), func(a, b fixedFinding) int {
 		return cmp.Or(cmp.Compare(a.file, b.file), diag.CompareCodes(a.code, b.code))

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 )
 
-// patch prints the changes of a dry run for git apply or patch -p1. Paths are those that the user gave.
+// writePatch prints the changes of a dry run for git apply or patch -p1. The paths begin with the folder that the user
+// gave.
 func (m *fixer) patch() error {
 	now := m.w.Snapshot()
 	moves := map[string]string{}
@@ -77,9 +78,10 @@ func (m *fixer) patchMoves(moves map[string]string) error {
 	return nil
 }
 
+// displayPath returns the path of a file, beginning with the folder that the user gave.
 func (m *fixer) named(file string) string { return path.Join(filepath.ToSlash(m.folder.dir), file) }
 
-// patched is one file of a patch.
+// filePatch is the part of a patch for one file.
 type patched struct {
 	from, to      string
 	before, after string

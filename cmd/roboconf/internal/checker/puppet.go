@@ -13,7 +13,7 @@ import (
 // puppetTimeout is the timeout for checking one manifest. Puppet needs two seconds to start.
 const puppetTimeout = 15 * time.Second
 
-// puppetParser returns a function that checks a manifest with the installed Puppet; nil if Puppet is not installed.
+// puppetParser returns a function that checks a manifest with the installed Puppet, or nil if Puppet is not installed.
 // After a timeout, the manifest counts as valid.
 func puppetParser(ctx context.Context) func(manifest string) (message string, ok bool) {
 	program, err := exec.LookPath("puppet")

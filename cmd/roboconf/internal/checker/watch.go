@@ -29,12 +29,13 @@ func (g *Checker) Watch(ctx context.Context) <-chan watch.Rescan {
 	return scans
 }
 
-// Same reports whether the findings are the same, places included.
+// Same reports whether two checks have the same findings at the same places.
 func Same(was, now []Result) bool {
 	return maps.Equal(identities(was, diag.Problem.String), identities(now, diag.Problem.String))
 }
 
-// Difference returns how many findings were fixed and how many are new. Moved findings are neither.
+// Difference returns a text that says how many findings were fixed and how many are new. Findings that have only moved
+// count as neither.
 func Difference(lang diag.Language, was, now []Result) string {
 	a := identities(was, Identity)
 	b := identities(now, Identity)
@@ -56,7 +57,7 @@ func Difference(lang diag.Language, was, now []Result) string {
 	return locale.In(lang, "fixed %d, new %d", fixed, came)
 }
 
-// Identity returns a key for a finding, without its lines.
+// Identity returns a key for a finding that does not depend on its position in the file.
 func Identity(p diag.Problem) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\x00%s\x00%s\x00%s", p.Place.File, p.Level(), p.Code, p.On)
@@ -67,7 +68,7 @@ func Identity(p diag.Problem) string {
 	return b.String()
 }
 
-// identities counts findings.
+// countByKey counts the findings of all folders by their folder and the given key.
 func identities(all []Result, of func(diag.Problem) string) map[string]int {
 	n := map[string]int{}
 	for _, c := range all {

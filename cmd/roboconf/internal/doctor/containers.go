@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 )
 
-// trial is the result of running the agent in a container.
+// agentTrial is the result of running the agent in a container.
 type trial struct {
 	processor string
 	agent     []string
@@ -25,7 +25,8 @@ type trial struct {
 	err       error
 }
 
-// try runs the agent in a network like that of a deployment, because firewalls tell it from the default one.
+// tryAgent runs the agent in a container, on a network like the network of a deployment, because firewalls treat that
+// differently from the default network. It returns the zero value if e is nil.
 func (h Host) try(ctx context.Context, e Engine) (t trial) {
 	if e == nil {
 		return t
@@ -50,7 +51,7 @@ func (h Host) try(ctx context.Context, e Engine) (t trial) {
 
 const withoutEngine i18n.Text = "not tried, because that needs a container engine"
 
-// requirement reports whether the agent has run.
+// requirement returns the result of the trial as the check "agent".
 func (t trial) requirement() api.Requirement {
 	n := api.Requirement{Name: "agent"}
 	switch {
@@ -67,7 +68,7 @@ func (t trial) requirement() api.Requirement {
 	return n
 }
 
-// broker checks where the built-in broker serves machines, and whether RabbitMQ is installed.
+// checkBroker checks where the built-in broker can serve machines, and whether RabbitMQ is installed.
 func (h Host) broker(ctx context.Context, t trial) api.Requirement {
 	n := api.Requirement{Name: "broker"}
 
@@ -96,7 +97,7 @@ func (h Host) broker(ctx context.Context, t trial) api.Requirement {
 	return n
 }
 
-// sidecar checks the program of a broker in a container.
+// checkSidecarBroker checks that the program for a broker in a container is available.
 func (h Host) sidecar(ctx context.Context, t trial) api.Requirement {
 	n := api.Requirement{Name: "broker"}
 	file, err := h.programs.Find(ctx, t.processor, linuxbin.Workbench)
@@ -113,7 +114,8 @@ func (h Host) sidecar(ctx context.Context, t trial) api.Requirement {
 	return n
 }
 
-// packages tries the mirrors from a container. Without an image for that, it checks where one would come from.
+// checkPackages tries the Debian mirrors from a container. Without an image for that container, it checks the source
+// from which the image would come.
 func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 	n := api.Requirement{Name: "packages"}
 	apt, err := h.apt(ctx, "/")

@@ -70,7 +70,7 @@ func Local(out any, programs linuxbin.Finder) Host {
 	}
 }
 
-// Check checks everything that the workbench uses. It removes the containers that it tries.
+// Check checks everything that the workbench uses. It removes the containers that it starts for that.
 func Check(ctx context.Context, h Host) []api.Requirement {
 	e, err := h.engine(ctx)
 	engine := container.CheckEngine(e, err)

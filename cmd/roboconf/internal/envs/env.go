@@ -1,4 +1,4 @@
-// Package envs sets environments up, for roboconf env or the terminal.
+// Package envs sets up environments, for roboconf env or the terminal.
 package envs
 
 import (
@@ -45,7 +45,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// envApplication returns the application of a subcommand of env. args has its folder, or is empty.
+// envApplication returns the application on which a subcommand of env acts. args holds its folder, or is empty.
 func envApplication(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string) (setup.Application, error) {
 	named := reach.SiteFlag(cmd).Value.String()
 	if named != "" && len(args) > 0 {
@@ -70,7 +70,7 @@ func envApplication(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []str
 // listedEnvironment is a row of env list.
 type listedEnvironment struct {
 	Name     string   `json:"name"`
-	On       string   `json:"on"` // as for --on
+	On       string   `json:"on"` // the value of --on
 	Files    []string `json:"files"`
 	Manager  string   `json:"manager"`
 	Expires  string   `json:"expires,omitempty"`
@@ -114,6 +114,8 @@ func envListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// describeEnvironment returns the row for an environment. It may contact the manager to find out whether the
+// application is deployed.
 func describeEnvironment(ctx context.Context, a setup.Application, name string) listedEnvironment {
 	e, invalid := environment.Read(a.Dir, name)
 	provider := setup.ProviderOf(e)
@@ -231,7 +233,7 @@ func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 }
 
-// printChanges prints a line for each file, then the notes.
+// printChanges prints a line for each changed file, using format, and then the notes.
 func printChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
 	out := s.Cleaned().Out
 	for _, file := range c.Files {

@@ -87,6 +87,7 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// addAnswerFlags adds the flags that answer the questions about a new environment in advance.
 func addAnswerFlags(cmd *cobra.Command) {
 	cmd.Flags().Bool(setup.OneServer, false, "run all machines as containers on one server")
 	cmd.Flags().Bool(setup.MachineEach, false, "give each machine a server of its own")
@@ -101,7 +102,7 @@ func addAnswerFlags(cmd *cobra.Command) {
 	}
 }
 
-// layoutOf returns the layout that the flags choose; "" for the default.
+// layoutFromFlags returns the layout that the flags choose, or "" for the default.
 func layoutOf(cmd *cobra.Command) (string, error) {
 	has := func(flag, value string) bool {
 		return cmd.Flags().Changed(flag) && cmd.Flags().Lookup(flag).Value.String() == value
@@ -155,7 +156,7 @@ type interview struct {
 	lines   *bufio.Reader // nil without a terminal
 }
 
-// add proposes an environment until the user accepts it, then writes it.
+// addEnvironment proposes an environment until the user accepts it, and then writes its files.
 func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 	if terminal := cli.TerminalOf(in.s.In); terminal != nil {
 		in.lines = bufio.NewReader(terminal)
@@ -188,7 +189,8 @@ func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 	return err
 }
 
-// review shows a draft. Unless it is accepted, the answers may have changed.
+// reviewDraft shows a draft, and returns whether the user accepts it. If not, it may ask for a value and store it in
+// in.answers. Without a terminal or with --yes, a valid draft is accepted without a question.
 func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, err error) {
 	mistake, _ := errors.AsType[*setup.Mistake](d.Err)
 	var wrong setup.Field
@@ -226,7 +228,7 @@ func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, 
 	}
 }
 
-// withFlag names the flag that corrects an error.
+// prefixWithFlag prefixes an error with the flag that corrects it, if there is such a flag.
 func withFlag(err error) error {
 	switch m, _ := errors.AsType[*setup.Mistake](err); {
 	case m == nil, m.Topic == "", m.Topic == setup.TopicName, m.Topic == setup.TopicLayout:
@@ -238,6 +240,7 @@ func withFlag(err error) error {
 	}
 }
 
+// printDraft prints the fields and the summary of a draft. The fields are numbered if the user can change them.
 func (in *interview) show(d setup.Draft) error {
 	var rows [][]string
 	for i, f := range d.Fields {
@@ -260,7 +263,7 @@ func (in *interview) show(d setup.Draft) error {
 	return err
 }
 
-// ask asks for one value. An empty line leaves it to the default.
+// askField asks for the value of one field, and stores it in in.answers. An empty line keeps the default.
 func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
 	if f.Topic == target.TopicPassword {
 		in.answers[f.Topic], err = cli.ReadSecret(ctx, in.s, f.Label)
@@ -286,7 +289,7 @@ func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
 	return err
 }
 
-// read reads a line after a prompt. The end of the input cancels.
+// readLine prints a prompt and reads a line. The end of the input cancels the interview.
 func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 	fmt.Fprint(in.s.Err, prompt+" ")
 	var line string
@@ -306,6 +309,7 @@ func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 	return strings.TrimSpace(line), failed
 }
 
+// reportCancelled tells the user that nothing was written, and returns cli.ErrProblems.
 func (in *interview) cancelled() error {
 	in.s.Notify("Nothing was written.")
 	return cli.ErrProblems

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/environment/setup"
 )
 
-// leftoversOfServer is leftoversIn for one server in a cloud. Only destroy removes a machine, because it may be in use.
+// findServerLeftovers implements findLeftovers for an environment on one server in a cloud. Its cleaner refuses to
+// remove the machine, because it may be in use; only roboconf destroy does that.
 func leftoversOfServer(
 	ctx context.Context, h *reach.Host, dir, name string,
 ) (left []setup.Leftover, _ cleaner, _ error) {

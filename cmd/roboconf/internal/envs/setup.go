@@ -24,7 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// SetupOf returns what maintains the environments of the application in a folder.
+// SetupOf returns the setup.Application that adds and removes the environments of the application in a folder.
 func SetupOf(h *reach.Host, dir string, lang diag.Language) setup.Application {
 	return setup.Application{
 		Dir:      dir,
@@ -34,7 +34,7 @@ func SetupOf(h *reach.Host, dir string, lang diag.Language) setup.Application {
 		Open:     h.NewHandler,
 		Resolve: func(name string, properties map[string]string) (map[string]string, error) {
 			var secrets platform.Secrets
-			root, _ := deployment.Root(os.Getenv) // without one, reading a secret says what is wrong
+			root, _ := deployment.Root(os.Getenv) // without a state folder, reading a secret reports the error
 			if o, err := deployment.OwnerOf(root, dir, name); err == nil && name != "" && root != "" {
 				secrets = o.Secrets().Value
 			}
@@ -61,9 +61,10 @@ func SetupOf(h *reach.Host, dir string, lang diag.Language) setup.Application {
 	}
 }
 
-// ownSecrets is the store of the user. It is only looked for when a secret is needed.
+// ownSecrets is the user's secret store. The store is only opened when a secret is needed.
 type ownSecrets struct{}
 
+// Names returns the names of the user's secrets.
 func (ownSecrets) Names() ([]string, error) {
 	store, err := secret.Own(os.Getenv)
 	if err != nil {
@@ -72,11 +73,13 @@ func (ownSecrets) Names() ([]string, error) {
 	return store.Names()
 }
 
+// Set stores a secret. Names must have succeeded before.
 func (ownSecrets) Set(name, value string) error {
 	store, _ := secret.Own(os.Getenv) // Names has found it
 	return store.Set(name, value)
 }
 
+// Remove deletes a secret. Names must have succeeded before.
 func (ownSecrets) Remove(name string) error {
 	store, _ := secret.Own(os.Getenv) // Names has found it
 	return store.Remove(name)
@@ -127,10 +130,11 @@ func isDeployedIn(ctx context.Context, h *reach.Host, dir, name string) (bool, e
 	return err == nil, err
 }
 
-// cleaner removes those leftovers that the user has seen.
+// cleaner removes the leftovers that the user has seen, and no others.
 type cleaner func(ctx context.Context, seen []setup.Leftover) error
 
-// leftoversIn returns what an application that is not deployed still has in an environment.
+// findLeftovers returns the resources that an application still has in an environment although it is not deployed, and
+// a function that removes them.
 func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.Leftover, cleaner, error) {
 	if name == "" {
 		return volumesIn(ctx, h, dir, environment.Environment{})
@@ -144,7 +148,7 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 		return leftoversOfServer(ctx, h, dir, name)
 	}
 
-	// only that host knows which things are its own
+	// Only the manager's host knows which resources are its own.
 	if host := reach.ManagerHost(dir, name); host != "" && !e.Manager.IsPod() {
 		command := appdir.SelectorOf(dir, name).Command("orphans")
 		return nil, nil, i18n.Errorf("ask %s, the host of its manager: %s", host, command)
@@ -158,7 +162,7 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 	return list(ctx, h, dir, e)
 }
 
-// orphansIn is leftoversIn for clouds, clusters and hosts.
+// findOrphanLeftovers implements findLeftovers for clouds, clusters and hosts.
 func orphansIn(
 	ctx context.Context, h *reach.Host, dir string, e environment.Environment,
 ) (left []setup.Leftover, _ cleaner, _ error) {
@@ -193,7 +197,7 @@ func orphansIn(
 	}, err
 }
 
-// volumesIn is leftoversIn for a container engine.
+// findVolumeLeftovers implements findLeftovers for a container engine.
 func volumesIn(
 	ctx context.Context, h *reach.Host, dir string, e environment.Environment,
 ) (left []setup.Leftover, _ cleaner, _ error) {

@@ -23,7 +23,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// The reasons to refuse a file.
+// These errors are the reasons for which a file is refused.
 var (
 	ErrNoKit   = i18n.Errorf("it is not a kit; roboconf kit make writes one")
 	ErrNewer   = i18n.Errorf("a newer roboconf has made it; use the program that is inside the kit")
@@ -31,10 +31,10 @@ var (
 	ErrAltered = i18n.Errorf("the kit is damaged, or was altered; copy it again")
 )
 
-// longestIndex limits the memory for a file that is not verified yet.
+// maxIndexSize limits the memory that is used for a file that is not verified yet.
 const longestIndex = 16 << 20
 
-// Kit is an open kit. Until Verify has passed, it only serves to refuse the file early.
+// Kit is an open kit. Until Verify has succeeded, its content may only be used to refuse the file early.
 type Kit struct {
 	Index
 
@@ -45,7 +45,7 @@ type Kit struct {
 	plain   *zstd.Decoder
 }
 
-// Open reads the table of a kit, which takes no time whatever its size.
+// Open reads the table of contents of a kit, which is fast regardless of the size of the kit.
 func Open(file io.ReaderAt, size int64) (*Kit, error) {
 	in := tar.NewReader(io.NewSectionReader(file, 0, size))
 	format := 0
@@ -55,7 +55,7 @@ func Open(file io.ReaderAt, size int64) (*Kit, error) {
 
 	_, _ = fmt.Fscan(io.LimitReader(in, block), &format)
 
-	if format > Format { // the sum covers anything else
+	if format > Format { // the checksum catches any other value
 		return nil, ErrNewer
 	}
 
@@ -82,6 +82,8 @@ func Open(file io.ReaderAt, size int64) (*Kit, error) {
 	return k, nil
 }
 
+// readTable records the position of each member, and reads the index. It refuses members that are not plain files or
+// links with valid and unique names.
 func (k *Kit) readTable() error {
 	for head, err := range tarfile.Entries(tar.NewReader(k.body)) {
 		if err != nil {
@@ -108,23 +110,25 @@ func (k *Kit) readTable() error {
 	return json.NewDecoder(io.LimitReader(k.members[indexName], longestIndex)).Decode(&k.Index)
 }
 
-// IsEntry reports whether a name can be that of a project. A hidden one could become a setting of the user.
+// IsEntry reports whether a name is valid for a project in a kit. A hidden name is not, because it could become one of
+// the user's settings.
 func IsEntry(name string) bool {
 	return filepath.IsLocal(name) && name[0] != '.' && !strings.ContainsAny(name, `/\`)
 }
 
-// StaysInside reports whether a link leads to a path of its project, from which its name begins.
+// StaysInside reports whether a symbolic link leads to a path inside of its project. name is relative to the project.
 func StaysInside(name, target string) bool {
 	return !path.IsAbs(target) && filepath.IsLocal(path.Join(path.Dir(name), target))
 }
 
-// split returns the entry of a member in Files, and its path in that.
+// splitMemberName returns the project or course to which a member in Files belongs, and the path of the member inside
+// of it.
 func split(head *tar.Header) (entry, rest string) {
 	entry, rest, _ = strings.Cut(strings.TrimPrefix(head.Name, Files+"/"), "/")
 	return entry, rest
 }
 
-// isComplete reports whether the kit has what its index names.
+// isComplete reports whether the kit has everything that its index names, and none of its links leaves its project.
 func (k *Kit) isComplete() bool {
 	entries := map[string]bool{}
 	for _, head := range k.files {
@@ -147,7 +151,7 @@ func (k *Kit) isComplete() bool {
 	return !slices.ContainsFunc(k.Entries(), func(name string) bool { return !IsEntry(name) || !entries[name] })
 }
 
-// Verify reads the whole file, and returns its fingerprint.
+// Verify reads the whole file, checks its checksum, and returns its fingerprint.
 func (k *Kit) Verify(ctx context.Context) (string, error) {
 	const chunk = 16 << 20
 	h := sha256.New()
@@ -169,12 +173,13 @@ func (k *Kit) content(name string) io.Reader {
 	return io.NewSectionReader(k.members[name], 0, k.members[name].Size())
 }
 
-// Blob is the transfer.Opener for the images of the kit.
+// Blob returns the decompressed content of a blob. It is the transfer.Opener for the images of the kit. The reader is
+// only valid until the next call.
 func (k *Kit) Blob(b transfer.Blob) (io.Reader, error) {
 	return k.plain, k.plain.Reset(k.content(blobName(b)))
 }
 
-// Unpack writes some entries into an empty folder.
+// Unpack writes the given entries into an empty folder.
 func (k *Kit) Unpack(dir string, entries []string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

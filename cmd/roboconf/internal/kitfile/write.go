@@ -1,7 +1,8 @@
 // Package kitfile implements the file format of a kit.
 //
-// A kit is a plain tar archive, so that its programs can be unpacked without them. Its first member has the version of
-// the format, and its last one the SHA-256 of all bytes before it. Each layer is stored once, in zstd.
+// A kit is a plain tar archive, so that its programs can be unpacked without running them. Its first member has the
+// version of the format, and its last member has the SHA-256 of all bytes before it. Each layer is stored once,
+// compressed with zstd.
 package kitfile
 
 import (
@@ -26,7 +27,7 @@ import (
 // Format is the version of the format.
 const Format = 1
 
-// Programs is the folder of the programs, and Files that of projects and packed exercises.
+// Programs is the folder of the programs, and Files is the folder of the projects and packed exercises.
 const (
 	Programs = "roboconf-kit"
 	Files    = data + "files"
@@ -42,8 +43,8 @@ const (
 
 // Index describes a kit.
 type Index struct {
-	Version   string   `json:"version"`            // of its programs
-	Processor string   `json:"processor"`          // of its images, as Go calls it
+	Version   string   `json:"version"`            // the version of its programs
+	Processor string   `json:"processor"`          // the CPU architecture of its images, as in GOARCH
 	Course    string   `json:"course,omitempty"`   // a name in Files
 	Projects  []string `json:"projects,omitempty"` // names in Files
 	Images    []Image  `json:"images,omitempty"`
@@ -60,7 +61,7 @@ func (x Index) Entries() (names []string) {
 // Image is an image of a kit.
 type Image struct {
 	Name     string            `json:"name"`
-	Layers   []string          `json:"layers"` // as an engine lists them; its ids differ between engines
+	Layers   []string          `json:"layers"` // as an engine lists them; image IDs differ between engines
 	Manifest transfer.Manifest `json:"manifest"`
 }
 
@@ -74,14 +75,15 @@ type Writer struct {
 	blobs map[string]bool
 }
 
-// NewWriter begins a kit.
+// NewWriter begins a kit by writing its first member.
 func NewWriter(to io.Writer) (*Writer, error) {
 	w := &Writer{to: to, sum: sha256.New(), blobs: map[string]bool{}}
 	w.out = tar.NewWriter(io.MultiWriter(to, w.sum))
 	return w, writeText(w.out, formatName, fmt.Appendln(nil, Format))
 }
 
-// stamp is the time of all members. GNU tar warns about 0, and about the future of a laptop with a wrong clock.
+// memberTime is the modification time of all members. GNU tar warns about the time 0, and about times that are in the
+// future for a laptop with a wrong clock.
 var stamp = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func write(out *tar.Writer, name string, mode fs.FileMode, size int64, content io.Reader) error {
@@ -92,7 +94,8 @@ func writeText(out *tar.Writer, name string, text []byte) error {
 	return write(out, name, 0o644, int64(len(text)), bytes.NewReader(text))
 }
 
-// Permissions returns those that a file has in a kit: only the right to execute is kept.
+// Permissions returns the permissions that a file has in a kit. Of the original mode, only the execute permission is
+// kept.
 func Permissions(mode fs.FileMode) fs.FileMode {
 	if mode&0o100 != 0 {
 		return 0o755
@@ -127,7 +130,8 @@ func (w *Writer) AddLink(name, target string) error {
 	})
 }
 
-// AddBlob adds a blob unless the kit has it. It passes through a temporary file in dir, because a header has the size.
+// AddBlob compresses and adds a blob, unless the kit already has it. The blob passes through a temporary file in dir,
+// because a tar header needs the size in advance.
 func (w *Writer) AddBlob(b transfer.Blob, content io.Reader, dir string) error {
 	if w.blobs[blobName(b)] {
 		return nil
@@ -150,7 +154,7 @@ func (w *Writer) AddBlob(b transfer.Blob, content io.Reader, dir string) error {
 	return w.AddFile(blobName(b), spool.Name(), 0)
 }
 
-// Close ends the kit, and returns its fingerprint.
+// Close writes the index and the checksum, and returns the fingerprint of the kit.
 func (w *Writer) Close(x Index) (string, error) {
 	text, err := json.Marshal(x)
 	if err = cmp.Or(err, writeText(w.out, indexName, text), w.out.Flush()); err == nil {
@@ -159,11 +163,11 @@ func (w *Writer) Close(x Index) (string, error) {
 	return fingerprint(w.sum.Sum(nil)), err
 }
 
-// trailer returns the last member with the end of the archive.
+// trailer returns the last member, which has the checksum, followed by the end of the archive.
 func trailer(sum []byte) []byte {
 	var end bytes.Buffer
 	out := tar.NewWriter(&end)
-	_ = cmp.Or(writeText(out, sumName, fmt.Appendf(nil, "%x\n", sum)), out.Close()) // a Buffer takes everything
+	_ = cmp.Or(writeText(out, sumName, fmt.Appendf(nil, "%x\n", sum)), out.Close()) // writing to a Buffer cannot fail
 	return end.Bytes()
 }
 

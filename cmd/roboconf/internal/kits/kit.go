@@ -1,4 +1,4 @@
-// Package kits prepares hosts without network, as roboconf kit.
+// Package kits implements roboconf kit, which prepares hosts without network.
 package kits
 
 import (

@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/build"
 )
 
-// engine is the part of a container engine that takes a kit.
+// engine is the part of a container engine that loading a kit needs.
 type engine interface {
 	Processor(ctx context.Context) (string, error)
 	Has(ctx context.Context, name string) (bool, error)
@@ -63,6 +63,8 @@ func open(file string) (*os.File, *kitfile.Kit, error) {
 	return f, k, nil
 }
 
+// load verifies a kit, imports the images that the engine lacks, unpacks the projects and exercises, and records them.
+// Without an engine, it only unpacks.
 func (l loader) load(ctx context.Context, file string) error {
 	refuse := func(err error) error { return i18n.Errorf("%s is not loaded: %w", file, err) }
 
@@ -105,11 +107,12 @@ func (l loader) load(ctx context.Context, file string) error {
 	return known.add(l.into, k.Index)
 }
 
-// reserve is the space that must stay free for a first lab.
+// reservedBytes is the disk space that must stay free for a first lab.
 const reserve = 200 << 20
 
-// choose returns the images that an engine needs of a kit, or why it cannot take them. Of those that it has, only the
-// steps of another kit are replaced, and ours that were made without network and borrow the programs of the host.
+// chooseImages returns the images of a kit that an engine needs, or an error if the engine cannot take them. An image
+// that the engine already has is only replaced if it is a build step from another kit, or one of our images that was
+// made without network and borrows the programs of the host.
 func choose(ctx context.Context, e engine, x kitfile.Index) (wanted []kitfile.Image, err error) {
 	if processor, err := e.Processor(ctx); err != nil || processor != x.Processor {
 		return nil, cmp.Or(err, i18n.Errorf("its images are for %s, but this engine runs on %s; "+
@@ -158,8 +161,8 @@ func (l loader) importImages(ctx context.Context, e engine, k *kitfile.Kit, want
 	return e.Import(ctx, manifests, k.Blob)
 }
 
-// unpack writes the entries that the folder lacks. They appear only if another step succeeds, which runs once they have
-// found room.
+// unpackEntries writes the entries that the folder lacks. It first unpacks them into a temporary folder, then calls
+// beforeCommit, and moves them into place only if that succeeds.
 func (l loader) unpack(k *kitfile.Kit, other func() error) error {
 	var lacking []string
 	for _, name := range k.Entries() {
@@ -201,7 +204,7 @@ func (l loader) unpack(k *kitfile.Kit, other func() error) error {
 	return nil
 }
 
-// advise prints the next commands.
+// printNextSteps prints the commands with which the user continues.
 func (l loader) advise(x kitfile.Index) {
 	if x.Version != l.version {
 		l.Print("the kit is for roboconf %s, and this is %s; if images are missing, use the program in the kit",

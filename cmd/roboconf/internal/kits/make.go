@@ -31,7 +31,7 @@ type choices struct {
 	without, samples, packages, projects, programs []string
 }
 
-// all stands for each sample or package.
+// allKeyword stands for every sample or package.
 const all = "all"
 
 // maker makes one kit.
@@ -40,14 +40,16 @@ type maker struct {
 	file, work string
 	index      kitfile.Index
 	exercises  []*course.Exercise
-	subjects   []subject
-	systems    map[string]string // the files of further programs, by OS-PROCESSOR
-	warnings   []i18n.Text       // for the end, where they are read
+	// subjects are the exercises, samples, packages and projects whose images go into the kit.
+	subjects []subject
+	systems  map[string]string // the files of additional programs, by OS-PROCESSOR
+	warnings []i18n.Text       // printed at the end, where the user notices them
 }
 
-// files returns a path in the folder that becomes kitfile.Files.
+// filesPath returns a path in the work folder that becomes kitfile.Files.
 func (m *maker) files(name string) string { return filepath.Join(m.work, "files", name) }
 
+// makeKit collects the chosen contents and their images, and writes the kit to file.
 func (o choices) make(ctx context.Context, s cli.Streams, version, file string) error {
 	if err := checkOutput(file); err != nil {
 		return err
@@ -76,7 +78,7 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 	}
 
 	drafts := docker.DraftPrefix()
-	defer func() { _, _ = e.RemoveTags(context.WithoutCancel(ctx), drafts) }() // the kit is good without that
+	defer func() { _, _ = e.RemoveTags(context.WithoutCancel(ctx), drafts) }() // a failure does not affect the kit
 
 	images := build.Collection{Images: map[string]string{}, Draft: func(id string) string {
 		return fmt.Sprintf("%s%.16s", drafts, strings.TrimPrefix(id, "sha256:"))
@@ -91,7 +93,8 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 	return m.write(ctx, e, images.Images)
 }
 
-// checkOutput refuses a place for the kit before builds take their time.
+// checkOutput returns an error if the kit cannot be written to file, or if that would replace a file that is not a kit.
+// It runs before the slow builds.
 func checkOutput(file string) error {
 	if f, _, err := open(file); err == nil {
 		_ = f.Close() // it was only read
@@ -138,6 +141,7 @@ func (m *maker) chooseContents(ctx context.Context, o choices) error {
 	return nil
 }
 
+// chooseCourse selects the exercises of the chosen course, except for the ones that --without names.
 func (m *maker) chooseCourse(o choices) (err error) {
 	c := new(course.Course)
 	if o.course == "" {
@@ -161,6 +165,7 @@ func (m *maker) chooseCourse(o choices) (err error) {
 	return nil
 }
 
+// packCourse reads a course, and stores it as a packed file in the work folder.
 func (m *maker) packCourse(from string) (*course.Course, error) {
 	c, err := course.Open(from)
 	if err != nil {
@@ -182,6 +187,7 @@ func (m *maker) packCourse(from string) (*course.Course, error) {
 	})
 }
 
+// chooseSamples adds the named samples, and the samples to which the exercises refer.
 func (m *maker) chooseSamples(names []string) error {
 	for _, name := range names {
 		if _, err := samples.Find(name); err != nil && name != all {
@@ -218,7 +224,8 @@ func (m *maker) choosePackages(names []string) error {
 	return nil
 }
 
-// chooseProject copies a project. Its images are built from that copy, so they have no other files than the kit.
+// chooseProject copies a project into the work folder. Its images are built from that copy, so they contain no files
+// that the kit lacks.
 func (m *maker) chooseProject(ctx context.Context, dir string) error {
 	if err := appdir.CheckFolder(dir); err != nil {
 		return err
@@ -250,7 +257,8 @@ func (m *maker) chooseProject(ctx context.Context, dir string) error {
 	return err
 }
 
-// onceEach returns report without repeated lines: an image is built once for each of its steps that a kit saves.
+// withoutRepeats wraps report so that it drops repeated lines. Lines repeat because an image is built once for each of
+// its steps that a kit saves.
 func onceEach(report func(i18n.Text)) func(i18n.Text) {
 	var said sync.Map
 	return func(line i18n.Text) {
@@ -260,7 +268,7 @@ func onceEach(report func(i18n.Text)) func(i18n.Text) {
 	}
 }
 
-// collect gets the images of a subject.
+// collectImages builds or pulls the images of a subject, and adds them to a collection.
 func (m *maker) collect(ctx context.Context, e *docker.Builder, of subject, into build.Collection) error {
 	m.Notify("collecting the images of %s", of.name)
 

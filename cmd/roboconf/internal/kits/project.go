@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	// privateName matches files of variables, of logins, and those that describe the servers of the trainer.
+	// privateNamePattern matches files with variables or logins, and the files that describe the trainer's servers.
 	privateName = regexp.MustCompile(
 		`(^|/)(\.env\.[^/]*|[^/]*\.env|\.envrc|\.netrc|\.pypirc|\.git-credentials|\.roboconf/(targets|environments)/.*)$`)
 	exampleName = regexp.MustCompile(`(^|[.-])(example|sample|template|dist)(\.env)?$`)
@@ -25,8 +25,8 @@ var (
 		`(?m)^(//\S+:)?_(auth|authToken|password)=[^$]`)
 )
 
-// copyProject copies the files that git sees, and returns those of them that a kit must not have. without has paths
-// from the project.
+// copyProject copies the files that git sees, except for private files, and returns the names of the files that it left
+// out. without has paths to skip, relative to the project.
 func copyProject(ctx context.Context, from, to string, without ...string) (left []string, err error) {
 	files, err := gitfiles.Files(ctx, from, without...)
 	if err != nil {
@@ -51,9 +51,9 @@ func copyProject(ctx context.Context, from, to string, without ...string) (left 
 	return left, nil
 }
 
-// labFiles returns the files of variables that the model of a project keeps for the lab.
+// labFiles returns the env files that the model of a project only uses in the lab.
 func labFiles(dir string) (names []string) {
-	if t, err := template.Read(appdir.ModelOf(dir)); err == nil { // it is reported for the copy
+	if t, err := template.Read(appdir.ModelOf(dir)); err == nil { // an error is reported later, for the copy
 		for _, spec := range t.Images {
 			for _, name := range image.LabFiles(spec.Values[image.KeyEnvFiles]) {
 				names = append(names, path.Clean(name))
@@ -64,7 +64,7 @@ func labFiles(dir string) (names []string) {
 	return names
 }
 
-// copyPublic copies a file, unless it has a key or leads out of its project.
+// copyIfPublic copies a file, unless it contains a key or is a link that leads out of its project.
 func copyPublic(f gitfiles.File, from, to string) (copied bool, err error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return false, err

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 )
 
-// record has the paths of what the kits of a user have brought, so that doctor finds them from any folder.
+// loadedKits records the paths of the projects and exercises that a user's kits have unpacked, so that doctor finds
+// them from any folder.
 type record struct {
 	Version int      `json:"version"`
 	Paths   []string `json:"paths"` // a folder is a project, a file has exercises
@@ -36,6 +37,7 @@ func readRecord() (record, error) {
 	return r, err
 }
 
+// addAndSave adds the entries of a kit that was unpacked into dir, and writes the record.
 func (r record) add(dir string, x kitfile.Index) error {
 	for _, name := range x.Entries() {
 		r.Paths = append(r.Paths, trust.Folder(filepath.Join(dir, name)))
@@ -44,14 +46,14 @@ func (r record) add(dir string, x kitfile.Index) error {
 	return jsonfile.Write(r.file, r)
 }
 
-// InUse reports whether the user has loaded a kit, and a survey has found something that runs.
+// InUse reports whether the user has loaded a kit, and a survey has found something that runs without network.
 func InUse(survey []Readiness) bool {
 	r, err := readRecord()
 	return err == nil && appdir.IsRegular(r.file) &&
 		slices.ContainsFunc(survey, func(r Readiness) bool { return r.Runs })
 }
 
-// forget removes the record.
+// removeRecord removes the record of the loaded kits.
 func forget() error {
 	r, err := readRecord()
 	if err != nil || !appdir.IsRegular(r.file) {

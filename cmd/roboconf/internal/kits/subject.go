@@ -33,7 +33,7 @@ import (
 // Kind says what a subject is.
 type Kind string
 
-// The kinds.
+// These are the kinds of subjects.
 const (
 	Exercise Kind = "exercise"
 	Sample   Kind = "sample"
@@ -43,20 +43,21 @@ const (
 
 var kinds = []Kind{Exercise, Sample, Package, Project}
 
-// listed returns the line for some subjects of the kind.
+// listLine returns the line that lists some subjects of this kind.
 func (k Kind) listed(names []string) i18n.Text {
 	return i18n.Textf(map[Kind]i18n.Text{
 		Exercise: "exercises: %s", Sample: "samples: %s", Package: "packages: %s", Project: "projects: %s",
 	}[k], strings.Join(names, ", "))
 }
 
-// subject is something that users run. Making a kit and checking a host use the same ones, so they agree.
+// subject is something that users run: an exercise, a sample, a package or a project. Making a kit and checking a host
+// use the same subjects, so that their results agree.
 type subject struct {
 	kind Kind
 	name string
 
 	images []docker.Image
-	dir    string                   // an application that is read where it is; "" for none
+	dir    string                   // an application that is read in place; "" for none
 	copies []func(dir string) error // each creates the folder of an application
 }
 
@@ -76,7 +77,7 @@ func exerciseSubjects(exercises []*course.Exercise) (list []subject) {
 
 var namesSample = regexp.MustCompile(`(?:roboconf up (?:--\S+ )*(?:samples/)?|sample \x60)(\w+)`)
 
-// advises reports whether the text of an exercise sends its reader to a sample.
+// mentionsSample reports whether the text of an exercise refers its reader to a sample.
 func advises(e *course.Exercise, sample string) bool {
 	for _, text := range e.Texts {
 		for _, found := range namesSample.FindAllStringSubmatch(text.Body+"\n"+text.After, -1) {
@@ -89,7 +90,8 @@ func advises(e *course.Exercise, sample string) bool {
 	return false
 }
 
-// sampleSubject returns a sample. withNew adds what roboconf new makes of it, which has the newest Debian.
+// sampleSubject returns the subject for a sample. withNew adds the application that roboconf new makes of the sample,
+// which uses the newest Debian.
 func sampleSubject(s samples.Sample, withNew bool) subject {
 	copies := []func(string) error{func(dir string) error { return scaffold.Copy(dir, s, "") }}
 	if withNew {
@@ -117,13 +119,14 @@ func packageSubjects() (list []subject) {
 	return list
 }
 
-// needs is what a subject needs of an engine.
+// imageNeeds are the machine images and the builds that a subject needs from an engine.
 type needs struct {
 	machines []docker.Image
 	builds   []build.Request
 }
 
-// needs reads the applications of the subject. Copies are made below a folder.
+// readNeeds reads the applications of the subject, and returns what they need. It creates their copies below the folder
+// work.
 func (s subject) needs(ctx context.Context, work string) (needs, error) {
 	n := needs{machines: s.images}
 
@@ -147,7 +150,8 @@ func (s subject) needs(ctx context.Context, work string) (needs, error) {
 			return n, err
 		}
 
-		unread = n.add(dir, work, noVariables) // only the last counts: an exercise may begin with mistakes
+		// only the last error counts, because an exercise may begin with mistakes
+		unread = n.add(dir, work, noVariables)
 	}
 
 	return n, unread
@@ -156,7 +160,7 @@ func (s subject) needs(ctx context.Context, work string) (needs, error) {
 // noVariables keeps the variables of the user's shell out of images.
 func noVariables(string) (string, bool) { return "", false }
 
-// initialize does what a student does with a project that has no model.
+// initProject creates the model of a project that has none, as a student does with roboconf init.
 func initialize(ctx context.Context, dir string) error {
 	plan, err := scaffold.PlanInit(ctx, dir, scaffold.InitOptions{LookupEnv: noVariables})
 	if err != nil {
@@ -165,6 +169,7 @@ func initialize(ctx context.Context, dir string) error {
 	return plan.Apply(ctx)
 }
 
+// addApplication adds the machine images and the build request of the application in dir.
 func (n *needs) add(dir, work string, shell func(string) (string, bool)) error {
 	source := trust.Folder(appdir.ModelOf(dir))
 	t, err := deployment.ReadTemplate(source, "")

@@ -24,14 +24,14 @@ type Readiness struct {
 	Kind Kind   `json:"kind"`
 	Name string `json:"name"`
 	Runs bool   `json:"runs"`
-	// Lacks has images, and lines of Dockerfiles.
+	// Lacks lists the images that are missing, and the lines of Dockerfiles that would need the network.
 	Lacks []string `json:"lacks,omitempty"`
-	// Problem says why it could not be checked.
+	// Problem says why the subject could not be checked.
 	Problem i18n.Text `json:"problem,omitempty"`
 }
 
-// Survey asks the engine for the images of all exercises, samples and packages, of loaded projects, and of the current
-// one. Without an engine it returns nothing.
+// Survey checks which exercises, samples, packages and loaded projects have their images in the engine, and does the
+// same for the current project. Without an engine, it returns nothing.
 func Survey(ctx context.Context) (list []Readiness, err error) {
 	e, absent := docker.Connect(ctx, docker.HostDiscovery(), "")
 	if absent != nil {
@@ -64,7 +64,7 @@ func Survey(ctx context.Context) (list []Readiness, err error) {
 	return list, unread
 }
 
-// userSubjects returns what is still there of loaded kits, and the current project.
+// userSubjects returns the exercises and projects of loaded kits that still exist, and the current project.
 func userSubjects(ctx context.Context) (list []subject, _ error) {
 	known, err := readRecord()
 	if current := appdir.Current(); appdir.IsApplication(current) {
@@ -97,6 +97,7 @@ func userSubjects(ctx context.Context) (list []subject, _ error) {
 	return list, err
 }
 
+// findMissing returns the images and build steps of the subject that the engine lacks.
 func (s subject) lacks(ctx context.Context, e *docker.Engine, work string) (list []string, err error) {
 	n, err := s.needs(ctx, work)
 	if err != nil {
@@ -152,6 +153,7 @@ func WriteSurvey(s cli.Streams, list []Readiness) {
 	}
 }
 
+// writeNames prints, by kind, the names of the subjects whose Runs field equals runs.
 func writeNames(s cli.Streams, list []Readiness, runs bool) {
 	const width = 64 // with its label, a line fits 80 columns
 	for _, kind := range kinds {

@@ -24,7 +24,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/linuxbin"
 )
 
-// choosePrograms finds the systems of further programs. On a Mac, this program is one of them.
+// choosePrograms finds out for which system each additional program was built. On a system other than Linux, such as
+// macOS, this program is one of them.
 func (m *maker) choosePrograms(files []string) error {
 	m.systems = map[string]string{}
 
@@ -49,7 +50,7 @@ func (m *maker) choosePrograms(files []string) error {
 	return nil
 }
 
-// programOf returns the path of roboconf for a further system.
+// programPath returns the path of roboconf in the kit for an additional system, or for Linux if system is "".
 func programOf(system string) string {
 	name := path.Join(kitfile.Programs, system, string(linuxbin.Workbench))
 	if strings.HasPrefix(system, "windows") {
@@ -58,7 +59,8 @@ func programOf(system string) string {
 	return name
 }
 
-// addPrograms lays the programs out so that each finds those for containers beside it.
+// addPrograms adds the programs to the kit, arranged so that each finds the Linux programs for containers in its own
+// folder.
 func (m *maker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
 	systems := slices.Sorted(maps.Keys(m.systems))
 	for _, p := range []linuxbin.Program{linuxbin.Workbench, linuxbin.Agent} {
@@ -95,6 +97,7 @@ func (m *maker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
 	return nil
 }
 
+// addFiles adds the projects and the packed exercises from the work folder to the kit.
 func (m *maker) addFiles(w *kitfile.Writer) error {
 	return fs.WalkDir(os.DirFS(m.files("")), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -114,7 +117,7 @@ func (m *maker) addFiles(w *kitfile.Writer) error {
 	})
 }
 
-// addImages adds images. Their temporary files are beside the kit, because /tmp is often small.
+// addImages adds images to the kit. Their temporary files are beside the kit, because /tmp is often small.
 func (m *maker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writer, images map[string]string) error {
 	var sources []string
 	for _, name := range slices.Sorted(maps.Keys(images)) {
@@ -141,7 +144,7 @@ func (m *maker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writ
 	})
 }
 
-// write writes the kit, and describes it.
+// writeKit writes the kit, and prints a summary of it.
 func (m *maker) write(ctx context.Context, e *docker.Engine, images map[string]string) error {
 	m.Notify("saving %s", m.file)
 	var fingerprint string
@@ -181,6 +184,7 @@ func (m *maker) write(ctx context.Context, e *docker.Engine, images map[string]s
 	return nil
 }
 
+// printSummary prints the contents of the kit, the warnings, and the commands with which students begin.
 func (m *maker) describe() {
 	systems := slices.Sorted(maps.Keys(m.systems))
 	line := func(text i18n.Text) { m.Print("  %s", text) }
@@ -215,7 +219,7 @@ func (m *maker) describe() {
 	}
 }
 
-// sizeOf returns the bytes of some images, with shared layers once.
+// totalImageSize returns the size of the images in bytes. Shared layers count once.
 func sizeOf(images []kitfile.Image) (size int64) {
 	var manifests []transfer.Manifest
 	for _, i := range images {

@@ -82,7 +82,7 @@ func InitCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// projectFolder returns the root of the project that a user named, or of the one around the current folder.
+// projectFolder returns the root of the project that the user has named, or of the project around the current folder.
 func projectFolder(args []string) string {
 	dir := "."
 	if len(args) > 0 {
@@ -117,7 +117,7 @@ func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error 
 	return err
 }
 
-// write creates or updates the model of a project, and prints what it did.
+// writeModel creates or updates the model of a project, and prints what it did.
 func (o initOptions) write(ctx context.Context, s cli.Streams, root string) error {
 	p, err := o.plan(ctx, s, root)
 	if err != nil {
@@ -134,7 +134,8 @@ func (o initOptions) write(ctx context.Context, s cli.Streams, root string) erro
 	return err
 }
 
-// plan returns what would be written. In a terminal, it asks for what the files do not say.
+// planModel returns what would be written. In a terminal, it asks the user for information that the files do not
+// provide.
 func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *scaffold.Plan, err error) {
 	o.Language = s.Language()
 	o.LookupEnv = os.LookupEnv
@@ -168,7 +169,7 @@ func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *s
 	return o.plan(ctx, s, root)
 }
 
-// askApp asks for one of several programs, by its number or its name.
+// askApp asks the user to choose one of several programs, by its number or its name.
 func askApp(ctx context.Context, s cli.Streams, apps []string) (string, error) {
 	for n, app := range apps {
 		fmt.Fprintf(s.Cleaned().Err, "  %d  %s\n", n+1, app)
@@ -189,7 +190,8 @@ func askApp(ctx context.Context, s cli.Streams, apps []string) (string, error) {
 	}
 }
 
-// LacksModel returns the file from which a project can get a model; "" if it has a model, or no such file.
+// LacksModel returns the file from which a project can get a model. It returns "" if the project has a model, or has no
+// such file.
 func LacksModel(dir string) string {
 	if hasModel(dir) {
 		return ""
@@ -205,7 +207,8 @@ func hasModel(dir string) bool {
 		appdir.HasGraphFile(dir)
 }
 
-// projectsBelow returns the names of the folders with a project, in a folder that has no model.
+// projectsBelow returns the names of the subfolders that contain a project. It returns nil if the folder itself has a
+// model.
 func projectsBelow(dir string) (names []string) {
 	if hasModel(dir) {
 		return nil
@@ -221,8 +224,8 @@ func projectsBelow(dir string) (names []string) {
 	return names
 }
 
-// OfferInit returns the folder of the application. For a project without a model, it asks whether to create one; it
-// names the command if there is no terminal.
+// OfferInit returns the folder of the application. For a project without a model, it asks whether to create one.
+// Without a terminal, it returns an error that names the command instead.
 func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 	file := LacksModel(dir)
 	if file == "" {
@@ -273,7 +276,7 @@ func askInit(ctx context.Context, s cli.Streams, root string, question i18n.Text
 	return true, initOptions{}.write(ctx, s, root)
 }
 
-// initLine returns the command that creates or updates the model of a project.
+// initCommandLine returns the command line that creates or updates the model of a project.
 func initLine(root string) string {
 	if filepath.Clean(root) == projectFolder(nil) {
 		return "roboconf init"
@@ -281,8 +284,8 @@ func initLine(root string) string {
 	return "roboconf init " + shellword.File(root)
 }
 
-// WarnIfOutdated says in one line that the files of a project no longer match its model. It returns that line; "" if
-// they match.
+// WarnIfOutdated prints a line if the files of a project no longer match its model. It returns that line, or "" if they
+// match.
 func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	if file := LacksModel(model); file != "" {
 		s.Notify("this project has no model yet; create it from its %s with: %s", file, initLine(model))
@@ -290,7 +293,7 @@ func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text 
 	return cmp.Or(warnIfInitOutdated(ctx, s, model), warnIfAppOutdated(ctx, s, model))
 }
 
-// warnIfInitOutdated is WarnIfOutdated for what init wrote.
+// warnIfInitOutdated implements WarnIfOutdated for the model that init wrote.
 func warnIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	line := scaffold.Outdated(ctx, model, os.LookupEnv)
 	if line != "" {
@@ -300,7 +303,8 @@ func warnIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.T
 	return line
 }
 
-// OfferUpdate is WarnIfOutdated, and asks whether to update the model.
+// OfferUpdate is like WarnIfOutdated, but also asks whether to update the model. It returns the reason why the model is
+// still outdated, or "".
 func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated i18n.Text, err error) {
 	added := warnIfAppOutdated(ctx, s, model)
 
@@ -316,7 +320,8 @@ func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated i18
 	return outdated, nil
 }
 
-// ForTerminal returns init for the workbench. offered is a project without a model that the user opened; "" for none.
+// ForTerminal returns the functions with which the workbench runs init. offered is a project without a model that the
+// user has opened, or "".
 func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 	plan := func(ctx context.Context, dir string, chosen tui.InitChoices) (tui.InitPlan, error) {
 		root, err := filepath.Abs(projectFolder([]string{dir}))
@@ -349,7 +354,7 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 	return &tui.Projects{Offered: offered, Plan: plan, LacksModel: lacks}
 }
 
-// warnIfAppOutdated is WarnIfOutdated for the images that add app wrote.
+// warnIfAppOutdated implements WarnIfOutdated for the images that roboconf add app wrote.
 func warnIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	line := edit.Outdated(ctx, model)
 	if line != "" {
@@ -358,7 +363,8 @@ func warnIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Te
 	return line
 }
 
-// Created finishes a new application in the language of the user, unless creating it has failed with err.
+// Created translates a new application into the language of the user. err is the result of creating it, and is returned
+// unchanged if it is not nil.
 func Created(s cli.Streams, dir string, err error) error {
 	if err != nil {
 		return err

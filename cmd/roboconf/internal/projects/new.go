@@ -63,7 +63,7 @@ func NewCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// meansInit reports whether the folder is a project whose own files are to be converted.
+// meansInit reports whether the folder is a project whose own files should be converted, as roboconf init does.
 func (o newOptions) meansInit(cmd *cobra.Command, dir string) bool {
 	if o.empty || cmd.Flags().Changed("from") ||
 		appdir.IsRegular(filepath.Join(dir, "descriptor", "application.properties")) {

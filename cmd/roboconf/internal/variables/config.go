@@ -58,7 +58,7 @@ The lab reads .env. An environment does not: set or import what it needs.`,
 	return cmd
 }
 
-// scope is the application, the environment and the component that a command is about.
+// scope is the application, the environment and the component on which a command acts.
 type scope struct {
 	s                           cli.Streams
 	host                        *reach.Host
@@ -67,7 +67,7 @@ type scope struct {
 	template                    *template.Template // set by load
 }
 
-// locate finds the application, and checks that it has the environment.
+// findApplication finds the application, and checks that it has the environment.
 func (sc *scope) locate() error {
 	for _, name := range []string{"at", "component"} { // an unset variable of a script must not choose another scope
 		if flag := sc.cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
@@ -94,7 +94,7 @@ func (sc *scope) isNamed() bool {
 	return sc.cmd.Flags().Changed("site") || sc.cmd.Flags().Changed("at")
 }
 
-// chooseToRead takes the deployment that other commands would read, unless the user has named one.
+// chooseToRead sets the scope to the deployment that other commands would read, unless the user has named one.
 func (sc *scope) chooseToRead() error {
 	if sc.isNamed() {
 		return nil
@@ -106,7 +106,7 @@ func (sc *scope) chooseToRead() error {
 	return err
 }
 
-// warnOfLab says that a change is for the lab, if config list would show an environment.
+// warnIfLabChanged tells the user that a change was made to the lab, if config list would show an environment instead.
 func (sc *scope) warnOfLab() {
 	if sc.isNamed() {
 		return
@@ -119,7 +119,7 @@ func (sc *scope) warnOfLab() {
 	}
 }
 
-// load is locate, then reads the model and finds the component.
+// load calls findApplication, reads the model, and resolves the name of the component.
 func (sc *scope) load() (err error) {
 	if err = sc.locate(); err == nil {
 		sc.template, err = template.Read(sc.dir)
@@ -132,7 +132,8 @@ func (sc *scope) load() (err error) {
 	return err
 }
 
-// componentNamed returns the component with a name in any letter case, else that of the instances with the name.
+// componentNamed returns the component with the given name in any letter case, or else the component of the instances
+// with that name.
 func componentNamed(app *model.Application, name string) (string, error) {
 	var known, found []string
 	for _, c := range app.Graph.Components() {
@@ -164,6 +165,7 @@ func componentNamed(app *model.Application, name string) (string, error) {
 	return "", i18n.Errorf("--component %s: choose one of %s", name, strings.Join(known, ", "))
 }
 
+// variablesFile returns the path of the file with the variables of the lab or the environment.
 func (sc *scope) file() string {
 	return filepath.Join(sc.dir, filepath.FromSlash(config.VariablesFile(sc.environment)))
 }
@@ -174,7 +176,7 @@ func (sc *scope) variable(name string) config.Variable {
 	return config.Variable{Component: sc.component, Name: name}
 }
 
-// read returns the text of the file.
+// readFile returns the text and the encoding of the variables file. For a missing file, it returns a header comment.
 func (sc *scope) read() (string, textfile.Form, error) {
 	text, form, err := textfile.ReadFile(sc.file())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -188,13 +190,13 @@ func (sc *scope) read() (string, textfile.Form, error) {
 	return text, form, nil
 }
 
-// written returns the variables of the file.
+// readVariables returns the variables in the file.
 func (sc *scope) written() (config.Variables, error) {
 	text, _, err := sc.read()
 	return config.VariablesIn(properties.Parse(text)), err
 }
 
-// edit changes the file, and keeps its encoding and its mode.
+// editFile applies change to the text of the variables file, and keeps the encoding and the mode of the file.
 func (sc *scope) edit(change func(text string) string) error {
 	text, form, err := sc.read()
 	if err != nil {

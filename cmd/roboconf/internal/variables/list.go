@@ -18,7 +18,7 @@ import (
 
 const mask = "********"
 
-// row is a value with the components that get it.
+// variableRow is a value of a variable, with the components that get it.
 type row struct {
 	Name       string   `json:"name"`
 	Value      string   `json:"value"`
@@ -65,7 +65,7 @@ func listCommand(sc *scope) *cobra.Command {
 	return cmd
 }
 
-// list is build.List for the scope.
+// listVariables returns the variables that the components of the scope get. See build.List.
 func (sc *scope) list(written config.Variables) ([]build.Variable, error) {
 	source := trust.Folder(sc.dir)
 	g := sc.template.App.Graph
@@ -83,6 +83,7 @@ func (sc *scope) list(written config.Variables) ([]build.Variable, error) {
 	}), err
 }
 
+// groupIntoRows merges the variables that differ only in their component, and masks secrets. It sorts list in place.
 func rowsOf(list []build.Variable) []row {
 	slices.SortFunc(list, func(a, b build.Variable) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Component, b.Component))
@@ -123,7 +124,7 @@ func (sc *scope) print(rows []row) error {
 	return sc.s.Styles().Table(sc.s.Out, sc.s.Texts("NAME", "VALUE", "COMPONENTS", "ORIGIN"), cells, nil)
 }
 
-// oneLine returns a value for a table.
+// formatCell returns a value on one line for a table. It quotes the value if necessary, and shortens a long one.
 func oneLine(value string) string {
 	const widest = 60
 	hidden := func(r rune) bool { return !strconv.IsPrint(r) }

@@ -59,7 +59,7 @@ on the host of the manager; the file only gets a reference.`,
 	return cmd
 }
 
-// parseAssignments parses the arguments of set. Its errors quote none, because it may be a secret.
+// parseAssignments parses the arguments of set. Its errors do not quote an argument, because it may be a secret.
 func parseAssignments(args []string, secret bool) (list []assignment, err error) {
 	for k, arg := range args {
 		name, value, ok := strings.Cut(arg, "=")
@@ -121,10 +121,11 @@ are left out; config set overrides them.`,
 	return cmd
 }
 
-// imported returns the assignments for the values of a file. A variable that is a secret stays one.
+// assignmentsToImport returns the assignments for the values of a file, and prints which values it leaves out. A
+// variable that is already a secret stays a secret.
 func (sc *scope) imported(values map[string]string, allSecret bool) (list []assignment, err error) {
 	written, err := sc.written()
-	known, _ := sc.list(written) // the import may be the cure of the mistakes
+	known, _ := sc.list(written) // the import may fix the errors
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		previous, ok := written[sc.variable(name)]
 		fixed := func(v build.Variable) bool {
@@ -144,15 +145,16 @@ func (sc *scope) imported(values map[string]string, allSecret bool) (list []assi
 	return list, err
 }
 
+// isInterpolated reports whether the settings of an image refer to the variable.
 func (sc *scope) interpolated(name string) bool {
 	t := sc.template
 	return slices.ContainsFunc(t.UsedImages(), func(c string) bool { return t.Images[c].Interpolates(name) })
 }
 
-// users returns the components for which a variable of the scope counts.
+// componentsUsing returns the components that get a variable of the scope.
 func (sc *scope) users(name string) []string { return sc.template.UsersOf(sc.variable(name)) }
 
-// check refuses variables that no process can or would get.
+// checkAssignments returns an error for a variable that no process can or would get.
 func (sc *scope) check(list []assignment) error {
 	for _, a := range list {
 		switch {
@@ -175,7 +177,7 @@ func (sc *scope) check(list []assignment) error {
 	return nil
 }
 
-// set stores the secrets, then writes all lines at once.
+// setVariables stores the secrets, and then writes all variables to the file in one step.
 func (sc *scope) set(list []assignment) error {
 	if err := sc.check(list); err != nil {
 		return err
@@ -215,7 +217,7 @@ func (sc *scope) set(list []assignment) error {
 	return nil
 }
 
-// secretName returns the name of a variable in the store of secrets.
+// secretName returns the name under which the secret of a variable is stored.
 func (sc *scope) secretName(variable string) string {
 	if sc.component == "" {
 		return variable
@@ -249,13 +251,15 @@ func unsetCommand(sc *scope) *cobra.Command {
 	}
 }
 
+// unsetVariables removes variables from the file. Their secrets stay stored.
 func (sc *scope) unset(names []string) error {
 	if err := sc.locate(); err != nil {
 		return err
 	}
 
 	written, err := sc.written()
-	if _, ok := written[sc.variable(names[0])]; err == nil && !ok { // else the model may have lost the component
+	// If the file has the line, the model is not loaded, because it may no longer have the component.
+	if _, ok := written[sc.variable(names[0])]; err == nil && !ok {
 		err = sc.load()
 	}
 

@@ -13,13 +13,13 @@ import (
 	"github.com/roboconf/workbench/model/page"
 )
 
-// lesson is the documentation of a code with the findings of its wrong example.
+// explanation is the documentation of a code, together with the findings of its incorrect example.
 type lesson struct {
 	page.Page
 	found checker.Result
 }
 
-// pageOf returns the page of a code; an empty one if it has none.
+// pageOf returns the documentation page of a code, or an empty page if the code has none.
 func pageOf(code diag.Code) page.Page {
 	if p, ok := page.Of(code); ok {
 		return p
@@ -32,7 +32,7 @@ func lessonOf(code diag.Code) lesson {
 	return lesson{p, checker.WrongExample(p)}
 }
 
-// Explain prints the explanations of codes. Without codes, it lists all.
+// Explain prints the explanations of codes. Without codes, it lists all codes.
 func (t Printer) Explain(codes []diag.Code) error {
 	if len(codes) == 0 {
 		return t.listCodes()
@@ -119,10 +119,10 @@ func (l lesson) example(t Printer, title string, files map[string]string, names 
 	}
 }
 
-// column is the width of explanations.
+// explanationWidth is the number of columns to which explanations are wrapped.
 const column = 80
 
-// bound keeps French punctuation on the line of the word before it.
+// nonBreakingPunctuation keeps French punctuation on the same line as the word that it belongs to.
 var bound = strings.NewReplacer(" :", "\u00a0:", " ;", "\u00a0;",
 	" ?", "\u00a0?", " !", "\u00a0!", " »", "\u00a0»", "« ", "«\u00a0")
 
@@ -158,7 +158,7 @@ func wrap(text string) string {
 	return b.String()
 }
 
-// The machine-readable form: one line per code.
+// These types are the JSON form of explanations, which has one line per code.
 type (
 	JSONPage struct {
 		Code     string       `json:"code"`
@@ -175,7 +175,7 @@ type (
 	}
 )
 
-// ExplainJSON returns the explanation of a code. A brief one has no reasons and no examples.
+// ExplainJSON returns the explanation of a code. If brief is set, it leaves out the reasons and the examples.
 func ExplainJSON(code diag.Code, lang diag.Language, brief bool) JSONPage {
 	out := JSONPage{
 		Code:     string(code),
@@ -191,7 +191,7 @@ func ExplainJSON(code diag.Code, lang diag.Language, brief bool) JSONPage {
 	return out
 }
 
-// fill adds the explanation and its examples.
+// fillJSON adds the explanation and its examples to out.
 func (l lesson) fill(out *JSONPage, lang diag.Language) {
 	out.Why = l.In(lang)
 
@@ -207,7 +207,7 @@ func (l lesson) fill(out *JSONPage, lang diag.Language) {
 	}
 }
 
-// shown returns the files of an example as valid UTF-8.
+// exampleFiles returns the named files of an example as valid UTF-8.
 func shown(files map[string]string, names []string) map[string]string {
 	out := make(map[string]string, len(names))
 	for _, name := range names {
@@ -216,7 +216,7 @@ func shown(files map[string]string, names []string) map[string]string {
 	return out
 }
 
-// ExplainMarkdown prints the pages of codes, or of all.
+// ExplainMarkdown prints the documentation pages of the codes in Markdown, or the pages of all codes if none is given.
 func (t Printer) ExplainMarkdown(codes []diag.Code) error {
 	if len(codes) == 0 {
 		codes = slices.Collect(diag.Codes())

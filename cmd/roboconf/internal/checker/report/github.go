@@ -17,8 +17,8 @@ const annotations = 10
 // githubCommands are the workflow commands of the levels.
 var githubCommands = map[diag.Level]string{diag.Severe: "error", diag.Warning: "warning", diag.Hint: "notice"}
 
-// reportGitHub prints workflow commands, which GitHub shows next to the changed lines. Findings beyond GitHub's limit
-// are printed to the log.
+// GitHub prints the findings as workflow commands, which GitHub shows next to the changed lines. Findings beyond
+// GitHub's limit are printed to the log.
 func (t Printer) GitHub(all []checker.Result) error {
 	var b strings.Builder
 

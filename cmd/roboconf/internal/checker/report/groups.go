@@ -10,18 +10,19 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// finding is a problem in its folder.
+// finding is a problem together with the result of its folder.
 type finding struct {
 	diag.Problem
 	in *checker.Result
 }
 
-// where returns the file that a finding is about, as a terminal can open it; the folder when there is no file.
+// displayPath returns the file that a finding is about, in a form that a terminal can open. It returns the folder if
+// there is no file.
 func (f finding) where() string {
 	return path.Join(filepath.ToSlash(f.in.Dir), f.Place.File)
 }
 
-// findings returns those shown of all folders, in the order of DIA-3, or by code (DIA-4).
+// shownFindings returns the shown findings of all folders, in the order of DIA-3, or sorted by code (DIA-4).
 func findings(all []checker.Result, byCode bool) (list []finding) {
 	for i := range all {
 		shown := all[i].Shown
@@ -42,11 +43,11 @@ func findings(all []checker.Result, byCode bool) (list []finding) {
 	return list
 }
 
-// alike is how many findings of one code are shown individually. If there are more, only the first enough are shown,
-// and the others are counted.
+// foldThreshold is how many findings of one code are shown individually. If there are more, only the first
+// shownWhenFolded are shown, and the others are counted.
 const alike, enough = 10, 5
 
-// fold counts findings that are not shown.
+// foldedFindings counts the findings of one code that are not shown.
 type fold struct {
 	code  diag.Code
 	count int
@@ -84,13 +85,13 @@ func foldAlike(list []finding) (shown []finding, folded []*fold) {
 	return shown, folded
 }
 
-// group is a run of findings below one heading.
+// group is a sequence of findings below one heading.
 type group struct {
 	title string
 	list  []finding
 }
 
-// groups splits a list by file, or by code.
+// groupFindings splits a sorted list into groups by file, or by code.
 func groups(list []finding, byCode bool) (out []group) {
 	for _, f := range list {
 		title := f.where()
@@ -109,7 +110,7 @@ func groups(list []finding, byCode bool) (out []group) {
 	return out
 }
 
-// tally counts findings of one code.
+// codeCount counts the findings of one code.
 type tally struct {
 	code    diag.Code
 	level   diag.Level
@@ -117,7 +118,7 @@ type tally struct {
 	fixable int
 }
 
-// tallies count by level, then by code.
+// countByCode counts the findings of each code. The result is sorted by level, then by code.
 func tallies(list []finding) (out []tally) {
 	type key struct {
 		code  diag.Code

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// The JSON report: one line per folder.
+// These types are the JSON report, which has one line per folder.
 type (
 	JSONReport struct {
 		Application string        `json:"application"`

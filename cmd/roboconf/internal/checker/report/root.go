@@ -24,7 +24,7 @@ func rootFolder() root {
 	return root(dir)
 }
 
-// relative returns the path relative to the root, with slashes; false if it is outside of the root.
+// relative returns the path relative to the root, with slashes. It returns false if the path is outside of the root.
 func (r root) relative(path string) (string, bool) {
 	abs, err := filepath.Abs(path)
 	if err != nil || r == "" {

@@ -29,7 +29,8 @@ var sarifLevels = map[diag.Level]string{diag.Severe: "error", diag.Warning: "war
 // sarifLanguages are the languages as SARIF names them.
 var sarifLanguages = map[diag.Language]string{diag.English: "en", diag.French: "fr"}
 
-// SARIF returns one log with one run over all folders. version and exitCode are those of the program.
+// SARIF returns one log with one run over all folders. version and exitCode are the version and the exit code of
+// roboconf.
 func SARIF(all []checker.Result, lang diag.Language, version string, exitCode int) SARIFLog {
 	w := &sarifWriter{root: rootFolder(), lang: lang, index: map[diag.Code]int{}, seen: map[string]int{}}
 	rules := w.rules(all)
@@ -68,6 +69,7 @@ func SARIF(all []checker.Result, lang diag.Language, version string, exitCode in
 	}
 }
 
+// sarifWriter converts findings into SARIF.
 type sarifWriter struct {
 	root  root
 	lang  diag.Language
@@ -75,7 +77,7 @@ type sarifWriter struct {
 	seen  map[string]int // number of results by fingerprint
 }
 
-// rules returns the codes of the findings, sorted.
+// buildRules returns a rule for each code of the findings, sorted, and records their indexes in w.ruleIndex.
 func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
 	var codes []diag.Code
 	for _, c := range all {
@@ -142,8 +144,8 @@ func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
 	return out
 }
 
-// fingerprint identifies a finding independently of its line number: it hashes the text of the line. Equal findings
-// are numbered.
+// nextFingerprint identifies a finding independently of its line number, by hashing the text of the line. Equal
+// findings are numbered in the order of the calls.
 func (w *sarifWriter) fingerprint(c checker.Result, p diag.Problem) string {
 	line := ""
 	if text, lines := c.File(p.Place.File); lines != nil &&
@@ -173,6 +175,8 @@ var braces = strings.NewReplacer("{", "{{", "}", "}}")
 
 func (w *sarifWriter) message(text string) sarifText { return sarifText{Text: braces.Replace(text)} }
 
+// artifact returns the location of a file, relative to the root if it is inside of it, and as an absolute URI
+// otherwise.
 func (w *sarifWriter) artifact(dir, file string) sarifArtifact {
 	path := filepath.Join(dir, filepath.FromSlash(file))
 	if rel, inside := w.root.relative(path); inside {
@@ -193,7 +197,8 @@ func (w *sarifWriter) artifact(dir, file string) sarifArtifact {
 	return sarifArtifact{URI: fileURI(abs)}
 }
 
-// fix converts a fix. SARIF supports only text edits, so fixes that create or move files are left out.
+// convertFix converts a fix. SARIF supports only text edits, so it returns false for fixes that create, move or recode
+// files.
 func (w *sarifWriter) fix(c checker.Result, f diag.Fix) (sarifFix, bool) {
 	if len(f.Edits) == 0 || len(f.Files)+len(f.Moves)+len(f.UTF8) > 0 {
 		return sarifFix{}, false

@@ -1,6 +1,6 @@
 package report
 
-// The part of SARIF 2.1.0 that is used.
+// These types are the part of SARIF 2.1.0 that the report uses.
 type (
 	SARIFLog struct {
 		Schema  string     `json:"$schema"`

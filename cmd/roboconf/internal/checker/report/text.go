@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// levelTexts are the numbers of findings of each level.
+// levelTexts are the singular and plural formats for the number of findings of each level.
 var levelTexts = [...][2]i18n.Text{
 	{"%d severe problem", "%d severe problems"}, {"%d warning", "%d warnings"}, {"%d hint", "%d hints"},
 }
@@ -27,7 +27,7 @@ type Printer struct {
 	Out      io.Writer
 	Summary  func(format string, args ...any) // prints a line of a summary
 	Language diag.Language
-	Width    int // of the terminal; 0 for no limit
+	Width    int // the width of the terminal; 0 for no limit
 	Bold     func(text string) string
 	Paint    func(part excerpt.Part, text string) string
 
@@ -164,6 +164,8 @@ func (t Printer) printHiddenCount(all []checker.Result) {
 	}
 }
 
+// printCountTable prints one aligned line for each code, with its number of findings and how many of them --fix can
+// fix.
 func (t Printer) table(counts []tally) {
 	lang := t.Language
 	number := 0
