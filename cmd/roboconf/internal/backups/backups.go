@@ -77,8 +77,8 @@ func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err er
 	}
 
 	var d reach.Deployed
-	switch direct, lacks := cmd.Flags().GetBool("direct"); {
-	case lacks != nil: // a command without --direct needs an existing deployment
+	switch direct, noFlag := cmd.Flags().GetBool("direct"); {
+	case noFlag != nil: // a command without --direct needs an existing deployment
 		d, err = h.FindDeployed(cmd.Context(), deployment.In(x.Dir, x.Environment))
 	case direct:
 		d.Client, err = h.ConnectLocal(cmd.Context(), deployment.In(x.Dir, x.Environment))
@@ -91,7 +91,7 @@ func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err er
 	return x, err
 }
 
-func (x Server) report(r api.Report) error {
+func (x Server) printProgress(r api.Report) error {
 	x.Streams.Report(r.Text)
 	return nil
 }
@@ -113,7 +113,7 @@ func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 			x.Admit(ctx, s.Report)
 
-			if err := client.Stream(ctx, x.Client, api.PostBackupRun, api.None{}, x.report); err != nil {
+			if err := client.Stream(ctx, x.Client, api.PostBackupRun, api.None{}, x.printProgress); err != nil {
 				return err
 			}
 
@@ -241,7 +241,7 @@ func (x Server) Restore(ctx context.Context, id, file string) error {
 			q := api.DataRestoreRequest{ID: id, Archive: file != ""}
 			q.Content = io.NewSectionReader(body, 0, math.MaxInt64)
 
-			err := client.Stream(ctx, &c, api.PostBackupRestore, q, x.report)
+			err := client.Stream(ctx, &c, api.PostBackupRestore, q, x.printProgress)
 			if !errors.Is(err, api.ErrConfirm) {
 				return err
 			}

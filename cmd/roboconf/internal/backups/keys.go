@@ -39,11 +39,11 @@ func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			a, err := x.access(cmd.Context(), api.BackupAccessRequest{})
+			a, err := x.requestAccess(cmd.Context(), api.BackupAccessRequest{})
 			if err == nil && forSSH {
 				_, err = fmt.Fprintln(s.Out, a.AuthorizedKey)
 			} else if err == nil {
-				err = x.giveKey(cmd.Context(), s.Out, a.Key)
+				err = x.showKey(cmd.Context(), s.Out, a.Key)
 			}
 
 			return err
@@ -55,24 +55,24 @@ func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // requestAccess sends q to the server, and returns the keys of its backups and whether it can reach their storage.
-func (x Server) access(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
+func (x Server) requestAccess(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
 	return client.Get(ctx, x.Client, api.PostBackupAccess, q)
 }
 
 // showKey writes the line with the key, and then tells the server that the user has the key, which clears the alert
 // about it.
-func (x Server) giveKey(ctx context.Context, to io.Writer, line string) error {
+func (x Server) showKey(ctx context.Context, to io.Writer, line string) error {
 	_, err := fmt.Fprintln(to, line)
 	if err == nil {
 		x.Streams.Notify(present.BackupKeyAdvice)
-		_, err = x.access(ctx, api.BackupAccessRequest{KeyGiven: true})
+		_, err = x.requestAccess(ctx, api.BackupAccessRequest{KeyGiven: true})
 	}
 	return err
 }
 
 // destination returns where the files of the environment send backups. It ignores errors, because the server reports
 // them.
-func (x Server) place() (p sftpHost) {
+func (x Server) destination() (p sftpHost) {
 	if x.Environment != "" {
 		e, _ := environment.Open(x.Dir, x.Environment)
 		p.Settings, _ = offsite.Read(e.Target)
@@ -84,15 +84,15 @@ func (x Server) place() (p sftpHost) {
 // OfferKey shows the key of the backups in a terminal, unless a user has already received it. The log of a script only
 // gets a reminder. If an error occurs, the alert about the key stays active.
 func (x Server) OfferKey(ctx context.Context) {
-	if x.place().Kind == offsite.Nowhere {
+	if x.destination().Kind == offsite.Nowhere {
 		return
 	}
 
 	s := x.Streams
-	switch a, err := x.access(ctx, api.BackupAccessRequest{}); {
+	switch a, err := x.requestAccess(ctx, api.BackupAccessRequest{}); {
 	case err != nil || a.KeyGiven:
 	case cli.CanAsk(s) && cli.IsTerminal(s.Err) && os.Getenv("CI") == "":
-		_ = x.giveKey(ctx, s.Err, s.Text("the key of the backups of %s: %s", x.Environment, a.Key))
+		_ = x.showKey(ctx, s.Err, s.Text("the key of the backups of %s: %s", x.Environment, a.Key))
 	default:
 		s.Notify(offsite.KeyReminder(x.Environment))
 	}
@@ -101,12 +101,12 @@ func (x Server) OfferKey(ctx context.Context) {
 // Admit authorizes the server on its SFTP host, using the user's own access to that host. If that fails, it tells the
 // user what to do.
 func (x Server) Admit(ctx context.Context, progress func(i18n.Text)) {
-	p := x.place()
+	p := x.destination()
 	if p.Kind != offsite.SFTP {
 		return
 	}
 
-	a, err := x.access(ctx, api.BackupAccessRequest{HostKeys: p.knownKeys(ctx)})
+	a, err := x.requestAccess(ctx, api.BackupAccessRequest{HostKeys: p.knownHostKeys(ctx)})
 	if err != nil || a.Works { // only administrators may ask
 		return
 	}
@@ -123,8 +123,8 @@ func (x Server) Admit(ctx context.Context, progress func(i18n.Text)) {
 // withKey calls request with the key from KeyVariable. If the server lacks credentials or the key, it asks the user for
 // them and repeats the request.
 func (x Server) withKey(ctx context.Context, request func(key string) error) error {
-	if p := x.place(); p.Kind == offsite.SFTP {
-		if _, err := x.access(ctx, api.BackupAccessRequest{HostKeys: p.knownKeys(ctx)}); err != nil {
+	if p := x.destination(); p.Kind == offsite.SFTP {
+		if _, err := x.requestAccess(ctx, api.BackupAccessRequest{HostKeys: p.knownHostKeys(ctx)}); err != nil {
 			return err
 		}
 	}

@@ -25,7 +25,7 @@ type sftpHost struct {
 
 func (p sftpHost) port() string { return cmp.Or(p.Port, "22") }
 
-func (p sftpHost) knownKeys(ctx context.Context) []string {
+func (p sftpHost) knownHostKeys(ctx context.Context) []string {
 	return remote.BackupHostKeys(ctx, p.Settings, p.login)
 }
 
@@ -39,7 +39,7 @@ func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err e
 	defer os.RemoveAll(dir)
 
 	known := ""
-	for _, key := range p.knownKeys(ctx) {
+	for _, key := range p.knownHostKeys(ctx) {
 		known += "backup " + key + "\n"
 	}
 
@@ -48,7 +48,7 @@ func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err e
 	}
 
 	// A missing file is an error, because an unreadable file looks the same, and must not be replaced.
-	if err := p.batch(ctx, dir, "get .ssh/authorized_keys keys"); err != nil {
+	if err := p.runSFTP(ctx, dir, "get .ssh/authorized_keys keys"); err != nil {
 		return false, err
 	}
 
@@ -61,12 +61,12 @@ func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err e
 		return false, err
 	}
 
-	return true, p.batch(ctx, dir, "reput keys .ssh/authorized_keys") // reput only appends (sftp(1))
+	return true, p.runSFTP(ctx, dir, "reput keys .ssh/authorized_keys") // reput only appends (sftp(1))
 }
 
 // runSFTP runs an sftp command with dir as the local folder. It tries the server's key file first, then the user's
 // default keys.
-func (p sftpHost) batch(ctx context.Context, dir, command string) error {
+func (p sftpHost) runSFTP(ctx context.Context, dir, command string) error {
 	options := sshargs.Options(
 		"ConnectTimeout=15",
 		"StrictHostKeyChecking=yes",

@@ -25,14 +25,14 @@ import (
 
 // Result is a folder with its findings.
 type Result struct {
-	Dir       string // as the user gave it
-	result    *load.Result
-	Problems  []diag.Problem
-	Shown     []diag.Problem // the findings to show
-	Hidden    []diag.Problem // the findings that --level and --code leave out
-	OverLimit []diag.Problem // the findings that --max leaves out
-	fsys      fs.FS          // nil for an example from the documentation
-	beside    []langquery.Neighbour
+	Dir        string // as the user gave it
+	result     *load.Result
+	Problems   []diag.Problem
+	Shown      []diag.Problem // the findings to show
+	Hidden     []diag.Problem // the findings that --level and --code leave out
+	OverLimit  []diag.Problem // the findings that --max leaves out
+	fsys       fs.FS          // nil for an example from the documentation
+	neighbours []langquery.Neighbour
 }
 
 // folder is a folder to check, with the results of the previous check.
@@ -46,14 +46,14 @@ type folder struct {
 
 // Checker checks several folders concurrently.
 type Checker struct {
-	loading load.Options
-	folders []*folder
-	puppet  func(manifest string) (message string, ok bool)
+	loadOptions    load.Options
+	folders        []*folder
+	validatePuppet func(manifest string) (message string, ok bool)
 }
 
 // New returns a checker for the folders of applications. Cancelling ctx stops the runs of Puppet and git.
 func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
-	g := &Checker{loading: o, puppet: puppetParser(ctx)}
+	g := &Checker{loadOptions: o, validatePuppet: puppetParser(ctx)}
 	for _, dir := range dirs {
 		abs, err := filepath.Abs(dir)
 		if err != nil {
@@ -68,14 +68,16 @@ func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
 
 // Check checks all folders, and reuses the results of unchanged files.
 func (g *Checker) Check() []Result {
-	g.each(func(_ int, f *folder) { f.result = load.Dir(f.fsys, check.Loading(f.fsys, g.loading), f.result) })
+	g.forEachFolder(func(_ int, f *folder) {
+		f.result = load.Dir(f.fsys, check.Loading(f.fsys, g.loadOptions), f.result)
+	})
 	all := make([]Result, len(g.folders))
-	g.each(func(i int, f *folder) { all[i] = g.checkFolder(f, f.fsys) })
+	g.forEachFolder(func(i int, f *folder) { all[i] = g.checkFolder(f, f.fsys) })
 	return all
 }
 
-// each calls do for all folders concurrently.
-func (g *Checker) each(do func(i int, f *folder)) {
+// forEachFolder calls do for all folders concurrently.
+func (g *Checker) forEachFolder(do func(i int, f *folder)) {
 	var wait sync.WaitGroup
 	for i, f := range g.folders {
 		wait.Go(func() { do(i, f) })
@@ -85,15 +87,15 @@ func (g *Checker) each(do func(i int, f *folder)) {
 
 // checkFolder checks a loaded folder. All other folders must be loaded too.
 func (g *Checker) checkFolder(f *folder, files fs.FS) Result {
-	beside := g.beside(f)
-	c := Result{Dir: f.dir, result: f.result, fsys: f.fsys, beside: beside}
-	c.Problems = check.With(f.result, files, g.rules(beside, f))
+	beside := g.neighboursOf(f)
+	c := Result{Dir: f.dir, result: f.result, fsys: f.fsys, neighbours: beside}
+	c.Problems = check.With(f.result, files, g.checkOptions(beside, f))
 	c.Shown = c.Problems
 	return c
 }
 
 // neighboursOf returns the other folders that are checked together with f.
-func (g *Checker) beside(f *folder) (others []langquery.Neighbour) {
+func (g *Checker) neighboursOf(f *folder) (others []langquery.Neighbour) {
 	for _, other := range g.folders {
 		if other.abs != f.abs && other.result != nil {
 			others = append(others, langquery.Neighbour{Dir: other.abs, Result: other.result})
@@ -103,8 +105,8 @@ func (g *Checker) beside(f *folder) (others []langquery.Neighbour) {
 }
 
 // checkOptions returns the options with which a folder is checked beside its neighbours.
-func (g *Checker) rules(beside []langquery.Neighbour, f *folder) check.Options {
-	o := check.Options{Strict: g.loading.Strict, Memo: &f.memo, Puppet: g.puppet, Disk: f.disk}
+func (g *Checker) checkOptions(beside []langquery.Neighbour, f *folder) check.Options {
+	o := check.Options{Strict: g.loadOptions.Strict, Memo: &f.memo, Puppet: g.validatePuppet, Disk: f.disk}
 	for _, other := range beside {
 		if !slices.Contains(o.Beside, other.Result.App) {
 			o.Beside = append(o.Beside, other.Result.App)
@@ -134,17 +136,17 @@ func (c Result) File(name string) (string, *source.Lines) {
 
 // maxFindingsWithFixes limits for how many findings the expensive fixes are computed, which need the whole model. With
 // more findings, only the fixes attached to each finding are used.
-const manageable = 300
+const maxFindingsWithFixes = 300
 
-func (c Result) manageable() bool { return c.fsys != nil && len(c.Shown) <= manageable }
+func (c Result) canComputeFixes() bool { return c.fsys != nil && len(c.Shown) <= maxFindingsWithFixes }
 
 func (c Result) snapshot(problems []diag.Problem, lang diag.Language) langquery.Snapshot {
-	return langquery.Snapshot{Result: c.result, Problems: problems, FS: c.fsys, Beside: c.beside, Language: lang}
+	return langquery.Snapshot{Result: c.result, Problems: problems, FS: c.fsys, Beside: c.neighbours, Language: lang}
 }
 
 // Fixes returns the fixes of a finding, as in an editor (DIA-51).
 func (c Result) Fixes(p diag.Problem) []diag.Fix {
-	if !c.manageable() {
+	if !c.canComputeFixes() {
 		return p.Fixes
 	}
 	return refactor.Fixes(c.snapshot(c.Problems, diag.English), p)
@@ -152,7 +154,7 @@ func (c Result) Fixes(p diag.Problem) []diag.Fix {
 
 // Fixable reports whether --fix can fix a finding.
 func (c Result) Fixable(p diag.Problem) bool {
-	return c.manageable() &&
+	return c.canComputeFixes() &&
 		!refactor.ApplyFixes(c.snapshot([]diag.Problem{p}, diag.English), "", "").Empty()
 }
 

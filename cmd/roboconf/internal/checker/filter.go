@@ -17,20 +17,20 @@ type Filter struct {
 func (o Filter) Apply(all []Result) []Result {
 	out := slices.Clone(all)
 	for i := range out {
-		out[i].Shown, out[i].Hidden = split(out[i].Problems, o.wanted)
+		out[i].Shown, out[i].Hidden = partition(out[i].Problems, o.matches)
 	}
 
 	if o.Max > 0 {
-		atMost(out, o.Max)
+		keepMostSerious(out, o.Max)
 	}
 
 	return out
 }
 
-// split partitions a list by a predicate.
-func split(list []diag.Problem, in func(diag.Problem) bool) (yes, no []diag.Problem) {
+// partition partitions a list by a predicate.
+func partition(list []diag.Problem, matches func(diag.Problem) bool) (yes, no []diag.Problem) {
 	for _, p := range list {
-		if in(p) {
+		if matches(p) {
 			yes = append(yes, p)
 		} else {
 			no = append(no, p)
@@ -40,32 +40,32 @@ func split(list []diag.Problem, in func(diag.Problem) bool) (yes, no []diag.Prob
 	return yes, no
 }
 
-// wanted reports whether a finding passes --level and --code.
-func (o Filter) wanted(p diag.Problem) bool {
+// matches reports whether a finding passes --level and --code.
+func (o Filter) matches(p diag.Problem) bool {
 	return p.Level() <= o.Level && (len(o.Codes) == 0 || slices.Contains(o.Codes, p.Code))
 }
 
 // keepMostSerious keeps the n most serious findings in Shown, in their order, and moves the others to OverLimit. It
 // modifies the results in place.
-func atMost(all []Result, n int) {
+func keepMostSerious(all []Result, n int) {
 	room := [3]int{}
 	for level := range room {
 		room[level] = n
 		for _, c := range all {
-			n -= min(n, numberOf(c.Shown, diag.Level(level)))
+			n -= min(n, countLevel(c.Shown, diag.Level(level)))
 		}
 	}
 
 	for i := range all {
-		all[i].Shown, all[i].OverLimit = split(all[i].Shown, func(p diag.Problem) bool {
+		all[i].Shown, all[i].OverLimit = partition(all[i].Shown, func(p diag.Problem) bool {
 			room[p.Level()]--
 			return room[p.Level()] >= 0
 		})
 	}
 }
 
-// numberOf counts the findings of a level.
-func numberOf(list []diag.Problem, level diag.Level) (n int) {
+// countLevel counts the findings of a level.
+func countLevel(list []diag.Problem, level diag.Level) (n int) {
 	for _, p := range list {
 		if p.Level() == level {
 			n++

@@ -25,7 +25,7 @@ import (
 
 // maxFixRounds limits how often fixes are applied. Several rounds are needed, because one fix can reveal another
 // problem, and because fixes can overlap.
-const rounds = 50
+const maxFixRounds = 50
 
 // FixOptions say what to fix, and where to report it.
 type FixOptions struct {
@@ -52,7 +52,7 @@ func (g *Checker) Fix(ctx context.Context, o FixOptions) error {
 			return i18n.Errorf("fix %s: %w", f.dir, err)
 		}
 
-		if err := m.report(); err != nil {
+		if err := m.printReport(); err != nil {
 			return err
 		}
 	}
@@ -64,13 +64,13 @@ func (g *Checker) Fix(ctx context.Context, o FixOptions) error {
 type fixer struct {
 	*Checker
 	FixOptions
-	folder *folder
-	w      *workspace.Workspace
-	last   *load.Result
+	folder    *folder
+	workspace *workspace.Workspace
+	lastLoad  *load.Result
 
-	fixed map[fixedFinding]int
-	made  []string
-	moved []source.Move
+	fixed   map[fixedFinding]int
+	created []string
+	moved   []source.Move
 	// recoded are the files that were converted to UTF-8.
 	recoded   []string
 	protected map[string]error // files that must not change, with the reason
@@ -82,13 +82,13 @@ func newFixer(g *Checker, f *folder, w *workspace.Workspace, o FixOptions) *fixe
 		Checker:    g,
 		FixOptions: o,
 		folder:     f,
-		w:          w,
+		workspace:  w,
 		fixed:      map[fixedFinding]int{},
 		protected:  map[string]error{},
 		skipped:    map[string]bool{},
 	}
 
-	m.protect()
+	m.findProtectedFiles()
 	return m
 }
 
@@ -98,14 +98,14 @@ type fixedFinding struct {
 	code diag.Code
 }
 
-// errAgain reports that another program changed files, so the fixes must be computed again.
-var errAgain = i18n.Errorf("files changed meanwhile")
+// errFilesChanged reports that another program changed files, so the fixes must be computed again.
+var errFilesChanged = i18n.Errorf("files changed meanwhile")
 
 // findProtectedFiles marks read-only files, and model files whose encoding is unknown, as protected.
-func (m *fixer) protect() {
-	now := m.w.Snapshot()
+func (m *fixer) findProtectedFiles() {
+	now := m.workspace.Snapshot()
 	for _, name := range now.All {
-		info, err := os.Stat(filepath.Join(m.w.Dir(), filepath.FromSlash(name)))
+		info, err := os.Stat(filepath.Join(m.workspace.Dir(), filepath.FromSlash(name)))
 		if err == nil && info.Mode().Perm()&0o222 == 0 {
 			m.protected[name] = workspace.ErrReadOnly
 		}
@@ -120,25 +120,25 @@ func (m *fixer) protect() {
 
 // run applies fixes in rounds, until none is left or maxFixRounds is reached.
 func (m *fixer) run(ctx context.Context) error {
-	now := m.check()
-	for range rounds {
+	now := m.recheck()
+	for range maxFixRounds {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 
-		change := m.change(now)
+		change := m.nextChange(now)
 		if change.Empty() {
 			return nil
 		}
 
-		err := m.do(change)
-		if err != nil && !errors.Is(err, errAgain) {
+		err := m.applyChange(change)
+		if err != nil && !errors.Is(err, errFilesChanged) {
 			return err
 		}
 
-		after := m.check()
+		after := m.recheck()
 		if err == nil {
-			m.credit(now.Problems, after.Problems)
+			m.recordFixed(now.Problems, after.Problems)
 		}
 
 		now = after
@@ -148,25 +148,25 @@ func (m *fixer) run(ctx context.Context) error {
 }
 
 // recheck loads and checks the folder as it currently is in the workspace.
-func (m *fixer) check() Result {
-	fsys := m.w.Snapshot().FS
-	m.last = load.Dir(fsys, check.Loading(fsys, m.loading), m.last)
-	c := Result{Dir: m.folder.dir, result: m.last, fsys: fsys, beside: m.beside(m.folder)}
-	c.Problems = check.With(m.last, fsys, m.rules(c.beside, m.folder))
+func (m *fixer) recheck() Result {
+	fsys := m.workspace.Snapshot().FS
+	m.lastLoad = load.Dir(fsys, check.Loading(fsys, m.loadOptions), m.lastLoad)
+	c := Result{Dir: m.folder.dir, result: m.lastLoad, fsys: fsys, neighbours: m.neighboursOf(m.folder)}
+	c.Problems = check.With(m.lastLoad, fsys, m.checkOptions(c.neighbours, m.folder))
 	return c
 }
 
 // nextChange returns the next fixes to apply: all of them together, or the fixes of the first requested code that has
 // any.
-func (m *fixer) change(c Result) source.Change {
-	g := c.snapshot(m.open(c), diag.English)
+func (m *fixer) nextChange(c Result) source.Change {
+	g := c.snapshot(m.unprotectedProblems(c), diag.English)
 
 	if len(m.Codes) == 0 {
-		return m.new(refactor.ApplyFixes(g, "", ""))
+		return m.withoutRecorded(refactor.ApplyFixes(g, "", ""))
 	}
 
 	for _, code := range m.Codes {
-		if change := m.new(refactor.ApplyFixes(g, code, "")); !change.Empty() {
+		if change := m.withoutRecorded(refactor.ApplyFixes(g, code, "")); !change.Empty() {
 			return change
 		}
 	}
@@ -176,7 +176,7 @@ func (m *fixer) change(c Result) source.Change {
 
 // unprotectedProblems returns the findings whose fixes change no protected file. It records the protected files that
 // have fixes in m.skipped.
-func (m *fixer) open(c Result) []diag.Problem {
+func (m *fixer) unprotectedProblems(c Result) []diag.Problem {
 	if len(m.protected) == 0 {
 		return c.Problems
 	}
@@ -191,7 +191,7 @@ func (m *fixer) open(c Result) []diag.Problem {
 			code = p.Code
 		}
 
-		name, touched := m.touches(refactor.ApplyFixes(c.snapshot([]diag.Problem{p}, diag.English), code, ""))
+		name, touched := m.findProtectedFile(refactor.ApplyFixes(c.snapshot([]diag.Problem{p}, diag.English), code, ""))
 		if touched {
 			m.skipped[name] = true
 		}
@@ -201,7 +201,7 @@ func (m *fixer) open(c Result) []diag.Problem {
 }
 
 // findProtectedFile returns a protected file that a change would modify, if there is one.
-func (m *fixer) touches(c source.Change) (string, bool) {
+func (m *fixer) findProtectedFile(c source.Change) (string, bool) {
 	for _, e := range c.Edits {
 		if m.protected[e.Place.File] != nil {
 			return e.Place.File, true
@@ -227,7 +227,7 @@ func (m *fixer) touches(c source.Change) (string, bool) {
 
 // withoutRecorded removes the moves and conversions that a dry run has already recorded. A dry run does not perform
 // them, so they would be found again.
-func (m *fixer) new(c source.Change) source.Change {
+func (m *fixer) withoutRecorded(c source.Change) source.Change {
 	if m.DryRun {
 		c.Moves = slices.DeleteFunc(c.Moves, func(move source.Move) bool { return slices.Contains(m.moved, move) })
 		c.UTF8 = slices.DeleteFunc(c.UTF8, func(name string) bool { return slices.Contains(m.recoded, name) })
@@ -235,11 +235,11 @@ func (m *fixer) new(c source.Change) source.Change {
 	return c
 }
 
-// do applies a change, or records it in a dry run.
-func (m *fixer) do(c source.Change) error {
-	act := m.write
+// applyChange applies a change, or records it in a dry run.
+func (m *fixer) applyChange(c source.Change) error {
+	act := m.applyAndSave
 	if m.DryRun {
-		act = m.rehearse
+		act = m.applyInMemory
 	}
 
 	if err := act(c); err != nil {
@@ -247,7 +247,7 @@ func (m *fixer) do(c source.Change) error {
 	}
 
 	for _, f := range c.Files {
-		m.made = append(m.made, f.Name)
+		m.created = append(m.created, f.Name)
 	}
 
 	m.moved = append(m.moved, c.Moves...)
@@ -256,48 +256,48 @@ func (m *fixer) do(c source.Change) error {
 }
 
 // applyInMemory applies a change to the workspace without saving it, for a dry run. Moves are only recorded.
-func (m *fixer) rehearse(c source.Change) error {
+func (m *fixer) applyInMemory(c source.Change) error {
 	edits := map[string][]source.Edit{}
 	for _, e := range c.Edits {
 		edits[e.Place.File] = append(edits[e.Place.File], e)
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(edits)) {
-		doc, err := m.w.Read(name)
+		doc, err := m.workspace.Read(name)
 		if err != nil {
 			return err
 		}
-		m.w.Edit(name, source.Apply(doc.Text, edits[name]))
+		m.workspace.Edit(name, source.Apply(doc.Text, edits[name]))
 	}
 
 	for _, f := range c.Files {
-		m.w.Edit(f.Name, f.Text)
+		m.workspace.Edit(f.Name, f.Text)
 	}
 
 	return nil
 }
 
-// write applies and saves a change, unless another program changed the folder since the last check.
-func (m *fixer) write(c source.Change) error {
-	if _, changes, err := m.w.Rescan(); err != nil {
+// applyAndSave applies and saves a change, unless another program changed the folder since the last check.
+func (m *fixer) applyAndSave(c source.Change) error {
+	if _, changes, err := m.workspace.Rescan(); err != nil {
 		return err
 	} else if len(changes) > 0 {
-		return errAgain
+		return errFilesChanged
 	}
 
 	for _, name := range c.UTF8 {
-		if _, _, err := m.w.Recode(name); err != nil {
+		if _, _, err := m.workspace.Recode(name); err != nil {
 			return err
 		}
 	}
 
-	now, err := m.w.Apply(c)
+	now, err := m.workspace.Apply(c)
 	if err != nil {
 		return err
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(now.Dirty)) {
-		if err := m.save(name); err != nil {
+		if err := m.saveFile(name); err != nil {
 			return err
 		}
 	}
@@ -307,9 +307,9 @@ func (m *fixer) write(c source.Change) error {
 
 // saveFile writes a file together with everything that changed with it. Files that cannot be written are reverted, and
 // marked as protected.
-func (m *fixer) save(name string) error {
+func (m *fixer) saveFile(name string) error {
 	for {
-		_, err := m.w.Save(name, false)
+		_, err := m.workspace.Save(name, false)
 		var at *fs.PathError
 		refused := errors.Is(err, workspace.ErrChanged) || errors.Is(err, workspace.ErrReadOnly) ||
 			errors.Is(err, workspace.ErrEncoding)
@@ -320,14 +320,14 @@ func (m *fixer) save(name string) error {
 			return err // reverting it did not help
 		}
 
-		m.w.Revert(at.Path)
+		m.workspace.Revert(at.Path)
 		m.protected[at.Path] = at.Err
 		m.skipped[at.Path] = true
 	}
 }
 
-// credit records the findings that a round fixed.
-func (m *fixer) credit(before, after []diag.Problem) {
+// recordFixed records the findings that a round fixed.
+func (m *fixer) recordFixed(before, after []diag.Problem) {
 	n := map[fixedFinding]int{}
 	for _, p := range before {
 		n[fixedFinding{p.Place.File, p.Code}]++
@@ -345,12 +345,12 @@ func (m *fixer) credit(before, after []diag.Problem) {
 }
 
 // printReport prints the changes. For a dry run, it also prints the patch.
-func (m *fixer) report() error {
+func (m *fixer) printReport() error {
 	did := i18n.Text("fixed %s: %s")
 	made := i18n.Text("created %s")
 	moved := i18n.Text("moved %s to %s")
 	if m.DryRun {
-		if err := m.patch(); err != nil {
+		if err := m.writePatch(); err != nil {
 			return err
 		}
 		did = "would fix %s: %s"
@@ -361,11 +361,11 @@ func (m *fixer) report() error {
 	progress := func(text i18n.Text, args ...any) {
 		m.Progress(m.folder.dir + ": " + locale.In(m.Language, text, args...))
 	}
-	for file, what := range m.byFile() {
+	for file, what := range m.fixedByFile() {
 		progress(did, cmp.Or(file, "."), what)
 	}
 
-	for _, name := range m.made {
+	for _, name := range m.created {
 		progress(made, name)
 	}
 
@@ -374,14 +374,14 @@ func (m *fixer) report() error {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(m.skipped)) {
-		progress("did not change %s: %s", name, locale.In(m.Language, reason(m.protected[name])))
+		progress("did not change %s: %s", name, locale.In(m.Language, skipReason(m.protected[name])))
 	}
 
 	return nil
 }
 
 // fixedByFile iterates over the files with their fixed codes, such as "2 X_TRAILING_BLANKS, 1 X_TRAILING_COMMA".
-func (m *fixer) byFile() func(yield func(file, what string) bool) {
+func (m *fixer) fixedByFile() func(yield func(file, what string) bool) {
 	order := slices.SortedFunc(maps.Keys(m.fixed), func(a, b fixedFinding) int {
 		return cmp.Or(cmp.Compare(a.file, b.file), diag.CompareCodes(a.code, b.code))
 	})
@@ -401,8 +401,8 @@ func (m *fixer) byFile() func(yield func(file, what string) bool) {
 	}
 }
 
-// reason returns why a file was not changed.
-func reason(err error) i18n.Text {
+// skipReason returns why a file was not changed.
+func skipReason(err error) i18n.Text {
 	if errors.Is(err, workspace.ErrReadOnly) {
 		return "it is read-only"
 	}

@@ -15,8 +15,8 @@ import (
 
 // writePatch prints the changes of a dry run for git apply or patch -p1. The paths begin with the folder that the user
 // gave.
-func (m *fixer) patch() error {
-	now := m.w.Snapshot()
+func (m *fixer) writePatch() error {
+	now := m.workspace.Snapshot()
 	moves := map[string]string{}
 	for _, move := range m.moved {
 		moves[move.From] = move.To
@@ -28,27 +28,27 @@ func (m *fixer) patch() error {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
-		doc, err := m.w.Read(name)
+		doc, err := m.workspace.Read(name)
 		if err != nil {
 			return err
 		}
 
-		before, err := os.ReadFile(filepath.Join(m.w.Dir(), filepath.FromSlash(name)))
+		before, err := os.ReadFile(filepath.Join(m.workspace.Dir(), filepath.FromSlash(name)))
 		after := []byte(doc.Text)
 		if !slices.Contains(m.recoded, name) {
-			after, _ = m.w.Form(name).Encode(doc.Text)
+			after, _ = m.workspace.Form(name).Encode(doc.Text)
 		}
 
-		p := patched{
-			from:   m.named(name),
-			to:     m.named(name),
+		p := filePatch{
+			from:   m.displayPath(name),
+			to:     m.displayPath(name),
 			before: string(before),
 			after:  string(after),
 			isNew:  os.IsNotExist(err),
 		}
 
 		if to, moved := moves[name]; moved {
-			p.to = m.named(to)
+			p.to = m.displayPath(to)
 			delete(moves, name)
 		}
 
@@ -57,19 +57,22 @@ func (m *fixer) patch() error {
 		}
 	}
 
-	return m.patchMoves(moves)
+	return m.writeMovesPatch(moves)
 }
 
-// patchMoves prints moves of unchanged files. A folder is moved file by file.
-func (m *fixer) patchMoves(moves map[string]string) error {
+// writeMovesPatch prints moves of unchanged files. A folder is moved file by file.
+func (m *fixer) writeMovesPatch(moves map[string]string) error {
 	for _, from := range slices.Sorted(maps.Keys(moves)) {
-		for _, name := range m.w.Snapshot().All {
+		for _, name := range m.workspace.Snapshot().All {
 			rest, inside := strings.CutPrefix(name, from)
 			if !inside || (rest != "" && rest[0] != '/') {
 				continue
 			}
 
-			if err := (patched{from: m.named(name), to: m.named(moves[from] + rest)}).write(m.Patch); err != nil {
+			if err := (filePatch{
+				from: m.displayPath(name),
+				to:   m.displayPath(moves[from] + rest),
+			}).write(m.Patch); err != nil {
 				return err
 			}
 		}
@@ -79,16 +82,18 @@ func (m *fixer) patchMoves(moves map[string]string) error {
 }
 
 // displayPath returns the path of a file, beginning with the folder that the user gave.
-func (m *fixer) named(file string) string { return path.Join(filepath.ToSlash(m.folder.dir), file) }
+func (m *fixer) displayPath(file string) string {
+	return path.Join(filepath.ToSlash(m.folder.dir), file)
+}
 
 // filePatch is the part of a patch for one file.
-type patched struct {
+type filePatch struct {
 	from, to      string
 	before, after string
 	isNew         bool
 }
 
-func (p patched) write(w io.Writer) error {
+func (p filePatch) write(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "diff --git a/%s b/%s\n", p.from, p.to)
 

@@ -39,26 +39,26 @@ func puppetParser(ctx context.Context) func(manifest string) (message string, ok
 		cmd := exec.CommandContext(ctx, program, "parser", "validate", "--color=false", file)
 		cmd.WaitDelay = time.Second // its child processes may keep the pipe open
 
-		said, err := cmd.CombinedOutput()
+		output, err := cmd.CombinedOutput()
 		if exit := (*exec.ExitError)(nil); ctx.Err() != nil || !errors.As(err, &exit) {
 			return "", true
 		}
 
-		return puppetError(string(said), file), false
+		return puppetError(string(output), file), false
 	}
 }
 
 // puppetError returns the first error of Puppet's output, without its prefix and without the name of the temporary
 // file.
-func puppetError(said, file string) string {
-	for line := range strings.Lines(said) {
+func puppetError(output, file string) string {
+	for line := range strings.Lines(output) {
 		if _, message, found := strings.Cut(line, "Error: "); found {
-			said = message
+			output = message
 			break
 		}
 	}
 
-	said = strings.TrimPrefix(said, "Could not parse for environment production: ")
-	said = strings.ReplaceAll(said, "file: "+file+", ", "")
-	return strings.TrimSpace(strings.ReplaceAll(said, file, "manifest"))
+	output = strings.TrimPrefix(output, "Could not parse for environment production: ")
+	output = strings.ReplaceAll(output, "file: "+file+", ", "")
+	return strings.TrimSpace(strings.ReplaceAll(output, file, "manifest"))
 }

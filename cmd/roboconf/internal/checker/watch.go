@@ -30,15 +30,15 @@ func (g *Checker) Watch(ctx context.Context) <-chan watch.Rescan {
 }
 
 // Same reports whether two checks have the same findings at the same places.
-func Same(was, now []Result) bool {
-	return maps.Equal(identities(was, diag.Problem.String), identities(now, diag.Problem.String))
+func Same(before, after []Result) bool {
+	return maps.Equal(countByKey(before, diag.Problem.String), countByKey(after, diag.Problem.String))
 }
 
 // Difference returns a text that says how many findings were fixed and how many are new. Findings that have only moved
 // count as neither.
-func Difference(lang diag.Language, was, now []Result) string {
-	a := identities(was, Identity)
-	b := identities(now, Identity)
+func Difference(lang diag.Language, before, after []Result) string {
+	a := countByKey(before, Identity)
+	b := countByKey(after, Identity)
 
 	fixed := 0
 	came := 0
@@ -69,11 +69,11 @@ func Identity(p diag.Problem) string {
 }
 
 // countByKey counts the findings of all folders by their folder and the given key.
-func identities(all []Result, of func(diag.Problem) string) map[string]int {
+func countByKey(all []Result, key func(diag.Problem) string) map[string]int {
 	n := map[string]int{}
 	for _, c := range all {
 		for _, p := range c.Problems {
-			n[filepath.Clean(c.Dir)+"\x00"+of(p)]++
+			n[filepath.Clean(c.Dir)+"\x00"+key(p)]++
 		}
 	}
 	return n

@@ -18,16 +18,16 @@ import (
 )
 
 // agentTrial is the result of running the agent in a container.
-type trial struct {
-	processor string
-	agent     []string
-	apart     i18n.Text // why the container does not reach this host
-	err       error
+type agentTrial struct {
+	processor       string
+	agent           []string
+	isolationReason i18n.Text // why the container does not reach this host
+	err             error
 }
 
 // tryAgent runs the agent in a container, on a network like the network of a deployment, because firewalls treat that
 // differently from the default network. It returns the zero value if e is nil.
-func (h Host) try(ctx context.Context, e Engine) (t trial) {
+func (h Host) tryAgent(ctx context.Context, e Engine) (t agentTrial) {
 	if e == nil {
 		return t
 	}
@@ -42,24 +42,24 @@ func (h Host) try(ctx context.Context, e Engine) (t trial) {
 
 	if t.err == nil {
 		name := "doctor-" + strings.ToLower(rand.Text()[:8])
-		t.apart, t.err = e.TryAgent(ctx, name, t.agent)
+		t.isolationReason, t.err = e.TryAgent(ctx, name, t.agent)
 		t.err = errors.Join(t.err, e.RemoveNetwork(context.WithoutCancel(ctx), name))
 	}
 
 	return t
 }
 
-const withoutEngine i18n.Text = "not tried, because that needs a container engine"
+const withoutEngineText i18n.Text = "not tried, because that needs a container engine"
 
 // requirement returns the result of the trial as the check "agent".
-func (t trial) requirement() api.Requirement {
+func (t agentTrial) requirement() api.Requirement {
 	n := api.Requirement{Name: "agent"}
 	switch {
 	case t.err != nil:
 		n.Problem = i18n.FromError(t.err)
 		n.Fix = "until that is fixed, use roboconf up --machines processes"
 	case t.agent == nil:
-		n.Found = withoutEngine
+		n.Found = withoutEngineText
 		n.Unchecked = true
 	default:
 		n.Found = i18n.Textf("%s ran in a container, on linux/%s", t.agent[0], t.processor)
@@ -69,7 +69,7 @@ func (t trial) requirement() api.Requirement {
 }
 
 // checkBroker checks where the built-in broker can serve machines, and whether RabbitMQ is installed.
-func (h Host) broker(ctx context.Context, t trial) api.Requirement {
+func (h Host) checkBroker(ctx context.Context, t agentTrial) api.Requirement {
 	n := api.Requirement{Name: "broker"}
 
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
@@ -84,8 +84,8 @@ func (h Host) broker(ctx context.Context, t trial) api.Requirement {
 	switch {
 	case t.agent == nil || t.err != nil:
 		n.Found = "the built-in broker can listen; it was not tried from a container"
-	case t.apart != "":
-		return h.sidecar(ctx, t)
+	case t.isolationReason != "":
+		return h.checkSidecarBroker(ctx, t)
 	default:
 		n.Found = "a container reaches this host, where the built-in broker runs"
 	}
@@ -98,7 +98,7 @@ func (h Host) broker(ctx context.Context, t trial) api.Requirement {
 }
 
 // checkSidecarBroker checks that the program for a broker in a container is available.
-func (h Host) sidecar(ctx context.Context, t trial) api.Requirement {
+func (h Host) checkSidecarBroker(ctx context.Context, t agentTrial) api.Requirement {
 	n := api.Requirement{Name: "broker"}
 	file, err := h.programs.Find(ctx, t.processor, linuxbin.Workbench)
 	if err == nil {
@@ -106,9 +106,9 @@ func (h Host) sidecar(ctx context.Context, t trial) api.Requirement {
 	}
 
 	if err != nil {
-		n.Problem, n.Fix = t.apart, i18n.FromError(err)
+		n.Problem, n.Fix = t.isolationReason, i18n.FromError(err)
 	} else {
-		n.Found = i18n.Textf("the broker runs in a container beside the machines: %s", t.apart)
+		n.Found = i18n.Textf("the broker runs in a container beside the machines: %s", t.isolationReason)
 	}
 
 	return n
@@ -116,15 +116,15 @@ func (h Host) sidecar(ctx context.Context, t trial) api.Requirement {
 
 // checkPackages tries the Debian mirrors from a container. Without an image for that container, it checks the source
 // from which the image would come.
-func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
+func (h Host) checkPackages(ctx context.Context, e Engine) api.Requirement {
 	n := api.Requirement{Name: "packages"}
-	apt, err := h.apt(ctx, "/")
+	apt, err := h.readAptConfig(ctx, "/")
 	if err != nil {
 		n.Problem = i18n.FromError(err)
 		n.Fix = "fix the configuration of apt; apt-config dump shows the error"
 		return n
 	} else if e == nil {
-		n.Found = withoutEngine
+		n.Found = withoutEngineText
 		n.Unchecked = true
 		return n
 	}
@@ -141,7 +141,7 @@ func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 		n.Found, err = i18n.Textf("a container of %s reaches a mirror", images[at]), e.TryMirrors(ctx, images[at])
 	case apt.Release != "": // the packages of this host can replace a registry
 		n.Found = "this host reaches a mirror; no image exists yet to try that from a container"
-		if servers := online.Servers(apt.Sources()...); !h.online(ctx, servers) {
+		if servers := online.Servers(apt.Sources()...); !h.isOnline(ctx, servers) {
 			err = docker.ErrUnreachable
 		}
 	default:

@@ -26,12 +26,12 @@ type Host struct {
 	// HasKit means that the user works from a kit, and so needs no mirror.
 	HasKit bool
 
-	env    func(string) string
-	apt    func(ctx context.Context, dir string) (*aptconfig.Config, error)
-	engine func(context.Context) (Engine, error) // connects to one
-	free   func(dir string) (bytes uint64, known bool)
-	online func(ctx context.Context, servers []string) bool
-	size   func() (w, h int, terminal bool)
+	getenv        func(string) string
+	readAptConfig func(ctx context.Context, dir string) (*aptconfig.Config, error)
+	connectEngine func(context.Context) (Engine, error) // connects to one
+	freeSpace     func(dir string) (bytes uint64, known bool)
+	isOnline      func(ctx context.Context, servers []string) bool
+	terminalSize  func() (w, h int, terminal bool)
 
 	programs linuxbin.Finder
 }
@@ -52,13 +52,15 @@ type Engine interface {
 // Local returns the host of this program. out is checked for a terminal.
 func Local(out any, programs linuxbin.Finder) Host {
 	return Host{
-		env:      os.Getenv,
-		apt:      aptconfig.FromHost,
-		free:     disk.Free,
-		online:   online.Any,
-		programs: programs,
-		engine:   func(ctx context.Context) (Engine, error) { return docker.Connect(ctx, docker.HostDiscovery(), "") },
-		size: func() (int, int, bool) {
+		getenv:        os.Getenv,
+		readAptConfig: aptconfig.FromHost,
+		freeSpace:     disk.Free,
+		isOnline:      online.Any,
+		programs:      programs,
+		connectEngine: func(ctx context.Context) (Engine, error) {
+			return docker.Connect(ctx, docker.HostDiscovery(), "")
+		},
+		terminalSize: func() (int, int, bool) {
 			f, ok := out.(*os.File)
 			if !ok || !term.IsTerminal(f.Fd()) {
 				return 0, 0, false
@@ -72,7 +74,7 @@ func Local(out any, programs linuxbin.Finder) Host {
 
 // Check checks everything that the workbench uses. It removes the containers that it starts for that.
 func Check(ctx context.Context, h Host) []api.Requirement {
-	e, err := h.engine(ctx)
+	e, err := h.connectEngine(ctx)
 	engine := container.CheckEngine(e, err)
 	if err != nil {
 		e = nil
@@ -87,25 +89,27 @@ func Check(ctx context.Context, h Host) []api.Requirement {
 		engine.Fix = i18n.Raw("wsl --install")
 	}
 
-	t := h.try(ctx, e)
-	return []api.Requirement{h.terminal(), engine, h.broker(ctx, t), h.packages(ctx, e), h.disk(), t.requirement()}
+	t := h.tryAgent(ctx, e)
+	return []api.Requirement{
+		h.checkTerminal(), engine, h.checkBroker(ctx, t), h.checkPackages(ctx, e), h.checkDisk(), t.requirement(),
+	}
 }
 
-// terminal checks the size and the character set of the terminal.
-func (h Host) terminal() api.Requirement {
+// checkTerminal checks the size and the character set of the terminal.
+func (h Host) checkTerminal() api.Requirement {
 	n := api.Requirement{Name: "terminal"}
-	w, height, ok := h.size()
+	w, height, ok := h.terminalSize()
 	switch {
 	case !ok:
 		n.Found = "this is not a terminal; commands do not need one"
 	case w < 60 || height < 15:
 		n.Problem = i18n.Textf("its size is %d by %d; the workbench needs 60 by 15", w, height)
 		n.Fix = "enlarge the window, or use a smaller font"
-	case theme.Choose(h.env, true).Glyphs().H == theme.Basic().H:
+	case theme.Choose(h.getenv, true).Glyphs().H == theme.Basic().H:
 		n.Problem = "it shows only ASCII characters, so borders and symbols are simplified"
 		n.Fix = "set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
 	default:
-		n.Found = i18n.Textf("%s, %d by %d", h.env("TERM"), w, height)
+		n.Found = i18n.Textf("%s, %d by %d", h.getenv("TERM"), w, height)
 	}
 
 	return n
@@ -114,10 +118,10 @@ func (h Host) terminal() api.Requirement {
 // minDiskSpace is the minimum disk space for journals, logs and images of a lab.
 const minDiskSpace = 1 << 30
 
-// disk checks whether deployments can be stored.
-func (h Host) disk() api.Requirement {
+// checkDisk checks whether deployments can be stored.
+func (h Host) checkDisk() api.Requirement {
 	n := api.Requirement{Name: "disk"}
-	root, err := deployment.Root(h.env)
+	root, err := deployment.Root(h.getenv)
 	if err == nil {
 		err = os.MkdirAll(root, 0o700)
 	}
@@ -134,7 +138,7 @@ func (h Host) disk() api.Requirement {
 	}
 
 	_ = errors.Join(probe.Close(), os.Remove(probe.Name())) // it was writable
-	bytes, known := h.free(root)
+	bytes, known := h.freeSpace(root)
 	switch {
 	case !known:
 		n.Found = i18n.Textf("%s is writable", root)

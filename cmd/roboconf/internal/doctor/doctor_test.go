@@ -49,14 +49,16 @@ func goodHost(t *testing.T) Host {
 	program := filepath.Join(state, "agent")
 	elftest.Write(t, program, "arm64")
 	return Host{
-		env: func(name string) string {
+		getenv: func(name string) string {
 			return map[string]string{"TERM": "xterm", "LANG": "fr_FR.UTF-8", "XDG_STATE_HOME": state}[name]
 		},
 		programs: linuxbin.Finder{Own: []string{program}},
-		apt:      func(context.Context, string) (*aptconfig.Config, error) { return new(aptconfig.Config), nil },
-		engine:   func(context.Context) (Engine, error) { return fakeEngine{}, nil },
-		free:     func(string) (uint64, bool) { return 20 << 30, true },
-		size:     func() (int, int, bool) { return 80, 24, true },
+		readAptConfig: func(context.Context, string) (*aptconfig.Config, error) {
+			return new(aptconfig.Config), nil
+		},
+		connectEngine: func(context.Context) (Engine, error) { return fakeEngine{}, nil },
+		freeSpace:     func(string) (uint64, bool) { return 20 << 30, true },
+		terminalSize:  func() (int, int, bool) { return 80, 24, true },
 	}
 }
 
@@ -64,10 +66,10 @@ func goodHost(t *testing.T) Host {
 func TestHealthNamesWhatLacks(t *testing.T) {
 	for name, worsen := range map[string]func(h *Host){
 		"container engine": func(h *Host) {
-			h.engine = func(context.Context) (Engine, error) { return nil, docker.ErrPermission }
+			h.connectEngine = func(context.Context) (Engine, error) { return nil, docker.ErrPermission }
 		},
-		"terminal": func(h *Host) { h.size = func() (int, int, bool) { return 50, 24, true } },
-		"disk":     func(h *Host) { h.free = func(string) (uint64, bool) { return 5 << 20, true } },
+		"terminal": func(h *Host) { h.terminalSize = func() (int, int, bool) { return 50, 24, true } },
+		"disk":     func(h *Host) { h.freeSpace = func(string) (uint64, bool) { return 5 << 20, true } },
 		"agent":    func(h *Host) { h.programs.Own = []string{"/no/such/program"} },
 	} {
 		h := goodHost(t)
@@ -87,7 +89,7 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 
 	h := goodHost(t)
 	program := h.programs.Own[0]
-	h.env = func(name string) string { return map[string]string{"TERM": "linux", "XDG_STATE_HOME": program}[name] }
+	h.getenv = func(name string) string { return map[string]string{"TERM": "linux", "XDG_STATE_HOME": program}[name] }
 
 	needs := Check(t.Context(), h)
 	if needs[0].Fine() || !strings.Contains(needs[0].Problem.String(), "ASCII") || needs[4].Fine() ||
@@ -114,7 +116,7 @@ func TestWhatAContainerFindsIsReported(t *testing.T) {
 		{fakeEngine{empty: true, registry: errors.ErrUnsupported}, packages, true, "not tried"},
 	} {
 		h := goodHost(t)
-		h.engine = func(context.Context) (Engine, error) { return c.engine, nil }
+		h.connectEngine = func(context.Context) (Engine, error) { return c.engine, nil }
 		n := Check(t.Context(), h)[c.check]
 		if n.Fine() != c.fine || !strings.Contains(n.Found.String()+n.Problem.String(), c.want) {
 			t.Errorf("%+v: %+v", c, n)
@@ -125,12 +127,12 @@ func TestWhatAContainerFindsIsReported(t *testing.T) {
 func TestMirrorsAreTriedWithoutAnImage(t *testing.T) {
 	for _, answers := range []bool{true, false} {
 		h := goodHost(t)
-		h.apt = func(context.Context, string) (*aptconfig.Config, error) {
+		h.readAptConfig = func(context.Context, string) (*aptconfig.Config, error) {
 			return &aptconfig.Config{Release: "debian"}, nil
 		}
-		h.online = func(context.Context, []string) bool { return answers }
+		h.isOnline = func(context.Context, []string) bool { return answers }
 
-		if n := h.packages(t.Context(), fakeEngine{empty: true}); n.Fine() != answers {
+		if n := h.checkPackages(t.Context(), fakeEngine{empty: true}); n.Fine() != answers {
 			t.Errorf("a mirror answers: %v; %+v", answers, n)
 		}
 	}
@@ -140,7 +142,7 @@ func TestAKitNeedsNoMirror(t *testing.T) {
 	h := goodHost(t)
 	h.HasKit = true
 
-	n := h.packages(t.Context(), fakeEngine{mirrors: docker.ErrUnreachable})
+	n := h.checkPackages(t.Context(), fakeEngine{mirrors: docker.ErrUnreachable})
 	if !n.Fine() || !strings.Contains(n.Found.String(), "no mirror answers") {
 		t.Errorf("%+v", n)
 	}

@@ -234,10 +234,10 @@ func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // printChanges prints a line for each changed file, using format, and then the notes.
-func printChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
+func printChanges(s cli.Streams, format i18n.Text, c setup.Changes) {
 	out := s.Cleaned().Out
 	for _, file := range c.Files {
-		fmt.Fprintln(out, s.Text(verb, file))
+		fmt.Fprintln(out, s.Text(format, file))
 	}
 
 	for _, note := range c.Notes {

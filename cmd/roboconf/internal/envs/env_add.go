@@ -54,15 +54,15 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 			kind, known := setup.FindKind(on)
 			if !known {
-				return unknownKind(a, on)
+				return unknownKindError(a, on)
 			}
 
 			if err := a.CheckName(args[0]); err != nil {
 				return err
 			}
 
-			in := interview{s: s, app: a, answers: answersOf(cmd, args[0]), yes: yes}
-			in.answers[setup.TopicLayout], err = layoutOf(cmd)
+			in := interview{streams: s, app: a, answers: answersFromFlags(cmd, args[0]), yes: yes}
+			in.answers[setup.TopicLayout], err = layoutFromFlags(cmd)
 			if err != nil {
 				return err
 			}
@@ -74,7 +74,7 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				}
 			}
 
-			return in.add(cmd.Context(), kind)
+			return in.addEnvironment(cmd.Context(), kind)
 		},
 	}
 
@@ -103,7 +103,7 @@ func addAnswerFlags(cmd *cobra.Command) {
 }
 
 // layoutFromFlags returns the layout that the flags choose, or "" for the default.
-func layoutOf(cmd *cobra.Command) (string, error) {
+func layoutFromFlags(cmd *cobra.Command) (string, error) {
 	has := func(flag, value string) bool {
 		return cmd.Flags().Changed(flag) && cmd.Flags().Lookup(flag).Value.String() == value
 	}
@@ -121,8 +121,8 @@ func layoutOf(cmd *cobra.Command) (string, error) {
 	return "", nil
 }
 
-// unknownKind returns the error for a value of --on that names no kind.
-func unknownKind(a setup.Application, on string) error {
+// unknownKindError returns the error for a value of --on that names no kind.
+func unknownKindError(a setup.Application, on string) error {
 	all := appdir.KindNames(", ")
 
 	if on == "" {
@@ -136,8 +136,8 @@ func unknownKind(a setup.Application, on string) error {
 	return i18n.Errorf("--on: %q is unknown; write one of %s", on, all)
 }
 
-// answersOf returns the answers that the flags of env add give.
-func answersOf(cmd *cobra.Command, name string) target.Answers {
+// answersFromFlags returns the answers that the flags of env add give.
+func answersFromFlags(cmd *cobra.Command, name string) target.Answers {
 	answers := target.Answers{setup.TopicName: name}
 	for _, t := range setup.Topics() {
 		if flag := cmd.Flags().Lookup(string(t.Name)); flag != nil && flag.Changed {
@@ -149,27 +149,27 @@ func answersOf(cmd *cobra.Command, name string) target.Answers {
 
 // interview gets the answers for a new environment from flags and from the user.
 type interview struct {
-	s       cli.Streams
+	streams cli.Streams
 	app     setup.Application
 	answers target.Answers
 	yes     bool
-	lines   *bufio.Reader // nil without a terminal
+	input   *bufio.Reader // nil without a terminal
 }
 
 // addEnvironment proposes an environment until the user accepts it, and then writes its files.
-func (in *interview) add(ctx context.Context, kind setup.Kind) error {
-	if terminal := cli.TerminalOf(in.s.In); terminal != nil {
-		in.lines = bufio.NewReader(terminal)
-		in.s.Notify("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
+func (in *interview) addEnvironment(ctx context.Context, kind setup.Kind) error {
+	if terminal := cli.TerminalOf(in.streams.In); terminal != nil {
+		in.input = bufio.NewReader(terminal)
+		in.streams.Notify("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
 	}
 
-	d := setup.Draft{Kind: kind, Reviewed: in.lines != nil && !in.yes}
+	d := setup.Draft{Kind: kind, Reviewed: in.input != nil && !in.yes}
 	d.OffersProtection = d.Reviewed
 	for accepted := false; !accepted; {
 		d = in.app.Propose(ctx, d, in.answers)
 		err := ctx.Err()
 		if err == nil {
-			accepted, err = in.review(ctx, d)
+			accepted, err = in.reviewDraft(ctx, d)
 		}
 
 		if err != nil {
@@ -182,16 +182,16 @@ func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 		return err
 	}
 
-	printChanges(in.s, "wrote %s", c)
+	printChanges(in.streams, "wrote %s", c)
 	next := appdir.SelectorOf(in.app.Dir, d.Value(setup.TopicName)).Apply()
-	_, err = fmt.Fprintf(in.s.Cleaned().Out, "%s\n  %s\n", in.translate("To see the plan and deploy:"), next)
+	_, err = fmt.Fprintf(in.streams.Cleaned().Out, "%s\n  %s\n", in.translate("To see the plan and deploy:"), next)
 
 	return err
 }
 
 // reviewDraft shows a draft, and returns whether the user accepts it. If not, it may ask for a value and store it in
 // in.answers. Without a terminal or with --yes, a valid draft is accepted without a question.
-func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, err error) {
+func (in *interview) reviewDraft(ctx context.Context, d setup.Draft) (accepted bool, err error) {
 	mistake, _ := errors.AsType[*setup.Mistake](d.Err)
 	var wrong setup.Field
 	if mistake != nil {
@@ -200,36 +200,36 @@ func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, 
 
 	switch {
 	case d.Err == nil:
-	case in.lines == nil, wrong.Topic == "", in.yes && !mistake.Missing:
-		return false, withFlag(d.Err)
+	case in.input == nil, wrong.Topic == "", in.yes && !mistake.Missing:
+		return false, prefixWithFlag(d.Err)
 	default:
 		if mistake.Err != nil || !mistake.Missing {
-			in.s.Notify("%v", d.Err)
+			in.streams.Notify("%v", d.Err)
 		}
-		return false, in.ask(ctx, wrong)
+		return false, in.askField(ctx, wrong)
 	}
 
-	if err := in.show(d); err != nil || in.lines == nil || in.yes {
+	if err := in.printDraft(d); err != nil || in.input == nil || in.yes {
 		return true, err
 	}
 
 	for {
-		answer, err := in.read(ctx, in.translate("Add it? Enter accepts, a number changes that line, n cancels:"))
+		answer, err := in.readLine(ctx, in.translate("Add it? Enter accepts, a number changes that line, n cancels:"))
 		switch n, _ := strconv.Atoi(answer); {
 		case err != nil:
 			return false, err
 		case answer == "", cli.IsYes(answer):
 			return true, nil
 		case n >= 1 && n <= len(d.Fields):
-			return false, in.ask(ctx, d.Fields[n-1])
+			return false, in.askField(ctx, d.Fields[n-1])
 		case slices.Contains([]string{"n", "no", "non", "q"}, strings.ToLower(answer)):
-			return false, in.cancelled()
+			return false, in.reportCancelled()
 		}
 	}
 }
 
 // prefixWithFlag prefixes an error with the flag that corrects it, if there is such a flag.
-func withFlag(err error) error {
+func prefixWithFlag(err error) error {
 	switch m, _ := errors.AsType[*setup.Mistake](err); {
 	case m == nil, m.Topic == "", m.Topic == setup.TopicName, m.Topic == setup.TopicLayout:
 		return err
@@ -241,12 +241,12 @@ func withFlag(err error) error {
 }
 
 // printDraft prints the fields and the summary of a draft. The fields are numbered if the user can change them.
-func (in *interview) show(d setup.Draft) error {
+func (in *interview) printDraft(d setup.Draft) error {
 	var rows [][]string
 	for i, f := range d.Fields {
 		value, detail := f.Shown()
 		row := []string{f.Label, value, detail}
-		if in.lines != nil && !in.yes {
+		if in.input != nil && !in.yes {
 			row = slices.Insert(row, 0, strconv.Itoa(i+1))
 		} else if value == "" {
 			continue
@@ -254,8 +254,8 @@ func (in *interview) show(d setup.Draft) error {
 		rows = append(rows, row)
 	}
 
-	out := in.s.Cleaned().Out
-	if err := in.s.Styles().Table(out, nil, rows, nil); err != nil {
+	out := in.streams.Cleaned().Out
+	if err := in.streams.Styles().Table(out, nil, rows, nil); err != nil {
 		return err
 	}
 
@@ -264,9 +264,9 @@ func (in *interview) show(d setup.Draft) error {
 }
 
 // askField asks for the value of one field, and stores it in in.answers. An empty line keeps the default.
-func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
+func (in *interview) askField(ctx context.Context, f setup.Field) (err error) {
 	if f.Topic == target.TopicPassword {
-		in.answers[f.Topic], err = cli.ReadSecret(ctx, in.s, f.Label)
+		in.answers[f.Topic], err = cli.ReadSecret(ctx, in.streams, f.Label)
 		return err
 	}
 
@@ -276,25 +276,25 @@ func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
 		rows = append(rows, []string{"", c.Value, c.Detail})
 	}
 
-	if err := in.s.Styles().Table(in.s.Cleaned().Out, nil, rows, nil); err != nil {
+	if err := in.streams.Styles().Table(in.streams.Cleaned().Out, nil, rows, nil); err != nil {
 		return err
 	}
 
 	if more := len(f.Choices) - limit; more > 0 {
-		in.s.Notify("  %s", in.translate("and %d more", more))
+		in.streams.Notify("  %s", in.translate("and %d more", more))
 	}
 
-	answer, err := in.read(ctx, in.translate("%s (%s):", f.Label, f.Hint))
+	answer, err := in.readLine(ctx, in.translate("%s (%s):", f.Label, f.Hint))
 	setup.Answer(in.answers, f.Topic, answer)
 	return err
 }
 
 // readLine prints a prompt and reads a line. The end of the input cancels the interview.
-func (in *interview) read(ctx context.Context, prompt string) (string, error) {
-	fmt.Fprint(in.s.Err, prompt+" ")
+func (in *interview) readLine(ctx context.Context, prompt string) (string, error) {
+	fmt.Fprint(in.streams.Err, prompt+" ")
 	var line string
 	failed, err := cli.Interruptible(ctx, func() (err error) {
-		line, err = in.lines.ReadString('\n')
+		line, err = in.input.ReadString('\n')
 		return err
 	})
 
@@ -302,16 +302,16 @@ func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 	case err != nil:
 		return "", err // the pending read still uses line
 	case errors.Is(failed, io.EOF):
-		in.s.Notify("")
-		return "", in.cancelled()
+		in.streams.Notify("")
+		return "", in.reportCancelled()
 	}
 
 	return strings.TrimSpace(line), failed
 }
 
 // reportCancelled tells the user that nothing was written, and returns cli.ErrProblems.
-func (in *interview) cancelled() error {
-	in.s.Notify("Nothing was written.")
+func (in *interview) reportCancelled() error {
+	in.streams.Notify("Nothing was written.")
 	return cli.ErrProblems
 }
 

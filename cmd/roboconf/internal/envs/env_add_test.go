@@ -26,12 +26,12 @@ func TestQuestionsOfEnvAdd(t *testing.T) {
 			dir := t.TempDir()
 			var screen strings.Builder
 			in := interview{
-				s:       cli.Streams{Out: &screen, Err: &screen},
+				streams: cli.Streams{Out: &screen, Err: &screen},
 				app:     setuptest.New().Application(dir, diag.English),
-				answers: target.Answers{}, lines: bufio.NewReader(strings.NewReader(c.typed)),
+				answers: target.Answers{}, input: bufio.NewReader(strings.NewReader(c.typed)),
 			}
 
-			err := in.add(t.Context(), setup.Kinds()[0])
+			err := in.addEnvironment(t.Context(), setup.Kinds()[0])
 			e, _ := environment.Read(dir, "staging")
 			if (c.size == "") != errors.Is(err, cli.ErrProblems) || e.Target["ec2.instance.type"] != c.size ||
 				!strings.Contains(screen.String(), c.shown) {

@@ -29,12 +29,12 @@ func TestEnvAddOffersProtection(t *testing.T) {
 			dir := t.TempDir()
 			var screen strings.Builder
 			in := interview{
-				s:       cli.Streams{Out: &screen, Err: &screen},
+				streams: cli.Streams{Out: &screen, Err: &screen},
 				app:     setuptest.New().Application(dir, diag.English),
-				answers: target.Answers{}, lines: bufio.NewReader(strings.NewReader(c.typed)),
+				answers: target.Answers{}, input: bufio.NewReader(strings.NewReader(c.typed)),
 			}
 
-			if err := in.add(t.Context(), setup.Kinds()[0]); err != nil {
+			if err := in.addEnvironment(t.Context(), setup.Kinds()[0]); err != nil {
 				t.Fatalf("%v\n%s", err, &screen)
 			}
 

@@ -12,7 +12,7 @@ import (
 
 // findServerLeftovers implements findLeftovers for an environment on one server in a cloud. Its cleaner refuses to
 // remove the machine, because it may be in use; only roboconf destroy does that.
-func leftoversOfServer(
+func findServerLeftovers(
 	ctx context.Context, h *reach.Host, dir, name string,
 ) (left []setup.Leftover, _ cleaner, _ error) {
 	server, err := h.CloudServer(dir, name)

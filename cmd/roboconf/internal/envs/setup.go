@@ -45,14 +45,16 @@ func SetupOf(h *reach.Host, dir string, lang diag.Language) setup.Application {
 			_, err := offsite.ParsePlace(address)
 			return err == nil
 		},
-		Machines: func(targets map[string]string) ([]map[string]string, error) { return machinesOn(h, dir, targets) },
+		Machines: func(targets map[string]string) ([]map[string]string, error) {
+			return machineProperties(h, dir, targets)
+		},
 		Deployed: func(ctx context.Context, name string) (bool, error) { return isDeployedIn(ctx, h, dir, name) },
 		Leftovers: func(ctx context.Context, name string) ([]setup.Leftover, error) {
-			left, _, err := leftoversIn(ctx, h, dir, name)
+			left, _, err := findLeftovers(ctx, h, dir, name)
 			return left, err
 		},
 		Clean: func(ctx context.Context, name string, seen []setup.Leftover) error {
-			_, remove, err := leftoversIn(ctx, h, dir, name)
+			_, remove, err := findLeftovers(ctx, h, dir, name)
 			if err != nil {
 				return err
 			}
@@ -85,8 +87,8 @@ func (ownSecrets) Remove(name string) error {
 	return store.Remove(name)
 }
 
-// machinesOn returns the properties that the machines of an application have with the targets of an environment.
-func machinesOn(h *reach.Host, dir string, targets map[string]string) (machines []map[string]string, err error) {
+// machineProperties returns the properties that the machines of an application have with the targets of an environment.
+func machineProperties(h *reach.Host, dir string, targets map[string]string) (machines []map[string]string, err error) {
 	t, err := template.Read(dir)
 	if err != nil {
 		return nil, err
@@ -135,9 +137,9 @@ type cleaner func(ctx context.Context, seen []setup.Leftover) error
 
 // findLeftovers returns the resources that an application still has in an environment although it is not deployed, and
 // a function that removes them.
-func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.Leftover, cleaner, error) {
+func findLeftovers(ctx context.Context, h *reach.Host, dir, name string) ([]setup.Leftover, cleaner, error) {
 	if name == "" {
-		return volumesIn(ctx, h, dir, environment.Environment{})
+		return findVolumeLeftovers(ctx, h, dir, environment.Environment{})
 	}
 
 	e, err := environment.Read(dir, name)
@@ -145,7 +147,7 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 		return nil, nil, err
 	}
 	if e.Manager.InCloud() {
-		return leftoversOfServer(ctx, h, dir, name)
+		return findServerLeftovers(ctx, h, dir, name)
 	}
 
 	// Only the manager's host knows which resources are its own.
@@ -154,16 +156,16 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 		return nil, nil, i18n.Errorf("ask %s, the host of its manager: %s", host, command)
 	}
 
-	list := orphansIn
+	list := findOrphanLeftovers
 	if platform.HandlerOf(e.Target) == docker.Name {
-		list = volumesIn
+		list = findVolumeLeftovers
 	}
 
 	return list(ctx, h, dir, e)
 }
 
 // findOrphanLeftovers implements findLeftovers for clouds, clusters and hosts.
-func orphansIn(
+func findOrphanLeftovers(
 	ctx context.Context, h *reach.Host, dir string, e environment.Environment,
 ) (left []setup.Leftover, _ cleaner, _ error) {
 	q := api.CleanRequest{Kept: true}
@@ -198,7 +200,7 @@ func orphansIn(
 }
 
 // findVolumeLeftovers implements findLeftovers for a container engine.
-func volumesIn(
+func findVolumeLeftovers(
 	ctx context.Context, h *reach.Host, dir string, e environment.Environment,
 ) (left []setup.Leftover, _ cleaner, _ error) {
 	err := h.AskGateway(ctx, dir, e.Name, func(c *client.Client) error {

@@ -62,7 +62,7 @@ func TestAKitReturnsWhatItGot(t *testing.T) {
 func TestEachCutAndEachChangeIsRefused(t *testing.T) {
 	good := example(t, "p", "a")
 	for at := 0; at < len(good); at += 8 {
-		if _, err := verified(t, good[:at]); err == nil || (at >= block && !errors.Is(err, ErrCut)) {
+		if _, err := verified(t, good[:at]); err == nil || (at >= tarBlockSize && !errors.Is(err, ErrCut)) {
 			t.Fatalf("cut at %d: %v", at, err)
 		}
 
@@ -76,7 +76,7 @@ func TestEachCutAndEachChangeIsRefused(t *testing.T) {
 
 func TestRefusalsHaveTheirReason(t *testing.T) {
 	newer := example(t, "p", "a")
-	newer[block]++
+	newer[tarBlockSize]++
 	for want, files := range map[error][][]byte{
 		ErrNoKit: {nil, bytes.Repeat([]byte("text"), 1000)}, ErrNewer: {newer},
 		ErrAltered: {example(t, "..", "a"), example(t, ".hidden", "a"), example(t, "p", "../a"), example(t, "p", "/a")},

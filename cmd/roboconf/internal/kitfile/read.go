@@ -32,17 +32,17 @@ var (
 )
 
 // maxIndexSize limits the memory that is used for a file that is not verified yet.
-const longestIndex = 16 << 20
+const maxIndexSize = 16 << 20
 
 // Kit is an open kit. Until Verify has succeeded, its content may only be used to refuse the file early.
 type Kit struct {
 	Index
 
 	body    *io.SectionReader
-	end     []byte
+	trailer []byte
 	members map[string]*io.SectionReader
 	files   []*tar.Header
-	plain   *zstd.Decoder
+	decoder *zstd.Decoder
 }
 
 // Open reads the table of contents of a kit, which is fast regardless of the size of the kit.
@@ -53,21 +53,21 @@ func Open(file io.ReaderAt, size int64) (*Kit, error) {
 		return nil, ErrNoKit
 	}
 
-	_, _ = fmt.Fscan(io.LimitReader(in, block), &format)
+	_, _ = fmt.Fscan(io.LimitReader(in, tarBlockSize), &format)
 
 	if format > Format { // the checksum catches any other value
 		return nil, ErrNewer
 	}
 
-	k := &Kit{end: make([]byte, 4*block), members: map[string]*io.SectionReader{}}
-	size -= int64(len(k.end))
+	k := &Kit{trailer: make([]byte, 4*tarBlockSize), members: map[string]*io.SectionReader{}}
+	size -= int64(len(k.trailer))
 	if size < 0 {
 		return nil, ErrCut
 	}
 
-	if _, err := file.ReadAt(k.end, size); err != nil {
+	if _, err := file.ReadAt(k.trailer, size); err != nil {
 		return nil, err
-	} else if !bytes.HasPrefix(k.end, []byte(sumName)) {
+	} else if !bytes.HasPrefix(k.trailer, []byte(sumName)) {
 		return nil, ErrCut
 	}
 
@@ -78,7 +78,8 @@ func Open(file io.ReaderAt, size int64) (*Kit, error) {
 	}
 
 	// Without concurrency it starts no goroutine, so it need not be closed.
-	k.plain, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(16<<20)) // valid options
+	// valid options
+	k.decoder, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(16<<20))
 	return k, nil
 }
 
@@ -107,7 +108,7 @@ func (k *Kit) readTable() error {
 		return ErrAltered
 	}
 
-	return json.NewDecoder(io.LimitReader(k.members[indexName], longestIndex)).Decode(&k.Index)
+	return json.NewDecoder(io.LimitReader(k.members[indexName], maxIndexSize)).Decode(&k.Index)
 }
 
 // IsEntry reports whether a name is valid for a project in a kit. A hidden name is not, because it could become one of
@@ -123,7 +124,7 @@ func StaysInside(name, target string) bool {
 
 // splitMemberName returns the project or course to which a member in Files belongs, and the path of the member inside
 // of it.
-func split(head *tar.Header) (entry, rest string) {
+func splitMemberName(head *tar.Header) (entry, rest string) {
 	entry, rest, _ = strings.Cut(strings.TrimPrefix(head.Name, Files+"/"), "/")
 	return entry, rest
 }
@@ -132,7 +133,7 @@ func split(head *tar.Header) (entry, rest string) {
 func (k *Kit) isComplete() bool {
 	entries := map[string]bool{}
 	for _, head := range k.files {
-		entry, rest := split(head)
+		entry, rest := splitMemberName(head)
 		entries[entry] = true
 		if head.Typeflag == tar.TypeSymlink &&
 			(rest == "" || !StaysInside(rest, head.Linkname)) {
@@ -162,21 +163,21 @@ func (k *Kit) Verify(ctx context.Context) (string, error) {
 		}
 	}
 
-	if !bytes.Equal(k.end, trailer(h.Sum(nil))) {
+	if !bytes.Equal(k.trailer, trailer(h.Sum(nil))) {
 		return "", ErrAltered
 	}
 
 	return fingerprint(h.Sum(nil)), nil
 }
 
-func (k *Kit) content(name string) io.Reader {
+func (k *Kit) openMember(name string) io.Reader {
 	return io.NewSectionReader(k.members[name], 0, k.members[name].Size())
 }
 
 // Blob returns the decompressed content of a blob. It is the transfer.Opener for the images of the kit. The reader is
 // only valid until the next call.
 func (k *Kit) Blob(b transfer.Blob) (io.Reader, error) {
-	return k.plain, k.plain.Reset(k.content(blobName(b)))
+	return k.decoder, k.decoder.Reset(k.openMember(blobName(b)))
 }
 
 // Unpack writes the given entries into an empty folder.
@@ -188,8 +189,8 @@ func (k *Kit) Unpack(dir string, entries []string) error {
 	defer root.Close()
 
 	for _, head := range k.files {
-		if entry, rest := split(head); slices.Contains(entries, entry) {
-			if err := k.unpack(root, filepath.Join(entry, rest), head); err != nil {
+		if entry, rest := splitMemberName(head); slices.Contains(entries, entry) {
+			if err := k.unpackMember(root, filepath.Join(entry, rest), head); err != nil {
 				return err
 			}
 		}
@@ -198,7 +199,7 @@ func (k *Kit) Unpack(dir string, entries []string) error {
 	return nil
 }
 
-func (k *Kit) unpack(root *os.Root, name string, head *tar.Header) error {
+func (k *Kit) unpackMember(root *os.Root, name string, head *tar.Header) error {
 	if err := root.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
@@ -212,6 +213,6 @@ func (k *Kit) unpack(root *os.Root, name string, head *tar.Header) error {
 		return err
 	}
 
-	_, err = io.Copy(f, k.content(head.Name))
+	_, err = io.Copy(f, k.openMember(head.Name))
 	return cmp.Or(err, f.Close())
 }

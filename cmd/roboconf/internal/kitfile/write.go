@@ -30,15 +30,15 @@ const Format = 1
 // Programs is the folder of the programs, and Files is the folder of the projects and packed exercises.
 const (
 	Programs = "roboconf-kit"
-	Files    = data + "files"
+	Files    = dataDir + "files"
 )
 
 const (
-	data       = "roboconf-data/"
-	formatName = data + "format"
-	indexName  = data + "index.json"
-	sumName    = data + "sha256"
-	block      = 512
+	dataDir      = "roboconf-data/"
+	formatName   = dataDir + "format"
+	indexName    = dataDir + "index.json"
+	sumName      = dataDir + "sha256"
+	tarBlockSize = 512
 )
 
 // Index describes a kit.
@@ -65,7 +65,7 @@ type Image struct {
 	Manifest transfer.Manifest `json:"manifest"`
 }
 
-func blobName(b transfer.Blob) string { return data + "blobs/" + b.Digest.Encoded() + ".zst" }
+func blobName(b transfer.Blob) string { return dataDir + "blobs/" + b.Digest.Encoded() + ".zst" }
 
 // Writer writes a kit.
 type Writer struct {
@@ -84,14 +84,14 @@ func NewWriter(to io.Writer) (*Writer, error) {
 
 // memberTime is the modification time of all members. GNU tar warns about the time 0, and about times that are in the
 // future for a laptop with a wrong clock.
-var stamp = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
+var memberTime = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
 
-func write(out *tar.Writer, name string, mode fs.FileMode, size int64, content io.Reader) error {
-	return tarfile.Add(out, &tar.Header{Name: name, Size: size, Mode: int64(mode), ModTime: stamp}, content)
+func writeMember(out *tar.Writer, name string, mode fs.FileMode, size int64, content io.Reader) error {
+	return tarfile.Add(out, &tar.Header{Name: name, Size: size, Mode: int64(mode), ModTime: memberTime}, content)
 }
 
 func writeText(out *tar.Writer, name string, text []byte) error {
-	return write(out, name, 0o644, int64(len(text)), bytes.NewReader(text))
+	return writeMember(out, name, 0o644, int64(len(text)), bytes.NewReader(text))
 }
 
 // Permissions returns the permissions that a file has in a kit. Of the original mode, only the execute permission is
@@ -116,7 +116,7 @@ func (w *Writer) AddFile(name, file string, mode fs.FileMode) error {
 		return err
 	}
 
-	return write(w.out, name, Permissions(mode), info.Size(), f)
+	return writeMember(w.out, name, Permissions(mode), info.Size(), f)
 }
 
 // AddLink adds a symbolic link.
@@ -126,7 +126,7 @@ func (w *Writer) AddLink(name, target string) error {
 		Name:     name,
 		Linkname: target,
 		Mode:     0o777,
-		ModTime:  stamp,
+		ModTime:  memberTime,
 	})
 }
 

@@ -18,7 +18,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	var o choices
+	var o makeOptions
 	cmd := &cobra.Command{
 		Use:   "make FILE",
 		Short: "Write one file with programs, exercises and images",
@@ -28,7 +28,7 @@ func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf kit make workshop.kit\n  roboconf kit make small.kit --without storm\n" +
 			"  roboconf kit make shop.kit --course none --project shop --package redis",
 		Args: cli.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error { return o.make(cmd.Context(), s, h.Version, args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error { return o.makeKit(cmd.Context(), s, h.Version, args[0]) },
 	}
 
 	f := cmd.Flags()
@@ -52,7 +52,12 @@ func loadCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf kit load workshop.kit",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return loader{Streams: s, version: h.Version, into: into, connect: connect}.load(cmd.Context(), args[0])
+			return loader{
+				Streams: s,
+				version: h.Version,
+				destDir: into,
+				connect: connectEngine,
+			}.load(cmd.Context(), args[0])
 		},
 	}
 
@@ -81,7 +86,7 @@ func removeCommand(s cli.Streams) *cobra.Command {
 				return err
 			}
 
-			return forget()
+			return removeRecord()
 		},
 	}
 }

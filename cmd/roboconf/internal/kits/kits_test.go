@@ -90,7 +90,7 @@ func loadInto(t *testing.T, dir string, e *fakeEngine, change func([]byte) []byt
 	_, err = w.Close(x)
 	must(t, err, os.WriteFile(file, change(kit.Bytes()), 0o600))
 
-	l := loader{Streams: cli.Streams{Out: &out, Err: io.Discard}, into: dir}
+	l := loader{Streams: cli.Streams{Out: &out, Err: io.Discard}, destDir: dir}
 	l.connect = func(context.Context) (engine, error) { return e, e.absent }
 	err = l.load(t.Context(), file)
 
@@ -212,7 +212,7 @@ func TestAKitCanReadAllThatIsBuiltIn(t *testing.T) {
 	}
 
 	for _, s := range subjects {
-		if _, err := s.needs(t.Context(), t.TempDir()); err != nil {
+		if _, err := s.readNeeds(t.Context(), t.TempDir()); err != nil {
 			t.Errorf("%s: %v", s.name, err)
 		}
 	}
@@ -220,7 +220,7 @@ func TestAKitCanReadAllThatIsBuiltIn(t *testing.T) {
 
 func TestProgressIsNotRepeated(t *testing.T) {
 	got := ""
-	report := onceEach(func(line i18n.Text) { got += line.String() })
+	report := withoutRepeats(func(line i18n.Text) { got += line.String() })
 	for _, line := range []i18n.Text{"a", "b", "a"} {
 		report(line)
 	}

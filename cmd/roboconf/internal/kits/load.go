@@ -31,19 +31,19 @@ type engine interface {
 	Close() error
 }
 
-func connect(ctx context.Context) (engine, error) {
+func connectEngine(ctx context.Context) (engine, error) {
 	return docker.Connect(ctx, docker.HostDiscovery(), "")
 }
 
 // loader loads a kit.
 type loader struct {
 	cli.Streams
-	version, into string
-	connect       func(context.Context) (engine, error)
+	version, destDir string
+	connect          func(context.Context) (engine, error)
 }
 
-// open opens a kit. The caller closes the file.
-func open(file string) (*os.File, *kitfile.Kit, error) {
+// openKit opens a kit. The caller closes the file.
+func openKit(file string) (*os.File, *kitfile.Kit, error) {
 	info, err := os.Stat(file)
 	if err != nil || !info.Mode().IsRegular() { // a pipe would block
 		return nil, nil, cmp.Or(cli.Cause(err), kitfile.ErrNoKit)
@@ -68,17 +68,17 @@ func open(file string) (*os.File, *kitfile.Kit, error) {
 func (l loader) load(ctx context.Context, file string) error {
 	refuse := func(err error) error { return i18n.Errorf("%s is not loaded: %w", file, err) }
 
-	f, k, err := open(file)
+	f, k, err := openKit(file)
 	if err != nil {
 		return refuse(err)
 	}
 	defer f.Close()
 
 	var wanted []kitfile.Image
-	e, absent := l.connect(ctx)
-	if absent == nil {
+	e, engineErr := l.connect(ctx)
+	if engineErr == nil {
 		defer e.Close()
-		if wanted, err = choose(ctx, e, k.Index); err != nil {
+		if wanted, err = chooseImages(ctx, e, k.Index); err != nil {
 			return refuse(err)
 		}
 	}
@@ -92,28 +92,28 @@ func (l loader) load(ctx context.Context, file string) error {
 	l.Streams = l.Cleaned()
 	l.Print("%s is intact, fingerprint %s", file, fingerprint)
 
-	if err := l.unpack(k, func() error { return l.importImages(ctx, e, k, wanted) }); err != nil {
+	if err := l.unpackEntries(k, func() error { return l.importImages(ctx, e, k, wanted) }); err != nil {
 		return refuse(err)
 	}
 
-	if absent != nil {
-		l.Print("no image is loaded: %s", absent)
+	if engineErr != nil {
+		l.Print("no image is loaded: %s", engineErr)
 		l.Print("simulations and their exercises work; load the kit again once an engine runs")
 	} else {
 		l.Print("images: %d loaded, %d already there", len(wanted), len(k.Images)-len(wanted))
 	}
 
-	l.advise(k.Index)
-	return known.add(l.into, k.Index)
+	l.printNextSteps(k.Index)
+	return known.addAndSave(l.destDir, k.Index)
 }
 
 // reservedBytes is the disk space that must stay free for a first lab.
-const reserve = 200 << 20
+const reservedBytes = 200 << 20
 
 // chooseImages returns the images of a kit that an engine needs, or an error if the engine cannot take them. An image
 // that the engine already has is only replaced if it is a build step from another kit, or one of our images that was
 // made without network and borrows the programs of the host.
-func choose(ctx context.Context, e engine, x kitfile.Index) (wanted []kitfile.Image, err error) {
+func chooseImages(ctx context.Context, e engine, x kitfile.Index) (wanted []kitfile.Image, err error) {
 	if processor, err := e.Processor(ctx); err != nil || processor != x.Processor {
 		return nil, cmp.Or(err, i18n.Errorf("its images are for %s, but this engine runs on %s; "+
 			"ask for a kit that was made with such an engine", x.Processor, processor))
@@ -138,7 +138,7 @@ func choose(ctx context.Context, e engine, x kitfile.Index) (wanted []kitfile.Im
 		}
 	}
 
-	needed := uint64(2*sizeOf(wanted) + reserve) // the engine unpacks the archive first
+	needed := uint64(2*totalImageSize(wanted) + reservedBytes) // the engine unpacks the archive first
 	if dir, free, known := e.Free(ctx); known && wanted != nil && free < needed {
 		return nil, i18n.Errorf("its images need %d MB in %s, which has %d MB free; make room there",
 			needed/1e6, dir, free/1e6)
@@ -157,55 +157,55 @@ func (l loader) importImages(ctx context.Context, e engine, k *kitfile.Kit, want
 		manifests[i.Name] = i.Manifest
 	}
 
-	l.Notify("loading %d MB of images", sizeOf(wanted)/1e6)
+	l.Notify("loading %d MB of images", totalImageSize(wanted)/1e6)
 	return e.Import(ctx, manifests, k.Blob)
 }
 
 // unpackEntries writes the entries that the folder lacks. It first unpacks them into a temporary folder, then calls
 // beforeCommit, and moves them into place only if that succeeds.
-func (l loader) unpack(k *kitfile.Kit, other func() error) error {
+func (l loader) unpackEntries(k *kitfile.Kit, beforeCommit func() error) error {
 	var lacking []string
 	for _, name := range k.Entries() {
-		if _, err := os.Lstat(filepath.Join(l.into, name)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Lstat(filepath.Join(l.destDir, name)); errors.Is(err, fs.ErrNotExist) {
 			lacking = append(lacking, name)
 		} else if err != nil {
 			return err
 		} else {
-			l.Print("%s exists, and stays as it is; --into unpacks it elsewhere", filepath.Join(l.into, name))
+			l.Print("%s exists, and stays as it is; --into unpacks it elsewhere", filepath.Join(l.destDir, name))
 		}
 	}
 
 	if lacking == nil {
-		return other()
+		return beforeCommit()
 	}
 
-	made := os.MkdirAll(l.into, 0o755)
-	dir, err := os.MkdirTemp(l.into, ".roboconf-kit-")
+	made := os.MkdirAll(l.destDir, 0o755)
+	dir, err := os.MkdirTemp(l.destDir, ".roboconf-kit-")
 	if err == nil {
 		defer os.RemoveAll(dir)
 		err = k.Unpack(dir, lacking)
 	}
 
 	if err = cmp.Or(made, err); err != nil {
-		return i18n.Errorf("write to %s: %w; choose another folder with --into", l.into, cli.Cause(err))
+		return i18n.Errorf("write to %s: %w; choose another folder with --into", l.destDir, cli.Cause(err))
 	}
 
-	if err := other(); err != nil {
+	if err := beforeCommit(); err != nil {
 		return err
 	}
 
 	for _, name := range lacking {
-		if err := os.Rename(filepath.Join(dir, name), filepath.Join(l.into, name)); err != nil {
+		if err := os.Rename(filepath.Join(dir, name), filepath.Join(l.destDir, name)); err != nil {
 			return err
 		}
-		l.Print("unpacked %s", filepath.Join(l.into, name))
+		l.Print("unpacked %s", filepath.Join(l.destDir, name))
 	}
 
 	return nil
 }
 
 // printNextSteps prints the commands with which the user continues.
-func (l loader) advise(x kitfile.Index) {
+func (l loader) printNextSteps(x kitfile.Index) {
 	if x.Version != l.version {
 		l.Print("the kit is for roboconf %s, and this is %s; if images are missing, use the program in the kit",
 			x.Version, l.version)
@@ -219,7 +219,7 @@ func (l loader) advise(x kitfile.Index) {
 
 	learn := "roboconf learn"
 	if x.Course != "" {
-		learn += " " + shellword.File(filepath.Join(l.into, x.Course))
+		learn += " " + shellword.File(filepath.Join(l.destDir, x.Course))
 	}
 
 	l.Print("  %s", "roboconf doctor")

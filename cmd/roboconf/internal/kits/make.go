@@ -25,21 +25,21 @@ import (
 	"github.com/roboconf/workbench/samples"
 )
 
-// choices are the flags of roboconf kit make.
-type choices struct {
+// makeOptions are the flags of roboconf kit make.
+type makeOptions struct {
 	course                                         string
 	without, samples, packages, projects, programs []string
 }
 
 // allKeyword stands for every sample or package.
-const all = "all"
+const allKeyword = "all"
 
-// maker makes one kit.
-type maker struct {
+// kitMaker makes one kit.
+type kitMaker struct {
 	cli.Streams
-	file, work string
-	index      kitfile.Index
-	exercises  []*course.Exercise
+	file, workDir string
+	index         kitfile.Index
+	exercises     []*course.Exercise
 	// subjects are the exercises, samples, packages and projects whose images go into the kit.
 	subjects []subject
 	systems  map[string]string // the files of additional programs, by OS-PROCESSOR
@@ -47,10 +47,10 @@ type maker struct {
 }
 
 // filesPath returns a path in the work folder that becomes kitfile.Files.
-func (m *maker) files(name string) string { return filepath.Join(m.work, "files", name) }
+func (m *kitMaker) filesPath(name string) string { return filepath.Join(m.workDir, "files", name) }
 
 // makeKit collects the chosen contents and their images, and writes the kit to file.
-func (o choices) make(ctx context.Context, s cli.Streams, version, file string) error {
+func (o makeOptions) makeKit(ctx context.Context, s cli.Streams, version, file string) error {
 	if err := checkOutput(file); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 	}
 	defer os.RemoveAll(work)
 
-	m := &maker{Streams: s, file: file, work: work, index: kitfile.Index{Version: version}}
+	m := &kitMaker{Streams: s, file: file, workDir: work, index: kitfile.Index{Version: version}}
 	if err := m.chooseContents(ctx, o); err != nil {
 		return err
 	}
@@ -84,19 +84,19 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 		return fmt.Sprintf("%s%.16s", drafts, strings.TrimPrefix(id, "sha256:"))
 	}}
 	builder := &docker.Builder{Engine: e}
-	for _, of := range m.subjects {
-		if err := m.collect(ctx, builder, of, images); err != nil {
-			return i18n.Errorf("%s: %w", of.name, err)
+	for _, subj := range m.subjects {
+		if err := m.collectImages(ctx, builder, subj, images); err != nil {
+			return i18n.Errorf("%s: %w", subj.name, err)
 		}
 	}
 
-	return m.write(ctx, e, images.Images)
+	return m.writeKit(ctx, e, images.Images)
 }
 
 // checkOutput returns an error if the kit cannot be written to file, or if that would replace a file that is not a kit.
 // It runs before the slow builds.
 func checkOutput(file string) error {
-	if f, _, err := open(file); err == nil {
+	if f, _, err := openKit(file); err == nil {
 		_ = f.Close() // it was only read
 	} else if errors.Is(err, kitfile.ErrNoKit) {
 		return i18n.Errorf("%s exists, and is not a kit; name a new file, such as workshop.kit", file)
@@ -111,8 +111,8 @@ func checkOutput(file string) error {
 }
 
 // chooseContents selects what the user has asked for, and copies its files to the work folder.
-func (m *maker) chooseContents(ctx context.Context, o choices) error {
-	if err := os.Mkdir(m.files(""), 0o700); err != nil {
+func (m *kitMaker) chooseContents(ctx context.Context, o makeOptions) error {
+	if err := os.Mkdir(m.filesPath(""), 0o700); err != nil {
 		return err
 	}
 
@@ -142,7 +142,7 @@ func (m *maker) chooseContents(ctx context.Context, o choices) error {
 }
 
 // chooseCourse selects the exercises of the chosen course, except for the ones that --without names.
-func (m *maker) chooseCourse(o choices) (err error) {
+func (m *kitMaker) chooseCourse(o makeOptions) (err error) {
 	c := new(course.Course)
 	if o.course == "" {
 		c = course.Own()
@@ -166,14 +166,14 @@ func (m *maker) chooseCourse(o choices) (err error) {
 }
 
 // packCourse reads a course, and stores it as a packed file in the work folder.
-func (m *maker) packCourse(from string) (*course.Course, error) {
+func (m *kitMaker) packCourse(from string) (*course.Course, error) {
 	c, err := course.Open(from)
 	if err != nil {
 		return nil, err
 	}
 
 	m.index.Course = strings.TrimLeft(c.Name, ".") + course.Extension
-	return c, cli.WriteWhole(m.files(m.index.Course), func(to io.Writer) error {
+	return c, cli.WriteWhole(m.filesPath(m.index.Course), func(to io.Writer) error {
 		if !appdir.IsRegular(from) {
 			return course.Pack(to, os.DirFS(from))
 		}
@@ -188,16 +188,17 @@ func (m *maker) packCourse(from string) (*course.Course, error) {
 }
 
 // chooseSamples adds the named samples, and the samples to which the exercises refer.
-func (m *maker) chooseSamples(names []string) error {
+func (m *kitMaker) chooseSamples(names []string) error {
 	for _, name := range names {
-		if _, err := samples.Find(name); err != nil && name != all {
+		if _, err := samples.Find(name); err != nil && name != allKeyword {
 			return err
 		}
 	}
 
 	for _, s := range samples.All() {
-		named := slices.Contains(names, s.Name) || slices.Contains(names, all)
-		if named || slices.ContainsFunc(m.exercises, func(e *course.Exercise) bool { return advises(e, s.Name) }) {
+		named := slices.Contains(names, s.Name) || slices.Contains(names, allKeyword)
+		if named || slices.ContainsFunc(m.exercises,
+			func(e *course.Exercise) bool { return mentionsSample(e, s.Name) }) {
 			m.subjects = append(m.subjects, sampleSubject(s, named))
 		}
 	}
@@ -205,11 +206,11 @@ func (m *maker) chooseSamples(names []string) error {
 	return nil
 }
 
-func (m *maker) choosePackages(names []string) error {
-	known := []string{all}
+func (m *kitMaker) choosePackages(names []string) error {
+	known := []string{allKeyword}
 	for _, p := range packageSubjects() {
 		known = append(known, p.name)
-		if slices.Contains(names, p.name) || slices.Contains(names, all) {
+		if slices.Contains(names, p.name) || slices.Contains(names, allKeyword) {
 			m.subjects = append(m.subjects, p)
 		}
 	}
@@ -226,7 +227,7 @@ func (m *maker) choosePackages(names []string) error {
 
 // chooseProject copies a project into the work folder. Its images are built from that copy, so they contain no files
 // that the kit lacks.
-func (m *maker) chooseProject(ctx context.Context, dir string) error {
+func (m *kitMaker) chooseProject(ctx context.Context, dir string) error {
 	if err := appdir.CheckFolder(dir); err != nil {
 		return err
 	}
@@ -244,14 +245,14 @@ func (m *maker) chooseProject(ctx context.Context, dir string) error {
 	}
 
 	earlier, _ := filepath.Rel(root, filepath.Join(trust.Folder(filepath.Dir(m.file)), filepath.Base(m.file)))
-	left, err := copyProject(ctx, root, m.files(name), filepath.ToSlash(earlier))
+	left, err := copyProject(ctx, root, m.filesPath(name), filepath.ToSlash(earlier))
 	if left != nil {
 		m.warnings = append(m.warnings, i18n.Textf("left out of %s, as private: %s", name, strings.Join(left, ", ")))
 	}
 
 	m.index.Projects = append(m.index.Projects, name)
-	m.subjects = append(m.subjects, subject{kind: Project, name: name, copies: []func(string) error{
-		func(dir string) error { return os.CopyFS(dir, os.DirFS(m.files(name))) },
+	m.subjects = append(m.subjects, subject{kind: Project, name: name, creators: []func(string) error{
+		func(dir string) error { return os.CopyFS(dir, os.DirFS(m.filesPath(name))) },
 	}})
 
 	return err
@@ -259,7 +260,7 @@ func (m *maker) chooseProject(ctx context.Context, dir string) error {
 
 // withoutRepeats wraps report so that it drops repeated lines. Lines repeat because an image is built once for each of
 // its steps that a kit saves.
-func onceEach(report func(i18n.Text)) func(i18n.Text) {
+func withoutRepeats(report func(i18n.Text)) func(i18n.Text) {
 	var said sync.Map
 	return func(line i18n.Text) {
 		if _, again := said.LoadOrStore(line, true); !again {
@@ -269,15 +270,15 @@ func onceEach(report func(i18n.Text)) func(i18n.Text) {
 }
 
 // collectImages builds or pulls the images of a subject, and adds them to a collection.
-func (m *maker) collect(ctx context.Context, e *docker.Builder, of subject, into build.Collection) error {
-	m.Notify("collecting the images of %s", of.name)
+func (m *kitMaker) collectImages(ctx context.Context, e *docker.Builder, subj subject, into build.Collection) error {
+	m.Notify("collecting the images of %s", subj.name)
 
-	n, err := of.needs(ctx, m.work)
+	n, err := subj.readNeeds(ctx, m.workDir)
 	if err != nil {
 		return err
 	}
 
-	report := onceEach(m.Report)
+	report := withoutRepeats(m.Report)
 	for _, i := range n.machines {
 		tag, err := e.Prepare(ctx, i, report)
 		if err != nil {

@@ -18,10 +18,10 @@ import (
 
 var (
 	// privateNamePattern matches files with variables or logins, and the files that describe the trainer's servers.
-	privateName = regexp.MustCompile(
+	privateNamePattern = regexp.MustCompile(
 		`(^|/)(\.env\.[^/]*|[^/]*\.env|\.envrc|\.netrc|\.pypirc|\.git-credentials|\.roboconf/(targets|environments)/.*)$`)
-	exampleName = regexp.MustCompile(`(^|[.-])(example|sample|template|dist)(\.env)?$`)
-	privateText = regexp.MustCompile(`(\A\s*|-----\s+|"private_key":\s*")-----BEGIN [A-Z ]*PRIVATE KEY|` +
+	exampleNamePattern = regexp.MustCompile(`(^|[.-])(example|sample|template|dist)(\.env)?$`)
+	privateTextPattern = regexp.MustCompile(`(\A\s*|-----\s+|"private_key":\s*")-----BEGIN [A-Z ]*PRIVATE KEY|` +
 		`(?m)^(//\S+:)?_(auth|authToken|password)=[^$]`)
 )
 
@@ -36,9 +36,9 @@ func copyProject(ctx context.Context, from, to string, without ...string) (left 
 	ofLab := labFiles(from)
 	for _, f := range files {
 		copied := false
-		private := privateName.MatchString(f.Name) && !exampleName.MatchString(path.Base(f.Name))
+		private := privateNamePattern.MatchString(f.Name) && !exampleNamePattern.MatchString(path.Base(f.Name))
 		if !private && !slices.Contains(ofLab, f.Name) && path.Ext(f.Name) != ".kit" {
-			if copied, err = copyPublic(f, filepath.Join(from, f.Name), filepath.Join(to, f.Name)); err != nil {
+			if copied, err = copyIfPublic(f, filepath.Join(from, f.Name), filepath.Join(to, f.Name)); err != nil {
 				return nil, err
 			}
 		}
@@ -65,7 +65,7 @@ func labFiles(dir string) (names []string) {
 }
 
 // copyIfPublic copies a file, unless it contains a key or is a link that leads out of its project.
-func copyPublic(f gitfiles.File, from, to string) (copied bool, err error) {
+func copyIfPublic(f gitfiles.File, from, to string) (copied bool, err error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return false, err
 	}
@@ -79,7 +79,7 @@ func copyPublic(f gitfiles.File, from, to string) (copied bool, err error) {
 	}
 
 	text, err := os.ReadFile(from)
-	if err != nil || privateText.Match(text[:min(len(text), 16<<10)]) {
+	if err != nil || privateTextPattern.Match(text[:min(len(text), 16<<10)]) {
 		return false, err
 	}
 

@@ -14,7 +14,7 @@ import (
 
 // loadedKits records the paths of the projects and exercises that a user's kits have unpacked, so that doctor finds
 // them from any folder.
-type record struct {
+type loadedKits struct {
 	Version int      `json:"version"`
 	Paths   []string `json:"paths"` // a folder is a project, a file has exercises
 
@@ -23,14 +23,14 @@ type record struct {
 
 const recordVersion = 1
 
-func readRecord() (record, error) {
+func readRecord() (loadedKits, error) {
 	home, err := userconfig.DataHome(os.Getenv)
 	if err != nil {
-		return record{}, err
+		return loadedKits{}, err
 	}
 
 	file := filepath.Join(home, "kits.json")
-	r, err := jsonfile.Read[record](file, recordVersion)
+	r, err := jsonfile.Read[loadedKits](file, recordVersion)
 	r.Version = recordVersion
 	r.file = file
 
@@ -38,7 +38,7 @@ func readRecord() (record, error) {
 }
 
 // addAndSave adds the entries of a kit that was unpacked into dir, and writes the record.
-func (r record) add(dir string, x kitfile.Index) error {
+func (r loadedKits) addAndSave(dir string, x kitfile.Index) error {
 	for _, name := range x.Entries() {
 		r.Paths = append(r.Paths, trust.Folder(filepath.Join(dir, name)))
 	}
@@ -54,7 +54,7 @@ func InUse(survey []Readiness) bool {
 }
 
 // removeRecord removes the record of the loaded kits.
-func forget() error {
+func removeRecord() error {
 	r, err := readRecord()
 	if err != nil || !appdir.IsRegular(r.file) {
 		return err

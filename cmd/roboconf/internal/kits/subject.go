@@ -44,7 +44,7 @@ const (
 var kinds = []Kind{Exercise, Sample, Package, Project}
 
 // listLine returns the line that lists some subjects of this kind.
-func (k Kind) listed(names []string) i18n.Text {
+func (k Kind) listLine(names []string) i18n.Text {
 	return i18n.Textf(map[Kind]i18n.Text{
 		Exercise: "exercises: %s", Sample: "samples: %s", Package: "packages: %s", Project: "projects: %s",
 	}[k], strings.Join(names, ", "))
@@ -56,16 +56,16 @@ type subject struct {
 	kind Kind
 	name string
 
-	images []docker.Image
-	dir    string                   // an application that is read in place; "" for none
-	copies []func(dir string) error // each creates the folder of an application
+	images   []docker.Image
+	dir      string                   // an application that is read in place; "" for none
+	creators []func(dir string) error // each creates the folder of an application
 }
 
 // exerciseSubjects returns the exercises that need an engine.
 func exerciseSubjects(exercises []*course.Exercise) (list []subject) {
 	for _, e := range exercises {
 		if e.Engine {
-			list = append(list, subject{kind: Exercise, name: e.Name, copies: []func(string) error{
+			list = append(list, subject{kind: Exercise, name: e.Name, creators: []func(string) error{
 				func(dir string) error { return course.Lay(dir, e.Start) },
 				func(dir string) error { return course.Lay(dir, e.Solution) },
 			}})
@@ -75,12 +75,12 @@ func exerciseSubjects(exercises []*course.Exercise) (list []subject) {
 	return list
 }
 
-var namesSample = regexp.MustCompile(`(?:roboconf up (?:--\S+ )*(?:samples/)?|sample \x60)(\w+)`)
+var sampleMentionPattern = regexp.MustCompile(`(?:roboconf up (?:--\S+ )*(?:samples/)?|sample \x60)(\w+)`)
 
 // mentionsSample reports whether the text of an exercise refers its reader to a sample.
-func advises(e *course.Exercise, sample string) bool {
+func mentionsSample(e *course.Exercise, sample string) bool {
 	for _, text := range e.Texts {
-		for _, found := range namesSample.FindAllStringSubmatch(text.Body+"\n"+text.After, -1) {
+		for _, found := range sampleMentionPattern.FindAllStringSubmatch(text.Body+"\n"+text.After, -1) {
 			if found[1] == sample {
 				return true
 			}
@@ -97,7 +97,7 @@ func sampleSubject(s samples.Sample, withNew bool) subject {
 	if withNew {
 		copies = append(copies, func(dir string) error { return scaffold.Copy(dir, s, s.Name) })
 	}
-	return subject{kind: Sample, name: s.Name, copies: copies}
+	return subject{kind: Sample, name: s.Name, creators: copies}
 }
 
 // packageSubjects returns the built-in packages that have a machine, as a new application gets it.
@@ -120,30 +120,30 @@ func packageSubjects() (list []subject) {
 }
 
 // imageNeeds are the machine images and the builds that a subject needs from an engine.
-type needs struct {
+type imageNeeds struct {
 	machines []docker.Image
 	builds   []build.Request
 }
 
 // readNeeds reads the applications of the subject, and returns what they need. It creates their copies below the folder
 // work.
-func (s subject) needs(ctx context.Context, work string) (needs, error) {
-	n := needs{machines: s.images}
+func (s subject) readNeeds(ctx context.Context, work string) (imageNeeds, error) {
+	n := imageNeeds{machines: s.images}
 
 	if s.dir != "" {
-		err := n.add(s.dir, work, os.LookupEnv)
+		err := n.addApplication(s.dir, work, os.LookupEnv)
 		return n, err
 	}
 
 	var unread error
-	for _, create := range s.copies {
+	for _, create := range s.creators {
 		dir, err := os.MkdirTemp(work, "")
 		dir = filepath.Join(dir, "app")
 		if err == nil {
 			err = create(dir)
 		}
 		if err == nil && !appdir.IsApplication(dir) {
-			err = initialize(ctx, dir)
+			err = initProject(ctx, dir)
 		}
 
 		if err != nil {
@@ -151,7 +151,7 @@ func (s subject) needs(ctx context.Context, work string) (needs, error) {
 		}
 
 		// only the last error counts, because an exercise may begin with mistakes
-		unread = n.add(dir, work, noVariables)
+		unread = n.addApplication(dir, work, noVariables)
 	}
 
 	return n, unread
@@ -161,7 +161,7 @@ func (s subject) needs(ctx context.Context, work string) (needs, error) {
 func noVariables(string) (string, bool) { return "", false }
 
 // initProject creates the model of a project that has none, as a student does with roboconf init.
-func initialize(ctx context.Context, dir string) error {
+func initProject(ctx context.Context, dir string) error {
 	plan, err := scaffold.PlanInit(ctx, dir, scaffold.InitOptions{LookupEnv: noVariables})
 	if err != nil {
 		return err
@@ -170,7 +170,7 @@ func initialize(ctx context.Context, dir string) error {
 }
 
 // addApplication adds the machine images and the build request of the application in dir.
-func (n *needs) add(dir, work string, shell func(string) (string, bool)) error {
+func (n *imageNeeds) addApplication(dir, work string, shell func(string) (string, bool)) error {
 	source := trust.Folder(appdir.ModelOf(dir))
 	t, err := deployment.ReadTemplate(source, "")
 	changes, unread := environment.ReadChanges(source, "")

@@ -53,7 +53,7 @@ func Survey(ctx context.Context) (list []Readiness, err error) {
 	own, unread := userSubjects(ctx)
 	for _, s := range append(subjects, own...) {
 		r := Readiness{Kind: s.kind, Name: s.name}
-		r.Lacks, err = s.lacks(ctx, e, work)
+		r.Lacks, err = s.findMissing(ctx, e, work)
 		if err != nil {
 			r.Problem = i18n.FromError(err)
 		}
@@ -87,10 +87,14 @@ func userSubjects(ctx context.Context) (list []subject, _ error) {
 		case appdir.IsApplication(path):
 			list = append(list, subject{kind: Project, name: name, dir: path})
 		case appdir.CheckFolder(path) == nil:
-			list = append(list, subject{kind: Project, name: name, copies: []func(string) error{func(dir string) error {
-				_, err := copyProject(ctx, path, dir)
-				return err
-			}}})
+			list = append(list, subject{
+				kind: Project,
+				name: name,
+				creators: []func(string) error{func(dir string) error {
+					_, err := copyProject(ctx, path, dir)
+					return err
+				}},
+			})
 		}
 	}
 
@@ -98,8 +102,8 @@ func userSubjects(ctx context.Context) (list []subject, _ error) {
 }
 
 // findMissing returns the images and build steps of the subject that the engine lacks.
-func (s subject) lacks(ctx context.Context, e *docker.Engine, work string) (list []string, err error) {
-	n, err := s.needs(ctx, work)
+func (s subject) findMissing(ctx context.Context, e *docker.Engine, work string) (list []string, err error) {
+	n, err := s.readNeeds(ctx, work)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +168,7 @@ func writeNames(s cli.Streams, list []Readiness, runs bool) {
 			}
 
 			if names != nil && len(strings.Join(names, ", ")+r.Name) > width {
-				s.Print("  %s", kind.listed(names))
+				s.Print("  %s", kind.listLine(names))
 				names = nil
 			}
 
@@ -172,7 +176,7 @@ func writeNames(s cli.Streams, list []Readiness, runs bool) {
 		}
 
 		if names != nil {
-			s.Print("  %s", kind.listed(names))
+			s.Print("  %s", kind.listLine(names))
 		}
 	}
 }

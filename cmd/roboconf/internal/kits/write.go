@@ -26,7 +26,7 @@ import (
 
 // choosePrograms finds out for which system each additional program was built. On a system other than Linux, such as
 // macOS, this program is one of them.
-func (m *maker) choosePrograms(files []string) error {
+func (m *kitMaker) choosePrograms(files []string) error {
 	m.systems = map[string]string{}
 
 	if self, err := os.Executable(); err == nil && runtime.GOOS != "linux" {
@@ -51,7 +51,7 @@ func (m *maker) choosePrograms(files []string) error {
 }
 
 // programPath returns the path of roboconf in the kit for an additional system, or for Linux if system is "".
-func programOf(system string) string {
+func programPath(system string) string {
 	name := path.Join(kitfile.Programs, system, string(linuxbin.Workbench))
 	if strings.HasPrefix(system, "windows") {
 		name += ".exe"
@@ -61,7 +61,7 @@ func programOf(system string) string {
 
 // addPrograms adds the programs to the kit, arranged so that each finds the Linux programs for containers in its own
 // folder.
-func (m *maker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
+func (m *kitMaker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
 	systems := slices.Sorted(maps.Keys(m.systems))
 	for _, p := range []linuxbin.Program{linuxbin.Workbench, linuxbin.Agent} {
 		file, err := reach.Programs(m.Report).Find(ctx, m.index.Processor, p)
@@ -89,7 +89,7 @@ func (m *maker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
 	}
 
 	for _, system := range systems {
-		if err := w.AddFile(programOf(system), m.systems[system], 0o755); err != nil {
+		if err := w.AddFile(programPath(system), m.systems[system], 0o755); err != nil {
 			return err
 		}
 	}
@@ -98,13 +98,13 @@ func (m *maker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
 }
 
 // addFiles adds the projects and the packed exercises from the work folder to the kit.
-func (m *maker) addFiles(w *kitfile.Writer) error {
-	return fs.WalkDir(os.DirFS(m.files("")), ".", func(name string, d fs.DirEntry, err error) error {
+func (m *kitMaker) addFiles(w *kitfile.Writer) error {
+	return fs.WalkDir(os.DirFS(m.filesPath("")), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
 
-		if target, err := os.Readlink(m.files(name)); err == nil {
+		if target, err := os.Readlink(m.filesPath(name)); err == nil {
 			return w.AddLink(path.Join(kitfile.Files, name), target)
 		}
 
@@ -113,12 +113,12 @@ func (m *maker) addFiles(w *kitfile.Writer) error {
 			return err
 		}
 
-		return w.AddFile(path.Join(kitfile.Files, name), m.files(name), info.Mode())
+		return w.AddFile(path.Join(kitfile.Files, name), m.filesPath(name), info.Mode())
 	})
 }
 
 // addImages adds images to the kit. Their temporary files are beside the kit, because /tmp is often small.
-func (m *maker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writer, images map[string]string) error {
+func (m *kitMaker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writer, images map[string]string) error {
 	var sources []string
 	for _, name := range slices.Sorted(maps.Keys(images)) {
 		outline, err := e.Outline(ctx, images[name], "")
@@ -145,7 +145,7 @@ func (m *maker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writ
 }
 
 // writeKit writes the kit, and prints a summary of it.
-func (m *maker) write(ctx context.Context, e *docker.Engine, images map[string]string) error {
+func (m *kitMaker) writeKit(ctx context.Context, e *docker.Engine, images map[string]string) error {
 	m.Notify("saving %s", m.file)
 	var fingerprint string
 	err := cli.WriteWhole(m.file, func(to io.Writer) error {
@@ -180,17 +180,17 @@ func (m *maker) write(ctx context.Context, e *docker.Engine, images map[string]s
 	}
 
 	m.Print("%s: %d MB, fingerprint %s", m.file, info.Size()/1e6, fingerprint)
-	m.describe()
+	m.printSummary()
 	return nil
 }
 
 // printSummary prints the contents of the kit, the warnings, and the commands with which students begin.
-func (m *maker) describe() {
+func (m *kitMaker) printSummary() {
 	systems := slices.Sorted(maps.Keys(m.systems))
 	line := func(text i18n.Text) { m.Print("  %s", text) }
 	line(i18n.Textf("programs: %s", strings.Join(append([]string{"linux-" + m.index.Processor}, systems...), ", ")))
 	line(i18n.Textf("images: %d, %d MB unpacked, only for engines on %s",
-		len(m.index.Images), sizeOf(m.index.Images)/1e6, m.index.Processor))
+		len(m.index.Images), totalImageSize(m.index.Images)/1e6, m.index.Processor))
 
 	for _, kind := range kinds {
 		var names []string
@@ -201,7 +201,7 @@ func (m *maker) describe() {
 		}
 
 		if names != nil {
-			line(kind.listed(names))
+			line(kind.listLine(names))
 		}
 	}
 
@@ -212,15 +212,15 @@ func (m *maker) describe() {
 	file := shellword.File(filepath.Base(m.file))
 	m.Print("Students begin with:")
 	line(i18n.Raw("tar xf " + file + " " + kitfile.Programs))
-	line(i18n.Raw(programOf("") + " kit load " + file))
+	line(i18n.Raw(programPath("") + " kit load " + file))
 
 	for _, system := range systems {
-		line(i18n.Textf("on %s, the program is %s", system, programOf(system)))
+		line(i18n.Textf("on %s, the program is %s", system, programPath(system)))
 	}
 }
 
 // totalImageSize returns the size of the images in bytes. Shared layers count once.
-func sizeOf(images []kitfile.Image) (size int64) {
+func totalImageSize(images []kitfile.Image) (size int64) {
 	var manifests []transfer.Manifest
 	for _, i := range images {
 		manifests = append(manifests, i.Manifest)

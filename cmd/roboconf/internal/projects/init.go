@@ -104,7 +104,7 @@ func projectFolder(args []string) string {
 }
 
 func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error {
-	if err := o.write(ctx, s, root); err != nil || o.dryRun {
+	if err := o.writeModel(ctx, s, root); err != nil || o.dryRun {
 		return err
 	}
 
@@ -118,8 +118,8 @@ func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error 
 }
 
 // writeModel creates or updates the model of a project, and prints what it did.
-func (o initOptions) write(ctx context.Context, s cli.Streams, root string) error {
-	p, err := o.plan(ctx, s, root)
+func (o initOptions) writeModel(ctx context.Context, s cli.Streams, root string) error {
+	p, err := o.planModel(ctx, s, root)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (o initOptions) write(ctx context.Context, s cli.Streams, root string) erro
 
 // planModel returns what would be written. In a terminal, it asks the user for information that the files do not
 // provide.
-func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *scaffold.Plan, err error) {
+func (o initOptions) planModel(ctx context.Context, s cli.Streams, root string) (p *scaffold.Plan, err error) {
 	o.Language = s.Language()
 	o.LookupEnv = os.LookupEnv
 
@@ -166,7 +166,7 @@ func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *s
 		return p, failed
 	}
 
-	return o.plan(ctx, s, root)
+	return o.planModel(ctx, s, root)
 }
 
 // askApp asks the user to choose one of several programs, by its number or its name.
@@ -248,7 +248,7 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 		}
 	}
 
-	missing := i18n.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
+	missing := i18n.Errorf("this project has no model yet; create it from its %s with: %s", file, initCommandLine(dir))
 
 	question := i18n.Textf("This project has no model yet. Create it in %s from %s",
 		filepath.Join(dir, workspace.ModelFolder), file)
@@ -273,11 +273,11 @@ func askInit(ctx context.Context, s cli.Streams, root string, question i18n.Text
 	}
 
 	s.Out = s.Err // the output of up may be JSON
-	return true, initOptions{}.write(ctx, s, root)
+	return true, initOptions{}.writeModel(ctx, s, root)
 }
 
 // initCommandLine returns the command line that creates or updates the model of a project.
-func initLine(root string) string {
+func initCommandLine(root string) string {
 	if filepath.Clean(root) == projectFolder(nil) {
 		return "roboconf init"
 	}
@@ -288,7 +288,7 @@ func initLine(root string) string {
 // match.
 func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	if file := LacksModel(model); file != "" {
-		s.Notify("this project has no model yet; create it from its %s with: %s", file, initLine(model))
+		s.Notify("this project has no model yet; create it from its %s with: %s", file, initCommandLine(model))
 	}
 	return cmp.Or(warnIfInitOutdated(ctx, s, model), warnIfAppOutdated(ctx, s, model))
 }
@@ -297,7 +297,7 @@ func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text 
 func warnIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	line := scaffold.Outdated(ctx, model, os.LookupEnv)
 	if line != "" {
-		line = i18n.Textf("%s; update the model with: %s", line, initLine(workspace.RootOf(model)))
+		line = i18n.Textf("%s; update the model with: %s", line, initCommandLine(workspace.RootOf(model)))
 		s.Notify("%s", line)
 	}
 	return line

@@ -38,13 +38,13 @@ func NewCommand(s cli.Streams) *cobra.Command {
 				return initOptions{InitOptions: scaffold.InitOptions{From: o.compose}}.run(cmd.Context(), s, args[0])
 			}
 			if len(o.compose) > 0 {
-				return o.fromCompose(cmd.Context(), s, args[0])
+				return o.createFromCompose(cmd.Context(), s, args[0])
 			}
 			if o.empty || (!cmd.Flags().Changed("from") && appdir.HasProcfile(args[0])) {
 				return createEmpty(s, args[0])
 			}
 
-			return o.run(s, args[0])
+			return o.createFromSample(s, args[0])
 		},
 	}
 
@@ -81,7 +81,7 @@ func (o newOptions) meansInit(cmd *cobra.Command, dir string) bool {
 	return errors.Join(err, fileErr, relErr) == nil && appdir.IsRegular(file) && filepath.IsLocal(inside)
 }
 
-func (o newOptions) run(s cli.Streams, dir string) error {
+func (o newOptions) createFromSample(s cli.Streams, dir string) error {
 	if err := Created(s, dir, scaffold.FromSample(dir, o.from)); err != nil {
 		return err
 	}

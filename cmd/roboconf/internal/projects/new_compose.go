@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/model/debian"
 )
 
-// fromCompose creates an application from a Compose file, and prints what could not be converted.
-func (o newOptions) fromCompose(ctx context.Context, s cli.Streams, dir string) error {
+// createFromCompose creates an application from a Compose file, and prints what could not be converted.
+func (o newOptions) createFromCompose(ctx context.Context, s cli.Streams, dir string) error {
 	from := compose.Source{Files: o.compose, Root: dir, Model: dir, Debian: debian.Newest}
 	if filepath.Base(dir) == workspace.ModelFolder {
 		from.Root = filepath.Join(dir, "..")

@@ -44,7 +44,7 @@ The lab reads .env. An environment does not: set or import what it needs.`,
 	}
 
 	for _, sub := range []func(*scope) *cobra.Command{setCommand, unsetCommand, listCommand, importCommand} {
-		sc := &scope{s: s, host: h}
+		sc := &scope{streams: s, host: h}
 		sc.cmd = sub(sc)
 
 		flags := sc.cmd.Flags()
@@ -60,7 +60,7 @@ The lab reads .env. An environment does not: set or import what it needs.`,
 
 // scope is the application, the environment and the component on which a command acts.
 type scope struct {
-	s                           cli.Streams
+	streams                     cli.Streams
 	host                        *reach.Host
 	cmd                         *cobra.Command
 	dir, environment, component string
@@ -68,7 +68,7 @@ type scope struct {
 }
 
 // findApplication finds the application, and checks that it has the environment.
-func (sc *scope) locate() error {
+func (sc *scope) findApplication() error {
 	for _, name := range []string{"at", "component"} { // an unset variable of a script must not choose another scope
 		if flag := sc.cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
 			return i18n.Errorf("the value of --%s is empty", name)
@@ -107,21 +107,21 @@ func (sc *scope) chooseToRead() error {
 }
 
 // warnIfLabChanged tells the user that a change was made to the lab, if config list would show an environment instead.
-func (sc *scope) warnOfLab() {
+func (sc *scope) warnIfLabChanged() {
 	if sc.isNamed() {
 		return
 	}
 
 	current, _ := sc.host.CurrentScope() // the files were changed either way
 	if f, found := current.Default(); found && f.Environment != "" {
-		sc.s.Notify("no environment was named: this changed the lab, which does not run; for %s, add --at %[1]s",
+		sc.streams.Notify("no environment was named: this changed the lab, which does not run; for %s, add --at %[1]s",
 			f.Environment)
 	}
 }
 
 // load calls findApplication, reads the model, and resolves the name of the component.
 func (sc *scope) load() (err error) {
-	if err = sc.locate(); err == nil {
+	if err = sc.findApplication(); err == nil {
 		sc.template, err = template.Read(sc.dir)
 	}
 
@@ -166,7 +166,7 @@ func componentNamed(app *model.Application, name string) (string, error) {
 }
 
 // variablesFile returns the path of the file with the variables of the lab or the environment.
-func (sc *scope) file() string {
+func (sc *scope) variablesFile() string {
 	return filepath.Join(sc.dir, filepath.FromSlash(config.VariablesFile(sc.environment)))
 }
 
@@ -177,33 +177,34 @@ func (sc *scope) variable(name string) config.Variable {
 }
 
 // readFile returns the text and the encoding of the variables file. For a missing file, it returns a header comment.
-func (sc *scope) read() (string, textfile.Form, error) {
-	text, form, err := textfile.ReadFile(sc.file())
+func (sc *scope) readFile() (string, textfile.Form, error) {
+	text, form, err := textfile.ReadFile(sc.variablesFile())
 	if errors.Is(err, fs.ErrNotExist) {
-		return locale.File(sc.s.Language(), "# The variables of the lab, see roboconf config.\n"), textfile.Form{}, nil
+		return locale.File(sc.streams.Language(),
+			"# The variables of the lab, see roboconf config.\n"), textfile.Form{}, nil
 	}
 
 	if err = cmp.Or(err, form.Err()); err != nil {
-		return "", form, i18n.Errorf("read %s: %w", sc.file(), cli.Cause(err))
+		return "", form, i18n.Errorf("read %s: %w", sc.variablesFile(), cli.Cause(err))
 	}
 
 	return text, form, nil
 }
 
 // readVariables returns the variables in the file.
-func (sc *scope) written() (config.Variables, error) {
-	text, _, err := sc.read()
+func (sc *scope) readVariables() (config.Variables, error) {
+	text, _, err := sc.readFile()
 	return config.VariablesIn(properties.Parse(text)), err
 }
 
 // editFile applies change to the text of the variables file, and keeps the encoding and the mode of the file.
-func (sc *scope) edit(change func(text string) string) error {
-	text, form, err := sc.read()
+func (sc *scope) editFile(change func(text string) string) error {
+	text, form, err := sc.readFile()
 	if err != nil {
 		return err
 	}
 
-	file := sc.file()
+	file := sc.variablesFile()
 	mode := fs.FileMode(0o644)
 	if info, err := os.Stat(file); err == nil {
 		mode = info.Mode().Perm()
@@ -218,6 +219,6 @@ func (sc *scope) edit(change func(text string) string) error {
 }
 
 func (sc *scope) printHowToApply() {
-	sc.s.Print("saved in %s; to apply it: %s", sc.file(), sc.selector().Apply())
-	sc.warnOfLab()
+	sc.streams.Print("saved in %s; to apply it: %s", sc.variablesFile(), sc.selector().Apply())
+	sc.warnIfLabChanged()
 }

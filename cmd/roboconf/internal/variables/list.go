@@ -16,10 +16,10 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-const mask = "********"
+const secretMask = "********"
 
 // variableRow is a value of a variable, with the components that get it.
-type row struct {
+type variableRow struct {
 	Name       string   `json:"name"`
 	Value      string   `json:"value"`
 	Secret     bool     `json:"secret"`
@@ -46,18 +46,18 @@ func listCommand(sc *scope) *cobra.Command {
 				return err
 			}
 
-			written, err := sc.written()
+			written, err := sc.readVariables()
 			if err != nil {
 				return err
 			}
 
-			list, mistakes := sc.list(written)
+			list, mistakes := sc.listVariables(written)
 
 			if asJSON {
-				return cmp.Or(cli.WriteJSON(sc.s.Out, rowsOf(list), "  "), mistakes)
+				return cmp.Or(cli.WriteJSON(sc.streams.Out, groupIntoRows(list), "  "), mistakes)
 			}
 
-			return cmp.Or(sc.print(rowsOf(list)), mistakes)
+			return cmp.Or(sc.printRows(groupIntoRows(list)), mistakes)
 		},
 	}
 
@@ -66,7 +66,7 @@ func listCommand(sc *scope) *cobra.Command {
 }
 
 // listVariables returns the variables that the components of the scope get. See build.List.
-func (sc *scope) list(written config.Variables) ([]build.Variable, error) {
+func (sc *scope) listVariables(written config.Variables) ([]build.Variable, error) {
 	source := trust.Folder(sc.dir)
 	g := sc.template.App.Graph
 	list, err := build.List(build.Request{
@@ -84,17 +84,17 @@ func (sc *scope) list(written config.Variables) ([]build.Variable, error) {
 }
 
 // groupIntoRows merges the variables that differ only in their component, and masks secrets. It sorts list in place.
-func rowsOf(list []build.Variable) []row {
+func groupIntoRows(list []build.Variable) []variableRow {
 	slices.SortFunc(list, func(a, b build.Variable) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Component, b.Component))
 	})
 
 	type rowKey struct{ name, value, origin string }
-	rows := []row{}
+	rows := []variableRow{}
 	indexes := map[rowKey]int{}
 	for _, v := range list {
 		if v.Secret {
-			v.Value = mask
+			v.Value = secretMask
 		}
 
 		key := rowKey{v.Name, v.Value, v.Origin}
@@ -102,7 +102,7 @@ func rowsOf(list []build.Variable) []row {
 		if !exists {
 			at = len(rows)
 			indexes[key] = at
-			rows = append(rows, row{Name: v.Name, Value: v.Value, Secret: v.Secret, Origin: v.Origin})
+			rows = append(rows, variableRow{Name: v.Name, Value: v.Value, Secret: v.Secret, Origin: v.Origin})
 		}
 
 		rows[at].Components = append(rows[at].Components, v.Component)
@@ -110,22 +110,23 @@ func rowsOf(list []build.Variable) []row {
 	return rows
 }
 
-func (sc *scope) print(rows []row) error {
+func (sc *scope) printRows(rows []variableRow) error {
 	if len(rows) == 0 {
-		sc.s.Print("no variable is set; to set one: %s", sc.selector().CommandWith("config set", "NAME=VALUE"))
+		sc.streams.Print("no variable is set; to set one: %s", sc.selector().CommandWith("config set", "NAME=VALUE"))
 		return nil
 	}
 
 	var cells [][]string
 	for _, r := range rows {
-		cells = append(cells, []string{r.Name, oneLine(r.Value), strings.Join(r.Components, ", "), r.Origin})
+		cells = append(cells, []string{r.Name, formatCell(r.Value), strings.Join(r.Components, ", "), r.Origin})
 	}
 
-	return sc.s.Styles().Table(sc.s.Out, sc.s.Texts("NAME", "VALUE", "COMPONENTS", "ORIGIN"), cells, nil)
+	return sc.streams.Styles().Table(sc.streams.Out,
+		sc.streams.Texts("NAME", "VALUE", "COMPONENTS", "ORIGIN"), cells, nil)
 }
 
 // formatCell returns a value on one line for a table. It quotes the value if necessary, and shortens a long one.
-func oneLine(value string) string {
+func formatCell(value string) string {
 	const widest = 60
 	hidden := func(r rune) bool { return !strconv.IsPrint(r) }
 	if value == "" || value != strings.TrimSpace(value) || strings.ContainsFunc(value, hidden) {

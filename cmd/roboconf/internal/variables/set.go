@@ -41,17 +41,17 @@ on the host of the manager; the file only gets a reference.`,
 				err = sc.load()
 			}
 			if err == nil {
-				err = sc.check(list)
+				err = sc.checkAssignments(list)
 			}
 			if err == nil && secret {
-				list[0].value, err = cli.ReadSecretValue(cmd.Context(), sc.s, list[0].name, environ.MaxVariable)
+				list[0].value, err = cli.ReadSecretValue(cmd.Context(), sc.streams, list[0].name, environ.MaxVariable)
 			}
 
 			if err != nil {
 				return err
 			}
 
-			return sc.set(list)
+			return sc.setVariables(list)
 		},
 	}
 
@@ -94,7 +94,7 @@ are left out; config set overrides them.`,
 				return err
 			}
 
-			text, _, err := cli.ReadText(cmd.Context(), sc.s, args[0])
+			text, _, err := cli.ReadText(cmd.Context(), sc.streams, args[0])
 			if err != nil {
 				return err
 			}
@@ -104,7 +104,7 @@ are left out; config set overrides them.`,
 				return i18n.Errorf("read %s: %w", args[0], err)
 			}
 
-			list, err := sc.imported(values, secret)
+			list, err := sc.assignmentsToImport(values, secret)
 			if err == nil && len(list) == 0 {
 				err = i18n.Errorf("%s has no variable to import", args[0])
 			}
@@ -113,7 +113,7 @@ are left out; config set overrides them.`,
 				return err
 			}
 
-			return sc.set(list)
+			return sc.setVariables(list)
 		},
 	}
 
@@ -123,19 +123,19 @@ are left out; config set overrides them.`,
 
 // assignmentsToImport returns the assignments for the values of a file, and prints which values it leaves out. A
 // variable that is already a secret stays a secret.
-func (sc *scope) imported(values map[string]string, allSecret bool) (list []assignment, err error) {
-	written, err := sc.written()
-	known, _ := sc.list(written) // the import may fix the errors
+func (sc *scope) assignmentsToImport(values map[string]string, allSecret bool) (list []assignment, err error) {
+	written, err := sc.readVariables()
+	known, _ := sc.listVariables(written) // the import may fix the errors
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		previous, ok := written[sc.variable(name)]
 		fixed := func(v build.Variable) bool {
 			return v.Name == name && v.Fixed && (sc.component != "" || sc.template.IsProgram(v.Component))
 		}
 		switch value := values[name]; {
-		case !ok && slices.ContainsFunc(known, fixed) && !sc.interpolated(name):
-			sc.s.Print("left out %s, because the model sets it; roboconf config set overrides that", name)
-		case len(sc.users(name)) == 0:
-			sc.s.Print("left out %s, because no component would get it", name)
+		case !ok && slices.ContainsFunc(known, fixed) && !sc.isInterpolated(name):
+			sc.streams.Print("left out %s, because the model sets it; roboconf config set overrides that", name)
+		case len(sc.componentsUsing(name)) == 0:
+			sc.streams.Print("left out %s, because no component would get it", name)
 		default:
 			secret := allSecret || secret.IsLikely(name, value) || model.HasSecretRef(previous)
 			list = append(list, assignment{name, value, secret && value != ""})
@@ -146,16 +146,16 @@ func (sc *scope) imported(values map[string]string, allSecret bool) (list []assi
 }
 
 // isInterpolated reports whether the settings of an image refer to the variable.
-func (sc *scope) interpolated(name string) bool {
+func (sc *scope) isInterpolated(name string) bool {
 	t := sc.template
 	return slices.ContainsFunc(t.UsedImages(), func(c string) bool { return t.Images[c].Interpolates(name) })
 }
 
 // componentsUsing returns the components that get a variable of the scope.
-func (sc *scope) users(name string) []string { return sc.template.UsersOf(sc.variable(name)) }
+func (sc *scope) componentsUsing(name string) []string { return sc.template.UsersOf(sc.variable(name)) }
 
 // checkAssignments returns an error for a variable that no process can or would get.
-func (sc *scope) check(list []assignment) error {
+func (sc *scope) checkAssignments(list []assignment) error {
 	for _, a := range list {
 		switch {
 		case !config.IsVariableName(a.name):
@@ -168,7 +168,7 @@ func (sc *scope) check(list []assignment) error {
 				"or use --secret", a.name)
 		case len(a.name+"="+a.value) >= environ.MaxVariable:
 			return i18n.Errorf("the value of %s has more than %d KiB", a.name, environ.MaxVariable>>10)
-		case len(sc.users(a.name)) == 0:
+		case len(sc.componentsUsing(a.name)) == 0:
 			return i18n.Errorf("no process would get %s, because no component is built or has a source folder; "+
 				"name one with --component", a.name)
 		}
@@ -178,8 +178,8 @@ func (sc *scope) check(list []assignment) error {
 }
 
 // setVariables stores the secrets, and then writes all variables to the file in one step.
-func (sc *scope) set(list []assignment) error {
-	if err := sc.check(list); err != nil {
+func (sc *scope) setVariables(list []assignment) error {
+	if err := sc.checkAssignments(list); err != nil {
 		return err
 	}
 
@@ -187,7 +187,7 @@ func (sc *scope) set(list []assignment) error {
 		return err
 	}
 
-	err := sc.edit(func(text string) string {
+	err := sc.editFile(func(text string) string {
 		for _, a := range list {
 			if a.secret {
 				a.value = model.SecretRef{Name: sc.secretName(a.name)}.String()
@@ -201,14 +201,14 @@ func (sc *scope) set(list []assignment) error {
 	}
 
 	for _, a := range list {
-		if users := strings.Join(sc.users(a.name), ", "); a.secret {
-			sc.s.Print("%s is set as a secret for %s", a.name, users)
+		if users := strings.Join(sc.componentsUsing(a.name), ", "); a.secret {
+			sc.streams.Print("%s is set as a secret for %s", a.name, users)
 		} else {
-			sc.s.Print("%s is set for %s", a.name, users)
+			sc.streams.Print("%s is set for %s", a.name, users)
 		}
 
 		if !a.secret && !model.HasSecretRef(a.value) && secret.IsLikely(a.name, a.value) {
-			sc.s.Notify("warning: %s looks like a secret, and the file has it in clear; set it again with --secret",
+			sc.streams.Notify("warning: %s looks like a secret, and the file has it in clear; set it again with --secret",
 				a.name)
 		}
 	}
@@ -230,7 +230,7 @@ func (sc *scope) storeSecrets(list []assignment) error {
 		return nil
 	}
 
-	store, err := sc.host.SecretsOf(sc.cmd, sc.s, sc.dir, sc.environment)
+	store, err := sc.host.SecretsOf(sc.cmd, sc.streams, sc.dir, sc.environment)
 	for _, a := range list {
 		if err == nil && a.secret {
 			err = store.Set(sc.cmd.Context(), sc.secretName(a.name), a.value)
@@ -247,17 +247,17 @@ func unsetCommand(sc *scope) *cobra.Command {
 		Long:    "Removes variables that config has set. A secret stays stored, because what runs\nand roboconf back need it.",
 		Example: "  roboconf config unset DEBUG --at prod",
 		Args:    cli.MinimumNArgs(1),
-		RunE:    func(_ *cobra.Command, names []string) error { return sc.unset(names) },
+		RunE:    func(_ *cobra.Command, names []string) error { return sc.unsetVariables(names) },
 	}
 }
 
 // unsetVariables removes variables from the file. Their secrets stay stored.
-func (sc *scope) unset(names []string) error {
-	if err := sc.locate(); err != nil {
+func (sc *scope) unsetVariables(names []string) error {
+	if err := sc.findApplication(); err != nil {
 		return err
 	}
 
-	written, err := sc.written()
+	written, err := sc.readVariables()
 	// If the file has the line, the model is not loaded, because it may no longer have the component.
 	if _, ok := written[sc.variable(names[0])]; err == nil && !ok {
 		err = sc.load()
@@ -269,12 +269,12 @@ func (sc *scope) unset(names []string) error {
 
 	for _, name := range names {
 		if _, ok := written[sc.variable(name)]; !ok {
-			return i18n.Errorf("%s has no line %s; to see where a value comes from: %s", sc.file(),
+			return i18n.Errorf("%s has no line %s; to see where a value comes from: %s", sc.variablesFile(),
 				sc.variable(name).Key(), sc.selector().CommandWith("config", "list"))
 		}
 	}
 
-	err = sc.edit(func(text string) string {
+	err = sc.editFile(func(text string) string {
 		for _, name := range names {
 			text = config.UnsetVariable(text, sc.variable(name))
 		}
@@ -288,7 +288,8 @@ func (sc *scope) unset(names []string) error {
 
 	for _, name := range names {
 		for ref := range model.SecretRefs(written[sc.variable(name)]) {
-			sc.s.Print("the secret %s stays stored for earlier releases; roboconf secret remove deletes it", ref.Name)
+			sc.streams.Print("the secret %s stays stored for earlier releases; roboconf secret remove deletes it",
+				ref.Name)
 		}
 	}
 

@@ -14,9 +14,9 @@ import (
 )
 
 // explanation is the documentation of a code, together with the findings of its incorrect example.
-type lesson struct {
+type explanation struct {
 	page.Page
-	found checker.Result
+	wrongResult checker.Result
 }
 
 // pageOf returns the documentation page of a code, or an empty page if the code has none.
@@ -27,9 +27,9 @@ func pageOf(code diag.Code) page.Page {
 	return page.Page{Code: code}
 }
 
-func lessonOf(code diag.Code) lesson {
+func explanationOf(code diag.Code) explanation {
 	p := pageOf(code)
-	return lesson{p, checker.WrongExample(p)}
+	return explanation{p, checker.WrongExample(p)}
 }
 
 // Explain prints the explanations of codes. Without codes, it lists all codes.
@@ -43,7 +43,7 @@ func (t Printer) Explain(codes []diag.Code) error {
 			fmt.Fprintln(t.Out)
 		}
 
-		if err := lessonOf(code).write(t, t.Language); err != nil {
+		if err := explanationOf(code).write(t, t.Language); err != nil {
 			return err
 		}
 	}
@@ -80,7 +80,7 @@ func (t Printer) listCodes() error {
 }
 
 // write prints the explanation. The wrong example is followed by its findings.
-func (l lesson) write(t Printer, lang diag.Language) error {
+func (l explanation) write(t Printer, lang diag.Language) error {
 	family := l.Code.Category()
 	fmt.Fprintf(t.Out, "%s  %s  %s (%s)\n\n%s\n\n%s\n",
 		t.Bold(string(l.Code)), diag.Lookup(l.Code).Level.Word(lang), family.Title(lang), family.Prefix(),
@@ -88,11 +88,11 @@ func (l lesson) write(t Printer, lang diag.Language) error {
 
 	wrong, right := page.Headings(lang)
 	if len(l.ShownWrong) > 0 {
-		l.example(t, wrong, l.Wrong, l.ShownWrong)
+		l.writeExample(t, wrong, l.Wrong, l.ShownWrong)
 		fmt.Fprintln(t.Out)
 
-		o := excerpt.Options{Paint: t.Paint, Language: lang, File: l.found.File}
-		for _, p := range l.found.Problems {
+		o := excerpt.Options{Paint: t.Paint, Language: lang, File: l.wrongResult.File}
+		for _, p := range l.wrongResult.Problems {
 			if err := excerpt.Write(t.Out, p, o); err != nil {
 				return err
 			}
@@ -100,14 +100,14 @@ func (l lesson) write(t Printer, lang diag.Language) error {
 	}
 
 	if len(l.ShownRight) > 0 {
-		l.example(t, right, l.Right, l.ShownRight)
+		l.writeExample(t, right, l.Right, l.ShownRight)
 	}
 
 	return nil
 }
 
-// example prints the files of an example, each below its name.
-func (l lesson) example(t Printer, title string, files map[string]string, names []string) {
+// writeExample prints the files of an example, each below its name.
+func (l explanation) writeExample(t Printer, title string, files map[string]string, names []string) {
 	fmt.Fprintf(t.Out, "\n%s\n", t.Bold(title))
 
 	for _, name := range names {
@@ -120,16 +120,16 @@ func (l lesson) example(t Printer, title string, files map[string]string, names 
 }
 
 // explanationWidth is the number of columns to which explanations are wrapped.
-const column = 80
+const explanationWidth = 80
 
 // nonBreakingPunctuation keeps French punctuation on the same line as the word that it belongs to.
-var bound = strings.NewReplacer(" :", "\u00a0:", " ;", "\u00a0;",
+var nonBreakingPunctuation = strings.NewReplacer(" :", "\u00a0:", " ;", "\u00a0;",
 	" ?", "\u00a0?", " !", "\u00a0!", " »", "\u00a0»", "« ", "«\u00a0")
 
 // wrap breaks the lines of paragraphs between words.
 func wrap(text string) string {
 	var b strings.Builder
-	for i, paragraph := range strings.Split(bound.Replace(text), "\n\n") {
+	for i, paragraph := range strings.Split(nonBreakingPunctuation.Replace(text), "\n\n") {
 		if i > 0 {
 			b.WriteString("\n\n")
 		}
@@ -142,7 +142,7 @@ func wrap(text string) string {
 			width := uniseg.StringWidth(word)
 			switch {
 			case at == 0:
-			case at+1+width > column:
+			case at+1+width > explanationWidth:
 				b.WriteByte('\n')
 				at = 0
 			default:
@@ -185,30 +185,30 @@ func ExplainJSON(code diag.Code, lang diag.Language, brief bool) JSONPage {
 	}
 
 	if !brief {
-		lessonOf(code).fill(&out, lang)
+		explanationOf(code).fillJSON(&out, lang)
 	}
 
 	return out
 }
 
 // fillJSON adds the explanation and its examples to out.
-func (l lesson) fill(out *JSONPage, lang diag.Language) {
+func (l explanation) fillJSON(out *JSONPage, lang diag.Language) {
 	out.Why = l.In(lang)
 
 	if len(l.ShownWrong) > 0 {
-		out.Wrong = &jsonExample{Files: shown(l.Wrong, l.ShownWrong)}
-		for _, p := range l.found.Problems {
-			out.Wrong.Diagnostics = append(out.Wrong.Diagnostics, problemJSON(l.found, p, lang))
+		out.Wrong = &jsonExample{Files: exampleFiles(l.Wrong, l.ShownWrong)}
+		for _, p := range l.wrongResult.Problems {
+			out.Wrong.Diagnostics = append(out.Wrong.Diagnostics, problemJSON(l.wrongResult, p, lang))
 		}
 	}
 
 	if len(l.ShownRight) > 0 {
-		out.Right = &jsonExample{Files: shown(l.Right, l.ShownRight)}
+		out.Right = &jsonExample{Files: exampleFiles(l.Right, l.ShownRight)}
 	}
 }
 
 // exampleFiles returns the named files of an example as valid UTF-8.
-func shown(files map[string]string, names []string) map[string]string {
+func exampleFiles(files map[string]string, names []string) map[string]string {
 	out := make(map[string]string, len(names))
 	for _, name := range names {
 		out[name] = strings.ToValidUTF8(files[name], "\uFFFD")

@@ -13,17 +13,17 @@ import (
 // finding is a problem together with the result of its folder.
 type finding struct {
 	diag.Problem
-	in *checker.Result
+	result *checker.Result
 }
 
 // displayPath returns the file that a finding is about, in a form that a terminal can open. It returns the folder if
 // there is no file.
-func (f finding) where() string {
-	return path.Join(filepath.ToSlash(f.in.Dir), f.Place.File)
+func (f finding) displayPath() string {
+	return path.Join(filepath.ToSlash(f.result.Dir), f.Place.File)
 }
 
 // shownFindings returns the shown findings of all folders, in the order of DIA-3, or sorted by code (DIA-4).
-func findings(all []checker.Result, byCode bool) (list []finding) {
+func shownFindings(all []checker.Result, byCode bool) (list []finding) {
 	for i := range all {
 		shown := all[i].Shown
 		if byCode {
@@ -45,17 +45,17 @@ func findings(all []checker.Result, byCode bool) (list []finding) {
 
 // foldThreshold is how many findings of one code are shown individually. If there are more, only the first
 // shownWhenFolded are shown, and the others are counted.
-const alike, enough = 10, 5
+const foldThreshold, shownWhenFolded = 10, 5
 
 // foldedFindings counts the findings of one code that are not shown.
-type fold struct {
+type foldedFindings struct {
 	code  diag.Code
 	count int
 	files map[string]bool
 }
 
 // foldAlike shortens the list if there are many findings with the same code. Severe findings are never left out.
-func foldAlike(list []finding) (shown []finding, folded []*fold) {
+func foldAlike(list []finding) (shown []finding, folded []*foldedFindings) {
 	total := map[diag.Code]int{}
 	seen := map[diag.Code]int{}
 	for _, f := range list {
@@ -64,24 +64,24 @@ func foldAlike(list []finding) (shown []finding, folded []*fold) {
 		}
 	}
 
-	byCode := map[diag.Code]*fold{}
+	byCode := map[diag.Code]*foldedFindings{}
 	for _, f := range list {
-		if f.Level() == diag.Severe || total[f.Code] <= alike || seen[f.Code] < enough {
+		if f.Level() == diag.Severe || total[f.Code] <= foldThreshold || seen[f.Code] < shownWhenFolded {
 			shown = append(shown, f)
 			seen[f.Code]++
 			continue
 		}
 
 		if byCode[f.Code] == nil {
-			byCode[f.Code] = &fold{code: f.Code, files: map[string]bool{}}
+			byCode[f.Code] = &foldedFindings{code: f.Code, files: map[string]bool{}}
 			folded = append(folded, byCode[f.Code])
 		}
 
 		byCode[f.Code].count++
-		byCode[f.Code].files[f.where()] = true
+		byCode[f.Code].files[f.displayPath()] = true
 	}
 
-	slices.SortFunc(folded, func(a, b *fold) int { return diag.CompareCodes(a.code, b.code) })
+	slices.SortFunc(folded, func(a, b *foldedFindings) int { return diag.CompareCodes(a.code, b.code) })
 	return shown, folded
 }
 
@@ -92,9 +92,9 @@ type group struct {
 }
 
 // groupFindings splits a sorted list into groups by file, or by code.
-func groups(list []finding, byCode bool) (out []group) {
+func groupFindings(list []finding, byCode bool) (out []group) {
 	for _, f := range list {
-		title := f.where()
+		title := f.displayPath()
 		if byCode {
 			title = string(f.Code)
 		}
@@ -111,7 +111,7 @@ func groups(list []finding, byCode bool) (out []group) {
 }
 
 // codeCount counts the findings of one code.
-type tally struct {
+type codeCount struct {
 	code    diag.Code
 	level   diag.Level
 	count   int
@@ -119,7 +119,7 @@ type tally struct {
 }
 
 // countByCode counts the findings of each code. The result is sorted by level, then by code.
-func tallies(list []finding) (out []tally) {
+func countByCode(list []finding) (out []codeCount) {
 	type key struct {
 		code  diag.Code
 		level diag.Level
@@ -132,17 +132,17 @@ func tallies(list []finding) (out []tally) {
 		if !known {
 			i = len(out)
 			at[k] = i
-			out = append(out, tally{code: f.Code, level: f.Level()})
+			out = append(out, codeCount{code: f.Code, level: f.Level()})
 		}
 
 		out[i].count++
 
-		if f.in.Fixable(f.Problem) {
+		if f.result.Fixable(f.Problem) {
 			out[i].fixable++
 		}
 	}
 
-	slices.SortFunc(out, func(a, b tally) int {
+	slices.SortFunc(out, func(a, b codeCount) int {
 		return cmp.Or(cmp.Compare(a.level, b.level), diag.CompareCodes(a.code, b.code))
 	})
 

@@ -62,7 +62,7 @@ func TestFolding(t *testing.T) {
 		strings.Repeat("s", 30):                           strings.Repeat("s", 30),
 		strings.Repeat("hw", 12) + strings.Repeat("s", 1): "hwhwhwhwhws",
 	} {
-		list := findings([]checker.Result{{Shown: findingsOf(word)}}, false)
+		list := shownFindings([]checker.Result{{Shown: findingsOf(word)}}, false)
 		shown, folded := foldAlike(list)
 
 		got := ""

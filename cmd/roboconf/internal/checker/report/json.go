@@ -76,7 +76,7 @@ func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProbl
 		Level:        p.Level().String(),
 		Category:     p.Category().String(),
 		Message:      p.Message(lang),
-		jsonLocation: placed(p.Place, p.Range),
+		jsonLocation: newJSONLocation(p.Place, p.Range),
 		Details:      []jsonDetail{},
 		Related:      []jsonRelated{},
 		Fixes:        []jsonFix{},
@@ -87,13 +87,13 @@ func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProbl
 	}
 
 	for _, r := range p.Related {
-		out.Related = append(out.Related, jsonRelated{placed(r.Place, r.Range), r.Message.In(lang)})
+		out.Related = append(out.Related, jsonRelated{newJSONLocation(r.Place, r.Range), r.Message.In(lang)})
 	}
 
 	for _, f := range c.Fixes(p) {
 		fix := jsonFix{Title: f.Title.In(lang), Edits: []jsonEdit{}, UTF8: f.UTF8}
 		for _, e := range f.Edits {
-			fix.Edits = append(fix.Edits, jsonEdit{editPlace(c, e.Place), e.With})
+			fix.Edits = append(fix.Edits, jsonEdit{editLocation(c, e.Place), e.With})
 		}
 
 		for _, made := range f.Files {
@@ -110,18 +110,18 @@ func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProbl
 	return out
 }
 
-func placed(p source.Place, r source.Range) jsonLocation {
+func newJSONLocation(p source.Place, r source.Range) jsonLocation {
 	if p.IsZero() {
 		return jsonLocation{}
 	}
 	return jsonLocation{p.File, r.Start.Line, r.Start.Column, r.End.Line, r.End.Column}
 }
 
-// editPlace returns the place of an edit. In a file that does not exist yet, it is the start of the file.
-func editPlace(c checker.Result, p source.Place) jsonLocation {
+// editLocation returns the place of an edit. In a file that does not exist yet, it is the start of the file.
+func editLocation(c checker.Result, p source.Place) jsonLocation {
 	_, lines := c.File(p.File)
 	if lines == nil {
 		return jsonLocation{p.File, 1, 1, 1, 1}
 	}
-	return placed(p, lines.Range(p.Span))
+	return newJSONLocation(p, lines.Range(p.Span))
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// root is the absolute folder that paths in reports are relative to: GITHUB_WORKSPACE in a GitHub workflow, otherwise
-// the current folder.
-type root string
+// rootDir is the absolute folder that paths in reports are relative to: GITHUB_WORKSPACE in a GitHub workflow,
+// otherwise the current folder.
+type rootDir string
 
-func rootFolder() root {
+func rootFolder() rootDir {
 	if workspace := os.Getenv("GITHUB_WORKSPACE"); filepath.IsAbs(workspace) {
-		return root(filepath.Clean(workspace))
+		return rootDir(filepath.Clean(workspace))
 	}
 
 	dir, err := os.Getwd()
@@ -21,11 +21,11 @@ func rootFolder() root {
 		return "" // paths are then absolute
 	}
 
-	return root(dir)
+	return rootDir(dir)
 }
 
 // relative returns the path relative to the root, with slashes. It returns false if the path is outside of the root.
-func (r root) relative(path string) (string, bool) {
+func (r rootDir) relative(path string) (string, bool) {
 	abs, err := filepath.Abs(path)
 	if err != nil || r == "" {
 		return "", false
@@ -40,7 +40,7 @@ func (r root) relative(path string) (string, bool) {
 }
 
 // uri returns the URI of the root.
-func (r root) uri() string { return fileURI(string(r)) + "/" }
+func (r rootDir) uri() string { return fileURI(string(r)) + "/" }
 
 // fileURI returns the file URI of an absolute path.
 func fileURI(path string) string {

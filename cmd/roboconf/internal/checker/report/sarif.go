@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	home = "https://github.com/roboconf/workbench"
-	// pages is the address of the documentation of codes. The anchor is the code in lower case.
-	pages = home + "/blob/main/docs/diagnostics.md#"
+	projectURL = "https://github.com/roboconf/workbench"
+	// diagnosticsURL is the address of the documentation of codes. The anchor is the code in lower case.
+	diagnosticsURL = projectURL + "/blob/main/docs/diagnostics.md#"
 	// sourceRoot is the name of the folder that URIs are relative to.
 	sourceRoot = "%SRCROOT%"
-	// fingerprint is the name of our fingerprints. Change its version if they are computed in another way.
-	fingerprint = "roboconf/v1"
+	// fingerprintName is the name of our fingerprints. Change its version if they are computed in another way.
+	fingerprintName = "roboconf/v1"
 )
 
 var sarifLevels = map[diag.Level]string{diag.Severe: "error", diag.Warning: "warning", diag.Hint: "note"}
@@ -32,13 +32,13 @@ var sarifLanguages = map[diag.Language]string{diag.English: "en", diag.French: "
 // SARIF returns one log with one run over all folders. version and exitCode are the version and the exit code of
 // roboconf.
 func SARIF(all []checker.Result, lang diag.Language, version string, exitCode int) SARIFLog {
-	w := &sarifWriter{root: rootFolder(), lang: lang, index: map[diag.Code]int{}, seen: map[string]int{}}
-	rules := w.rules(all)
+	w := &sarifWriter{root: rootFolder(), lang: lang, ruleIndex: map[diag.Code]int{}, seen: map[string]int{}}
+	rules := w.buildRules(all)
 
 	results := []sarifResult{}
 	for _, c := range all {
 		for _, p := range c.Shown {
-			results = append(results, w.result(c, p))
+			results = append(results, w.buildResult(c, p))
 		}
 	}
 
@@ -47,7 +47,7 @@ func SARIF(all []checker.Result, lang diag.Language, version string, exitCode in
 			Name:           "roboconf",
 			FullName:       "Roboconf Workbench",
 			Version:        version,
-			InformationURI: home,
+			InformationURI: projectURL,
 			Language:       sarifLanguages[lang],
 			Rules:          rules,
 		}},
@@ -71,14 +71,14 @@ func SARIF(all []checker.Result, lang diag.Language, version string, exitCode in
 
 // sarifWriter converts findings into SARIF.
 type sarifWriter struct {
-	root  root
-	lang  diag.Language
-	index map[diag.Code]int
-	seen  map[string]int // number of results by fingerprint
+	root      rootDir
+	lang      diag.Language
+	ruleIndex map[diag.Code]int
+	seen      map[string]int // number of results by fingerprint
 }
 
 // buildRules returns a rule for each code of the findings, sorted, and records their indexes in w.ruleIndex.
-func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
+func (w *sarifWriter) buildRules(all []checker.Result) []sarifRule {
 	var codes []diag.Code
 	for _, c := range all {
 		for _, p := range c.Shown {
@@ -89,20 +89,20 @@ func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
 	slices.SortFunc(codes, diag.CompareCodes)
 	rules := []sarifRule{}
 	for _, code := range slices.Compact(codes) {
-		w.index[code] = len(rules)
-		rules = append(rules, w.rule(code))
+		w.ruleIndex[code] = len(rules)
+		rules = append(rules, w.buildRule(code))
 	}
 
 	return rules
 }
 
-func (w *sarifWriter) rule(code diag.Code) sarifRule {
+func (w *sarifWriter) buildRule(code diag.Code) sarifRule {
 	p := pageOf(code)
 	return sarifRule{
 		ID:      string(code),
 		Short:   sarifText{Text: diag.FirstSentence(code, w.lang)},
 		Full:    sarifText{Text: diag.Pattern(code, w.lang)},
-		HelpURI: pages + strings.ToLower(string(code)),
+		HelpURI: diagnosticsURL + strings.ToLower(string(code)),
 		Help: sarifText{
 			Text:     diag.Pattern(code, w.lang) + "\n\n" + p.In(w.lang),
 			Markdown: p.Markdown(w.lang, 1),
@@ -112,13 +112,13 @@ func (w *sarifWriter) rule(code diag.Code) sarifRule {
 	}
 }
 
-func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
+func (w *sarifWriter) buildResult(c checker.Result, p diag.Problem) sarifResult {
 	out := sarifResult{
 		RuleID:       string(p.Code),
-		RuleIndex:    w.index[p.Code],
+		RuleIndex:    w.ruleIndex[p.Code],
 		Level:        sarifLevels[p.Level()],
 		Message:      w.message(p.Message(w.lang)),
-		Fingerprints: map[string]string{fingerprint: w.fingerprint(c, p)},
+		Fingerprints: map[string]string{fingerprintName: w.nextFingerprint(c, p)},
 	}
 
 	switch {
@@ -136,7 +136,7 @@ func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
 	}
 
 	for _, f := range c.Fixes(p) {
-		if fix, ok := w.fix(c, f); ok {
+		if fix, ok := w.convertFix(c, f); ok {
 			out.Fixes = append(out.Fixes, fix)
 		}
 	}
@@ -146,7 +146,7 @@ func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
 
 // nextFingerprint identifies a finding independently of its line number, by hashing the text of the line. Equal
 // findings are numbered in the order of the calls.
-func (w *sarifWriter) fingerprint(c checker.Result, p diag.Problem) string {
+func (w *sarifWriter) nextFingerprint(c checker.Result, p diag.Problem) string {
 	line := ""
 	if text, lines := c.File(p.Place.File); lines != nil &&
 		p.Range.Start.Line >= 1 && p.Range.Start.Line <= lines.Count() {
@@ -165,15 +165,17 @@ func (w *sarifWriter) location(
 ) sarifLocation {
 	return sarifLocation{
 		ID:       id,
-		Physical: sarifPhysical{Artifact: w.artifact(c.Dir, p.File), Region: region(r)},
+		Physical: sarifPhysical{Artifact: w.artifact(c.Dir, p.File), Region: newRegion(r)},
 		Message:  message,
 	}
 }
 
-// braces escapes the braces in messages, because SARIF uses them for arguments.
-var braces = strings.NewReplacer("{", "{{", "}", "}}")
+// braceEscaper escapes the braces in messages, because SARIF uses them for arguments.
+var braceEscaper = strings.NewReplacer("{", "{{", "}", "}}")
 
-func (w *sarifWriter) message(text string) sarifText { return sarifText{Text: braces.Replace(text)} }
+func (w *sarifWriter) message(text string) sarifText {
+	return sarifText{Text: braceEscaper.Replace(text)}
+}
 
 // artifact returns the location of a file, relative to the root if it is inside of it, and as an absolute URI
 // otherwise.
@@ -199,7 +201,7 @@ func (w *sarifWriter) artifact(dir, file string) sarifArtifact {
 
 // convertFix converts a fix. SARIF supports only text edits, so it returns false for fixes that create, move or recode
 // files.
-func (w *sarifWriter) fix(c checker.Result, f diag.Fix) (sarifFix, bool) {
+func (w *sarifWriter) convertFix(c checker.Result, f diag.Fix) (sarifFix, bool) {
 	if len(f.Edits) == 0 || len(f.Files)+len(f.Moves)+len(f.UTF8) > 0 {
 		return sarifFix{}, false
 	}
@@ -219,7 +221,7 @@ func (w *sarifWriter) fix(c checker.Result, f diag.Fix) (sarifFix, bool) {
 			out.Changes = append(out.Changes, sarifChange{Artifact: w.artifact(c.Dir, e.Place.File)})
 		}
 
-		replacement := sarifReplacement{Deleted: *region(lines.Range(e.Place.Span))}
+		replacement := sarifReplacement{Deleted: *newRegion(lines.Range(e.Place.Span))}
 		if e.With != "" {
 			replacement.Inserted = &sarifContent{e.With}
 		}
@@ -230,6 +232,6 @@ func (w *sarifWriter) fix(c checker.Result, f diag.Fix) (sarifFix, bool) {
 	return out, true
 }
 
-func region(r source.Range) *sarifRegion {
+func newRegion(r source.Range) *sarifRegion {
 	return &sarifRegion{r.Start.Line, r.Start.Column, r.End.Line, r.End.Column}
 }

@@ -24,7 +24,7 @@ func TestPagesOfSARIFAreThere(t *testing.T) {
 
 	for code := range diag.Codes() {
 		w := &sarifWriter{}
-		anchor, ok := strings.CutPrefix(w.rule(code).HelpURI, pages)
+		anchor, ok := strings.CutPrefix(w.buildRule(code).HelpURI, diagnosticsURL)
 		if !ok || !strings.Contains(string(text), "\n### "+strings.ToUpper(anchor)+"\n") {
 			t.Errorf("%s: no heading for %q", code, anchor)
 		}
@@ -44,7 +44,7 @@ func TestFingerprints(t *testing.T) {
 		}
 
 		for _, r := range SARIF(g.Check(), diag.English, "", 0).Runs[0].Results {
-			list = append(list, r.Fingerprints[fingerprint])
+			list = append(list, r.Fingerprints[fingerprintName])
 		}
 
 		return list
@@ -95,7 +95,7 @@ func TestFixesThatSARIFCannotSay(t *testing.T) {
 		"no lines":  {Edits: edit},
 		"only made": {Files: []source.File{{Name: "new"}}},
 	} {
-		if _, ok := w.fix(lessonOf(diag.XTrailingBlanks).found, f); ok {
+		if _, ok := w.convertFix(explanationOf(diag.XTrailingBlanks).wrongResult, f); ok {
 			t.Errorf("%s: it is told", name)
 		}
 	}

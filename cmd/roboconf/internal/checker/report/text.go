@@ -18,7 +18,7 @@ var levelTexts = [...][2]i18n.Text{
 	{"%d severe problem", "%d severe problems"}, {"%d warning", "%d warnings"}, {"%d hint", "%d hints"},
 }
 
-func inFiles(n int, lang diag.Language) string {
+func fileCountText(n int, lang diag.Language) string {
 	return locale.Count(lang, n, "in %d file", "in %d files")
 }
 
@@ -39,41 +39,47 @@ type Printer struct {
 
 // Text prints the findings with excerpts, then a summary.
 func (t Printer) Text(all []checker.Result) error {
-	list := findings(all, t.ByCode)
-	var folded []*fold
+	list := shownFindings(all, t.ByCode)
+	var folded []*foldedFindings
 	if t.Fold {
 		list, folded = foldAlike(list)
 	}
 
-	if err := t.groups(groups(list, t.ByCode)); err != nil {
+	if err := t.printGroups(groupFindings(list, t.ByCode)); err != nil {
 		return err
 	}
 
 	const more i18n.Text = "… and %d more %s %s; show them with --all"
 	for _, f := range folded {
 		if _, err := fmt.Fprintln(t.Out,
-			locale.In(t.Language, more, f.count, f.code, inFiles(len(f.files), t.Language))); err != nil {
+			locale.In(t.Language, more, f.count, f.code, fileCountText(len(f.files), t.Language))); err != nil {
 			return err
 		}
 	}
 
-	t.sum(all)
+	t.printSummary(all)
 	return nil
 }
 
-// groups prints the findings, with headings if there are several groups.
-func (t Printer) groups(all []group) error {
+// printGroups prints the findings, with headings if there are several groups.
+func (t Printer) printGroups(all []group) error {
 	for i, g := range all {
 		if len(all) > 1 {
 			if i > 0 {
 				fmt.Fprintln(t.Out)
 			}
-			fmt.Fprintln(t.Out, t.Bold(t.heading(g)))
+			fmt.Fprintln(t.Out, t.Bold(t.groupHeading(g)))
 		}
 
 		for _, f := range g.list {
-			f.Fixes = f.in.Fixes(f.Problem)
-			o := excerpt.Options{Paint: t.Paint, Dir: f.in.Dir, Language: t.Language, Width: t.Width, File: f.in.File}
+			f.Fixes = f.result.Fixes(f.Problem)
+			o := excerpt.Options{
+				Paint:    t.Paint,
+				Dir:      f.result.Dir,
+				Language: t.Language,
+				Width:    t.Width,
+				File:     f.result.File,
+			}
 			if err := excerpt.Write(t.Out, f.Problem, o); err != nil {
 				return err
 			}
@@ -83,7 +89,7 @@ func (t Printer) groups(all []group) error {
 	return nil
 }
 
-func (t Printer) heading(g group) string {
+func (t Printer) groupHeading(g group) string {
 	problems := make([]diag.Problem, len(g.list))
 	for i, f := range g.list {
 		problems[i] = f.Problem
@@ -97,27 +103,27 @@ func (t Printer) heading(g group) string {
 	return title
 }
 
-// sum prints the number of findings by folder, level and code, what was not shown, and the next steps.
-func (t Printer) sum(all []checker.Result) {
+// printSummary prints the number of findings by folder, level and code, what was not shown, and the next steps.
+func (t Printer) printSummary(all []checker.Result) {
 	lang := t.Language
 	for _, c := range all {
 		text := Count(c.Problems, lang)
-		if n := len(files(c.Problems)); n > 0 {
-			text += " " + inFiles(n, lang)
+		if n := len(filesWithFindings(c.Problems)); n > 0 {
+			text += " " + fileCountText(n, lang)
 		}
 		t.Summary("%s: %s", c.Dir, text)
 	}
 
 	t.printHiddenCount(all)
 
-	list := findings(all, false)
+	list := shownFindings(all, false)
 	if len(list) == 0 {
 		return
 	}
 
-	counts := tallies(list)
+	counts := countByCode(list)
 	if len(counts) > 1 {
-		t.table(counts)
+		t.printCountTable(counts)
 	}
 
 	fixable := 0
@@ -126,19 +132,19 @@ func (t Printer) sum(all []checker.Result) {
 	}
 
 	if fixable > 0 && !t.Fixed {
-		t.note("--fix can fix %d of them", fixable)
+		t.printNote("--fix can fix %d of them", fixable)
 	}
 
-	t.note("details and an example: roboconf explain %s", counts[0].code)
+	t.printNote("details and an example: roboconf explain %s", counts[0].code)
 }
 
-// note prints a line below the numbers of findings.
-func (t Printer) note(text i18n.Text, args ...any) {
+// printNote prints a line below the numbers of findings.
+func (t Printer) printNote(text i18n.Text, args ...any) {
 	t.Summary("  %s", locale.In(t.Language, text, args...))
 }
 
-// files returns the names of the files with findings.
-func files(problems []diag.Problem) map[string]bool {
+// filesWithFindings returns the names of the files with findings.
+func filesWithFindings(problems []diag.Problem) map[string]bool {
 	names := map[string]bool{}
 	for _, p := range problems {
 		if p.Place.File != "" {
@@ -157,16 +163,16 @@ func (t Printer) printHiddenCount(all []checker.Result) {
 	}
 
 	if len(left) > 0 {
-		t.note("… and %s more, hidden by --max %d", Count(left, t.Language), t.Max)
+		t.printNote("… and %s more, hidden by --max %d", Count(left, t.Language), t.Max)
 	}
 	if len(hidden) > 0 {
-		t.note("not shown: %s (--level, --code)", Count(hidden, t.Language))
+		t.printNote("not shown: %s (--level, --code)", Count(hidden, t.Language))
 	}
 }
 
 // printCountTable prints one aligned line for each code, with its number of findings and how many of them --fix can
 // fix.
-func (t Printer) table(counts []tally) {
+func (t Printer) printCountTable(counts []codeCount) {
 	lang := t.Language
 	number := 0
 	word := 0
