@@ -7,11 +7,12 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// BackupKeyAdvice goes with the key of the backups.
+// BackupKeyAdvice is shown together with the key of the backups.
 const BackupKeyAdvice i18n.Text = "Keep this key in a password manager, beside any earlier one. " +
 	"Without it, no backup can be read once the server is lost."
 
-// Backup returns lines with the age of the last backup of one server, and what it leaves out. b may be nil.
+// Backup returns lines that give the age of the last backup of an environment on one server, and what the backup omits.
+// It returns nil if b is nil.
 func Backup(b *api.BackupStatus, now time.Time) []i18n.Text {
 	switch {
 	case b == nil:

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// ShortCommit returns the start of the name of a commit, with + if the files differed from it; "" for none.
+// ShortCommit returns the abbreviated hash of a commit, followed by + if the files had uncommitted changes. It returns
+// "" if there is no commit.
 func ShortCommit(o api.Origin) string {
 	if o.Modified && o.Commit != "" {
 		return fmt.Sprintf("%.7s+", o.Commit)
@@ -18,7 +19,7 @@ func ShortCommit(o api.Origin) string {
 	return fmt.Sprintf("%.7s", o.Commit)
 }
 
-// Commit returns the commit with its subject; "" for none.
+// Commit returns the abbreviated hash and the subject of a commit, or "" if there is no commit.
 func Commit(o api.Origin) i18n.Text {
 	switch {
 	case o.Commit == "":
@@ -29,7 +30,7 @@ func Commit(o api.Origin) i18n.Text {
 	return i18n.Raw(ShortCommit(o) + " " + o.Subject)
 }
 
-// DiffLine is a line of a diff. Its text may have the control characters of a file.
+// DiffLine is a line of a diff. Its text may contain control characters from a file.
 type DiffLine struct {
 	Kind DiffKind
 	Text i18n.Text
@@ -38,17 +39,17 @@ type DiffLine struct {
 // DiffKind is the role of a DiffLine.
 type DiffKind int
 
-// The kinds.
+// These are the kinds of lines.
 const (
-	DiffPlain   DiffKind = iota // a value, a commit, or a line that stays
+	DiffPlain   DiffKind = iota // a value, a commit, or an unchanged line
 	DiffFile                    // the heading of a file
-	DiffHunk                    // where the next lines are
-	DiffAdded                   // with its sign
-	DiffRemoved                 // with its sign
+	DiffHunk                    // the position of the following lines
+	DiffAdded                   // an added line, with its sign
+	DiffRemoved                 // a removed line, with its sign
 	DiffMissing                 // why something is not shown
 )
 
-// DiffTitle says what a diff compares.
+// DiffTitle returns a title that says which releases a diff compares.
 func DiffTitle(d api.Diff) i18n.Text {
 	switch {
 	case d.From == 0:
@@ -59,7 +60,8 @@ func DiffTitle(d api.Diff) i18n.Text {
 	return i18n.Textf("Changes from release %d to release %d", d.From, d.To)
 }
 
-// Diff returns the commits, what cannot be shown, the values, then the files with their lines.
+// Diff returns the lines of a diff in this order: the commits, what cannot be shown, the values, and the files with
+// their changes.
 func Diff(d api.Diff) (lines []DiffLine) {
 	add := func(kind DiffKind, text i18n.Text) {
 		if text != "" {
@@ -100,7 +102,7 @@ var omissions = map[api.Omission]i18n.Text{
 	api.OmitUnavailable: "not shown: its content was not kept",
 }
 
-// diffGap says what a diff lacks, or why it is empty; "" if it speaks for itself.
+// diffGapNote says what a diff lacks, or why it is empty. It returns "" if the diff needs no explanation.
 func diffGap(d api.Diff) i18n.Text {
 	switch images := api.Few(d.Images); {
 	case d.From == 0:
@@ -117,6 +119,7 @@ func diffGap(d api.Diff) i18n.Text {
 	return "no file and no value differs; secrets and targets are not compared"
 }
 
+// missingSourceAdvice says why the source of an image is not available, or how to compare it with git.
 func whereSource(d api.Diff) i18n.Text {
 	both := []api.Origin{d.Old, d.New}
 	switch {

@@ -7,12 +7,13 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Drift describes what others changed at a machine.
+// Drift describes a change that was made to a machine outside of Roboconf.
 func Drift(d api.Drift) i18n.Text {
 	return i18n.Textf("%s: %s is %s, not %s", d.Path, DriftSubject(d), DriftValue(d.Has), DriftValue(d.Want))
 }
 
-// DriftSubject names what differs. Targets identify it by a keyword of the API, which a name may follow.
+// DriftSubject returns the name of the property that differs. Targets identify the property by a keyword of the API,
+// which may be followed by a name.
 func DriftSubject(d api.Drift) i18n.Text {
 	if kind, name := d.Subject(); name != "" {
 		return i18n.Textf(namedSubjects[kind], name)
@@ -20,7 +21,7 @@ func DriftSubject(d api.Drift) i18n.Text {
 	return cmp.Or(driftSubjects[d.What], i18n.Raw(d.What))
 }
 
-// DriftValue returns the expected or the actual value of a drift.
+// DriftValue returns the text for the expected or the actual value of a drift.
 func DriftValue(value string) i18n.Text { return cmp.Or(driftValues[value], i18n.Raw(value)) }
 
 var (

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// GateTable returns a heading and a line for each side of a gate, within 78 columns; nil if nothing was measured.
+// GateTable returns a table that fits 78 columns, with a heading and a line for the old and for the new instances of
+// each component at a gate. It returns nil if nothing was measured.
 func GateTable(g api.Gate, translate func(i18n.Text) string) (lines []string) {
 	if len(g.Sides) == 0 {
 		return nil
@@ -49,7 +50,7 @@ func GateTable(g api.Gate, translate func(i18n.Text) string) (lines []string) {
 		}
 	}
 
-	widths[0] = -widths[0] // to the left
+	widths[0] = -widths[0] // a negative width aligns to the left
 	for _, row := range rows {
 		for n, text := range row {
 			row[n] = fmt.Sprintf("%*s", widths[n], text)
@@ -67,7 +68,8 @@ func errorRate(s api.GateSide) float64 {
 	return 0
 }
 
-// IsWorse reports whether a side is a new one that has restarted, or has a greater share of errors than the old one.
+// IsWorse reports whether a side consists of new instances that have restarted, or that have a higher error rate than
+// the old instances of the component.
 func IsWorse(g api.Gate, side api.GateSide) bool {
 	usual := 0.0
 	for _, s := range g.Sides {

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// LogFilter selects lines by a regular expression that ignores case; a first "!" inverts it. The zero value selects
-// all.
+// LogFilter selects lines by a case-insensitive regular expression. A leading "!" inverts it. The zero value selects
+// all lines.
 type LogFilter struct {
 	Text    string
 	Problem i18n.Text // why the regular expression is invalid; the plain text is used then
@@ -35,7 +35,7 @@ func ParseLogFilter(text string) LogFilter {
 		f.expression, _ = regexp.Compile("(?i)" + regexp.QuoteMeta(rest)) // nil for a text of megabytes
 	}
 
-	// ten times as fast
+	// A search for plain text is ten times as fast as the regular expression.
 	f.not = not
 	f.match = holding(rest)
 	if f.expression != nil && (rest[0] >= 0x80 || (err == nil && regexp.QuoteMeta(rest) != rest)) {
@@ -58,7 +58,8 @@ func (f LogFilter) Matches(text string) [][]int {
 	return slices.DeleteFunc(f.expression.FindAllStringIndex(text, -1), func(m []int) bool { return m[0] == m[1] })
 }
 
-// holding returns a function that searches a text that begins with ASCII, and ignores case.
+// containsFoldMatcher returns a function that reports whether a line contains text, ignoring case. text must begin with
+// an ASCII character.
 func holding(text string) func(string) bool {
 	first := strings.ToLower(text[:1]) + strings.ToUpper(text[:1])
 	return func(line string) bool {

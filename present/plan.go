@@ -1,6 +1,7 @@
-// Package present words the values of a deployment for all clients.
+// Package present turns the values of a deployment into texts for all clients.
 //
-// Commands, terminal and console share its plans, rehearsals, rollouts and releases. It has no state and no language.
+// The commands, the terminal and the console share its texts for plans, rehearsals, rollouts and releases. It has no
+// state, and does not translate the texts.
 package present
 
 import (
@@ -37,6 +38,7 @@ func PlanHeading(p api.Plan) (heading []i18n.Text, stepsFollow bool) {
 	return heading, stepsFollow
 }
 
+// planSummary returns the sentence that summarizes a plan, and whether the lines of the plan should follow it.
 func planSummary(p api.Plan) (summary i18n.Text, stepsFollow bool) {
 	switch {
 	case p.Empty && len(p.Unknown) > 0 && len(p.ChangedSettings) == 0:
@@ -63,8 +65,8 @@ func planSummary(p api.Plan) (summary i18n.Text, stepsFollow bool) {
 	return i18n.Textf("the deployment differs from the files; %s, these steps will be done:", kept), true
 }
 
-// PlanLead returns what a plan begins with: why it is refused, what visitors notice, then what it costs. rest has its
-// other lines. visitor may be nil.
+// PlanLead splits the lines of a plan. lead has the lines that are shown first: why the plan is refused, what the
+// application's HTTP clients (visitors) notice, and what it costs. rest has the other lines. visitor may be nil.
 func PlanLead(lines []planline.Line, visitor *visit.Result) (lead, rest []planline.Line) {
 	var refusals, noticed, costs []planline.Line
 	for _, l := range lines {
@@ -83,7 +85,7 @@ func PlanLead(lines []planline.Line, visitor *visit.Result) (lead, rest []planli
 	return slices.Concat(refusals, Visitor(visitor), noticed, costs), rest
 }
 
-// ManagerStep returns the step that prepares the manager for a plan; false if the other steps say enough.
+// ManagerStep returns the step that prepares the manager for a plan. It returns false if the other steps say enough.
 func ManagerStep(p api.Plan) (planline.Line, bool) {
 	switch {
 	case p.Retargeted:
@@ -97,7 +99,7 @@ func ManagerStep(p api.Plan) (planline.Line, bool) {
 	return planline.Line{}, false
 }
 
-// Conflict says why a change has no rollout, and how to get one.
+// Conflict returns lines that say why no rollout is possible for a change, and what would make one possible.
 func Conflict(c api.Conflict) []planline.Line {
 	lines := []i18n.Text{c.Headline}
 	if len(c.Reasons) > 0 {

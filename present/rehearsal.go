@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api/visit"
 )
 
-// Rehearsal returns what users will notice: what does not start, what stops, what is lost, how long it takes.
+// Rehearsal returns lines with the effects of a plan that users will notice: what does not start, what stops, what is
+// lost, and how long it takes.
 func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 	if r.Abandoned {
 		return []planline.Line{planline.Warningf("not simulated, because that takes too long")}
@@ -21,7 +22,7 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 	if r.Started < r.Of {
 		lines = append(lines, planline.Warningf("at the end only %d of %d instances are started", r.Started, r.Of))
 	}
-	if r.Phases == nil { // otherwise instances take turns, and the gaps say more
+	if r.Phases == nil { // with phases, instances restart in turn, and the gaps say more
 		lines = append(lines, outageLines(r)...)
 	}
 
@@ -29,7 +30,7 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 		lines = append(lines, planline.Warningf("step %d may lose the data of %s for good", l.Number, l.Path))
 	}
 
-	if r.Losses == nil && r.Lost > 0 { // an earlier manager knows only the first one
+	if r.Losses == nil && r.Lost > 0 { // an older manager only reports the first loss
 		lines = append(lines, planline.Warningf("from step %d on, data may be lost for good", r.Lost))
 	}
 
@@ -51,14 +52,14 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 		return lines
 	case r.Profiled:
 		return append(lines, planline.Notef("%s; times are those of the profile", takes))
-	case r.New: // machines and packages take minutes, where a guess has seconds
+	case r.New: // machines and packages take minutes, where the guess is seconds
 		return lines
 	}
 
 	return append(lines, planline.Notef("%s; times are guesses, see roboconf calibrate", takes))
 }
 
-// outageLines returns a line for each length of an outage. The shortest ones share a line.
+// outageLines returns a line for each distinct length of an outage. The shortest outages share the last line.
 func outageLines(r api.Rehearsal) (lines []planline.Line) {
 	const limit = 4
 	var exact, longest i18n.Text = "stops for about %s: %s", "stops for up to %s: %s"
@@ -90,7 +91,7 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 	}
 
 	for _, s := range r.Steps {
-		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an earlier manager only counts them
+		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an older manager only counts the outages
 			const format = "step %d stops %d of %d instances for about %s"
 			lines = append(lines, planline.Notef(format, s.Number, s.Kept-s.Healthy, s.Kept, span(s.Lasts)))
 		}
@@ -137,7 +138,7 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 	return lines
 }
 
-// Faults says what to check if the network, an agent or the manager fails during the plan.
+// Faults returns lines that say what to check if the network, an agent or the manager fails during the plan.
 func Faults(r api.Rehearsal) (lines []planline.Line) {
 	for _, u := range r.Unsafe {
 		line := planline.Notef("if %s at step %d, check %s", fault(u.Fault), u.Number, api.Few(u.Other))
@@ -174,7 +175,7 @@ func fault(f api.TrialFault) i18n.Text {
 	}[f]
 }
 
-// span formats a simulated duration no more exactly than it is known.
+// formatRoughSpan formats a simulated duration in whole seconds or minutes, because it is not known more exactly.
 func span(s api.Span) string {
 	d := max(time.Duration(s), time.Second)
 	if d < 2*time.Minute {
@@ -183,7 +184,8 @@ func span(s api.Span) string {
 	return fmt.Sprintf("%.0f min", d.Minutes())
 }
 
-// about formats a simulated duration as rollout files do, and no more exactly than it is known.
+// formatRolloutSpan formats a simulated duration in the syntax of rollout files. It rounds to seconds or minutes,
+// because the duration is not known more exactly.
 func about(s api.Span) string {
 	d := max(time.Duration(s), time.Second).Round(time.Second)
 	if d >= 2*time.Minute {
@@ -192,7 +194,7 @@ func about(s api.Span) string {
 	return rollout.Duration(d)
 }
 
-// verdict returns the duration and the invariants that hold.
+// rehearsalSummary returns the simulated duration and the invariants that were kept.
 func verdict(r api.Rehearsal) i18n.Text {
 	const limit = 3
 	held := i18n.Join("; ", r.Held...)
@@ -208,7 +210,7 @@ func verdict(r api.Rehearsal) i18n.Text {
 
 func gap(g api.Gap) i18n.Text { return i18n.Textf("no %s serves for about %s", g.Type, about(g.Lasts)) }
 
-// Violation says which step breaks an invariant.
+// Violation returns a text that says which step breaks an invariant, and under which fault.
 func Violation(v api.Violation) i18n.Text {
 	text := i18n.Textf("step %d breaks %s at %s", v.Number, v.Invariant, v.Path)
 	if v.Trial.Fault == "" {
@@ -217,7 +219,8 @@ func Violation(v api.Violation) i18n.Text {
 	return i18n.Textf("if %s at step %d, %s", fault(v.Trial.Fault), v.Trial.Number, text)
 }
 
-// Visitor returns the line that says what a visitor notices; none for nil, which means that no visitor was simulated.
+// Visitor returns a line that says what an HTTP client of the application notices during a plan. It returns no line for
+// nil, which means that no such client was simulated.
 func Visitor(r *visit.Result) []planline.Line {
 	if r == nil {
 		return nil

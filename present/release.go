@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// results words each result for a column of a table, and for a badge.
+// resultTexts has two texts for each result: a word for the column of a table, and a label for a badge.
 var results = map[api.Result]struct{ word, label i18n.Text }{
 	api.ReleasePending:  {"[[release]]starting", "no result yet"},
 	api.ReleaseGood:     {"[[release]]good", "good release"},
@@ -19,10 +19,10 @@ var results = map[api.Result]struct{ word, label i18n.Text }{
 	api.ReleaseReplaced: {"[[release]]replaced", "replaced by the next one"},
 }
 
-// ReleaseLabel says what became of a release, for a badge.
+// ReleaseLabel returns the result of a release as the label of a badge.
 func ReleaseLabel(r api.Result) i18n.Text { return cmp.Or(results[r].label, i18n.Raw(string(r))) }
 
-// ReleaseState says in a word what became of a release, or how far its rollout is.
+// ReleaseState returns the result of a release in one word, or the progress of its rollout if that is open.
 func ReleaseState(r api.Release) i18n.Text {
 	text := cmp.Or(results[r.Result].word, i18n.Raw(string(r.Result)))
 	if open := r.Rollout; open != nil {
@@ -44,7 +44,7 @@ func ReleaseState(r api.Release) i18n.Text {
 	return text
 }
 
-// ReleaseTitle returns a text such as "Release 3 (1.2)"; "" for no release.
+// ReleaseTitle returns a text such as "Release 3 (1.2)", or "" if there is no release.
 func ReleaseTitle(n api.ReleaseName) i18n.Text {
 	if n.Number == 0 {
 		return ""
@@ -59,7 +59,7 @@ func ReleaseTitle(n api.ReleaseName) i18n.Text {
 	return i18n.Textf("%s (%s)", title, n.Version)
 }
 
-// ReleaseChanges says how a release differs from the one before it. lockFile is the generated file that lists its
+// ReleaseChanges says how a release differs from the previous release. lockFile is the generated file that lists its
 // images.
 func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
 	const limit = 2
@@ -84,7 +84,7 @@ func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
 	return cmp.Or(i18n.Join(", ", changes...), "-")
 }
 
-// ReleaseSummary tells a release from its neighbours in few words: by its commit, or else by its files.
+// ReleaseSummary returns a few words that distinguish a release from the others: its commit, or else its changed files.
 func ReleaseSummary(r api.Release) i18n.Text {
 	const lockFile = ".roboconf/images.json" // clients do not import the package that writes it
 	what := ReleaseChanges(r, lockFile)

@@ -40,7 +40,7 @@ func RolloutTitle(r status.RolloutStatus) i18n.Text {
 	return i18n.Textf("Rollout %d", r.ID)
 }
 
-// haltedLabels has the states in which an open rollout does not go on.
+// haltedLabels has labels for the states in which an open rollout does not continue.
 var haltedLabels = map[status.RolloutState]i18n.Text{
 	status.RolloutPaused: "rollout paused", status.RolloutStalled: "rollout stalled",
 }
@@ -70,7 +70,7 @@ func RolloutStage(r status.RolloutStatus) i18n.Text {
 	return i18n.Join(": ", RolloutProgress(r), r.StageText)
 }
 
-// StageLabel describes the stage with an index, and says whether the rollout has passed it.
+// StageLabel describes the stage at an index, and says whether the rollout has passed it.
 func StageLabel(r status.RolloutStatus, index int) i18n.Text {
 	switch {
 	case index < r.Passed:
@@ -89,7 +89,7 @@ func Gate(r status.RolloutStatus, clock func(time.Time) string) i18n.Text {
 	return i18n.Textf("at a gate until %s: %s", clock(r.Until), r.StageText)
 }
 
-// RolloutWait returns what an open rollout waits for, and for how long unless now is zero.
+// RolloutWait returns what an open rollout is waiting for. It adds the remaining time, unless now is zero.
 func RolloutWait(r status.RolloutStatus, now time.Time) i18n.Text {
 	switch {
 	case r.Failed, r.State != status.RolloutRunning:
@@ -103,7 +103,7 @@ func RolloutWait(r status.RolloutStatus, now time.Time) i18n.Text {
 	return r.Detail()
 }
 
-// RolloutTag returns the part of an instance in a rollout, such as "new w13" or "surge"; "" for none.
+// RolloutTag returns the part that an instance has in a rollout, such as "new w13" or "surge", or "" if it has none.
 func RolloutTag(s status.Status) i18n.Text {
 	var surge, weight i18n.Text
 	if s.Surge {
@@ -117,16 +117,16 @@ func RolloutTag(s status.Status) i18n.Text {
 	return i18n.Join(" ", surge, ages[s.Age], weight)
 }
 
-// Age says whether an instance is an old or a new one of a rollout.
+// Age returns the word "old" or "new" for an instance in a rollout.
 func Age(a rollout.Age) i18n.Text { return ages[a] }
 
 var ages = map[rollout.Age]i18n.Text{rollout.Old: "old", rollout.New: "new"}
 
-// Command returns the command line with a verb and arguments for the deployment in question.
+// Command returns the command line with a verb and arguments that acts on the deployment being presented.
 type Command func(verb, arguments string) string
 
-// RolloutAdvice names the commands for a rollout that is at a gate or does not go on by itself, and says if there is no
-// way back. Otherwise it returns "".
+// RolloutAdvice suggests the commands for a rollout that is at a gate or does not continue automatically, and says if
+// it can no longer be rolled back. For other rollouts it returns "".
 func RolloutAdvice(r status.RolloutStatus, command Command) i18n.Text {
 	if !r.Open() || (r.State == status.RolloutRunning && r.Stage == "" && r.NoReturn == "" && !r.Returning) {
 		return ""

@@ -9,10 +9,11 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// SaveResult is what a save has done to an instance.
+// SaveResult is the effect that saved files have had on an instance.
 type SaveResult int
 
-// The results, in the order of a line.
+// These are the results, in the order in which a line lists them. Left means that the program reloads the file itself,
+// and Waits that the instance gets the file at its next start.
 const (
 	Ran SaveResult = iota
 	Compiled
@@ -34,31 +35,32 @@ var saveWords = [saveResults]i18n.Text{
 	Waits:     "will reach %s at the next start",
 }
 
-// Save is what happened to saved files in a lab.
+// Save describes what happened in a lab after files were saved.
 type Save struct {
-	Files     []string // from the project; none if a new container has got earlier saves
+	// Files are relative to the project. The list is empty if a new container has received earlier saves.
+	Files     []string
 	At        time.Time
 	Took      time.Duration
 	Migration bool // the user has asked for the jobs to run
-	// Rebuild means that nothing happened yet, because the files need a build and a plan.
+	// Rebuild means that nothing has happened yet, because the files need a build and a plan.
 	Rebuild  bool
 	Results  [saveResults][]string // the paths of instances
 	Problems []i18n.Text
-	Note     i18n.Text // ends the line
-	Output   []string  // of what has failed
+	Note     i18n.Text // appended to the line
+	Output   []string  // the output of the program that has failed
 }
 
-// Add notes the result of an instance.
+// Add records the result for an instance.
 func (s *Save) Add(r SaveResult, instance string) { s.Results[r] = append(s.Results[r], instance) }
 
-// Fail notes a problem once, because copies have the same ones.
+// Fail records a problem, unless it is already recorded, because replicas have the same problems.
 func (s *Save) Fail(format i18n.Text, args ...any) {
 	if text := i18n.Textf(format, args...); !slices.Contains(s.Problems, text) {
 		s.Problems = append(s.Problems, text)
 	}
 }
 
-// Worth reports whether there is something to say.
+// Worth reports whether the save is worth reporting to the user.
 func (s Save) Worth() bool {
 	return len(s.Files)+len(s.Problems)+len(slices.Concat(s.Results[:Waits]...)) > 0 || s.Migration
 }
@@ -74,6 +76,7 @@ func (s Save) Line() i18n.Text {
 	return i18n.Join("; ", s.result(), s.Note)
 }
 
+// resultText returns the line for the save, without its note.
 func (s Save) result() i18n.Text {
 	var parts []i18n.Text
 	for result, instances := range s.Results {
@@ -93,7 +96,7 @@ func (s Save) result() i18n.Text {
 		return i18n.Join("; ", s.Problems...)
 	case len(s.Problems) > 0, len(parts) == 1 && len(s.Results[Waits]) > 0:
 		return s.timed(i18n.Join("; ", slices.Concat(s.Problems, parts)...))
-	case len(s.Results[Left]) > 0: // nobody knows when that ends
+	case len(s.Results[Left]) > 0: // it is unknown when the program has reloaded
 		return s.of(i18n.Join(", ", parts...))
 	case len(parts) > 0:
 		return s.of(i18n.Textf("%s in %.2f s", i18n.Join(", ", parts...), s.Took.Seconds()))
@@ -106,7 +109,7 @@ func (s Save) result() i18n.Text {
 	return s.timed("nothing that runs has changed")
 }
 
-// Released returns the line for a save whose plan has ended.
+// Released returns the line for a save whose plan has finished. started tells whether the application runs.
 func (s Save) Released(now time.Time, started bool) i18n.Text {
 	s.Took = now.Sub(s.At)
 	if !started {
@@ -121,10 +124,12 @@ func (s Save) Refused(now time.Time, result i18n.Text) i18n.Text {
 	return s.timed(result)
 }
 
+// withDuration returns the line for an outcome, with the saved files and the time that it took.
 func (s Save) timed(what i18n.Text) i18n.Text {
 	return s.of(i18n.Textf("%s (%.2f s)", what, s.Took.Seconds()))
 }
 
+// withFiles returns the line for an outcome, beginning with the saved files.
 func (s Save) of(what i18n.Text) i18n.Text {
 	switch {
 	case len(s.Files) == 1:

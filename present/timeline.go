@@ -11,9 +11,9 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Timeline returns a table of the phases and of the serving instances over time; nil if either is missing. Each
-// change has a column, so a long watch takes no room. If that exceeds the width, a column shows the worst of several.
-// All languages have the same columns, so longer labels add to the width.
+// Timeline returns a table of the phases and of the serving instances over time, or nil if either is missing. Each
+// change has a column, so a long phase without changes takes no room. If the columns exceed the width, one column shows
+// the worst of several changes. All languages have the same columns, so longer labels add to the width.
 func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []string {
 	if len(r.Phases) == 0 || len(r.Serving) == 0 {
 		return nil
@@ -75,7 +75,8 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 	return lines
 }
 
-// moments returns some of the times at which something changes, evenly chosen, with the first and the last one.
+// columnTimes returns at most limit of the times at which something changes. They are evenly chosen, and include the
+// first and the last time.
 func moments(r api.Rehearsal, limit int) []api.Span {
 	all := []api.Span{0}
 	for _, s := range r.Serving {
@@ -86,7 +87,7 @@ func moments(r api.Rehearsal, limit int) []api.Span {
 
 	slices.Sort(all)
 	changes := slices.Clone(all)
-	for _, p := range r.Phases { // such as a watch, in which nothing changes
+	for _, p := range r.Phases { // include phases in which nothing changes, such as a watch
 		k, _ := slices.BinarySearch(changes, p.Begins)
 		if p.Lasts > 0 && (k == len(changes) || changes[k] >= p.Begins+p.Lasts) {
 			all = append(all, p.Begins)
@@ -117,7 +118,7 @@ func phaseAt(r api.Rehearsal, at api.Span) (number int) {
 	return number
 }
 
-// worstSamples returns the sample with the fewest serving instances from each time to the next.
+// worstSamples returns, for each interval between two times, the sample with the fewest serving instances.
 func worstSamples(s api.Series, times []api.Span) []api.Sample {
 	worst := make([]api.Sample, len(times))
 	rest := s.Samples

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// Address returns where visitors reach an application; "" if no machine publishes a port.
+// Address returns the address at which HTTP clients reach an application, or "" if no machine publishes a port.
 func Address(statuses []status.Status, machines map[string]api.MachineFacts) string {
 	var endpoints []string
 	for _, s := range statuses {
@@ -20,13 +20,13 @@ func Address(statuses []status.Status, machines map[string]api.MachineFacts) str
 	return api.MainEndpoint(endpoints)
 }
 
-// NoFigure stands for a figure that is not known.
+// NoFigure stands for a measurement that is not known.
 const NoFigure = "-"
 
-// FigureCells are figures in at most five characters each.
+// FigureCells are measurements, formatted in at most five characters each.
 type FigureCells struct{ CPU, Memory, Requests, Errors string }
 
-// Figures returns the cells of a table.
+// Figures formats measurements as the cells of a table.
 func Figures(f api.Figures) FigureCells {
 	c := FigureCells{NoFigure, NoFigure, NoFigure, NoFigure}
 	if l := f.Load; l != nil {
@@ -45,6 +45,7 @@ func Figures(f api.Figures) FigureCells {
 // ShortCount returns a number in at most four characters, such as 1.2k.
 func ShortCount(n int64) string { return scaled(n, 1000, "kMGTPE") }
 
+// formatScaled formats a number with a unit prefix. step is the factor between two of the prefixes in units.
 func scaled(n int64, step float64, units string) string {
 	if n < 1000 {
 		return strconv.FormatInt(n, 10)

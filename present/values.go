@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// Exports returns those of an instance on a machine with an address, with the weight that a rollout has given it.
+// Exports returns the exported variables of an instance whose machine has the given address. They include the weight
+// that a rollout has given the instance.
 func Exports(
 	g *model.Graph, roots []*model.Instance, i *model.Instance, s status.Status, address string,
 ) []model.Variable {
@@ -23,7 +24,8 @@ func Exports(
 	return exports
 }
 
-// ExportsTitle returns the heading of Exports. An old instance still publishes former values, which the model lacks.
+// ExportsTitle returns the heading for the result of Exports. For an old instance it mentions the new version, because
+// the instance still publishes its previous values, which the model lacks.
 func ExportsTitle(s status.Status) i18n.Text {
 	if s.Age == rollout.Old {
 		return "Exports of the new version"
@@ -31,7 +33,7 @@ func ExportsTitle(s status.Status) i18n.Text {
 	return "[[heading]]Exports"
 }
 
-// MissingImports returns one import of each prefix from which an instance has nothing.
+// MissingImports returns one import for each prefix from which an instance has received nothing.
 func MissingImports(needs []model.Import, s status.Status) (missing []model.Import) {
 	var seen []string
 	for _, i := range s.Imports {
@@ -48,7 +50,7 @@ func MissingImports(needs []model.Import, s status.Status) (missing []model.Impo
 	return missing
 }
 
-// MissingImport says what the lack of an import means.
+// MissingImport says what the lack of an import means for an instance.
 func MissingImport(i model.Import) i18n.Text {
 	if i.Optional {
 		return "missing, but optional"

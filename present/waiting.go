@@ -22,8 +22,8 @@ func Activities(w api.Waiting, now time.Time) (lines []i18n.Text) {
 	return lines
 }
 
-// Troubles returns what keeps agents away, and what silent machines have printed. Each trouble is a list of lines, and
-// names all machines that have it.
+// Troubles returns the problems that keep agents from connecting, and the console output of machines that do not
+// answer. Each trouble is a list of lines, and names all machines that have it.
 func Troubles(w api.Waiting) (troubles [][]planline.Line) {
 	for _, group := range groups(w, func(p api.Progress) string { return p.Problem.String() }) {
 		troubles = append(troubles, []planline.Line{
@@ -44,7 +44,7 @@ func Troubles(w api.Waiting) (troubles [][]planline.Line) {
 	return troubles
 }
 
-// Costs says which machines cost money; "" if none does.
+// Costs says which machines cost money. It returns "" if no machine does.
 func Costs(w api.Waiting) i18n.Text {
 	switch len(w.Billed) {
 	case 0:
@@ -55,7 +55,7 @@ func Costs(w api.Waiting) i18n.Text {
 	return i18n.Textf("%d machines run and cost money: %s", len(w.Billed), api.Few(w.Billed))
 }
 
-// groups returns the machines that have the same text, in order. Those without one are left out.
+// groupMachines groups the machines that have the same text, in order. Machines with an empty text are left out.
 func groups(w api.Waiting, text func(api.Progress) string) (groups [][]api.WaitingMachine) {
 	index := map[string]int{}
 	for _, m := range w.Machines {

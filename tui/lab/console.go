@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// Console returns a link that logs a browser in and shows a page of this application.
+// Console returns a link that logs a browser in and shows a page of this application. For a manager that is reached
+// over SSH, the first call opens a tunnel.
 func (r *Run) Console(ctx context.Context, page api.ConsolePage) (string, error) {
 	link, err := client.Get(ctx, r.c, api.PostLink, api.LinkRequest{Tunnel: r.in.OverSSH})
 	if err != nil {

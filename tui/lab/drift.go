@@ -11,8 +11,8 @@ import (
 
 var _ live.Watched = (*Run)(nil)
 
-// Drifts returns what others changed at the machines of an environment. Those of this host are always compared with
-// what runs.
+// Drifts returns the changes that were made to the machines of an environment outside of Roboconf. For a lab it returns
+// nothing, because the machines of this host are always compared with what runs.
 func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 	if r.status.Environment == "" {
 		return nil, nil
@@ -27,7 +27,7 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 	return list, err
 }
 
-// Resolve does something about one of them.
+// Resolve returns the work that applies a choice, such as a repair, to a drift.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
 	confirmed := r.confirmed
 	return func(ctx context.Context, _ func(i18n.Text)) error {

@@ -20,12 +20,12 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// notify reports that something waits for the next view. The caller holds the lock.
+// markChanged marks the view as outdated, and wakes the reader of News. The caller must hold r.mu.
 func (r *Run) notify() {
 	r.fresh = true
 
 	if r.over != "" {
-		return // nobody listens any more
+		return // the channel is closed
 	}
 
 	select {
@@ -34,7 +34,7 @@ func (r *Run) notify() {
 	}
 }
 
-// note keeps an entry of the trace for the next view.
+// queueEntry sets the time of a trace entry, and queues the entry for the next view.
 func (r *Run) note(e trace.Entry) {
 	e.At = time.Since(r.began).Truncate(time.Millisecond)
 	r.mu.Lock()
@@ -43,7 +43,8 @@ func (r *Run) note(e trace.Entry) {
 	r.notify()
 }
 
-// print keeps a line of the log for the next view. That may take long, so what the log would drop is dropped here too.
+// queueLine queues a log line for the next view. That view may come much later, so lines that the log would drop are
+// dropped here too.
 func (r *Run) print(line live.Line) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,7 +57,8 @@ func (r *Run) print(line live.Line) {
 	r.notify()
 }
 
-// report notes a text about something that takes time. A percentage that grows is one entry of the timeline.
+// reportProgress stores a message about a step that takes time. Messages that differ only in a growing amount make a
+// single entry in the timeline.
 func (r *Run) report(text i18n.Text) {
 	r.mu.Lock()
 	grows := stageOf(text) == stageOf(r.progress)
@@ -69,13 +71,15 @@ func (r *Run) report(text i18n.Text) {
 	}
 }
 
-// EntryOf converts an event to an entry of the timeline and of traces, which have none for some events.
+// EntryOf converts an event to an entry for the timeline and for traces. It returns false for events that have no
+// entry.
 func EntryOf(e feed.Event) (trace.Entry, bool) {
 	entry, shown := entryOf(e)
 	entry.Text = entry.Words.String()
 	return entry, shown
 }
 
+// convertEvent implements EntryOf, but does not set the Text of the entry.
 func entryOf(e feed.Event) (trace.Entry, bool) {
 	entry := trace.Entry{Kind: trace.State, Path: e.Path, From: e.From.String(), To: e.To.String(), Words: e.Cause}
 	switch {
@@ -128,7 +132,7 @@ func entryOf(e feed.Event) (trace.Entry, bool) {
 	return entry, e.From != e.To || failed || e.Why == message.WhyRestarting // otherwise only the imports changed
 }
 
-// isFailure reports whether an event has a failure that is not left from an earlier try.
+// isFailure reports whether an event has a failure that is not left over from an earlier attempt.
 func isFailure(e feed.Event) bool {
 	if e.Failure == nil {
 		return false
@@ -139,7 +143,8 @@ func isFailure(e feed.Event) bool {
 	return explain.Failing(manager.Status{State: e.To, Failure: e.Failure, Machine: !software})
 }
 
-// learn appends entries to the trace; the reasons of earlier views stay as they were.
+// appendToTrace appends entries to the trace, and updates the reason for the state of each instance. The reasons of
+// earlier views do not change.
 func (r *Run) learn(entries []trace.Entry) {
 	cloned := false
 	for _, e := range entries {
@@ -158,8 +163,8 @@ func (r *Run) learn(entries []trace.Entry) {
 // historyLimit is how many records of the manager's history are read when a deployment is opened.
 const historyLimit = 5000
 
-// follow reads the stream of the deployment. opened receives nil with the first state, or the error that came instead.
-// When the manager ends, the run is over.
+// followEvents reads the stream of updates of the deployment. opened receives nil with the first state, or the error
+// that came instead. When the manager exits, the run is over.
 func (r *Run) follow(ctx context.Context, opened chan<- error) {
 	q := api.EventQuery{Each: true, State: true, History: historyLimit, Output: true, Machines: true}
 	err := client.Follow(ctx, r.c, api.GetEvents, q, func(u api.Update) error {
@@ -188,10 +193,10 @@ func (r *Run) follow(ctx context.Context, opened chan<- error) {
 		}
 	}
 
-	r.end(reason, func() { _ = r.in.Disconnect() }) // it has ended
+	r.end(reason, func() { _ = r.in.Disconnect() }) // the manager is already gone
 }
 
-// take keeps an update for the next view.
+// handleUpdate stores an update from the manager for the next view.
 func (r *Run) take(u api.Update) {
 	switch u.What {
 	case api.StateUpdate:
@@ -240,8 +245,8 @@ func (r *Run) take(u api.Update) {
 	}
 }
 
-// withoutKnownFailure removes a failure from an event if an earlier event had it, because an instance keeps its failure
-// through the next changes, such as those of an upgrade.
+// withoutKnownFailure removes a failure from an event if an earlier event had it, and otherwise records the failure as
+// known. An instance keeps its failure through the next changes, such as the changes of an upgrade.
 func (r *Run) withoutKnownFailure(e feed.Event) feed.Event {
 	if !isFailure(e) || e.Failure.Time.IsZero() {
 		return e
@@ -269,8 +274,8 @@ func (r *Run) setState(v api.View) {
 	}
 }
 
-// awaitState waits until the copy of the state includes a revision. It gives up if the manager does not answer, which
-// followManager reports.
+// awaitState waits until the local copy of the state includes a revision. It gives up if the manager does not answer,
+// which pingManager reports.
 func (r *Run) awaitState(ctx context.Context, revision uint64) {
 	ctx, cancel := context.WithTimeout(ctx, pingEvery)
 	defer cancel()
@@ -283,13 +288,15 @@ func (r *Run) awaitState(ctx context.Context, revision uint64) {
 	}
 }
 
-// pingEvery is the pause between two pings of the manager.
+// pingInterval is the pause between two pings of the manager.
 const pingEvery = 2 * time.Second
 
-// followManager notes whether the manager answers. Subscriptions cannot tell: they are silent while nothing happens.
+// pingManager keeps recording whether the manager answers, until ctx is cancelled. Subscriptions cannot show that,
+// because they are silent while nothing happens.
 func (r *Run) followManager(ctx context.Context) {
 	for {
-		// One ping waits for a silent manager. Many would fill the queue of its socket, which then refuses them.
+		// Only one ping waits for an unresponsive manager. Many would fill the queue of its socket, which then refuses
+		// them.
 		for ask := ctx; errors.Is(client.Post(ask, r.c, api.GetPing, api.None{}), api.ErrUnresponsive); {
 			r.setSilent(true)
 			ask = api.WithTimeout(ctx, 24*time.Hour)

@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/simulator/trace/recorded"
 )
 
-// prepend begins the trace with what happened before the deployment was opened. The times count from first.
+// prependHistory begins the trace with the entries from before the deployment was opened. It shifts the times of the
+// queued entries, so that all times count from first.
 func (r *Run) prepend(earlier []trace.Entry, first time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

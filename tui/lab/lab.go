@@ -27,32 +27,35 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Run is a deployment that the terminal shows. It has a copy of the state of the manager, so that no method of the
-// terminal's event loop waits for that. View, Compare, Propose, Accept, Confirm, Do, Break and End belong to that loop.
+// Run is a deployment that the terminal shows. It has a copy of the manager's state, so that no method on the
+// terminal's event loop waits for the manager. View, Compare, Propose, Accept, Confirm, Do, Break and End may only be
+// called on that loop.
 type Run struct {
 	c        *client.Client
 	in       Deployment
-	status   api.Status // when it was opened
+	status   api.Status // the status when the run was opened
 	began    time.Time
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
-	requests chan func(context.Context) error // of the event loop, executed in order
+	requests chan func(context.Context) error // from the event loop, executed in order
 	copied   chan struct{}                    // has a value after state was replaced
 	builder  chan struct{}                    // has a value while images are built
 	atEnd    func(func()) (stop func() bool)  // calls a function when the run ends
 	ending   sync.Once
-	session  Saves                          // nil in an environment
-	tunnel   func() (*client.Tunnel, error) // opens it for the first link; it ends with the run
-	failedAt map[string]time.Time           // by path: the last failure in the timeline; it belongs to follow
+	session  Saves // nil in an environment
+	// tunnel opens the tunnel to the console on its first call. The tunnel is closed when the run ends.
+	tunnel func() (*client.Tunnel, error)
+	// failedAt has the time of the last failure in the timeline, by path. Only followEvents uses it.
+	failedAt map[string]time.Time
 
 	measuring  atomic.Bool   // see Measure
-	measureNow chan struct{} // has a value after that has changed
+	measureNow chan struct{} // has a value after measuring has changed
 
 	mu       sync.Mutex
 	news     chan struct{}
 	over     i18n.Text                  // why the run is over; "" while it is not
-	progress i18n.Text                  // the last text about something that takes time
-	building bool                       // progress is that of a build of images
+	progress i18n.Text                  // the last message about a step that takes time
+	building bool                       // progress belongs to a build of images
 	builds   map[string]live.BuildState // never changed in place
 	entries  []trace.Entry
 	lines    []live.Line
@@ -61,15 +64,16 @@ type Run struct {
 	usage    api.Usage
 	gate     api.Gate
 	state    api.View
-	question *live.Question // the last one of the server
+	question *live.Question // the server's last question
 	silent   bool           // the manager does not answer, so state may be outdated
-	change   Change         // of the environment, when the last plan was made
-	fresh    bool           // something waits for the next View
-	// unapplied are the upgrades that the saved files need, as long as the manager has the files of unappliedTo.
+	change   Change         // what the environment changed in the model at the last plan
+	fresh    bool           // something has changed since the last View
+	// unapplied are the upgrades that the saved files need. They are valid as long as the manager has the files of
+	// unappliedTo.
 	unapplied   map[string]message.Upgrade
 	unappliedTo api.App
 
-	// These belong to the event loop.
+	// Only the event loop uses these fields.
 	trace     trace.Trace
 	log       live.Log
 	reasons   map[string]i18n.Text
@@ -80,40 +84,42 @@ type Run struct {
 
 var _ live.Lab = (*Run)(nil)
 
-// Deployment is what a run shows.
+// Deployment is the connection to a deployment that a run shows, with the functions that build and send its images.
 type Deployment struct {
 	Client     *client.Client
 	Disconnect func() error
 	Manager    api.ManagerRequest
-	Shell      []string // the program of roboconf shell, with its arguments before the path
+	Shell      []string // the command line of roboconf shell, up to the path
 	OverSSH    bool     // a browser needs a tunnel to the manager
-	// CloudServer means that it has a server in a cloud, which is removed with it.
+	// CloudServer means that the deployment has a server in a cloud, which is removed with it.
 	CloudServer bool
 	// NameSources adds the source files of images to the changes of releases; it may be nil.
 	NameSources func(context.Context, []api.Release)
-	// SourceDiffers compares the source of images, as of the last plan, with that of a release; it may be nil.
+	// SourceDiffers reports whether the source of the images, as of the last plan, differs from the source of a
+	// release; it may be nil.
 	SourceDiffers func(context.Context, api.Origin) bool
 	// Changes reads what the environment changes in the model; nil on this host.
 	Changes func() Change
-	// Build gets the images of the saved files, before a plan is made for them; it may be nil.
+	// Build builds or pulls the images of the saved files, before a plan is made for them; it may be nil.
 	Build func(ctx context.Context, progress func(i18n.Text)) error
 	// TrackBuilds makes Build report the state of each component; it may be nil.
 	TrackBuilds func(report func(component string, s live.BuildState))
-	// Watch begins to follow the project, paused; it may be nil.
+	// Watch starts a paused session that follows the saves in the project; it may be nil.
 	Watch func(ctx context.Context, report func(present.Save)) Saves
-	// Restore undoes what saves have copied, before a return to a release; it may be nil.
+	// Restore undoes what saves have copied, before a rollback to a release; it may be nil.
 	Restore func(ctx context.Context, p api.Plan, progress func(i18n.Text)) error
-	// Push sends those images to the registry of a cluster, before their plan is applied; it may be nil.
+	// Push sends the built images to the registry of a cluster, before their plan is applied; it may be nil.
 	Push func(ctx context.Context, progress func(i18n.Text)) error
-	// PlanBack gets the plan of a return, and sends the images again that the server has lost; it may be nil.
+	// PlanBack gets the plan of a rollback, and sends the images that the server has lost again; it may be nil.
 	PlanBack func(ctx context.Context, q api.PlanQuery, progress func(i18n.Text)) (api.Plan, error)
-	// ShareKeys gives the manager those of the missing secrets that are keys of sealed values; it may be nil.
+	// ShareKeys sends the manager the missing secrets that are keys of sealed values; it may be nil.
 	ShareKeys func(ctx context.Context, missing []string) error
 	// Reopen opens the deployment again, with another manager.
 	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error)
 }
 
-// Open connects to the deployment of an application. It changes nothing of the application.
+// Open connects to the deployment of an application, and starts its manager if necessary. It changes nothing in the
+// application.
 func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, error) {
 	r := &Run{
 		c:          in.Client,
@@ -189,10 +195,11 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 // Kind returns live.Deployment.
 func (r *Run) Kind() live.Kind { return live.Deployment }
 
-// Busy reports whether an instance is between two states. It belongs to the event loop.
+// Busy reports whether an instance is between two states. It may only be called on the event loop.
 func (r *Run) Busy() bool { return r.View().Moving() }
 
-// View returns the deployment as it is now.
+// View returns the current view of the deployment. It moves the queued entries and lines into the trace and the log,
+// and returns the previous view if nothing has changed.
 func (r *Run) View() *live.View {
 	r.mu.Lock()
 	entries := r.entries
@@ -283,7 +290,8 @@ func (r *Run) View() *live.View {
 	return r.view
 }
 
-// pace returns what the user waits for while machines are created, otherwise what is special about this run.
+// paceText returns what the user is waiting for while machines are created or images are built. Otherwise it says
+// whether the recipes are only simulated.
 func (r *Run) pace(statuses []manager.Status) i18n.Text {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -303,7 +311,7 @@ func (r *Run) pace(statuses []manager.Status) i18n.Text {
 	return ""
 }
 
-// current returns the copy of the state.
+// currentState returns the local copy of the manager's state.
 func (r *Run) current() api.View {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -313,7 +321,8 @@ func (r *Run) current() api.View {
 // Change returns an application as it runs in an environment.
 type Change func(*model.Application) *model.Application
 
-// Compare notes the newest text.
+// Compare records whether the deployment differs from want, which is the newest model in the editor. The next view
+// shows the result.
 func (r *Run) Compare(want *model.Application) {
 	r.mu.Lock()
 	change := r.change
@@ -330,7 +339,8 @@ func (r *Run) Compare(want *model.Application) {
 	}
 }
 
-// withVariablesOf returns a text with the deployed variables. They come from settings and builds, so no text has them.
+// withVariablesOf returns the edited model with the variables of the deployed graph. These variables come from settings
+// and builds, so no model in the editor has them.
 func withVariablesOf(has *model.Graph, text *model.Application) *model.Application {
 	if has == nil || text.Graph == nil {
 		return text
@@ -356,16 +366,17 @@ func withVariablesOf(has *model.Graph, text *model.Application) *model.Applicati
 	return &with
 }
 
-// Confirm sets the name that the next calls of Do, Break, Resolve and End send.
+// Confirm sets the name of the environment that the next calls of Do, Break, Resolve and End send as confirmation.
 func (r *Run) Confirm(typed string) { r.confirmed = typed }
 
-// Do requests an operation.
+// Do adds an operation to the timeline, and sends it to the manager in the background.
 func (r *Run) Do(op manager.Op) {
 	r.note(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
 	r.request(operation.Text(op), func(ctx context.Context) error { return r.c.Operate(ctx, op) })
 }
 
-// Break injects a fault. It is noted when it has happened, see take.
+// Break injects a fault in the background, and always returns nil. The fault appears in the timeline when it has
+// happened, see handleUpdate.
 func (r *Run) Break(f fault.Fault) error {
 	r.request(fault.Words(f), func(ctx context.Context) error {
 		return client.Post(ctx, r.c, api.PostFault, api.FaultRequest{Fault: f.Fault()})
@@ -384,7 +395,8 @@ func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
 	return list, err
 }
 
-// request lets do run after the earlier requests.
+// enqueueRequest queues do to run after the earlier requests. If the server wants a confirmation, the next view has a
+// question. If the queue is full, the request is refused in the timeline.
 func (r *Run) request(words i18n.Text, do func(context.Context) error) {
 	confirmed := r.confirmed
 	send := func(ctx context.Context) error {
@@ -411,7 +423,7 @@ func (r *Run) request(words i18n.Text, do func(context.Context) error) {
 	}
 }
 
-// ask keeps a question for the next view.
+// setQuestion stores a question for the next view.
 func (r *Run) ask(q *live.Question) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -419,7 +431,7 @@ func (r *Run) ask(q *live.Question) {
 	r.notify()
 }
 
-// operate executes requests, one after the other.
+// runRequests executes the queued requests one after another, and adds their errors to the timeline.
 func (r *Run) operate(ctx context.Context) {
 	for {
 		select {
@@ -443,10 +455,10 @@ func (r *Run) Shell(path string) (*exec.Cmd, error) {
 
 	verb, path := view.ShellOf(path)
 	command := slices.Concat(r.in.Shell[:1], []string{verb}, r.in.Shell[2:], []string{path})
-	return exec.Command(command[0], command[1:]...), nil // no context: it ends when the user leaves it
+	return exec.Command(command[0], command[1:]...), nil // no context, because it runs until the user leaves it
 }
 
-// End removes the deployment.
+// End returns the work that removes the deployment and ends the run.
 func (r *Run) End() live.Work {
 	confirmed := r.confirmed
 	return func(ctx context.Context, progress func(i18n.Text)) (err error) {
@@ -464,7 +476,7 @@ func (r *Run) End() live.Work {
 	}
 }
 
-// Leave disconnects from the deployment, which keeps running.
+// Leave returns the work that disconnects from the deployment, which keeps running.
 func (r *Run) Leave() live.Work {
 	return func(context.Context, func(i18n.Text)) (err error) {
 		r.end("it was left", func() { err = r.in.Disconnect() })
@@ -472,7 +484,8 @@ func (r *Run) Leave() live.Work {
 	}
 }
 
-// end does the last thing, once. Later callers wait for it.
+// finish calls cleanup, stops the goroutines of the run, and closes the channel of News. Only the first call has an
+// effect; later callers wait for it.
 func (r *Run) end(reason i18n.Text, last func()) {
 	r.ending.Do(func() {
 		last()
@@ -486,8 +499,8 @@ func (r *Run) end(reason i18n.Text, last func()) {
 	})
 }
 
-// Wait waits for everything that follows the deployment, after its end.
+// Wait waits for the goroutines that follow the deployment. They return after the run has ended.
 func (r *Run) Wait() { r.work.Wait() }
 
-// News has a value when there is another view.
+// News returns a channel that has a value when there is a new view. It is closed when the run ends.
 func (r *Run) News() <-chan struct{} { return r.news }

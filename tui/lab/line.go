@@ -24,8 +24,8 @@ func agentLine(l api.AgentLine) live.Line {
 	return line
 }
 
-// lineOf reads a line of an agent's log, time=... level=... msg=... and more, as people want to see it: the message
-// first. What is about an instance counts as said of that instance. Any other text stays as it is.
+// parseAgentLine converts a line of an agent's log, of the form time=... level=... msg=..., into a line that begins
+// with the message. A line about an instance is attributed to that instance. Any other text stays unchanged.
 func lineOf(machine, text string) live.Line {
 	l := live.Line{Time: time.Now(), Path: machine, Source: live.AgentSource, Text: text}
 
@@ -39,7 +39,7 @@ func lineOf(machine, text string) live.Line {
 		var name, value string
 		name, value, text = field(text)
 		if name == "" {
-			return l // it only looks like one
+			return l // the text only looks like a structured line
 		}
 
 		plain, err := strconv.Unquote(value)
@@ -56,7 +56,7 @@ func lineOf(machine, text string) live.Line {
 			l.Bad = value == "WARN" || value == "ERROR"
 		case "msg":
 			message = plain
-		case "app": // there is one
+		case "app": // the view shows only one application
 		case "instance":
 			if strings.HasPrefix(plain, machine) {
 				l.Path = plain
@@ -70,7 +70,8 @@ func lineOf(machine, text string) live.Line {
 	return l
 }
 
-// field cuts name=value off a text; a value with blanks stands in quotes.
+// cutField cuts the first name=value pair off a text. A value with spaces is in quotes. The name is "" if the text does
+// not begin with a pair.
 func field(text string) (name, value, rest string) {
 	name, after, found := strings.Cut(text, "=")
 	if !found || strings.Contains(name, " ") {

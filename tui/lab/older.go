@@ -6,10 +6,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// growing is the amount at the end of the progress of an older manager, which sends finished texts.
+// progressAmountPattern matches the amount at the end of a progress message of an older manager, which sends formatted
+// texts.
 var growing = regexp.MustCompile(`:? *\d+( of \d+)? *(%|MB)$`)
 
-// stageOf returns a progress without its amount.
+// stageOf returns a progress message without its amount.
 func stageOf(text i18n.Text) i18n.Text {
 	if finished := text.String(); text == i18n.Raw(finished) {
 		return i18n.Raw(growing.ReplaceAllString(finished, ""))

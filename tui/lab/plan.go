@@ -16,16 +16,18 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Propose compares the deployment with its files, which must be saved.
+// Propose returns a function that makes the plan from the deployment to its files, which must be saved.
 func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, error) {
 	return r.proposeSaved(api.PlanQuery{})
 }
 
-// ProposeAtOnce is Propose for a full update.
+// ProposeAtOnce is like Propose, but for a plan that stops everything that changes before it upgrades.
 func (r *Run) ProposeAtOnce(*model.Application) func(context.Context) (live.Plan, error) {
 	return r.proposeSaved(api.PlanQuery{AtOnce: true})
 }
 
+// proposeSaved returns a function that reads the changes of the environment again, and makes the plan for the saved
+// files.
 func (r *Run) proposeSaved(q api.PlanQuery) func(context.Context) (live.Plan, error) {
 	return func(ctx context.Context) (live.Plan, error) {
 		if r.in.Changes != nil {
@@ -38,8 +40,8 @@ func (r *Run) proposeSaved(q api.PlanQuery) func(context.Context) (live.Plan, er
 	}
 }
 
-// ProposeBack compares the deployment with a release. Like roboconf back, it restarts instances whose
-// recipes differ.
+// ProposeBack makes the plan that rolls the deployment back to a release. Like roboconf back, it restarts instances
+// whose recipes differ.
 func (r *Run) ProposeBack(ctx context.Context, release int) (live.Plan, error) {
 	return r.propose(ctx, api.PlanQuery{Back: true, Release: release, Restart: true})
 }
@@ -55,7 +57,8 @@ func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
 	return plan, nil
 }
 
-// rehearse adds the result of a simulation to a plan, which does not depend on it. quick asks only for the visitor.
+// addRehearsal adds the result of a simulation to a plan. Errors are ignored, because the plan does not depend on it.
+// If quick is set, only the effect on HTTP clients is simulated.
 func (r *Run) rehearse(ctx context.Context, p api.Plan, plan *live.Plan, quick bool) {
 	if query, wanted := p.RehearsalIn(r.status.Environment); wanted && p.Blocked() == nil {
 		query.Quick = query.Quick || quick
@@ -65,7 +68,8 @@ func (r *Run) rehearse(ctx context.Context, p api.Plan, plan *live.Plan, quick b
 	}
 }
 
-// buildAndPlan returns the plan for a query. A return needs no build, because its release has the images.
+// buildAndPlan builds the images and returns the plan for a query. A rollback needs no build, because its release has
+// the images.
 func (r *Run) buildAndPlan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	if r.in.PlanBack != nil && q.Back {
 		return r.in.PlanBack(ctx, q, r.report)
@@ -80,7 +84,8 @@ func (r *Run) buildAndPlan(ctx context.Context, q api.PlanQuery) (api.Plan, erro
 	return client.Get(ctx, r.c, api.GetPlan, q)
 }
 
-// build gets the images. Builds take turns, because an older one must not replace the result of a newer one.
+// buildImages builds or pulls the images. Builds run one at a time, because an older build must not replace the result
+// of a newer one.
 func (r *Run) build(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -110,7 +115,7 @@ func (r *Run) setBuilding(building bool) {
 	}
 }
 
-// shareKeys lets the manager open the sealed values of a plan.
+// shareKeys sends the manager the keys with which it decrypts the sealed values of a plan.
 func (r *Run) shareKeys(ctx context.Context, p api.Plan) error {
 	if r.in.ShareKeys == nil {
 		return nil
@@ -124,7 +129,7 @@ type proposal struct {
 	query api.PlanQuery
 }
 
-// planOf converts a plan for the terminal.
+// toLivePlan converts a plan for the terminal. It returns the zero plan if there is nothing to do.
 func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
 		Steps:     p.Lines,
@@ -158,7 +163,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	if first, ok := present.ManagerStep(p); ok {
 		plan.Steps = slices.Concat([]planline.Line{first}, plan.Steps)
 		plan.Doable = p.Doable + 1
-	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // that needs no step
+	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // a running rollout needs no step
 		return live.Plan{}
 	}
 
@@ -171,7 +176,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	return plan
 }
 
-// restart opens the deployment again, with the manager that a plan needs. The run was left before.
+// reopen opens the deployment again, with the manager that a plan needs. The caller must have left the run before.
 func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text)) (live.Lab, error) {
 	q := r.in.Manager
 	q.Keep = false
@@ -191,7 +196,8 @@ func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text))
 	return next, err
 }
 
-// Accept applies the plan of Propose. If it would be another one now, nothing is changed.
+// Accept returns the work that applies a plan of Propose. If the plan would be different now, nothing is changed, and
+// the work returns live.ErrOtherPlan.
 func (r *Run) Accept(accepted live.Plan) live.Work {
 	return func(ctx context.Context, progress func(i18n.Text)) error {
 		p := accepted.Own.(proposal)
@@ -231,7 +237,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			return live.ErrOtherPlan
 		}
 
-		r.awaitState(ctx, revision) // otherwise the state from before the plan could be taken for its result
+		r.awaitState(ctx, revision) // otherwise the state before the plan could be mistaken for its result
 		return err
 	}
 }

@@ -19,7 +19,7 @@ func (r *Run) Releases(ctx context.Context) ([]api.Release, error) {
 	return list, err
 }
 
-// Diff returns what a release has changed; for 0, what the saved files would change.
+// Diff returns what a release has changed. For release 0, it builds the saved files and returns what they would change.
 func (r *Run) Diff(ctx context.Context, release int) (api.Diff, error) {
 	q := api.DiffQuery{Release: release}
 	if release == 0 {
@@ -33,13 +33,14 @@ func (r *Run) Diff(ctx context.Context, release int) (api.Diff, error) {
 	return client.Get(ctx, r.c, api.GetDiff, q)
 }
 
-// IsBehind reports whether the saved files are known to differ from the last release. It builds and changes nothing.
+// IsBehind reports whether the saved files are known to differ from the last release. It neither builds nor changes
+// anything.
 func (r *Run) IsBehind(ctx context.Context) bool {
 	p, err := client.Get(ctx, r.c, api.GetPlan, api.PlanQuery{Restart: true, Live: true})
 	if api.Arg(err, api.ArgUnbuilt) != "" || (err == nil && !p.Same && !p.Empty) {
 		return true
 	}
 
-	list, _ := client.Get(ctx, r.c, api.GetReleases, api.None{}) // an earlier manager has none
+	list, _ := client.Get(ctx, r.c, api.GetReleases, api.None{}) // an older manager has no releases
 	return len(list) > 0 && r.in.SourceDiffers != nil && r.in.SourceDiffers(ctx, list[len(list)-1].Origin)
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// ProposeReload compares the deployment with its saved files, and notes which instances the plan upgrades.
+// ProposeReload makes the plan of a live reload for the saved files, and records which instances it upgrades, so that
+// views can mark them.
 func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
 	q := api.PlanQuery{Restart: true, Live: true}
 	p, err := r.buildAndPlan(ctx, q)
@@ -36,7 +37,7 @@ func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
 	return reload, nil
 }
 
-// upgradeOf returns what a step does to an instance in place; UpToDate for other steps.
+// upgradeOf returns the in-place upgrade that a step performs, or UpToDate for other steps.
 func upgradeOf(s api.Step) message.Upgrade {
 	switch s.Do {
 	case plan.Restart.String():
@@ -58,12 +59,14 @@ func upgradesOf(p api.Plan) map[string]message.Upgrade {
 	return upgrades
 }
 
+// setUnapplied stores the upgrades that the saved files need. It deletes the instances that the manager already marks
+// from upgrades.
 func (r *Run) setUnapplied(upgrades map[string]message.Upgrade) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	for _, s := range r.state.App.Statuses {
-		if s.Upgrade != message.UpToDate { // the manager marks it, and knows when that ends
+		if s.Upgrade != message.UpToDate { // the manager marks it, and knows when to remove the mark
 			delete(upgrades, s.Path)
 		}
 	}
@@ -73,8 +76,9 @@ func (r *Run) setUnapplied(upgrades map[string]message.Upgrade) {
 	r.notify()
 }
 
-// marked returns the statuses of an application with the upgrades of saved files that the manager does not have yet.
-// The marks end when the manager gets other files, also from another client. The caller holds the lock.
+// statusesWithUnapplied returns the statuses of an application, marked with the upgrades for saved files that the
+// manager does not have yet. It discards the marks once the manager has other files, even from another client. The
+// caller must hold r.mu.
 func (r *Run) marked(app api.App) []manager.Status {
 	before := r.unappliedTo
 	if len(r.unapplied) > 0 && (app.Graph != before.Graph || !reflect.DeepEqual(app.Recipes, before.Recipes)) {
@@ -93,7 +97,8 @@ func (r *Run) marked(app api.App) []manager.Status {
 	return statuses
 }
 
-// followClock renews the view each second while it shows a duration or the time until a next try or stage.
+// refreshEverySecond renews the view each second while it shows a duration, or the time until the next attempt or
+// stage.
 func (r *Run) followClock(ctx context.Context) {
 	timed := func(s manager.Status) bool {
 		return s.State.Transitive() || (s.Failure != nil && !s.Failure.Next.IsZero())

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Saves brings the saved files of a project into the containers of its lab. Only Close may take long.
+// Saves copies the saved files of a project into the containers of its lab. Only Close may take long.
 type Saves interface {
 	Pause(bool)
 	FollowsSources() bool
@@ -20,6 +20,7 @@ type Saves interface {
 
 var _ live.Saver = (*Run)(nil)
 
+// recordSave reports the outcome of a save, and queues it for FollowSaves.
 func (r *Run) saved(s present.Save) {
 	if !s.Rebuild {
 		r.report(s.Line().MapRaw(sanitize.Plain))
@@ -28,12 +29,13 @@ func (r *Run) saved(s present.Save) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	const limit = 100 // nobody takes them while another application is shown
+	const limit = 100 // they are not collected while another application is shown
 	r.saves = append(slices.Clip(r.saves[max(0, len(r.saves)-limit):]), s)
 	r.notify()
 }
 
-// FollowSaves implements live.Saver.
+// FollowSaves implements live.Saver. It resumes or pauses the copying of saves, and returns the saves that were handled
+// since the last call.
 func (r *Run) FollowSaves(on bool) (list []present.Save) {
 	if r.session != nil {
 		r.session.Pause(!on)
@@ -47,17 +49,18 @@ func (r *Run) FollowSaves(on bool) (list []present.Save) {
 	return list
 }
 
-// Migrate implements live.Saver.
+// Migrate implements live.Saver. It runs the jobs of the project again, and does nothing in an environment.
 func (r *Run) Migrate() {
 	if r.session != nil {
 		r.session.Migrate()
 	}
 }
 
-// FollowsSources implements live.Saver.
+// FollowsSources implements live.Saver. It reports whether saves in the sources of recipes are copied without a plan.
 func (r *Run) FollowsSources() bool { return r.session != nil && r.session.FollowsSources() }
 
-// Yields implements live.Saver.
+// Yields implements live.Saver. It returns a message that names another process that follows the saves, or "" if there
+// is none.
 func (r *Run) Yields() i18n.Text {
 	if r.session == nil {
 		return ""

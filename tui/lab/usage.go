@@ -14,13 +14,14 @@ import (
 
 var _ live.Meter = (*Run)(nil)
 
-// The pause between two measurements, and how long one may take.
+// measureInterval is the pause between two measurements, and measureTimeout is how long one may take.
 const (
 	measureEvery = 2 * time.Second
 	measureLimit = 5 * time.Second
 )
 
-// Measure implements live.Meter. It belongs to the event loop.
+// Measure implements live.Meter. It starts or stops the polling of resource usage. It may only be called on the event
+// loop.
 func (r *Run) Measure(on bool) {
 	if r.measuring.Swap(on) != on {
 		select {
@@ -30,7 +31,7 @@ func (r *Run) Measure(on bool) {
 	}
 }
 
-// followUsage asks for the figures while the user looks at them.
+// pollUsage fetches the resource usage and the measurements of a gate while the user looks at them.
 func (r *Run) followUsage(ctx context.Context) {
 	for next := (<-chan time.Time)(nil); ; {
 		select {
@@ -45,7 +46,7 @@ func (r *Run) followUsage(ctx context.Context) {
 		next = nil
 		if r.measuring.Load() {
 			limited, cancel := context.WithTimeout(ctx, measureLimit)
-			usage, _ = r.c.Usage(limited) // the figures are unknown then; followManager reports a silent manager
+			usage, _ = r.c.Usage(limited) // after an error the usage is unknown; pingManager reports why
 			if r.current().App.Rollout.Stage != "" {
 				gate, _ = client.Get(limited, r.c, api.GetGate, api.None{})
 			}
@@ -78,7 +79,8 @@ func (r *Run) setBuild(component string, s live.BuildState) {
 	r.notify()
 }
 
-// withEndpoints adds those that the manager of a lab leaves out if it is of an earlier release.
+// withEndpoints adds the endpoints that an older manager of a lab leaves out. It modifies machines in place, and
+// returns it.
 func (r *Run) withEndpoints(machines map[string]live.Machine) map[string]live.Machine {
 	for path, m := range machines {
 		if r.status.Environment == "" && m.Endpoints == nil {
