@@ -76,7 +76,7 @@ func Diff(d api.Diff) (lines []DiffLine) {
 		add(DiffPlain, i18n.Textf("commit: %s", Commit(d.New)))
 	}
 
-	add(DiffMissing, diffGap(d))
+	add(DiffMissing, diffGapNote(d))
 
 	for _, v := range d.Values {
 		add(DiffPlain, v.Words())
@@ -85,7 +85,7 @@ func Diff(d api.Diff) (lines []DiffLine) {
 	kinds := map[byte]DiffKind{'@': DiffHunk, '\\': DiffHunk, '+': DiffAdded, '-': DiffRemoved}
 	for _, f := range d.Files {
 		add(DiffFile, fileHeading(f))
-		add(DiffMissing, omissions[f.Omitted])
+		add(DiffMissing, omissionTexts[f.Omitted])
 		for line := range strings.Lines(f.Hunks) {
 			add(kinds[line[0]], i18n.Raw(strings.TrimSuffix(line, "\n")))
 		}
@@ -94,7 +94,7 @@ func Diff(d api.Diff) (lines []DiffLine) {
 	return lines
 }
 
-var omissions = map[api.Omission]i18n.Text{
+var omissionTexts = map[api.Omission]i18n.Text{
 	api.OmitPrivate:     "not shown: such a file may have secrets",
 	api.OmitBinary:      "not shown: it is no text",
 	api.OmitLarge:       "not shown: the file or the change is too large",
@@ -103,12 +103,12 @@ var omissions = map[api.Omission]i18n.Text{
 }
 
 // diffGapNote says what a diff lacks, or why it is empty. It returns "" if the diff needs no explanation.
-func diffGap(d api.Diff) i18n.Text {
+func diffGapNote(d api.Diff) i18n.Text {
 	switch images := api.Few(d.Images); {
 	case d.From == 0:
 		return "there is no earlier release to compare it with"
 	case len(d.Images) > 0 && !d.Source:
-		return i18n.Textf("the source of the new image of %s is not available here: %s", images, whereSource(d))
+		return i18n.Textf("the source of the new image of %s is not available here: %s", images, missingSourceAdvice(d))
 	case len(d.Files)+len(d.Values) > 0:
 		return ""
 	case len(d.Images) > 0:
@@ -120,7 +120,7 @@ func diffGap(d api.Diff) i18n.Text {
 }
 
 // missingSourceAdvice says why the source of an image is not available, or how to compare it with git.
-func whereSource(d api.Diff) i18n.Text {
+func missingSourceAdvice(d api.Diff) i18n.Text {
 	both := []api.Origin{d.Old, d.New}
 	switch {
 	case slices.ContainsFunc(both, func(o api.Origin) bool {

@@ -16,7 +16,7 @@ type LogFilter struct {
 
 	expression *regexp.Regexp
 	match      func(string) bool
-	not        bool
+	isInverted bool
 }
 
 // ParseLogFilter returns the filter for what a user has typed.
@@ -36,8 +36,8 @@ func ParseLogFilter(text string) LogFilter {
 	}
 
 	// A search for plain text is ten times as fast as the regular expression.
-	f.not = not
-	f.match = holding(rest)
+	f.isInverted = not
+	f.match = containsFoldMatcher(rest)
 	if f.expression != nil && (rest[0] >= 0x80 || (err == nil && regexp.QuoteMeta(rest) != rest)) {
 		f.match = f.expression.MatchString
 	}
@@ -47,12 +47,12 @@ func ParseLogFilter(text string) LogFilter {
 
 // Passes reports whether a line is selected. Its labels, such as its path, can select it too, but not exclude it.
 func (f LogFilter) Passes(text string, labels ...string) bool {
-	return f.match == nil || f.match(text) != f.not || (!f.not && slices.ContainsFunc(labels, f.match))
+	return f.match == nil || f.match(text) != f.isInverted || (!f.isInverted && slices.ContainsFunc(labels, f.match))
 }
 
 // Matches returns the start and the end of each match in a text, in bytes.
 func (f LogFilter) Matches(text string) [][]int {
-	if f.expression == nil || f.not {
+	if f.expression == nil || f.isInverted {
 		return nil
 	}
 	return slices.DeleteFunc(f.expression.FindAllStringIndex(text, -1), func(m []int) bool { return m[0] == m[1] })
@@ -60,7 +60,7 @@ func (f LogFilter) Matches(text string) [][]int {
 
 // containsFoldMatcher returns a function that reports whether a line contains text, ignoring case. text must begin with
 // an ASCII character.
-func holding(text string) func(string) bool {
+func containsFoldMatcher(text string) func(string) bool {
 	first := strings.ToLower(text[:1]) + strings.ToUpper(text[:1])
 	return func(line string) bool {
 		for {

@@ -113,7 +113,7 @@ func Conflict(c api.Conflict) []planline.Line {
 	for _, fix := range c.Cures {
 		lines = append(lines, i18n.Textf("This gives a plan: %s", fix.Text))
 		for _, g := range fix.Gaps {
-			lines = append(lines, i18n.Textf("  %s", gap(g)))
+			lines = append(lines, i18n.Textf("  %s", gapText(g)))
 		}
 	}
 

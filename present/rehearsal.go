@@ -42,9 +42,9 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 		lines = []planline.Line{planline.Notef("nothing that runs is stopped")}
 	}
 
-	takes := i18n.Textf("takes about %s", span(r.Lasts))
+	takes := i18n.Textf("takes about %s", formatRoughSpan(r.Lasts))
 	if r.Back > 0 {
-		takes = i18n.Textf("takes about %s, the way back %s", span(r.Lasts), span(r.Back))
+		takes = i18n.Textf("takes about %s, the way back %s", formatRoughSpan(r.Lasts), formatRoughSpan(r.Back))
 	}
 
 	switch {
@@ -69,9 +69,9 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 	}
 
 	for rest := r.Outages; len(rest) > 0; {
-		lasts := span(rest[0].Lasts)
+		lasts := formatRoughSpan(rest[0].Lasts)
 		format := exact
-		n := slices.IndexFunc(rest, func(o api.Outage) bool { return span(o.Lasts) != lasts })
+		n := slices.IndexFunc(rest, func(o api.Outage) bool { return formatRoughSpan(o.Lasts) != lasts })
 		if n > 0 && len(lines) == limit-1 {
 			n = -1
 			format = longest
@@ -93,7 +93,7 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 	for _, s := range r.Steps {
 		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an older manager only counts the outages
 			const format = "step %d stops %d of %d instances for about %s"
-			lines = append(lines, planline.Notef(format, s.Number, s.Kept-s.Healthy, s.Kept, span(s.Lasts)))
+			lines = append(lines, planline.Notef(format, s.Number, s.Kept-s.Healthy, s.Kept, formatRoughSpan(s.Lasts)))
 		}
 	}
 
@@ -115,10 +115,10 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 	}
 
 	for _, g := range r.Gaps() {
-		lines = append(lines, planline.Notef(gap(g)))
+		lines = append(lines, planline.Notef(gapText(g)))
 	}
 
-	lines = append(lines, planline.Notef(verdict(r)))
+	lines = append(lines, planline.Notef(rehearsalSummary(r)))
 	if n := len(r.Skipped); n > 0 {
 		lines = append(lines, planline.Notef("faults that were not tried, to save time: %d of %d", n, n+r.Faults))
 	}
@@ -129,7 +129,7 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 	}
 
 	if r.Back > 0 {
-		lines = append(lines, planline.Notef("the way back takes about %s", about(r.Back)))
+		lines = append(lines, planline.Notef("the way back takes about %s", formatRolloutSpan(r.Back)))
 	}
 	if !r.Profiled {
 		lines = append(lines, planline.Notef("times are guesses, see roboconf calibrate"))
@@ -141,15 +141,15 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 // Faults returns lines that say what to check if the network, an agent or the manager fails during the plan.
 func Faults(r api.Rehearsal) (lines []planline.Line) {
 	for _, u := range r.Unsafe {
-		line := planline.Notef("if %s at step %d, check %s", fault(u.Fault), u.Number, api.Few(u.Other))
+		line := planline.Notef("if %s at step %d, check %s", faultText(u.Fault), u.Number, api.Few(u.Other))
 		if r.New {
-			line = planline.Notef("if %s, check %s", fault(u.Fault), api.Few(u.Other))
+			line = planline.Notef("if %s, check %s", faultText(u.Fault), api.Few(u.Other))
 		}
 		lines = append(lines, line)
 	}
 
 	for _, t := range r.Skipped {
-		lines = append(lines, planline.Notef("not tried: %s at step %d (%s)", fault(t.Fault), t.Number, t.Kind))
+		lines = append(lines, planline.Notef("not tried: %s at step %d (%s)", faultText(t.Fault), t.Number, t.Kind))
 	}
 
 	switch {
@@ -164,7 +164,7 @@ func Faults(r api.Rehearsal) (lines []planline.Line) {
 	return lines
 }
 
-func fault(f api.TrialFault) i18n.Text {
+func faultText(f api.TrialFault) i18n.Text {
 	return map[api.TrialFault]i18n.Text{
 		api.NetworkFault: "the network is cut",
 		api.AgentFault:   "an agent is killed",
@@ -176,7 +176,7 @@ func fault(f api.TrialFault) i18n.Text {
 }
 
 // formatRoughSpan formats a simulated duration in whole seconds or minutes, because it is not known more exactly.
-func span(s api.Span) string {
+func formatRoughSpan(s api.Span) string {
 	d := max(time.Duration(s), time.Second)
 	if d < 2*time.Minute {
 		return fmt.Sprintf("%.0fs", d.Seconds())
@@ -186,7 +186,7 @@ func span(s api.Span) string {
 
 // formatRolloutSpan formats a simulated duration in the syntax of rollout files. It rounds to seconds or minutes,
 // because the duration is not known more exactly.
-func about(s api.Span) string {
+func formatRolloutSpan(s api.Span) string {
 	d := max(time.Duration(s), time.Second).Round(time.Second)
 	if d >= 2*time.Minute {
 		d = d.Round(time.Minute)
@@ -195,7 +195,7 @@ func about(s api.Span) string {
 }
 
 // rehearsalSummary returns the simulated duration and the invariants that were kept.
-func verdict(r api.Rehearsal) i18n.Text {
+func rehearsalSummary(r api.Rehearsal) i18n.Text {
 	const limit = 3
 	held := i18n.Join("; ", r.Held...)
 	if len(r.Held) > limit {
@@ -205,10 +205,12 @@ func verdict(r api.Rehearsal) i18n.Text {
 		held = i18n.Join(", ", held, i18n.Plural(r.Faults, "also with %d fault", "also with %d faults"))
 	}
 
-	return i18n.Join("; ", i18n.Textf("simulated: about %s", about(r.Lasts)), held)
+	return i18n.Join("; ", i18n.Textf("simulated: about %s", formatRolloutSpan(r.Lasts)), held)
 }
 
-func gap(g api.Gap) i18n.Text { return i18n.Textf("no %s serves for about %s", g.Type, about(g.Lasts)) }
+func gapText(g api.Gap) i18n.Text {
+	return i18n.Textf("no %s serves for about %s", g.Type, formatRolloutSpan(g.Lasts))
+}
 
 // Violation returns a text that says which step breaks an invariant, and under which fault.
 func Violation(v api.Violation) i18n.Text {
@@ -216,7 +218,7 @@ func Violation(v api.Violation) i18n.Text {
 	if v.Trial.Fault == "" {
 		return text
 	}
-	return i18n.Textf("if %s at step %d, %s", fault(v.Trial.Fault), v.Trial.Number, text)
+	return i18n.Textf("if %s at step %d, %s", faultText(v.Trial.Fault), v.Trial.Number, text)
 }
 
 // Visitor returns a line that says what an HTTP client of the application notices during a plan. It returns no line for

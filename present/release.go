@@ -10,7 +10,7 @@ import (
 )
 
 // resultTexts has two texts for each result: a word for the column of a table, and a label for a badge.
-var results = map[api.Result]struct{ word, label i18n.Text }{
+var resultTexts = map[api.Result]struct{ word, label i18n.Text }{
 	api.ReleasePending:  {"[[release]]starting", "no result yet"},
 	api.ReleaseGood:     {"[[release]]good", "good release"},
 	api.ReleaseApplied:  {"[[release]]applied", "some instances kept older files"},
@@ -20,15 +20,15 @@ var results = map[api.Result]struct{ word, label i18n.Text }{
 }
 
 // ReleaseLabel returns the result of a release as the label of a badge.
-func ReleaseLabel(r api.Result) i18n.Text { return cmp.Or(results[r].label, i18n.Raw(string(r))) }
+func ReleaseLabel(r api.Result) i18n.Text { return cmp.Or(resultTexts[r].label, i18n.Raw(string(r))) }
 
 // ReleaseState returns the result of a release in one word, or the progress of its rollout if that is open.
 func ReleaseState(r api.Release) i18n.Text {
-	text := cmp.Or(results[r.Result].word, i18n.Raw(string(r.Result)))
+	text := cmp.Or(resultTexts[r.Result].word, i18n.Raw(string(r.Result)))
 	if open := r.Rollout; open != nil {
 		text = open.State.Label()
 		if open.Failed {
-			text = results[api.ReleaseFailed].word
+			text = resultTexts[api.ReleaseFailed].word
 		} else if open.State == status.RolloutRunning {
 			text = "rolling out"
 		}

@@ -114,13 +114,13 @@ func RolloutTag(s status.Status) i18n.Text {
 		weight = i18n.Textf("w%d", *s.Weight)
 	}
 
-	return i18n.Join(" ", surge, ages[s.Age], weight)
+	return i18n.Join(" ", surge, ageTexts[s.Age], weight)
 }
 
 // Age returns the word "old" or "new" for an instance in a rollout.
-func Age(a rollout.Age) i18n.Text { return ages[a] }
+func Age(a rollout.Age) i18n.Text { return ageTexts[a] }
 
-var ages = map[rollout.Age]i18n.Text{rollout.Old: "old", rollout.New: "new"}
+var ageTexts = map[rollout.Age]i18n.Text{rollout.Old: "old", rollout.New: "new"}
 
 // Command returns the command line with a verb and arguments that acts on the deployment being presented.
 type Command func(verb, arguments string) string

@@ -22,10 +22,10 @@ const (
 	Mounted
 	Left
 	Waits
-	saveResults
+	saveResultCount
 )
 
-var saveWords = [saveResults]i18n.Text{
+var saveResultFormats = [saveResultCount]i18n.Text{
 	Ran:       "[[save]]ran %s",
 	Compiled:  "compiled and restarted %s",
 	Restarted: "[[save]]restarted %s",
@@ -44,7 +44,7 @@ type Save struct {
 	Migration bool // the user has asked for the jobs to run
 	// Rebuild means that nothing has happened yet, because the files need a build and a plan.
 	Rebuild  bool
-	Results  [saveResults][]string // the paths of instances
+	Results  [saveResultCount][]string // the paths of instances
 	Problems []i18n.Text
 	Note     i18n.Text // appended to the line
 	Output   []string  // the output of the program that has failed
@@ -69,15 +69,15 @@ func (s Save) Worth() bool {
 func (s Save) Line() i18n.Text {
 	switch {
 	case s.Note == "":
-		return s.result()
+		return s.resultText()
 	case s.At.IsZero():
 		return s.Note
 	}
-	return i18n.Join("; ", s.result(), s.Note)
+	return i18n.Join("; ", s.resultText(), s.Note)
 }
 
 // resultText returns the line for the save, without its note.
-func (s Save) result() i18n.Text {
+func (s Save) resultText() i18n.Text {
 	var parts []i18n.Text
 	for result, instances := range s.Results {
 		var names []string
@@ -87,7 +87,7 @@ func (s Save) result() i18n.Text {
 
 		slices.Sort(names)
 		if len(names) > 0 {
-			parts = append(parts, i18n.Textf(saveWords[result], api.Few(slices.Compact(names))))
+			parts = append(parts, i18n.Textf(saveResultFormats[result], api.Few(slices.Compact(names))))
 		}
 	}
 
@@ -95,42 +95,42 @@ func (s Save) result() i18n.Text {
 	case s.At.IsZero():
 		return i18n.Join("; ", s.Problems...)
 	case len(s.Problems) > 0, len(parts) == 1 && len(s.Results[Waits]) > 0:
-		return s.timed(i18n.Join("; ", slices.Concat(s.Problems, parts)...))
+		return s.withDuration(i18n.Join("; ", slices.Concat(s.Problems, parts)...))
 	case len(s.Results[Left]) > 0: // it is unknown when the program has reloaded
-		return s.of(i18n.Join(", ", parts...))
+		return s.withFiles(i18n.Join(", ", parts...))
 	case len(parts) > 0:
-		return s.of(i18n.Textf("%s in %.2f s", i18n.Join(", ", parts...), s.Took.Seconds()))
+		return s.withFiles(i18n.Textf("%s in %.2f s", i18n.Join(", ", parts...), s.Took.Seconds()))
 	case s.Rebuild:
-		return s.timed("the last release needs no change")
+		return s.withDuration("the last release needs no change")
 	case s.Migration:
 		return "no job of the project can run now"
 	}
 
-	return s.timed("nothing that runs has changed")
+	return s.withDuration("nothing that runs has changed")
 }
 
 // Released returns the line for a save whose plan has finished. started tells whether the application runs.
 func (s Save) Released(now time.Time, started bool) i18n.Text {
 	s.Took = now.Sub(s.At)
 	if !started {
-		return s.timed("it does not run")
+		return s.withDuration("it does not run")
 	}
-	return s.of(i18n.Textf("released in %.2f s", s.Took.Seconds()))
+	return s.withFiles(i18n.Textf("released in %.2f s", s.Took.Seconds()))
 }
 
 // Refused returns the line for a save that did not get as far as a release.
 func (s Save) Refused(now time.Time, result i18n.Text) i18n.Text {
 	s.Took = now.Sub(s.At)
-	return s.timed(result)
+	return s.withDuration(result)
 }
 
 // withDuration returns the line for an outcome, with the saved files and the time that it took.
-func (s Save) timed(what i18n.Text) i18n.Text {
-	return s.of(i18n.Textf("%s (%.2f s)", what, s.Took.Seconds()))
+func (s Save) withDuration(what i18n.Text) i18n.Text {
+	return s.withFiles(i18n.Textf("%s (%.2f s)", what, s.Took.Seconds()))
 }
 
 // withFiles returns the line for an outcome, beginning with the saved files.
-func (s Save) of(what i18n.Text) i18n.Text {
+func (s Save) withFiles(what i18n.Text) i18n.Text {
 	switch {
 	case len(s.Files) == 1:
 		return i18n.Textf("saved %s: %s", s.Files[0], what)

@@ -25,12 +25,12 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 	cell := len(strconv.Itoa(len(r.Phases))) + 1
 	for _, s := range r.Serving {
 		margin = max(margin, len([]rune(s.Type))+2, len("  old")+2)
-		for _, now := range s.Samples {
-			cell = max(cell, len(strconv.Itoa(now.Serving))+1)
+		for _, sample := range s.Samples {
+			cell = max(cell, len(strconv.Itoa(sample.Serving))+1)
 		}
 	}
 
-	columns := moments(r, max(2, (width-margin)/cell))
+	columns := columnTimes(r, max(2, (width-margin)/cell))
 	cell = max(cell, min(widestCell, (width-margin)/len(columns)))
 
 	var labels, lines []string
@@ -58,7 +58,7 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 	for _, s := range r.Serving {
 		worst := worstSamples(s, columns)
 		row(i18n.Raw(s.Type), func(c int) string { return strconv.Itoa(worst[c].Serving) })
-		if slices.ContainsFunc(s.Samples, func(now api.Sample) bool { return now.Old+now.New > 0 }) {
+		if slices.ContainsFunc(s.Samples, func(sample api.Sample) bool { return sample.Old+sample.New > 0 }) {
 			row("  old", func(c int) string { return strconv.Itoa(worst[c].Old) })
 			row("  new", func(c int) string { return strconv.Itoa(worst[c].New) })
 		}
@@ -77,11 +77,11 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 
 // columnTimes returns at most limit of the times at which something changes. They are evenly chosen, and include the
 // first and the last time.
-func moments(r api.Rehearsal, limit int) []api.Span {
+func columnTimes(r api.Rehearsal, limit int) []api.Span {
 	all := []api.Span{0}
 	for _, s := range r.Serving {
-		for _, now := range s.Samples {
-			all = append(all, now.At)
+		for _, sample := range s.Samples {
+			all = append(all, sample.At)
 		}
 	}
 
@@ -122,12 +122,12 @@ func phaseAt(r api.Rehearsal, at api.Span) (number int) {
 func worstSamples(s api.Series, times []api.Span) []api.Sample {
 	worst := make([]api.Sample, len(times))
 	rest := s.Samples
-	var now api.Sample
+	var sample api.Sample
 	for c, from := range times {
-		for worst[c] = now; len(rest) > 0 && (c == len(times)-1 || rest[0].At < times[c+1]); rest = rest[1:] {
-			now = rest[0]
-			if now.At <= from || now.Serving < worst[c].Serving {
-				worst[c] = now
+		for worst[c] = sample; len(rest) > 0 && (c == len(times)-1 || rest[0].At < times[c+1]); rest = rest[1:] {
+			sample = rest[0]
+			if sample.At <= from || sample.Serving < worst[c].Serving {
+				worst[c] = sample
 			}
 		}
 	}

@@ -41,7 +41,7 @@ Web    0 2
 		}
 	}
 
-	if gaps := r.Gaps(); len(gaps) != 1 || gap(gaps[0]).String() != "no Web serves for about 9s" {
+	if gaps := r.Gaps(); len(gaps) != 1 || gapText(gaps[0]).String() != "no Web serves for about 9s" {
 		t.Error(gaps)
 	}
 }

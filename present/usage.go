@@ -31,7 +31,7 @@ func Figures(f api.Figures) FigureCells {
 	c := FigureCells{NoFigure, NoFigure, NoFigure, NoFigure}
 	if l := f.Load; l != nil {
 		c.CPU = fmt.Sprintf("%d%%", (l.MilliCPU+5)/10)
-		c.Memory = scaled(l.Memory, 1024, "KMGTPE")
+		c.Memory = formatScaled(l.Memory, 1024, "KMGTPE")
 	}
 
 	if t := f.Traffic; t != nil {
@@ -43,10 +43,10 @@ func Figures(f api.Figures) FigureCells {
 }
 
 // ShortCount returns a number in at most four characters, such as 1.2k.
-func ShortCount(n int64) string { return scaled(n, 1000, "kMGTPE") }
+func ShortCount(n int64) string { return formatScaled(n, 1000, "kMGTPE") }
 
 // formatScaled formats a number with a unit prefix. step is the factor between two of the prefixes in units.
-func scaled(n int64, step float64, units string) string {
+func formatScaled(n int64, step float64, units string) string {
 	if n < 1000 {
 		return strconv.FormatInt(n, 10)
 	}

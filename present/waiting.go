@@ -11,7 +11,7 @@ import (
 
 // Activities returns a line for each activity, such as "booting: /db 41s, /web 39s".
 func Activities(w api.Waiting, now time.Time) (lines []i18n.Text) {
-	for _, group := range groups(w, func(p api.Progress) string { return p.Activity.String() }) {
+	for _, group := range groupMachines(w, func(p api.Progress) string { return p.Activity.String() }) {
 		var times []string
 		for _, m := range group {
 			times = append(times, m.Path+" "+api.Elapsed(now.Sub(m.Since)))
@@ -25,14 +25,14 @@ func Activities(w api.Waiting, now time.Time) (lines []i18n.Text) {
 // Troubles returns the problems that keep agents from connecting, and the console output of machines that do not
 // answer. Each trouble is a list of lines, and names all machines that have it.
 func Troubles(w api.Waiting) (troubles [][]planline.Line) {
-	for _, group := range groups(w, func(p api.Progress) string { return p.Problem.String() }) {
+	for _, group := range groupMachines(w, func(p api.Progress) string { return p.Problem.String() }) {
 		troubles = append(troubles, []planline.Line{
 			planline.Notef("%s: %s", api.Few(pathsOf(group)), group[0].Problem),
 		})
 	}
 
 	const maxConsoles = 3 // further machines of one image rarely say anything else
-	consoles := groups(w, func(p api.Progress) string { return strings.Join(p.Console, "\n") })
+	consoles := groupMachines(w, func(p api.Progress) string { return strings.Join(p.Console, "\n") })
 	for _, group := range consoles[:min(len(consoles), maxConsoles)] {
 		lines := []planline.Line{planline.Notef("the console of %s ends with:", api.Few(pathsOf(group)))}
 		for _, line := range group[0].Console {
@@ -56,7 +56,7 @@ func Costs(w api.Waiting) i18n.Text {
 }
 
 // groupMachines groups the machines that have the same text, in order. Machines with an empty text are left out.
-func groups(w api.Waiting, text func(api.Progress) string) (groups [][]api.WaitingMachine) {
+func groupMachines(w api.Waiting, text func(api.Progress) string) (groups [][]api.WaitingMachine) {
 	index := map[string]int{}
 	for _, m := range w.Machines {
 		key := text(m.Progress)

@@ -18,7 +18,7 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 		return nil, nil
 	}
 
-	found, err := client.Get(ctx, r.c, api.GetDrifts, api.None{})
+	found, err := client.Get(ctx, r.client, api.GetDrifts, api.None{})
 	list := make([]live.Drift, len(found))
 	for i, d := range found {
 		list[i] = live.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has, Choices: d.Choices()}
@@ -29,10 +29,10 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 
 // Resolve returns the work that applies a choice, such as a repair, to a drift.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
-	confirmed := r.confirmed
+	confirmed := r.confirmedName
 	return func(ctx context.Context, _ func(i18n.Text)) error {
 		ctx = api.WithConfirmation(ctx, confirmed)
 		drift := api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}
-		return client.Post(ctx, r.c, api.PostDrift, api.DriftRequest{Drift: drift, Choice: choice})
+		return client.Post(ctx, r.client, api.PostDrift, api.DriftRequest{Drift: drift, Choice: choice})
 	}
 }

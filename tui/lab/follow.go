@@ -21,10 +21,10 @@ import (
 )
 
 // markChanged marks the view as outdated, and wakes the reader of News. The caller must hold r.mu.
-func (r *Run) notify() {
-	r.fresh = true
+func (r *Run) markChanged() {
+	r.hasChanged = true
 
-	if r.over != "" {
+	if r.endReason != "" {
 		return // the channel is closed
 	}
 
@@ -35,17 +35,17 @@ func (r *Run) notify() {
 }
 
 // queueEntry sets the time of a trace entry, and queues the entry for the next view.
-func (r *Run) note(e trace.Entry) {
-	e.At = time.Since(r.began).Truncate(time.Millisecond)
+func (r *Run) queueEntry(e trace.Entry) {
+	e.At = time.Since(r.startTime).Truncate(time.Millisecond)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.entries = append(r.entries, e)
-	r.notify()
+	r.markChanged()
 }
 
 // queueLine queues a log line for the next view. That view may come much later, so lines that the log would drop are
 // dropped here too.
-func (r *Run) print(line live.Line) {
+func (r *Run) queueLine(line live.Line) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -54,33 +54,33 @@ func (r *Run) print(line live.Line) {
 		r.lines = append([]live.Line(nil), r.lines[more:]...)
 	}
 
-	r.notify()
+	r.markChanged()
 }
 
 // reportProgress stores a message about a step that takes time. Messages that differ only in a growing amount make a
 // single entry in the timeline.
-func (r *Run) report(text i18n.Text) {
+func (r *Run) reportProgress(text i18n.Text) {
 	r.mu.Lock()
 	grows := stageOf(text) == stageOf(r.progress)
 	r.progress = text
-	r.notify()
+	r.markChanged()
 	r.mu.Unlock()
 
 	if !grows {
-		r.note(trace.Entry{Kind: trace.Note, Words: stageOf(text)})
+		r.queueEntry(trace.Entry{Kind: trace.Note, Words: stageOf(text)})
 	}
 }
 
 // EntryOf converts an event to an entry for the timeline and for traces. It returns false for events that have no
 // entry.
 func EntryOf(e feed.Event) (trace.Entry, bool) {
-	entry, shown := entryOf(e)
+	entry, shown := convertEvent(e)
 	entry.Text = entry.Words.String()
 	return entry, shown
 }
 
 // convertEvent implements EntryOf, but does not set the Text of the entry.
-func entryOf(e feed.Event) (trace.Entry, bool) {
+func convertEvent(e feed.Event) (trace.Entry, bool) {
 	entry := trace.Entry{Kind: trace.State, Path: e.Path, From: e.From.String(), To: e.To.String(), Words: e.Cause}
 	switch {
 	case e.Path == "":
@@ -145,7 +145,7 @@ func isFailure(e feed.Event) bool {
 
 // appendToTrace appends entries to the trace, and updates the reason for the state of each instance. The reasons of
 // earlier views do not change.
-func (r *Run) learn(entries []trace.Entry) {
+func (r *Run) appendToTrace(entries []trace.Entry) {
 	cloned := false
 	for _, e := range entries {
 		r.trace.Add(e)
@@ -165,10 +165,10 @@ const historyLimit = 5000
 
 // followEvents reads the stream of updates of the deployment. opened receives nil with the first state, or the error
 // that came instead. When the manager exits, the run is over.
-func (r *Run) follow(ctx context.Context, opened chan<- error) {
+func (r *Run) followEvents(ctx context.Context, opened chan<- error) {
 	q := api.EventQuery{Each: true, State: true, History: historyLimit, Output: true, Machines: true}
-	err := client.Follow(ctx, r.c, api.GetEvents, q, func(u api.Update) error {
-		r.take(u)
+	err := client.Follow(ctx, r.client, api.GetEvents, q, func(u api.Update) error {
+		r.handleUpdate(u)
 		if u.State != nil && opened != nil {
 			opened <- nil
 			opened = nil
@@ -186,27 +186,27 @@ func (r *Run) follow(ctx context.Context, opened chan<- error) {
 	}
 
 	reason := i18n.Text("it was taken down from another terminal")
-	if removed, _ := client.Get(ctx, r.c, api.GetExit, api.None{}); !removed {
+	if removed, _ := client.Get(ctx, r.client, api.GetExit, api.None{}); !removed {
 		reason = "its manager ended; F5 connects again"
 		if r.status.Environment != "" {
 			reason = "its manager ended; ^K 3 connects again"
 		}
 	}
 
-	r.end(reason, func() { _ = r.in.Disconnect() }) // the manager is already gone
+	r.finish(reason, func() { _ = r.deployment.Disconnect() }) // the manager is already gone
 }
 
 // handleUpdate stores an update from the manager for the next view.
-func (r *Run) take(u api.Update) {
+func (r *Run) handleUpdate(u api.Update) {
 	switch u.What {
 	case api.StateUpdate:
-		r.setState(r.current().After(u))
+		r.setState(r.currentState().After(u))
 
 	case api.HistoryUpdate:
-		r.prepend(earlierEntries(u.History, r.status.Name))
+		r.prependHistory(earlierEntries(u.History, r.status.Name))
 
 		if u.Text != "" {
-			r.note(trace.Entry{
+			r.queueEntry(trace.Entry{
 				Kind:    trace.Note,
 				Words:   i18n.Textf("earlier events cannot be read: %s", u.Text),
 				Problem: true,
@@ -215,9 +215,9 @@ func (r *Run) take(u api.Update) {
 
 	case api.OutputUpdate:
 		if u.Line != nil {
-			r.print(outputLine(*u.Line))
+			r.queueLine(outputLine(*u.Line))
 		} else {
-			r.note(trace.Entry{
+			r.queueEntry(trace.Entry{
 				Kind:    trace.Note,
 				Words:   i18n.Textf("the output of recipes cannot be followed: %s", u.Text),
 				Problem: true,
@@ -226,21 +226,21 @@ func (r *Run) take(u api.Update) {
 
 	case api.AgentUpdate:
 		for _, l := range u.Agent {
-			r.print(agentLine(l))
+			r.queueLine(agentLine(l))
 		}
 
 	case api.MachinesUpdate:
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.facts = r.withEndpoints(u.Machines)
-		r.notify()
+		r.machines = r.withEndpoints(u.Machines)
+		r.markChanged()
 
 	case feed.Progress:
-		r.report(u.Text)
+		r.reportProgress(u.Text)
 
 	default:
 		if entry, shown := EntryOf(r.withoutKnownFailure(u.Event)); shown {
-			r.note(entry)
+			r.queueEntry(entry)
 		}
 	}
 }
@@ -266,10 +266,10 @@ func (r *Run) setState(v api.View) {
 	defer r.mu.Unlock()
 
 	r.state = v
-	r.notify()
+	r.markChanged()
 
 	select {
-	case r.copied <- struct{}{}:
+	case r.stateChanged <- struct{}{}:
 	default:
 	}
 }
@@ -277,34 +277,34 @@ func (r *Run) setState(v api.View) {
 // awaitState waits until the local copy of the state includes a revision. It gives up if the manager does not answer,
 // which pingManager reports.
 func (r *Run) awaitState(ctx context.Context, revision uint64) {
-	ctx, cancel := context.WithTimeout(ctx, pingEvery)
+	ctx, cancel := context.WithTimeout(ctx, pingInterval)
 	defer cancel()
 
-	for r.current().Revision < revision && ctx.Err() == nil {
+	for r.currentState().Revision < revision && ctx.Err() == nil {
 		select {
-		case <-r.copied:
+		case <-r.stateChanged:
 		case <-ctx.Done():
 		}
 	}
 }
 
 // pingInterval is the pause between two pings of the manager.
-const pingEvery = 2 * time.Second
+const pingInterval = 2 * time.Second
 
 // pingManager keeps recording whether the manager answers, until ctx is cancelled. Subscriptions cannot show that,
 // because they are silent while nothing happens.
-func (r *Run) followManager(ctx context.Context) {
+func (r *Run) pingManager(ctx context.Context) {
 	for {
 		// Only one ping waits for an unresponsive manager. Many would fill the queue of its socket, which then refuses
 		// them.
-		for ask := ctx; errors.Is(client.Post(ask, r.c, api.GetPing, api.None{}), api.ErrUnresponsive); {
+		for ask := ctx; errors.Is(client.Post(ask, r.client, api.GetPing, api.None{}), api.ErrUnresponsive); {
 			r.setSilent(true)
 			ask = api.WithTimeout(ctx, 24*time.Hour)
 		}
 
 		r.setSilent(false)
 
-		if retry.Sleep(ctx, pingEvery) != nil {
+		if retry.Sleep(ctx, pingInterval) != nil {
 			return
 		}
 	}
@@ -313,8 +313,8 @@ func (r *Run) followManager(ctx context.Context) {
 func (r *Run) setSilent(silent bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if silent != r.silent {
-		r.silent = silent
-		r.notify()
+	if silent != r.isManagerSilent {
+		r.isManagerSilent = silent
+		r.markChanged()
 	}
 }

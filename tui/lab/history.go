@@ -10,17 +10,17 @@ import (
 
 // prependHistory begins the trace with the entries from before the deployment was opened. It shifts the times of the
 // queued entries, so that all times count from first.
-func (r *Run) prepend(earlier []trace.Entry, first time.Time) {
+func (r *Run) prependHistory(earlier []trace.Entry, first time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if n := len(earlier); n > 0 {
 		// The clock of another host may be ahead, but the times of a trace must not decrease.
-		shift := max(r.began.Sub(first), earlier[n-1].At).Truncate(time.Millisecond)
+		shift := max(r.startTime.Sub(first), earlier[n-1].At).Truncate(time.Millisecond)
 		for i := range r.entries {
 			r.entries[i].At += shift
 		}
-		r.began = r.began.Add(-shift)
+		r.startTime = r.startTime.Add(-shift)
 		r.entries = append(earlier, r.entries...)
 	}
 }

@@ -31,18 +31,18 @@ import (
 // terminal's event loop waits for the manager. View, Compare, Propose, Accept, Confirm, Do, Break and End may only be
 // called on that loop.
 type Run struct {
-	c        *client.Client
-	in       Deployment
-	status   api.Status // the status when the run was opened
-	began    time.Time
-	cancel   context.CancelFunc
-	work     sync.WaitGroup
-	requests chan func(context.Context) error // from the event loop, executed in order
-	copied   chan struct{}                    // has a value after state was replaced
-	builder  chan struct{}                    // has a value while images are built
-	atEnd    func(func()) (stop func() bool)  // calls a function when the run ends
-	ending   sync.Once
-	session  Saves // nil in an environment
+	client       *client.Client
+	deployment   Deployment
+	status       api.Status // the status when the run was opened
+	startTime    time.Time
+	cancel       context.CancelFunc
+	goroutines   sync.WaitGroup
+	requests     chan func(context.Context) error // from the event loop, executed in order
+	stateChanged chan struct{}                    // has a value after state was replaced
+	buildSlot    chan struct{}                    // has a value while images are built
+	afterEnd     func(func()) (stop func() bool)  // calls a function when the run ends
+	finishOnce   sync.Once
+	session      Saves // nil in an environment
 	// tunnel opens the tunnel to the console on its first call. The tunnel is closed when the run ends.
 	tunnel func() (*client.Tunnel, error)
 	// failedAt has the time of the last failure in the timeline, by path. Only followEvents uses it.
@@ -51,35 +51,35 @@ type Run struct {
 	measuring  atomic.Bool   // see Measure
 	measureNow chan struct{} // has a value after measuring has changed
 
-	mu       sync.Mutex
-	news     chan struct{}
-	over     i18n.Text                  // why the run is over; "" while it is not
-	progress i18n.Text                  // the last message about a step that takes time
-	building bool                       // progress belongs to a build of images
-	builds   map[string]live.BuildState // never changed in place
-	entries  []trace.Entry
-	lines    []live.Line
-	saves    []present.Save
-	facts    map[string]live.Machine
-	usage    api.Usage
-	gate     api.Gate
-	state    api.View
-	question *live.Question // the server's last question
-	silent   bool           // the manager does not answer, so state may be outdated
-	change   Change         // what the environment changed in the model at the last plan
-	fresh    bool           // something has changed since the last View
+	mu              sync.Mutex
+	news            chan struct{}
+	endReason       i18n.Text                  // why the run is over; "" while it is not
+	progress        i18n.Text                  // the last message about a step that takes time
+	isBuilding      bool                       // progress belongs to a build of images
+	builds          map[string]live.BuildState // never changed in place
+	entries         []trace.Entry
+	lines           []live.Line
+	saves           []present.Save
+	machines        map[string]live.Machine
+	usage           api.Usage
+	gate            api.Gate
+	state           api.View
+	question        *live.Question // the server's last question
+	isManagerSilent bool           // the manager does not answer, so state may be outdated
+	change          Change         // what the environment changed in the model at the last plan
+	hasChanged      bool           // something has changed since the last View
 	// unapplied are the upgrades that the saved files need. They are valid as long as the manager has the files of
 	// unappliedTo.
 	unapplied   map[string]message.Upgrade
 	unappliedTo api.App
 
 	// Only the event loop uses these fields.
-	trace     trace.Trace
-	log       live.Log
-	reasons   map[string]i18n.Text
-	view      *live.View
-	behind    bool
-	confirmed string // see Confirm
+	trace         trace.Trace
+	log           live.Log
+	reasons       map[string]i18n.Text
+	view          *live.View
+	isBehind      bool
+	confirmedName string // see Confirm
 }
 
 var _ live.Lab = (*Run)(nil)
@@ -120,46 +120,46 @@ type Deployment struct {
 
 // Open connects to the deployment of an application, and starts its manager if necessary. It changes nothing in the
 // application.
-func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, error) {
+func Open(ctx context.Context, d Deployment, progress func(i18n.Text)) (*Run, error) {
 	r := &Run{
-		c:          in.Client,
-		in:         in,
-		began:      time.Now(),
-		reasons:    map[string]i18n.Text{},
-		news:       make(chan struct{}, 1),
-		requests:   make(chan func(context.Context) error, 256),
-		copied:     make(chan struct{}, 1),
-		failedAt:   map[string]time.Time{},
-		measureNow: make(chan struct{}, 1),
+		client:       d.Client,
+		deployment:   d,
+		startTime:    time.Now(),
+		reasons:      map[string]i18n.Text{},
+		news:         make(chan struct{}, 1),
+		requests:     make(chan func(context.Context) error, 256),
+		stateChanged: make(chan struct{}, 1),
+		failedAt:     map[string]time.Time{},
+		measureNow:   make(chan struct{}, 1),
 	}
 
-	_, err := r.c.Manage(ctx, in.Manager, func(text i18n.Text) {
-		r.report(text)
+	_, err := r.client.Manage(ctx, d.Manager, func(text i18n.Text) {
+		r.reportProgress(text)
 		if progress != nil {
 			progress(text)
 		}
 	})
 
 	if err == nil {
-		r.status, err = r.c.Status(ctx)
+		r.status, err = r.client.Status(ctx)
 	}
 
 	if err != nil {
-		return nil, errors.Join(err, in.Disconnect())
+		return nil, errors.Join(err, d.Disconnect())
 	}
 
-	if in.Changes != nil {
-		r.change = in.Changes()
+	if d.Changes != nil {
+		r.change = d.Changes()
 	}
 
 	following, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	r.cancel = cancel
-	r.builder = make(chan struct{}, 1)
-	r.atEnd = func(f func()) func() bool { return context.AfterFunc(following, f) }
-	r.tunnel = sync.OnceValues(func() (*client.Tunnel, error) { return r.c.OpenTunnel(following) })
+	r.buildSlot = make(chan struct{}, 1)
+	r.afterEnd = func(f func()) func() bool { return context.AfterFunc(following, f) }
+	r.tunnel = sync.OnceValues(func() (*client.Tunnel, error) { return r.client.OpenTunnel(following) })
 
 	opened := make(chan error, 1)
-	r.work.Go(func() { r.follow(following, opened) })
+	r.goroutines.Go(func() { r.followEvents(following, opened) })
 	select {
 	case err = <-opened:
 	case <-ctx.Done():
@@ -169,25 +169,25 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 	if err != nil {
 		cancel()
 		r.Wait()
-		return nil, errors.Join(err, in.Disconnect())
+		return nil, errors.Join(err, d.Disconnect())
 	}
 
-	if in.TrackBuilds != nil {
-		in.TrackBuilds(r.setBuild)
+	if d.TrackBuilds != nil {
+		d.TrackBuilds(r.setBuild)
 	}
 
-	if in.Watch != nil {
-		r.session = in.Watch(following, r.saved)
-		r.work.Go(func() {
+	if d.Watch != nil {
+		r.session = d.Watch(following, r.recordSave)
+		r.goroutines.Go(func() {
 			<-following.Done()
 			r.session.Close()
 		})
 	}
 
-	r.work.Go(func() { r.operate(following) })
-	r.work.Go(func() { r.followManager(following) })
-	r.work.Go(func() { r.followUsage(following) })
-	r.work.Go(func() { r.followClock(following) })
+	r.goroutines.Go(func() { r.runRequests(following) })
+	r.goroutines.Go(func() { r.pingManager(following) })
+	r.goroutines.Go(func() { r.pollUsage(following) })
+	r.goroutines.Go(func() { r.refreshEverySecond(following) })
 
 	return r, nil
 }
@@ -204,24 +204,24 @@ func (r *Run) View() *live.View {
 	r.mu.Lock()
 	entries := r.entries
 	lines := r.lines
-	machines := r.facts
-	fresh := r.fresh
-	pace := r.over
+	machines := r.machines
+	fresh := r.hasChanged
+	pace := r.endReason
 	state := r.state
-	silent := r.silent
+	silent := r.isManagerSilent
 	question := r.question
 	usage := r.usage
 	gate := r.gate
 	builds := r.builds
-	building := r.building
+	building := r.isBuilding
 
 	if fresh || r.view == nil {
-		state.App.Statuses = r.marked(state.App)
+		state.App.Statuses = r.statusesWithUnapplied(state.App)
 	}
 
 	r.entries = nil
 	r.lines = nil
-	r.fresh = false
+	r.hasChanged = false
 	r.mu.Unlock()
 
 	if r.view != nil && !fresh {
@@ -233,7 +233,7 @@ func (r *Run) View() *live.View {
 		state.App.Automation = state.App.Automation.Stored()
 	}
 
-	r.learn(entries)
+	r.appendToTrace(entries)
 
 	for _, l := range lines {
 		r.log.Add(l)
@@ -251,7 +251,7 @@ func (r *Run) View() *live.View {
 		given.Graph = model.NewGraph(nil, nil)
 	}
 	if pace == "" {
-		pace = r.pace(state.App.Statuses)
+		pace = r.paceText(state.App.Statuses)
 	}
 
 	var faults []live.Fault
@@ -268,12 +268,12 @@ func (r *Run) View() *live.View {
 		Barrier:     state.App.Barrier,
 		Usage:       usage,
 		Gate:        gate,
-		CloudServer: r.in.CloudServer,
+		CloudServer: r.deployment.CloudServer,
 		Builds:      builds,
 		Building:    building,
 		Place:       "LAB",
 		Real:        r.status.Recipes == api.Run,
-		Now:         time.Since(r.began),
+		Now:         time.Since(r.startTime),
 		Pace:        pace,
 		App:         given,
 		Statuses:    state.App.Statuses,
@@ -284,7 +284,7 @@ func (r *Run) View() *live.View {
 		Log:         &r.log,
 		Printed:     r.log.End(),
 		Machines:    machines,
-		Behind:      r.behind,
+		Behind:      r.isBehind,
 	}
 
 	return r.view
@@ -292,7 +292,7 @@ func (r *Run) View() *live.View {
 
 // paceText returns what the user is waiting for while machines are created or images are built. Otherwise it says
 // whether the recipes are only simulated.
-func (r *Run) pace(statuses []manager.Status) i18n.Text {
+func (r *Run) paceText(statuses []manager.Status) i18n.Text {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -302,7 +302,7 @@ func (r *Run) pace(statuses []manager.Status) i18n.Text {
 	})
 
 	switch {
-	case (creating || r.building) && r.progress != "":
+	case (creating || r.isBuilding) && r.progress != "":
 		return r.progress
 	case r.status.Recipes == api.Simulated:
 		return "pretended"
@@ -312,7 +312,7 @@ func (r *Run) pace(statuses []manager.Status) i18n.Text {
 }
 
 // currentState returns the local copy of the manager's state.
-func (r *Run) current() api.View {
+func (r *Run) currentState() api.View {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.state
@@ -332,25 +332,25 @@ func (r *Run) Compare(want *model.Application) {
 		want = change(want)
 	}
 
-	app := r.current().App
-	if behind := deployed.Behind(app, withVariablesOf(app.Graph, want)); behind != r.behind {
-		r.behind = behind
+	app := r.currentState().App
+	if behind := deployed.Behind(app, withVariablesOf(app.Graph, want)); behind != r.isBehind {
+		r.isBehind = behind
 		r.view = nil
 	}
 }
 
 // withVariablesOf returns the edited model with the variables of the deployed graph. These variables come from settings
 // and builds, so no model in the editor has them.
-func withVariablesOf(has *model.Graph, text *model.Application) *model.Application {
-	if has == nil || text.Graph == nil {
-		return text
+func withVariablesOf(deployedGraph *model.Graph, edited *model.Application) *model.Application {
+	if deployedGraph == nil || edited.Graph == nil {
+		return edited
 	}
 
 	var policies map[string]model.Policy
-	for name, p := range has.Policies() {
-		if own := text.Graph.Policy(name); p.Variables != "" && own.Variables == "" {
+	for name, p := range deployedGraph.Policies() {
+		if own := edited.Graph.Policy(name); p.Variables != "" && own.Variables == "" {
 			if policies == nil {
-				policies = maps.Collect(maps.All(text.Graph.Policies()))
+				policies = maps.Collect(maps.All(edited.Graph.Policies()))
 			}
 			own.Variables = p.Variables
 			policies[name] = own
@@ -358,35 +358,35 @@ func withVariablesOf(has *model.Graph, text *model.Application) *model.Applicati
 	}
 
 	if policies == nil {
-		return text
+		return edited
 	}
 
-	with := *text
-	with.Graph = text.Graph.WithPolicies(policies)
+	with := *edited
+	with.Graph = edited.Graph.WithPolicies(policies)
 	return &with
 }
 
 // Confirm sets the name of the environment that the next calls of Do, Break, Resolve and End send as confirmation.
-func (r *Run) Confirm(typed string) { r.confirmed = typed }
+func (r *Run) Confirm(typed string) { r.confirmedName = typed }
 
 // Do adds an operation to the timeline, and sends it to the manager in the background.
 func (r *Run) Do(op manager.Op) {
-	r.note(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
-	r.request(operation.Text(op), func(ctx context.Context) error { return r.c.Operate(ctx, op) })
+	r.queueEntry(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
+	r.enqueueRequest(operation.Text(op), func(ctx context.Context) error { return r.client.Operate(ctx, op) })
 }
 
 // Break injects a fault in the background, and always returns nil. The fault appears in the timeline when it has
 // happened, see handleUpdate.
 func (r *Run) Break(f fault.Fault) error {
-	r.request(fault.Words(f), func(ctx context.Context) error {
-		return client.Post(ctx, r.c, api.PostFault, api.FaultRequest{Fault: f.Fault()})
+	r.enqueueRequest(fault.Words(f), func(ctx context.Context) error {
+		return client.Post(ctx, r.client, api.PostFault, api.FaultRequest{Fault: f.Fault()})
 	})
 	return nil
 }
 
 // Externals returns what the application imports from others.
 func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
-	all, err := client.Get(ctx, r.c, api.GetExternals, api.None{})
+	all, err := client.Get(ctx, r.client, api.GetExternals, api.None{})
 	list := make([]live.External, len(all))
 	for i, e := range all {
 		list[i] = live.External{Prefix: e.Prefix, Bound: e.Bound, Others: e.Others}
@@ -397,15 +397,15 @@ func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
 
 // enqueueRequest queues do to run after the earlier requests. If the server wants a confirmation, the next view has a
 // question. If the queue is full, the request is refused in the timeline.
-func (r *Run) request(words i18n.Text, do func(context.Context) error) {
-	confirmed := r.confirmed
+func (r *Run) enqueueRequest(words i18n.Text, do func(context.Context) error) {
+	confirmed := r.confirmedName
 	send := func(ctx context.Context) error {
 		err := do(api.WithConfirmation(ctx, confirmed))
 		if errors.Is(err, api.ErrConfirm) {
-			r.ask(&live.Question{
+			r.setQuestion(&live.Question{
 				Words: words,
 				Name:  api.Arg(err, "environment"),
-				Retry: func() { r.request(words, do) },
+				Retry: func() { r.enqueueRequest(words, do) },
 			})
 		}
 
@@ -415,7 +415,7 @@ func (r *Run) request(words i18n.Text, do func(context.Context) error) {
 	select {
 	case r.requests <- send:
 	default:
-		r.note(trace.Entry{
+		r.queueEntry(trace.Entry{
 			Kind:    trace.Operation,
 			Words:   i18n.Textf("%s: refused, too much waits already", words),
 			Problem: true,
@@ -424,20 +424,20 @@ func (r *Run) request(words i18n.Text, do func(context.Context) error) {
 }
 
 // setQuestion stores a question for the next view.
-func (r *Run) ask(q *live.Question) {
+func (r *Run) setQuestion(q *live.Question) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.question = q
-	r.notify()
+	r.markChanged()
 }
 
 // runRequests executes the queued requests one after another, and adds their errors to the timeline.
-func (r *Run) operate(ctx context.Context) {
+func (r *Run) runRequests(ctx context.Context) {
 	for {
 		select {
 		case do := <-r.requests:
 			if err := do(ctx); err != nil && ctx.Err() == nil {
-				r.note(trace.Entry{Kind: trace.Operation, Words: i18n.Textf("refused: %s", err), Problem: true})
+				r.queueEntry(trace.Entry{Kind: trace.Operation, Words: i18n.Textf("refused: %s", err), Problem: true})
 			}
 		case <-ctx.Done():
 			return
@@ -449,23 +449,23 @@ func (r *Run) operate(ctx context.Context) {
 func (r *Run) Shell(path string) (*exec.Cmd, error) {
 	view := r.View()
 	machine := view.MachineOf(path)
-	if status, there := r.current().App.Status(machine); !there || !status.Machine || status.Gen == 0 {
+	if status, there := r.currentState().App.Status(machine); !there || !status.Machine || status.Gen == 0 {
 		return nil, i18n.Errorf(i18n.Textf("%s is no machine that runs", cmp.Or(machine, path)))
 	}
 
 	verb, path := view.ShellOf(path)
-	command := slices.Concat(r.in.Shell[:1], []string{verb}, r.in.Shell[2:], []string{path})
+	command := slices.Concat(r.deployment.Shell[:1], []string{verb}, r.deployment.Shell[2:], []string{path})
 	return exec.Command(command[0], command[1:]...), nil // no context, because it runs until the user leaves it
 }
 
 // End returns the work that removes the deployment and ends the run.
 func (r *Run) End() live.Work {
-	confirmed := r.confirmed
+	confirmed := r.confirmedName
 	return func(ctx context.Context, progress func(i18n.Text)) (err error) {
 		var removal api.Removal
-		r.end("it was taken down", func() {
-			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, progress)
-			err = errors.Join(err, r.in.Disconnect())
+		r.finish("it was taken down", func() {
+			removal, err = r.client.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, progress)
+			err = errors.Join(err, r.deployment.Disconnect())
 		})
 
 		if err == nil && removal.Unclean != nil {
@@ -479,28 +479,28 @@ func (r *Run) End() live.Work {
 // Leave returns the work that disconnects from the deployment, which keeps running.
 func (r *Run) Leave() live.Work {
 	return func(context.Context, func(i18n.Text)) (err error) {
-		r.end("it was left", func() { err = r.in.Disconnect() })
+		r.finish("it was left", func() { err = r.deployment.Disconnect() })
 		return err
 	}
 }
 
 // finish calls cleanup, stops the goroutines of the run, and closes the channel of News. Only the first call has an
 // effect; later callers wait for it.
-func (r *Run) end(reason i18n.Text, last func()) {
-	r.ending.Do(func() {
-		last()
+func (r *Run) finish(reason i18n.Text, cleanup func()) {
+	r.finishOnce.Do(func() {
+		cleanup()
 		r.cancel()
 
 		r.mu.Lock()
-		r.over = reason
-		r.fresh = true
+		r.endReason = reason
+		r.hasChanged = true
 		close(r.news)
 		r.mu.Unlock()
 	})
 }
 
 // Wait waits for the goroutines that follow the deployment. They return after the run has ended.
-func (r *Run) Wait() { r.work.Wait() }
+func (r *Run) Wait() { r.goroutines.Wait() }
 
 // News returns a channel that has a value when there is a new view. It is closed when the run ends.
 func (r *Run) News() <-chan struct{} { return r.news }

@@ -36,7 +36,7 @@ func TestStatesAreUnknownWhileTheManagerIsSilent(t *testing.T) {
 func TestRequestsHaveTheTypedName(t *testing.T) {
 	var names []string
 	r := &Run{news: make(chan struct{}, 1), requests: make(chan func(context.Context) error, 1)}
-	r.c = &client.Client{Transport: func(ctx context.Context, _ client.Request, _ client.Take) error {
+	r.client = &client.Client{Transport: func(ctx context.Context, _ client.Request, _ client.Take) error {
 		names = append(names, api.CallerOf(ctx).Confirmed)
 		if api.CallerOf(ctx).Confirmed == "" {
 			return api.ErrConfirm.With("environment", "prod")

@@ -17,7 +17,7 @@ func outputLine(l api.LogLine) live.Line {
 }
 
 func agentLine(l api.AgentLine) live.Line {
-	line := lineOf(l.Path, l.Text)
+	line := parseAgentLine(l.Path, l.Text)
 	if !l.Time.IsZero() {
 		line.Time = l.Time.Local()
 	}
@@ -26,7 +26,7 @@ func agentLine(l api.AgentLine) live.Line {
 
 // parseAgentLine converts a line of an agent's log, of the form time=... level=... msg=..., into a line that begins
 // with the message. A line about an instance is attributed to that instance. Any other text stays unchanged.
-func lineOf(machine, text string) live.Line {
+func parseAgentLine(machine, text string) live.Line {
 	l := live.Line{Time: time.Now(), Path: machine, Source: live.AgentSource, Text: text}
 
 	if !strings.HasPrefix(text, "time=") {
@@ -37,7 +37,7 @@ func lineOf(machine, text string) live.Line {
 	rest := ""
 	for text != "" {
 		var name, value string
-		name, value, text = field(text)
+		name, value, text = cutField(text)
 		if name == "" {
 			return l // the text only looks like a structured line
 		}
@@ -72,7 +72,7 @@ func lineOf(machine, text string) live.Line {
 
 // cutField cuts the first name=value pair off a text. A value with spaces is in quotes. The name is "" if the text does
 // not begin with a pair.
-func field(text string) (name, value, rest string) {
+func cutField(text string) (name, value, rest string) {
 	name, after, found := strings.Cut(text, "=")
 	if !found || strings.Contains(name, " ") {
 		return "", "", ""

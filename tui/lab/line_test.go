@@ -30,7 +30,7 @@ func TestLineOf(t *testing.T) {
 		{"time=soon, they say", "/app1", "time=soon, they say", false},
 		{"", "/app1", "", false},
 	} {
-		l := lineOf("/app1", tt.text)
+		l := parseAgentLine("/app1", tt.text)
 		if l.Path != tt.path || l.Text != tt.want || l.Bad != tt.bad {
 			t.Errorf("%s: %+v", tt.text, l)
 		}

@@ -8,12 +8,12 @@ import (
 
 // progressAmountPattern matches the amount at the end of a progress message of an older manager, which sends formatted
 // texts.
-var growing = regexp.MustCompile(`:? *\d+( of \d+)? *(%|MB)$`)
+var progressAmountPattern = regexp.MustCompile(`:? *\d+( of \d+)? *(%|MB)$`)
 
 // stageOf returns a progress message without its amount.
 func stageOf(text i18n.Text) i18n.Text {
 	if finished := text.String(); text == i18n.Raw(finished) {
-		return i18n.Raw(growing.ReplaceAllString(finished, ""))
+		return i18n.Raw(progressAmountPattern.ReplaceAllString(finished, ""))
 	}
 	return text.Stage()
 }

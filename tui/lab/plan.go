@@ -30,8 +30,8 @@ func (r *Run) ProposeAtOnce(*model.Application) func(context.Context) (live.Plan
 // files.
 func (r *Run) proposeSaved(q api.PlanQuery) func(context.Context) (live.Plan, error) {
 	return func(ctx context.Context) (live.Plan, error) {
-		if r.in.Changes != nil {
-			change := r.in.Changes()
+		if r.deployment.Changes != nil {
+			change := r.deployment.Changes()
 			r.mu.Lock()
 			r.change = change
 			r.mu.Unlock()
@@ -52,17 +52,17 @@ func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
 		return live.Plan{}, err
 	}
 
-	plan := r.planOf(p, q)
-	r.rehearse(ctx, p, &plan, q.Back && !plan.Ordered)
+	plan := r.toLivePlan(p, q)
+	r.addRehearsal(ctx, p, &plan, q.Back && !plan.Ordered)
 	return plan, nil
 }
 
 // addRehearsal adds the result of a simulation to a plan. Errors are ignored, because the plan does not depend on it.
 // If quick is set, only the effect on HTTP clients is simulated.
-func (r *Run) rehearse(ctx context.Context, p api.Plan, plan *live.Plan, quick bool) {
+func (r *Run) addRehearsal(ctx context.Context, p api.Plan, plan *live.Plan, quick bool) {
 	if query, wanted := p.RehearsalIn(r.status.Environment); wanted && p.Blocked() == nil {
 		query.Quick = query.Quick || quick
-		if rehearsal, err := client.Get(ctx, r.c, api.GetRehearsal, query); err == nil {
+		if rehearsal, err := client.Get(ctx, r.client, api.GetRehearsal, query); err == nil {
 			plan.SetRehearsal(rehearsal)
 		}
 	}
@@ -71,37 +71,37 @@ func (r *Run) rehearse(ctx context.Context, p api.Plan, plan *live.Plan, quick b
 // buildAndPlan builds the images and returns the plan for a query. A rollback needs no build, because its release has
 // the images.
 func (r *Run) buildAndPlan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
-	if r.in.PlanBack != nil && q.Back {
-		return r.in.PlanBack(ctx, q, r.report)
+	if r.deployment.PlanBack != nil && q.Back {
+		return r.deployment.PlanBack(ctx, q, r.reportProgress)
 	}
 
-	if r.in.Build != nil && !q.Back {
-		if err := r.build(ctx); err != nil {
+	if r.deployment.Build != nil && !q.Back {
+		if err := r.buildImages(ctx); err != nil {
 			return api.Plan{}, err
 		}
 	}
 
-	return client.Get(ctx, r.c, api.GetPlan, q)
+	return client.Get(ctx, r.client, api.GetPlan, q)
 }
 
 // buildImages builds or pulls the images. Builds run one at a time, because an older build must not replace the result
 // of a newer one.
-func (r *Run) build(ctx context.Context) error {
+func (r *Run) buildImages(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer r.atEnd(cancel)()
+	defer r.afterEnd(cancel)()
 
 	select {
-	case r.builder <- struct{}{}:
-		defer func() { <-r.builder }()
+	case r.buildSlot <- struct{}{}:
+		defer func() { <-r.buildSlot }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 
 	defer r.setBuilding(false)
 
-	return r.in.Build(ctx, func(text i18n.Text) {
-		r.report(text.Mask(strings.TrimSpace))
+	return r.deployment.Build(ctx, func(text i18n.Text) {
+		r.reportProgress(text.Mask(strings.TrimSpace))
 		r.setBuilding(true)
 	})
 }
@@ -109,18 +109,18 @@ func (r *Run) build(ctx context.Context) error {
 func (r *Run) setBuilding(building bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.building != building {
-		r.building = building
-		r.notify()
+	if r.isBuilding != building {
+		r.isBuilding = building
+		r.markChanged()
 	}
 }
 
 // shareKeys sends the manager the keys with which it decrypts the sealed values of a plan.
 func (r *Run) shareKeys(ctx context.Context, p api.Plan) error {
-	if r.in.ShareKeys == nil {
+	if r.deployment.ShareKeys == nil {
 		return nil
 	}
-	return r.in.ShareKeys(ctx, p.Missing)
+	return r.deployment.ShareKeys(ctx, p.Missing)
 }
 
 // proposal is a plan with the query that it answers.
@@ -130,7 +130,7 @@ type proposal struct {
 }
 
 // toLivePlan converts a plan for the terminal. It returns the zero plan if there is nothing to do.
-func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
+func (r *Run) toLivePlan(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
 		Steps:     p.Lines,
 		Doable:    p.Doable,
@@ -169,7 +169,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 
 	if p.RestartsManager() {
 		plan.Restart = func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
-			return r.restart(ctx, proposal{p, q}, progress)
+			return r.reopen(ctx, proposal{p, q}, progress)
 		}
 	}
 
@@ -177,8 +177,8 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 }
 
 // reopen opens the deployment again, with the manager that a plan needs. The caller must have left the run before.
-func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text)) (live.Lab, error) {
-	q := r.in.Manager
+func (r *Run) reopen(ctx context.Context, p proposal, progress func(i18n.Text)) (live.Lab, error) {
+	q := r.deployment.Manager
 	q.Keep = false
 	q.Known = p.query.Back
 	q.Back = p.query.Back
@@ -188,7 +188,7 @@ func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text))
 	q.FreePorts = p.query.FreePorts
 	q.Release = p.query.Release
 
-	next, err := r.in.Reopen(ctx, q, progress)
+	next, err := r.deployment.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan
 	}
@@ -205,20 +205,20 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			return err
 		}
 
-		if r.in.Restore != nil && p.query.Back {
-			if err := r.in.Restore(ctx, p.Plan, progress); err != nil {
+		if r.deployment.Restore != nil && p.query.Back {
+			if err := r.deployment.Restore(ctx, p.Plan, progress); err != nil {
 				return err
 			}
 		}
 
-		if r.in.Push != nil && !p.query.Back {
-			if err := r.in.Push(ctx, progress); err != nil {
+		if r.deployment.Push != nil && !p.query.Back {
+			if err := r.deployment.Push(ctx, progress); err != nil {
 				return err
 			}
 		}
 
 		if p.RestartsManager() {
-			if err := r.c.AwaitAgents(ctx, progress); err != nil {
+			if err := r.client.AwaitAgents(ctx, progress); err != nil {
 				return err
 			}
 		}
@@ -232,7 +232,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 
 		progress(i18n.Textf("doing %s", accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, planline.Line.IsStep))]))
 
-		revision, err := r.c.Apply(ctx, q, progress)
+		revision, err := r.client.Apply(ctx, q, progress)
 		if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan
 		}

@@ -45,7 +45,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			return err
 		}
 
-		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+		r := &Run{client: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
 			if q, ok := r.Parameters.(*api.ApplyRequest); ok {
 				return approve(q.Approval)
 			} else if r.Endpoint != api.GetPlan.Endpoint && r.Endpoint != api.GetRehearsal.Endpoint { // both only read
@@ -55,7 +55,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			return take(text)
 		}}}
 
-		r.in.Reopen = func(_ context.Context, q api.ManagerRequest, _ func(i18n.Text)) (live.Lab, error) {
+		r.deployment.Reopen = func(_ context.Context, q api.ManagerRequest, _ func(i18n.Text)) (live.Lab, error) {
 			return nil, approve(q.Approval)
 		}
 
@@ -92,7 +92,8 @@ func TestRefusedPlanHasNoStep(t *testing.T) {
 
 	p.Retargeted = true
 
-	if plan := new(Run).planOf(p, api.PlanQuery{}); plan.Doable != 0 || plan.Restart != nil || len(plan.Steps) != 2 {
+	if plan := new(Run).toLivePlan(p, api.PlanQuery{}); plan.Doable != 0 ||
+		plan.Restart != nil || len(plan.Steps) != 2 {
 		t.Errorf("%+v", plan)
 	}
 }
@@ -100,7 +101,7 @@ func TestRefusedPlanHasNoStep(t *testing.T) {
 // A conflict has no step. The plan that applies it at once is rehearsed also in a lab, and no job waits for its end.
 func TestConflictThenAtOnce(t *testing.T) {
 	var applied api.ApplyRequest
-	r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+	r := &Run{client: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
 		var answer any = api.Rehearsal{Phases: []api.RehearsedPhase{{Number: 1}}}
 		switch q := r.Parameters.(type) {
 		case *api.ApplyRequest:

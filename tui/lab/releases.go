@@ -12,9 +12,9 @@ var _ live.Versioned = (*Run)(nil)
 
 // Releases returns the releases that the deployment keeps.
 func (r *Run) Releases(ctx context.Context) ([]api.Release, error) {
-	list, err := client.Get(ctx, r.c, api.GetReleases, api.None{})
-	if r.in.NameSources != nil {
-		r.in.NameSources(ctx, list)
+	list, err := client.Get(ctx, r.client, api.GetReleases, api.None{})
+	if r.deployment.NameSources != nil {
+		r.deployment.NameSources(ctx, list)
 	}
 	return list, err
 }
@@ -30,17 +30,18 @@ func (r *Run) Diff(ctx context.Context, release int) (api.Diff, error) {
 		q.Digest = p.Digest
 	}
 
-	return client.Get(ctx, r.c, api.GetDiff, q)
+	return client.Get(ctx, r.client, api.GetDiff, q)
 }
 
 // IsBehind reports whether the saved files are known to differ from the last release. It neither builds nor changes
 // anything.
 func (r *Run) IsBehind(ctx context.Context) bool {
-	p, err := client.Get(ctx, r.c, api.GetPlan, api.PlanQuery{Restart: true, Live: true})
+	p, err := client.Get(ctx, r.client, api.GetPlan, api.PlanQuery{Restart: true, Live: true})
 	if api.Arg(err, api.ArgUnbuilt) != "" || (err == nil && !p.Same && !p.Empty) {
 		return true
 	}
 
-	list, _ := client.Get(ctx, r.c, api.GetReleases, api.None{}) // an older manager has no releases
-	return len(list) > 0 && r.in.SourceDiffers != nil && r.in.SourceDiffers(ctx, list[len(list)-1].Origin)
+	list, _ := client.Get(ctx, r.client, api.GetReleases, api.None{}) // an older manager has no releases
+	return len(list) > 0 && r.deployment.SourceDiffers != nil &&
+		r.deployment.SourceDiffers(ctx, list[len(list)-1].Origin)
 }

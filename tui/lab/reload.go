@@ -24,14 +24,14 @@ func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
 	}
 
 	r.setUnapplied(upgradesOf(p))
-	reload := r.planOf(p, q)
+	reload := r.toLivePlan(p, q)
 	reload.Same = p.Same
 	reload.Undeploys = slices.ContainsFunc(p.Steps, func(s api.Step) bool {
 		return s.Loss != "" || (s.Destroy && s.Do != plan.Stop.String() && upgradeOf(s) == message.UpToDate)
 	})
 
 	if p.Destroys > 0 {
-		r.rehearse(ctx, p, &reload, true)
+		r.addRehearsal(ctx, p, &reload, true)
 	}
 
 	return reload, nil
@@ -73,13 +73,13 @@ func (r *Run) setUnapplied(upgrades map[string]message.Upgrade) {
 
 	r.unapplied = upgrades
 	r.unappliedTo = r.state.App
-	r.notify()
+	r.markChanged()
 }
 
 // statusesWithUnapplied returns the statuses of an application, marked with the upgrades for saved files that the
 // manager does not have yet. It discards the marks once the manager has other files, even from another client. The
 // caller must hold r.mu.
-func (r *Run) marked(app api.App) []manager.Status {
+func (r *Run) statusesWithUnapplied(app api.App) []manager.Status {
 	before := r.unappliedTo
 	if len(r.unapplied) > 0 && (app.Graph != before.Graph || !reflect.DeepEqual(app.Recipes, before.Recipes)) {
 		r.unapplied = nil
@@ -99,14 +99,14 @@ func (r *Run) marked(app api.App) []manager.Status {
 
 // refreshEverySecond renews the view each second while it shows a duration, or the time until the next attempt or
 // stage.
-func (r *Run) followClock(ctx context.Context) {
+func (r *Run) refreshEverySecond(ctx context.Context) {
 	timed := func(s manager.Status) bool {
 		return s.State.Transitive() || (s.Failure != nil && !s.Failure.Next.IsZero())
 	}
 	for retry.Sleep(ctx, time.Second) == nil {
 		r.mu.Lock()
 		if slices.ContainsFunc(r.state.App.Statuses, timed) || !r.state.App.Rollout.Until.IsZero() {
-			r.notify()
+			r.markChanged()
 		}
 		r.mu.Unlock()
 	}

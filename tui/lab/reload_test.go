@@ -41,7 +41,7 @@ func TestFailureIsNotedOnce(t *testing.T) {
 	state := lifecycle.Starting
 	changes := func(to lifecycle.State, failedAt int64) {
 		f := &lifecycle.Failure{Time: time.Unix(failedAt, 0), Operation: "start", Message: "exit 1"}
-		r.take(api.Update{Event: feed.Event{Path: "/vm/web", From: state, To: to, Failure: f}})
+		r.handleUpdate(api.Update{Event: feed.Event{Path: "/vm/web", From: state, To: to, Failure: f}})
 		state = to
 	}
 
@@ -64,7 +64,7 @@ func TestFailureIsNotedOnce(t *testing.T) {
 // A save restarts without a question, unless that can lose data. The question begins with what visitors will see.
 func TestReloadAsksBeforeALoss(t *testing.T) {
 	for _, loss := range []string{"", "another database"} {
-		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+		r := &Run{client: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
 			text, _ := json.Marshal(api.Plan{
 				Doable: 1, Destroys: 1,
 				Steps: []api.Step{{Do: "restart", Destroy: true, Loss: i18n.Raw(loss)}},

@@ -21,9 +21,9 @@ type Saves interface {
 var _ live.Saver = (*Run)(nil)
 
 // recordSave reports the outcome of a save, and queues it for FollowSaves.
-func (r *Run) saved(s present.Save) {
+func (r *Run) recordSave(s present.Save) {
 	if !s.Rebuild {
-		r.report(s.Line().MapRaw(sanitize.Plain))
+		r.reportProgress(s.Line().MapRaw(sanitize.Plain))
 	}
 
 	r.mu.Lock()
@@ -31,7 +31,7 @@ func (r *Run) saved(s present.Save) {
 
 	const limit = 100 // they are not collected while another application is shown
 	r.saves = append(slices.Clip(r.saves[max(0, len(r.saves)-limit):]), s)
-	r.notify()
+	r.markChanged()
 }
 
 // FollowSaves implements live.Saver. It resumes or pauses the copying of saves, and returns the saves that were handled

@@ -16,8 +16,8 @@ var _ live.Meter = (*Run)(nil)
 
 // measureInterval is the pause between two measurements, and measureTimeout is how long one may take.
 const (
-	measureEvery = 2 * time.Second
-	measureLimit = 5 * time.Second
+	measureInterval = 2 * time.Second
+	measureTimeout  = 5 * time.Second
 )
 
 // Measure implements live.Meter. It starts or stops the polling of resource usage. It may only be called on the event
@@ -32,7 +32,7 @@ func (r *Run) Measure(on bool) {
 }
 
 // pollUsage fetches the resource usage and the measurements of a gate while the user looks at them.
-func (r *Run) followUsage(ctx context.Context) {
+func (r *Run) pollUsage(ctx context.Context) {
 	for next := (<-chan time.Time)(nil); ; {
 		select {
 		case <-ctx.Done():
@@ -45,13 +45,13 @@ func (r *Run) followUsage(ctx context.Context) {
 		var gate api.Gate
 		next = nil
 		if r.measuring.Load() {
-			limited, cancel := context.WithTimeout(ctx, measureLimit)
-			usage, _ = r.c.Usage(limited) // after an error the usage is unknown; pingManager reports why
-			if r.current().App.Rollout.Stage != "" {
-				gate, _ = client.Get(limited, r.c, api.GetGate, api.None{})
+			limited, cancel := context.WithTimeout(ctx, measureTimeout)
+			usage, _ = r.client.Usage(limited) // after an error the usage is unknown; pingManager reports why
+			if r.currentState().App.Rollout.Stage != "" {
+				gate, _ = client.Get(limited, r.client, api.GetGate, api.None{})
 			}
 			cancel()
-			next = time.After(measureEvery)
+			next = time.After(measureInterval)
 		}
 
 		r.setUsage(usage, gate)
@@ -64,7 +64,7 @@ func (r *Run) setUsage(usage api.Usage, gate api.Gate) {
 	if (len(usage)+len(r.usage) > 0 && !reflect.DeepEqual(usage, r.usage)) || !reflect.DeepEqual(gate, r.gate) {
 		r.usage = usage
 		r.gate = gate
-		r.notify()
+		r.markChanged()
 	}
 }
 
@@ -76,7 +76,7 @@ func (r *Run) setBuild(component string, s live.BuildState) {
 	maps.Copy(builds, r.builds)
 	r.builds = builds
 	builds[component] = s
-	r.notify()
+	r.markChanged()
 }
 
 // withEndpoints adds the endpoints that an older manager of a lab leaves out. It modifies machines in place, and
