@@ -163,7 +163,7 @@ func (r *Run) toLivePlan(p api.Plan, q api.PlanQuery) live.Plan {
 	if first, ok := present.ManagerStep(p); ok {
 		plan.Steps = slices.Concat([]planline.Line{first}, plan.Steps)
 		plan.Doable = p.Doable + 1
-	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // a running rollout needs no step
+	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // no step is needed
 		return live.Plan{}
 	}
 

@@ -46,7 +46,7 @@ type options struct {
 	// outdatedReason says why the model lacks changes of its project. See projects.WarnIfOutdated.
 	outdatedReason                       i18n.Text
 	planOnly                             bool
-	diff                                 bool // with planOnly: print only the steps, and return ErrProblems if there are any
+	diff                                 bool // with planOnly: print only the steps, and fail if there are any
 	showFaults                           bool // plans also show what a fault during them would do
 	atOnce                               bool // see cli.AtOnceHelp
 	freePorts                            bool // see freePortsHelp
