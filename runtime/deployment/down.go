@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
@@ -183,31 +184,25 @@ func (f Record) isGone() bool {
 	return true
 }
 
-// waitLock locks a deployment when its manager has ended. It returns nil if the folder is gone by then.
+// waitLock locks a deployment once its manager has exited. It returns a nil unlock if the folder is gone by then.
 func waitLock(ctx context.Context, f Record, timeout time.Duration) (unlock func(), err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-
-	for {
+	isLockedOrGone := retry.Poll(ctx, 50*time.Millisecond, func() bool {
 		if f.isGone() {
-			return nil, nil
+			return true
 		}
 
-		if _, err = os.Stat(f.Dir); err == nil { // otherwise it is being removed
+		if _, err = os.Stat(f.Dir); err == nil { // Otherwise, the folder is being removed.
 			unlock, err = lock(f.path(lockFile))
 		}
 
-		if err == nil {
-			return unlock, nil
-		}
-
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil, i18n.Errorf("take the deployment of %s: %w", f.Source, err)
-		}
+		return err == nil
+	})
+	if !isLockedOrGone {
+		return nil, i18n.Errorf("take the deployment of %s: %w", f.Source, err)
 	}
+
+	return unlock, nil
 }

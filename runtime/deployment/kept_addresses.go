@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/target"
@@ -49,7 +50,7 @@ func (s *Running) releaseAddresses(ctx context.Context) {
 
 	wanted := func(k target.Key) bool { return s.wantedPaths().has(k) } // the model may change during a request
 	var done wantedPaths
-	for pause := checkEvery; target.Pause(ctx, pause) == nil; {
+	for pause := checkEvery; retry.Sleep(ctx, pause) == nil; {
 		f := s.Current()
 
 		now := s.wantedPaths()

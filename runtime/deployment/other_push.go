@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // pushPatience is how long a push waits for a rollout in which nothing happens. After that it takes over, because it
@@ -108,5 +108,5 @@ func (s *Running) AwaitOtherPush(ctx context.Context) error {
 		return nil
 	}
 
-	return target.Pause(ctx, pushHandover)
+	return retry.Sleep(ctx, pushHandover)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -65,7 +66,7 @@ func (s *Running) keepLabels(ctx context.Context) {
 
 		failed = err != nil
 
-		if target.Pause(ctx, pause) != nil {
+		if retry.Sleep(ctx, pause) != nil {
 			return
 		}
 	}

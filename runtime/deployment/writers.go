@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -58,7 +59,7 @@ func (s *Running) watchWriters(ctx context.Context) {
 	ctx, cancel := s.untilEnd(ctx)
 	defer cancel()
 
-	for target.Pause(ctx, writersPause) == nil {
+	for retry.Sleep(ctx, writersPause) == nil {
 		for _, app := range s.each() {
 			if alarm, err := app.findSecondCopy(ctx, ""); err == nil {
 				app.writerAlarm.Store(&alarm)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -58,7 +59,7 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 		case over:
 			return stillThere(left[0], limits.Deleting)
 		case again || err != nil:
-			if err := target.Pause(ctx, removePause); err != nil {
+			if err := retry.Sleep(ctx, removePause); err != nil {
 				return err
 			}
 		}
@@ -87,7 +88,7 @@ func RemoveLeftover(ctx context.Context, c target.Cleaner, properties map[string
 			return stillThere(l, limits.Deleting)
 		}
 
-		if err := target.Pause(ctx, removePause); err != nil {
+		if err := retry.Sleep(ctx, removePause); err != nil {
 			return err
 		}
 	}

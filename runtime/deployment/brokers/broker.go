@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/bus"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // broker is one broker of a deployment while a manager runs.
@@ -164,7 +164,7 @@ func (b *broker) restart(ctx context.Context) error {
 	const tries = 5
 	for n := 1; b.run == nil; n++ {
 		p, err := b.driver.Start(ctx, b.spec)
-		if err != nil && (n == tries || target.Pause(ctx, time.Second) != nil) {
+		if err != nil && (n == tries || retry.Sleep(ctx, time.Second) != nil) {
 			return err
 		}
 		b.run = p

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -115,22 +116,17 @@ func (s *Set) Await(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-
-	for {
-		st := s.manager.Bus().State()
-		if st.Status == bus.Ready {
-			return nil
-		}
-
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			reason := cmp.Or(i18n.Raw(st.Reason), st.Status.Label())
-			return i18n.Errorf("the broker cannot be used, so nobody can ask the agents (%s)", reason)
-		}
+	var st bus.State
+	isReady := retry.Poll(ctx, 20*time.Millisecond, func() bool {
+		st = s.manager.Bus().State()
+		return st.Status == bus.Ready
+	})
+	if !isReady {
+		reason := cmp.Or(i18n.Raw(st.Reason), st.Status.Label())
+		return i18n.Errorf("the broker cannot be used, so nobody can ask the agents (%s)", reason)
 	}
+
+	return nil
 }
 
 // moveAgents moves the manager and all agents to the next broker. It returns early if the rest may take long.

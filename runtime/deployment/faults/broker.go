@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/fault"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // stopBroker ends the broker, unless the fault only starts it again.
@@ -68,7 +68,7 @@ func (s *Injector) startLater(away time.Duration) {
 	ctx, stay := context.WithCancel(context.Background()) // lasts as long as the fault
 	s.stopRestart = stay
 	s.work.Go(func() {
-		if target.Pause(ctx, away) != nil {
+		if retry.Sleep(ctx, away) != nil {
 			return
 		}
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -331,7 +332,7 @@ func over(ctx context.Context, m Machine) error {
 			return err
 		}
 
-		if err := target.Pause(ctx, 20*time.Millisecond); err != nil {
+		if err := retry.Sleep(ctx, 20*time.Millisecond); err != nil {
 			return i18n.Errorf("its agent still finishes what it does: %w", err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -76,9 +77,9 @@ func (c *slowdown) start() {
 		defer close(c.done)
 
 		rest := time.Duration(float64(turn) * (c.factor - 1))
-		for target.Pause(ctx, turn) == nil {
+		for retry.Sleep(ctx, turn) == nil {
 			if inject(ctx, c.machine, target.Suspend) == nil { // otherwise it is gone, or has no processes
-				_ = target.Pause(ctx, rest) // the end is noticed in the loop condition
+				_ = retry.Sleep(ctx, rest) // the end is noticed in the loop condition
 			}
 			_ = inject(context.WithoutCancel(ctx), c.machine, target.Resume) // see above
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -80,14 +81,14 @@ func (s Scheduler) Run(ctx context.Context) {
 
 	work.Go(func() { s.sendAlerts(ctx) })
 
-	for target.Pause(ctx, backupPollInterval) == nil {
+	for retry.Sleep(ctx, backupPollInterval) == nil {
 		if !s.isDue(ctx, settings, time.Now()) {
 			continue
 		}
 
 		if err := s.backUp(ctx, false, func(i18n.Text) {}); err != nil {
 			s.Log.Warn("back up the data", "error", err)
-			_ = target.Pause(ctx, time.Minute) // On a full disk, the failure may not have been stored.
+			_ = retry.Sleep(ctx, time.Minute) // On a full disk, the failure may not have been stored.
 		}
 	}
 }
@@ -126,7 +127,7 @@ func (s Scheduler) sendAlerts(ctx context.Context) {
 	var nextReminder time.Time
 	previousCount := 0
 
-	for target.Pause(ctx, time.Minute) == nil {
+	for retry.Sleep(ctx, time.Minute) == nil {
 		now := time.Now()
 		_, alerts := s.Data.Status(now)
 

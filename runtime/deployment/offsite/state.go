@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/target"
@@ -171,7 +172,7 @@ func (file Store) Change(ctx context.Context, change func(*State)) (st State, er
 	}
 
 	lock, err := filelock.Open(string(file) + ".lock")
-	for errors.Is(err, filelock.ErrLocked) && target.Pause(ctx, 20*time.Millisecond) == nil {
+	for errors.Is(err, filelock.ErrLocked) && retry.Sleep(ctx, 20*time.Millisecond) == nil {
 		lock, err = filelock.Open(string(file) + ".lock")
 	}
 

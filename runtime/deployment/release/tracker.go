@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -307,10 +308,7 @@ func (t *Tracker[P]) Watch(ctx context.Context) {
 
 		if err != nil && ctx.Err() == nil {
 			t.hooks.Log.Warn("record the result of a release", "error", err)
-			select {
-			case <-time.After(reviewPause):
-			case <-ctx.Done():
-			}
+			_ = retry.Sleep(ctx, reviewPause) // The next iteration returns if ctx is done.
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -126,23 +127,14 @@ func (r Remains) AwaitPending(ctx context.Context, st api.Status, timeout time.D
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-
-	for {
+	// Machines that are still missing after the timeout were never requested.
+	retry.Poll(ctx, 100*time.Millisecond, func() bool {
 		made, err := r.Labelled(ctx, provider)
 		missing := func(path string) bool {
 			is := func(m platform.Machine) bool { return m.Key.App == st.Name && m.Key.Scope == path }
 			return !slices.ContainsFunc(made, is)
 		}
-		if err == nil && !slices.ContainsFunc(making, missing) {
-			return
-		}
 
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return // those that are missing were never asked for
-		}
-	}
+		return err == nil && !slices.ContainsFunc(making, missing)
+	})
 }

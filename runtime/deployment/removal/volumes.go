@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -34,7 +35,7 @@ func (v CloudVolume) Remove(ctx context.Context) error {
 			return err
 		}
 
-		if target.Pause(ctx, 2*time.Second) != nil {
+		if retry.Sleep(ctx, 2*time.Second) != nil {
 			return err
 		}
 	}

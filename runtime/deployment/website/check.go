@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform/ingress"
@@ -71,7 +72,7 @@ func (k *Keeper) awaitPage(ctx context.Context, site ingress.Site, url string, b
 			return nil
 		}
 
-		if target.Pause(ctx, time.Second/2) != nil {
+		if retry.Sleep(ctx, time.Second/2) != nil {
 			return i18n.Errorf("%s does not serve: the proxy gets no page by HTTP from port %d of %s; if that is the wrong "+
 				"one, write web = MACHINE:PORT into the environment",
 				url, backends[0].Address.Port(), backends[0].Machine)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/platform/ingress"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 const (
@@ -143,7 +143,7 @@ func (k *Keeper) Run(ctx context.Context) {
 // repeat calls step until ctx is canceled. Each call returns the delay before the next one.
 func repeat(ctx context.Context, step func(context.Context) time.Duration) {
 	var delay time.Duration
-	for ctx.Err() == nil && target.Pause(ctx, delay) == nil {
+	for ctx.Err() == nil && retry.Sleep(ctx, delay) == nil {
 		delay = step(ctx)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -119,7 +120,7 @@ func (l *lab) runJob(ctx context.Context, values string) error {
 		return err
 	}
 
-	if err := target.Pause(ctx, jobTime); err != nil {
+	if err := retry.Sleep(ctx, jobTime); err != nil {
 		return err
 	}
 
@@ -163,7 +164,7 @@ func (l *lab) begin(ctx context.Context, w release.Wanted, delay int) (number in
 	}
 
 	return l.StartRelease(ctx, w, func(deployment.Plan) error {
-		return target.Pause(ctx, time.Duration(delay)*delayUnit)
+		return retry.Sleep(ctx, time.Duration(delay)*delayUnit)
 	})
 }
 
@@ -221,7 +222,7 @@ func (l *lab) InterruptUp(delay int) {
 
 	_, err := l.begin(l.t.Context(), release.Wanted{}, 0)
 	l.Must(err)
-	l.Must(target.Pause(l.t.Context(), time.Duration(delay)*delayUnit))
+	l.Must(retry.Sleep(l.t.Context(), time.Duration(delay)*delayUnit))
 }
 
 func (l *lab) Back() error { return l.deploy(release.Wanted{Back: true, Restart: true}, 0) }
