@@ -94,18 +94,38 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 		m.Immovable = err.Error()
 	}
 
+	if err := os.RemoveAll(dir); err != nil {
+		return m, err
+	}
+
 	state := filepath.Join(dir, backup.Deployment)
-	err = cmp.Or(os.RemoveAll(dir), s.manager.CopyStore(filepath.Join(state, "manager")), linkState(s.Dir, state))
+	if err := s.manager.CopyStore(filepath.Join(state, "manager")); err != nil {
+		return m, err
+	}
+
+	if err := linkState(s.Dir, state); err != nil {
+		return m, err
+	}
+
 	for _, of := range apps {
 		f := of.Current()
 		files := filepath.Join(dir, backup.Files, of.Name)
-		err = cmp.Or(err, of.copySource(ctx, files), of.addCredentials(&m))
-		if pushed := f.settingsDir(); err == nil && pushed != f.Source {
-			err = f.copySettings(files, pushed)
+		if err := of.copySource(ctx, files); err != nil {
+			return m, err
+		}
+
+		if err := of.addCredentials(&m); err != nil {
+			return m, err
+		}
+
+		if pushed := f.settingsDir(); pushed != f.Source {
+			if err := f.copySettings(files, pushed); err != nil {
+				return m, err
+			}
 		}
 	}
 
-	return m, err
+	return m, nil
 }
 
 // linkState is release.LinkAll for the folder of a deployment, whose files are replaced, appended to or removed
@@ -132,7 +152,7 @@ func linkState(from, to string) error {
 
 // copySource copies the model of the current release, because the folder of the application may have a draft. Its
 // settings come from that folder, unless it is gone.
-func (s *Running) copySource(ctx context.Context, to string) error {
+func (s *Running) copySource(ctx context.Context, to string) (err error) {
 	app, _ := s.manager.App(s.Name)
 	list, err := s.releases.List(app)
 	if err != nil {
@@ -147,9 +167,14 @@ func (s *Running) copySource(ctx context.Context, to string) error {
 	}
 
 	copyModel := func(from, to string) error {
-		if err := cmp.Or(os.MkdirAll(to, 0o700), template.CopyModel(ctx, from, to, settings...)); err != nil {
+		if err := os.MkdirAll(to, 0o700); err != nil {
 			return i18n.Errorf("copy %s: %w", from, err)
 		}
+
+		if err := template.CopyModel(ctx, from, to, settings...); err != nil {
+			return i18n.Errorf("copy %s: %w", from, err)
+		}
+
 		return nil
 	}
 
@@ -163,12 +188,19 @@ func (s *Running) copySource(ctx context.Context, to string) error {
 	}
 
 	draft := to + "%draft" // no application has such a name
-	err = copyModel(s.Source, draft)
-	for _, name := range settings {
-		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), filepath.Join(draft, name)))
+	defer func() { err = cmp.Or(err, os.RemoveAll(draft)) }()
+
+	if err := copyModel(s.Source, draft); err != nil {
+		return err
 	}
 
-	return cmp.Or(err, os.RemoveAll(draft))
+	for _, name := range settings {
+		if err := replaceWithCopy(filepath.Join(to, name), filepath.Join(draft, name)); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // addCredentials adds the secrets and the permissions of the application to a manifest.

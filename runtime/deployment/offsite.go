@@ -53,10 +53,12 @@ func (h Handle) addBackups(st *api.Status, now time.Time) {
 
 // forgetData removes what belongs to the volumes of an application, after a user has removed all of them.
 func (h Handle) forgetData(app string) error {
-	dataErr := h.Data().Forget()
-	secretsErr := h.Generated().Remove(app)
+	// If the state cannot be saved, the generated secrets must stay, because data that need them may still exist.
+	if err := h.Data().Forget(); err != nil {
+		return err
+	}
 
-	return cmp.Or(dataErr, secretsErr)
+	return h.Generated().Remove(app)
 }
 
 // planServerData adds to the plan of one server what endangers its data.
@@ -244,9 +246,10 @@ func (d dataRestore) RestoreManager(ctx context.Context, stage target.Stage, man
 	}}
 
 	if d.exists {
-		sharedErr := r.addSecrets()
-		ownErr := r.addMissing(f.Secrets().Own, manifest.Applications[f.Name].Secrets)
-		err = cmp.Or(sharedErr, ownErr)
+		if err := r.addSecrets(); err != nil {
+			return err
+		}
+		err = r.addMissing(f.Secrets().Own, manifest.Applications[f.Name].Secrets)
 	} else {
 		err = offsite.ReadFile(ctx, stage, offsite.ManagerFile, func(archive io.Reader) (err error) {
 			_, r.notes, err = f.OnHost().Restore(ctx, archive, r.o)

@@ -259,21 +259,34 @@ func (r *restoration) addApplications() error {
 
 		known = known || app.Name != ""
 
+		// Later releases may be running by now.
+		if err := f.ReleaseStore().DisableRollback(); err != nil {
+			return err
+		}
+
 		a := r.manifest.Applications[f.Name]
-		err = f.ReleaseStore().DisableRollback() // later releases may run by now
-		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust),
-			r.addTrust(f.Owner().Trust().There(f.Source), a.EnvironmentTrust))
-		if err == nil {
-			err = f.suspendedStore().RecordRestore(app.Automation, r.o.WithoutMachines)
+		if err := r.addTrust(f.Source, a.Trust); err != nil {
+			return err
+		}
+
+		if err := r.addTrust(f.Reference(), a.TargetTrust); err != nil {
+			return err
+		}
+
+		if err := r.addTrust(f.Owner().Trust().There(f.Source), a.EnvironmentTrust); err != nil {
+			return err
+		}
+
+		if err := f.suspendedStore().RecordRestore(app.Automation, r.o.WithoutMachines); err != nil {
+			return err
 		}
 
 		f.Dir = r.dir
-
-		if err == nil {
-			err = cmp.Or(r.addGenerated(f, a.Generated), r.addOwnSecrets(f, a))
+		if err := r.addGenerated(f, a.Generated); err != nil {
+			return err
 		}
 
-		if err != nil {
+		if err := r.addOwnSecrets(f, a); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
 package deployment
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -92,8 +91,12 @@ func (h Handle) Confine(u Upload, to string) error {
 		return api.ErrBadRequest.Errorf("the files are those of the application %s, not of %s", name, h.Name)
 	}
 
+	if err := h.checkEnvironment(u); err != nil {
+		return err
+	}
+
 	kept := h.targetFiles()
-	if err := cmp.Or(h.checkEnvironment(u), h.checkSame(u, kept...)); err != nil {
+	if err := h.checkSame(u, kept...); err != nil {
 		return err
 	}
 
@@ -112,13 +115,18 @@ func (h Handle) Confine(u Upload, to string) error {
 		kept = append(kept, own.Files()...)
 	}
 
-	err := release.LinkAll(u.Dir, to)
-	for _, name := range kept {
-		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), h.deployedFile(name)))
+	if err := release.LinkAll(u.Dir, to); err != nil {
+		return err
 	}
 
-	if err != nil || h.Environment == "" {
-		return err
+	for _, name := range kept {
+		if err := replaceWithCopy(filepath.Join(to, name), h.deployedFile(name)); err != nil {
+			return err
+		}
+	}
+
+	if h.Environment == "" {
+		return nil
 	}
 
 	changes, err := environment.ReadChanges(u.Dir, h.Environment)
