@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/roboconf/workbench/internal/sys/linuxbin"
@@ -44,7 +45,7 @@ type Handle struct {
 
 // OnHost returns the host that has the deployment.
 func (h Handle) OnHost() Host {
-	return Host{Root: h.parentDir(), Platforms: h.platforms, Brokers: h.drivers}
+	return Host{Root: cmp.Or(h.root, h.parentDir()), Platforms: h.platforms, Brokers: h.drivers}
 }
 
 // Current returns the handle itself, so that a Handle is a View.
