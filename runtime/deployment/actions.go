@@ -9,18 +9,19 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
 
-// maxActions limits the size of the file with the actions of users, in bytes.
+// maxAuditLogBytes limits the size of the audit log, which records the actions of users.
 const maxActions = 1 << 20
 
-// actionsName returns the name of the file with what users did to the application.
+// auditLogName returns the name of the file that records what users did to the application.
 func (a Application) actionsName() string { return a.own("actions", ".log") }
 
-// Audit keeps who asks for something, then does it. If that fails, it also keeps why.
+// Audit records an action and the user who requested it in the audit log, then calls do. If do fails, Audit also
+// records the error.
 func (s *Running) Audit(ctx context.Context, what string, do func() error) error {
 	return s.recordAt(ctx, time.Now(), what, do)
 }
 
-// recordAt is Audit for an action that began at a given time.
+// auditAt is like Audit, but records the action with the given start time.
 func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
 	user := api.CallerOf(ctx).Name
 	s.logAction(began, user, "out", what)
@@ -33,6 +34,7 @@ func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do
 	return err
 }
 
+// logAction appends a line to the audit log. stream is "out" for a request and "err" for a failure.
 func (s *Running) logAction(at time.Time, user, stream, text string) {
 	s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: at, Op: user, Stream: stream, Text: text}})
 }

@@ -16,13 +16,15 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// addressTimeout is how long a host may take to name its addresses.
+// addressTimeout is how long a host may take to report its addresses.
 const addressTimeout = 5 * time.Second
 
-// Readdresses reports whether hosts get another address before the first step, which restarts services all at once.
+// Readdresses reports whether the plan changes the address of a host before its first step. That restarts all affected
+// services simultaneously.
 func (c Plan) Readdresses() bool { return len(c.readdressed) > 0 }
 
-// confirmAddresses makes such a plan need the consent of one that stops something.
+// addReaddressSteps adds a destructive restart step to p for each host whose address changes, so that the plan needs
+// the same confirmation as a plan that stops something.
 func (c Plan) confirmAddresses(p *api.Plan) {
 	for _, path := range c.readdressed {
 		p.Confirm = c.environment
@@ -37,7 +39,7 @@ func (c Plan) confirmAddresses(p *api.Plan) {
 	}
 }
 
-// applyAddresses restarts the agents of the hosts that have got another address in their target.
+// applyAddresses restarts the agent of each host whose address has changed in its target.
 func (s *Running) applyAddresses(ctx context.Context) error {
 	hosts := s.capabilities.HostAddresser
 	if hosts == nil {
@@ -68,6 +70,7 @@ func (s *Running) applyAddresses(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
+// applyAddress restarts the agent of one host with a new address, and waits until the manager sees that address.
 func (s *Running) applyAddress(ctx context.Context, by platform.HostAddresser, st manager.Status, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, upgradeTimeout)
 	defer cancel()

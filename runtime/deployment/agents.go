@@ -28,14 +28,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// hasOldAgent reports whether the agent that was heard last from a machine is of an earlier release.
+// hasOldAgent reports whether the agent that last reported from a machine uses an older protocol than this manager.
 func hasOldAgent(st manager.Status) bool {
 	heard := st.State == lifecycle.DeployedStarted || (st.State == lifecycle.Problem && st.Address != "")
 	return st.Machine && heard && st.Protocol < message.Protocol
 }
 
-// checkAgents adds to a plan what the agents of an earlier release cannot do. They are upgraded if the platform can do
-// that. Otherwise the plan is refused if it needs a newer agent.
+// checkAgents finds the agents that are too old for a plan, and records the result in c. If the platform can upgrade
+// agents, the plan upgrades them first. Otherwise, a plan that needs a newer agent gets a blocker.
 func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 	if len(c.Diff.Steps) == 0 || !slices.ContainsFunc(app.Statuses, hasOldAgent) {
 		return
@@ -115,7 +115,8 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 	}
 }
 
-// optionalFeature returns what a component runs better with, but also without; "" for nothing.
+// optionalAgentFeature returns a feature that the agent of a machine lacks, and that a component benefits from but does
+// not require. It returns "" if there is none.
 func optionalFeature(c *Plan, component string, machine manager.Status, skipsDrain bool) i18n.Text {
 	g := c.from.App.Graph
 	p := g.Policy(component)
@@ -136,7 +137,8 @@ func optionalFeature(c *Plan, component string, machine manager.Status, skipsDra
 	return ""
 }
 
-// stageFeature returns what the stages of a plan may ask of the agents of a component; "" for nothing.
+// rolloutAgentFeature returns a feature that the stages of a plan may require from the agents of a component, and that
+// the given protocol lacks. It returns "" if there is none.
 func stageFeature(c *Plan, component string, protocol int) i18n.Text {
 	app := c.from.App
 	has := func(k plan.Kind) bool {
@@ -153,7 +155,8 @@ func stageFeature(c *Plan, component string, protocol int) i18n.Text {
 	return ""
 }
 
-// newLanguage returns, by path, what instances use of the language that agents of an earlier release lack.
+// languageFeaturesByPath returns, for each instance path, a feature of the model language that the instance uses and
+// that older agents do not support.
 func newLanguage(app *model.Application) map[string]i18n.Text {
 	g := app.Graph
 
@@ -191,7 +194,8 @@ func newLanguage(app *model.Application) map[string]i18n.Text {
 	return needs
 }
 
-// newFeature returns what the recipe of a component uses that agents with an earlier protocol lack; "" for nothing.
+// recipeAgentFeature returns a feature that the recipe of a component uses and that the given agent protocol lacks. It
+// returns "" if there is none.
 func newFeature(t *template.Template, component string, protocol int) i18n.Text {
 	g := t.App.Graph
 	r := recipeOf(t, component)
@@ -200,7 +204,8 @@ func newFeature(t *template.Template, component string, protocol int) i18n.Text 
 	switch p := g.Policy(component); {
 	case protocol < message.SourcesProtocol && message.NeedSourcesProtocol(r.Files):
 		return "a source with links, private files or many files"
-	case protocol < message.VariablesProtocol && p.Variables != "" && !p.Image: // that of an image is replaced
+	case protocol < message.VariablesProtocol && p.Variables != "" && !p.Image:
+		// The variables of an image change by replacing its container.
 		return "the variables of roboconf config"
 	case protocol > 1:
 		return ""
@@ -221,7 +226,8 @@ func newFeature(t *template.Template, component string, protocol int) i18n.Text 
 			continue
 		}
 
-		text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(r.Sources[n]))) // the template was just read
+		// The error is ignored because the template was just read.
+		text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(r.Sources[n])))
 		for _, name := range [...]string{"ROBOCONF_DATA_DIR", "ROBOCONF_CONFIG_DIR"} {
 			if bytes.Contains(text, []byte(name)) {
 				return i18n.Raw("$" + name)
@@ -232,10 +238,10 @@ func newFeature(t *template.Template, component string, protocol int) i18n.Text 
 	return ""
 }
 
-// upgradeTimeout is how long the upgrade of an agent may take. The former one has a minute to finish its recipe.
+// upgradeTimeout is how long the upgrade of an agent may take. The previous agent has a minute to finish its recipe.
 const upgradeTimeout = 3 * time.Minute
 
-// upgradeAgents upgrades the agents that a plan names, and waits until the manager has heard the new ones.
+// upgradeAgents upgrades the agents that a plan lists, and waits until the new agents have reported to the manager.
 func (s *Running) upgradeAgents(ctx context.Context, c Plan) error {
 	ctx, cancel := context.WithTimeout(ctx, upgradeTimeout)
 	defer cancel()
@@ -275,7 +281,8 @@ func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 	return err
 }
 
-// replaceAgent gives a machine the agent and the address that its target names.
+// replaceAgent calls replace with the current specification of a machine, so that the machine gets the agent and the
+// address that its target specifies.
 func (s *Running) replaceAgent(
 	ctx context.Context, st manager.Status, by func(context.Context, target.Spec) error,
 ) error {

@@ -25,17 +25,19 @@ import (
 
 // Application is one application of a deployment.
 type Application struct {
-	Name   string `json:"name"`
-	Source string `json:"source"` // its folder, absolute
-	// Number tells the applications of a deployment apart in names that would be equal otherwise. It is 0 for the first
-	// one, and never used again.
+	Name string `json:"name"`
+	// Source is the absolute path of the folder of the application.
+	Source string `json:"source"`
+	// Number distinguishes the applications of a deployment in names that would otherwise be equal. It is 0 for the
+	// first application, and numbers are never reused.
 	Number int `json:"number,omitempty"`
-	// DisplayName is set for an application of Instantiate, whose descriptor has the name of its template instead.
+	// DisplayName is only set for an application that Instantiate created, because its descriptor contains the name of
+	// the template instead.
 	DisplayName string `json:"displayName,omitempty"`
 }
 
-// own returns a name that no other application of the deployment has: the application with the number 0 uses it as it
-// is.
+// uniqueName returns name plus extension, with the number of the application in between, so that it is unique within
+// the deployment. The number 0 is omitted.
 func (a Application) own(name, extension string) string {
 	if a.Number > 0 {
 		name += fmt.Sprintf(".%d", a.Number)
@@ -57,30 +59,31 @@ func (s *Running) Title() string {
 	return s.Name
 }
 
-// logName returns the name of the file with the output of its recipes.
+// logName returns the name of the file that stores the output of the application's recipes.
 func (a Application) logName() string { return a.own("recipes", ".log") }
 
-// perApp is what the process that manages a deployment has for each of its applications, besides the manager.
+// perApp holds the state that the manager process keeps for each application, outside of the manager itself.
 type perApp struct {
 	output    *outputlog.Log
-	actions   *outputlog.Log // what users asked for
+	actions   *outputlog.Log // the audit log
 	proposed  atomic.Pointer[proposal]
 	releases  *release.Tracker[Plan]
 	removal   *removal.State
 	bill      atomic.Pointer[datedBill]
 	site      *website.Keeper
 	suspended *suspended.Store
-	attending atomic.Int32 // clients, see Attach
+	attending atomic.Int32 // see Attach
 
 	writerAlarm atomic.Pointer[i18n.Text] // see watchWriters
 }
 
-// Applications returns all applications of the deployment, the oldest first.
+// Applications returns all applications of the deployment, oldest first.
 func (r Stored) Applications() []Application {
 	return append([]Application{r.Application}, r.More...)
 }
 
-// with returns the folder with a chosen application. One that the deployment does not have yet is added to the record.
+// withApplication returns the record with the application in the folder source selected. It adds that application if
+// the deployment does not have it yet, and fails if another application has the same name.
 func (f Record) with(name, source string) (Record, error) {
 	all := f.Applications()
 	for i, a := range all {
@@ -105,7 +108,8 @@ func (f Record) with(name, source string) (Record, error) {
 	return f, nil
 }
 
-// without returns the folder without its chosen application.
+// withoutApplication returns the record with the selected application removed from its list. The last application is
+// never removed.
 func (f Record) without() Record {
 	left := slices.DeleteFunc(f.Applications(), func(a Application) bool { return a.Source == f.Source })
 	if len(left) > 0 {
@@ -115,12 +119,12 @@ func (f Record) without() Record {
 	return f
 }
 
-// has reports whether the deployment has the application of a folder.
+// hasSource reports whether the deployment contains the application in the folder source.
 func (r Stored) has(source string) bool {
 	return slices.ContainsFunc(r.Applications(), func(a Application) bool { return a.Source == source })
 }
 
-// Of returns the deployment with another one of its applications.
+// Of returns the application with the given name from the same deployment.
 func (s *Running) Of(name string) (*Running, error) {
 	all := s.Current().Applications()
 	var names []string
@@ -135,7 +139,8 @@ func (s *Running) Of(name string) (*Running, error) {
 		"the deployment %s has no application %s; it has %s", s.Domain, name, strings.Join(names, ", "))
 }
 
-// about is of for events of the manager, which may be late: an application that was removed has no source.
+// forEvent is like Of, but never fails, because events of the manager may arrive after their application was removed.
+// For such an application, it returns a placeholder without a source.
 func (s *Running) about(name string) *Running {
 	if name == s.Name {
 		return s
@@ -148,7 +153,7 @@ func (s *Running) about(name string) *Running {
 	return &Running{Application: Application{Name: name}, perApp: &perApp{}, shared: s.shared}
 }
 
-// choose returns the deployment with an application, which it opens the first time.
+// openApplication returns the Running for an application. The first call opens its logs and creates its other state.
 func (s *Running) choose(a Application) (*Running, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
@@ -177,17 +182,19 @@ func (s *Running) choose(a Application) (*Running, error) {
 	return &Running{Application: a, perApp: r, shared: s.shared}, nil
 }
 
-// each returns the deployment with each of its applications.
+// openApplications returns a Running for each application of the deployment.
 func (s *Running) each() (list []*Running) {
 	for _, a := range s.Current().Applications() {
-		if other, err := s.choose(a); err == nil { // otherwise its log cannot be written, which Open or join reported
+		// An error means that the log cannot be written, which Open or Join has already reported.
+		if other, err := s.choose(a); err == nil {
 			list = append(list, other)
 		}
 	}
 	return list
 }
 
-// chosen returns the folder with the application of a source, if it has that.
+// selectSource returns the record with the application in the folder source selected. If the deployment has no such
+// application, the selection does not change.
 func (f Record) chosen(source string) Record {
 	for _, a := range f.Applications() {
 		if a.Source == source {
@@ -226,7 +233,7 @@ func (s *Running) Join(dir string) error {
 	return err
 }
 
-// keepMembers stores which applications the deployment has.
+// saveApplications stores the list of applications of f in the record of the deployment.
 func (s *Running) keepMembers(f Record) error {
 	return s.changeRecord(func(r *Stored) {
 		r.Application = f.Stored.Application
@@ -235,10 +242,11 @@ func (s *Running) keepMembers(f Record) error {
 	})
 }
 
-// remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take
-// without progress.
+// removeApplication undeploys one of several applications, and removes its machines and its stored files. Options.Grace
+// limits how long recipes may run without progress.
 func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
-	if err := s.releases.Lock(ctx); err != nil { // an update ended when the end was requested
+	// The request for the removal has already canceled any update that holds the lock.
+	if err := s.releases.Lock(ctx); err != nil {
 		return err
 	}
 
@@ -281,11 +289,12 @@ func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 		return err
 	}
 
-	_ = s.opt.Trust.Remove(s.Source) // there may be none
+	_ = s.opt.Trust.Remove(s.Source) // The folder may have no permissions.
 	return os.RemoveAll(s.Source)
 }
 
-// forget ends what this process has for the application. If that still exists, its next request opens it again.
+// closeApplication releases the state that this process holds for the application. If the application still exists, the
+// next request opens it again.
 func (s *Running) forget() {
 	s.opening.Lock()
 	delete(s.apps, s.Number)
@@ -296,7 +305,7 @@ func (s *Running) forget() {
 	s.actions.Close()
 }
 
-// forgetTargets removes the targets that defineTarget made for an application.
+// removeTargets removes the targets that defineTarget created for an application.
 func (s *Running) forgetTargets(ctx context.Context, g *model.Graph) {
 	if g == nil {
 		return
@@ -304,15 +313,15 @@ func (s *Running) forgetTargets(ctx context.Context, g *model.Graph) {
 
 	for c := range g.Installers() {
 		if _, err := s.manager.Do(ctx, "", manager.RemoveTarget{ID: s.targetID(c.Name), Force: true}); err != nil {
-			s.log.Debug("remove a target", "error", err) // it is no machine
+			s.log.Debug("remove a target", "error", err) // The component is not a machine.
 		}
 	}
 }
 
-// ErrShared reports that a deployment has other applications. Only its manager can remove one of them.
+// ErrShared reports that a deployment has other applications, so only its manager can remove one of them.
 var ErrShared = i18n.Errorf("its manager has to remove it, because the deployment has other applications")
 
-// Externals returns what the application imports from others, sorted.
+// Externals returns the prefixes that the application imports from other applications, sorted, with their bindings.
 func (s *Running) Externals() []api.External {
 	app, _ := s.manager.App(s.Name)
 	if app.Graph == nil {
@@ -334,7 +343,7 @@ func (s *Running) Externals() []api.External {
 	return list
 }
 
-// bindings returns the commands that bind what a component still lacks.
+// bindAdvice returns the commands that bind the external imports of a component that are still unbound.
 func (s *Running) bindings(g *model.Graph, component string) (commands []i18n.Text) {
 	needs := ExternalPrefixes(g, g.Component(component))
 	if len(needs) == 0 {
@@ -360,7 +369,7 @@ func bindCommand(app, prefix string) i18n.Text {
 	return i18n.Raw(shellword.Join("roboconf", "bind", app, prefix))
 }
 
-// adviseBindings tells the instances that wait how to bind what they lack.
+// addBindAdvice sets the advice of each waiting instance in list to the commands that bind its missing imports.
 func (s *Running) adviseBindings(g *model.Graph, list []api.Instance) {
 	for n, i := range list {
 		if i.State.Waits() {
@@ -369,7 +378,7 @@ func (s *Running) adviseBindings(g *model.Graph, list []api.Instance) {
 	}
 }
 
-// warnImporters names the applications that are bound to this one, before it is removed.
+// warnImporters warns about the applications that are bound to this application, before it is removed.
 func (s *Running) warnImporters(progress func(i18n.Text)) {
 	for _, other := range s.each() {
 		for _, e := range other.Externals() {
@@ -396,20 +405,21 @@ func ExternalPrefixes(g *model.Graph, components ...*model.Component) []string {
 	return slices.Compact(list)
 }
 
-// RequestDown removes the application. With the last one, Manage removes everything; then it returns when ctx ends,
-// which the server causes when recipes and machines are gone. The rest takes a moment.
+// RequestDown removes the application. For the last application, it asks Manage to remove the whole deployment, and
+// reports progress until ctx is canceled. The server cancels ctx once the recipes have run and the machines are gone;
+// the remaining cleanup takes a moment longer.
 func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) error {
 	s.removal.Request()
 
 	s.members.Lock()
 
 	switch f := s.Current(); {
-	case !f.has(s.Source): // another request removed it meanwhile; what is left belongs to others
+	case !f.has(s.Source): // Another request has removed it, and the rest belongs to other applications.
 		s.members.Unlock()
 		return nil
 	case len(f.More) > 0:
 		defer s.members.Unlock()
-		return s.remove(context.WithoutCancel(ctx), progress) // the client may have ended
+		return s.remove(context.WithoutCancel(ctx), progress) // The client may have disconnected.
 	}
 	s.members.Unlock()
 
@@ -428,7 +438,7 @@ func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) er
 	return err
 }
 
-// Attach counts a client until detach is called. first reports that there is no other one.
+// Attach counts a client as attached until detach is called. first is true if no other client is attached.
 func (s *Running) Attach() (first bool, detach func()) {
 	return s.attending.Add(1) == 1, func() { s.attending.Add(-1) }
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// CheckTarget returns an error unless the platform would make machines exactly as a target says. The machines of a
-// lab stand in for those of in-memory, the handler for trials.
+// CheckTarget returns an error unless the platform would create machines exactly as a target specifies. A target with
+// the test handler in-memory is accepted, because the machines of a lab substitute for its machines.
 func (s *Running) CheckTarget(t manager.Target) error {
 	if s.Environment != "" {
 		return i18n.Errorf("use the target %s: the file of the environment %s has the targets of all its machines",
@@ -39,8 +39,8 @@ func (s *Running) CheckTarget(t manager.Target) error {
 	return nil
 }
 
-// Associate sets the target of an element, see manager.Associate and CheckTarget. Machines that are left without one
-// get that of the deployment.
+// Associate sets the target of an element, see manager.Associate and CheckTarget. Machines that are left without a
+// target get the target of the deployment.
 func (s *Running) Associate(ctx context.Context, element, target string) error {
 	if err := s.Do(ctx, manager.Associate{Element: element, Target: target}); err != nil {
 		return err
@@ -53,8 +53,8 @@ func IsOwnTarget(id string) bool { return strings.HasPrefix(id, ownTargetPrefix)
 
 const ownTargetPrefix = "here-"
 
-// restoreTargets gives each machine component whose target is missing or to be replaced the default of the application,
-// or else the target of the deployment.
+// assignDefaultTargets gives a target to each machine component that has none, or whose target is selected by replace.
+// It uses the default target of the application, or else the target of the deployment.
 func (s *Running) restoreTargets(ctx context.Context, replace func(manager.Target) bool) error {
 	ops, err := managerd.Query(ctx, s.manager, func(m *manager.Manager) (ops []manager.Associate) {
 		g := m.Graph(s.Name)

@@ -23,19 +23,19 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// snapshotDir has the files of a backup while that is written.
+// snapshotDir is the folder that holds the files of a backup while the backup is being written.
 const snapshotDir = "snapshot"
 
-// notInBackups are the names in the folder of a deployment that only mean something on this host, or that a manager
-// makes again. Messages in the broker would be out of date.
+// notInBackups lists the entries of the deployment folder that backups omit, because they are only meaningful on this
+// host or because a manager recreates them. The messages in the broker would be out of date.
 var notInBackups = []string{
 	snapshotDir, lockFile, socketFile, "ssh-agent", "links.json",
 	"manager.log", "uploads", "machines", "broker", "rabbitmq",
 	"manager/state.db", "manager/state.holder", "manager/applications",
 }
 
-// Backup writes all that a manager needs to continue on another host. Plans wait while the files are linked, but not
-// for the reader. Operations and agents do not wait.
+// Backup writes an archive with everything that a manager needs to continue on another host. It blocks plans while it
+// links the files, but not while it writes to w. It never blocks operations or agents.
 func (s *Running) Backup(ctx context.Context, w io.Writer) error {
 	if there, _ := s.deployed(); !there {
 		return i18n.Errorf("back up %s: no plan was applied yet", s.Name)
@@ -62,8 +62,8 @@ func (s *Running) Backup(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// snapshot fills a folder with the files of a backup. The database comes first, because recipes, keys and secrets are
-// stored before it refers to them, and only plans remove what it needs.
+// stageBackup fills dir with the files of a backup, and returns its manifest. It copies the database first, because
+// recipes, keys and secrets are stored before the database refers to them, and only plans remove files that it needs.
 func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, err error) {
 	if !s.members.TryLock() {
 		return m, i18n.Errorf("an application is being added or removed; try again later")
@@ -128,8 +128,8 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 	return m, nil
 }
 
-// linkState is release.LinkAll for the folder of a deployment, whose files are replaced, appended to or removed
-// meanwhile.
+// linkState links the files of a deployment folder into another folder with release.LinkAll, except for notInBackups.
+// It tolerates files that are replaced, appended to or removed concurrently.
 func linkState(from, to string) error {
 	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
 		switch skipped := slices.Contains(notInBackups, name) || strings.HasPrefix(name, "manager/state.db."); {
@@ -150,8 +150,8 @@ func linkState(from, to string) error {
 	})
 }
 
-// copySource copies the model of the current release, because the folder of the application may have a draft. Its
-// settings come from that folder, unless it is gone.
+// copySource copies the model of the current release to a folder, because the application folder may contain changes
+// that were never applied. The settings come from the application folder if it still exists.
 func (s *Running) copySource(ctx context.Context, to string) (err error) {
 	app, _ := s.manager.App(s.Name)
 	list, err := s.releases.List(app)
@@ -187,7 +187,7 @@ func (s *Running) copySource(ctx context.Context, to string) (err error) {
 		return err
 	}
 
-	draft := to + "%draft" // no application has such a name
+	draft := to + "%draft" // No application can have this name.
 	defer func() { err = cmp.Or(err, os.RemoveAll(draft)) }()
 
 	if err := copyModel(s.Source, draft); err != nil {

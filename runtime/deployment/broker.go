@@ -32,7 +32,8 @@ func (s *Running) openBrokers(ctx context.Context, network brokers.Network) (err
 // Brokers returns the brokers of the deployment.
 func (s *Running) Brokers() *brokers.Set { return s.brokers }
 
-// DeadLetters acts on the dead letters of a deployment without a manager. Only an existing broker runs then.
+// DeadLetters acts on the dead letters of a deployment whose manager is not running. That only works with an external
+// broker, because the other brokers are reached through the manager.
 func (h Handle) DeadLetters(ctx context.Context, q api.LetterRequest) (api.Letters, error) {
 	out, err := h.drivers.Letters(ctx, h.forBrokers(), h.Broker, q)
 	if errors.Is(err, brokers.ErrNotRunning) {

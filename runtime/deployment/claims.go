@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// heldClaims returns the claims of the machines that exist, by path.
+// heldClaims returns the ports and writable volumes that each existing machine holds, by path.
 func heldClaims(app managerd.App) map[string][]platform.Claim {
 	held := map[string][]platform.Claim{}
 	for _, st := range app.Statuses {
@@ -22,8 +22,8 @@ func heldClaims(app managerd.App) map[string][]platform.Claim {
 	return held
 }
 
-// handovers returns the machines that give up a port or a writable volume which another one gets, as when a service is
-// renamed. Two databases on one volume would destroy its data.
+// findHandovers returns the machines that release a port or a writable volume which another machine takes over, as
+// happens when a service is renamed. Two databases on one volume would destroy its data.
 func (p *planner) handovers(t *template.Template, app managerd.App) (paths []string) {
 	if !p.Platform().Containers {
 		return nil

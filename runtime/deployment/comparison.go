@@ -11,13 +11,13 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// Comparison is a diff without its files, and the folders that have those.
+// Comparison is a diff without the file contents, together with the two folders that contain the files.
 type Comparison struct {
 	api.Diff
 	OldDir, NewDir string
 }
 
-// Compare compares two releases, or one with the plan that was made last.
+// Compare compares two releases, or a release with last, which is the most recently proposed plan.
 func Compare(ctx context.Context, view View, q api.DiffQuery, last Plan) (c Comparison, err error) {
 	switch {
 	case q.Digest != "" && q.Release != 0:
@@ -66,7 +66,7 @@ func Compare(ctx context.Context, view View, q api.DiffQuery, last Plan) (c Comp
 	return c, err
 }
 
-// readRelease reads the files of a release as a return to it does.
+// readRelease reads the files of a release in the same way as a rollback to that release.
 func (h Handle) readRelease(r release.Release) (*template.Template, error) {
 	dir := h.ReleaseStore().Dir(r)
 	if dir == "" {
@@ -81,8 +81,8 @@ func (h Handle) readRelease(r release.Release) (*template.Template, error) {
 	return h.completed(t, dir)
 }
 
-// compareWithCurrent adds the values that a plan changes, and the warnings that the current release had already.
-// Nobody reads the plan of a save.
+// compareWithCurrent adds to c the values that the plan changes, and the warnings that the current release already had.
+// It skips plans that are caused by saving a file, because no user reads them.
 func (p *planner) compareWithCurrent(c *Plan, files release.Choice) {
 	if c.New || files.Live || c.Empty() {
 		return
@@ -90,7 +90,8 @@ func (p *planner) compareWithCurrent(c *Plan, files release.Choice) {
 
 	c.unbilled = p.Environment != "" && c.Expenses == nil && !p.Platform().SharesHost && !p.retargeted
 
-	if old, err := p.readRelease(files.Kept.Current()); err == nil { // a plan must be able to replace damaged files
+	// The error is ignored because a plan must be able to replace damaged files.
+	if old, err := p.readRelease(files.Kept.Current()); err == nil {
 		c.values = release.ChangedValues(old, c.from)
 		c.known = slices.DeleteFunc(templateNotes(old), func(l planline.Line) bool {
 			return l.Kind != planline.Warning
@@ -98,7 +99,7 @@ func (p *planner) compareWithCurrent(c *Plan, files release.Choice) {
 	}
 }
 
-// changedValueLines returns the lines of a plan that name the first changed values and count the others.
+// changedValueLines returns plan lines that list the first changed values and count the remaining ones.
 func changedValueLines(list []api.ValueChange) (lines []planline.Line) {
 	const limit = 8
 	for n, v := range list {
@@ -111,7 +112,8 @@ func changedValueLines(list []api.ValueChange) (lines []planline.Line) {
 	return lines
 }
 
-// useLines returns the lines about the host of the manager: the new ones, and those that were allowed before.
+// hostUseLines returns the lines that describe how the plan uses the manager's host, split into new uses and uses that
+// the user has already allowed.
 func (c Plan) useLines() (fresh, allowed []planline.Line) {
 	add := func(text i18n.Text, isNew bool) {
 		if isNew {
@@ -136,7 +138,7 @@ func (c Plan) useLines() (fresh, allowed []planline.Line) {
 	return fresh, allowed
 }
 
-// costLines returns the lines about money and quotas.
+// costLines returns the plan lines about prices and quotas.
 func (c Plan) costLines() []planline.Line {
 	if c.unbilled {
 		return []planline.Line{planline.Notef("no new machine to pay for").About(planline.Cost)}

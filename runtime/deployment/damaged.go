@@ -15,16 +15,18 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// Damaged reports a deployment whose record cannot be read.
+// Damaged is the error for a deployment whose record cannot be read.
 type Damaged struct {
-	Dir    string
-	reason error   // not unwrapped: a missing record must not pass for a missing deployment
-	spare  *Record // from the copy of the record; nil if that cannot be used either
+	Dir string
+	// reason is deliberately not unwrapped, because a missing record must not be mistaken for a missing deployment.
+	reason error
+	// recordCopy is read from the copy of the record. It is nil if that copy is unusable too.
+	spare *Record
 }
 
 func (d *Damaged) Error() string { return d.Words().String() }
 
-// Words says what is damaged, and the remedy.
+// Words describes the damage and how to repair it.
 func (d *Damaged) Words() i18n.Text {
 	switch {
 	case errors.Is(d.reason, errNewer):
@@ -40,7 +42,8 @@ func (d *Damaged) Words() i18n.Text {
 		shellword.Join("roboconf", "down", d.spare.Reference()))
 }
 
-// Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
+// Identify is like Find, but describes a damaged deployment from the copy of its record, so that the user can confirm
+// its removal.
 func (h Host) Identify(what string) (Handle, error) {
 	f, err := h.Find(what)
 	if d, ok := errors.AsType[*Damaged](err); ok && d.spare != nil {
@@ -50,7 +53,7 @@ func (h Host) Identify(what string) (Handle, error) {
 	return f, err
 }
 
-// is reports whether a user means this deployment, see Find.
+// matches reports whether a user's reference denotes this deployment, see Find.
 func (d *Damaged) is(what string) bool {
 	if d.spare != nil {
 		_, err := findIn(d.spare.each(), what)
@@ -58,7 +61,7 @@ func (d *Damaged) is(what string) bool {
 	}
 
 	dir, environment := SplitReference(what)
-	source, _ := absolute(dir) // a name is no folder
+	source, _ := absolute(dir) // The reference may be a name instead of a folder.
 	if own := filepath.Base(d.Dir); own == what || own == folderOf(In(source, environment)) {
 		return true
 	}
@@ -66,9 +69,10 @@ func (d *Damaged) is(what string) bool {
 	return d.application(what) != ""
 }
 
-// application returns the name of the application that a user means, if the manager has a readable copy of it.
+// storedApplicationName returns the name of the application that a reference denotes, if the manager's folder has a
+// copy of that application. Otherwise it returns "".
 func (d *Damaged) application(what string) string {
-	entries, _ := os.ReadDir(filepath.Join(d.Dir, "manager", "applications")) // there may be none
+	entries, _ := os.ReadDir(filepath.Join(d.Dir, "manager", "applications")) // The folder may not exist.
 	for _, name := range []string{what, applicationName(what)} {
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == name }) {
 			return name
@@ -77,7 +81,8 @@ func (d *Damaged) application(what string) string {
 	return ""
 }
 
-// repair writes the record again from its copy, for Down. Without one, it returns what the manager or the folder tells.
+// repair restores the record from its copy, so that Down can proceed. Without a copy, it returns a handle built from
+// the status of the manager, or else from the contents of the folder.
 func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func(i18n.Text)) (Handle, error) {
 	if errors.Is(d.reason, errNewer) {
 		return Handle{}, d
@@ -95,7 +100,8 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 	}
 
 	f := h.Handle(Record{Dir: d.Dir, Application: Application{Name: d.application(what)}})
-	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
+	// The name of the environment is lost, so the user cannot confirm the removal with it.
+	if !isMissing(f.path(protectedFile)) {
 		return f, i18n.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway",
 			d.Dir, f.path(protectedFile))
 	}
@@ -116,10 +122,11 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 	return f, nil
 }
 
-// guess describes a deployment from its folder alone. That is only possible if a platform recognizes it.
+// guessStatus describes a deployment from its folder alone. It fails unless a platform recognizes the folder.
 func (d *Damaged) guess(platforms platform.Registry) (api.Status, error) {
 	f := Handle{Record: Record{Dir: d.Dir}}
-	st := api.Status{Name: filepath.Base(d.Dir)} // without a domain, all machines of the folder count
+	// Without a domain, all machines of the folder count as part of the deployment.
+	st := api.Status{Name: filepath.Base(d.Dir)}
 	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
 		st.Broker.Kind = string(brokers.RabbitMQ)
 	}

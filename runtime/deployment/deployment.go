@@ -1,7 +1,7 @@
 // Package deployment runs an application with its broker, its manager, its machines.
 //
-// Its state is in a folder of the user, one for each application folder, so that other terminals, and the next process
-// after a crash, find it.
+// The state of a deployment is stored in a folder of the user, one for each application folder, so that other terminals
+// can find it, as can the next process after a crash.
 //
 // A Record is what is stored about a deployment. A Handle adds the adapters that reach its machines, and Running is the
 // deployment inside its manager. The packages below this one are parts that own their state.
@@ -38,42 +38,47 @@ import (
 
 // Options configure a deployment.
 type Options struct {
-	Root   string // folder for the deployments of the user, see Root
+	Root   string // the folder that contains the deployments of the user, see Root
 	Source string // the folder of the application
 	// Platforms are the kinds of machines that this program supports.
 	Platforms platform.Registry
-	// Environment is the name of an environment of the application; "" for this host. Target has the properties of its
-	// target.
+	// Environment is the name of an environment of the application, or "" for this host. Target holds the properties of
+	// the targets of that environment.
 	Environment string
 	Target      map[string]string
-	Domain      string // name of the deployment that the application joins or begins; "" for its own one
-	// Known is set if the deployment has the application already. Its files may be missing.
+	// Domain names the deployment that the application joins or starts. If it is empty, the application gets its own
+	// deployment.
+	Domain string
+	// Known is true if the deployment already contains the application. Its files may then be missing.
 	Known bool
-	// Draft is a folder whose files Preview uses in place of those of Source; "" for none.
+	// Draft is an optional folder whose files Preview uses instead of the files in Source.
 	Draft string
-	// Unadmitted is set for a plan if hosts may not know the key of this manager yet.
+	// Unadmitted tells a plan that the hosts may not know the key of this manager yet.
 	Unadmitted bool
-	// Broker is the choice of the user; "" for the previous one, initially brokers.Embedded.
+	// Broker is the broker that the user chose. If it is empty, the previous choice stays, initially brokers.Embedded.
 	Broker  brokers.Choice
 	Brokers brokers.Drivers
-	// Machines is one of Platforms; "" for the previous one, initially the default of the registry.
+	// Machines selects one of Platforms. If it is empty, the previous choice stays, initially the default of the
+	// registry.
 	Machines platform.Kind
-	// Recipes is Simulated or Run; "" for the previous one, initially that of the platform.
+	// Recipes is Simulated or Run. If it is empty, the previous choice stays, initially the default of the platform.
 	Recipes string
-	// Agent is the program of agents, with its arguments.
+	// Agent is the command that starts an agent, with its arguments.
 	Agent []string
-	// Durations returns how long the simulated recipes of the application in a folder take; nil for no time.
+	// Durations returns how long the simulated recipes of the application in a folder take. If it is nil, they take no
+	// time.
 	Durations func(dir string, app *model.Application) (mock.Script, error)
-	// Beat is the interval between two heartbeats of an agent; 1 s when zero.
+	// Beat is the interval between two heartbeats of an agent. The default is one second.
 	Beat time.Duration
-	// Grace is how long recipes may make no progress when everything is undeployed; removal.Grace when zero.
+	// Grace is how long recipes may run without progress when everything is undeployed. The default is removal.Grace.
 	Grace time.Duration
-	// Secret returns the shared value of ${secret:NAME}, for an application without its own; nil for none.
+	// Secret returns the shared value of ${secret:NAME}, which is used if the application has no value of its own. It
+	// may be nil.
 	Secret func(name string) (string, error)
-	// Trust stores what folders may use of this host. Without a store, such uses are refused.
+	// Trust stores which uses of this host are allowed for each folder. Without a store, all such uses are refused.
 	Trust   trust.Store
 	Reports managerd.Reports
-	// Listen starts to serve clients, as soon as the manager runs; nil for none.
+	// Listen starts to serve clients as soon as the manager runs. It may be nil.
 	Listen func(*Running) (Listener, error)
 	// Progress receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later
 	// progress is reported by events of the kind feed.Progress.
@@ -81,16 +86,17 @@ type Options struct {
 	Log      *slog.Logger // nil disables logging
 }
 
-// How recipes are executed.
+// The values of Options.Recipes, which say whether recipes are simulated or really run.
 const (
 	Simulated = platform.Simulated
 	Run       = platform.Run
 )
 
-// firstMessage is how long the agent of a new machine may take to send its first message.
+// defaultBootTimeout is how long the agent of a new machine may take to send its first message.
 const firstMessage = time.Minute
 
-// createTimeout limits the attempts to create a machine. It is shorter than for a cloud, because a user waits.
+// createTimeout limits the attempts to create a machine. It is shorter than the timeout for a cloud, because a user is
+// waiting.
 const createTimeout = 2 * time.Minute
 
 // Running is an application of a deployment that this process manages.
@@ -98,16 +104,17 @@ type Running struct {
 	Application
 	*perApp
 	*shared
-	draft      string // see WithFiles, as the next one
+	// draft and unadmitted are set by WithFiles.
+	draft      string
 	unadmitted bool
 }
 
-// shared is what all applications of a deployment share.
+// shared holds the state that all applications of a running deployment share.
 type shared struct {
 	Handle
 	opt          Options
 	log          *slog.Logger
-	onProgress   func(i18n.Text) // Options.Tell
+	onProgress   func(i18n.Text) // see Options.Progress
 	provider     platform.Provider
 	capabilities platform.Capabilities
 	manager      *managerd.Manager
@@ -117,16 +124,18 @@ type shared struct {
 	invitations  platform.Inviter    // invitations is nil unless machines fetch their own settings.
 	links        linkReports
 	unlock       func()
-	ends         chan struct{} // closed when another program requests the end of the deployment
-	closing      sync.Once     // closes ends
-	leaves       chan struct{} // closed when another program requests the end of this manager
-	leaving      sync.Once     // closes leaves
-	opened       atomic.Bool   // Open has returned
+	// downRequested is closed when another program requests the removal of the deployment.
+	ends    chan struct{}
+	closing sync.Once // closes downRequested
+	// leaveRequested is closed when another program asks this manager to stop.
+	leaves  chan struct{}
+	leaving sync.Once   // closes leaveRequested
+	opened  atomic.Bool // set when Open has succeeded
 
 	relabeling pendingTask // relabeling is requested when machines may differ from their targets, see needsRelabel.
 	backingUp  sync.Mutex
 	watchers   sync.WaitGroup // see watchReleases
-	members    sync.Mutex     // held while an application joins or is removed
+	members    sync.Mutex     // held while an application is added or removed
 	opening    sync.Mutex     // guards apps
 	apps       map[int]*perApp
 	brokers    *brokers.Set
@@ -134,8 +143,8 @@ type shared struct {
 	mu         sync.Mutex // guards the record
 }
 
-// Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not
-// change the application; Plan and Apply do that.
+// Open starts the broker and the manager of a deployment, and resumes any work that a killed process left unfinished.
+// It does not change the application; Plan and Apply do that.
 func Open(ctx context.Context, o Options) (*Running, error) {
 	if err := checkDomain(o.Domain); err != nil {
 		return nil, err
@@ -188,7 +197,7 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	if err := s.start(ctx); err != nil {
 		ctx := context.WithoutCancel(ctx)
 		err = errors.Join(err, s.leaveLocked(ctx))
-		if first { // none of the choices has worked
+		if first { // Nothing has ever worked with these options, so they must not stay stored.
 			err = errors.Join(err, s.Current().clear(ctx))
 		}
 		s.unlock()
@@ -204,17 +213,17 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	return s, nil
 }
 
-// name returns the name of the application.
+// applicationName returns the name of the application, from its files or, if it is Known, from the record.
 func (o Options) name(source string) (string, error) {
 	if !o.Known {
-		return nameOf(o.Source) // errors have the folder as the user wrote it
+		return nameOf(o.Source) // Errors show the folder as the user wrote it.
 	}
 	f, err := o.Host().Find(In(source, o.Environment))
 	return f.Name, err
 }
 
-// lockFolder opens the folder of a deployment. Choices of an earlier process that never worked are removed, so that a
-// broker that cannot start does not stay chosen.
+// lockFolder opens and locks the folder of a deployment. If an earlier process stored options that never worked, it
+// removes them, so that a broker that cannot start does not stay selected.
 func lockFolder(ctx context.Context, o Options, name, source string) (f Handle, unlock func(), err error) {
 	var running error
 	err = whileHeld(ctx, func() error {
@@ -242,19 +251,20 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Handle, 
 	return openFolder(o, name, source)
 }
 
-// clear removes a deployment whose broker never ran. The caller holds its lock.
+// removeUnstarted removes a deployment whose broker never ran. The caller holds its lock.
 func (h Handle) clear(ctx context.Context) error {
-	if h.Platform().FindEngine != nil && h.Engine == "" { // no engine was found, so there is nothing to remove
+	if h.Platform().FindEngine != nil && h.Engine == "" { // No engine was found, so only the folder exists.
 		return removal.Folder(h.Dir)
 	}
-	if h.hasMachines(ctx) { // it has made none, so they are those of a deployment whose folder was deleted
+	// This deployment has created no machines, so any that exist belong to a deployment whose folder was deleted.
+	if h.hasMachines(ctx) {
 		return removal.Folder(h.Dir)
 	}
 
 	return h.remains().Remove(ctx, func(i18n.Text) {})
 }
 
-// start starts all parts, each after those that it needs.
+// start starts all parts of the deployment in the order of their dependencies.
 func (s *Running) start(ctx context.Context) (err error) {
 	retargeted := !s.Created.IsZero() && !s.opt.Known && s.opt.Retargets(s.Record)
 
@@ -288,7 +298,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 
 	s.perApp = opened.perApp
 
-	if retargeted { // a push has approved the targets, and the manager acts on them at once
+	if retargeted { // A push has approved the targets, and the manager acts on them immediately.
 		if err := s.keepSettings(ctx); err != nil {
 			return err
 		}
@@ -329,6 +339,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 	return s.brokers.Resume(ctx)
 }
 
+// openManager starts the manager with hooks into this deployment, and sets s.manager.
 func (s *Running) openManager(ctx context.Context) error {
 	targets, err := target.NewRegistry(s.guardData(s.faults.Guard(s.leased())))
 	if err != nil {
@@ -388,7 +399,8 @@ func (s *Running) openManager(ctx context.Context) error {
 	return nil
 }
 
-// chooseOptions completes the options with those of an earlier process, and stores them before anything is created.
+// resolveOptions merges the options with the choices of an earlier process, and stores the result before anything is
+// created.
 func (s *Running) chooseOptions(ctx context.Context) error {
 	if s.opt.Broker != "" {
 		if err := s.opt.Broker.Check(); err != nil {
@@ -409,7 +421,7 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 		s.relabeling.request()
 	}
 
-	if s.opt.Target != nil { // it may have other hosts now
+	if s.opt.Target != nil { // The targets may list other hosts now.
 		if err := s.checkMoved(ctx); err != nil {
 			return err
 		}
@@ -420,11 +432,13 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 		return err
 	}
 
-	s.Broker = cmp.Or(s.Broker, s.opt.Broker.Redacted(), brokers.Embedded) // brokers.Set.Resume changes it
+	// A later change of the broker is made by brokers.Set.Resume.
+	s.Broker = cmp.Or(s.Broker, s.opt.Broker.Redacted(), brokers.Embedded)
 	return s.save()
 }
 
-// CheckOptions returns an error if a deployment cannot have these machines and recipes, see Options; "" is any.
+// CheckOptions returns an error if machines or recipes differ from what the deployment was created with, see Options.
+// An empty value matches anything.
 func (f Record) CheckOptions(machines platform.Kind, recipes string) error {
 	for _, choice := range []struct{ what, given, kept string }{
 		{"machines", string(machines), string(f.Machines)}, {"recipes", recipes, f.Recipes},
@@ -438,10 +452,11 @@ func (f Record) CheckOptions(machines platform.Kind, recipes string) error {
 	return nil
 }
 
-// printed stores the output of a recipe, or what a probe measured. The event loop of the manager calls it.
+// storeOutput appends the output of a recipe or the result of a probe to the log of its application. The event loop of
+// the manager calls it.
 func (s *Running) printed(o manager.Output) {
 	of := s.about(o.App)
-	if of.output == nil { // it was removed
+	if of.output == nil { // The application was removed.
 		return
 	}
 
@@ -468,7 +483,7 @@ func (s *Running) printed(o manager.Output) {
 func (s *Running) Status() api.Status {
 	revision := s.Feed().Revision()
 	app := s.Present()
-	s.output.Sync() // failures are reported with their output
+	s.output.Sync() // Failures are reported with their output.
 
 	st := s.Current().RecordedStatus()
 	st.Running = true
@@ -497,7 +512,7 @@ func (s *Running) Status() api.Status {
 	return st
 }
 
-// RecordedStatus returns what is known from the record alone.
+// RecordedStatus returns the part of the status that is known from the record alone.
 func (f Record) RecordedStatus() api.Status {
 	next := ""
 	state := i18n.Text("[[broker]]not running")
@@ -505,7 +520,7 @@ func (f Record) RecordedStatus() api.Status {
 	if f.Next != nil {
 		next = string(f.Next.Broker)
 	}
-	if f.Broker == brokers.Sidecar { // it serves machines without a manager
+	if f.Broker == brokers.Sidecar { // A sidecar serves the machines without a manager.
 		state = "running without a manager"
 	}
 
@@ -539,7 +554,7 @@ func (s *Running) Current() Handle {
 	return h
 }
 
-// changeRecord changes the record, first on disk.
+// changeRecord applies a change to the record. It saves the result to disk before it updates the record in memory.
 func (s *Running) changeRecord(change func(*Stored)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -550,7 +565,7 @@ func (s *Running) changeRecord(change func(*Stored)) error {
 		return err
 	}
 
-	// the other fields are read without a lock
+	// Only these fields are copied, because the others are read without a lock.
 	s.State = next.State
 	s.Stored.Application = next.Stored.Application
 	s.More = next.More
@@ -569,7 +584,7 @@ func (s *Running) announce(text i18n.Text) {
 // Feed returns the events of the manager.
 func (s *Running) Feed() *feed.Feed { return s.manager.Feed() }
 
-// LastOutput is Record.LastOutput, including output that is not written yet.
+// LastOutput is like Record.LastOutput, but includes output that has not been written to disk yet.
 func (s *Running) LastOutput(path, op string) []string {
 	s.output.Sync()
 	return s.Current().LastOutput(path, op)
@@ -578,10 +593,12 @@ func (s *Running) LastOutput(path, op string) []string {
 // Manager returns the manager of the deployment.
 func (s *Running) Manager() *managerd.Manager { return s.manager }
 
-// DownRequested is closed when another program requests the end of the deployment. Its owner then calls Down.
+// DownRequested returns a channel that is closed when another program requests the removal of the deployment. The owner
+// of s then calls Down.
 func (s *Running) DownRequested() <-chan struct{} { return s.ends }
 
-// Leave ends the manager. Machines keep running, and the next manager finds them. It may be called once.
+// Leave stops the manager and unlocks the deployment. Machines keep running, and the next manager finds them. It must
+// be called at most once.
 func (s *Running) Leave(ctx context.Context) error {
 	var err error
 	s.closeListener()

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// portBlockers refuses the plan of an environment that cannot change the published ports of a machine. Its other steps
-// would move the application to ports that are closed.
+// portBlockers returns a blocker for each machine of an environment whose published ports would have to change, which
+// is not possible. The other steps of the plan would move the application to closed ports.
 func (p *planner) portBlockers(diff plan.Plan, t *template.Template, app managerd.App) (blockers []i18n.Text) {
 	if p.Environment == "" {
 		return nil
@@ -28,9 +28,10 @@ func (p *planner) portBlockers(diff plan.Plan, t *template.Template, app manager
 		}
 	}
 
-	for m := range platform.ModelMachines(t) { // the target of its component may publish them
+	for m := range platform.ModelMachines(t) { // The target of the component may publish ports too.
 		st, _ := app.Status(m.Path)
-		requested, known := app.Requested[m.Path] // only a manager knows that, and it makes the plan that is applied
+		// Only a manager knows the requested properties, and it makes the plan that is applied.
+		requested, known := app.Requested[m.Path]
 		walled := known && st.MachineID != "" && target.OverSSH(target.For(p.Target, m.Path, m.Component))
 		if walled && st.Component == m.Component && !slices.Equal(openPorts(requested), openPorts(m.Properties)) {
 			paths = appendNew(paths, []string{m.Path})
@@ -46,7 +47,8 @@ func (p *planner) portBlockers(diff plan.Plan, t *template.Template, app manager
 	return blockers
 }
 
-// keptNotes names the machines of clouds and hosts whose packages or volumes differ from the files.
+// unchangedMachineNotes warns about cloud machines and hosts that keep other packages or volumes than the files
+// specify.
 func (p *planner) keptNotes(t *template.Template, app managerd.App) (notes []planline.Line) {
 	if !p.Platform().Remote {
 		return nil
@@ -69,7 +71,8 @@ func (p *planner) keptNotes(t *template.Template, app managerd.App) (notes []pla
 	return notes
 }
 
-// undeployNotes names the command for each machine whose settings cannot change, unless portBlockers does.
+// undeployNotes returns the undeploy command for each machine whose settings cannot change, except for machines that
+// portBlockers reports.
 func (p *planner) undeployNotes(diff plan.Plan) (notes []planline.Line) {
 	for _, r := range diff.Refused {
 		if r.Settings && (p.Environment == "" || !r.Ports) {
@@ -87,15 +90,16 @@ func (p *planner) undeployCommand(path string) string {
 	return shellword.Join("roboconf", "do", "--at", p.Environment, "undeploy", path)
 }
 
-// described returns what a machine with these properties of the model gets in a cloud or on a host.
+// machineDescription returns the packages, ports and volumes that a cloud machine or a host gets from the given model
+// properties.
 func described(machine map[string]string) map[string]string {
 	p := map[string]string{}
 	platform.AddDescription(p, machine)
 	return p
 }
 
-// openPorts returns the ports that a firewall opens for a machine with these properties of the model.
+// openPorts returns the ports that a firewall opens for a machine with the given model properties.
 func openPorts(machine map[string]string) []model.PublishedPort {
-	ports, _ := model.OpenPorts(described(machine)[target.PortsKey]) // a description has no wrong ones
+	ports, _ := model.OpenPorts(described(machine)[target.PortsKey]) // A description has no invalid ports.
 	return ports
 }

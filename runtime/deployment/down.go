@@ -15,14 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// shortAbsence is how long the broker may be unavailable when everything is undeployed.
+// shortBrokerWait is how long a removal waits for an unavailable broker.
 const shortAbsence = time.Second
 
-// Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are
-// removed. What takes longer than timeout, or makes no progress for Options.Grace, is killed. Nothing may be called
-// afterwards.
+// Down removes the deployment. Unless recipes are simulated, it first runs the stop and undeploy recipes. It then
+// removes the machines, the broker and the state. Recipes that take longer than timeout, or make no progress for
+// Options.Grace, are killed. No method may be called afterwards.
 func (s *Running) Down(ctx context.Context, timeout time.Duration, progress removal.Progress) error {
-	for _, of := range s.each() { // no way back may begin meanwhile
+	for _, of := range s.each() { // No rollback may begin during the removal.
 		of.removal.Request()
 	}
 
@@ -43,16 +43,17 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	within, cancel := context.WithTimeout(ctx, timeout)
 	for _, of := range s.each() {
 		if app, there := s.manager.App(of.Name); there && app.Damaged == "" {
-			of.undeployment(wait, progress).Run(within) // the rest is found by its label below
+			of.undeployment(wait, progress).Run(within) // Whatever remains is found by its label below.
 		}
 	}
 
 	cancel()
 
-	if s.Platform().Regional { // a cloud may need minutes, which clients only learn while they are connected
+	// A cloud may need minutes, and clients only see that progress while they are connected.
+	if s.Platform().Regional {
 		shared := s.Current().openProvider(progress.Report)
 		if err := shared.Remove(ctx); err != nil {
-			s.log.Warn("remove what the machines shared", "error", err) // it is tried again below
+			s.log.Warn("remove what the machines shared", "error", err) // It is tried again below.
 		}
 		shared.Close()
 	}
@@ -68,7 +69,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	return err
 }
 
-// leaveLocked ends everything in this process but keeps the lock on the folder.
+// leaveKeepingLock is like Leave, but keeps the lock on the folder.
 func (s *Running) leaveLocked(ctx context.Context) error {
 	unlock := s.unlock
 	s.unlock = func() {}
@@ -77,10 +78,11 @@ func (s *Running) leaveLocked(ctx context.Context) error {
 	return err
 }
 
-// Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise
-// everything is found by its label. It returns api.ErrNoDeployment or api.ErrMistaken if there is no such deployment,
-// ErrShared if only a manager can do it. In an environment it returns api.ErrManagerEnded if the manager died
-// meanwhile. lost are hosts that are gone for good.
+// Down removes an application and, if it is the last one, its deployment. If a manager is running, the manager does the
+// work. Otherwise, Down finds everything by its label. lost lists hosts that are permanently gone.
+//
+// It returns api.ErrNoDeployment or api.ErrMistaken if there is no such deployment, and ErrShared if only a manager can
+// remove the application. In an environment, it returns api.ErrManagerEnded if the manager died during the removal.
 func (h Host) Down(
 	ctx context.Context, what string, log *slog.Logger, progress removal.Progress, lost ...string,
 ) (Handle, error) {
@@ -111,7 +113,7 @@ func (h Host) Down(
 	}, nil)
 
 	switch {
-	case err == nil: // if the manager leaves something, this process tries again, and learns the reason
+	case err == nil: // If the manager leaves something behind, this process tries again and learns the reason.
 	case ctx.Err() != nil:
 		return f, ctx.Err()
 	case errors.Is(err, api.ErrUnresponsive), errors.Is(err, api.ErrHeld):
@@ -129,7 +131,7 @@ func (h Host) Down(
 	defer unlock()
 
 	died := errors.Is(asked, api.ErrEnded)
-	if died && f.Environment != "" { // the next manager may run the remaining recipes
+	if died && f.Environment != "" { // The next manager may run the remaining recipes.
 		return f, i18n.Errorf("remove %s: %w", f.Name, api.ErrManagerEnded)
 	}
 
@@ -146,7 +148,8 @@ func (h Host) Down(
 	}
 
 	if timeout := f.Platform().PendingTimeout; timeout != 0 {
-		st, err := f.StoredStatus() // a process that was killed before it had a manager created no machine
+		// A process that was killed before it opened its manager has created no machine.
+		st, err := f.StoredStatus()
 		if err != nil {
 			progress.Report(i18n.Textf("it cannot be read which machines were being made: %v", err))
 		}
@@ -156,20 +159,22 @@ func (h Host) Down(
 	return f, f.remains().Remove(ctx, progress.Report, lost...)
 }
 
-// NeedsManagerToEnd reports whether a manager should be started for the removal of an environment, because only then do
-// stop and undeploy recipes run: on hosts that stay, and on machines that it connects to, unless their time is over.
+// NeedsManagerToEnd reports whether a manager should be started to remove an environment, because stop and undeploy
+// recipes only run with a manager. That applies to hosts that outlive their machines, and to machines that the manager
+// reaches over SSH, unless they are past their removal time.
 func (h Handle) NeedsManagerToEnd(now time.Time) bool {
 	return h.Environment != "" && (h.Platform().HostsStay || (h.connectsOut() && !h.isOver(now)))
 }
 
-// exitTimeout is how long another process may take to end.
+// exitTimeout is how long another process may take to exit.
 const exitTimeout = 20 * time.Second
 
-// remainsTimeout is how long a manager may take to end after a request for the removal. It removes the remains after
-// its response, and waits several times for a host that is away.
+// remainsTimeout is how long a manager may take to exit after a removal request. It removes what remains after it has
+// responded, and may wait several times for an unreachable host.
 const remainsTimeout = 2 * time.Minute
 
-// isGone reports whether nothing of the application is left: not of the folder, or only other applications.
+// isGone reports whether the application has been removed: either the folder of the deployment is gone, or it only
+// contains other applications.
 func (f Record) isGone() bool {
 	if now, err := readFolder(f.Dir); err == nil && f.Source != "" && !now.has(f.Source) {
 		return true

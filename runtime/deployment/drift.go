@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Drifts returns what others have changed on the machines of the application. It only reads.
+// Drifts returns the changes that were made to the application's machines outside of roboconf. It changes nothing.
 func (h Handle) Drifts(ctx context.Context) ([]api.Drift, error) {
 	if err := h.elsewhere(); err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func (h Handle) Drifts(ctx context.Context) ([]api.Drift, error) {
 	return scanForDrifts(ctx, h)
 }
 
-// Drifts returns what others have changed on the machines of the application. It only reads.
+// Drifts returns the changes that were made to the application's machines outside of roboconf. It changes nothing.
 func (s *Running) Drifts(ctx context.Context) ([]api.Drift, error) {
 	if err := s.Current().elsewhere(); err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func (s *Running) Drifts(ctx context.Context) ([]api.Drift, error) {
 	return scanForDrifts(ctx, s)
 }
 
-// scanForDrifts compares the machines of an application with its state, through a provider of its own.
+// scanForDrifts opens a separate provider, and compares the machines of an application with its recorded state.
 func scanForDrifts(ctx context.Context, view View) ([]api.Drift, error) {
 	app, err := view.App(ctx)
 	if err != nil {
@@ -56,6 +56,7 @@ func scanForDrifts(ctx context.Context, view View) ([]api.Drift, error) {
 	return h.drifts(ctx, provider, app)
 }
 
+// findDrifts returns the drifts of all machines of an application, except those that a user has accepted.
 func (h Handle) drifts(ctx context.Context, here platform.Provider, app managerd.App) ([]api.Drift, error) {
 	var list []api.Drift
 	for _, st := range app.Statuses {
@@ -78,28 +79,30 @@ func (h Handle) drifts(ctx context.Context, here platform.Provider, app managerd
 	return slices.DeleteFunc(list, h.hasAccepted), nil
 }
 
-// hasAccepted reports whether a user has accepted a drift. Earlier versions stored a reason without parentheses.
+// hasAccepted reports whether a user has accepted a drift. It also matches the form that earlier versions stored, which
+// had no parentheses around the reason.
 func (f Record) hasAccepted(d api.Drift) bool {
 	earlier := d
 	earlier.Has = strings.TrimSuffix(strings.Replace(d.Has, " (", " ", 1), ")")
 	return slices.Contains(f.Accepted, d) || slices.Contains(f.Accepted, earlier)
 }
 
-// notRunning returns the drift of a machine that is in another state.
+// stateDrift returns the drift of a machine that should be running, but is in the given state.
 func notRunning(path, state string) api.Drift {
 	return api.Drift{Path: path, What: string(api.DriftOfMachine), Want: target.Running.String(), Has: state}
 }
 
-// died reports whether the manager has given up a machine, because its agent was silent and its target did not have it
-// any more (LC-96).
+// hasDied reports whether the manager has given up on a machine, because its agent was silent and its target no longer
+// had it (LC-96).
 func died(st manager.Status) bool {
 	return st.Machine && st.State == lifecycle.NotDeployed && st.Failure != nil && st.Failure.Operation == "heartbeat"
 }
 
-// specOf returns a machine that exists, for calls to its handler that no manager makes.
+// specOf returns the specification of an existing machine, for calls to its handler that bypass the manager.
 func (h Handle) specOf(here platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
 	own := h.describedMachine(app, st)
-	if requested, known := app.Requested[st.Path]; known && h.Platform().Restarts { // also with its image and memory
+	// The requested properties also include the image and the memory.
+	if requested, known := app.Requested[st.Path]; known && h.Platform().Restarts {
 		own.Properties = requested
 	} else if i := model.Find(app.Instances, st.Path); i != nil {
 		described := own.Properties
@@ -119,6 +122,7 @@ func (h Handle) specOf(here platform.Provider, app managerd.App, st manager.Stat
 	}, err
 }
 
+// machineDrifts compares the state, the address and the settings of one machine with what the manager expects.
 func (h Handle) driftsOf(
 	ctx context.Context, here platform.Provider, app managerd.App, st manager.Status,
 ) (list []api.Drift, err error) {
@@ -163,7 +167,7 @@ func (h Handle) driftsOf(
 	return list, err
 }
 
-// ResolveDrift does what a user chose.
+// ResolveDrift accepts a drift, repairs it, or replaces the machine, as the user chose.
 func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 	if !slices.Contains(q.Choices(), q.Choice) {
 		return api.ErrBadRequest.Errorf("%s %s of %s: it can be one of %s",
@@ -200,7 +204,7 @@ func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 
 // replaceMachine undeploys a machine with everything on it, then deploys and starts it again.
 func (s *Running) replaceMachine(ctx context.Context, path string) error {
-	if err := s.changeRecord(func(r *Stored) { // of the next machine nothing is accepted
+	if err := s.changeRecord(func(r *Stored) { // Accepted drifts do not carry over to the next machine.
 		r.Accepted = slices.DeleteFunc(slices.Clone(r.Accepted), func(d api.Drift) bool { return d.Path == path })
 	}); err != nil {
 		return err

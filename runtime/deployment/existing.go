@@ -11,13 +11,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// existing returns the machines with the label of the deployment.
+// listOwnMachines returns the machines that carry the label of this deployment.
 func (f Record) existing(ctx context.Context, here platform.Provider) ([]platform.Machine, error) {
 	return f.labelled(ctx, here, f.Domain)
 }
 
-// labelled returns the machines with the label of a deployment, or of any when domain is "". If some hosts do not
-// answer, it returns the machines of the others with an target.Unanswered.
+// listMachines returns the machines that carry the label of a domain, or of any domain if domain is empty. If some
+// hosts do not answer, it returns the machines of the other hosts together with a target.Unanswered error.
 func (f Record) labelled(ctx context.Context, here platform.Provider, domain string) ([]platform.Machine, error) {
 	var all []platform.Machine
 	silent := target.Unanswered{}
@@ -36,7 +36,7 @@ func (f Record) labelled(ctx context.Context, here platform.Provider, domain str
 
 		for _, m := range list {
 			same := func(e platform.Machine) bool { return e.Key == m.Key }
-			if !slices.ContainsFunc(all, same) { // two targets may share a host
+			if !slices.ContainsFunc(all, same) { // Two targets may share a host.
 				all = append(all, platform.Machine{Machine: m, Properties: properties})
 			}
 		}
@@ -49,8 +49,8 @@ func (f Record) labelled(ctx context.Context, here platform.Provider, domain str
 	return all, nil
 }
 
-// Published returns the ports of machines that are also open on this host, by path, such as
-// 127.0.0.1:8080->80, separated by blanks.
+// Published returns, by machine path, the ports that are also open on this host. Each value is a space-separated list
+// of entries such as 127.0.0.1:8080->80.
 func Published(ctx context.Context, f Handle) (map[string]string, error) {
 	if !f.Platform().Publishes {
 		return nil, nil
@@ -62,7 +62,8 @@ func Published(ctx context.Context, f Handle) (map[string]string, error) {
 	all, err := f.existing(ctx, here)
 	ports := map[string]string{}
 	for _, m := range all {
-		if m.Key.App == f.Name && m.Published != "" { // a container that could not start may have the same path
+		// A container that failed to start may have the same path.
+		if m.Key.App == f.Name && m.Published != "" {
 			ports[m.Key.Scope] = m.Published
 		}
 	}

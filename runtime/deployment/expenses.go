@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// priceOf returns the bill of the machine that a step creates; nil for other steps. A machine is created when it is
-// started.
+// priceOf returns the bill of the machine that a step creates, or nil for other steps. A machine is created by its
+// start step.
 func (c Plan) priceOf(kind plan.Kind, path string) *price.Bill {
 	if b := c.bills[path]; kind == plan.Start && len(b.Lines) > 0 {
 		return &b
@@ -25,7 +25,7 @@ func (c Plan) priceOf(kind plan.Kind, path string) *price.Bill {
 	return nil
 }
 
-// priced adds a price to the line of a step.
+// withPrice adds the total of a bill to the line of a step. b may be nil.
 func priced(line planline.Line, b *price.Bill) planline.Line {
 	if b == nil {
 		return line
@@ -33,7 +33,7 @@ func priced(line planline.Line, b *price.Bill) planline.Line {
 	return line.With(b.Sum())
 }
 
-// expenseLines says what the machines cost, and which limits they come near.
+// expenseLines describes what the machines cost, and which limits they come close to.
 func (c Plan) expenseLines() (lines []i18n.Text) {
 	e := c.Expenses
 	if e == nil {
@@ -51,7 +51,7 @@ func (c Plan) expenseLines() (lines []i18n.Text) {
 	})
 }
 
-// Costs returns what the machines that exist now cost, and how to get the prices that are missing.
+// Costs returns what the existing machines cost, with advice on how to obtain missing prices.
 func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, err error) {
 	estimator := s.capabilities.Estimator
 	if estimator == nil {
@@ -65,7 +65,7 @@ func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, 
 	for _, st := range app.Statuses {
 		if st.MachineID != "" {
 			m := machineOf(st)
-			m.Properties = app.Requested[st.Path] // the model may have chosen its size
+			m.Properties = app.Requested[st.Path] // The model may have chosen its size.
 			machines = append(machines, s.provider.Properties(m, nil))
 		}
 	}
@@ -77,14 +77,14 @@ func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, 
 	return b, advice, err
 }
 
-// datedBill is a result of RecentCosts.
+// datedBill is a cached result of RecentCosts.
 type datedBill struct {
 	price.Bill
 	at time.Time
 }
 
-// RecentCosts is Costs for callers that ask often, because that may ask a cloud. The bill is up to five minutes old,
-// and empty after an error.
+// RecentCosts is a cached form of Costs for frequent callers, because Costs may query a cloud. The bill is up to five
+// minutes old, and is empty after an error.
 func (s *Running) RecentCosts(ctx context.Context) price.Bill {
 	if last := s.bill.Load(); last != nil && time.Since(last.at) < 5*time.Minute {
 		return last.Bill
@@ -102,7 +102,7 @@ func (s *Running) RecentCosts(ctx context.Context) price.Bill {
 	return b
 }
 
-// priceAdvice says how the clouds of the environment get prices.
+// priceAdvice tells the user how to obtain prices for the clouds of the environment.
 func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
 	for _, p := range target.Each(f.Target) {
 		name := platform.HandlerOf(p)
@@ -120,8 +120,8 @@ func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
 	return lines
 }
 
-// timeLeft returns how long the last machine is still needed; 0 if one has no end. It is rounded up to hours once the
-// deployment exists, so that a plan reads the same when it is shown and when it is applied.
+// timeLeft returns the time until the last machine expires, or 0 if a machine never expires. Once the deployment
+// exists, the time is rounded up to hours, so that a plan reads the same when it is shown and when it is applied.
 func (p *planner) timeLeft(first bool, now time.Time) (left time.Duration) {
 	for _, properties := range target.Each(p.Target) {
 		life, err := target.Lifetime(properties[target.Expires])
@@ -139,7 +139,7 @@ func (p *planner) timeLeft(first bool, now time.Time) (left time.Duration) {
 	return left
 }
 
-// refuse returns an error if new machines cannot be created.
+// blockedError returns an error if blockers or exceeded limits prevent the plan from being applied.
 func (c Plan) refuse() error {
 	return api.Plan{Lines: c.refusals(), Blockers: c.Blockers, Expenses: c.Expenses}.Blocked()
 }

@@ -17,13 +17,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// origin returns what the labels of a new machine say of the deployment. The properties are those of its target.
+// machineOrigin returns the facts about the deployment that go into the labels of a new machine. properties belong to
+// the target of that machine.
 func (f Record) origin(properties map[string]string) target.Origin {
 	if f.Environment == "" {
 		return target.Origin{}
 	}
 
-	host, _ := os.Hostname() // without a name, the label is missing
+	host, _ := os.Hostname() // Without a host name, the label is omitted.
 	return target.Origin{
 		Manager:     cmp.Or(f.Host, host),
 		Environment: f.Environment,
@@ -32,12 +33,12 @@ func (f Record) origin(properties map[string]string) target.Origin {
 	}
 }
 
-// expiry returns when the machines of a target are not needed any more; zero for never. It is counted from the begin of
-// the deployment, so that all machines of an environment end together, and a repeated request for a machine is the same
-// one.
+// expiryTime returns when the machines of a target expire, or the zero time if they never do. The lifetime counts from
+// the creation of the deployment, so that all machines of an environment expire together, and so that a repeated
+// request for a machine is identical.
 func (f Record) expiry(properties map[string]string) time.Time {
 	life, err := target.Lifetime(properties[target.Expires])
-	if err != nil { // there is none: environment.Read refuses others
+	if err != nil { // No lifetime is set, because environment.Read rejects invalid values.
 		return time.Time{}
 	}
 
@@ -49,7 +50,7 @@ func (f Record) expiry(properties map[string]string) time.Time {
 	return began.Add(life)
 }
 
-// expiries returns when the targets of the environment expire, the first time first.
+// expiryTimes returns the distinct times at which the targets of the environment expire, earliest first.
 func (f Record) expiries() []time.Time {
 	var all []time.Time
 	for _, properties := range target.Each(f.Target) {
@@ -62,14 +63,14 @@ func (f Record) expiries() []time.Time {
 	return slices.Compact(all)
 }
 
-// removesExpired reports whether the manager removes machines that have expired. In a protected environment it never
-// does, because that needs the name of the environment.
+// removesExpired reports whether the manager removes expired machines. It never does in a protected environment,
+// because a removal there must be confirmed with the name of the environment.
 func (f Record) removesExpired() bool { return f.asksToRemoveExpired() && !f.Protected() }
 
 // asksToRemoveExpired reports whether the environment has expired = remove.
 func (f Record) asksToRemoveExpired() bool { return f.Target[target.Expired] == target.ExpiredRemove }
 
-// removal returns when the manager removes the machines of a target; zero for never.
+// removalTime returns when the manager removes the machines of a target, or the zero time if it never does.
 func (f Record) removal(properties map[string]string) time.Time {
 	if !f.removesExpired() {
 		return time.Time{}
@@ -77,11 +78,12 @@ func (f Record) removal(properties map[string]string) time.Time {
 	return f.expiry(properties)
 }
 
-// shortestNotice is the least time between a change of the targets and a removal that it causes.
+// minRemovalNotice is the minimum time between a change of the targets and a removal that the change causes.
 const shortestNotice = 10 * time.Minute
 
-// earlyRemoval returns why the planned targets cannot replace those of previous, or "" if they can. They must not make
-// the manager remove machines within shortestNotice, because a manager acts on its targets without a plan.
+// earlyRemovalBlocker returns why the planned targets cannot replace the targets of previous, or "" if they can. They
+// must not make the manager remove machines within minRemovalNotice, because a manager acts on its targets without a
+// plan.
 func (p *planner) earlyRemoval(previous Record, app managerd.App, now time.Time) i18n.Text {
 	if !p.asksToRemoveExpired() || p.plansProtection() {
 		return ""
@@ -110,7 +112,7 @@ func (p *planner) earlyRemoval(previous Record, app managerd.App, now time.Time)
 		strings.Join(paths, ", "), previous.Created.Local().Format("2006-01-02 15:04"))
 }
 
-// endedNotes says that machines may be gone, if their time ended while no manager saw it.
+// expiredNotes warns that machines may be gone, if they expired while no manager was watching them.
 func (f Record) endedNotes(app managerd.App, now time.Time) []i18n.Text {
 	const text i18n.Text = "the machines expired at %s; those that are off are started, those that are gone get a second plan"
 	if ends := f.expiries(); len(ends) > 0 && len(app.SilentMachines()) > 0 && f.isOver(now) {
@@ -119,7 +121,7 @@ func (f Record) endedNotes(app managerd.App, now time.Time) []i18n.Text {
 	return nil
 }
 
-// isOver reports whether the time has come at which the last machines are removed.
+// isPastRemovalTime reports whether the machines of all targets are due for removal.
 func (f Record) isOver(now time.Time) bool {
 	for _, properties := range target.Each(f.Target) {
 		if at := f.removal(properties); at.IsZero() || now.Before(at) {
@@ -129,16 +131,18 @@ func (f Record) isOver(now time.Time) bool {
 	return f.removesExpired()
 }
 
-// expiryHint says that a deployment which does not exist may have ended by itself; "" if its environment has no end.
+// expiryHint returns a hint that a missing deployment may have expired, or "" if its environment does not remove
+// expired machines.
 func expiryHint(source, name string) i18n.Text {
-	e, _ := environment.Read(source, name) // there may be none
+	e, _ := environment.Read(source, name) // The environment may not exist.
 	if end := e.Target[target.Expires]; end != "" && e.Target[target.Expired] == target.ExpiredRemove {
 		return i18n.Textf(" (one there ends by itself after %s)", end)
 	}
 	return ""
 }
 
-// previewExpiry says in a plan how long new machines are needed, or that this time is over.
+// previewExpiry returns plan notes that say when new machines expire, and a blocker for each expiry time that has
+// already passed.
 func (f Record) previewExpiry(now time.Time, isProtected bool) (notes []planline.Line, blockers []i18n.Text) {
 	by := planline.ByClean
 	what := i18n.Text("then roboconf clean removes them")
@@ -167,13 +171,14 @@ func (f Record) previewExpiry(now time.Time, isProtected bool) (notes []planline
 	return notes, blockers
 }
 
-// warnings are how long before the end a manager warns, the shortest time first.
+// expiryWarningLeads lists how long before an expiry the manager warns, shortest first.
 var warnings = []time.Duration{0, 10 * time.Minute, time.Hour}
 
-// expiryNotices are the warnings that were given, by the time that they are about.
+// expiryNotices maps each expiry time to the lead time of the latest warning about it.
 type expiryNotices map[time.Time]time.Duration
 
-// news returns what to report now; "" for nothing. A warning that is late replaces the earlier ones.
+// nextWarning returns the warning that is due now and records it in n, or returns "" if none is due. If several
+// warnings are overdue, only the latest one is given.
 func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) i18n.Text {
 	for _, at := range expiries {
 		for _, before := range warnings {
@@ -208,8 +213,8 @@ func expiryText(at, now time.Time, removes bool) i18n.Text {
 		"To keep them longer, change expires in the environment", when)
 }
 
-// expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are
-// no others.
+// expiredMachines returns, by application, the paths of the expired machines that are still deployed. all is true if
+// there are such machines and no other deployed ones.
 func (f Record) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
 	paths = map[string][]string{}
 	all = true
@@ -230,27 +235,29 @@ func (f Record) expired(now time.Time, app func(name string) managerd.App) (path
 	return paths, all && len(paths) > 0
 }
 
-// undeployEvery is how often machines that have expired are undeployed again, if they are still there.
+// expiredRetryInterval is how often the manager tries again to undeploy expired machines that still exist.
 const undeployEvery = time.Minute
 
-// expiryWatch is what a manager does about the end of its machines.
+// expiryWatch holds the state with which a manager warns about expiring machines and removes them.
 type expiryWatch struct {
 	notices expiryNotices
-	next    time.Time // of undeploying
-	removes bool      // as the timers of machines have it
+	// nextUndeploy is the earliest time for the next attempt to undeploy expired machines.
+	next time.Time
+	// removesExpired is the setting that the timers on the machines were last given.
+	removes bool
 }
 
-// check warns users, and undeploys what has expired if the environment wants that. It reports whether the deployment is
-// not needed any more.
+// enforce warns users, and undeploys expired machines if the environment asks for that. It returns true if all machines
+// have expired, in which case the caller removes the deployment.
 func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (over bool) {
 	f := s.Current()
 	removes := f.removesExpired()
-	if removes != w.removes { // a file has protected the environment
+	if removes != w.removes { // A saved file has protected the environment.
 		w.removes = removes
 		s.relabeling.request()
 	}
 
-	if _, deployed := s.deployed(); !deployed { // a user may be reading the first plan
+	if _, deployed := s.deployed(); !deployed { // A user may be reading the first plan.
 		return false
 	}
 

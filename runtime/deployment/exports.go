@@ -16,7 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// ReadTemplate reads the application of a folder as it runs in an environment; "" is this host.
+// ReadTemplate reads the application in a folder, with the changes of an environment applied. An empty name stands for
+// this host.
 func ReadTemplate(dir, name string) (*template.Template, error) {
 	t, err := template.Read(dir)
 	if err != nil {
@@ -25,8 +26,8 @@ func ReadTemplate(dir, name string) (*template.Template, error) {
 	return inEnvironment(t, dir, name)
 }
 
-// inEnvironment returns a template with the changes of an environment. They are read from the folder of the template,
-// not from the record of a deployment, so that the way back restores them.
+// applyEnvironment returns a template with the changes of an environment applied. They are read from the folder of the
+// template instead of the record of a deployment, so that a rollback restores them.
 func inEnvironment(t *template.Template, dir, name string) (*template.Template, error) {
 	changes, err := environment.ReadChanges(dir, name)
 	if err == nil && changes.Rollout.Name != "" {
@@ -58,10 +59,12 @@ func inEnvironment(t *template.Template, dir, name string) (*template.Template, 
 	return &with, nil
 }
 
-// severeIn returns the severe findings of a file in the folder that a template was read from; nil if it has none.
+// checkSevereFindings returns the severe findings of one file as an error, or nil if it has none. dir is the folder
+// that the template was read from.
 func severeIn(t *template.Template, dir, file string) error {
 	findings := slices.Clone(t.Findings)
-	if _, err := os.Stat(filepath.Join(t.Dir, file)); err != nil { // the copy of a build project has only the model
+	// The copy of a project that is built contains only the model.
+	if _, err := os.Stat(filepath.Join(t.Dir, file)); err != nil {
 		_, findings = check.Dir(os.DirFS(dir), load.Options{})
 	}
 	return properties.Err(slices.DeleteFunc(findings, func(p diag.Problem) bool { return p.Place.File != file }))

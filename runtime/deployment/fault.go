@@ -25,7 +25,7 @@ func (s *Running) newFaultInjector() (*faults.Injector, error) {
 	})
 }
 
-// machines returns the existing machines of all applications, outer ones first.
+// faultMachines returns the existing machines of all applications for the fault injector, outer machines first.
 func (s *Running) machines() (list []faults.Machine, err error) {
 	for _, a := range s.Current().Applications() {
 		app, _ := s.manager.App(a.Name)
@@ -70,7 +70,8 @@ func (s *Running) Break(ctx context.Context, f fault.Fault) error {
 // Faults returns the active faults, the oldest first.
 func (s *Running) Faults() []api.Fault { return s.faults.List(s.Name) }
 
-// Unnoticed returns until when the manager must not report a silent agent; zero if none is silent.
+// Unnoticed returns the time until which the manager must not report a silent agent, or the zero time if no agent is
+// silent.
 func (s *Running) Unnoticed() time.Time {
 	if silent, back := s.faults.Silenced(); silent && !back.IsZero() {
 		return back.Add(manager.Returning)
@@ -78,13 +79,13 @@ func (s *Running) Unnoticed() time.Time {
 	return time.Time{}
 }
 
-// request sends an operation to the manager that a removal cancels.
+// sendOperation sends an operation to the manager. A removal of the application cancels the operation.
 func (s *Running) request(ctx context.Context, op manager.Op) error {
 	_, err := s.Submit(ctx, op)
 	return err
 }
 
-// Submit is Do with the id of the operation.
+// Submit is like Do, but also returns the id of the operation.
 func (s *Running) Submit(ctx context.Context, op manager.Op) (id string, err error) {
 	if err := s.checkWriters(ctx, op); err != nil {
 		return "", err

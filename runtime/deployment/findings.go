@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
-// sourceNotes returns the warnings of check about parts of a source that a plan cannot honour.
+// sourceNotes converts the findings of the checker about source files that a plan cannot honour into plan warnings.
 func sourceNotes(findings []diag.Problem) (notes []planline.Line) {
 	for _, p := range findings {
 		details := map[diag.DetailKind]string{}

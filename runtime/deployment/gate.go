@@ -9,15 +9,16 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/release"
 )
 
-// gatePause is the time between two measurements at a gate. It limits what is missed when a balancer starts again.
+// gateMeasureInterval is the time between two measurements at a gate. It limits the data that are missed when a
+// balancer restarts.
 const gatePause = 15 * time.Second
 
-// Gate measures, and compares the old and the new instances of a rollout at a gate.
+// Gate takes a measurement, and compares the old and the new instances of a rollout that waits at a gate.
 func (s *Running) Gate(ctx context.Context) api.Gate {
 	return s.releases.Gate(ctx, func() api.Usage { return s.manager.Usage(ctx, s.Name) })
 }
 
-// watchGates measures when a gate begins, because no client may be there at that time.
+// watchGates takes measurements from the start of each gate, because no client may be connected at that time.
 func (s *Running) watchGates(ctx context.Context) {
 	app := tracked{s}
 	atGate := func(a api.App) bool { return release.GateOf(a.Rollout) != release.GateID{} }

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// heal ends faults, then waits until the manager no longer shows the states from before the end of an agent.
+// heal ends faults, then waits until the manager no longer shows stale states for the agents that were restarted.
 func (s *Running) heal(ctx context.Context, f fault.Heal) error {
 	before := s.faults.EndedAgents(s.Name)
 
@@ -37,8 +37,8 @@ func (s *Running) heal(ctx context.Context, f fault.Heal) error {
 	return nil
 }
 
-// awaitHeardOrMissed waits until the agent of a machine answers a ping, or no longer counts as connected. A new agent
-// reports its states before it answers.
+// awaitPingOrDisconnect waits until the agent of a machine answers a ping, or no longer counts as connected. A new
+// agent reports its states before it answers.
 func (s *Running) awaitHeardOrMissed(ctx context.Context, path string) error {
 	events := s.Feed().Subscribe(0, 0)
 	defer events.Close()
@@ -46,14 +46,15 @@ func (s *Running) awaitHeardOrMissed(ctx context.Context, path string) error {
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 
-	ping := manager.Ping{Path: path, Text: "ping " + path + ": OK", Nonce: rand.Text()} // up prints the echo
+	// The command up prints the text of the echo.
+	ping := manager.Ping{Path: path, Text: "ping " + path + ": OK", Nonce: rand.Text()}
 	for due := true; ; {
 		if st, _ := s.Present().Status(path); st.State != lifecycle.DeployedStarted || st.Unknown {
 			return nil
 		}
 
 		if due {
-			_, _ = s.manager.Do(ctx, s.Name, ping) // a refused ping is repeated like a lost one
+			_, _ = s.manager.Do(ctx, s.Name, ping) // A refused ping is repeated like a lost one.
 		}
 
 		select {

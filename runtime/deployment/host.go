@@ -26,7 +26,7 @@ func (h Host) Handle(record Record) Handle {
 	return Handle{Record: record, platforms: h.Platforms, drivers: h.Brokers}
 }
 
-// read returns a handle for the deployment in a folder. Its errors are those of readFolder.
+// readHandle returns a handle for the deployment in a folder. It returns the same errors as readFolder.
 func (h Host) read(dir string) (Handle, error) {
 	record, err := readFolder(dir)
 	return h.Handle(record), err
@@ -62,6 +62,6 @@ type View interface {
 	App(ctx context.Context) (api.App, error)
 	// ReleaseStore returns the releases of the application.
 	ReleaseStore() *release.Store
-	// Drifts returns what others have changed on the machines of the application.
+	// Drifts returns the changes that were made to the application's machines outside of roboconf.
 	Drifts(ctx context.Context) ([]api.Drift, error)
 }

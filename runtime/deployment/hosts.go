@@ -23,7 +23,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// judgeMoves warns of each machine that would not get its data. Only a plan that a user begins can allow that.
+// checkMoves adds a warning to c for each machine that would start on a host without its data. Only a plan that a user
+// starts can allow such a move, so a resumed rollout gets a blocker. The loss of disposable data is cleared.
 func (p *planner) judgeMoves(c *Plan, files release.Choice) {
 	for k, m := range c.moves {
 		c.Notes = append(c.Notes, planline.Warningf("%s: %s", m.Path, m.Loss))
@@ -38,7 +39,7 @@ func (p *planner) judgeMoves(c *Plan, files release.Choice) {
 	}
 }
 
-// confirmMoves makes a plan with moves one that can lose data.
+// addMoveLosses marks p as a plan that loses data, and requires confirmation, if a machine moves without its data.
 func (c Plan) confirmMoves(p *api.Plan) {
 	for _, m := range c.moves {
 		if m.Loss == "" {
@@ -57,7 +58,8 @@ func (c Plan) confirmMoves(p *api.Plan) {
 	}
 }
 
-// withMoves returns the digest of the steps with the moves, so that a plan without them does not confirm them.
+// digestWithMoves mixes the moves into the digest of the steps, so that confirming a plan without them does not confirm
+// them.
 func (c Plan) withMoves(digest string) string {
 	for _, m := range c.moves {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s %q %q %t", digest, m.Path, m.Host, m.Foreign))
@@ -66,8 +68,8 @@ func (c Plan) withMoves(digest string) string {
 	return digest
 }
 
-// allowMoves lets the machines of a confirmed plan start without their data. The manager learns it first, so that no
-// job counts as done on an empty database.
+// allowMoves lets the machines of a confirmed plan start without their data. The manager is told first, so that no job
+// counts as done on an empty database.
 func (s *Running) allowMoves(ctx context.Context, c Plan) error {
 	keeper := s.capabilities.HostKeeper
 	if keeper == nil || c.release.Automatic() {
@@ -87,7 +89,8 @@ func (s *Running) allowMoves(ctx context.Context, c Plan) error {
 	return keeper.Hosts().AllowMoves(s.Name, c.moves)
 }
 
-// MachineOn returns the machine on an SSH host, which is named as in the target or by the path of that machine.
+// MachineOn returns the machine on an SSH host. host is either the name that the target uses, or the path of the
+// machine.
 func (s *Running) MachineOn(host string) (target.Spec, error) {
 	if named, err := targetkeys.ParseHost(host); err == nil && !strings.HasPrefix(host, "/") {
 		host = named.ID()
@@ -116,7 +119,8 @@ func (s *Running) MachineOn(host string) (target.Spec, error) {
 
 var errNoHosts = api.ErrBadRequest.Errorf("no machine of this deployment has an SSH host of its own")
 
-// GiveUp ends a machine of MachineOn without its host, and waits until the manager has done that.
+// GiveUp undeploys a machine that MachineOn returned without the help of its host, and waits until the manager has
+// finished.
 func (s *Running) GiveUp(ctx context.Context, machine target.Spec) (api.LostHost, error) {
 	lost := api.LostHost{Host: machine.ID, Path: machine.Key.Scope}
 	for _, v := range targetkeys.VolumesOf(machine.Properties) {
@@ -136,7 +140,8 @@ func (s *Running) GiveUp(ctx context.Context, machine target.Spec) (api.LostHost
 	})
 }
 
-// endMachine undeploys a machine, unless an attempt that is under way succeeds.
+// undeployMachine undeploys a machine and waits for the result. If an attempt is already in progress, it first waits
+// for that attempt.
 func (s *Running) endMachine(ctx context.Context, key target.Key) error {
 	var st manager.Status
 	gone := func() bool { return st.Gen != key.Gen || st.State == lifecycle.NotDeployed }
@@ -172,7 +177,8 @@ func (h Handle) HostVolumes(ctx context.Context) ([]removal.CloudVolume, error) 
 	return h.hostVolumes(ctx, true)
 }
 
-// hostVolumes asks the hosts always, or only if the deployment has had volumes there.
+// listHostVolumes asks the hosts for the unused volumes of the application. Unless always is true, it only asks if the
+// deployment is known to have had volumes there.
 func (h Handle) hostVolumes(ctx context.Context, always bool) (list []removal.CloudVolume, err error) {
 	here := h.openProvider(nil)
 	defer here.Close()

@@ -22,7 +22,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// ProjectOf returns the folder that the paths of images start at, for the absolute folder of a model.
+// ProjectOf returns the project folder, to which the paths of images are relative. source is the absolute folder of a
+// model.
 func ProjectOf(source string) string {
 	if filepath.Base(source) == image.ModelFolder {
 		return filepath.Dir(source)
@@ -30,7 +31,8 @@ func ProjectOf(source string) string {
 	return source
 }
 
-// LockPath returns the file with the last build of an application for an environment. root is that of Root.
+// LockPath returns the file that describes the last build of an application for an environment. root is the result of
+// Root.
 func LockPath(root, source, environment string) string {
 	if real, err := absolute(source); err == nil {
 		source = real
@@ -39,7 +41,7 @@ func LockPath(root, source, environment string) string {
 	return filepath.Join(filepath.Dir(root), "builds", fmt.Sprintf("%x.json", sum[:12]))
 }
 
-// readLock returns the last build of the files in a folder. A release and an upload bring their own.
+// readLock returns the last build of the files in a folder. Releases and uploads contain their own lock file.
 func readLock(root, dir, environment string) (l template.Lock, err error) {
 	file := LockPath(root, dir, environment)
 	if !platform.IsFile(file) {
@@ -64,7 +66,7 @@ func readLock(root, dir, environment string) (l template.Lock, err error) {
 	return l, nil
 }
 
-// ReadBuilt is ReadTemplate with the images of the last build. root is that of Root.
+// ReadBuilt is like ReadTemplate, but adds the images of the last build. root is the result of Root.
 func ReadBuilt(root, dir, environment string) (*template.Template, error) {
 	l, err := readLock(root, dir, environment)
 	if err != nil {
@@ -79,11 +81,11 @@ func ReadBuilt(root, dir, environment string) (*template.Template, error) {
 	return t.WithImages(l), nil
 }
 
-// runsImages reports whether the machines of the deployment get the images of their components.
+// runsImages reports whether the machines of the deployment run the images of their components.
 func (h Handle) runsImages() bool { return h.Platform().Containers && h.Recipes == Run }
 
-// completed returns the template of the files in a folder with the changes of the environment, and with the images that
-// were built for it.
+// completeTemplate returns the template of the files in dir with the changes of the environment applied, and with the
+// images that were built for that environment.
 func (h Handle) completed(t *template.Template, dir string) (*template.Template, error) {
 	t, err := inEnvironment(t, dir, h.Environment)
 	if err != nil {
@@ -94,7 +96,8 @@ func (h Handle) completed(t *template.Template, dir string) (*template.Template,
 	return h.withImages(t, dir)
 }
 
-// withImages returns a template with the last build of the files in a folder.
+// withImages returns the template with the images of the last build of the files in dir. It fails if a needed image was
+// not built from these files.
 func (h Handle) withImages(t *template.Template, dir string) (*template.Template, error) {
 	if (len(t.Images) == 0 || !h.runsImages()) && (!t.HasEnvFiles() || h.Recipes != Run) {
 		return t, nil
@@ -113,7 +116,7 @@ func (h Handle) withImages(t *template.Template, dir string) (*template.Template
 	return t.WithImages(l), nil
 }
 
-// reviewImages adds to a plan what its platform cannot do with the images and the keys of containers.
+// reviewImages adds notes and blockers to c for the images and container keys that the platform cannot support.
 func (p *planner) reviewImages(c *Plan) {
 	t := c.from
 	for _, name := range t.UnusedVariables {
@@ -181,7 +184,7 @@ func (p *planner) reviewImages(c *Plan) {
 	}
 }
 
-// envFileNotes says what becomes of the files with the variables of a developer.
+// envFileNotes returns notes that say what happens to the developer's files of environment variables.
 func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 	for _, name := range slices.Sorted(maps.Keys(l.EnvFiles)) {
 		file := l.EnvFiles[name]
@@ -210,7 +213,8 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 	return notes
 }
 
-// outsideProject returns the properties of a machine without the mounts of its own project, which need no consent.
+// withoutProjectMounts returns the properties of a machine without the mounts from its own project, which need no
+// permission.
 func outsideProject(properties map[string]string, source string) map[string]string {
 	project := resolved(ProjectOf(source))
 	properties = maps.Clone(properties)
@@ -235,7 +239,7 @@ func outsideProject(properties map[string]string, source string) map[string]stri
 	return properties
 }
 
-// resolved returns a path without the links in the part of it that exists.
+// resolveSymlinks resolves the symbolic links in the existing part of a path.
 func resolved(path string) string {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		return real
@@ -243,7 +247,8 @@ func resolved(path string) string {
 		return path
 	}
 
-	if target, err := os.Readlink(path); err == nil && filepath.IsAbs(target) { // its target would be created
+	// The link is dangling, and its target would be created.
+	if target, err := os.Readlink(path); err == nil && filepath.IsAbs(target) {
 		return target
 	} else if err == nil {
 		return filepath.Join(resolved(filepath.Dir(path)), target)

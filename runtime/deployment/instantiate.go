@@ -21,10 +21,10 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// maxAppName limits the name of Instantiate, in bytes, because it is a part of the names of queues and folders.
+// maxAppNameBytes limits the name that Instantiate accepts, because it becomes part of the names of queues and folders.
 const maxAppName = 100
 
-// Instantiated reports whether the application was made by Instantiate.
+// Instantiated reports whether the application was created by Instantiate.
 func (a Application) Instantiated() bool { return a.DisplayName != "" }
 
 func (r Stored) hasInstantiated(source string) bool {
@@ -32,8 +32,8 @@ func (r Stored) hasInstantiated(source string) bool {
 	return slices.ContainsFunc(r.Applications(), is)
 }
 
-// Instantiate adds an application with a copy of a template of the manager, under any name (MG-20). It deploys nothing,
-// and so needs no trust yet; see CheckStart.
+// Instantiate adds an application that is a copy of one of the manager's templates, under any name (MG-20). It deploys
+// nothing, so it needs no permissions yet; see CheckStart.
 func (s *Running) Instantiate(
 	ctx context.Context, t *template.Template, displayName, description string,
 ) (*Running, error) {
@@ -53,7 +53,7 @@ func (s *Running) Instantiate(
 			return nil, i18n.Errorf("create %s: there is an application of that name already", name)
 		}
 
-		if err := old.discard(ctx, nil); err != nil { // a crash has interrupted its creation
+		if err := old.discard(ctx, nil); err != nil { // A crash has interrupted its creation.
 			return nil, err
 		}
 	}
@@ -72,12 +72,12 @@ func (s *Running) Instantiate(
 	return added, nil
 }
 
-// joinCopy adds a copy of a template to the record, under the rules for uploads. Its folder depends on its name alone,
-// like its volumes, because their generated passwords are found by it.
+// addTemplateCopy adds a copy of a template to the record, under the rules for uploads. The folder of the copy depends
+// only on its name, as its volumes do, because their generated passwords are looked up by that folder.
 func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, displayName string) (*Running, error) {
 	f := s.Current()
 	dir := s.path(uploadedFolder, folderOf(name))
-	f.Application = f.Stored.Application // it has the settings
+	f.Application = f.Stored.Application // The first application has the settings.
 	// Confine makes hard links, through which an editor would change the template.
 	u := Upload{Dir: dir + ".new", Admin: api.Require(ctx, api.Admin) == nil, Joins: true}
 	defer os.RemoveAll(u.Dir)
@@ -99,7 +99,7 @@ func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, disp
 		return nil, err
 	}
 
-	_ = s.opt.Trust.Remove(dir) // an earlier deployment may have left some
+	_ = s.opt.Trust.Remove(dir) // An earlier deployment may have left permissions.
 	f.Joined++
 	a := Application{Name: name, Source: dir, Number: f.Joined, DisplayName: displayName}
 	f.More = append(slices.Clone(f.More), a)
@@ -109,7 +109,7 @@ func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, disp
 	return s.choose(a)
 }
 
-// copyTemplate makes dir a copy of a template, without the files of an earlier attempt.
+// copyTemplate replaces dir with a copy of a template, so that no files of an earlier attempt remain.
 func copyTemplate(ctx context.Context, t *template.Template, dir string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err
@@ -122,7 +122,7 @@ func copyTemplate(ctx context.Context, t *template.Template, dir string) error {
 	return template.Copy(ctx, t.Dir, dir)
 }
 
-// createFrom creates the application in the manager, with the template as its first release.
+// createFromTemplate creates the application in the manager, with the template as its first release.
 func (s *Running) createFrom(ctx context.Context, t *template.Template, description string) error {
 	if err := s.releases.Lock(ctx); err != nil {
 		return err
@@ -183,15 +183,15 @@ func (s *Running) Delete(ctx context.Context) error {
 	return s.discard(ctx, app.Graph)
 }
 
-// discard removes an application without machines. The caller holds the lock of members.
+// discardApplication removes an application that has no machines. The caller holds membershipMu.
 func (s *Running) discard(ctx context.Context, g *model.Graph) error {
 	s.removal.Request()
 	s.forgetTargets(ctx, g)
 	return s.remove(ctx, func(api.Report) {})
 }
 
-// CheckStart returns why a plan would not create the missing machines at and below a path: budget, quotas, the end of
-// the environment, secrets or trust. It is for requests that come without a plan.
+// CheckStart returns the reason why a plan would refuse to create the missing machines at and below a path: the budget,
+// quotas, the expiry of the environment, secrets or permissions. It is meant for requests that come without a plan.
 func (s *Running) CheckStart(ctx context.Context, path string) error {
 	f := s.Current()
 	app := s.Present()
@@ -231,7 +231,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 	return cmp.Or(c.refuse(), s.checkTrust(c), s.secrets().Check(secrets.Needed(s.provider, t, stored)))
 }
 
-// asTemplate returns the graph and the targets of an application as they are now, without its instances.
+// asTemplate returns a template with the current graph and targets of an application, but without its instances.
 func (s *Running) asTemplate(app managerd.App) *template.Template {
 	t := &template.Template{App: &model.Application{Descriptor: model.Descriptor{Name: app.Name}, Graph: app.Graph}}
 	for _, stored := range s.manager.Templates() {

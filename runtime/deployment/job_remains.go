@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// isJobRemains reports whether an instance is a job that has ended, and whose undeployment runs no code.
-// Such an instance has no data: what the job wrote is in a database, a volume or the data folder, which all stay.
+// isJobRemains reports whether an instance is a job that has finished, and whose undeployment runs no code. Such an
+// instance has no data, because whatever the job wrote is in a database, a volume or the data folder, which all remain.
 func isJobRemains(app api.App, path string) bool {
 	st, _ := app.Status(path)
 	instance := model.Find(app.Instances, path)
@@ -45,8 +45,8 @@ func mayHaveUndeployRecipe(app api.App, component string) bool {
 	return recipe.Choose(files, lifecycle.Undeploy.String()).File != ""
 }
 
-// clearFailedJobs marks the steps that remove the remains of a failed job as harmless, so that they need no consent.
-// The removal of a job that has succeeded still does, because it can stop the instances that import from that job.
+// markFailedJobsHarmless clears Destroy in the steps that remove a failed job, so that they need no confirmation.
+// Removing a successful job still needs it, because that can stop the instances that import from the job.
 func (c *Plan) clearFailedJobs() {
 	c.Diff.Steps = slices.Clone(c.Diff.Steps)
 	for n, step := range c.Diff.Steps {

@@ -11,10 +11,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// wantedPaths has the applications and the paths that keep their addresses. The path "" stands for all.
+// machineSet is a set of machines, keyed by application name and path. An empty path stands for all machines of the
+// application.
 type wantedPaths map[[2]string]bool
 
-// add adds the machines of an application. A rollout may remove one and add it again, so it keeps all.
+// addApplication adds the machines of an application. It adds the empty path if the application is unknown or damaged,
+// and during a rollout, which may remove a machine and add it again.
 func (w wantedPaths) add(name string, app managerd.App) {
 	if app.Name == "" || app.Damaged != "" || (app.Rollout.ID != 0 && app.Rollout.State == manager.RolloutRunning) {
 		w[[2]string{name, ""}] = true
@@ -32,6 +34,7 @@ func (w wantedPaths) has(k target.Key) bool {
 	return w[[2]string{k.App, ""}] || w[[2]string{k.App, k.Scope}]
 }
 
+// machinesKeepingAddresses returns the machines whose public addresses must not be released.
 func (s *Running) wantedPaths() wantedPaths {
 	all := wantedPaths{}
 	for _, a := range s.Current().Applications() {
@@ -41,14 +44,16 @@ func (s *Running) wantedPaths() wantedPaths {
 	return all
 }
 
-// releaseAddresses removes the public addresses of the machines that have left the model, until ctx ends.
+// releaseAddresses repeatedly releases the public addresses of machines that have left the model, until ctx is
+// canceled.
 func (s *Running) releaseAddresses(ctx context.Context) {
 	keeper := s.capabilities.AddressKeeper
 	if keeper == nil {
 		return
 	}
 
-	wanted := func(k target.Key) bool { return s.wantedPaths().has(k) } // the model may change during a request
+	// The set is computed for each call, because the model may change during a request.
+	wanted := func(k target.Key) bool { return s.wantedPaths().has(k) }
 	var done wantedPaths
 	for pause := checkEvery; retry.Sleep(ctx, pause) == nil; {
 		f := s.Current()

@@ -15,16 +15,19 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/listen"
 )
 
-// listener is a port that an instance exports.
+// listeningPort is a port that an instance exports.
 type listener struct {
-	path     string
-	port     uint16 // 0 for a random one
-	confined bool   // its recipe listens where package listen says
+	path string
+	port uint16 // 0 for a random port
+	// confined is true if the recipe listens only on the address that package listen chooses.
+	confined bool
 }
 
+// portVariable matches the names of exported variables that hold a port.
 var portVariable = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$`)
 
-// listenersOn returns the ports of the instances on a machine. A port that several export belongs to the first.
+// listenersOn returns the ports of the instances on a machine. If several instances export a port, it belongs to the
+// first of them.
 func listenersOn(t *template.Template, machine string) (list []listener) {
 	g := t.App.Graph
 	find := model.FinderOf(t.App.Instances)
@@ -67,12 +70,12 @@ func listenersOn(t *template.Template, machine string) (list []listener) {
 	return list
 }
 
-// listenNames returns listen.Names of the recipe of a component.
+// listenNames returns the result of listen.Names for the recipe of a component.
 func listenNames(t *template.Template, component string) []string {
 	return listen.Names(recipeText(t, component, listen.Searched))
 }
 
-// recipeText returns some files of the recipe of a component, joined.
+// recipeText returns the concatenated contents of the wanted files of a component's recipe.
 func recipeText(t *template.Template, component string, wanted func(file string) bool) (all []byte) {
 	r := recipeOf(t, component)
 	for n, f := range r.Files {
@@ -81,7 +84,7 @@ func recipeText(t *template.Template, component string, wanted func(file string)
 		}
 
 		if file, err := r.Open(os.DirFS(t.Dir), n); err == nil {
-			text, _ := io.ReadAll(file) // the template was just read
+			text, _ := io.ReadAll(file) // The template was just read.
 			all = append(append(all, text...), '\n')
 			_ = file.Close()
 		}
@@ -95,8 +98,8 @@ var (
 	bindOption = regexp.MustCompile(`(^|[\s"'=])(-b|--bind)`)
 )
 
-// processIsConfined reports whether the line of the Procfile that an instance runs takes its address from the recipe.
-// The package app passes it to gunicorn. It is true for an instance that runs no such line.
+// processIsConfined reports whether the Procfile line that an instance runs takes its address from the recipe. The
+// package app passes that address to gunicorn. The result is true for an instance that runs no Procfile line.
 func processIsConfined(t *template.Template, component string, exports []model.Variable) bool {
 	values := map[string]string{}
 	for _, v := range exports {

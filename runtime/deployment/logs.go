@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
 
-// logOf returns the name of the file that a query reads, and where it begins.
+// logCursor returns the name of the log file that a query reads, and the position at which it starts.
 func (a Application) logOf(q api.LogQuery) (file string, c outputlog.Cursor) {
 	if q.Actions {
 		return a.actionsName(), outputlog.Cursor{After: q.After}
@@ -17,7 +17,7 @@ func (a Application) logOf(q api.LogQuery) (file string, c outputlog.Cursor) {
 	return a.logName(), outputlog.Cursor{Path: q.Path, After: q.After}
 }
 
-// ReadLog passes the lines of a query to take.
+// ReadLog calls take for each log line that matches a query.
 func (s *Running) ReadLog(ctx context.Context, q api.LogQuery, take func(api.LogLine) error) error {
 	book := s.output
 	if q.Actions {
@@ -37,7 +37,7 @@ func (s *Running) ReadLog(ctx context.Context, q api.LogQuery, take func(api.Log
 	return c.Read(s.path(file), take)
 }
 
-// IsBusy reports whether a process has the lock of the deployment, such as a manager that starts or ends.
+// IsBusy reports whether a process holds the lock of the deployment, such as a manager that is starting or stopping.
 func (f Record) IsBusy() bool {
 	unlock, err := lock(f.path(lockFile))
 	if err == nil {
@@ -46,7 +46,7 @@ func (f Record) IsBusy() bool {
 	return errors.Is(err, api.ErrHeld) || errors.Is(err, fs.ErrNotExist)
 }
 
-// StoredLogs gets lines from the files, and moves the query behind them.
+// StoredLogs calls take for each matching line in the log files, and advances q past those lines.
 func (f Record) StoredLogs(q *api.LogQuery, take func(api.LogLine) error) error {
 	if q.New {
 		return nil

@@ -17,14 +17,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// written is what the program of an image has written outside of volumes.
+// writtenFileSet describes the files that the program of an image has written outside of volumes.
 type written struct {
 	files   []string
-	moved   bool // a machine that replaces this one gets them
-	unknown bool // a cluster does not list them, and an engine may fail to
+	moved   bool // The machine that replaces this one gets the files.
+	unknown bool // A cluster does not list the files, and an engine may fail to list them.
 }
 
-// findLosses marks the steps that can lose data. It returns notes about the files of replaced images.
+// findLosses records in c.losses the steps that can lose data. It returns notes about the affected files and mounts.
 func (p *planner) findLosses(
 	ctx context.Context, c *Plan, files release.Choice, found writtenFiles,
 ) []planline.Line {
@@ -35,7 +35,8 @@ func (p *planner) findLosses(
 	c.losses = map[int]i18n.Text{}
 	var notes []planline.Line
 	for _, step := range c.Diff.Steps {
-		if step.Kind != plan.Undeploy || !step.Destroy { // no other step removes a disk or runs an undeploy recipe
+		// No other step removes a disk or runs an undeploy recipe.
+		if step.Kind != plan.Undeploy || !step.Destroy {
 			continue
 		}
 
@@ -70,7 +71,8 @@ func (p *planner) findLosses(
 	return slices.Concat(notes, c.writtenNotes(images), c.findMoves(disposable))
 }
 
-// findMoves marks the restarts after which instances may use other data than before, and returns a note for each.
+// findDataMoves records in c.losses the restarts after which instances may use other data than before, and returns a
+// note for each.
 func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 	for _, step := range c.Diff.Steps {
 		start, _ := step.Op.(manager.StartAlone)
@@ -104,7 +106,8 @@ func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 	return slices.Compact(notes)
 }
 
-// movedValue returns the one of manager.PlacesOfData that has changed; "" for none.
+// changedDataVariable returns the name of a variable in manager.PlacesOfData whose value has changed, or "" if there is
+// none.
 func movedValue(before, after []model.Variable) string {
 	for _, was := range before {
 		_, name := model.SplitName(was.Name)
@@ -117,7 +120,8 @@ func movedValue(before, after []model.Variable) string {
 	return ""
 }
 
-// changesOf returns the settings of the environment that apply to a plan. A rollback follows the last push.
+// environmentChanges returns the settings of the environment that apply to a plan. A rollback uses the settings of the
+// last push.
 func (p *planner) changesOf(files release.Choice) environment.Changes {
 	dir := files.Dir
 	if now := files.Kept.Current(); files.Back && now.Foreign {
@@ -126,11 +130,12 @@ func (p *planner) changesOf(files release.Choice) environment.Changes {
 		dir = p.plannedSettingsDir()
 	}
 
-	changes, _ := environment.ReadChanges(dir, p.Environment) // without a file, all data count
+	changes, _ := environment.ReadChanges(dir, p.Environment) // Without a file, no data are disposable.
 	return changes
 }
 
-// isDisposable reports whether a tree has only disposable components and stand-ins. A machine follows its software.
+// isDisposable reports whether an instance and its descendants consist only of disposable components and stand-ins. A
+// machine is disposable if it has software and all of that software is disposable.
 func isDisposable(g *model.Graph, i *model.Instance, components []string) bool {
 	follows := g.IsMachine(g.Component(i.Component)) && len(i.Children) > 0
 	matters := func(child *model.Instance) bool { return !isDisposable(g, child, components) }
@@ -138,9 +143,11 @@ func isDisposable(g *model.Graph, i *model.Instance, components []string) bool {
 		!slices.ContainsFunc(i.Children, matters)
 }
 
-// writtenFiles has what one plan has found, by machine. The engine compares a whole image for each answer.
+// writtenFilesCache caches the written files of each machine during one plan, because the engine compares a whole image
+// for each query.
 type writtenFiles map[target.Key]written
 
+// lookup returns the files that the program of a machine has written. It asks replacer only once for each machine.
 func (found writtenFiles) of(ctx context.Context, replacer platform.Replacer, machine target.Spec) written {
 	if replacer == nil {
 		return written{unknown: true}
@@ -154,7 +161,8 @@ func (found writtenFiles) of(ctx context.Context, replacer platform.Replacer, ma
 	return found[machine.Key]
 }
 
-// imageLoss returns what the program of an image lacks after the end of its machine; "" for nothing.
+// imageLoss describes the data that the program of an image loses when its machine is removed. It returns "" if nothing
+// is lost.
 func (c Plan) imageLoss(path string, w written) i18n.Text {
 	replaced := slices.Contains(c.Diff.Machines, path)
 	left := platform.LeftVolumes(c.Before.Requested[path], nil)
@@ -174,10 +182,11 @@ func (c Plan) imageLoss(path string, w written) i18n.Text {
 	return ""
 }
 
-// leftVolumes returns the volumes of a replaced machine that the next one does not mount.
+// abandonedVolumes returns the volumes of a replaced machine that its successor does not mount.
 func (c Plan) leftVolumes(path string) []string { return c.leftBy(path, platform.LeftVolumes) }
 
-// leftBy compares the properties of a machine with those of the next one; nil if there is none.
+// abandonedBy calls left with the properties of a machine and of its successor, and returns the result. It returns nil
+// if there is no successor.
 func (c Plan) leftBy(path string, left func(has, wanted map[string]string) []string) []string {
 	for m := range platform.Machines(c.named.App) {
 		if m.Path == path {
@@ -188,7 +197,7 @@ func (c Plan) leftBy(path string, left func(has, wanted map[string]string) []str
 	return nil
 }
 
-// writtenNotes names the files that the programs of replaced images have written outside of volumes.
+// writtenFileNotes returns notes about the files that the programs of replaced images have written outside of volumes.
 func (c Plan) writtenNotes(images map[string]written) (notes []planline.Line) {
 	wanted := wantedProperties(c)
 

@@ -14,16 +14,16 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// Lost lists applications whose machines exist, although the state folder of their deployment is gone. Their records
-// come from the labels of the machines, and are stored nowhere.
+// Lost lists applications whose machines still exist, although the state folder of their deployment is gone. Their
+// records are built from the labels of the machines, and are not stored anywhere.
 type Lost []Record
 
-// Lost returns the lost applications of the user. target has the properties of an environment; nil for labs and the
-// engine of this host. A platform that cannot be asked counts as empty, because a host need not have an engine.
+// Lost returns the lost applications of the user. target holds the properties of an environment, or is nil for labs and
+// the engine of this host. A platform that cannot be queried counts as empty, because a host need not have an engine.
 func (h Host) Lost(ctx context.Context, target map[string]string) Lost {
 	before, err := h.List()
 	if err != nil {
-		return nil // the machines may belong to a damaged record
+		return nil // The machines may belong to a damaged record.
 	}
 
 	var lost Lost
@@ -33,7 +33,7 @@ func (h Host) Lost(ctx context.Context, target map[string]string) Lost {
 		}
 	}
 
-	after, _ := h.List() // a deployment may have been created or removed meanwhile
+	after, _ := h.List() // A deployment may have been created or removed in the meantime.
 	known := slices.Concat(before, after)
 
 	return slices.DeleteFunc(lost, func(f Record) bool {
@@ -41,7 +41,7 @@ func (h Host) Lost(ctx context.Context, target map[string]string) Lost {
 	})
 }
 
-// labelledOn returns a record for each application that has machines on a platform.
+// recordsFromLabels returns a record for each application that has machines on a platform.
 func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[string]string) []Record {
 	provider := p.Open(platform.Deployment{Target: target, User: h.User()})
 	defer provider.Close()
@@ -51,7 +51,7 @@ func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[st
 		return nil
 	}
 
-	found, _ := finder.Applications(ctx) // see Lost
+	found, _ := finder.Applications(ctx) // Host.Lost explains why the error is ignored.
 
 	var list []Record
 	for _, a := range found {
@@ -74,17 +74,17 @@ func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[st
 	return list
 }
 
-// Find is Host.Find for lost applications.
+// Find is like Host.Find, but searches the lost applications.
 func (l Lost) Find(what string) (Record, bool) {
 	f, err := findIn(slices.Clone(l), what)
 	return f, err == nil
 }
 
-// Of returns the lost applications that a reference may mean: without an environment those of all environments, and
-// all of them for "".
+// Of returns the lost applications that a reference may denote. A reference without an environment matches all
+// environments, and an empty reference matches everything.
 func (l Lost) Of(what string) Lost {
 	dir, environment := SplitReference(what)
-	source, _ := absolute(dir) // a name is no folder
+	source, _ := absolute(dir) // The reference may be a name instead of a folder.
 
 	return slices.DeleteFunc(slices.Clone(l), func(f Record) bool {
 		sameApplication := f.Source == source || f.Name == dir || f.Domain == dir
@@ -94,7 +94,7 @@ func (l Lost) Of(what string) Lost {
 	})
 }
 
-// Err returns an error that says what is lost and what to do; nil for an empty list.
+// Err returns an error that says what is lost and what the user can do, or nil for an empty list.
 func (l Lost) Err() error {
 	var all error
 	for _, f := range l {
@@ -106,7 +106,8 @@ func (l Lost) Err() error {
 	return all
 }
 
-// Remove removes the machines of one of the applications and, with the last one of its deployment, what they shared.
+// Remove removes the machines of a lost application. For the last application of a deployment, it also removes the
+// resources that the machines shared.
 func (l Lost) Remove(ctx context.Context, f Handle, progress func(i18n.Text)) error {
 	progress("its state was deleted, so the machines are ended without their stop and undeploy recipes")
 
@@ -123,7 +124,8 @@ func (l Lost) Remove(ctx context.Context, f Handle, progress func(i18n.Text)) er
 	return remains.Remove(ctx, progress)
 }
 
-// removeBrokerContainers removes each broker that may run in a container, because only the state knew the choice.
+// removeBrokerContainers removes every kind of broker that may run in a container, because only the deleted state
+// recorded which one was chosen.
 func (h Handle) removeBrokerContainers(ctx context.Context) error {
 	for _, choice := range []brokers.Choice{brokers.Sidecar, brokers.Container} {
 		if h.drivers.Own[choice] == nil {
@@ -137,8 +139,8 @@ func (h Handle) removeBrokerContainers(ctx context.Context) error {
 	return nil
 }
 
-// refuseLost returns an error if a new deployment would get the label of machines whose state is lost. It would take
-// them for its own leftovers, and remove them.
+// checkNotLost returns an error if a new deployment would get the same label as machines whose state is lost. It would
+// mistake them for its own leftovers and remove them.
 func (o Options) refuseLost(ctx context.Context, name, source string) error {
 	host := o.Host()
 	if _, err := host.FindFolder(source, o.Environment); err == nil {
@@ -159,15 +161,16 @@ func (h Handle) hasMachines(ctx context.Context) bool {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	found, _ := h.existing(ctx, provider) // the removal reports a platform that cannot be asked
+	// The removal reports a platform that cannot be queried.
+	found, _ := h.existing(ctx, provider)
 	return len(found) > 0
 }
 
-// watchFolder returns a function that reports whether the folder of the deployment was deleted or replaced since.
-// The caller has the lock file open, so no other file can get its identity.
+// watchFolder returns a function that reports whether the folder of the deployment has been deleted or replaced since
+// this call. The caller keeps the lock file open, so no other file can reuse its identity.
 func (f Record) watchFolder() (isLost func() bool) {
 	file := f.path(lockFile)
-	locked, _ := os.Stat(file) // a missing file is noticed below
+	locked, _ := os.Stat(file) // A missing file is noticed below.
 
 	return func() bool {
 		now, err := os.Stat(file)
@@ -179,8 +182,8 @@ func (f Record) watchFolder() (isLost func() bool) {
 	}
 }
 
-// leaveLostFolder is Leave after the folder of the deployment was deleted. It ends the machines that had their files
-// there, because no later command could find them. Containers have labels, so they keep running.
+// leaveLostFolder stops the manager after the folder of the deployment was deleted. It also terminates the machines
+// that had their files there, because no later command could find them. Containers have labels, so they keep running.
 func (s *Running) leaveLostFolder(ctx context.Context) error {
 	var machineIDs []string
 	for _, a := range s.Current().Applications() {

@@ -21,13 +21,13 @@ import (
 const (
 	// idleTimeout is how long a manager without a deployment waits for another program to connect.
 	idleTimeout = 10 * time.Second
-	// checkEvery is how often the connection to the broker and the need for the manager are checked.
+	// checkInterval is how often the manager checks its connection to the broker, and whether it is still needed.
 	checkEvery = 500 * time.Millisecond
 )
 
-// Manage keeps the deployment running until another program requests its end, ctx ends, or it is not needed any more:
-// nothing is deployed and no program is connected. It also ends if its folder is deleted. Machines keep running unless
-// their end was requested. Nothing may be called afterwards.
+// Manage keeps the deployment running until another program requests its removal, ctx is canceled, or it is idle, which
+// means that nothing is deployed and no program is connected. It also returns if the folder of the deployment is
+// deleted. Machines keep running unless their removal was requested. No method may be called afterwards.
 func (s *Running) Manage(ctx context.Context) error {
 	var work sync.WaitGroup
 	within, cancel := context.WithCancel(ctx)
@@ -75,7 +75,8 @@ func (s *Running) Manage(ctx context.Context) error {
 			return s.Leave(context.WithoutCancel(ctx))
 
 		case now := <-tick.C:
-			if folderIsLost() { // it could store nothing, and would disturb the manager of a new folder
+			// The manager could store nothing, and would disturb the manager of a new folder.
+			if folderIsLost() {
 				return s.leaveLostFolder(context.WithoutCancel(ctx))
 			}
 
@@ -106,7 +107,7 @@ func (s *Running) Manage(ctx context.Context) error {
 	}
 }
 
-// deployed reports whether there is an application, and whether one of its instances is deployed.
+// deploymentState reports whether the manager has any application, and whether any instance is deployed.
 func (s *Running) deployed() (there, deployed bool) {
 	for _, a := range s.Current().Applications() {
 		app, known := s.manager.App(a.Name)
@@ -116,7 +117,8 @@ func (s *Running) deployed() (there, deployed bool) {
 	return there, deployed
 }
 
-// progress tells users what takes time: while the deployment opens by Options.Progress, then as an event.
+// reportProgress tells users about a slow step. It calls Options.Progress while the deployment opens, and publishes an
+// event afterwards.
 func (s *Running) progress(text i18n.Text) {
 	if s.opened.Load() {
 		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})
@@ -125,11 +127,11 @@ func (s *Running) progress(text i18n.Text) {
 	}
 }
 
-// brokerOutage contains the reasons that were reported since the broker was available.
+// brokerOutage is the set of failure reasons that were reported since the broker was last available.
 type brokerOutage map[string]bool
 
-// news returns what to report about a state of the connection; "" for nothing. Attempts to connect fail in turn for the
-// same few reasons, so each reason is reported once.
+// update records a state of the connection, and returns the message for users, or "" if there is nothing new. Attempts
+// to connect keep failing for the same few reasons, so each reason is reported only once.
 func (o brokerOutage) news(st bus.State) i18n.Text {
 	trouble := cmp.Or(st.Blocked, st.Reason)
 	if st.Status == bus.Ready {
@@ -149,10 +151,10 @@ func (o brokerOutage) news(st bus.State) i18n.Text {
 	return i18n.Textf("the broker is unavailable: %s; retrying", trouble)
 }
 
-// ownEnd matches the address of this side of a connection, whose port is another one at each attempt.
+// localAddressPattern matches the local address in a connection error, whose port changes with each attempt.
 var ownEnd = regexp.MustCompile(`\S+:\d+->`)
 
-// ManagerLog opens the log of a background process that manages the deployment of a folder. It is removed with the
+// ManagerLog opens the log file for the background manager of the application in a folder. The file is removed with the
 // deployment.
 func ManagerLog(root, domain, dir string) (*os.File, error) {
 	dir, environment := SplitReference(dir)
@@ -179,7 +181,7 @@ type Listener interface {
 	Connected() bool
 	// Restore listens again if the socket was deleted, as cleaners of temporary folders do.
 	Restore()
-	// Close ends all responses, and waits for that. It may be called twice.
+	// Close terminates all responses and waits for them to finish. It may be called twice.
 	Close()
 }
 
@@ -190,11 +192,11 @@ func (noListener) Connected() bool { return false }
 func (noListener) Restore()        {}
 func (noListener) Close()          {}
 
-// RequestLeave makes Manage end the manager. Machines keep running.
+// RequestLeave makes Manage stop the manager. Machines keep running.
 func (s *Running) RequestLeave() { s.leaving.Do(func() { close(s.leaves) }) }
 
-// closeListener ends all responses.
+// closeListener cancels running updates and terminates all responses to clients.
 func (s *Running) closeListener() {
-	s.RequestLeave() // updates do not end with their clients
+	s.RequestLeave() // Updates are not canceled when their clients disconnect.
 	s.listener.Close()
 }

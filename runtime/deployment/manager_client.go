@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// FindManager returns the deployment of an application folder with the status from its manager. The application may
-// still have to join a deployment with the name domain. The error says why no manager answers.
+// FindManager returns the deployment of an application folder, and the status that its manager reports. domain
+// optionally names a deployment that the application has yet to join. The error says why no manager answers.
 func (h Host) FindManager(ctx context.Context, domain, dir string) (Handle, api.Status, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)
@@ -39,12 +39,15 @@ func (h Host) FindManager(ctx context.Context, domain, dir string) (Handle, api.
 	return f, st, err
 }
 
-// Manager returns a client of the manager of the deployment. Without one, its requests return api.ErrNoManager at once.
+// Manager returns a client for the manager of the deployment. If no manager is running, its requests immediately return
+// api.ErrNoManager.
 func (h Handle) Manager() *client.Client {
-	// Requests always have the name, because the first application may be another one when they arrive.
+	// Requests always name the application, because the first application may have changed when they arrive.
 	return &client.Client{Transport: h.sendOrTranslate, Application: h.Name}
 }
 
+// sendRequest sends a request to the control socket of the manager. For an environment, it first offers the user's SSH
+// agent to the manager.
 func (f Record) send(ctx context.Context, r client.Request, take client.Take) error {
 	if f.Environment != "" {
 		platform.OfferSSHAgent(f.Dir)
@@ -63,7 +66,8 @@ func (f Record) send(ctx context.Context, r client.Request, take client.Take) er
 	}
 
 	err = client.Socket(at)(ctx, r, take)
-	if errors.Is(err, api.ErrOldManager) && f.Joined == 0 { // a version whose deployments have one application
+	// Managers of older versions have only one application, and do not accept its name.
+	if errors.Is(err, api.ErrOldManager) && f.Joined == 0 {
 		r.Application = ""
 		err = client.Socket(at)(ctx, r, take)
 	}
@@ -84,7 +88,7 @@ func (f Record) Ping(ctx context.Context) error {
 	return client.Ping(ctx, cmp.Or(at, f.sharedSocket()))
 }
 
-// WaitExit waits until the manager has ended, and reports whether it removed the application.
+// WaitExit waits until the manager has exited, and reports whether it removed the application.
 func (f Record) WaitExit(ctx context.Context) (removed bool, err error) {
 	unlock, err := waitLock(ctx, f, exitTimeout)
 	if unlock != nil {
@@ -93,10 +97,11 @@ func (f Record) WaitExit(ctx context.Context) (removed bool, err error) {
 	return err == nil && unlock == nil, err
 }
 
-// AskOrRead calls ask, which sends requests to the manager. Without a manager, it calls read under the lock; with a
-// nil read it then says how to start one.
+// AskOrRead calls ask, which sends requests to the manager. If no manager is running, it calls read while holding the
+// lock of the deployment. If read is nil, it returns an error that says how to start a manager instead.
 //
-// Other readers, and a manager that starts or ends, hold the lock without answering. Then it tries both again.
+// Other readers, and a manager that is starting or stopping, hold the lock without answering. In that case, AskOrRead
+// tries both again.
 func (h Handle) AskOrRead(ctx context.Context, ask func(*client.Client) error, read func() error) error {
 	return whileHeld(ctx, func() error {
 		err := ask(h.Manager())
@@ -122,13 +127,13 @@ func (h Handle) AskOrRead(ctx context.Context, ask func(*client.Client) error, r
 	})
 }
 
-// NotRunning returns api.ErrNoManager in words for users.
+// NotRunning returns api.ErrNoManager with a message that tells the user how to start the manager.
 func (f Record) NotRunning() error {
 	if err := f.superseded(); err != nil {
 		return api.ErrNoManager.Errorf("%w", err)
 	}
 
-	if f.Environment != "" { // a push may undo the release of a colleague
+	if f.Environment != "" { // A push may undo the release of a colleague.
 		return api.ErrNoManager.Errorf("the manager of %s is not running; start it with roboconf manage on its host, "+
 			"or apply your files too with %s", f.Name, f.startCommand())
 	}
@@ -136,7 +141,8 @@ func (f Record) NotRunning() error {
 	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, f.startCommand())
 }
 
-// App returns the application from its manager. Without a manager, it returns what the last one has stored.
+// App returns the state of the application from its manager. If no manager is running, it returns the state that the
+// last manager stored.
 func (h Handle) App(ctx context.Context) (app api.App, err error) {
 	err = h.AskOrRead(ctx, func(c *client.Client) error {
 		v, err := c.View(ctx)
@@ -161,7 +167,7 @@ func checkNotDamaged(name string, app api.App) error {
 	return nil
 }
 
-// unresponsive returns the error for a process that has the lock of the deployment but does not answer.
+// unresponsiveError returns the error for a process that holds the lock of the deployment but does not answer.
 func (f Record) unresponsive() error {
 	return i18n.Errorf("the manager of %s (process %s) %w; if it is suspended, continue it with kill -CONT %[2]s; "+
 		"otherwise end it with kill -9 %[2]s: the machines keep running, and %[4]s starts another one",
@@ -176,10 +182,11 @@ func (f Record) startCommand() string {
 	return shellword.Join("roboconf", "up", f.Source)
 }
 
-// Vanished reports whether a request failed because the application was removed meanwhile.
+// Vanished reports whether a request failed because the application was removed in the meantime. If the manager is
+// stopping, Vanished first waits for it to exit.
 func (f Record) Vanished(ctx context.Context, err error) bool {
 	if errors.Is(err, api.ErrEnded) {
-		_, _ = f.WaitExit(ctx) // a manager closes its socket before it removes the folder
+		_, _ = f.WaitExit(ctx) // A manager closes its socket before it removes the folder.
 	}
 	return err != nil && f.IsRemoved()
 }
@@ -190,7 +197,7 @@ func (f Record) IsRemoved() bool {
 	return errors.Is(err, fs.ErrNotExist) || (err == nil && (!now.has(f.Source) || !now.Created.Equal(f.Created)))
 }
 
-// answers reports whether a process manages the deployment in this folder.
+// hasManager reports whether a process manages the deployment in this folder.
 func (f Record) answers(ctx context.Context) bool {
 	known, err := readFolder(f.Dir)
 	if err != nil {
@@ -201,8 +208,9 @@ func (f Record) answers(ctx context.Context) bool {
 	return !errors.Is(err, api.ErrNoManager)
 }
 
-// whileHeld tries again for as long as another program holds the lock: at most for patience, because a broker may be
-// starting, unless the caller chose a shorter timeout than usual.
+// retryWhileLocked calls try again as long as it returns api.ErrHeld, which means that another program holds the lock.
+// It gives up after exitTimeout, which leaves time for a broker to start, or earlier if the caller chose a timeout
+// below the default.
 func whileHeld(ctx context.Context, try func() error) error {
 	limit := time.NewTimer(exitTimeout)
 	if timeout := api.Timeout(ctx); timeout > 0 && timeout < api.DefaultTimeout {

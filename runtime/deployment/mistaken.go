@@ -17,17 +17,17 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// removalsFile is below the root. It has the folders and names of removed applications while other deployments exist,
-// one a line, so that a second down is not taken for a mistake.
+// removalsFile is a file in the root folder that lists the folders and names of removed applications, one on each line,
+// as long as other deployments exist. With it, a repeated down is not reported as a mistake.
 const removalsFile = "removals"
 
-// findToRemove is Find for Down. It repairs a damaged record, and returns api.ErrMistaken instead of
-// api.ErrNoDeployment where that fits.
+// findToRemove finds a deployment for Down, and repairs its record if that is damaged. It returns api.ErrMistaken
+// instead of api.ErrNoDeployment if the user probably means another deployment.
 func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.Text)) (Handle, error) {
 	f, err := h.Find(what)
 	if d, ok := errors.AsType[*Damaged](err); ok {
 		if f, err = d.repair(ctx, h, what, progress); err == nil && d.spare != nil {
-			return h.Find(what) // it may have several applications
+			return h.Find(what) // The deployment may have several applications.
 		}
 	}
 
@@ -35,7 +35,7 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 		return f, err
 	}
 
-	list, _ := h.List() // the error of Find names damaged ones
+	list, _ := h.List() // The error of Find names the damaged deployments.
 	var advice []i18n.Text
 	for _, other := range mistakenFor(h.Root, what, list) {
 		where := i18n.Raw(other.Source)
@@ -53,12 +53,13 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 	return f, err
 }
 
-// mistakenFor returns the deployments that a user may mean by something that is not deployed.
+// similarDeployments returns the deployments that a user may mean by a reference that is not deployed. It filters list
+// in place.
 func mistakenFor(root, what string, list []Record) []Record {
 	dir, environment := SplitReference(what)
-	source, _ := absolute(dir) // a name is no folder
+	source, _ := absolute(dir) // The reference may be a name instead of a folder.
 
-	text, _ := os.ReadFile(filepath.Join(root, removalsFile)) // there may be none
+	text, _ := os.ReadFile(filepath.Join(root, removalsFile)) // The file may not exist.
 	removals := strings.Split(string(text), "\n")
 	again := slices.Contains(removals, In(source, environment)) || slices.Contains(removals, what)
 	name := applicationName(source)
@@ -66,7 +67,7 @@ func mistakenFor(root, what string, list []Record) []Record {
 		switch moved := isMissing(f.Source); {
 		case f.Environment != environment:
 			return again || (f.Source != source && f.Name != dir) || !mayMean(environment, f)
-		case name != "": // the folder was renamed, or is a copy
+		case name != "": // The folder was renamed, or is a copy.
 			return f.Name != name || (again && !moved)
 		case again:
 			return true
@@ -78,18 +79,19 @@ func mistakenFor(root, what string, list []Record) []Record {
 	})
 }
 
-// mayMean reports whether a user who names an environment may mean that of a deployment: the name is left out, or
-// misspelt.
+// mayMeanEnvironment reports whether a user who gave an environment name may mean the environment of f, because the
+// name is omitted or misspelt.
 func mayMean(name string, f Record) bool {
 	similar := len(near.Names(name, []string{f.Environment})) > 0
 	return name == "" || (similar && !slices.Contains(environment.List(f.Source), name))
 }
 
-// duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
-// folder. others are the deployments of this host.
+// duplicateNotes returns the warnings for a first plan if the application is already deployed to the same environment
+// from another folder. others are the deployments of this host.
 func (p *planner) duplicateNotes(others []Record) (notes []i18n.Text) {
 	for _, other := range others {
-		itself := other.Source == p.source || (p.Environment != "" && other.Dir == p.Dir) // the source may be a draft
+		// The source may be a draft.
+		itself := other.Source == p.source || (p.Environment != "" && other.Dir == p.Dir)
 		if other.Name != p.Name || other.Environment != p.Environment || itself {
 			continue
 		}
@@ -108,7 +110,8 @@ func (p *planner) duplicateNotes(others []Record) (notes []i18n.Text) {
 	return notes
 }
 
-// applicationName returns the name of the application in a folder, whatever its findings; "" if there is none.
+// applicationName returns the name of the application in a folder, even if it has errors. It returns "" if the folder
+// has no application.
 func applicationName(dir string) string {
 	if isMissing(filepath.Join(dir, "descriptor")) {
 		return ""
@@ -128,11 +131,11 @@ func isMissing(path string) bool {
 	return errors.Is(err, os.ErrNotExist)
 }
 
-// noteRemoval adds an application to removalsFile. With the last deployment, it removes that file.
+// recordRemoval adds an application to removalsFile. If no deployment is left, it removes that file.
 func noteRemoval(root string, f Record) {
 	file := filepath.Join(root, removalsFile)
 
-	// Without the note, a second down only asks whether another deployment is meant.
+	// Errors are ignored, because without the entry a second down only asks whether another deployment is meant.
 	if out, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600); err == nil {
 		fmt.Fprintf(out, "%s\n%s\n%s\n", f.Reference(), In(f.Name, f.Environment), f.Domain)
 		_ = out.Close()

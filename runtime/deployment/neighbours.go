@@ -8,10 +8,11 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
-// nameNeighbours adds to a first plan what runs in the environment already, because another name in the descriptor
-// deploys everything a second time. others are the deployments of this host.
+// addNeighbourNotes adds a note to a first plan that names the applications already running in the environment, because
+// a changed name in the descriptor would deploy everything a second time. It also sets c.joins. others are the
+// deployments of this host.
 func (p *planner) nameNeighbours(c *Plan, others []Record) {
-	var apart []string // with managers of their own, as is usual on one server
+	var apart []string // applications with their own managers, as is usual on one server
 	copies := filepath.Dir(p.Source)
 	for _, other := range others {
 		// The host of a remote manager has the files in ENVIRONMENT/NAME.

@@ -25,7 +25,7 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 
 	for path, one := range facts {
 		for _, p := range one.Ports {
-			if !target.OnOneServer(s.Current().Target) { // users do not reach its loopback
+			if !target.OnOneServer(s.Current().Target) { // Users cannot reach the loopback address of a server.
 				one.Endpoints = append(one.Endpoints,
 					api.PublishedEndpoints(fmt.Sprintf("%s->%d", p.Outer, p.Inner))...)
 			}
@@ -43,22 +43,22 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 	return facts
 }
 
-// FollowAgentLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once
-// if the platform cannot read that log.
+// FollowAgentLog passes the last lines of a machine's agent log to take, then new lines until ctx is canceled. It
+// returns immediately if the platform cannot read that log.
 func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
 	if reader := s.capabilities.LogReader; reader != nil {
 		reader.FollowLog(ctx, s.Name, machine, take)
 	}
 }
 
-// readFacts is Running.MachineFacts for another process than the manager.
+// readFacts returns what the platform knows about the machines, like Running.MachineFacts, but outside of the manager.
 func (h Handle) readFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 	return factsOf(ctx, platform.CapabilitiesOf(provider).Observer, h.Name, statuses)
 }
 
-// readAgentLog is Running.FollowAgentLog for another process than the manager.
+// readAgentLog is like Running.FollowAgentLog, but works outside of the manager.
 func (h Handle) readAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
 	provider := h.openProvider(nil)
 	defer provider.Close()
@@ -67,6 +67,7 @@ func (h Handle) readAgentLog(ctx context.Context, machine manager.Status, take f
 	}
 }
 
+// observeMachines returns the facts that observer has about the machines in all, by path. observer may be nil.
 func factsOf(
 	ctx context.Context, observer platform.Observer, app string, all []manager.Status,
 ) map[string]api.MachineFacts {

@@ -61,7 +61,7 @@ func (h Handle) forgetData(app string) error {
 	return h.Generated().Remove(app)
 }
 
-// planServerData adds to the plan of one server what endangers its data.
+// planServerData adds notes and blockers to the plan of one server about anything that endangers its data.
 func (p *planner) planServerData(ctx context.Context, c *Plan) {
 	if !target.OnOneServer(p.Target) {
 		return
@@ -82,7 +82,7 @@ func (p *planner) planServerData(ctx context.Context, c *Plan) {
 	c.dataLoss = review.Loss
 }
 
-// prepareServerData gets what the first plan of a server needs to look for earlier backups.
+// prepareServerData fetches what the first plan of a server needs in order to look for earlier backups.
 func (s *Running) prepareServerData(ctx context.Context) error {
 	handler := s.capabilities.BackupHandler
 	if handler == nil || s.Present().Name != "" {
@@ -99,7 +99,7 @@ func (s *Running) acceptServerData(ctx context.Context, c Plan) error {
 	return s.Current().Data().AcceptPlan(ctx, c.dataLoss)
 }
 
-// guardData returns a handler that creates no machine of one server whose data are gone.
+// guardData wraps a handler so that, on one server, it refuses to create a machine whose data are gone.
 func (s *Running) guardData(handler target.Handler) target.Handler {
 	volumes := s.capabilities.BackupHandler
 	if volumes == nil || !target.OnOneServer(s.Target) {
@@ -113,8 +113,8 @@ func (s *Running) guardData(handler target.Handler) target.Handler {
 	}
 }
 
-// withRestored moves restored files into the deployment, then calls begin, which returns the number of a release. If
-// the deployment stays empty, the files are set aside again.
+// withRestoredFiles moves restored files into the deployment, then calls begin, which returns the number of a release.
+// If the deployment stays empty, the files are set aside again.
 func (s *Running) withRestored(begin func() (int, error)) (number int, err error) {
 	data := s.Current().Data()
 	if !data.HasRestoredAside() {
@@ -134,7 +134,7 @@ func (s *Running) withRestored(begin func() (int, error)) (number int, err error
 	return number, err
 }
 
-// backupScheduler returns what makes the backups of the application.
+// backupScheduler returns the scheduler that makes the backups of the application.
 func (s *Running) backupScheduler() offsite.Scheduler {
 	data := s.Current().Data()
 

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// The lock of a build has finished notes. Another form would make equal files differ from their release.
+// These patterns recognize the notes in the lock file of a build, which are stored as finished English text. Storing
+// them in another form would make unchanged files differ from their release.
 var (
 	builtOnFallback = regexp.MustCompile(`^(.+) is built on (.+) in place of (\S+), because no registry answers$`)
 	builtOn         = regexp.MustCompile(`^(.+) is built on (\S+)$`)
@@ -62,7 +63,8 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 	return notes
 }
 
-// baseLine words the note about the base of an image, which several components may share.
+// baseImageLine returns the note about the base of an image. components is a comma-separated list, because several
+// components may share the image.
 func baseLine(components string, base i18n.Text) planline.Line {
 	if strings.Contains(components, ",") {
 		return planline.Notef("%s are built on %s", components, base)
@@ -70,7 +72,7 @@ func baseLine(components string, base i18n.Text) planline.Line {
 	return planline.Notef("%s is built on %s", components, base)
 }
 
-// copyLine words the note about a mount that became a copy.
+// copiedMountLine returns the note about a mount that was replaced by a copy of its files.
 func copyLine(warning bool, source, component, volume string) planline.Line {
 	text := i18n.Textf("the engine does not see %s: %s gets a copy of the files that git sees", source, component)
 	switch {

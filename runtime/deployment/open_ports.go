@@ -18,20 +18,21 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/listen"
 )
 
-// openHost has what decides who reaches the services of a host.
+// hostExposure holds the facts that decide who can reach the services of a host.
 type openHost struct {
 	id                string
 	exported, reached string // see platform.HostAddresser
-	previous          string // the address that it exports now
-	alone             bool   // the application has no other machine
-	oldAgent          bool   // it confines nothing, and stays unless the address changes
-	// published are the ports that its machine was created with, wanted those of the files.
+	previous          string // the address that the host exported before the plan
+	alone             bool   // The application has no other machine.
+	// oldAgent is true if the agent cannot confine ports to an address. Such an agent stays unless the address changes.
+	oldAgent bool
+	// published are the ports that the machine was created with, and wanted are the ports that the files publish.
 	published, wanted []model.PublishedPort
 	listeners         []listener
 }
 
-// openHostNotes says what will be open on the hosts of a plan that changes something. It notes in the plan
-// which of them get another address.
+// hostExposureNotes returns notes about the ports that will be open on the hosts of a plan that changes something. It
+// also records in c.readdressed which hosts get another address.
 func (p *planner) openHostNotes(ctx context.Context, c *Plan) (notes []planline.Line) {
 	addresser := p.capabilities.HostAddresser
 	if addresser == nil || len(c.hosts) == 0 || p.Recipes != Run || (c.Empty() && !p.retargeted) {
@@ -101,9 +102,10 @@ func (l listener) among(ports []model.PublishedPort) bool {
 	return slices.ContainsFunc(ports, func(p model.PublishedPort) bool { return p.Machine == l.port })
 }
 
-// notes lists the ports of a host. Those that the internet may reach without being published are warnings.
+// notes lists the open ports of a host. Ports that are not published, but may be reachable from the internet, get
+// warnings.
 func (h openHost) notes() (lines []planline.Line) {
-	on, _ := targetkeys.ParseHost(h.id) // the handler has made the id
+	on, _ := targetkeys.ParseHost(h.id) // The id is valid, because the handler created it.
 	exported := cmp.Or(h.exported, h.previous, h.reached, on.Name)
 	address := listen.Address(exported, func(netip.Addr) bool { return true })
 	var published, confined, late, others, moved []i18n.Text
@@ -134,7 +136,7 @@ func (h openHost) notes() (lines []planline.Line) {
 	list := func(ports []i18n.Text) i18n.Text { return i18n.Join(", ", ports...) }
 	add(published, planline.Notef("published on %s: %s", h.id, list(published)))
 
-	behindGateway := listen.IsPublic(on.Name) && address == h.reached // it may forward all ports
+	behindGateway := listen.IsPublic(on.Name) && address == h.reached // A gateway may forward all ports.
 	if listen.IsPublic(address) || behindGateway {
 		add(confined, planline.Warningf("open to the internet on %s, unless a firewall closes them: %s",
 			h.id, list(confined)), h.advice())
@@ -165,7 +167,7 @@ func (h openHost) notes() (lines []planline.Line) {
 	return lines
 }
 
-// advice says how to close the ports that are at a public address.
+// closingAdvice tells the user how to close the ports that listen on a public address.
 func (h openHost) advice() planline.Line {
 	key := "embedded.address." + strings.ReplaceAll(h.id, ":", `\:`)
 	if h.alone {

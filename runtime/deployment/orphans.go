@@ -23,7 +23,7 @@ type Orphan struct {
 	remove func(context.Context) error
 }
 
-// orphan returns a description without the way to remove it.
+// newOrphan returns an Orphan whose remove function is not set yet.
 func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan {
 	return Orphan{key: key, Orphan: api.Orphan{
 		Kind:       kind,
@@ -36,8 +36,8 @@ func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan 
 	}}
 }
 
-// concerns reports whether labels are those of this application in this environment. Other deployments on this host
-// know what they have.
+// isOrphanCandidate reports whether a resource with these labels belongs to this application in this environment.
+// Resources of the other deployments on this host are excluded, because those deployments track them.
 func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool {
 	if key.App != f.Name || key.Domain == f.Domain {
 		return key.App == f.Name
@@ -46,7 +46,7 @@ func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool 
 	return f.Environment != "" && o.Environment == f.Environment && !known && !key.OfServer()
 }
 
-// incomplete returns api.ErrIncomplete with the hosts that could not be asked; nil if there are none.
+// incompleteError returns api.ErrIncomplete with the hosts that could not be queried, or nil if there are none.
 func incomplete(silent target.Unanswered) error {
 	if len(silent) == 0 {
 		return nil
@@ -60,16 +60,16 @@ func incomplete(silent target.Unanswered) error {
 	return i18n.Errorf("%w:\n  %s", api.ErrIncomplete, i18n.Join("\n  ", reasons...))
 }
 
-// Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist
-// any more, see Planned: then this also finds what another manager made for the environment. With api.ErrIncomplete, it
-// returns what it found elsewhere.
+// Orphans returns the resources that a deployment left behind, that its manager lost track of, or that have expired.
+// The deployment need not exist any more, see Planned. In that case, Orphans also finds what another manager created
+// for the environment. If some hosts do not answer, it returns the other results together with api.ErrIncomplete.
 func Orphans(ctx context.Context, view View) ([]Orphan, error) {
 	f := view.Current()
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
 
-	others, _ := f.OnHost().List() // some may be damaged
+	others, _ := f.OnHost().List() // Some records may be damaged.
 	domain := f.Domain
 	if f.Environment != "" {
 		domain = ""
@@ -101,7 +101,8 @@ func Orphans(ctx context.Context, view View) ([]Orphan, error) {
 
 	list = append(list, left...)
 
-	app, err := view.App(ctx) // last, so that it knows everything that was found
+	// The state is read last, so that it includes every resource that was found.
+	app, err := view.App(ctx)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -114,7 +115,7 @@ func Orphans(ctx context.Context, view View) ([]Orphan, error) {
 	}), incomplete(silent)
 }
 
-// leftovers returns what belongs to no machine.
+// findLeftovers returns the resources of the application that belong to no machine.
 func (h Handle) leftovers(
 	ctx context.Context, here platform.Provider, domain string, others []Record,
 ) ([]Orphan, error) {
@@ -136,7 +137,7 @@ func (h Handle) leftovers(
 		}
 
 		for _, l := range left {
-			// two targets may share an account
+			// Two targets may share an account.
 			twice := slices.ContainsFunc(list, func(o Orphan) bool { return o.Kind == l.Kind && o.ID == l.ID })
 			if twice || !h.concerns(others, l.Key, l.Origin) {
 				continue
@@ -159,7 +160,8 @@ func (h Handle) leftovers(
 	return list, nil
 }
 
-// removeMachine removes a machine. If a manager knows it, that one undeploys it, with the recipes that belong to that.
+// removeMachine removes a machine. If a running manager knows the machine, that manager undeploys it, so that its
+// recipes run.
 func removeMachine(ctx context.Context, view View, m platform.Machine) error {
 	h := view.Current()
 
@@ -178,19 +180,20 @@ func removeMachine(ctx context.Context, view View, m platform.Machine) error {
 	return err
 }
 
-// isKnown reports whether a manager knows a machine, or may be using something for the machine that it creates.
+// isKnown reports whether the orphan is a machine that the manager knows, or a resource that a machine being created
+// may be using.
 func (o Orphan) isKnown(now []manager.Status) bool {
 	return slices.ContainsFunc(now, func(st manager.Status) bool {
 		switch at := st.Path == o.key.Scope; {
 		case !st.Machine || st.State == lifecycle.NotDeployed:
 			return false
 		case st.State == lifecycle.Deploying:
-			return at || o.key.Scope == "" // what several machines share
+			return at || o.key.Scope == "" // Shared resources have no scope.
 		default:
 			return (at && st.Gen == o.key.Gen) || st.MachineID == o.ID
 		}
 	})
 }
 
-// Remove removes it.
+// Remove deletes the orphaned resource.
 func (o Orphan) Remove(ctx context.Context) error { return o.remove(ctx) }

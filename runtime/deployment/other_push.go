@@ -13,14 +13,16 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// pushPatience is how long a push waits for a rollout in which nothing happens. After that it takes over, because it
-// may bring the fix for what hangs.
+// pushStallTimeout is how long a push waits for a rollout that makes no progress. After that, the push takes over,
+// because it may bring the fix for whatever hangs.
 const pushPatience = time.Minute
 
-// pushHandover is the pause between two pushes, in which the first one reports its result or begins its rollback.
+// pushHandoverDelay is the pause between two pushes, during which the first push reports its result or begins its
+// rollback.
 const pushHandover = 5 * time.Second
 
-// isPushing reports whether a rollout changes a deployed application by itself: it is not paused, stalled or at a gate.
+// isPushing reports whether a rollout is changing a deployed application without waiting for a user: it is not paused,
+// stalled or at a gate.
 func isPushing(app api.App) bool {
 	r := app.Rollout
 	isFirstDeployment := r.ID == 1 && r.Release <= 1 && r.Settling()
@@ -28,7 +30,8 @@ func isPushing(app api.App) bool {
 	return r.State == manager.RolloutRunning && r.Stage == "" && !isFirstDeployment
 }
 
-// isActive reports whether a rollout runs a job, such as a migration, or has changed the state of an instance lately.
+// isRolloutActive reports whether a rollout is running a job, such as a migration, or has recently changed the state of
+// an instance.
 func isActive(app api.App, now time.Time) bool {
 	last := app.Rollout.Began
 
@@ -44,8 +47,8 @@ func isActive(app api.App, now time.Time) bool {
 	return now.Sub(last) < pushPatience
 }
 
-// meetsOtherPush reports whether a plan brings other files to an environment during a rollout. A return to an earlier
-// release does not count, because it is meant to end that rollout. In a lab, the last save wins at once.
+// conflictsWithOtherPush reports whether a plan brings other files to an environment during a rollout. A rollback does
+// not count, because it is meant to end that rollout. In a lab, the latest save wins immediately.
 func (c Plan) meetsOtherPush() bool {
 	return c.environment != "" && !c.release.Back && !c.release.Same && isPushing(c.Before)
 }
@@ -53,7 +56,7 @@ func (c Plan) meetsOtherPush() bool {
 // WaitsForOtherPush reports whether the plan must not be applied before Running.AwaitOtherPush has returned.
 func (c Plan) WaitsForOtherPush() bool { return c.meetsOtherPush() && isActive(c.Before, time.Now()) }
 
-// OtherPush names the current release, with who applied it and when.
+// OtherPush describes the current release, including who applied it and when.
 func (c Plan) OtherPush() i18n.Text {
 	current := c.release.Kept.Current()
 	at := current.Applied.Local().Format(time.DateTime)
@@ -65,7 +68,7 @@ func (c Plan) OtherPush() i18n.Text {
 	return i18n.Textf("release %d, which %s pushed at %s", current.Number, current.By, at)
 }
 
-// rolloutNotes returns the lines of a plan that say what becomes of an open rollout.
+// rolloutNotes returns the plan lines that say what happens to an open rollout.
 func (c Plan) rolloutNotes() (notes []planline.Line) {
 	if c.WaitsForOtherPush() {
 		return []planline.Line{

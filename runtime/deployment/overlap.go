@@ -21,44 +21,46 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// This file decides whether a service stays until its successor works. The rule is overlapFor; the rest gathers its
-// facts.
+// This file decides whether a service keeps running until its successor works. overlapFor is the rule, and the other
+// functions gather its facts.
 
-// serviceFacts is what decides whether a temporary copy of an image may start beside the running container.
+// serviceFacts holds the facts that decide whether a temporary replica of an image may start beside the running
+// container.
 type serviceFacts struct {
 	machine, component string
 
-	program   bool // the project builds it
-	requested bool // the rollout file asks for a copy
-	serves    bool // the proxy or a balancer would send requests to a copy
-	balanced  bool // a balancer would
-	wantTrial bool // it has clients, so a copy is worth starting even if they cannot use it
+	program   bool // The project builds the image.
+	requested bool // The rollout file asks for a temporary replica.
+	serves    bool // The proxy or a balancer would send requests to the replica.
+	balanced  bool // A balancer would send requests to the replica.
+	// wantTrial is true if the service has clients, so that a replica is worth starting even if they cannot use it.
+	wantTrial bool
 
 	storage storageFacts
-	// ownFiles means that the program has written files outside of volumes, which its next container gets.
+	// hasWrittenFiles is true if the program has written files outside of volumes, which its next container gets.
 	ownFiles bool
 }
 
-// storageFacts is what is known about the volumes that a copy would write too.
+// storageFacts describes the volumes that a temporary replica would also write to.
 type storageFacts struct {
-	database string // the path of a database in them
-	unclear  string // a folder that has files, and whose name does not say that they are plain ones
-	unread   string // a folder that had to be searched, and could not be
-	unshared bool   // a copy would get empty volumes of its own, as in a cluster
+	database string // the path of a database in the volumes
+	unclear  string // a folder with files whose name does not show that they are plain files
+	unread   string // a folder that had to be searched, but could not be
+	unshared bool   // A replica would get its own empty volumes, as in a cluster.
 
 	exclusive []string // the folders that must not have two writers
-	large     bool     // those are too large for a snapshot
+	large     bool     // The exclusive folders are too large for a snapshot.
 	added     []string // the folders that only the successor mounts
 }
 
-// maxSnapshotBytes limits what is copied for a trial.
+// maxSnapshotBytes limits the data that are copied for a trial replica.
 const maxSnapshotBytes = 256 << 20
 
-// wantsCopy reports whether a copy would be of any use.
+// wantsReplica reports whether a temporary replica would be of any use.
 func (s serviceFacts) wantsCopy() bool { return s.requested || s.serves || s.wantTrial }
 
-// addClients notes what a copy could do for the clients of a machine with some properties. Only a container engine
-// starts a copy without the published ports, and for a trial.
+// addClients records in s what a replica could do for the clients of a machine with the given properties. Only a
+// container engine can start a replica without the published ports, or as a trial.
 func (s *serviceFacts) addClients(callers plan.Callers, properties map[string]string, onEngine, mayTry bool) {
 	publishes := properties[model.DockerPorts] != ""
 	proxied := ingress.WebPort(properties) != 0
@@ -71,7 +73,7 @@ func (s *serviceFacts) addClients(callers plan.Callers, properties map[string]st
 
 // overlapFor returns how a service is replaced.
 func overlapFor(s serviceFacts) plan.Overlap {
-	canTry := s.wantTrial && !s.balanced // a balancer would send requests to the copy
+	canTry := s.wantTrial && !s.balanced // A balancer would send requests to the trial replica.
 
 	switch {
 	case !s.wantsCopy(), s.storage.unshared:
@@ -81,7 +83,8 @@ func overlapFor(s serviceFacts) plan.Overlap {
 		return plan.OverlapNever
 
 	case len(s.storage.exclusive) > 0:
-		if canTry && s.program && !s.storage.large { // the files of a running database server are no use as a snapshot
+		// The files of a running database server are useless as a snapshot.
+		if canTry && s.program && !s.storage.large {
 			return plan.OverlapTrial
 		}
 		return plan.OverlapNever
@@ -89,7 +92,7 @@ func overlapFor(s serviceFacts) plan.Overlap {
 	case s.serves && !s.ownFiles:
 		return plan.OverlapServing
 
-	case s.serves && s.requested: // the copy serves without the files; writtenNotes says so
+	case s.serves && s.requested: // The replica serves without the files, see writtenFileNotes.
 		return plan.OverlapOnRequest
 
 	case canTry:
@@ -99,8 +102,8 @@ func overlapFor(s serviceFacts) plan.Overlap {
 	return plan.OverlapOnRequest
 }
 
-// snapshots returns the folders that a trial copy must not share with the running container. A new volume is one of
-// them if it is about to receive the files of that container.
+// snapshotFolders returns the folders that a trial replica must not share with the running container. They include a
+// new volume if it is about to receive the files of that container.
 func (s serviceFacts) snapshots() []string {
 	if s.ownFiles {
 		return appendNew(slices.Clone(s.storage.exclusive), s.storage.added)
@@ -109,7 +112,8 @@ func (s serviceFacts) snapshots() []string {
 	return s.storage.exclusive
 }
 
-// stopWarning says why a service has to stop before its successor starts; the zero value if its volumes allow both.
+// stopWarning returns the warning that says why a service must stop before its successor starts. It returns the zero
+// value if the volumes allow both to run together.
 func (s serviceFacts) stopWarning() planline.Line {
 	switch {
 	case s.storage.database != "":
@@ -127,7 +131,7 @@ func (s serviceFacts) stopWarning() planline.Line {
 	return planline.Line{}
 }
 
-// overlaps has the decisions for the images of a plan, by the path of the machine.
+// overlapDecisions holds how each image of a plan is replaced, by the path of its machine.
 type overlaps struct {
 	kinds     map[string]plan.Overlap
 	snapshots map[string][]string
@@ -183,7 +187,7 @@ func (p *planner) planOverlaps(
 
 		result.kinds[path] = overlapFor(facts)
 		result.snapshots[path] = facts.snapshots()
-		if !files.Live && !files.AtOnce { // those start no copy anyway
+		if !files.Live && !files.AtOnce { // Such plans start no replica anyway.
 			result.warnings[path] = facts.stopWarning()
 		}
 	}
@@ -202,9 +206,9 @@ func wantedProperties(c Plan) map[string]map[string]string {
 	return all
 }
 
-// inspectStorage looks at the volumes that a running machine or its successor can write. requested means that the user
-// has declared them safe for two writers, unless they have a database. searcher is nil on a platform where a temporary
-// replica gets volumes of its own.
+// inspectStorage examines the volumes that a running machine or its successor can write. requested means that the user
+// has declared them safe for two writers, unless they contain a database. searcher is nil on a platform where a
+// temporary replica gets volumes of its own.
 func inspectStorage(
 	ctx context.Context, searcher platform.VolumeSearcher, machine target.Spec, wanted map[string]string,
 	requested bool,
@@ -233,8 +237,7 @@ func inspectStorage(
 
 	contents, err := searcher.SearchFolders(ctx, machine, folders)
 	if err != nil {
-		// The agents of earlier releases cannot search. A requested copy has always mounted the shared volumes beside
-		// those.
+		// Older agents cannot search. With them, a replica that the user requested still mounts the shared volumes.
 		hasOwnVolume := slices.ContainsFunc(volumes, func(v image.Volume) bool { return v.Kind == image.Anonymous })
 		trusted := errors.Is(err, platform.ErrCannotSearch) && requested && !hasOwnVolume
 		if !trusted {
@@ -263,7 +266,7 @@ func inspectStorage(
 	return facts
 }
 
-// notesFor says how the machines are replaced that have no other replica.
+// notesFor returns notes that say how the machines without another replica are replaced.
 func (o overlaps) notesFor(c Plan) []planline.Line {
 	copied := slices.Collect(maps.Values(c.Diff.Surge))
 
@@ -282,7 +285,7 @@ func (o overlaps) notesFor(c Plan) []planline.Line {
 	return notes
 }
 
-// runsAlone reports whether a machine has a started instance whose work no other machine does.
+// hasSoleReplica reports whether a machine has a started instance that is the only replica of its component.
 func (c Plan) runsAlone(machine string) bool {
 	instances := plan.PermanentInstances(c.Before.Statuses)
 	return slices.ContainsFunc(instances, func(st manager.Status) bool {

@@ -12,11 +12,11 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// planAgainIfOvertaken returns a second plan for the files of a plan whose rollout has just begun, or nil if it needs
-// none.
+// planAgainIfOvertaken returns a second plan for the files of a plan whose rollout has just begun, or nil if no second
+// plan is needed.
 //
-// The previous rollout goes on while a plan is made and confirmed, so it may create or remove a machine that the plan
-// does not know of. Once the new rollout has replaced it, that cannot happen any more.
+// The previous rollout continues while a plan is made and confirmed, so it may create or remove a machine that the plan
+// does not know about. That can no longer happen once the new rollout has replaced it.
 func (s *Running) planAgainIfOvertaken(ctx context.Context, c Plan) (*Plan, error) {
 	if !c.Before.Rollout.Open() || !s.Current().Platform().Containers {
 		return nil, nil
@@ -43,7 +43,7 @@ func (s *Running) planAgainIfOvertaken(ctx context.Context, c Plan) (*Plan, erro
 	return &next, next.refuse()
 }
 
-// missesMachines reports whether a machine that the plan keeps has other settings than the files, or has been
+// missesMachineChanges reports whether a machine that the plan keeps has other settings than the files, or has been
 // undeployed since the plan was made.
 func (c Plan) missesMachines(now api.App, outdated []string) bool {
 	return slices.ContainsFunc(now.Statuses, func(st manager.Status) bool {
@@ -66,7 +66,7 @@ func isLeaving(st manager.Status) bool {
 	return st.State == lifecycle.NotDeployed || st.State == lifecycle.Undeploying
 }
 
-// removes reports whether a step undeploys or removes a machine.
+// removesMachine reports whether a step of the plan undeploys or removes a machine.
 func (c Plan) removes(machine string) bool {
 	return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool {
 		return (s.Kind == plan.Undeploy || s.Kind == plan.Remove) && model.Within(machine, s.Path)

@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// User returns whose deployments these are. Two state folders of one account count as two users, because neither
-// knows the deployments of the other.
+// User returns the user who owns these deployments. Two state folders of one account count as two users, because
+// neither knows the deployments of the other.
 func (h Host) User() platform.User {
 	name := cmp.Or(os.Getenv("USER"), strconv.Itoa(os.Getuid()))
 	if u, err := user.Current(); err == nil {

@@ -43,7 +43,8 @@ func (c Plan) stepLines() []planline.Line {
 	return lines
 }
 
-// addSurge adds the temporary machines to those that need prices, quotas, hosts and images.
+// addSurgeMachines adds the temporary machines of the rollout to c.deployedFiles, because they need prices, quotas,
+// hosts and images too.
 func (c *Plan) addSurge() {
 	app := c.named.App
 	app.Instances = slices.Clip(app.Instances)
@@ -54,7 +55,7 @@ func (c *Plan) addSurge() {
 	}
 }
 
-// surgeNotes returns what users would not expect of the temporary machines.
+// surgeNotes returns notes about surprising effects of the temporary machines: another target, and extra costs.
 func (p *planner) surgeNotes(c Plan) (notes []planline.Line) {
 	var billed []string
 	for _, path := range slices.Sorted(maps.Keys(c.Diff.Surge)) {
@@ -77,8 +78,8 @@ func (p *planner) surgeNotes(c Plan) (notes []planline.Line) {
 	return notes
 }
 
-// removedLate returns the instances that an ordered plan undeploys after it has added a machine. That machine cannot
-// have their hosts.
+// removedLate returns the instances that an ordered plan undeploys only after it has added a machine. The new machine
+// cannot use their hosts.
 func (c Plan) removedLate() map[string]bool {
 	late := map[string]bool{}
 	added := false

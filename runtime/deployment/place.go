@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// place adds to a plan the host of each new machine, or why there is none. creates is set if it has new machines.
+// placeMachines adds to c the host of each new machine, or a blocker if no host is available. creates is true if the
+// plan creates machines.
 func (p *planner) place(ctx context.Context, c *Plan, now managerd.App, creates bool) {
 	placer := p.capabilities.Placer
 	if placer == nil || p.Environment == "" {
@@ -21,7 +22,7 @@ func (p *planner) place(ctx context.Context, c *Plan, now managerd.App, creates 
 	}
 
 	q := platform.Placement{App: p.Name, Packages: map[string][]string{}}
-	described := map[string]map[string]string{} // with the volumes
+	described := map[string]map[string]string{} // These properties include the volumes.
 	for m := range platform.ModelMachines(c.named) {
 		described[m.Path], _ = platform.Description(m.Properties)
 	}
@@ -64,7 +65,7 @@ func packagesOn(app *model.Application, machine string) (list []string) {
 	return list
 }
 
-// review adds to a plan what a cluster would do with its new and its replaced machines.
+// reviewWithCluster adds to c the notes and blockers that a cluster reports for the new and the replaced machines.
 func (p *planner) review(ctx context.Context, c *Plan, now managerd.App) {
 	if reviewer := p.capabilities.Reviewer; reviewer != nil {
 		status := func(path string) manager.Status {
@@ -83,7 +84,7 @@ func (p *planner) review(ctx context.Context, c *Plan, now managerd.App) {
 	}
 }
 
-// keepHosts lets the machines of a plan get the hosts that it names.
+// savePlannedHosts stores the hosts that a plan has chosen, so that its machines get them.
 func (s *Running) keepHosts(c Plan) error {
 	if len(c.hosts) == 0 {
 		return nil

@@ -33,59 +33,64 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Plan has the steps that bring a deployment to the state of its files. They are data; Apply executes them.
+// Plan holds the steps that bring a deployment to the state that its files describe. The steps are plain data, and
+// Apply executes them.
 type Plan struct {
-	New  bool // nothing is deployed so far: everything is created
+	New  bool // Nothing is deployed yet, so everything is created.
 	Diff plan.Plan
-	// Images are those that must be built or pulled first, as text.
+	// Images describes the images that must be built or pulled first.
 	Images []i18n.Text
 	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see
 	// Running.Trust.
 	Uses []trust.Use
-	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
+	// Warnings describe uses of this host that the user allows by confirming the plan.
 	Warnings []i18n.Text
 
 	Expenses *api.Expenses   // nil unless machines come from clouds
 	Notes    []planline.Line // about new machines, restarts, and other deployments of the application
-	Blockers []i18n.Text     // why they would not work: then nothing is created
-	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
+	// Blockers are the reasons why the plan cannot work. If there are any, nothing is created.
+	Blockers []i18n.Text
+	// Unknown lists the machines whose agents are silent. The plan assumes their last known states.
 	Unknown []string
 
-	Dir    string  // has the files
-	Before api.App // the application that it changes; the zero value if nothing is deployed
+	Dir    string  // the folder that contains the planned files
+	Before api.App // the application before the plan, or the zero value if nothing is deployed
 
-	from              *template.Template
-	named             *template.Template    // from, with the deployed names of its copies, and with surge machines
-	bills             map[string]price.Bill // of the new machines, by path
-	hosts             map[string]string     // of the machines, by path
-	moves             []platform.Move       // without a loss if the data are disposable
+	// files is the template that the plan deploys.
+	from *template.Template
+	// deployedFiles is files with the names under which replicas are already deployed, plus the temporary machines of
+	// the rollout.
+	named             *template.Template
+	bills             map[string]price.Bill // the bills of the new machines, by path
+	hosts             map[string]string     // the hosts of the machines, by path
+	moves             []platform.Move       // Loss is empty in the moves of disposable data.
 	readdressed       []string              // the machines whose hosts get another address
-	losses            map[int]i18n.Text     // see api.Step.Loss, by the number of the step
-	priceAdvice       []i18n.Text           // how to get the prices that are missing
-	left              time.Duration         // until the end of the last machine; 0 for none
+	losses            map[int]i18n.Text     // see api.Step.Loss, by step number
+	priceAdvice       []i18n.Text           // how to obtain missing prices
+	left              time.Duration         // the time until the last machine expires, or 0 for never
 	name, environment string
 	untrusted         []trust.Use
 	values            []api.ValueChange
-	known             []planline.Line // the warnings among Notes that the current release has too
-	unbilled          bool            // it changes an environment, and orders no machine
+	known             []planline.Line // the warnings in Notes that the current release also has
+	unbilled          bool            // The plan changes an environment, but adds no billed machine.
 	secrets, unused   []string
 	missing           []string        // the secrets without a value
 	missingImages     []api.PlanImage // see api.Plan
 	joins             []string        // see api.Plan
 	oldAgents         []string        // the machines whose agents are upgraded first
-	version           *api.AppVersion // that it returns to; nil for the files of the user
+	version           *api.AppVersion // the release that a rollback returns to, otherwise nil
 	release           release.Choice
 	settingsPlan      settingsPlan
 	dataLoss          offsite.Loss
 	ports             platform.PortPlan
 	copies            []volumeCopy           // see Running.CopyVolumes
-	topics            map[int]planline.Topic // of Blockers, by position
+	topics            map[int]planline.Topic // the topics of Blockers, by index
 	fillsVolumes      bool                   // see movesFilesIntoVolumes
 	rollsBack         bool                   // see planRollback
-	rollbackWarnings  []i18n.Text            // what it cannot undo, if it is a rollback
+	rollbackWarnings  []i18n.Text            // what the plan cannot undo, if it is a rollback
 	setsSite          bool                   // see website.Review.NeedsApply
-	retargeted        bool                   // it has other targets than the deployment
-	settings          bool                   // it has other settings than those that the manager reads while it runs
+	retargeted        bool                   // The plan has other targets than the deployment.
+	settings          bool                   // The plan changes settings that the manager reads while it runs.
 }
 
 // Template returns the files of the plan.
@@ -102,8 +107,8 @@ func (c Plan) Doable() int {
 	return len(c.Images) + cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
 }
 
-// Lines returns the plan for users: what they must know before they confirm it, the steps with their reasons, then
-// the ports and volumes that machines get, and the warnings that users know.
+// Lines returns the plan as users read it: first what they must know before they confirm it, then the steps with their
+// reasons, then the ports and volumes of the machines, and finally the warnings that they have seen before.
 func (c Plan) Lines() (lines []planline.Line) {
 	uses, known := c.useLines()
 	lines = slices.Concat(c.refusals(), uses, c.costLines())
@@ -149,7 +154,7 @@ func (c Plan) hostUses() (uses []i18n.Text) {
 	return append(uses, c.Warnings...)
 }
 
-// refusals returns the lines that say why no step is done.
+// refusalLines returns the lines that say why the plan cannot be applied.
 func (c Plan) refusals() (lines []planline.Line) {
 	var refused []i18n.Text
 	if c.Expenses != nil {
@@ -167,7 +172,7 @@ func (c Plan) refusals() (lines []planline.Line) {
 	return lines
 }
 
-// block adds a blocker that programs treat specially.
+// addBlocker adds a blocker with a topic, by which programs can recognize it.
 func (c *Plan) block(topic planline.Topic, reason i18n.Text) {
 	if c.topics == nil {
 		c.topics = map[int]planline.Topic{}
@@ -176,7 +181,8 @@ func (c *Plan) block(topic planline.Topic, reason i18n.Text) {
 	c.Blockers = append(c.Blockers, reason)
 }
 
-// firstSteps returns the steps of a new deployment: one for each instance; in an environment, one for each machine.
+// firstSteps returns the lines for the steps of a new deployment. There is one for each instance or, in an environment,
+// one for each machine.
 func (c Plan) firstSteps() (lines []planline.Line) {
 	graph := c.from.App.Graph
 	for path, i := range model.Walk(c.from.App.Instances) {
@@ -199,7 +205,7 @@ func (c Plan) firstSteps() (lines []planline.Line) {
 	return lines
 }
 
-// softwareOn returns the names of the instances below one, without machines and what is on those.
+// softwareOn returns the names of the descendants of an instance, except for nested machines and their descendants.
 func softwareOn(g *model.Graph, parent *model.Instance) (names []string) {
 	for _, i := range parent.Children {
 		if !g.IsMachine(g.Component(i.Component)) {
@@ -224,8 +230,8 @@ func (c Plan) Created() iter.Seq2[string, string] {
 	}
 }
 
-// nameOf returns the name of the application in a folder. The error for an application with severe findings is a
-// *template.Refused.
+// checkedApplicationName checks the application in a folder and returns its name. The error for an application with
+// severe findings is a *template.Refused.
 func nameOf(source string) (string, error) {
 	info, err := os.Stat(source)
 	if err != nil || !info.IsDir() {
@@ -240,7 +246,8 @@ func nameOf(source string) (string, error) {
 	return result.App.Descriptor.Name, nil
 }
 
-// makePlan compares a deployment with a template of its files. app is the zero value if nothing is deployed.
+// makePlan compares a deployment with a template of its files, and returns the plan with all its notes and blockers.
+// app is the zero value if nothing is deployed.
 func (p *planner) makePlan(
 	ctx context.Context, t *template.Template, app managerd.App, files release.Choice,
 ) (Plan, error) {
@@ -290,7 +297,7 @@ func (p *planner) makePlan(
 		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
 
-	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
+	if err == nil && has(plan.Create, plan.Add, plan.Start) { // A start creates a machine that was undeployed.
 		err = p.estimate(ctx, &c)
 		p.planVolumes(ctx, &c)
 		p.inspect(ctx, &c, app)
@@ -319,7 +326,8 @@ func (p *planner) makePlan(
 	return c, err
 }
 
-// estimate adds to a plan what its new machines cost, when they expire, and how they reach each other.
+// addEstimate adds to c what its new machines cost, when they expire, and how they reach each other. It overwrites the
+// notes and the blockers of c.
 func (p *planner) estimate(ctx context.Context, c *Plan) (err error) {
 	var e platform.Estimate
 	if estimator := p.capabilities.Estimator; estimator != nil {
@@ -333,12 +341,12 @@ func (p *planner) estimate(ctx context.Context, c *Plan) (err error) {
 	c.Expenses = e.Expenses
 	c.bills = e.Created
 	c.Notes, c.Blockers = p.previewExpiry(time.Now(), p.plansProtection())
-	c.Notes = append(c.Notes, planline.Notes(e.Reach.Ways)...) // after the price
+	c.Notes = append(c.Notes, planline.Notes(e.Reach.Ways)...) // These notes follow the price.
 	c.Blockers = append(e.Reach.Blockers, c.Blockers...)
 	return err
 }
 
-// annotate adds the notes and the blockers that do not depend on new machines.
+// addGeneralNotes adds to c the notes and the blockers that do not depend on new machines.
 func (p *planner) annotate(c *Plan) {
 	t := c.from
 	app := c.Before
@@ -359,13 +367,13 @@ func (p *planner) annotate(c *Plan) {
 	c.Blockers = slices.Concat(c.Blockers, p.portBlockers(c.Diff, c.named, app))
 	c.Notes = append(c.Notes, p.undeployNotes(c.Diff)...)
 	if c.New {
-		others, _ := p.OnHost().List() // some may be damaged
+		others, _ := p.OnHost().List() // Some records may be damaged.
 		c.Notes = append(c.Notes, planline.Notes(p.duplicateNotes(others))...)
 		p.nameNeighbours(c, others)
 	}
 }
 
-// difference returns the steps from a deployment to its files.
+// computeSteps returns the steps that bring a deployment to the state of its files.
 func (p *planner) difference(
 	t *template.Template, app managerd.App, files release.Choice, replaced map[string]plan.Replacement,
 	overlaps overlaps,
@@ -381,13 +389,14 @@ func (p *planner) difference(
 
 	diff := plan.Make(w, deployed.Have(app))
 	if files.Resumes && (diff.Conflict != nil || diff.Phases != nil) {
-		return plan.Plan{} // the open rollout keeps its own order, stages and machines
+		return plan.Plan{} // The open rollout keeps its own order, stages and machines.
 	}
 
 	return diff
 }
 
-// asDeployed returns a template whose copies have the names that they keep when their count changes.
+// asDeployed returns a template whose replicas have the names under which they are deployed, which they keep when their
+// count changes.
 func asDeployed(t *template.Template, now managerd.App) *template.Template {
 	named := *t
 	app := *t.App
@@ -396,11 +405,11 @@ func asDeployed(t *template.Template, now managerd.App) *template.Template {
 	return &named
 }
 
-// context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their
-// targets and prices.
+// digestContext returns a text with everything besides the application that the steps of a plan depend on: the
+// deployment, its machines, their targets and their prices.
 func (p *planner) context(targets []template.Target) string {
 	domain := p.Domain
-	if target.OnOneServer(p.Target) { // its first plan is made on the host of the user
+	if target.OnOneServer(p.Target) { // Its first plan is made on the host of the user.
 		domain = p.Environment
 	}
 
@@ -411,10 +420,11 @@ func (p *planner) context(targets []template.Target) string {
 
 	if p.Environment != "" {
 		dir := p.plannedSettingsDir()
-		prices, _ := release.FilesDigest(filepath.Join(dir, price.Folder)) // there may be none; expenses reports errors
+		// There may be no prices. addEstimate reports errors.
+		prices, _ := release.FilesDigest(filepath.Join(dir, price.Folder))
 		text += fmt.Sprintf(" %q %x", p.Target, prices)
 		for _, properties := range target.Each(p.Target) {
-			extra, _ := platform.ReadExtra(dir, properties[target.UserDataExtra]) // inspect reports errors
+			extra, _ := platform.ReadExtra(dir, properties[target.UserDataExtra]) // inspectTargets reports errors.
 			text += fmt.Sprintf(" %q", extra)
 		}
 	}
@@ -422,11 +432,12 @@ func (p *planner) context(targets []template.Target) string {
 	return text
 }
 
-// want describes a template for the planner.
+// wantedState converts a template and the options of a request into the input of plan.Make.
 func want(t *template.Template, w release.Wanted) plan.Want {
 	folders := map[string]string{}
 	for component, s := range t.Sources {
-		folders[component] = "./" + strings.TrimPrefix(s.Dir+"/", "../") // the project is around its model
+		// The project folder contains the model folder.
+		folders[component] = "./" + strings.TrimPrefix(s.Dir+"/", "../")
 	}
 
 	return plan.Want{
@@ -443,7 +454,7 @@ func want(t *template.Template, w release.Wanted) plan.Want {
 	}
 }
 
-// warnings returns the lines that mark an environment whose machines are processes of this host.
+// sharedHostWarnings returns a warning if the machines of an environment are processes on the manager's host.
 func (p *planner) warnings() []i18n.Text {
 	if p.Environment == "" || !p.Platform().SharesHost {
 		return nil

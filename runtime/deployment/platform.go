@@ -29,7 +29,7 @@ import (
 // Platform returns the platform of the machines.
 func (h Handle) Platform() platform.Platform { return h.platforms.Find(h.Machines) }
 
-// ForPlatform returns what a platform knows of the deployment.
+// ForPlatform returns the description of the deployment that is passed to its platform.
 func (h Handle) ForPlatform() platform.Deployment {
 	return platform.Deployment{
 		Domain:   h.Domain,
@@ -48,10 +48,10 @@ func (h Handle) ForPlatform() platform.Deployment {
 	}
 }
 
-// Programs returns the Linux programs for machines.
+// Programs returns the finder for the Linux programs that are installed on machines.
 func (o Options) Programs() linuxbin.Finder { return linuxbin.New(o.Agent, o.Root, o.Progress) }
 
-// CheckSystem returns an error if no manager runs on a system, as Go calls it.
+// CheckSystem returns an error if a manager cannot run on an operating system, which is given as a GOOS value.
 func CheckSystem(system string) error {
 	if system == "windows" {
 		return i18n.Errorf("on Windows, roboconf edits and simulates; to run applications, install roboconf for Linux in WSL2")
@@ -59,14 +59,15 @@ func CheckSystem(system string) error {
 	return nil
 }
 
-// openProvider returns what makes the machines of the deployment. The caller closes it. progress may be nil.
+// openProvider returns the provider that creates the machines of the deployment. The caller closes it. progress may be
+// nil.
 func (h Handle) openProvider(progress func(i18n.Text)) platform.Provider {
 	d := h.ForPlatform()
 	d.Progress = progress
 	return h.Platform().Open(d)
 }
 
-// firstChoice returns the machines and recipes of a new deployment.
+// initialPlatform returns the kind of machines and the recipe mode for a new deployment.
 func (o Options) firstChoice(ctx context.Context) (machines platform.Kind, recipes string) {
 	p := o.Platforms.Find(o.Machines)
 	reason := error(nil)
@@ -80,7 +81,8 @@ func (o Options) firstChoice(ctx context.Context) (machines platform.Kind, recip
 	return p.Kind, cmp.Or(o.Recipes, p.Recipes, Simulated)
 }
 
-// chooseEngine stores which engine has the machines, before it has any, so that other terminals find them there.
+// chooseEngine finds the container engine and stores its address before any machine is created, so that other terminals
+// look for the machines there.
 func (s *Running) chooseEngine(ctx context.Context) error {
 	find := s.Platform().FindEngine
 	if find == nil {
@@ -96,7 +98,7 @@ func (s *Running) chooseEngine(ctx context.Context) error {
 	return s.save()
 }
 
-// connect starts what links the agents to the broker, unless they reach it directly.
+// connectAgents starts the connection that links the agents to the broker, unless they reach it directly.
 func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error) {
 	connect := s.Platform().Connect
 	if connect == nil {
@@ -123,7 +125,7 @@ func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error
 	return err
 }
 
-// route returns how an agent reaches the broker.
+// routeAgent returns the settings with which the agent of a machine reaches a broker.
 func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	if s.connection == nil {
 		return s.faults.Route(key, to)
@@ -131,7 +133,8 @@ func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	return s.connection.Route(key, to)
 }
 
-// dialFor connects a machine to the broker that only this host reaches, through its link for faults.
+// dialBroker connects to the broker on behalf of a machine, when only this host can reach the broker. The connection
+// passes through the machine's link for fault injection.
 func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
 	s.links.arrive(key)
 
@@ -152,8 +155,9 @@ func (o Options) checkBroker() error {
 	return nil
 }
 
-// inviter returns what gives new machines their user data; nil if the manager does. It waits until managed is closed,
-// because the creations of an earlier process continue while the manager opens.
+// inviteHook returns the function that gives new machines their user data, or nil if the manager provides it. The
+// function waits until managerReady is closed, because machine creations of an earlier process resume while the manager
+// opens.
 func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(target.Key) (string, error) {
 	if s.invitations == nil {
 		return nil
@@ -174,7 +178,7 @@ func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(tar
 	}
 }
 
-// leased returns the handler with which the manager creates machines.
+// leasedHandler returns the handler with which the manager creates machines.
 func (s *Running) leased() target.Handler {
 	if leaser := s.capabilities.Leaser; leaser != nil {
 		return leaser.Leased()
@@ -187,7 +191,7 @@ func machineOf(st manager.Status) manager.Machine {
 	return manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}
 }
 
-// describedMachine is machineOf with the packages, ports and volumes that the machine was requested with.
+// describedMachine is like machineOf, but adds the packages, ports and volumes that the machine was requested with.
 func (h Handle) describedMachine(app managerd.App, st manager.Status) manager.Machine {
 	m := machineOf(st)
 	if h.Platform().Remote {
@@ -217,7 +221,8 @@ func (s *Running) machineKeys() map[target.Key]manager.Machine {
 	return keys
 }
 
-// checkElements refuses an environment with a target for something that is no machine.
+// checkTargetElements returns an error if the environment has a target for an instance or a component that is not a
+// machine.
 func (p *planner) checkElements(app *model.Application) error {
 	for _, element := range target.Elements(p.Target)[1:] {
 		component, ok := strings.CutPrefix(element, "@")
@@ -225,7 +230,8 @@ func (p *planner) checkElements(app *model.Application) error {
 			component = i.Component
 		}
 
-		if !app.Graph.IsMachine(app.Graph.Component(component)) && p.Number == 0 { // the first one brought the targets
+		// Only the first application is checked, because the targets come from its files.
+		if !app.Graph.IsMachine(app.Graph.Component(component)) && p.Number == 0 {
 			return i18n.Errorf("the environment %s has target.%s, which is no machine of the application",
 				p.Environment, element)
 		}
@@ -234,7 +240,8 @@ func (p *planner) checkElements(app *model.Application) error {
 	return nil
 }
 
-// associate uses the infrastructure of this deployment for all machines, whatever their own targets say.
+// associateTargets associates all machine components with the targets of this deployment, whatever their own targets
+// say.
 func (s *Running) associate(ctx context.Context, c Plan) error {
 	ids, err := s.defineTargets(ctx, c, false)
 	for _, component := range slices.Sorted(maps.Keys(ids)) {
@@ -244,8 +251,8 @@ func (s *Running) associate(ctx context.Context, c Plan) error {
 	return err
 }
 
-// defineTargets defines a target for each machine component, and returns their ids by component. again means that they
-// probably exist, which saves a record of the journal for each.
+// defineTargets defines a target for each machine component, and returns their ids by component. mayExist says that the
+// targets probably exist already, which saves one journal record for each.
 func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids map[string]string, err error) {
 	ids = map[string]string{}
 	f := s.Current()
@@ -258,7 +265,7 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids ma
 
 		properties := f.sharedProperties(s.provider, t, c.Name, s.opt.Agent)
 
-		// also if it is empty, because a cluster gives names only to such machines
+		// The variable is set even if it is empty, because a cluster only gives names to machines that have it.
 		if len(t.Images) > 0 && f.runsImages() {
 			properties[platform.VariablePrefix+program.PeersVariable] = peers
 		}
@@ -272,11 +279,11 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids ma
 	return ids, err
 }
 
-// targetID returns the id of the target for the machines of a component. Two applications may have a component of the
-// same name.
+// targetID returns the id of the target for the machines of a component. The id includes the number of the application,
+// because two applications may have components with the same name.
 func (s *Running) targetID(component string) string { return s.own(ownTargetPrefix+component, "") }
 
-// textOf returns properties as text, sorted by key.
+// encodeProperties returns properties in the format of a Java properties file, sorted by key.
 func textOf(properties map[string]string) string {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
@@ -292,7 +299,7 @@ func (h Handle) sharedProperties(
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
 
 	if definer := platform.CapabilitiesOf(where).Definer; definer != nil {
-		return definer.SharedProperties(own) // permit adds those of the environment
+		return definer.SharedProperties(own) // permittedProperties adds the properties of the environment.
 	}
 
 	p := where.Properties(manager.Machine{Component: component, Properties: own}, agent)
@@ -320,8 +327,8 @@ func (s *Running) defineTarget(ctx context.Context, component string, p map[stri
 	return op.Target.ID, err
 }
 
-// checkMoved refuses targets in which a machine that exists cannot be found, such as those of another region. It would
-// be taken for lost, and never be removed.
+// checkMachinesReachable returns an error if an existing machine cannot be found through the new targets, for example
+// because they name another region. The manager would consider the machine lost, and never remove it.
 func (s *Running) checkMoved(ctx context.Context) error {
 	if !s.Platform().Regional || s.Target == nil || maps.Equal(s.Target, s.opt.Target) {
 		return nil
@@ -349,7 +356,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 				spec := target.Spec{Key: s.machineKey(a.Name, st), ID: st.MachineID, Component: st.Component}
 				spec.Properties, err = s.Current().resolve(p.Properties(machineOf(st), nil))
 				if err != nil {
-					return false // a manager reports it, and takes no machine for lost then
+					return false // A manager reports the error, and then considers no machine lost.
 				}
 
 				m, err := p.Handler().Observe(ctx, spec)
@@ -366,7 +373,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 	return nil
 }
 
-// inspect adds to a plan what is wrong with the targets that have to provide a new machine.
+// inspectTargets adds to c the problems of the targets that must provide a new machine.
 func (p *planner) inspect(ctx context.Context, c *Plan, now managerd.App) {
 	inspector := p.capabilities.Inspector
 	if inspector == nil || p.Environment == "" {
@@ -396,7 +403,7 @@ func (p *planner) inspect(ctx context.Context, c *Plan, now managerd.App) {
 	}
 }
 
-// appendNew adds the texts that are not there yet, because targets may share hosts.
+// appendNew appends the items that list does not contain yet. Duplicates arise, for example, when targets share hosts.
 func appendNew[T comparable](list, texts []T) []T {
 	for _, text := range texts {
 		if !slices.Contains(list, text) {
@@ -406,7 +413,8 @@ func appendNew[T comparable](list, texts []T) []T {
 	return list
 }
 
-// unusedImages returns the images that a model names in vain, because its recipes run on this host.
+// unusedImages returns the images that a model names but that are ignored, because its recipes run directly on this
+// host.
 func (p *planner) unusedImages(t *template.Template) (images []string) {
 	if !p.Platform().SharesHost || p.Recipes != Run {
 		return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// planPorts adds to a plan which ports of the host its new machines get, so that nothing is created or stopped in vain.
-// free lets a free port replace a fixed one that is busy.
+// planPorts adds to c the host ports that its new machines get, so that nothing is created or stopped for a plan that
+// would fail. allowFreePorts lets a free port replace a fixed port that is in use.
 func (p *planner) planPorts(ctx context.Context, c *Plan, free bool) (err error) {
 	portPlanner := p.capabilities.PortPlanner
 	if portPlanner == nil {
@@ -29,7 +29,7 @@ func (p *planner) planPorts(ctx context.Context, c *Plan, free bool) (err error)
 		if !c.keepsMachine(m.Path) {
 			m.Properties, _ = platform.Described(t.App.Graph, m, t.Targets)
 			if c.Diff.Surge[m.Path] != "" && m.Properties[model.DockerImageID] != "" {
-				continue // a temporary copy of an image publishes no port
+				continue // A temporary replica of an image publishes no port.
 			}
 			q.Machines = append(q.Machines, m)
 		}
@@ -67,7 +67,7 @@ func (c Plan) keepsMachine(path string) bool {
 	return old != nil && old.Data[manager.ByRule] != ""
 }
 
-// portsPlace returns the file that publishes the ports of a machine.
+// portsFile returns the file that publishes the ports of a machine, with the line number if that is known.
 func portsPlace(t *template.Template, path string) string {
 	machine := model.Find(t.App.Instances, path)
 	if _, own := model.WithDockerNames(machine.Data)[model.DockerPorts]; own {
@@ -83,7 +83,7 @@ func portsPlace(t *template.Template, path string) string {
 	return template.InheritedTarget(t.App.Graph, t.Targets, machine.Component).File
 }
 
-// closedPortNotes names the published ports that do not answer while their machines are replaced.
+// closedPortNotes warns about the published ports that do not answer while their machines are replaced.
 func closedPortNotes(c Plan) (notes []planline.Line) {
 	claims := heldClaims(c.Before)
 	for _, path := range c.Diff.Machines {
@@ -103,7 +103,8 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 	return slices.Compact(notes)
 }
 
-// ForgetPorts lets an application that is not deployed begin with its usual ports again.
+// ForgetPorts discards the ports that are remembered for an application that is not deployed, so that it starts with
+// its usual ports again.
 func (h Handle) ForgetPorts() error {
 	provider := h.openProvider(nil)
 	defer provider.Close()

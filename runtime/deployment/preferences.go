@@ -19,11 +19,11 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// preferenceUses returns the ways in which the preferences of an application use this host: its network for messages,
-// and what references stand for. A file that cannot be read is reported when it is needed.
+// preferenceUses returns the ways in which the preferences of an application use this host: sending messages over its
+// network, and resolving references. An unreadable file is ignored here, and is reported when it is needed.
 func preferenceUses(dir string) (list []trust.Use) {
 	p, _ := preferences.Read(dir)
-	for key, value := range p.All() { // it is sorted below, so the order does not matter
+	for key, value := range p.All() { // The result is sorted below, so the order does not matter.
 		line := key + " = " + value
 		if key == "mail.smtp.host" && value != "" {
 			list = append(list, trust.Use{
@@ -34,7 +34,7 @@ func preferenceUses(dir string) (list []trust.Use) {
 		}
 
 		if k, _ := targetkeys.Known(targetkeys.Preferences, key); k.Type == targetkeys.URL && value != "" {
-			line = fmt.Sprintf("%s = sha256:%x", key, sha256.Sum256([]byte(value))) // plans show the line
+			line = fmt.Sprintf("%s = sha256:%x", key, sha256.Sum256([]byte(value))) // Plans show the line.
 			list = append(list, trust.Use{What: webhookUse(value), Line: line, Where: preferences.File})
 		}
 
@@ -55,8 +55,9 @@ func webhookUse(value string) i18n.Text {
 	return "post messages to a webhook"
 }
 
-// mailUses returns the preferenceUses of a folder as far as the user must allow them. An environment is the user's own:
-// who pushes an application there means it. A template may come from anybody with a token.
+// gatedPreferenceUses returns the preferenceUses of a folder that need the user's permission. In an environment there
+// are none, because a user who pushes an application there intends these uses. An instantiated template still needs
+// permission, because it may come from any client with a token.
 func (f *Record) mailUses(dir string) []trust.Use {
 	if f.Environment != "" && !f.Instantiated() {
 		return nil
@@ -89,7 +90,7 @@ func (s *Running) resolvePreference(text string) (string, error) {
 	return value, err
 }
 
-// mail returns how the application sends e-mail.
+// mailSender returns the sender for the e-mail of the application.
 func (s *Running) mail() (mail.Sender, error) {
 	p, err := s.trustedPreferences()
 	if err != nil {
@@ -98,7 +99,7 @@ func (s *Running) mail() (mail.Sender, error) {
 	return p.Mail(mail.Folder{Dir: s.Source, Name: filepath.Join(template.Output, "mail")}, s.resolvePreference)
 }
 
-// webhook returns the webhook of a key of the preferences.
+// webhookFor returns the webhook that a key of the preferences configures.
 func (s *Running) webhook(key string) (webhook.Hook, error) {
 	p, err := s.trustedPreferences()
 	if err != nil {
@@ -107,7 +108,7 @@ func (s *Running) webhook(key string) (webhook.Hook, error) {
 	return p.Webhook(key, s.resolvePreference)
 }
 
-// limitsText returns the limits of the preferences for the digest of a plan; "" if they set none.
+// limitsText returns the limits in the preferences as text for the digest of a plan, or "" if no limit is set.
 func (p *planner) limitsText() string {
 	prefs, _ := preferences.Read(p.plannedSettingsDir())
 	if limits, set, _ := prefs.Limits(); set {

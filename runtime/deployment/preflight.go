@@ -18,12 +18,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// preflight adds to a plan what would keep its new machines from working: ports, images, disk space and the versions
-// of databases. It changes nothing.
+// preflight adds blockers and notes to c for anything that would keep its new machines from working: ports, images,
+// disk space and database versions. It does not change the deployment.
 //
-// It runs when a plan is made, and again when the plan is applied (repeatPreflight). Every release passes through
-// both, whichever client asks for it, and so does an automatic rollback. A new check of this kind belongs here.
-// imagesFollow means that the client sends its images only after it has accepted the plan.
+// It runs when a plan is made, and again when the plan is applied (repeatPreflight). Every release passes through both,
+// whichever client asks for it, and so does an automatic rollback. A new check of this kind belongs here. imagesFollow
+// means that the client sends its images only after it has accepted the plan.
 func (p *planner) preflight(
 	ctx context.Context, c *Plan, files release.Choice, imagesFollow bool,
 ) error {
@@ -54,7 +54,7 @@ func (p *planner) preflight(
 	return checkImages(ctx, engine, c, machines, files)
 }
 
-// imagesFollow reports whether the images of some files reach the engine only after their plan is accepted.
+// imagesArriveLater reports whether the images of the files reach the engine only after their plan is accepted.
 func (p *planner) imagesFollow(files release.Choice) bool {
 	return target.OnOneServer(p.Target) && !files.Back && !files.Deployed
 }
@@ -72,7 +72,7 @@ func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted
 		return err
 	}
 
-	// the proposed plan shares them
+	// They are cloned because the proposed plan shares them.
 	c.Blockers = slices.Clone(c.Blockers)
 	c.topics = maps.Clone(c.topics)
 	for n, reason := range again.Blockers {
@@ -84,8 +84,8 @@ func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted
 	return nil
 }
 
-// prepareImages pulls or builds the images that a plan lists, if it also stops something. Otherwise a wrong name or
-// an unreachable registry would only show after the former machine is gone.
+// prepareImages pulls or builds the images that a plan lists, if the plan also stops something. Otherwise, a wrong name
+// or an unreachable registry would only be noticed after the previous machine is gone.
 func (s *Running) prepareImages(ctx context.Context, c Plan) error {
 	engine := s.capabilities.Preflighter
 	if engine == nil || len(c.Images) == 0 || c.Diff.Destroys() == 0 {
@@ -96,7 +96,7 @@ func (s *Running) prepareImages(ctx context.Context, c Plan) error {
 	for _, machine := range f.newMachines(c) {
 		name := machine.Properties[model.DockerImage]
 		if len(secret.References(name)) > 0 || strings.Contains(name, "{{") {
-			continue // the name is only known when the machine is created
+			continue // The name is only known when the machine is created.
 		}
 
 		if err := engine.PrepareImage(ctx, machine); err != nil {
@@ -107,8 +107,8 @@ func (s *Running) prepareImages(ctx context.Context, c Plan) error {
 	return nil
 }
 
-// createsMachines reports whether the steps of a plan may create a machine. One that was undeployed is created by its
-// start.
+// createsMachines reports whether the steps of a plan may create a machine. A start step creates a machine that was
+// undeployed.
 func (c Plan) createsMachines() bool {
 	creates := func(s plan.Step) bool { return s.Kind == plan.Create || s.Kind == plan.Add || s.Kind == plan.Start }
 
@@ -120,7 +120,7 @@ func (f *Record) newMachines(c Plan) (list []target.Spec) {
 	files := c.named
 	machines := slices.Collect(platform.Machines(files.App))
 
-	for _, path := range c.Diff.Machines { // a rule or a user may have added one that is replaced
+	for _, path := range c.Diff.Machines { // A replaced machine may have been added by a rule or a user.
 		added := model.Find(c.Before.Instances, path)
 		if added != nil && model.Find(files.App.Instances, path) == nil {
 			machines = append(machines, manager.Machine{Path: path, Component: added.Component, Properties: added.Data})
@@ -140,8 +140,8 @@ func (f *Record) newMachines(c Plan) (list []target.Spec) {
 	return list
 }
 
-// checkImages refuses a plan whose machines run images that the engine does not have. Such an image is never pulled
-// again, because its name may stand for another one by now.
+// checkImages adds a blocker to c for each image that its machines run and that the engine does not have. Such an image
+// is never pulled again, because its name may refer to another image by now.
 func checkImages(
 	ctx context.Context, engine platform.Preflighter, c *Plan, machines []target.Spec, files release.Choice,
 ) error {
@@ -177,13 +177,14 @@ func checkImages(
 }
 
 const (
-	// spacePerMachine is what a new container takes at its start: a copy of the agent, its journal and its logs.
+	// spacePerMachine is the disk space that a new container needs to start: a copy of the agent, its journal and its
+	// logs.
 	spacePerMachine = 16 << 20
-	// spaceReserve is what a release leaves free for the data of the application.
+	// spaceReserve is the disk space that a release leaves free for the data of the application.
 	spaceReserve = 200 << 20
 )
 
-// checkSpace refuses a plan whose new machines would fill the disk of the engine. A rollback may use the reserve,
+// checkSpace adds a blocker to c if its new machines would fill the disk of the engine. A rollback may use the reserve,
 // because it repairs the application.
 func (p *planner) checkSpace(
 	ctx context.Context, engine platform.Preflighter, c *Plan, machines int, files release.Choice,

@@ -28,13 +28,13 @@ type databaseMachine struct {
 	mounts map[string]platform.Storage
 }
 
-// dataLocation is where a data directory really is.
+// dataLocation is the volume or host folder that contains a data directory, and the path within it.
 type dataLocation struct {
 	storage platform.Storage
 	below   string
 }
 
-// location returns where the data of the server are. It reports false if they end with the container.
+// location returns where the server stores its data. It returns false if the data are lost with the container.
 func (m databaseMachine) location() (dataLocation, bool) {
 	storage, below, found := platform.Locate(m.mounts, m.DataDir)
 
@@ -44,12 +44,12 @@ func (m databaseMachine) location() (dataLocation, bool) {
 // existingData are the data that a new database server finds.
 type existingData struct {
 	version database.Version
-	// certain is false if the version is that of a server which may never have opened these data.
+	// certain is false if the version comes from a deployed server that may never have opened these data.
 	certain bool
 }
 
-// checkDatabases refuses a database server that cannot open the data which it would find, and warns if it converts
-// them. engine is nil on a platform that cannot read volumes.
+// checkDatabases adds a blocker to c for each new database server that cannot open the existing data, and a warning if
+// it converts them. engine is nil on a platform that cannot read volumes.
 func (p *planner) checkDatabases(
 	ctx context.Context, engine platform.Preflighter, c *Plan, machines []target.Spec, files release.Choice,
 ) {
@@ -76,8 +76,8 @@ func (p *planner) checkDatabases(
 	}
 }
 
-// findData returns the data that a new server finds. It reads their version if they record it. Otherwise it takes that
-// of the deployed server which has them.
+// findData returns the existing data that a new server would find. It reads the version from the data if they record
+// it. Otherwise, it uses the version of the deployed server that has the data.
 func (p *planner) findData(
 	ctx context.Context,
 	engine platform.Preflighter,
@@ -105,8 +105,8 @@ func (p *planner) findData(
 			continue
 		}
 
-		// From version 18 on, the image of PostgreSQL has another data directory for each version. It refuses to start
-		// beside the data of another one.
+		// From version 18 on, the image of PostgreSQL has a separate data directory for each version. It refuses to
+		// start beside the data of another version.
 		mountsOldData := slices.Contains(slices.Collect(maps.Values(next.mounts)), location.storage)
 		startsBeside := next.HasVersionedDataDir() && deployed.Product == next.Product && mountsOldData
 
@@ -138,11 +138,12 @@ func hasStarted(app api.App, machine string, files release.Choice) bool {
 func (p *planner) databaseOf(path string, properties map[string]string) (databaseMachine, bool) {
 	for key, value := range platform.ModelKeys(properties) {
 		isProgram := strings.HasPrefix(key, platform.VariablePrefix+program.VariablePrefix)
-		if !isProgram || len(secret.HostReferences(value)) > 0 { // a plan runs no command before the user allows it
+		// A plan must not run a command before the user has allowed it.
+		if !isProgram || len(secret.HostReferences(value)) > 0 {
 			continue
 		}
 
-		// The key of a sealed description may arrive after the plan; repeatPreflight has it.
+		// The key of an encrypted description may arrive after the plan. repeatPreflight has it.
 		encoded, _, err := secret.Resolve(value, p.machineSecrets(platform.OwnSecret))
 		if err != nil {
 			continue

@@ -23,8 +23,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Planned returns the deployment of an application, or the one that its first deployment would make.
-// Of the options it uses Root, Source, Domain, Environment, Target, Machines, Recipes and Progress.
+// Planned returns the deployment of an application or, if there is none, the deployment that a first plan would create.
+// It only uses the options Root, Source, Domain, Environment, Target, Machines, Recipes and Progress.
 func Planned(ctx context.Context, o Options, name string) (Handle, error) {
 	source, err := absolute(o.Source)
 	if err != nil {
@@ -54,9 +54,10 @@ func Planned(ctx context.Context, o Options, name string) (Handle, error) {
 // Retargets reports whether the options have other targets than a deployment.
 func (o Options) Retargets(f Record) bool { return o.Target != nil && !maps.Equal(o.Target, f.Target) }
 
-// settings returns a text that changes with the files that a manager reads while it runs.
+// settingsFingerprint returns a text that changes whenever the files change that a manager reads while it runs.
 func (p *planner) settings() string {
-	own, _ := release.FilesDigest(filepath.Join(p.source, ".roboconf")) // the plan reports files that cannot be read
+	// The plan reports files that cannot be read.
+	own, _ := release.FilesDigest(filepath.Join(p.source, ".roboconf"))
 	return own + p.context(nil)
 }
 
@@ -66,8 +67,8 @@ func (p *planner) changesSettingsOf(deployed Handle) bool {
 	return unchanged.settings() != p.settings()
 }
 
-// Preview returns the plan that a manager with these options makes, without one. It changes nothing. The options are
-// those of Planned, and Draft.
+// Preview returns the plan that a manager with these options would make, without needing a manager. It changes nothing.
+// It uses the same options as Planned, plus Draft.
 func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	f, err := o.Host().FindFolder(o.Source, o.Environment)
 	if !errors.Is(err, api.ErrNoDeployment) {
@@ -93,7 +94,7 @@ func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	return newPreviewPlanner(f, o, w).preview(ctx, o.Trust, api.App{}, w)
 }
 
-// preview is Preview for a deployment that exists.
+// previewExisting implements Preview for a deployment that exists.
 func (h Handle) preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	if err := h.CheckOptions(o.Machines, o.Recipes); err != nil {
 		if target.OnOneServer(o.Target) && !target.OnOneServer(h.Target) {
@@ -107,7 +108,8 @@ func (h Handle) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 		return Plan{}, err
 	}
 
-	if app.Requested == nil && h.Platform().Containers { // after an older manager, the next one shows the whole plan
+	// If the manager is too old to answer, the next manager shows the whole plan.
+	if app.Requested == nil && h.Platform().Containers {
 		app.Requested, _ = client.Get(ctx, h.Manager(), api.GetRequested, api.None{})
 	}
 
@@ -149,7 +151,7 @@ func newPreviewPlanner(h Handle, o Options, w release.Wanted) *planner {
 	}
 }
 
-// preview compares an application with the planned files, through a provider of its own.
+// previewPlan opens a separate provider, and returns the plan that brings an application to the planned files.
 func (p *planner) preview(ctx context.Context, trusted trust.Store, app api.App, w release.Wanted) (Plan, error) {
 	files, t, err := p.readWanted(w, app)
 	if err != nil {
@@ -216,7 +218,8 @@ func (p *planner) readWanted(w release.Wanted, app api.App) (files release.Choic
 	return files, t, err
 }
 
-// complete adds what a plan needs from the user, and how its files relate to the releases.
+// completePlan adds to c the secrets and permissions that the user must still provide, and how its files relate to the
+// releases.
 func (p *planner) complete(
 	ctx context.Context, c *Plan, trusted trust.Store, files release.Choice,
 ) (err error) {

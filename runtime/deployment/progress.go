@@ -36,7 +36,8 @@ func (s *Running) Waiting() (w api.Waiting) {
 	return w
 }
 
-// outlooks returns what the manager has seen of the machines of an environment, by path. Only clusters are asked.
+// machineOutlooks returns what the manager has observed about the machines of an environment, by path. It queries the
+// platform only for clusters.
 func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 	f := s.Current()
 	if f.Environment == "" {
@@ -66,7 +67,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 		o := api.Outlook{Progress: w.progress(now), PublicAddress: publicAddress(w.seen, properties)}
 		o.Endpoints = endpoints(o.PublicAddress, properties)
 
-		// no firewall keeps its first ports
+		// A host has no firewall that keeps the ports it was created with, so the current model decides.
 		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil {
 			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
 		}
@@ -92,7 +93,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 	return all
 }
 
-// descriptions returns what the files that were applied last say of each machine, by path.
+// machineDescriptions returns the description of each machine in the most recently applied files, by path.
 func (s *Running) descriptions(app managerd.App) map[string]map[string]string {
 	all := map[string]map[string]string{}
 	for _, t := range s.manager.Templates() {
@@ -106,10 +107,10 @@ func (s *Running) descriptions(app managerd.App) map[string]map[string]string {
 	return all
 }
 
-// bootTime is how long a machine of a cloud may need from its start until its agent is heard.
+// bootTimeout is how long a cloud machine may take from its start until its agent reports.
 const bootTime = 3 * time.Minute
 
-// boots reports whether the manager has just started a machine with connect = ssh, whose agent is not heard yet.
+// isBooting reports whether the manager has just started a machine with connect = ssh whose agent has not reported yet.
 func (s *Running) boots(app managerd.App, st manager.Status, now time.Time) bool {
 	if !st.Machine || (!st.Unknown && st.State != lifecycle.Problem) {
 		return false
@@ -120,10 +121,10 @@ func (s *Running) boots(app managerd.App, st manager.Status, now time.Time) bool
 	return now.Sub(seen.PoweredOn) < bootTime && target.OverSSH(target.For(f.Target, st.Path, st.Component))
 }
 
-// runningRecipes returns since when machines run the recipes that have not ended, by path.
+// runningRecipes returns, by machine path, the start time of the oldest recipe that is still running there.
 func runningRecipes(statuses []manager.Status) map[string]time.Time {
 	since := map[string]time.Time{}
-	var above []string // the machines that contain the instance, because parents come first
+	var above []string // the machines that contain the instance; parents are listed first
 	for _, st := range statuses {
 		above = slices.DeleteFunc(above, func(path string) bool { return !strings.HasPrefix(st.Path, path+"/") })
 		if st.Machine {
@@ -138,17 +139,18 @@ func runningRecipes(statuses []manager.Status) map[string]time.Time {
 	return since
 }
 
-// watchedMachine is what the progress of a machine is made from.
+// watchedMachine holds the facts from which the progress of a machine is computed.
 type watchedMachine struct {
 	status       manager.Status
 	seen         managerd.Sighting
-	boots        bool      // see Running.boots
-	recipesSince time.Time // zero if it runs no recipe
+	boots        bool      // see Running.isBooting
+	recipesSince time.Time // zero if no recipe is running
 	problem      i18n.Text // see platform.Manager.Report
-	mustReach    string    // the address of the manager, if the machine has to join there and has not
+	// managerAddress is set if the machine must join the manager at this address, and has not done so yet.
+	mustReach string
 }
 
-// progress returns what a machine is doing; nil if it is ready and runs no recipe.
+// progress returns what a machine is doing, or nil if it is ready and runs no recipe.
 func (w watchedMachine) progress(now time.Time) *api.Progress {
 	st := w.status
 	p := &api.Progress{Since: st.Since, Problem: w.problem, Console: w.seen.Console}
@@ -169,7 +171,7 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 	case st.State == lifecycle.Deploying, st.State == lifecycle.Problem:
 		p.Activity = managerd.AwaitingAgent
 		awaitsAgent = true
-	case st.Unknown && w.problem != "": // its stored state does not say since when
+	case st.Unknown && w.problem != "": // The stored state does not say since when the agent is silent.
 		p.Activity = managerd.AwaitingAgent
 		p.Since = now
 		awaitsAgent = true
@@ -190,7 +192,7 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 	return p
 }
 
-// publicAddress returns the address at which users reach a host or a machine of a cloud; "" for other machines.
+// publicAddress returns the address at which users reach a host or a cloud machine, or "" for other machines.
 func publicAddress(seen managerd.Sighting, properties map[string]string) string {
 	if about, _ := targetkeys.Find(properties["handler"]); about.IsCloud() {
 		return seen.Address
@@ -198,30 +200,31 @@ func publicAddress(seen managerd.Sighting, properties map[string]string) string 
 		return ""
 	}
 
-	name := seen.ID // as the user wrote it, which also holds for a host behind NAT
+	name := seen.ID // This is the name that the user wrote, which also works for a host behind NAT.
 	if host, _, err := net.SplitHostPort(name); err == nil {
 		name = host
 	}
 
 	given := cmp.Or(properties["embedded.address."+seen.ID], properties["embedded.address."+name])
-	if ip, _ := netip.ParseAddr(given); ip.IsLoopback() { // only for ports that are not published
+	if ip, _ := netip.ParseAddr(given); ip.IsLoopback() { // That address only applies to unpublished ports.
 		return name
 	}
 
-	if ip, _ := netip.ParseAddr(name); ip.IsLoopback() || !strings.ContainsAny(name, ".:") { // a forward, or an alias
+	// The name is a forwarded port or an SSH alias.
+	if ip, _ := netip.ParseAddr(name); ip.IsLoopback() || !strings.ContainsAny(name, ".:") {
 		return cmp.Or(seen.Address, name)
 	}
 
 	return name
 }
 
-// endpoints returns how users reach the ports that the model publishes for a machine.
+// publishedEndpoints returns the endpoints at which users reach the ports that the model publishes for a machine.
 func endpoints(address string, properties map[string]string) (list []string) {
 	if address == "" {
 		return nil
 	}
 
-	ports, _ := model.OpenPorts(properties[target.PortsKey]) // the plan reports wrong ports
+	ports, _ := model.OpenPorts(properties[target.PortsKey]) // The plan reports invalid ports.
 	for _, p := range ports {
 		list = append(list, api.EndpointAt(address, int(p.Machine), int(p.Machine), p.Protocol))
 	}
@@ -229,7 +232,8 @@ func endpoints(address string, properties map[string]string) (list []string) {
 	return list
 }
 
-// consoleReader returns what reads the console of a machine; nil if the machines of the platform have none.
+// consoleReader returns a function that reads the console of a machine, or nil if the machines of the platform have no
+// console.
 func (s *Running) consoleReader() func(context.Context, target.Spec) (string, error) {
 	if !s.Platform().Remote {
 		return nil

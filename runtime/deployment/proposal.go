@@ -12,18 +12,18 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// proposalLife is how long a plan may be applied without checking quotas, prices and hosts again.
+// proposalTTL is how long a proposed plan may be applied without checking quotas, prices and hosts again.
 const proposalLife = 5 * time.Minute
 
-// proposal is the plan that was made last for a client, with what it depends on.
+// proposal is the plan that was most recently made for a client, with a digest of its inputs.
 type proposal struct {
 	plan   Plan
 	inputs [sha256.Size]byte
 	made   time.Time
 }
 
-// WithFiles returns the application for plans with the files in another folder; "" for its own. For unadmitted, see
-// Options.
+// WithFiles returns a copy of s whose plans use the files in the folder draft, or the application's own files if draft
+// is empty. For unadmitted, see Options.Unadmitted.
 func (s *Running) WithFiles(draft string, unadmitted bool) *Running {
 	with := *s
 	with.draft = draft
@@ -44,7 +44,8 @@ func (s *Running) newPlanner(w release.Wanted) *planner {
 	}
 }
 
-// Propose returns the plan that Update applies with these parameters. It keeps the plan, and changes nothing.
+// Propose returns the plan that Update would apply with these parameters. It caches the plan, and does not change the
+// deployment.
 func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
 	p := s.newPlanner(w)
 	app := s.Present()
@@ -69,7 +70,7 @@ func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
 	return c, err
 }
 
-// Proposed returns the plan that Propose made last; the zero value if there is none.
+// Proposed returns the latest plan of Propose, or the zero value if there is none.
 func (s *Running) Proposed() Plan {
 	if p := s.proposed.Load(); p != nil {
 		return p.plan
@@ -81,7 +82,7 @@ func (s *Running) Proposed() Plan {
 // Apply. It stores the files and does not change the deployment.
 func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx, release.Wanted{}) }
 
-// planFor is Plan with the parameters of Update. It returns the proposed plan if nothing has changed since.
+// planFor is like Plan, but takes the parameters of Update. It reuses the proposed plan if its inputs have not changed.
 func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	p := s.newPlanner(w)
 	files, err := p.releases.Choose(w, s.Present(), p.source)
@@ -121,13 +122,14 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	return c, err
 }
 
-// holds reports whether the plan would be the same now. One that is refused, or assumes states, is made again.
+// isCurrent reports whether the proposed plan would be the same if it were made now. That is never assumed for a plan
+// that is blocked, or that relies on unknown states. p may be nil.
 func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 	return p != nil && p.inputs == inputs && time.Since(p.made) < proposalLife &&
 		p.plan.refuse() == nil && p.plan.Unknown == nil && !p.plan.dataLoss.IsUncertain()
 }
 
-// inputsOf returns a digest of everything on this host that a plan depends on.
+// inputsDigest returns a digest of everything on this host that a plan depends on.
 func (p *planner) inputsOf(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
 	flags := []bool{
 		files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, p.unadmitted, p.pushing,

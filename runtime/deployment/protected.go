@@ -26,8 +26,8 @@ func (f Record) isProtectedAfterPlan(pushing bool) bool {
 	return environment.IsProtected(f.Source, f.Environment) || (!pushing && f.wasProtected())
 }
 
-// hasEnvironmentFile reports whether the folder of the application defines the environment. That of an uploaded one
-// does not.
+// hasEnvironmentFile reports whether the folder of the application defines the environment. It is always false for an
+// uploaded application.
 func (f Record) hasEnvironmentFile() bool {
 	return !f.Uploaded() && slices.Contains(environment.List(f.Source), f.Environment)
 }
@@ -38,7 +38,8 @@ func (f Record) wasProtected() bool {
 	return err == nil || (!f.Uploaded() && environment.IsProtected(f.settingsDir(), f.Environment))
 }
 
-// keepProtection stores the protection of a push, and logs its end.
+// saveProtection stores whether a push protects the environment. The end of the protection is recorded in the audit
+// log.
 func (s *Running) keepProtection(ctx context.Context, protected bool) error {
 	file := s.path(protectedFile)
 	switch {

@@ -16,14 +16,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The folder of an application may have drafts, or be gone. So a deployment in an environment keeps a copy of the
-// settings of the last push, and its manager reads only that. They are no part of a release, because a push can change
-// them without one, and a return does not undo them.
+// The folder of an application may contain unapplied changes, or be gone. A deployment in an environment therefore
+// keeps a copy of the settings of the last push, and its manager reads only that copy. The settings are not part of a
+// release, because a push can change them without a release, and a rollback does not undo them.
 
+// pushedDir returns the folder that holds the copy of the settings of the last push.
 func (f *Record) pushedDir() string { return f.path(f.own("pushed", "")) }
 
-// settingsDir returns the folder with the settings that count, see settingsFiles. A lab has no copy, nor has an
-// uploaded application, or one that an earlier version has pushed last.
+// settingsDir returns the folder with the settings that are in effect, see settingsFiles. That is the application
+// folder if there is no copy: for a lab, for an uploaded application, and after a push by an earlier version.
 func (f Record) settingsDir() string {
 	if f.Source == "" || f.Environment == "" || isMissing(f.pushedDir()) {
 		return f.Source
@@ -33,7 +34,8 @@ func (f Record) settingsDir() string {
 
 // settingsFiles returns the names of the files and folders with the settings of the environment in a folder.
 func (f Record) settingsFiles(dir string) []string {
-	e, _ := environment.Open(dir, f.Environment) // the record has the targets if their files are gone
+	// If the files of the targets are gone, the record still has the targets.
+	e, _ := environment.Open(dir, f.Environment)
 	names := append(e.Files(), config.PreferencesFile, config.Prices)
 	for _, properties := range target.Each(f.Target) {
 		if extra := properties[target.UserDataExtra]; filepath.IsLocal(extra) {
@@ -44,7 +46,7 @@ func (f Record) settingsFiles(dir string) []string {
 	return names
 }
 
-// deployedFile returns the path of the file that the manager reads for a name in the application.
+// deployedFile returns the path from which the manager reads the application file with the given name.
 func (f Record) deployedFile(name string) string {
 	if dir := f.settingsDir(); slices.Contains(f.settingsFiles(dir), name) {
 		return filepath.Join(dir, name)
@@ -52,7 +54,7 @@ func (f Record) deployedFile(name string) string {
 	return filepath.Join(f.Source, name)
 }
 
-// copySettings replaces the settings in a folder with those of another one.
+// copySettings replaces the settings in the folder to with the settings in the folder from.
 func (f Record) copySettings(to, from string) error {
 	for _, name := range f.settingsFiles(from) {
 		if err := replaceWithCopy(filepath.Join(to, name), filepath.Join(from, name)); err != nil {
@@ -63,21 +65,21 @@ func (f Record) copySettings(to, from string) error {
 	return nil
 }
 
-// lacksSettings reports whether a push of a folder would change the copy.
+// hasOtherSettings reports whether the settings in dir differ from the settings of the last push.
 func (f Record) lacksSettings(dir string) bool {
 	return f.hasEnvironmentFile() && slices.ContainsFunc(f.settingsFiles(dir), func(name string) bool {
 		return contentAt(filepath.Join(dir, name)) != contentAt(filepath.Join(f.pushedDir(), name))
 	})
 }
 
-// contentAt returns a text that changes with a file or a folder; "" if it is missing.
+// contentFingerprint returns a text that changes with the content of a file or a folder, or "" if it is missing.
 func contentAt(name string) string {
-	text, _ := os.ReadFile(name)           // it may be a folder
-	digest, _ := release.FilesDigest(name) // it may be a file
+	text, _ := os.ReadFile(name)           // It may be a folder.
+	digest, _ := release.FilesDigest(name) // It may be a file.
 	return string(text) + digest
 }
 
-// keepSettings makes the settings in the folder of the application those of the last push.
+// savePushedSettings stores the settings in the application folder as the settings of the last push.
 func (s *Running) keepSettings(ctx context.Context) error {
 	f := s.Current()
 	if !f.hasEnvironmentFile() {
@@ -91,8 +93,8 @@ func (s *Running) keepSettings(ctx context.Context) error {
 	return s.keepProtection(ctx, environment.IsProtected(f.pushedDir(), f.Environment))
 }
 
-// replaceSettings renews the copy, or leaves it as it is after an error. While the copy is missing, readers find the
-// same files in the folder of the user.
+// replaceSettings replaces the copy of the settings, and leaves it unchanged after an error. While the copy is briefly
+// missing, readers find the same files in the application folder.
 func (f Record) replaceSettings() error {
 	next := f.pushedDir() + "-new"
 	if err := os.RemoveAll(next); err != nil {
@@ -106,7 +108,7 @@ func (f Record) replaceSettings() error {
 	return atomicfile.ReplaceDir(f.pushedDir(), next)
 }
 
-// pushNotes returns the warnings about what a plan undoes of earlier pushes.
+// pushNotes returns warnings about the effects of earlier pushes that a plan undoes.
 func (p *planner) pushNotes(ctx context.Context, c Plan) (notes []planline.Line) {
 	var uploader api.Caller
 	if p.hasDraft() {

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// withReceiver calls do with the image receiver of the platform. It fails unless the environment is on one server.
 func (h Handle) withReceiver(do func(platform.ImageReceiver) error) error {
 	provider := h.openProvider(nil)
 	defer provider.Close()
@@ -23,7 +24,7 @@ func (h Handle) withReceiver(do func(platform.ImageReceiver) error) error {
 	return api.ErrBadRequest.Errorf("only an environment on one server receives images")
 }
 
-// OfferImage says what the server lacks of an image.
+// OfferImage returns the parts of an image that the server does not have yet.
 func (h Handle) OfferImage(ctx context.Context, q api.ImageOffer) (need api.ImageNeed, err error) {
 	err = h.withReceiver(func(r platform.ImageReceiver) (err error) {
 		need, err = r.OfferImage(ctx, q)
@@ -32,7 +33,7 @@ func (h Handle) OfferImage(ctx context.Context, q api.ImageOffer) (need api.Imag
 	return need, err
 }
 
-// ReceiveImage stores an image on the server, and removes those that no release has any more.
+// ReceiveImage stores an image on the server, and removes the images that no release uses any more.
 func (h Handle) ReceiveImage(ctx context.Context, q api.ImageContent) error {
 	var kept []string
 	for _, a := range h.Applications() {
@@ -44,7 +45,8 @@ func (h Handle) ReceiveImage(ctx context.Context, q api.ImageContent) error {
 		}
 
 		for _, dir := range dirs {
-			lock, _ := readLock(filepath.Dir(h.Dir), dir, h.Environment) // there is no way back to a damaged release
+			// A damaged release cannot be rolled back to, so its images need not be kept.
+			lock, _ := readLock(filepath.Dir(h.Dir), dir, h.Environment)
 			for _, c := range lock.Components {
 				kept = append(kept, c.Properties[model.DockerImageID])
 			}
@@ -54,7 +56,7 @@ func (h Handle) ReceiveImage(ctx context.Context, q api.ImageContent) error {
 	return h.withReceiver(func(r platform.ImageReceiver) error { return r.ReceiveImage(ctx, q, kept) })
 }
 
-// RemoveImages removes the images that were sent, once the deployment has ended with all its applications.
+// RemoveImages removes the images that were sent to the server. It does nothing while the deployment still exists.
 func (h Handle) RemoveImages(ctx context.Context) error {
 	if _, err := h.OnHost().read(h.Dir); !errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -28,31 +28,33 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Stored is stored before anything of a deployment exists. With it, everything can be removed from any folder, after
-// any crash. It is the file site.json.
+// Stored is the content of the file site.json. It is written before any other part of a deployment exists, so that
+// everything can be removed from any folder and after any crash.
 type Stored struct {
 	Format      int           `json:"format"`
-	Application               // the first one
-	More        []Application `json:"more,omitempty"`   // that joined it
-	Joined      int           `json:"joined,omitempty"` // how many ever did
-	Domain      string        `json:"domain"`           // label of everything outside of the folder; name of the deployment
-	Machines    platform.Kind `json:"machines"`
-	// Environment is the name of the environment; "" for this host. Target has the properties of its target.
+	Application               // the first application
+	More        []Application `json:"more,omitempty"`   // the applications that joined later
+	Joined      int           `json:"joined,omitempty"` // the number of applications that ever joined
+	// Domain is the name of the deployment, and the label of all its resources outside of the folder.
+	Domain   string        `json:"domain"`
+	Machines platform.Kind `json:"machines"`
+	// Environment is the name of the environment, or "" for this host. Target holds the properties of its targets.
 	Environment string            `json:"environment,omitempty"`
 	Target      map[string]string `json:"target,omitempty"`
 	Engine      string            `json:"engine,omitempty"` // address of the container engine, if machines are containers
 	brokers.State
 	Recipes  string      `json:"recipes"`
 	Created  time.Time   `json:"created"`
-	Accepted []api.Drift `json:"accepted,omitempty"` // changes of others that are not reported any more
-	// name of the host of the deployment, because several hosts may share a home folder
+	Accepted []api.Drift `json:"accepted,omitempty"` // drifts that are no longer reported
+	// Host is the name of the host that runs the deployment, because several hosts may share a home folder.
 	Host string `json:"host,omitempty"`
 
-	Takeover   Takeover `json:"takeover,omitzero"`
-	Superseded bool     `json:"superseded,omitempty"` // a manager that was restored elsewhere has its machines
+	Takeover Takeover `json:"takeover,omitzero"`
+	// Superseded is true if a manager that was restored elsewhere has taken over the machines.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
-// elsewhere returns an error if another host has the deployment.
+// checkManagedHere returns an error if the deployment belongs to another host, or was superseded.
 func (f Record) elsewhere() error {
 	here, err := os.Hostname()
 	if err != nil || f.Host == "" || f.Host == here {
@@ -62,16 +64,18 @@ func (f Record) elsewhere() error {
 }
 
 const (
-	// format is the latest one, which was restored or superseded. Machines of clouds need format 3, several
-	// applications and environments format 2. Others are stored as format 1, so that an earlier version can read them.
+	// latestFormat is the newest format of the record, which restored and superseded deployments need. Cloud machines
+	// need format 3. Environments and deployments with several applications need format 2. Other deployments are stored
+	// as format 1, so that earlier versions can read them.
 	format     = 4
 	recordFile = "site.json"
-	// recordCopy is a second record, with which a deployment can be named and removed when the first one is damaged.
+	// recordCopyFile is a second copy of the record, with which a deployment can be identified and removed if
+	// recordFile is damaged.
 	recordCopy = "site.copy.json"
 	lockFile   = "lock"
 )
 
-// Record is what is stored about a deployment on this host and where, with one of its applications chosen.
+// Record is what is stored about a deployment on this host and where, with one of its applications selected.
 //
 // It is plain data. Its methods need only the record and the files that it leads to. A Handle adds the platforms and
 // the brokers, and Running is the deployment inside its manager.
@@ -102,13 +106,13 @@ func Root(env func(string) string) (string, error) {
 	return filepath.Join(state, "roboconf", "sites"), nil
 }
 
-// folderFor returns the folder of the deployment that has the application of a source. If none has it: the deployment
-// that a user names, by its name or that of an application in it; otherwise one that does not exist yet. Without a
-// name, the application gets its own deployment in each environment.
+// folderFor returns the folder of the deployment that contains the application in source. If there is none, it returns
+// the folder of the deployment that domain names, by its own name or by the name of one of its applications, or else a
+// folder that does not exist yet. Without a domain, the application gets its own deployment in each environment.
 func folderFor(root, domain, source, environment string) (string, error) {
-	list, damaged, _ := Host{Root: root}.scan() // the caller reports a root that cannot be used
+	list, damaged, _ := Host{Root: root}.scan() // The caller reports an unusable root.
 	for _, d := range damaged {
-		if d.spare != nil { // its applications must not get a second deployment
+		if d.spare != nil { // Its applications must not get a second deployment.
 			list = append(list, d.spare.each()...)
 		}
 	}
@@ -134,7 +138,7 @@ func folderFor(root, domain, source, environment string) (string, error) {
 	return named, nil
 }
 
-// In returns the name of an application in an environment, for Find: shop@staging.
+// In returns the reference for an application in an environment, such as shop@staging, as Find accepts it.
 func In(what, environment string) string {
 	if environment == "" {
 		return what
@@ -145,7 +149,7 @@ func In(what, environment string) string {
 // Reference returns a name with which Find returns this deployment.
 func (f Record) Reference() string { return In(f.Source, f.Environment) }
 
-// SplitReference is the inverse of In. A folder that exists has its name, whatever that contains.
+// SplitReference is the inverse of In. The name of an existing folder is never split, even if it contains an @.
 func SplitReference(what string) (application, environment string) {
 	at := strings.LastIndexByte(what, '@')
 	if _, err := os.Stat(what); err == nil || at < 0 || strings.ContainsRune(what[at:], filepath.Separator) {
@@ -154,7 +158,7 @@ func SplitReference(what string) (application, environment string) {
 	return what[:at], what[at+1:]
 }
 
-// checkDomain refuses names that are not readable as a part of others.
+// checkDomain rejects deployment names that would not be readable as a part of other names.
 func checkDomain(name string) error {
 	other := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
@@ -168,11 +172,11 @@ func checkDomain(name string) error {
 	return nil
 }
 
-// domainOf returns the name for what a deployment creates outside of its folder: containers, networks, queues. One
-// engine or broker may serve several hosts, users and state folders, so all of them count. It is the same after a down,
-// because volumes are found by it.
+// domainOf returns the name for the resources that a deployment creates outside of its folder: containers, networks and
+// queues. One engine or broker may serve several hosts, users and state folders, so the name depends on all of them. It
+// stays the same after a down, because volumes are found by it.
 func domainOf(root, source string) string {
-	// the name of the host could change, and the data of machines would be lost
+	// The host name is not used, because the data of machines would be lost if it changed.
 	host, _ := os.ReadFile("/etc/machine-id")
 	return readableName(source, string(host), root, source)
 }
@@ -185,16 +189,16 @@ func (o Options) newDomain(name, source string) string {
 	return domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))
 }
 
-// ClusterDomain returns the domain of a deployment whose manager runs in its cluster. Every host computes the same, so
-// the plan that is made before that manager exists has the same names and the same digest.
+// ClusterDomain returns the domain of a deployment whose manager runs in its cluster. Every host computes the same
+// domain, so a plan that is made before that manager exists has the same names and the same digest.
 func ClusterDomain(name, environment string) string {
 	return readableName(In(name, environment), name, environment)
 }
 
-// folderOf returns the name of the folder of a deployment below the root.
+// folderName returns the name of a deployment's folder below the root.
 func folderOf(source string) string { return readableName(source, source) }
 
-// readableName returns the name of an application folder with a hash of all parts.
+// readableName returns a sanitized form of the last element of source, followed by a short hash of hashParts.
 func readableName(source string, apart ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(apart, "\x00")))
 
@@ -209,8 +213,8 @@ func readableName(source string, apart ...string) string {
 	return cmp.Or(plain, "site") + "-" + hex.EncodeToString(sum[:4])
 }
 
-// List returns the deployments, once for each application, sorted by name, then source. It also returns an error for
-// those that cannot be read.
+// List returns one record for each application of each deployment, sorted by name and then by source. If some
+// deployments cannot be read, it returns the others together with an error.
 func (h Host) List() ([]Record, error) {
 	list, damaged, err := h.scan()
 	for _, d := range damaged {
@@ -219,7 +223,7 @@ func (h Host) List() ([]Record, error) {
 	return list, err
 }
 
-// scan is List with the deployments that cannot be read apart.
+// scan is like List, but returns the deployments that cannot be read separately.
 func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 	root := h.Root
 	entries, err := os.ReadDir(root)
@@ -238,7 +242,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 		f, err := readFolder(filepath.Join(root, e.Name()))
 		if d, ok := errors.AsType[*Damaged](err); ok {
 			damaged = append(damaged, d)
-		} else if err == nil { // otherwise it is being created or removed
+		} else if err == nil { // Otherwise, the folder is being created or removed.
 			list = append(list, f.each()...)
 		}
 	}
@@ -250,7 +254,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 	return list, damaged, nil
 }
 
-// each returns the folder with each of its applications.
+// perApplication returns one copy of the record for each application, with that application selected.
 func (f Record) each() (list []Record) {
 	for _, a := range f.Applications() {
 		f.Application = a
@@ -272,11 +276,11 @@ func readFolder(dir string) (Record, error) {
 			return Record{}, err
 		}
 
-		if f, err = readRecord(dir, recordFile); err == nil { // both were written just now
+		if f, err = readRecord(dir, recordFile); err == nil { // Both files were just written.
 			return f, nil
 		}
 
-		if _, err := os.Stat(dir); err != nil { // both were removed just now
+		if _, err := os.Stat(dir); err != nil { // Both files were just removed.
 			return Record{}, err
 		}
 	}
@@ -314,8 +318,8 @@ func readRecord(dir, name string) (Record, error) {
 }
 
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the
-// deployment. Deployments in environments are found by In. If that deployment cannot be read, the error is a *Damaged;
-// others do not matter.
+// deployment. In builds the reference for a deployment in an environment. If the requested deployment cannot be read,
+// the error is a *Damaged. Damage to other deployments does not matter.
 func (h Host) Find(what string) (Handle, error) {
 	list, damaged, err := h.scan()
 	if err != nil {
@@ -340,7 +344,7 @@ func (h Host) Find(what string) (Handle, error) {
 	return Handle{}, err
 }
 
-// FindFolder is Find for the folder of an application only.
+// FindFolder is like Find, but only accepts the folder of an application.
 func (h Host) FindFolder(dir, environment string) (Handle, error) {
 	source, err := absolute(dir)
 	if err != nil {
@@ -349,6 +353,7 @@ func (h Host) FindFolder(dir, environment string) (Handle, error) {
 	return h.Find(In(source, environment))
 }
 
+// findRecord returns the record that a reference denotes, see Host.Find. It modifies list.
 func findIn(list []Record, what string) (Record, error) {
 	what, environment := SplitReference(what)
 	all := slices.Clone(list)
@@ -362,7 +367,7 @@ func findIn(list []Record, what string) (Record, error) {
 		}
 	}
 
-	// the model of this project, whatever others are called
+	// This reference means the model of the current project, even if another deployment has that name.
 	if what == image.ModelFolder && applicationName(what) != "" {
 		return Record{}, notFound(what, environment, all)
 	}
@@ -385,10 +390,10 @@ func findIn(list []Record, what string) (Record, error) {
 	return Record{}, notFound(what, environment, all)
 }
 
-// notFound returns api.ErrNoDeployment with the places where the application runs instead, or else the deployments that
-// exist.
+// notFoundError returns api.ErrNoDeployment with the environments in which the application runs instead, or else with
+// the deployments that exist.
 func notFound(what, at string, all []Record) error {
-	source, _ := absolute(what) // "" is the source of none
+	source, _ := absolute(what) // After an error, source is empty and matches no deployment.
 	var places []i18n.Text
 	for _, f := range all {
 		switch {
@@ -423,7 +428,7 @@ func sourceList(list []Record) string {
 	return strings.Join(names, ", ")
 }
 
-// absolute returns a folder without symbolic links, as far as it exists.
+// absoluteDir returns the absolute path of a folder. If the folder exists, symbolic links are resolved.
 func absolute(dir string) (string, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -437,7 +442,7 @@ func absolute(dir string) (string, error) {
 	return abs, nil
 }
 
-// openFolder creates the folder of a deployment, or finds it, and locks it until unlock is called.
+// openFolder finds or creates the folder of a deployment, and locks it until unlock is called.
 func openFolder(o Options, name, source string) (f Handle, unlock func(), err error) {
 	f.Dir, err = folderFor(o.Root, o.Domain, source, o.Environment)
 	if err != nil {
@@ -469,14 +474,14 @@ func openFolder(o Options, name, source string) (f Handle, unlock func(), err er
 		return f, nil, err
 	}
 
-	host, _ := os.Hostname() // without a name, hosts are not told apart
+	host, _ := os.Hostname() // Without a name, hosts are not distinguished.
 	f.Application = Application{Name: name, Source: source}
 	f.Stored = Stored{Application: f.Application, Domain: o.newDomain(name, source), Host: host}
 
 	return f, unlock, nil
 }
 
-// lock locks a file for this process, until unlock is called or the process ends.
+// acquireLock locks a file until unlock is called or the process exits. It does not wait for another holder.
 func lock(file string) (unlock func(), err error) {
 	f, err := filelock.Open(file)
 	switch {
@@ -496,7 +501,8 @@ func lock(file string) (unlock func(), err error) {
 
 // save stores the record atomically.
 func (h Handle) save() error {
-	h.Format = max(h.Format, h.Platform().Format, 1) // a version without this field can read format 1
+	// Versions that do not know this field can read format 1.
+	h.Format = max(h.Format, h.Platform().Format, 1)
 	if h.Joined > 0 || h.Environment != "" {
 		h.Format = max(h.Format, 2)
 	}
@@ -526,7 +532,8 @@ func writePrivate(file string, text []byte) error {
 	return nil
 }
 
-// path has a pointer receiver, because a copy of the record would race with its changes.
+// path returns the path of a file in the folder of the deployment. It has a pointer receiver, because copying the
+// record would race with changes to it.
 func (f *Record) path(names ...string) string {
 	return filepath.Join(append([]string{f.Dir}, names...)...)
 }

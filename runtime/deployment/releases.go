@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/ingress"
 )
 
-// ReleaseStore returns a new store for the releases of the application. It reads their index at its first use.
+// ReleaseStore returns a new store for the releases of the application. The store reads their index when it is first
+// used.
 func (f Record) ReleaseStore() *release.Store {
 	return release.NewStore(release.Config{
 		App:     f.Name,
@@ -23,7 +24,7 @@ func (f Record) ReleaseStore() *release.Store {
 // ReleaseStore returns the store of releases that this manager writes.
 func (s *Running) ReleaseStore() *release.Store { return s.releases.Store }
 
-// Releases returns what follows the releases of the application.
+// Releases returns the tracker for the releases of the application.
 func (s *Running) Releases() *release.Tracker[Plan] { return s.releases }
 
 func (s *Running) newTracker() *release.Tracker[Plan] {
@@ -56,26 +57,33 @@ func (s *Running) watchReleases() {
 	})
 }
 
-// tracked implements release.Application and website.Application.
+// trackedApp adapts a Running to release.Application and website.Application.
 type tracked struct{ opened *Running }
 
-// now returns the application with its present name, because Join may change that.
+// current returns the application with its current name, because Join may change the name.
 func (t tracked) now() *Running {
 	s := *t.opened
 	s.Application = s.Current().chosen(s.Source).Application
 	return &s
 }
 
-func (t tracked) Present() api.App          { return t.now().Present() }
-func (t tracked) Known(app api.App) api.App { return t.opened.known(app) }
-func (t tracked) Status() api.Status        { return t.now().Status() }
+// Present returns the state of the application as it is reported to users.
+func (t tracked) Present() api.App { return t.now().Present() }
 
+// Known removes from a snapshot whatever the manager cannot currently know, see Running.knownState.
+func (t tracked) Known(app api.App) api.App { return t.opened.known(app) }
+
+// Status returns the current status of the application.
+func (t tracked) Status() api.Status { return t.now().Status() }
+
+// State returns the last known state of the application.
 func (t tracked) State() api.App {
 	s := t.now()
 	app, _ := s.manager.App(s.Name)
 	return app
 }
 
+// Site returns the application's part of the proxy, or nil if there is no proxy.
 func (t tracked) Site() ingress.Site {
 	s := t.now()
 	if proxy := s.proxy(); proxy != nil {
@@ -84,24 +92,28 @@ func (t tracked) Site() ingress.Site {
 	return nil
 }
 
+// Wait waits until the state of the application meets a condition.
 func (t tracked) Wait(ctx context.Context, holds func(api.App) bool) error {
 	s := t.now()
 	return s.manager.Wait(ctx, s.Name, holds)
 }
 
+// Await is like Wait, but returns api.ErrStuck if the application stops making progress.
 func (t tracked) Await(ctx context.Context, holds func(api.App) bool) error {
 	return t.now().await(ctx, holds)
 }
 
+// Follow waits for a rollout, see Running.Follow.
 func (t tracked) Follow(ctx context.Context, rollout int, progress func(api.ApplyPart)) error {
 	return t.now().Follow(ctx, rollout, progress)
 }
 
+// Return starts a rollback to the wanted release, and describes the outcome. The caller holds the lock of the releases.
 func (t tracked) Return(ctx context.Context, w release.Wanted) release.Rollback[Plan] {
 	r := release.Rollback[Plan]{Stuck: t.Status()}
 	r.To, r.Err = t.now().startRelease(ctx, w, func(c Plan) error {
 		r.Plan = &c
-		if c.release.Same { // it was a rollback itself
+		if c.release.Same { // The failed release was itself a rollback.
 			return api.ErrNoVersion
 		}
 		return nil
@@ -110,7 +122,7 @@ func (t tracked) Return(ctx context.Context, w release.Wanted) release.Rollback[
 	return r
 }
 
-// change describes the plan for the store of releases.
+// releaseChange describes the plan for the store of releases.
 func (c Plan) change(by api.Caller) release.Change {
 	return release.Change{
 		Choice:   c.release,

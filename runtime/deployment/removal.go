@@ -13,10 +13,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Removal returns how far the removal of the application is.
+// Removal returns the state of the removal of the application.
 func (s *Running) Removal() *removal.State { return s.removal }
 
-// undeployment prepares the removal of the application by its manager. wait is how long the broker may be unavailable.
+// newUndeployment prepares the removal of the application by its manager. wait is how long the broker may be
+// unavailable.
 func (s *Running) undeployment(wait time.Duration, progress removal.Progress) removal.Undeployment {
 	f := s.Current()
 	u := removal.Undeployment{
@@ -41,7 +42,8 @@ func (s *Running) undeployment(wait time.Duration, progress removal.Progress) re
 
 		if f.Platform().Restarts &&
 			slices.ContainsFunc(s.Statuses(), func(st manager.Status) bool { return st.Unknown }) {
-			progress.Report("waiting for the agents to connect") // they need time to find a manager that has moved
+			// Agents need time to find a manager that has moved.
+			progress.Report("waiting for the agents to connect")
 			s.awaitAgents(ctx)
 		}
 
@@ -51,7 +53,7 @@ func (s *Running) undeployment(wait time.Duration, progress removal.Progress) re
 	return u
 }
 
-// remains returns what exists of the deployment, for its removal.
+// remains returns the means to find and remove whatever still exists of the deployment.
 func (h Handle) remains() removal.Remains {
 	return removal.Remains{
 		Dir:           h.Dir,
@@ -64,7 +66,8 @@ func (h Handle) remains() removal.Remains {
 	}
 }
 
-// storedOnHosts returns the machines that the last manager had on hosts. The caller holds the lock.
+// storedHostMachines returns the machines on SSH hosts, according to the state of the last manager. The caller holds
+// the lock.
 func (h Handle) storedOnHosts(here platform.Provider) (list []platform.Machine, err error) {
 	if !h.Platform().Remote {
 		return nil, nil
@@ -108,6 +111,8 @@ func (h Handle) Volumes() removal.Volumes {
 	}
 }
 
+// engineVolumes returns the volume store of the container engine, and a function that releases it. Both are nil if the
+// deployment has no engine.
 func (h Handle) engineVolumes() (store platform.VolumeStore, release func()) {
 	provider := h.openProvider(nil)
 	if store := platform.CapabilitiesOf(provider).VolumeStore; store != nil {
@@ -120,7 +125,7 @@ func (h Handle) engineVolumes() (store platform.VolumeStore, release func()) {
 		return nil, nil
 	}
 
-	return h.platforms.VolumeStore(h.Target) // containers may stand beside other machines
+	return h.platforms.VolumeStore(h.Target) // Containers may be mixed with other machines.
 }
 
 // CloudVolumes returns the kept volumes that the machines of the application left in the clouds of its environment. The
@@ -133,7 +138,7 @@ func (h Handle) CloudVolumes(ctx context.Context) ([]removal.CloudVolume, error)
 	here := h.openProvider(nil)
 	defer here.Close()
 
-	others, _ := h.OnHost().List() // some may be damaged
+	others, _ := h.OnHost().List() // Some records may be damaged.
 	left, err := h.leftovers(ctx, here, "", others)
 	var list []removal.CloudVolume
 	for _, o := range left {

@@ -20,8 +20,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// replacements returns the machines that were created with another image, other ports or other options than the files
-// have, and those that have lost a port, by path. A machine that is being created is compared by its request.
+// findReplacements returns, by path, the machines that must be replaced, because they were created with another image,
+// other ports or other options than the files specify, or because they have lost a port. A machine that is being
+// created is compared by its request.
 func (p *planner) replacements(
 	ctx context.Context, t *template.Template, app managerd.App, revisions plan.Revisions,
 ) (map[string]plan.Replacement, error) {
@@ -44,7 +45,7 @@ func (p *planner) replacements(
 		}
 
 		secrets := revisions[st.Path]
-		if now == nil { // a rule or a user has added it
+		if now == nil { // A rule or a user has added the machine.
 			now = old
 		} else {
 			secrets = manager.RevisionsIn(now.Data)
@@ -76,7 +77,8 @@ func (p *planner) replacements(
 	return all, nil
 }
 
-// engineReason says why a machine is replaced although its properties are the wanted ones; "" if it stays.
+// engineReplacementReason returns why a machine must be replaced although it has the wanted properties, or "" if it can
+// stay.
 func engineReason(ctx context.Context, r platform.Replacer, spec target.Spec, st manager.Status) (i18n.Text, error) {
 	switch other, err := r.HasOtherImage(ctx, spec); {
 	case err != nil:
@@ -95,7 +97,7 @@ func engineReason(ctx context.Context, r platform.Replacer, spec target.Spec, st
 	return reason, nil
 }
 
-// replacementNotes says what the replaced machines lose. A machine with an image keeps what Compose would keep.
+// replacementNotes warns about what the replaced machines lose. A machine with an image keeps what Compose would keep.
 func (p *planner) replacementNotes(c Plan) []planline.Line {
 	losing := slices.DeleteFunc(slices.Clone(c.Diff.Machines), func(path string) bool {
 		return c.Before.Requested[path][model.DockerImageID] != ""
@@ -112,7 +114,8 @@ func (p *planner) replacementNotes(c Plan) []planline.Line {
 	return []planline.Line{planline.Warningf(text, api.Few(losing))}
 }
 
-// leftVolumeNotes names the volumes that replaced machines leave, because their programs then start without those data.
+// abandonedVolumeNotes warns about the volumes that replaced machines no longer mount, because their programs then
+// start without those data.
 func leftVolumeNotes(c Plan) (notes []planline.Line) {
 	for _, path := range c.Diff.Machines {
 		for _, volume := range c.leftVolumes(path) {
@@ -123,7 +126,7 @@ func leftVolumeNotes(c Plan) (notes []planline.Line) {
 	return notes
 }
 
-// keepData tells the platform which machines a plan replaces.
+// keepData tells the platform which machines a plan replaces, so that it keeps their data for their successors.
 func (s *Running) keepData(c Plan) error {
 	replacer := s.capabilities.Replacer
 	if replacer == nil {
@@ -140,8 +143,9 @@ func (s *Running) keepData(c Plan) error {
 	return nil
 }
 
-// peersOf returns the names of the machines that a plan may create together. An ordered plan creates one after
-// another, and none has to wait for a later one. A single machine needs no name, which Podman may not resolve.
+// peerNames returns the comma-separated names of the machines that a plan may create together. It is empty for an
+// ordered plan, which creates one machine after another, so that none has to wait for a later one. It is also empty for
+// a single machine, which needs no name and whose name Podman may not resolve.
 func peersOf(c Plan) string {
 	if c.Diff.Ordered() || len(c.from.Images) == 0 || len(c.named.App.Instances) < 2 {
 		return ""
@@ -149,7 +153,7 @@ func peersOf(c Plan) string {
 
 	var names []string
 	for _, machine := range c.named.App.Instances {
-		if !strings.Contains(machine.Name, " ") { // no resolver looks up a name with a blank
+		if !strings.Contains(machine.Name, " ") { // No resolver looks up a name with a space.
 			names = append(names, machine.Name)
 		}
 	}

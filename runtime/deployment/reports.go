@@ -8,14 +8,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// linkReports holds what a platform.Connection knows about the links of agents. The zero value is ready.
+// linkReports holds what a platform.Connection has reported about the links of agents. The zero value is ready to use.
 type linkReports struct {
 	mu       sync.Mutex
 	problems map[target.Key]i18n.Text
 	arrived  map[target.Key]bool
 }
 
-// report implements platform.Manager.Report.
+// report records the problem of a machine's link, or clears it if problem is nil. It implements
+// platform.Manager.Report.
 func (r *linkReports) report(key target.Key, problem error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -32,7 +33,7 @@ func (r *linkReports) report(key target.Key, problem error) {
 	r.problems[key] = i18n.FromError(problem)
 }
 
-// arrive records that a machine has asked for its settings or for the broker.
+// markArrived records that a machine has asked for its settings or for the broker.
 func (r *linkReports) arrive(key target.Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -44,7 +45,8 @@ func (r *linkReports) arrive(key target.Key) {
 	r.arrived[key] = true
 }
 
-// of returns what keeps the agent of a machine away, and whether the machine has ever reached this process.
+// lookup returns the problem that keeps the agent of a machine from connecting, and whether the machine has ever
+// reached this process.
 func (r *linkReports) of(key target.Key) (problem i18n.Text, arrived bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// deployNotes warns of deploy scripts that read a value which a restart changes, because a restart does not run them.
+// deployScriptNotes warns about deploy scripts that read a value which a restart changes, because a restart does not
+// run them.
 func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 	seen := map[plan.Variable]bool{}
 	for _, step := range p.Steps {
@@ -35,8 +36,8 @@ func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 	return notes
 }
 
-// recipeOf returns the recipe of a component: the first one with files among those that it extends (PL-10). It is the
-// zero value if there is none.
+// recipeOf returns the recipe of a component, which is the first recipe with files along its chain of inheritance
+// (PL-10). It returns the zero value if there is none.
 func recipeOf(t *template.Template, component string) template.Recipe {
 	g := t.App.Graph
 	for _, c := range g.Supers(g.Component(component)) {
@@ -51,7 +52,8 @@ func recipeOf(t *template.Template, component string) template.Recipe {
 	return template.Recipe{}
 }
 
-// deployScriptReading returns the deploy script of a component if it reads a variable; otherwise "".
+// deployScriptReading returns the file of a component's deploy script if that script reads the variable, and ""
+// otherwise.
 func deployScriptReading(t *template.Template, v plan.Variable) string {
 	r := recipeOf(t, v.Component)
 	var names []string
@@ -65,7 +67,8 @@ func deployScriptReading(t *template.Template, v plan.Variable) string {
 	}
 
 	file = r.Sources[slices.Index(names, file)]
-	text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(file))) // without a text there is no note
+	// An unreadable script gets no note.
+	text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(file)))
 	_, local := model.SplitName(v.Name)
 	reads := func(u recipe.Use) bool { return u.Name == recipe.Mangle(local) || u.Name == recipe.Mangle(v.Name) }
 	if slices.ContainsFunc(recipe.Read(recipe.LanguageOf(file, string(text)), string(text)).Uses, reads) {

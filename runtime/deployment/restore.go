@@ -24,11 +24,12 @@ import (
 // RestoreOptions say where a backup is restored.
 type RestoreOptions struct {
 	Source, Environment string // as in Options
-	// Target returns what the environment names now. It is called when the permissions of the backup hold.
+	// Target returns the current platform and targets of the environment. It is called after the permissions in the
+	// backup have been installed.
 	Target          func() (platform.Kind, map[string]string, error)
 	WithoutMachines bool // see api.RestoreRequest
 	Secrets         secret.Store
-	Confirm         func(Record) error // its error refuses the restore
+	Confirm         func(Record) error // An error from Confirm cancels the restore.
 }
 
 // restoration is a restore in progress. Its record is in a temporary folder.
@@ -37,12 +38,12 @@ type restoration struct {
 	o        RestoreOptions
 	host     Host
 	manifest backup.Manifest
-	dir      string         // the folder that the deployment gets
-	undo     []func() error // what was changed outside of the temporary folder
+	dir      string         // the folder of the deployment after the restore
+	undo     []func() error // reverts the changes outside of the temporary folder
 	notes    []i18n.Text
 }
 
-// Restore makes a deployment from a backup, and locks earlier managers out of its machines. Its next manager takes
+// Restore creates a deployment from a backup, and locks earlier managers out of its machines. The next manager takes
 // them over. After an error, nothing has changed.
 func (h Host) Restore(
 	ctx context.Context, archive io.Reader, o RestoreOptions,
@@ -56,7 +57,8 @@ func (h Host) Restore(
 		return Handle{}, nil, err
 	}
 
-	unpacked, err := os.MkdirTemp(h.Root, "restore-*"+removal.Suffix) // after a crash, the next down removes it
+	// If this process crashes, the next down removes the folder.
+	unpacked, err := os.MkdirTemp(h.Root, "restore-*"+removal.Suffix)
 	if err != nil {
 		return Handle{}, nil, err
 	}
@@ -85,12 +87,13 @@ func (h Host) Restore(
 	r.Dir = r.dir
 
 	if !o.WithoutMachines {
-		_, _, _ = r.claimMachines(ctx) // the manager claims those that do not answer now
+		_, _, _ = r.claimMachines(ctx) // The manager later claims the machines that do not answer now.
 	}
 
 	return r.Handle, r.notes, nil
 }
 
+// install runs the steps of the restore, then moves the temporary folder to its final place.
 func (r *restoration) install(ctx context.Context) error {
 	for _, step := range []func() error{
 		r.check, r.relocate, func() error { return r.o.Confirm(r.Record) }, r.addSecrets, r.addApplications, r.retarget,
@@ -101,11 +104,11 @@ func (r *restoration) install(ctx context.Context) error {
 		}
 	}
 
-	if err := os.Rename(r.Dir, r.dir); err != nil { // it refuses a folder that exists
+	if err := os.Rename(r.Dir, r.dir); err != nil { // Rename fails if the folder exists.
 		return err
 	}
 
-	_ = atomicfile.SyncFolder(r.host.Root) // the deployment exists, so nothing may be undone
+	_ = atomicfile.SyncFolder(r.host.Root) // The deployment exists now, so nothing may be undone.
 	return nil
 }
 
@@ -113,7 +116,7 @@ func (r *restoration) note(format i18n.Text, args ...any) {
 	r.notes = append(r.notes, i18n.Textf(format, args...))
 }
 
-// check refuses a backup of something else, and one that would replace a deployment.
+// checkRestorable rejects a backup of another application or environment, and a backup that would replace a deployment.
 func (r *restoration) check() error {
 	name, err := nameOf(r.o.Source)
 	if err != nil {
@@ -126,7 +129,7 @@ func (r *restoration) check() error {
 		return i18n.Errorf("the backup is of %s, not of %s", is, wanted)
 	}
 
-	others, _ := r.host.List() // a damaged one has its folder
+	others, _ := r.host.List() // A damaged deployment is detected by its folder below.
 	for _, f := range others {
 		if f.Domain == r.Domain || f.Reference() == In(r.o.Source, r.Environment) {
 			return cmp.Or(f.elsewhere(),
@@ -143,10 +146,11 @@ func (r *restoration) check() error {
 	return nil
 }
 
-// relocate gives the record the name and the folders of this host.
+// relocate adapts the record to the name and the folders of this host. It writes out the files of additional
+// applications that this host lacks.
 func (r *restoration) relocate() error {
 	all := r.Applications()
-	others, _ := r.host.List() // as in check
+	others, _ := r.host.List() // as in checkRestorable
 	for n, a := range all {
 		taken := slices.ContainsFunc(others, func(f Record) bool { return f.Source == a.Source })
 		switch name, _ := nameOf(a.Source); {
@@ -156,7 +160,7 @@ func (r *restoration) relocate() error {
 		case a.Name == r.manifest.Application:
 			all[n].Source = r.o.Source
 
-		case !isMissing(r.path(uploadedFolder, filepath.Base(a.Source))): // its files are a part of the deployment
+		case !isMissing(r.path(uploadedFolder, filepath.Base(a.Source))): // Its files are part of the deployment.
 			root, err := absolute(r.host.Root)
 			if err != nil {
 				return err
@@ -197,11 +201,12 @@ func (r *restoration) relocate() error {
 	return nil
 }
 
-// addSecrets stores the secrets that this host lacks. Other applications may use those that it has.
+// addSharedSecrets stores the shared secrets that this host lacks. Existing secrets stay, because other applications
+// may use them.
 func (r *restoration) addSecrets() error { return r.addMissing(r.o.Secrets, r.manifest.Secrets) }
 
-// addOwnSecrets stores the secrets of an application with their revisions. One that has another value here gets the
-// next revision, so its users are outdated.
+// addOwnSecrets stores the secrets of an application with their revisions. A secret that has another value on this host
+// gets the next revision, so that the instances that use it become outdated.
 func (r *restoration) addOwnSecrets(f Record, a backup.Application) error {
 	scope := secret.Scope{Own: f.Secrets().Own, Fallback: r.o.Secrets}
 	values := map[string][]byte{}
@@ -213,7 +218,7 @@ func (r *restoration) addOwnSecrets(f Record, a backup.Application) error {
 
 	for name, value := range values {
 		revision := a.Revisions[name]
-		if here, _ := scope.Value(name); here != string(value) { // addMissing has read it
+		if here, _ := scope.Value(name); here != string(value) { // addMissingSecrets has reported read errors.
 			revision++
 		}
 		if err := scope.SetRevision(name, revision); err != nil {
@@ -224,6 +229,7 @@ func (r *restoration) addOwnSecrets(f Record, a backup.Application) error {
 	return nil
 }
 
+// addMissingSecrets stores the values that store lacks, and adds a note for each existing value that differs.
 func (r *restoration) addMissing(store secret.Store, values map[string][]byte) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		value := string(values[name])
@@ -291,13 +297,14 @@ func (r *restoration) addApplications() error {
 		}
 	}
 
-	if !known { // such a manager would remove the deployment with its machines
+	if !known { // A manager without an application would remove the deployment with its machines.
 		return i18n.Errorf("the store in the backup has no application")
 	}
 
 	return nil
 }
 
+// addTrust adds permissions from the backup to those of a folder, and registers how to undo that.
 func (r *restoration) addTrust(folder string, lines []string) error {
 	store := TrustIn(r.host.Root)
 	own, err := store.Lines(folder)
@@ -315,7 +322,8 @@ func (r *restoration) addTrust(folder string, lines []string) error {
 	return store.AllowLines(folder, slices.Concat(own, lines), time.Now())
 }
 
-// addGenerated stores the generated secrets that this host lacks. Those that it has belong to its volumes.
+// addGeneratedSecrets stores the generated secrets that this host lacks. Existing secrets stay, because they belong to
+// the volumes of this host.
 func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
 	var all []api.GeneratedSecret
 	for _, s := range secrets {
@@ -332,7 +340,8 @@ func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
 	return err
 }
 
-// retarget gives the record the targets of the files, which have the keys and the paths of this host.
+// useCurrentTargets replaces the targets in the record with the targets in the files, which have the keys and the paths
+// of this host.
 func (r *restoration) retarget() error {
 	if r.Environment == "" {
 		return nil

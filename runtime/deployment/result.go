@@ -15,16 +15,16 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-// request is an operation of a command that concerns the state of an instance and of those below it.
+// stateRequest is an operation of a command that concerns the state of an instance and of its descendants.
 type request struct {
 	at time.Time
 	status.Action
 }
 
-// requests are those of one run of a command, the oldest first.
+// stateRequests are the requests of one run of a command, oldest first.
 type requests []request
 
-// requestsOf returns the requests of a run from records, the oldest first.
+// requestsOf extracts the requests of the run with the given id from history records, oldest first.
 func requestsOf(records []api.Record, id string) (list requests) {
 	verbs := []status.Verb{
 		status.VerbStartAll, status.VerbStopAll, status.VerbUndeployAll,
@@ -40,8 +40,8 @@ func requestsOf(records []api.Record, id string) (list requests) {
 	return list
 }
 
-// fulfilledBy reports whether an instance is as a request wants it. concerns is false if the request says nothing about
-// the instance.
+// fulfilledBy reports whether an instance is in the state that the request asks for. concerns is false if the request
+// says nothing about the instance.
 func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 	own := st.Path == r.Path
 	if !own && !strings.HasPrefix(st.Path, r.Path+"/") {
@@ -54,7 +54,7 @@ func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 	case r.Verb == status.VerbStartAll, asks(lifecycle.DeployedStarted):
 		return known && st.State == lifecycle.DeployedStarted, own || r.Verb == status.VerbStartAll
 	case r.Verb == status.VerbStopAll, asks(lifecycle.DeployedStopped):
-		// only the request for the state of one instance deploys it
+		// An instance is only deployed by a request for the state of that very instance.
 		absent := st.State == lifecycle.NotDeployed && (!own || r.Verb == status.VerbStopAll)
 		return known && (st.State == lifecycle.DeployedStopped || absent), !st.Machine
 	case r.Verb == status.VerbUndeployAll, asks(lifecycle.NotDeployed):
@@ -63,11 +63,12 @@ func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 		return !st.Dying, true
 	}
 
-	return true, true // a new instance is not subject to earlier requests
+	return true, true // A new instance is not subject to earlier requests.
 }
 
-// progress compares an instance with the last request for it. stale means that the instance has not changed since an
-// earlier request for another state, such as the stop of a restart.
+// evaluate compares an instance with the last request that concerns it. stale means that the instance has not changed
+// since an earlier request for another state, such as the stop of a restart. failed means that it has failed since the
+// last request, and is not being retried.
 func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool) {
 	fulfilled = true
 	for _, r := range list {
@@ -79,14 +80,15 @@ func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool)
 		f := st.Failure
 		fulfilled = ok
 		stale = stale || (!ok && !st.Since.After(r.at))
-		recent := f != nil && f.Time.After(r.at) && st.Since.After(r.at) // the clock of an agent can be ahead
+		// Both times are compared, because the clock of an agent can be ahead.
+		recent := f != nil && f.Time.After(r.at) && st.Since.After(r.at)
 		failed = !ok && recent && !f.Retried() && !st.State.Transitive()
 	}
 
 	return fulfilled, stale, failed
 }
 
-// open returns the paths of the instances that are not as requested.
+// unfulfilledPaths returns the paths of the instances that are not in the requested state.
 func (list requests) open(statuses []manager.Status) []string {
 	paths := []string{}
 	for _, st := range statuses {
@@ -97,7 +99,7 @@ func (list requests) open(statuses []manager.Status) []string {
 	return paths
 }
 
-// decided reports whether all requests are fulfilled, or one has failed for good.
+// isDecided reports whether all requests are fulfilled, or one of them has failed permanently.
 func (list requests) decided(statuses []manager.Status) bool {
 	all := true
 	for _, st := range statuses {
@@ -111,13 +113,14 @@ func (list requests) decided(statuses []manager.Status) bool {
 	return all
 }
 
-// OpenRequests returns the paths of the instances that do not have the states that a run of a command requested.
-// records are the history, the oldest first.
+// OpenRequests returns the paths of the instances that are not in the states that a run of a command requested. records
+// is the history, oldest first.
 func OpenRequests(records []api.Record, id string, app api.App) []string {
 	return requestsOf(records, id).open(app.Statuses)
 }
 
-// AwaitRequests is OpenRequests after all requests are fulfilled, or when that does not happen any more.
+// AwaitRequests waits until all requests of a run are fulfilled or can no longer be fulfilled, then returns the same
+// result as OpenRequests.
 func (s *Running) AwaitRequests(ctx context.Context, records []api.Record, id string) (open []string, err error) {
 	list := requestsOf(records, id)
 	err = s.await(ctx, func(a managerd.App) bool {

@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// needsRelabel reports whether machines may differ from some targets in what relabel changes. With connect = ssh that
-// is always so, because an earlier manager may have been killed before it was done.
+// needsRelabel reports whether new targets may require relabel to update the machines. With connect = ssh, that is
+// always the case, because an earlier manager may have been killed before it had finished.
 func (f Record) needsRelabel(targets map[string]string) bool {
 	next := f
 	if targets != nil {
@@ -27,7 +27,7 @@ func (f Record) needsRelabel(targets map[string]string) bool {
 		!maps.Equal(f.serviceTypes(), next.serviceTypes())
 }
 
-// serviceTypes returns how the targets in Kubernetes publish ports.
+// serviceTypes returns the Kubernetes service type of each target that sets one, by element.
 func (f Record) serviceTypes() map[string]string {
 	all := map[string]string{}
 	for element, properties := range target.Each(f.Target) {
@@ -38,7 +38,7 @@ func (f Record) serviceTypes() map[string]string {
 	return all
 }
 
-// connectsOut reports whether a target has connect = ssh.
+// connectsOverSSH reports whether a target has connect = ssh.
 func (f Record) connectsOut() bool {
 	for _, properties := range target.Each(f.Target) {
 		if target.OverSSH(properties) {
@@ -48,10 +48,11 @@ func (f Record) connectsOut() bool {
 	return false
 }
 
-// relabelPause is the time before relabel is tried again.
+// relabelRetryDelay is the pause after a failure of relabel.
 const relabelPause = time.Minute
 
-// keepLabels calls relabel until ctx ends. It tells users of the first failure.
+// runRelabelLoop calls relabel periodically until ctx is canceled. It reports the first of consecutive failures to
+// users.
 func (s *Running) keepLabels(ctx context.Context) {
 	for failed := false; ; {
 		pause := checkEvery
@@ -72,7 +73,8 @@ func (s *Running) keepLabels(ctx context.Context) {
 	}
 }
 
-// relabel brings the labels, the timers and the firewall of the machines in line with the environment, unless they are.
+// relabel updates the labels, the timers and the firewall of the machines to match the environment, if that has been
+// requested.
 func (s *Running) relabel(ctx context.Context) error {
 	relabeler := s.capabilities.Relabeler
 	if relabeler == nil {
@@ -106,8 +108,8 @@ func (s *Running) relabelMachines(ctx context.Context, relabeler target.Relabele
 	return failed
 }
 
-// lostAgents returns why the targets of next are refused; "" if they are not. Agents keep the way to their manager that
-// their machine was created with.
+// disconnectionBlocker returns why the targets of next would cut off existing agents, or "" if they would not. An agent
+// always reaches its manager in the way that was configured when its machine was created.
 func (h Handle) lostAgents(next Record, app managerd.App) i18n.Text {
 	if !h.Platform().Regional {
 		return ""

@@ -19,7 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// revisions returns the present revisions of the secrets. Simulated recipes get no secrets.
+// secretRevisions returns the current revisions of the secrets. It returns nil for simulated recipes, which get no
+// secrets.
 func (f *Record) revisions() (manager.Revisions, error) {
 	if f.Recipes != Run {
 		return nil, nil
@@ -27,9 +28,9 @@ func (f *Record) revisions() (manager.Revisions, error) {
 	return f.Secrets().Revisions()
 }
 
-// withRevisions returns a template whose instances have the revisions of their secrets, and notes these in files. An
-// automatic return takes those of its release, because a new secret may be what failed: the instances that still run
-// with the former one must not be restarted.
+// withRevisions returns a template whose instances carry the revisions of their secrets, and stores these revisions in
+// files. An automatic rollback uses the revisions of its target release, because a new secret may have caused the
+// failure, and the instances that still run with the previous secret must not be restarted.
 func (h Handle) withRevisions(t *template.Template, files *release.Choice) (_ *template.Template, err error) {
 	if files.Automatic() && files.Target != nil {
 		files.Revisions = files.Target.Revisions
@@ -46,7 +47,8 @@ func (h Handle) withRevisions(t *template.Template, files *release.Choice) (_ *t
 	return &with, nil
 }
 
-// containerSecrets returns the secrets that the model gives to a container. Other machines cannot be replaced for them.
+// containerSecrets returns the names of the secrets that the model passes to a container. It returns nil for other
+// machines, which cannot be replaced when a secret changes.
 func (h Handle) containerSecrets(properties map[string]string) []string {
 	if !h.Platform().Containers {
 		return nil
@@ -61,8 +63,9 @@ func (f *Record) targetSecrets() []string {
 	return secret.NamesIn(slices.Collect(maps.Values(f.Target))...)
 }
 
-// wantedRevisions returns the revisions that the deployed instances should have. Jobs keep theirs, because only those
-// of the files run again. So do machines whose variables are not known.
+// wantedRevisions returns the revisions that the deployed instances should have. Jobs keep their revisions, because
+// only the jobs in the files run again. Temporary replicas, and machines whose variables are not known, keep theirs
+// too.
 func (h Handle) wantedRevisions(app api.App, all manager.Revisions) plan.Revisions {
 	if app.Graph == nil {
 		return nil
@@ -82,11 +85,11 @@ func (h Handle) wantedRevisions(app api.App, all manager.Revisions) plan.Revisio
 	return wanted
 }
 
-// markChangedSecrets marks the started instances as outdated whose secrets have changed since the last plan. From that
-// plan on, their versions say it.
+// markChangedSecrets marks the started instances in list as outdated if their secrets have changed since the last plan.
+// After the next plan, their versions show that instead.
 func (h Handle) markChangedSecrets(list []api.Instance, app api.App) {
 	all, err := h.revisions()
-	if err != nil { // plans report it
+	if err != nil { // Plans report the error.
 		return
 	}
 
@@ -110,13 +113,14 @@ func (h Handle) markChangedSecrets(list []api.Instance, app api.App) {
 	}
 }
 
-// MarkForOldManager is markChangedSecrets for the status of a manager that knows no revisions.
+// MarkForOldManager marks the instances in list whose secrets have changed, for the status of an older manager that
+// does not know revisions.
 func (h Handle) MarkForOldManager(ctx context.Context, list []api.Instance) {
-	if all, _ := h.revisions(); len(all) == 0 { // plans report errors
+	if all, _ := h.revisions(); len(all) == 0 { // Plans report errors.
 		return
 	}
 
-	if app, err := h.App(ctx); err == nil { // the states matter more
+	if app, err := h.App(ctx); err == nil { // An error must not hide the states.
 		h.markChangedSecrets(list, app)
 	}
 }

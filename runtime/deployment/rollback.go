@@ -18,7 +18,8 @@ import (
 // This file decides whether the manager undoes a failed release without being asked, and says what a rollback cannot
 // undo.
 
-// planRollback adds that decision to a plan.
+// planRollback records in c whether the manager rolls the release back if it fails. If c is itself a rollback, it adds
+// warnings about what cannot be undone.
 func (p *planner) planRollback(c *Plan, files release.Choice) {
 	if files.Back {
 		c.rollbackWarnings = jobWarnings(*c, files.Kept.Current())
@@ -52,8 +53,8 @@ func (p *planner) planRollback(c *Plan, files release.Choice) {
 	}
 }
 
-// wantsRollback reports whether the settings ask for an automatic rollback of a plan. A lab has one whenever containers
-// are replaced, because what ran before is gone then.
+// wantsRollback reports whether the settings ask for an automatic rollback of a plan. By default, a lab rolls back
+// whenever containers are replaced, because the previous containers are gone by then.
 func (p *planner) wantsRollback(c Plan, files release.Choice) bool {
 	setting := p.changesOf(files).Rollback
 	switch {
@@ -66,7 +67,7 @@ func (p *planner) wantsRollback(c Plan, files release.Choice) bool {
 	return p.Environment == "" && len(c.Diff.Machines)+len(p.handovers(c.named, c.Before)) > 0
 }
 
-// replacesImageWith reports whether a plan replaces an image whose recipe has a value of image.KeyFailureAction.
+// replacesImageWith reports whether a plan replaces an image whose recipe sets image.KeyFailureAction to action.
 func (c Plan) replacesImageWith(action string) bool {
 	return slices.ContainsFunc(c.Before.Statuses, func(st manager.Status) bool {
 		spec := c.from.Images[st.Component]
@@ -102,16 +103,16 @@ func (p *planner) movesFilesIntoVolumes(c Plan, found writtenFiles) bool {
 	return false
 }
 
-// isInVolume reports whether a file is below a writable volume of a machine with some properties.
+// isInVolume reports whether a file is inside a writable volume of a machine with the given properties.
 func isInVolume(properties map[string]string, file string) bool {
 	return slices.ContainsFunc(platform.WritableVolumes(properties), func(v image.Volume) bool {
 		return strings.HasPrefix(file, v.Target+"/")
 	})
 }
 
-// jobWarnings names the jobs, such as migrations, that have run with the release that a rollback leaves.
+// jobWarnings warns about the jobs, such as migrations, that have run with the release that a rollback abandons.
 func jobWarnings(c Plan, left release.Release) []i18n.Text {
-	if left.Returns != 0 { // it was a rollback itself, which runs no job
+	if left.Returns != 0 { // That release was itself a rollback, which runs no job.
 		return nil
 	}
 
@@ -136,5 +137,6 @@ func jobWarnings(c Plan, left release.Release) []i18n.Text {
 	return warnings
 }
 
-// rollsBackLater reports whether a crash shortly after the rollout causes a rollback too. In a lab it does not.
+// rollsBackLater reports whether a crash shortly after the rollout also causes a rollback. That is never the case in a
+// lab.
 func (c Plan) rollsBackLater() bool { return c.rollsBack && c.environment != "" }

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-// Apply executes a plan and waits for its rollout. Started tells whether the application has settled.
+// Apply executes a plan and waits for its rollout. Callers use Started to wait until the application has settled.
 func (s *Running) Apply(ctx context.Context, c Plan) error {
 	id, err := s.Begin(ctx, c, 0, false)
 	if err != nil {
@@ -23,8 +23,8 @@ func (s *Running) Apply(ctx context.Context, c Plan) error {
 	return s.Follow(ctx, id, func(api.ApplyPart) {})
 }
 
-// Begin gives a plan to the manager, and returns the id of its rollout once that is stored. An empty plan without a
-// release has none.
+// Begin passes a plan to the manager, and returns the id of its rollout once that is stored. It returns 0 for an empty
+// plan without a release. orBack asks for an automatic rollback if the rollout fails.
 func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (rolloutID int, err error) {
 	rolloutID, err = s.beginRollout(ctx, c, release, orBack)
 	if err != nil || rolloutID == 0 {
@@ -39,6 +39,7 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 	return s.beginRollout(ctx, *next, release, orBack)
 }
 
+// beginRollout implements Begin, without the check whether the previous rollout has overtaken the plan.
 func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack bool) (rolloutID int, err error) {
 	if err := s.keepHosts(c); err != nil {
 		return 0, err
@@ -65,7 +66,8 @@ func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack 
 	return rolloutID, err
 }
 
-// prepareRollout gives the manager what the steps of a plan need, and returns them.
+// prepareRollout gives the manager the settings and targets that a plan needs, and returns the operation with its
+// steps. For a first plan, it also creates the application.
 func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollout, err error) {
 	op = c.Diff.Rollout()
 	if keep := c.ports.Keep; keep != nil {
@@ -75,7 +77,7 @@ func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollou
 	}
 
 	if c.New {
-		// a rollout belongs to an application that exists
+		// The application is created outside of the rollout, because a rollout needs an existing application.
 		op.Steps[0].Op = nil
 		op.InPlace = c.from.App.Rollout
 		return op, s.Create(ctx, c)
@@ -93,9 +95,9 @@ func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollou
 	return op, err
 }
 
-// Follow waits until a rollout is done; for a first deployment, until its steps are.
-// It returns an api.ErrStuck if it is paused, stalled or aborted instead.
-// progress hears of each batch of upgrades, of each gate, and of what the rollout waits for when that takes a while.
+// Follow waits until a rollout is done or, for a first deployment, until its steps are done. It returns api.ErrStuck if
+// the rollout is paused, stalled or aborted instead. progress is called for each batch of upgrades, for each gate, and
+// with the reason when the rollout waits for a while.
 func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.ApplyPart)) error {
 	if rolloutID == 0 {
 		return nil
@@ -114,7 +116,7 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 			report(api.PartUpgraded, i18n.Textf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
 		}
 
-		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
+		at := fmt.Sprint(r.Stage, r.Begun) // The gates after two batches may have the same text.
 		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
 			gate = at
 			waited = r.Reason

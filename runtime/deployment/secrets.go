@@ -22,7 +22,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// storedSecrets returns the places of the stored secrets that the deployment needs. Simulated recipes need none.
+// storedSecrets returns where the application uses stored secrets. It returns nil for simulated recipes, which need
+// none.
 func (f *Record) storedSecrets(app *model.Application) []model.SecretUse {
 	if f.Recipes != Run {
 		return nil
@@ -30,17 +31,17 @@ func (f *Record) storedSecrets(app *model.Application) []model.SecretUse {
 	return secrets.Stored(app)
 }
 
-// secretUsesAnywhere returns the uses of secrets in the values of the application in a folder, on this host and in all
-// its environments, each once. They share one permission.
+// secretUsesAnywhere returns the distinct uses of secrets in the values of the application in a folder, on this host
+// and in all its environments. They share one permission.
 func secretUsesAnywhere(t *template.Template, dir string) []trust.Use {
 	return secretUsesIn(t, dir, append([]string{""}, environment.List(dir)...))
 }
 
-// secretUsesIn is secretUsesAnywhere for some environments.
+// secretUsesIn is like secretUsesAnywhere, but only for the given environments.
 func secretUsesIn(t *template.Template, dir string, environments []string) (uses []trust.Use) {
 	for _, name := range environments {
 		there, err := inEnvironment(t, dir, name)
-		if err != nil { // its plan reports that
+		if err != nil { // The plan for that environment reports the error.
 			continue
 		}
 
@@ -54,8 +55,8 @@ func secretUsesIn(t *template.Template, dir string, environments []string) (uses
 	return uses
 }
 
-// Generated returns the generated secrets of the deployment. They are outside of its folder, under a name with what
-// identifies volumes, because kept data need their passwords.
+// Generated returns the generated secrets of the deployment. They are stored outside of its folder, under the same
+// identity as its volumes, because data that outlive the deployment need their passwords.
 func (f Record) Generated() *secrets.Generated {
 	dir := filepath.Join(filepath.Dir(f.parentDir()), "generated")
 	return secrets.NewGenerated(dir, func(app string) string { return readableName(app, f.Domain, app) })
@@ -84,16 +85,16 @@ func (f Record) Owner() Owner {
 	return Owner{cmp.Or(f.root, f.parentDir()), f.Name, f.Source, f.Environment}
 }
 
-// Secrets returns the secrets of the owner, in front of those of the account.
+// Secrets returns the secrets of the owner, with the shared secrets of the account as a fallback.
 func (o Owner) Secrets() secret.Scope {
 	dir := filepath.Join(filepath.Dir(o.Root), "application-secrets")
 	id := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Name, o.Source, o.Environment))
-	shared, _ := secret.Own(os.Getenv) // without a home there are none
+	shared, _ := secret.Own(os.Getenv) // Without a home folder, there are no shared secrets.
 	own := secret.Store{Dir: filepath.Join(dir, fmt.Sprintf("%x", id[:16])), Key: dir + ".key"}
 	return secret.Scope{Own: own, Fallback: shared}
 }
 
-// Trust returns the permissions that count in the environment.
+// Trust returns the permissions that apply in the environment.
 func (o Owner) Trust() trust.Store {
 	store := TrustIn(o.Root)
 	store.Environment = o.Environment
@@ -103,7 +104,7 @@ func (o Owner) Trust() trust.Store {
 // Secrets returns the secrets of the application.
 func (f Record) Secrets() secret.Scope { return f.Owner().Secrets() }
 
-// ownSecrets returns what reads a secret of the application, otherwise a shared one. shared may be nil.
+// secretReader returns a function that reads a secret of the application, and falls back to shared. shared may be nil.
 func (f Record) ownSecrets(shared platform.Secrets) platform.Secrets {
 	return func(name string) (string, error) {
 		if own := f.Secrets().Own; shared == nil || own.Has(name) {
@@ -113,8 +114,8 @@ func (f Record) ownSecrets(shared platform.Secrets) platform.Secrets {
 	}
 }
 
-// machineSecrets is ownSecrets for the properties of machines. The secrets of the targets are those of the first
-// application, because all applications of a deployment share its targets.
+// machineSecretReader is like secretReader, but for the properties of machines. Secrets that the targets name are read
+// from the first application, because all applications of a deployment share its targets.
 func (f Record) machineSecrets(shared platform.Secrets) platform.Secrets {
 	return func(name string) (string, error) {
 		of := f
@@ -125,26 +126,26 @@ func (f Record) machineSecrets(shared platform.Secrets) platform.Secrets {
 	}
 }
 
-// resolve returns the properties of a machine with their secrets, see platform.Secrets.Resolve.
+// resolveSecrets returns the properties of a machine with the values of their secrets, see platform.Secrets.Resolve.
 func (f Record) resolve(properties map[string]string) (map[string]string, error) {
 	return f.machineSecrets(platform.OwnSecret).Resolve(properties)
 }
 
-// missingSecrets returns those of some names that have no value.
+// missingSecrets returns the names for which no secret is set.
 func (f Record) missingSecrets(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		_, err := f.machineSecrets(platform.OwnSecret)(name)
-		return !errors.Is(err, secret.ErrNone) // applying the plan reports other errors
+		return !errors.Is(err, secret.ErrNone) // Applying the plan reports other errors.
 	})
 }
 
-// grantedSecrets returns the own secrets that the model may use without a permission. Those of the manager are left
-// out, so that an author cannot send the key of a cloud to a machine.
+// grantedSecrets returns the application's own secrets that its model may use without permission. Secrets that the
+// manager uses are excluded, so that an author cannot send the key of a cloud to a machine.
 func (f Record) grantedSecrets() []string { return f.grantedSecretsWith(f.settingsDir()) }
 
 // grantedSecretsWith returns the result of grantedSecrets for the settings in a folder.
 func (f Record) grantedSecretsWith(settingsDir string) []string {
-	names, _ := f.Secrets().Own.Names() // then none is granted
+	names, _ := f.Secrets().Own.Names() // After an error, no secret is granted.
 	if len(names) == 0 {
 		return nil
 	}
@@ -154,7 +155,8 @@ func (f Record) grantedSecretsWith(settingsDir string) []string {
 		return nil
 	}
 
-	settings := slices.AppendSeq(os.Environ(), maps.Values(p.All())) // the variables have the password of the broker
+	// The environment variables contain the password of the broker.
+	settings := slices.AppendSeq(os.Environ(), maps.Values(p.All()))
 	ofManager := slices.Concat(f.targetSecrets(), secret.NamesIn(settings...))
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofManager, name) })
 }

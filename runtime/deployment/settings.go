@@ -21,35 +21,36 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// Many settings change no instance. A deployment stores those that were applied last, so that a plan can name the
-// changed ones, and say when they apply.
+// Many settings change no instance. A deployment stores the settings that were last applied, so that a plan can name
+// the changed settings and say when they take effect.
 
 const settingsFormat = 1
 
-// settings are the preferences, the environment and the targets of the components of an application.
+// settingsSnapshot holds the settings of an application from its preferences, its environment and the targets of its
+// components.
 type settings struct {
 	Version int                `json:"version"`
 	Keys    []setting          `json:"keys"`
 	Limits  *manager.SetLimits `json:"limits,omitempty"` // nil if the preferences set none
 }
 
-// setting is a line of a file.
+// setting is one key of a settings file.
 type setting struct {
 	File      string `json:"file"`
 	Key       string `json:"key"`
-	Digest    string `json:"digest"`              // of the value, which may be a password
-	Component string `json:"component,omitempty"` // whose target the file is
-	Unused    bool   `json:"unused,omitempty"`    // no machine gets that target
+	Digest    string `json:"digest"`              // a hash of the value, which may be a password
+	Component string `json:"component,omitempty"` // set if the file is the target of this component
+	Unused    bool   `json:"unused,omitempty"`    // No machine gets that target.
 }
 
-// settingsPlan is what a plan does about settings.
+// settingsPlan describes how a plan changes the settings.
 type settingsPlan struct {
-	next    *settings          // nil if they are stored already
-	limits  *manager.SetLimits // those that follow a removed limit
-	changed []string           // the keys
+	next    *settings          // the settings to store, or nil if they are already stored
+	limits  *manager.SetLimits // the limits that apply after a limit was removed
+	changed []string           // the changed keys
 }
 
-// The lines for changed keys of a file.
+// The formats of the plan lines for the changed keys of a file.
 const (
 	appliesNow        i18n.Text = "%s: %s changed; this applies at once"
 	appliesToMessages i18n.Text = "%s: %s changed; this applies from the next message on"
@@ -60,8 +61,8 @@ const (
 	appliesElsewhere  i18n.Text = "%s: %s changed; the machines of this deployment do not use that"
 )
 
-// settingLines has the lines for preferences and environments, by the first word of a key. The other keys give steps,
-// or other targets.
+// settingLines maps the first word of a key of the preferences or of an environment to its plan line. Changes to other
+// keys result in steps or in other targets.
 var settingLines = map[string]i18n.Text{
 	"mail": appliesToMessages, "email": appliesToMessages, "webhook": appliesToMessages, "alarm": appliesToMessages,
 	"autonomic": appliesToRules, "expired": appliesAtExpiry, config.KeyMounts: appliesNow,
@@ -71,7 +72,8 @@ var settingLines = map[string]i18n.Text{
 
 func (f *Record) settingsFile() string { return f.path(f.own("settings", ".json")) }
 
-// readSettings reads the settings in a folder, with the targets in that of a model. Others report invalid files.
+// readSettings reads the settings in dir and the targets in modelDir. It ignores invalid files, which are reported
+// elsewhere.
 func (p *planner) readSettings(dir, modelDir string, g *model.Graph) settings {
 	s := settings{Version: settingsFormat}
 	add := func(of setting, values map[string]string) {
@@ -101,10 +103,12 @@ func (p *planner) readSettings(dir, modelDir string, g *model.Graph) settings {
 	return s
 }
 
-// planSettings compares the settings with those that were applied last. It returns a line for the changed ones.
+// planSettings compares the settings with those that were last applied, and records the difference in c. It returns
+// lines that describe the changes.
 func (p *planner) planSettings(c *Plan, files release.Choice) []i18n.Text {
 	now := p.readSettings(p.plannedSettingsDir(), files.Dir, c.from.App.Graph)
-	was, _ := jsonfile.Read[settings](p.settingsFile(), settingsFormat) // a damaged file is written again
+	// A damaged file is written again.
+	was, _ := jsonfile.Read[settings](p.settingsFile(), settingsFormat)
 	if !files.Deployed && (was.Version == 0 || !slices.Equal(was.Keys, now.Keys)) {
 		c.settingsPlan.next = &now
 	}
@@ -113,7 +117,8 @@ func (p *planner) planSettings(c *Plan, files release.Choice) []i18n.Text {
 		return nil
 	}
 
-	if dir := p.releases.Dir(files.Kept.Current()); was.Version == 0 && dir != "" { // earlier managers stored none
+	// Earlier managers stored no settings, so they are read from the current release.
+	if dir := p.releases.Dir(files.Kept.Current()); was.Version == 0 && dir != "" {
 		was = p.readSettings(dir, dir, c.Before.Graph)
 	}
 
@@ -126,7 +131,7 @@ func (p *planner) planSettings(c *Plan, files release.Choice) []i18n.Text {
 	return p.describeChanges(c, was.Keys, now.Keys)
 }
 
-// describeChanges returns a line for each group of changed keys, and adds them to the plan.
+// describeChanges returns a line for each group of changed keys, and adds these keys to c.
 func (p *planner) describeChanges(c *Plan, was, now []setting) (lines []i18n.Text) {
 	type group struct {
 		file string
@@ -153,7 +158,8 @@ func (p *planner) describeChanges(c *Plan, was, now []setting) (lines []i18n.Tex
 	return lines
 }
 
-// lineFor returns the line that says when a setting applies; "" if the rest of the plan says that.
+// effectLine returns the format of the line that says when a changed setting takes effect, or "" if the rest of the
+// plan shows that.
 func (p *planner) lineFor(c Plan, s setting) i18n.Text {
 	if s.Component == "" {
 		word, _, _ := strings.Cut(s.Key, ".")
@@ -175,8 +181,9 @@ func (p *planner) lineFor(c Plan, s setting) i18n.Text {
 	return appliesToMachines
 }
 
-// planLimits adds a step if the preferences have other limits than the manager. A limit ends with its line, unless a
-// user has set another one since. The step has no operation, because limits concern all applications.
+// planLimits adds a step to c if the preferences have other limits than the manager. Removing a limit from the file
+// removes it from the manager, unless a user has set another limit since. The step has no operation, because limits
+// concern all applications.
 func (p *planner) planLimits(c *Plan, was, now *manager.SetLimits) {
 	active := c.Before.Automation.Limits
 	if now == nil && was != nil && *was == active {
@@ -196,7 +203,7 @@ func (p *planner) planLimits(c *Plan, was, now *manager.SetLimits) {
 	}
 }
 
-// limitsOfOthers returns the limits that another application of the deployment sets; the zero value if none does.
+// limitsOfOthers returns the limits that another application of the deployment sets, or zero limits if none does.
 func (f *Record) limitsOfOthers() *manager.SetLimits {
 	for _, a := range f.Applications() {
 		other := *f

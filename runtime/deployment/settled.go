@@ -12,10 +12,11 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// pollEvery is how often a wait looks at what changes without a step of the manager.
+// pollInterval is how often a wait checks conditions that can change without a step of the manager.
 const pollEvery = 3 * time.Second
 
-// reconnectTimeout limits a wait that may not end by itself: a silent machine may be booting, or connecting again.
+// reconnectTimeout limits a wait that might otherwise never end, for a silent machine that may be booting or
+// reconnecting.
 const reconnectTimeout = 40 * time.Second
 
 func settled(app api.App) bool { return app.Barrier.State == barrier.Settled }
@@ -23,9 +24,11 @@ func settled(app api.App) bool { return app.Barrier.State == barrier.Settled }
 // Barrier returns whether the application has settled.
 func (s *Running) Barrier() barrier.Result { return s.Present().Barrier }
 
-// Started waits until the application has settled. If it will not, the error is api.ErrStuck; Status has the reasons.
+// Started waits until the application has settled. If it cannot settle, the error is api.ErrStuck, and Status has the
+// reasons. Started first applies changed host addresses. Afterwards, it records the result of the release, resumes
+// suspended automation, relabels the machines and checks the website.
 func (s *Running) Started(ctx context.Context) error {
-	if err := s.applyAddresses(ctx); err != nil { // a changed target alone starts no release
+	if err := s.applyAddresses(ctx); err != nil { // A changed target alone starts no release.
 		return err
 	}
 
@@ -37,9 +40,10 @@ func (s *Running) Started(ctx context.Context) error {
 	return errors.Join(s.resumeAutomation(ctx), s.relabel(ctx), s.site.Check(ctx))
 }
 
-// await waits for a condition, as long as the barrier waits. After that it returns api.ErrStuck.
+// awaitCondition waits for a condition as long as the barrier is waiting and can make progress. Otherwise, it returns
+// api.ErrStuck.
 func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
-	if err := s.manager.Sync(ctx); err != nil { // the snapshot must include the requests of the caller
+	if err := s.manager.Sync(ctx); err != nil { // The snapshot must include the requests of the caller.
 		return err
 	}
 
@@ -65,7 +69,7 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 			return nil
 		case err != nil && !errors.Is(err, context.DeadlineExceeded):
 			return err
-		case err == nil && cause.State == lifecycle.Problem: // its target tries again, which the manager does not see
+		case err == nil && cause.State == lifecycle.Problem: // The target is retrying, which the manager does not see.
 			since = time.Now()
 		case app.Barrier.State != barrier.Waiting:
 			if !s.retriesMachine(app) || time.Since(since) >= reconnectTimeout {
@@ -79,19 +83,21 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 	}
 }
 
-// retriesMachine reports whether the target of an environment tries again to start a silent machine. The barrier counts
-// that as a failure, but the network may be its only cause, and a former manager may have stored it.
+// isRetryingMachine reports whether the target of an environment is trying again to start a silent machine. The barrier
+// counts that as a failure, but the network may be its only cause, and a previous manager may have stored it.
 func (s *Running) retriesMachine(app api.App) bool {
 	return s.Current().Environment != "" && slices.ContainsFunc(app.Statuses, func(st manager.Status) bool {
 		return st.State == lifecycle.Problem && st.Failure != nil && st.Failure.Operation == lifecycle.StartMachine
 	})
 }
 
-// awaitAgents waits until the agents are heard or had the time for that, so that a plan begins with the present states.
+// awaitAgents waits until all agents have reported or have had enough time to do so, so that a plan starts from current
+// states.
 func (s *Running) awaitAgents(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, manager.Returning+pollEvery)
 	defer cancel()
-	_ = s.manager.Wait(ctx, s.Name, func(a api.App) bool { // the caller notices the end of the manager
+	// The error is ignored because the caller notices when the manager stops.
+	_ = s.manager.Wait(ctx, s.Name, func(a api.App) bool {
 		return !slices.ContainsFunc(a.Statuses, func(st manager.Status) bool { return st.Unknown })
 	})
 }

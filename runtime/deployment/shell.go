@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// Shell runs a program on the machine of an instance: by default the shell of the machine. It needs no manager. It
-// returns the exit code of the program.
+// Shell runs a command on the machine of an instance, and returns its exit code. The default command is a login shell.
+// It needs no manager.
 func Shell(ctx context.Context, f Handle, path string, t platform.Terminal, command ...string) (int, error) {
 	here := f.openProvider(nil)
 	defer here.Close()
@@ -28,9 +28,10 @@ func Shell(ctx context.Context, f Handle, path string, t platform.Terminal, comm
 	return here.Shell(ctx, m, t, command)
 }
 
-// nearestMachine returns the nearest machine on which an instance runs.
+// nearestMachine returns the innermost machine that contains an instance.
 func nearestMachine(ctx context.Context, f Handle, here platform.Provider, path string) (platform.Machine, error) {
-	all, err := f.existing(ctx, here) // a host that does not answer matters only if no other one has the machine
+	// A host that does not answer only matters if no other host has the machine.
+	all, err := f.existing(ctx, here)
 	var scopes []string
 	all = slices.DeleteFunc(all, func(m platform.Machine) bool {
 		if m.Key.App != f.Name {

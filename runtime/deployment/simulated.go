@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// simulation returns the file with the durations of simulated recipes; "" if agents cannot read it, or if recipes
-// really run.
+// simulationFile returns the file with the durations of simulated recipes. It returns "" if agents cannot read that
+// file, or if recipes really run.
 func (h Handle) simulation() string {
 	if !h.Platform().SharesHost || h.Recipes != Simulated {
 		return ""

@@ -18,17 +18,17 @@ const (
 	// socketFile holds the path of the socket if that cannot be in the folder of the deployment. Other terminals may
 	// have another TMPDIR.
 	socketFile = "socket"
-	longest    = 100 // maximum length of a socket's path in bytes, on the strictest system
+	longest    = 100 // the limit of the strictest system
 )
 
-// MakeSocket returns a path for the socket that no other deployment has. Its length is limited, so a deep folder gets a
-// new temporary folder, which only this user can enter.
+// MakeSocket returns a path for the control socket that no other deployment uses. The length of that path is limited,
+// so if the folder of the deployment is too deep, MakeSocket creates a temporary folder that only this user can enter.
 func (f Record) MakeSocket() (string, error) {
 	if near := f.path(socketName); len(near) <= longest {
 		return near, nil
 	}
 
-	if err := f.RemoveSocket(); err != nil { // of a killed manager
+	if err := f.RemoveSocket(); err != nil { // A killed manager may have left a socket.
 		return "", err
 	}
 
@@ -48,7 +48,8 @@ func (f Record) MakeSocket() (string, error) {
 	return at, writePrivate(f.path(socketFile), []byte(at))
 }
 
-// Socket returns the path of the socket; "" if there is none outside of the folder of the deployment.
+// Socket returns the path of the control socket. It returns "" if the socket must be outside of the folder of the
+// deployment, and none has been created.
 func (f Record) Socket() (string, error) {
 	if near := f.path(socketName); len(near) <= longest {
 		return near, nil
@@ -78,13 +79,14 @@ func (f Record) RemoveSocket() error {
 	return nil
 }
 
-// sharedSocket returns the socket of earlier versions for a deep folder. Deployments of one application in several
-// state folders have the same.
+// legacySocket returns the socket path that earlier versions used for a deep folder. Deployments of one application in
+// several state folders share that path.
 func (f Record) sharedSocket() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("roboconf-%d", os.Getuid()), f.Domain+".sock")
 }
 
-// answersAt reports whether the process that listens on a socket manages this deployment: it holds the lock.
+// answersAt reports whether the process that listens on a socket manages this deployment, which means that it holds the
+// lock.
 func (f Record) answersAt(ctx context.Context, at string) bool {
 	st, err := (&client.Client{Transport: client.Socket(at)}).Status(ctx)
 	return err == nil && filelock.Holder(f.path(lockFile)) == fmt.Sprint(st.Pid)

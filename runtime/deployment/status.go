@@ -26,11 +26,12 @@ func (f Record) LastOutput(path, op string) []string {
 	return excerpt(texts)
 }
 
-// errorLine matches the line with which Node, Python, Java, Ruby or Go name what has ended a program.
+// errorLinePattern matches the line in which Node, Python, Java, Ruby or Go report the error that terminated a program.
 var errorLine = regexp.MustCompile(
 	`^(Caused by: |Exception in thread |panic: |fatal error: |[\w.$]*(Error|Exception)( \[\w+\])?: )|Error\)$`)
 
-// excerpt returns the last lines of some output. They follow the last error, if a stack trace has pushed that out.
+// outputExcerpt returns the last lines of some output. If a stack trace has pushed the last error line out of them,
+// that line is put in front.
 func excerpt(lines []string) []string {
 	const shown = 5
 	first := max(0, len(lines)-shown)
@@ -46,7 +47,7 @@ func excerpt(lines []string) []string {
 	return lines[first:]
 }
 
-// instances converts the statuses of the manager.
+// describeInstances converts the statuses of the manager into instances for clients.
 func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance {
 	out := make([]api.Instance, len(list))
 	present := explain.At(time.Now(), g, list)
@@ -60,7 +61,7 @@ func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance 
 	return out
 }
 
-// instance converts one status.
+// describeInstance converts one status of the manager into an instance for clients.
 func (f Record) instance(present *explain.Present, s manager.Status) api.Instance {
 	i := api.Instance{
 		Path:            s.Path,
@@ -86,7 +87,8 @@ func (f Record) instance(present *explain.Present, s manager.Status) api.Instanc
 			i.Problem = i18n.Textf("%s; %s", i.Problem, s.Failure.Retry(time.Now()))
 		}
 
-		if !s.Service || s.Failure.Cause.Output != "" { // otherwise the last lines are those of an earlier process
+		// Otherwise, the last lines come from an earlier process.
+		if !s.Service || s.Failure.Cause.Output != "" {
 			i.Output = f.LastOutput(s.Path, s.Failure.Operation)
 		}
 	}
@@ -95,7 +97,7 @@ func (f Record) instance(present *explain.Present, s manager.Status) api.Instanc
 	return i
 }
 
-// describe adds what an instance runs, and its condition if that says more than its state.
+// addRuntimeDetails adds to i the version that the instance runs, and its condition if that says more than its state.
 func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Digest = s.Version.Short()
 	i.Upgrade = explain.Needs(s).String()

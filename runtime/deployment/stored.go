@@ -32,8 +32,8 @@ func (h Handle) StoredStatus() (api.Status, error) {
 	return st, err
 }
 
-// StoredApp returns an application as the last manager stored it; the zero value if there is none. The caller holds the
-// lock.
+// StoredApp returns an application as the last manager stored it, or the zero value if there is none. The caller holds
+// the lock.
 func (f Record) StoredApp(name string) (managerd.App, error) {
 	apps, err := managerd.Peek(f.path("manager"), slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -49,7 +49,8 @@ func (f Record) StoredApp(name string) (managerd.App, error) {
 	return managerd.App{}, nil
 }
 
-// withAdvice adds to an error about a damaged store how to continue: machines are found without it.
+// withRecoveryAdvice adds advice on how to recover to an error about a damaged store. The machines can be found without
+// the store. Other errors are returned unchanged.
 func (f Record) withAdvice(err error) error {
 	if !errors.Is(err, store.ErrDamaged) {
 		return err

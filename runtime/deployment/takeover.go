@@ -13,18 +13,18 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Takeover is what the last restore of a deployment found. It is zero if there was none.
+// Takeover records what the last restore of a deployment found. It is zero if the deployment was never restored.
 type Takeover struct {
 	Term     target.Term            `json:"term"`
 	Machines []manager.FoundMachine `json:"machines,omitempty"`
-	Lost     bool                   `json:"lost,omitempty"` // it was restored without its machines
+	Lost     bool                   `json:"lost,omitempty"` // The deployment was restored without its machines.
 }
 
 func (t Takeover) forManager() manager.Takeover {
 	return manager.Takeover{Count: t.Term.Count(), Machines: t.Machines, Lost: t.Lost}
 }
 
-// immovable returns why no restored manager can take the machines over; nil if one can.
+// checkCanTakeOver returns an error if a restored manager would be unable to take over the machines.
 func (h Handle) immovable() error {
 	provider := h.openProvider(nil)
 	defer provider.Close()
@@ -40,7 +40,7 @@ func (h Handle) immovable() error {
 	}
 }
 
-// findMachines gives the record the machines that exist, and a term above that of all earlier managers.
+// findMachines stores in the record the machines that exist, and a term higher than the terms of all earlier managers.
 func (r *restoration) findMachines(ctx context.Context) error {
 	const advice i18n.Text = "--without-machines restores all the rest, with nothing deployed"
 	term := r.Takeover.Term
@@ -76,7 +76,8 @@ func (r *restoration) findMachines(ctx context.Context) error {
 	return nil
 }
 
-// claimMachines gives the term of the record to all machines. It returns those that answer, with their highest term.
+// claimMachines sends the term of the record to all machines. It returns the machines that answered, and the highest
+// term among them.
 func (h Handle) claimMachines(
 	ctx context.Context,
 ) (found []manager.FoundMachine, highest target.Term, problems []error) {
@@ -116,7 +117,7 @@ func (h Handle) claimMachines(
 	return found, highest, problems
 }
 
-// admitAgents lets the agents of a restored deployment use its broker, which is a new one.
+// admitAgents gives the agents of a restored deployment access to its new broker.
 func (s *Running) admitAgents(ctx context.Context) error {
 	if s.Takeover.Term == 0 {
 		return nil
@@ -129,7 +130,8 @@ func (s *Running) admitAgents(ctx context.Context) error {
 	return s.manager.AdmitAgents(ctx)
 }
 
-// reportLink is platform.Manager.Report. A manager that a machine refuses ends for good.
+// reportLink records the problem of a machine's link, see platform.Manager.Report. If the machine says that another
+// manager has superseded this one, reportLink stores that and stops this manager permanently.
 func (s *Running) reportLink(key target.Key, problem error) {
 	if !errors.Is(problem, target.ErrSuperseded) {
 		s.links.report(key, problem)
@@ -142,7 +144,7 @@ func (s *Running) reportLink(key target.Key, problem error) {
 	s.RequestLeave()
 }
 
-// superseded returns an error if a restored manager has the machines.
+// checkNotSuperseded returns an error if a restored manager has taken over the machines.
 func (f Record) superseded() error {
 	if !f.Superseded {
 		return nil

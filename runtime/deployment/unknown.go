@@ -8,9 +8,11 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-// known returns a snapshot as far as it describes the present. Without its broker the manager hears no agent.
+// knownState removes from a snapshot whatever may not describe the present. Without its broker the manager hears from
+// no agent, so only the stored state is returned.
 func (s *Running) known(app managerd.App) managerd.App {
-	if app.OutdatedContainers != nil && !s.Current().Platform().Containers { // other machines ignore these settings
+	// Other machines than containers ignore these settings.
+	if app.OutdatedContainers != nil && !s.Current().Platform().Containers {
 		app.OutdatedContainers = nil
 	}
 
@@ -21,7 +23,7 @@ func (s *Running) known(app managerd.App) managerd.App {
 	return app
 }
 
-// Present returns the application for reports to users, see known.
+// Present returns the state of the application as it is reported to users, see knownState.
 func (s *Running) Present() managerd.App {
 	app, _ := s.manager.App(s.Name)
 	return s.known(app)

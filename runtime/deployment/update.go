@@ -50,17 +50,19 @@ func (c Plan) Summary() api.Plan {
 	p.Behind = c.Diff.Outdated
 	p.Phases = len(c.Diff.Phases)
 
-	if conflict := c.Diff.Conflict; conflict != nil { // the server adds the cures that it has simulated
+	// The server adds the remedies that it has simulated.
+	if conflict := c.Diff.Conflict; conflict != nil {
 		p.Conflict = &api.Conflict{Headline: conflict.Headline(), Reasons: conflict.Reasons}
 	}
 
-	if c.release.Resumes { // its steps were confirmed when it began
+	if c.release.Resumes { // The steps of the rollout were confirmed when it began.
 		p.Rollout = &c.Before.Rollout
 	} else if p.Destroys > 0 || c.joins != nil {
 		p.Confirm = c.environment
 	}
 
-	if c.Before.Rollout.Open() && (p.Rollout != nil || !p.Same) { // continuing or ending it is a step
+	// Continuing or ending the open rollout counts as a step.
+	if c.Before.Rollout.Open() && (p.Rollout != nil || !p.Same) {
 		p.Empty = false
 		p.Doable = max(p.Doable, 1)
 	}
@@ -78,7 +80,7 @@ func (c Plan) Summary() api.Plan {
 	}
 
 	for _, s := range c.Diff.Steps {
-		if !c.New { // otherwise each instance was listed
+		if !c.New { // Otherwise, each instance is listed above.
 			p.Steps = append(p.Steps, api.Step{
 				Do:      s.Kind.String(),
 				Path:    s.Path,
@@ -104,7 +106,8 @@ func (c Plan) Summary() api.Plan {
 	return p
 }
 
-// Digest identifies the steps and the files. For an open rollout it is that of the plan that began it.
+// Digest identifies the steps and the files. If the plan resumes an open rollout, it is the digest of the plan that
+// began that rollout.
 func (c Plan) Digest() string {
 	if c.release.Resumes {
 		return c.dataLoss.Digest(c.release.Kept.Current().Plan)
@@ -112,7 +115,7 @@ func (c Plan) Digest() string {
 	return c.dataLoss.Digest(c.withMoves(c.Diff.Digest()))
 }
 
-// Update is StartRelease, then release.Tracker.Await.
+// Update starts a release with StartRelease, then waits for it with release.Tracker.Await.
 func (s *Running) Update(
 	ctx context.Context, w release.Wanted, agree func(Plan) error, progress func(api.ApplyPart),
 ) error {
@@ -123,9 +126,9 @@ func (s *Running) Update(
 	return s.releases.Await(ctx, number, progress)
 }
 
-// StartRelease begins to bring the deployment to the wanted files. agree receives the plan first; its error ends the
-// update. It returns the number of the release as soon as the manager has stored its rollout; 0 if there is nothing to
-// do. An open rollout is replaced, or continued if it has the same files.
+// StartRelease begins to bring the deployment to the wanted files. It first passes the plan to agree, and stops if
+// agree returns an error. It returns the number of the release as soon as the manager has stored its rollout, or 0 if
+// there is nothing to do. An open rollout is replaced, or continued if it has the same files.
 func (s *Running) StartRelease(ctx context.Context, w release.Wanted, agree func(Plan) error) (number int, err error) {
 	if err := s.prepareServerData(ctx); err != nil {
 		return 0, err
@@ -133,12 +136,13 @@ func (s *Running) StartRelease(ctx context.Context, w release.Wanted, agree func
 	return s.releases.Start(ctx, func(ctx context.Context) (int, error) { return s.startRelease(ctx, w, agree) })
 }
 
-// startRelease is StartRelease for a caller that holds the lock.
+// startRelease is like StartRelease, for a caller that already holds the lock of the releases.
 func (s *Running) startRelease(ctx context.Context, w release.Wanted, agree func(Plan) error) (int, error) {
 	return s.withRestored(func() (int, error) { return s.planAndBegin(ctx, w, agree) })
 }
 
-// approvedPlan returns the plan for some files once agree has accepted it, and all that it needs is there.
+// approvedPlan makes the plan for the wanted files, and returns it once agree has accepted it and its secrets,
+// permissions and images are available.
 func (s *Running) approvedPlan(ctx context.Context, w release.Wanted, agree func(Plan) error) (Plan, error) {
 	c, err := s.planFor(ctx, w)
 	if err != nil {
@@ -161,6 +165,8 @@ func (s *Running) approvedPlan(ctx context.Context, w release.Wanted, agree func
 	return c, s.prepareImages(ctx, c)
 }
 
+// planAndBegin gets an approved plan, applies its settings, records the release and begins its rollout. It returns the
+// number of the release, or 0 if there is nothing to do.
 func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func(Plan) error) (number int, err error) {
 	c, err := s.approvedPlan(ctx, w, agree)
 	if err == nil && w.BringsSettings() {
@@ -219,7 +225,7 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 	})
 }
 
-// resume continues the open rollout of the current release.
+// resumeRollout continues the open rollout of the current release.
 func (s *Running) resume(ctx context.Context, c Plan) (number int, err error) {
 	if c.Before.Rollout.State == manager.RolloutPaused {
 		op := manager.ContinueRollout{}
@@ -230,12 +236,13 @@ func (s *Running) resume(ctx context.Context, c Plan) (number int, err error) {
 	return s.releases.Reopen(s.Present(), c.release.OrBack || c.rollsBackLater())
 }
 
-// applyNothing applies a plan without steps. With OrBack, the current release gets another chance to start.
+// applyEmptyPlan applies the settings and targets of a plan without steps. With OrBack, the current release gets
+// another chance to start.
 func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err error) {
 	// The files may also differ in a container that does not exist yet, such as one that a command creates.
 	current := s.Current()
 	changed := c.settingsPlan.changed != nil || (!c.release.Same && current.runsImages())
-	if c.Empty() && (changed || preferences.In(current.settingsDir())) { // they are no steps
+	if c.Empty() && (changed || preferences.In(current.settingsDir())) { // Settings produce no steps.
 		if err = s.checkTrust(c); err == nil && changed {
 			_, err = s.defineTargets(ctx, c, true)
 		}
@@ -252,7 +259,8 @@ func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err err
 	return s.releases.Reopen(s.Present(), true)
 }
 
-// untilEnd returns a context that also ends with the application, so that a hanging recipe does not delay that.
+// cancelOnShutdown returns a context that is also canceled when the application is being removed or the manager stops,
+// so that a hanging recipe does not delay either.
 func (s *Running) untilEnd(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
@@ -267,7 +275,7 @@ func (s *Running) untilEnd(ctx context.Context) (context.Context, context.Cancel
 	return ctx, cancel
 }
 
-// CheckNeeds returns an error if a plan needs secrets or trust that the user has not given.
+// CheckNeeds returns an error if a plan needs secrets or permissions that the user has not given.
 func (s *Running) CheckNeeds(c Plan) error {
 	if c.Empty() {
 		return nil

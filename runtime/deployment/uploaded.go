@@ -23,7 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// uploadedFolder is in the folder of a deployment. It has the applications that have no folder of a user.
+// uploadedFolder is the subfolder of a deployment that holds the applications that have no folder of a user.
 const uploadedFolder = "applications"
 
 // Uploaded reports whether the application was added by JoinUploaded.
@@ -48,7 +48,8 @@ func (s *Running) JoinUploaded(ctx context.Context, files string) error {
 	}
 
 	return s.Audit(ctx, "add the application "+name, func() error {
-		dir := s.path(uploadedFolder, strings.ToLower(rand.Text())) // so it inherits no trust from an earlier one
+		// The name is random, so that the folder inherits no permissions from an earlier one.
+		dir := s.path(uploadedFolder, strings.ToLower(rand.Text()))
 		err := release.LinkAll(files, dir)
 		if err == nil {
 			err = s.Join(dir)
@@ -61,7 +62,7 @@ func (s *Running) JoinUploaded(ctx context.Context, files string) error {
 	})
 }
 
-// checkJoin refuses a further application on one server, where a manager only backs up its first one.
+// checkJoin refuses an additional application on one server, where a manager only backs up its first application.
 func (f Record) checkJoin(name string) error {
 	if !target.OnOneServer(f.Target) {
 		return nil
@@ -70,16 +71,17 @@ func (f Record) checkJoin(name string) error {
 		"its backups; push it once over SSH, without a token", name)
 }
 
-// Upload describes files that came with a token.
+// Upload describes files that a client has sent with a token.
 type Upload struct {
 	Dir   string
-	Admin bool // the token is that of an administrator
-	Joins bool // they are those of a further application
-	Copy  bool // the folder of the application is a copy, which they replace
+	Admin bool // The token belongs to an administrator.
+	Joins bool // The files belong to an additional application.
+	Copy  bool // The folder of the application is a copy, which the files replace.
 }
 
-// Confine writes uploaded files to a folder, with the settings of the deployment in place of theirs. Those say what the
-// manager runs and reads on its host. Files with other settings are refused, so that no change is dropped silently.
+// Confine writes uploaded files to the folder to, and replaces their settings with the settings of the deployment,
+// because settings control what the manager runs and reads on its host. It refuses files with other settings, so that
+// no change is dropped silently.
 func (h Handle) Confine(u Upload, to string) error {
 	if err := sources.Confined(u.Dir); err != nil {
 		return api.ErrFiles.Errorf("%w", err)
@@ -111,7 +113,8 @@ func (h Handle) Confine(u Upload, to string) error {
 	}
 
 	if h.Environment != "" {
-		own, _ := environment.Open(h.settingsDir(), h.Environment) // the record has the targets if their files are gone
+		// If the files of the targets are gone, the record still has the targets.
+		own, _ := environment.Open(h.settingsDir(), h.Environment)
 		kept = append(kept, own.Files()...)
 	}
 
@@ -155,7 +158,8 @@ func (f Record) targetFiles() (names []string) {
 	return append(names, config.Prices)
 }
 
-// checkEnvironment refuses an upload whose environment differs from the deployed one. It need not have the file.
+// checkEnvironment refuses an upload whose environment differs from the deployed one. The upload may omit the file of
+// the environment.
 func (h Handle) checkEnvironment(u Upload) error {
 	if !slices.Contains(environment.List(u.Dir), h.Environment) {
 		return nil
@@ -184,8 +188,8 @@ func (h Handle) checkEnvironment(u Upload) error {
 	return nil
 }
 
-// changedKeys returns the keys in which targets differ from the deployed ones. relocated leaves out those that a push
-// rewrites for a manager on another host.
+// changedKeys returns the keys in which targets differ from the deployed targets. If relocated is true, it omits the
+// keys that a push rewrites for a manager on another host.
 func (h Handle) changedKeys(targets map[string]string, relocated bool) []string {
 	all := map[string]string{}
 	maps.Copy(all, targets)
@@ -203,7 +207,7 @@ func (h Handle) changedKeys(targets map[string]string, relocated bool) []string 
 	return slices.Sorted(maps.Keys(all))
 }
 
-// checkSame refuses an upload that has another content in one of some files or folders. It need not have them.
+// checkUnchanged refuses an upload that changes one of the named files or folders. The upload may omit them.
 func (f Record) checkSame(u Upload, names ...string) error {
 	for _, name := range names {
 		if sent := contentAt(filepath.Join(u.Dir, name)); sent != "" && sent != contentAt(f.deployedFile(name)) {
@@ -218,7 +222,8 @@ func (f Record) refuseChange(what i18n.Text) error {
 		"or ask an administrator to apply it over SSH or on the host of the manager", what)
 }
 
-// replaceWithCopy replaces a file or a folder with a copy of another one; with nothing if that is missing.
+// replaceWithCopy replaces a file or a folder with a copy of original. If original is missing, it only removes the
+// destination.
 func replaceWithCopy(name, original string) error {
 	info, err := os.Stat(original)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -241,7 +246,8 @@ func replaceWithCopy(name, original string) error {
 		return err
 	}
 
-	if err := os.RemoveAll(name); err != nil { // it may be a hard link, whose other names must keep their content
+	// The file may be a hard link, whose other names must keep their content.
+	if err := os.RemoveAll(name); err != nil {
 		return err
 	}
 
@@ -283,7 +289,8 @@ func (s *Running) CheckAuthor() error {
 	return api.ErrUntrusted.Errorf("the recipes of these files would run on the host of the manager; %s", advice)
 }
 
-// loginHint is for a colleague who has the files of an environment whose manager listens on another host.
+// loginHint returns the advice to log in if the manager of an environment listens for clients, for a colleague who only
+// has its files. Otherwise, it returns "".
 func loginHint(source, name string) i18n.Text {
 	e, err := environment.Open(source, name)
 	if err != nil || e.Web.Listen == "" {

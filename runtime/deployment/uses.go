@@ -25,12 +25,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// TrustIn returns the store of trusted folders, which is beside the deployments below a root, see Root.
+// TrustIn returns the store of trusted folders, which is located beside root, see Root.
 func TrustIn(root string) trust.Store {
 	return trust.Store{Dir: filepath.Join(filepath.Dir(root), "trusted")}
 }
 
-// TargetUses returns the commands and files of the host of the manager that the targets of an environment name.
+// TargetUses returns the commands and files on the manager's host that the targets of an environment refer to.
 func TargetUses(environment map[string]string) (list []trust.Use) {
 	for element, properties := range target.Each(environment) {
 		for _, key := range slices.Sorted(maps.Keys(properties)) {
@@ -62,8 +62,8 @@ func KubeconfigUses(environment map[string]string) (list []trust.Use) {
 	return list
 }
 
-// CheckKubeconfigs refuses an environment whose kubeconfigs the user has not allowed. Unlike references, they need that
-// on the user's own host too, because a mere look at the environment runs their programs.
+// CheckKubeconfigs refuses an environment whose kubeconfigs the user has not allowed. Unlike references, they need
+// permission on the user's own host too, because merely inspecting the environment runs their programs.
 func CheckKubeconfigs(root, reference string, environment map[string]string) error {
 	uses := KubeconfigUses(environment)
 	if len(uses) == 0 {
@@ -80,8 +80,9 @@ func CheckKubeconfigs(root, reference string, environment map[string]string) err
 	return err
 }
 
-// withoutAddress returns the properties as the user saw them: before a machine exists, {{ ip }} is empty. Only IPv4
-// addresses are removed, because they cannot be part of the syntax of a reference.
+// withoutAddress removes an address from the properties, so that they read as the user saw them, when the machine did
+// not exist and {{ ip }} was empty. Only IPv4 addresses are removed, because they cannot be part of the syntax of a
+// reference.
 func withoutAddress(properties map[string]string, address string) map[string]string {
 	if ip, err := netip.ParseAddr(address); err != nil || !ip.Is4() {
 		return properties
@@ -95,8 +96,8 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 	return asked
 }
 
-// hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it
-// if the user wants recipes to run here, where they can do anything.
+// hostUses returns the ways in which the machines of an application use this host. Machines that are local processes
+// only count if the user wants recipes to run here, where they can do anything.
 func hostUses(user platform.HostUser, t *template.Template, source string, granted []string) []trust.Use {
 	if user == nil {
 		return nil
@@ -106,8 +107,8 @@ func hostUses(user platform.HostUser, t *template.Template, source string, grant
 	})
 }
 
-// Uses returns how the application in a folder would use this host, on any platform, in some environments or by
-// default in all. It changes nothing.
+// Uses returns how the application in a folder would use this host on any platform, in the given environments or by
+// default in all of them. It changes nothing.
 func (h Host) Uses(dir string, environments ...string) (folder string, uses []trust.Use, err error) {
 	t, err := template.Read(dir)
 	if err != nil {
@@ -115,7 +116,8 @@ func (h Host) Uses(dir string, environments ...string) (folder string, uses []tr
 	}
 
 	folder, err = absolute(dir)
-	if built, err := readLock(h.Root, folder, ""); err == nil && len(t.Images) > 0 { // a plan reports errors
+	// A plan reports errors in the lock file.
+	if built, err := readLock(h.Root, folder, ""); err == nil && len(t.Images) > 0 {
 		t = t.WithImages(built)
 	}
 
@@ -133,16 +135,17 @@ func (h Host) Uses(dir string, environments ...string) (folder string, uses []tr
 	return folder, slices.Concat(uses, secretUsesIn(t, dir, environments), preferenceUses(dir)), err
 }
 
-// Trust stores that the user allows uses of this host, as far as a plan has them.
+// Trust stores the user's permission for the uses of this host that are both in allowed and in the plan.
 func (s *Running) Trust(c Plan, allowed []trust.Use) error {
 	uses := slices.DeleteFunc(slices.Clone(c.Uses), func(u trust.Use) bool {
-		// Those of a request have their description in English, not as a value.
+		// The uses of a request are compared as strings, because their descriptions are finished English text.
 		same := func(a trust.Use) bool { return a.Line == u.Line && a.Where == u.Where && a.String() == u.String() }
 		return !slices.ContainsFunc(allowed, same)
 	})
 
-	if t, err := template.Read(s.Source); err == nil { // otherwise the plan is that of other files
-		// A deployment in another environment may need them for its next machine.
+	if t, err := template.Read(s.Source); err == nil { // After an error, the plan must be for other files.
+		// Earlier permissions for secrets stay, because a deployment in another environment may need them for its next
+		// machine.
 		everywhere := secrets.NewResolver(s.Source, trust.Store{Dir: s.opt.Trust.Dir}, nil)
 		elsewhere, err := everywhere.Allowed(secretUsesAnywhere(t, s.Source))
 		if err != nil {
@@ -168,15 +171,15 @@ func (s *Running) checkTrust(c Plan) error {
 	return err
 }
 
-// permit returns the properties of a machine: those of the deployment, and those that the model may add. It is the last
-// check before a command runs, or a file or variable is read. So nothing happens without permission, whatever requested
-// the machine.
+// permittedProperties returns the properties of a machine: the properties of the deployment, plus those of the model
+// that the user has allowed. If some are not allowed, it also returns an error. It is the last check before a command
+// runs or a file or variable is read, so nothing happens without permission, whatever requested the machine.
 func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	own := map[string]string{}
 	maps.Copy(own, m.Properties)
 	for key, value := range m.Properties {
 		if name, variable := strings.CutPrefix(key, platform.ShortVariablePrefix); variable {
-			own[platform.VariablePrefix+name] = value // as the model has it
+			own[platform.VariablePrefix+name] = value // This is the key that the model uses.
 		}
 	}
 

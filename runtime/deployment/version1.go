@@ -14,10 +14,12 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// A manager of version 1 of the API has the state at a route of its own, without revisions. It takes models and
-// operations without words in the form of its store. It refuses the parameters that replace those.
+// This file talks to managers with version 1 of the API. Such a manager serves the state at a separate route, without
+// revisions. It exchanges models, and operations that have no textual form, in the encoding of its store. It refuses
+// the newer parameters that replace these.
 
-// sendOrTranslate sends a request. If such a manager refuses it, it sends what that manager understands.
+// sendOrTranslate sends a request. If a version 1 manager refuses it, it sends an equivalent request that such a
+// manager understands.
 func (h Handle) sendOrTranslate(ctx context.Context, r client.Request, take client.Take) error {
 	err := h.send(ctx, r, take)
 	if !errors.Is(err, api.ErrRefused) {
@@ -26,7 +28,7 @@ func (h Handle) sendOrTranslate(ctx context.Context, r client.Request, take clie
 
 	switch q := r.Parameters.(type) {
 	case *api.EventQuery:
-		if !q.State { // a refusal may then be the end of the manager
+		if !q.State { // Without State, a refusal may mean that the manager is stopping.
 			break
 		}
 
@@ -52,24 +54,26 @@ func (h Handle) sendOrTranslate(ctx context.Context, r client.Request, take clie
 	return err
 }
 
+// hasVersion1 returns the status of the manager, and reports whether it uses version 1 of the API.
 func (h Handle) hasVersion1(ctx context.Context) (api.Status, bool) {
 	st, err := h.Manager().Status(ctx)
 	return st, err == nil && st.API <= 1
 }
 
-// encodeOperation returns the body for an operation without words.
+// encodeOperation returns the request body for an operation that has no textual form.
 func encodeOperation(q api.OperationRequest) (map[string][]byte, error) {
 	op, err := q.Op()
 	if err != nil {
 		return nil, err
 	}
 
-	const format = 4 // of the store of 7c6d33f
+	const format = 4 // the format of the store at commit 7c6d33f
 	text, err := manager.EncodeEventAs(manager.Do{Op: op}, format)
 	return map[string][]byte{"encoded": text}, err
 }
 
-// eventsOfVersion1 makes the stream with the state from several responses. The manager is at a revision.
+// eventsOfVersion1 builds the stream of updates with the state from several responses of a version 1 manager. at is the
+// current revision of that manager.
 func (h Handle) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint64, send func(api.Update) error) error {
 	if err := q.Check(); err != nil {
 		return err
@@ -81,7 +85,7 @@ func (h Handle) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint6
 		return client.Stream(ctx, c, api.GetLogs, q, take)
 	}
 
-	// If something happens while records are read, it is not known whether they include it.
+	// If the revision changes while the history is read, it is not known whether the history includes that change.
 	for try, before := 0, uint64(0); q.History > 0 && try < 3 && at != before; try++ {
 		s.History, s.HistoryErr = client.List(ctx, c, api.GetHistory, api.HistoryQuery{Limit: q.History})
 		st, err := c.Status(ctx)
@@ -107,12 +111,12 @@ func (h Handle) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint6
 type viewPart struct {
 	api.StateChange
 	Version     uint64             `json:"version"`
-	Application []byte             `json:"application"` // the operation that would create it
+	Application []byte             `json:"application"` // the encoded operation that would create the application
 	Template    manager.TemplateID `json:"template"`
 	Damaged     string             `json:"damaged"`
 }
 
-// viewsOfVersion1 passes on the view of the application, then each new one.
+// viewsOfVersion1 passes the current view of the application to take, then each new view.
 func (h Handle) viewsOfVersion1(ctx context.Context, take func(api.View) error) error {
 	var v api.View
 	route := api.Route[api.None, viewPart]{Endpoint: api.Endpoint{Method: http.MethodGet, Path: "/v1/view"}}

@@ -12,13 +12,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// volumeCopy is a new volume that can start with the data of a former one.
+// volumeCopy is a new volume that can start with the data of a previous volume.
 type volumeCopy struct {
 	machine target.Spec
 	target.WantedVolume
 }
 
-// findCopies returns the copies that a plan offers, each once.
+// findVolumeCopies returns the distinct volume copies that a plan offers.
 func findCopies(machines []machineVolumes) []volumeCopy {
 	var copies []volumeCopy
 	for _, m := range machines {
@@ -33,7 +33,7 @@ func findCopies(machines []machineVolumes) []volumeCopy {
 	return copies
 }
 
-// copyWarnings names the earlier data that new volumes lack, and says how to take them over.
+// volumeCopyWarnings warns about the earlier data that new volumes lack, and says how to take them over.
 func (p *planner) copyWarnings(copies []volumeCopy) []planline.Line {
 	var lines []planline.Line
 	var names []string
@@ -57,7 +57,7 @@ func (p *planner) copyWarnings(copies []volumeCopy) []planline.Line {
 	return append(lines, planline.Warningf(advice))
 }
 
-// commandHere returns a command for the deployment, to be run in the folder of its application.
+// commandLine returns a roboconf command for this deployment, to be run in the folder of its application.
 func (f *Record) commandHere(words ...string) string {
 	words = append([]string{"roboconf"}, words...)
 	if f.Environment != "" {
@@ -67,7 +67,7 @@ func (f *Record) commandHere(words ...string) string {
 	return shellword.Join(words...)
 }
 
-// offeredCopies describes the copies of a plan for clients.
+// describeVolumeCopies describes the volume copies of a plan for clients.
 func (c Plan) offeredCopies() []api.VolumeCopy {
 	var list []api.VolumeCopy
 	for _, one := range c.copies {
@@ -101,8 +101,8 @@ func (s *Running) CopyVolumes(ctx context.Context, c Plan) error {
 	return nil
 }
 
-// takeOverPasswords gives the deployment the generated passwords of the one that made a volume, because a database
-// only accepts those.
+// takeOverPasswords imports the generated passwords of the deployment that created a volume, because a database in that
+// volume only accepts those passwords.
 func (f Record) takeOverPasswords(from target.FormerVolume) (undo func() error, err error) {
 	if from.Domain == "" {
 		return func() error { return nil }, nil

@@ -24,15 +24,15 @@ import (
 type machineVolumes struct {
 	spec target.Spec
 	target.VolumePlan
-	exists   bool                 // the machine exists and is set up, so the user knows its volumes
+	exists   bool                 // The machine exists and is set up, so the user knows its volumes.
 	restored map[string]time.Time // see offsite.Data.RestoredVolumes
 }
 
-// planVolumes adds to a plan where the data of each volume come from: whether it is new, which volumes a user might
-// expect in its place, and who else writes it. It refuses a plan that would start a second writer.
+// planVolumes adds notes to c about where the data of each volume come from: whether it is new, which volumes a user
+// might expect in its place, and who else writes to it. It adds a blocker if the plan would start a second writer.
 func (p *planner) planVolumes(ctx context.Context, c *Plan) {
 	machines, notes := p.findVolumes(ctx, c.named, c.Before)
-	if p.Platform().Containers { // there, a temporary copy has no volumes of its own
+	if p.Platform().Containers { // A temporary replica of a container has no volumes of its own.
 		machines = slices.DeleteFunc(machines, func(m machineVolumes) bool {
 			return c.Diff.Surge[m.spec.Key.Scope] != ""
 		})
@@ -55,7 +55,8 @@ func (p *planner) planVolumes(ctx context.Context, c *Plan) {
 	}
 }
 
-// findVolumes asks for the volumes of the new machines, and of all containers, because a replaced one may get others.
+// findVolumes queries the volumes of the new machines, and of all containers, because a replaced container may get
+// other volumes.
 func (p *planner) findVolumes(
 	ctx context.Context, t *template.Template, now managerd.App,
 ) (machines []machineVolumes, notes []i18n.Text) {
@@ -95,12 +96,12 @@ func (p *planner) findVolumes(
 	return machines, notes
 }
 
-// judgeVolumes returns why machines must not start, and what the user should know. Another writer of data that the
-// deployment writes already is only a warning, because a refusal would keep a fix from a running site. A second copy
-// of the same program is always refused.
+// checkVolumeWriters returns the reasons why machines must not start, and warnings for the user. Another writer of data
+// that the deployment already writes only causes a warning, because a refusal would block fixes to a running site. A
+// second replica of the same program is always refused.
 func judgeVolumes(machines []machineVolumes, now managerd.App) (refusals, warnings []i18n.Text) {
 	written := writtenStorage(now)
-	refused := map[string]bool{} // one reason is enough for each container
+	refused := map[string]bool{} // One reason is enough for each container.
 	for _, m := range machines {
 		refusals = appendNew(refusals, m.Refusals)
 		warnings = appendNew(warnings, m.Warnings)
@@ -119,7 +120,8 @@ func judgeVolumes(machines []machineVolumes, now managerd.App) (refusals, warnin
 	return refusals, warnings
 }
 
-// writtenStorage returns the machines whose software was not stopped, and the volumes and folders that they write.
+// writtenStorage returns one set with the machines whose software was not stopped, and the volumes and folders that
+// they write to.
 func writtenStorage(app managerd.App) map[string]bool {
 	written := map[string]bool{}
 	for machine, claims := range heldClaims(app) {
@@ -141,8 +143,8 @@ func writtenStorage(app managerd.App) map[string]bool {
 	return written
 }
 
-// descriptionNotes says what becomes of the volumes of the model on a new machine of a cloud or a host, and what such a
-// machine does not get.
+// descriptionNotes says where a new cloud machine or host keeps the volumes of the model, and which properties such a
+// machine ignores.
 func (p *planner) descriptionNotes(m manager.Machine) (notes []i18n.Text) {
 	if !p.Platform().Remote {
 		return nil
@@ -177,12 +179,14 @@ func (p *planner) descriptionNotes(m manager.Machine) (notes []i18n.Text) {
 	return notes
 }
 
-// volumeProperties returns the properties with which a handler finds the volumes of a machine. References in those of
-// a container stay as they are, because they come from the model, which the user may not have trusted yet.
+// volumeProperties returns the properties with which a handler finds the volumes of a machine. References in the
+// properties of a container are not resolved, because they come from the model, which the user may not have trusted
+// yet.
 func (p *planner) volumeProperties(
 	t *template.Template, m manager.Machine,
 ) (map[string]string, error) {
-	// A cluster keeps the named volumes of an image too. A sealed variable cannot be opened before the first push.
+	// A cluster also keeps the named volumes of an image. An encrypted variable cannot be decrypted before the first
+	// push.
 	if len(t.Images) > 0 && p.Platform().Restarts {
 		described := platform.ModelKeys(platform.ModelProperties(t.App.Graph, t.Targets, m.Component))
 		maps.Copy(described, m.Properties)
@@ -200,10 +204,10 @@ func (p *planner) volumeProperties(
 	return all, nil
 }
 
-// describeVolumes returns a line for each volume that is new or goes to a new machine, then one for each that fits but
-// is not used. inModel reports whether an instance exists.
+// describeVolumes returns a line for each volume that is new or goes to a new machine, then a line for each volume that
+// the user may expect but that is not used. inModel reports whether the model has an instance.
 func describeVolumes(machines []machineVolumes, inModel func(path string) bool) (lines []i18n.Text) {
-	told := map[string]bool{} // by id
+	told := map[string]bool{} // the volumes that need no further line, by id
 	var unused []i18n.Text
 	for _, m := range machines {
 		for _, w := range m.Wanted {
@@ -240,7 +244,7 @@ func describeVolumes(machines []machineVolumes, inModel func(path string) bool) 
 	return lines
 }
 
-// contentOf says where the data of a volume come from.
+// describeContent says where the data of a volume come from.
 func (m machineVolumes) contentOf(w target.WantedVolume) i18n.Text {
 	content := i18n.Text("[[volume]]new")
 	switch restored := m.restored[w.Name]; {
@@ -263,8 +267,9 @@ func (m machineVolumes) contentOf(w target.WantedVolume) i18n.Text {
 	return content
 }
 
-// fits reports whether a user may take a volume for one of the machine: it has a wanted name, or is that of the same
-// instance in any environment, or that of an instance of this environment that was removed or renamed.
+// mayBeExpected reports whether a user may expect the machine to use a kept volume. That is so if the volume has a
+// wanted name, belongs to the same instance in any environment, or belongs to a removed or renamed instance of this
+// environment.
 func (m machineVolumes) fits(v target.Volume, inModel func(path string) bool) bool {
 	if !v.Kept {
 		return false

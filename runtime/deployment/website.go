@@ -41,7 +41,7 @@ func (f Record) proxyOf(provider platform.Provider) ingress.Provider {
 	return proxy
 }
 
-// completedOnServer returns the result of withImages, with the names and the ports that one server requires.
+// completeForServer returns the result of withImages, with the names and the ports that one server requires.
 func (h Handle) completedOnServer(t *template.Template, dir string) (*template.Template, error) {
 	refusal := func(err error) error {
 		return api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, h.Environment), err)
@@ -65,7 +65,7 @@ func (h Handle) completedOnServer(t *template.Template, dir string) (*template.T
 	return t, nil
 }
 
-// planSite adds to a plan which ports are open on one server, and why visitors would not reach the application.
+// planSite adds to c which ports are open on one server, and why HTTP clients would not reach the application.
 func (p *planner) planSite(ctx context.Context, c *Plan, files release.Choice) error {
 	proxy := p.proxyOf(p.provider)
 	if proxy == nil {
@@ -93,7 +93,7 @@ func (p *planner) planSite(ctx context.Context, c *Plan, files release.Choice) e
 	return err
 }
 
-// Proxied returns the paths of the instances that get visitors from the proxy of one server before the plan.
+// Proxied returns the paths of the instances that get requests from the proxy of one server before the plan.
 func (c Plan) Proxied() (paths []string) {
 	for _, b := range ingress.Backends(c.Before) {
 		paths = append(paths, b.Instances...)
@@ -101,7 +101,7 @@ func (c Plan) Proxied() (paths []string) {
 	return paths
 }
 
-// Holds reports whether the proxy of one server lets requests wait for the end of an interruption.
+// Holds reports whether the proxy of one server delays requests until an interruption is over, instead of failing them.
 func (c Plan) Holds(seen visit.Result) bool {
 	isShortRestart := seen.Reason == visit.Restarts && !seen.Lasting && seen.Seconds < upstream.HoldTime.Seconds()
 	return isShortRestart && slices.Contains(c.Proxied(), seen.Path)
@@ -110,9 +110,9 @@ func (c Plan) Holds(seen visit.Result) bool {
 // proxy returns the proxy in front of the machines, or nil if they are not on one server.
 func (s *Running) proxy() ingress.Provider { return s.Current().proxyOf(s.provider) }
 
-// beforeStop returns the hook that lets the requests of the proxy finish before an instance stops, or nil without a
-// proxy. The hook waits until managed is closed, because the requests of an earlier process continue while the manager
-// opens.
+// beforeStopHook returns the hook that lets the requests of the proxy finish before an instance stops, or nil without a
+// proxy. The hook waits until managerReady is closed, because the operations of an earlier process resume while the
+// manager opens.
 func (s *Running) beforeStop(managed <-chan struct{}) func(ctx context.Context, app, path string) {
 	if s.proxy() == nil {
 		return nil
@@ -131,7 +131,7 @@ func (s *Running) beforeStop(managed <-chan struct{}) func(ctx context.Context, 
 	}
 }
 
-// confined returns the properties of a new machine with the rules of one server.
+// confineToServer applies the rules of one server to the properties of a new machine, in place, and returns them.
 func (s *Running) confined(properties map[string]string) map[string]string {
 	if proxy := s.proxy(); proxy != nil {
 		settings, _ := ingress.Read(target.ServerSettings(s.Target)) // After an error, fewer ports are public.

@@ -22,7 +22,8 @@ func (s *Running) Explain(path string) (api.Explanation, error) {
 	return e, err
 }
 
-// ExplainStored is Running.Explain without a manager. The caller holds the lock.
+// ExplainStored is like Running.Explain, but reads the stored state instead of needing a manager. The caller holds the
+// lock.
 func (f Record) ExplainStored(path string) (api.Explanation, error) {
 	app, err := f.StoredApp(f.Name)
 	if err != nil {
@@ -45,7 +46,7 @@ func (f Record) explain(app managerd.App, releases *release.Store, path string) 
 
 	present := explain.At(time.Now(), app.Graph, app.Statuses)
 	e := api.Explanation{Instance: f.instance(present, now), Reasons: []i18n.Text{}, Advice: []i18n.Text{}}
-	kept, _ := releases.List(app) // plans report a damaged index
+	kept, _ := releases.List(app) // Plans report a damaged index.
 	e.Release = kept.RunBy(now).Name()
 
 	if now.Unknown {

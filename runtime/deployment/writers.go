@@ -20,12 +20,13 @@ import (
 
 const (
 	writersLimit = 30 * time.Second // how long the engine may take to list its containers
-	writersPause = 5 * time.Second  // between two checks of a running application
+	writersPause = 5 * time.Second  // the pause between two checks of a running application
 )
 
-// beforeStart returns the hook that keeps a program from starting beside a copy of itself that writes the same data;
-// nil if the machines are not containers. Every start passes it: those of rollouts, command files, rules and schedules.
-// It waits until managed is closed, because the requests of an earlier process continue while the manager opens.
+// beforeStartHook returns the hook that keeps a program from starting beside a replica of itself that writes the same
+// data. It returns nil if the machines are not containers. Every start passes through the hook, whether it comes from a
+// rollout, a command file, a rule or a schedule. The hook waits until managerReady is closed, because the operations of
+// an earlier process resume while the manager opens.
 func (s *Running) beforeStart(managed <-chan struct{}) func(ctx context.Context, app, path string) error {
 	if !s.Platform().ModelTarget {
 		return nil
@@ -39,7 +40,7 @@ func (s *Running) beforeStart(managed <-chan struct{}) func(ctx context.Context,
 		}
 
 		refusal, err := s.about(app).findSecondCopy(ctx, path)
-		if err != nil { // a refusal would keep the program down after the engine is back
+		if err != nil { // A refusal would keep the program down after the engine is back.
 			s.log.Warn("look for other writers", "instance", path, "error", err)
 		}
 		if refusal != "" {
@@ -50,7 +51,7 @@ func (s *Running) beforeStart(managed <-chan struct{}) func(ctx context.Context,
 	}
 }
 
-// watchWriters keeps the alarm about a second copy up to date, because a user can start one at any time.
+// watchWriters keeps the alert about a second writer up to date, because a user can start one at any time.
 func (s *Running) watchWriters(ctx context.Context) {
 	if !s.Current().Platform().ModelTarget {
 		return
@@ -75,7 +76,7 @@ func (s *Running) addWriterAlarm(st *api.Status) {
 	}
 }
 
-// findSecondCopy returns secondCopy for the containers above and below a path.
+// findSecondWriter returns the result of describeSecondWriter for the containers above and below a path.
 func (s *Running) findSecondCopy(ctx context.Context, path string) (i18n.Text, error) {
 	ctx, cancel := context.WithTimeout(ctx, writersLimit)
 	defer cancel()
@@ -86,7 +87,8 @@ func (s *Running) findSecondCopy(ctx context.Context, path string) (i18n.Text, e
 	return secondCopy(machines), err
 }
 
-// checkWriters gives a user's operation the refusal of a plan, before anything is stopped or requested.
+// checkWriters refuses a user's operation for the same volume conflicts as a plan, before anything is stopped or
+// requested.
 func (s *Running) checkWriters(ctx context.Context, op manager.Op) error {
 	path, starts := startedPath(op)
 	if !starts {
@@ -107,7 +109,7 @@ func (s *Running) checkWriters(ctx context.Context, op manager.Op) error {
 	return nil
 }
 
-// startedPath returns the instance that an operation starts; "" stands for all of them.
+// startedPath returns the path of the instance that an operation starts. An empty path stands for all instances.
 func startedPath(op manager.Op) (path string, starts bool) {
 	switch op := op.(type) {
 	case manager.DeployAndStart:
@@ -121,17 +123,18 @@ func startedPath(op manager.Op) (path string, starts bool) {
 	return "", false
 }
 
-// planSecondCopy refuses a plan without steps while two copies of a program write the same data, because that is no
-// success.
+// blockSecondWriter adds a blocker to a plan without steps while two replicas of a program write the same data, because
+// that state must not be reported as a success.
 func (p *planner) planSecondCopy(ctx context.Context, c *Plan) {
-	// nothing starts, so an unknown writer is no obstacle
+	// The error is ignored because nothing starts, so an unknown writer is no obstacle.
 	machines, _ := p.containerVolumes(ctx, p.provider, c.Before, "")
 	if refusal := secondCopy(machines); refusal != "" {
 		c.block(planline.Volume, refusal)
 	}
 }
 
-// secondCopy describes another copy of a machine's program that writes its data; "" if there is none.
+// describeSecondWriter describes another replica of a machine's program that writes the same data, or returns "" if
+// there is none.
 func secondCopy(machines []machineVolumes) i18n.Text {
 	for _, m := range machines {
 		for _, writer := range m.Writers {
@@ -144,7 +147,7 @@ func secondCopy(machines []machineVolumes) i18n.Text {
 	return ""
 }
 
-// containerVolumes asks for the volumes of the existing containers above and below a path that can write data.
+// containerVolumes queries the volumes of the existing containers above and below a path that can write data.
 func (h Handle) containerVolumes(
 	ctx context.Context, where platform.Provider, app managerd.App, path string,
 ) ([]machineVolumes, error) {
