@@ -10,25 +10,25 @@ import (
 )
 
 // maxAuditLogBytes limits the size of the audit log, which records the actions of users.
-const maxActions = 1 << 20
+const maxAuditLogBytes = 1 << 20
 
 // auditLogName returns the name of the file that records what users did to the application.
-func (a Application) actionsName() string { return a.own("actions", ".log") }
+func (a Application) auditLogName() string { return a.uniqueName("actions", ".log") }
 
 // Audit records an action and the user who requested it in the audit log, then calls do. If do fails, Audit also
 // records the error.
-func (s *Running) Audit(ctx context.Context, what string, do func() error) error {
-	return s.recordAt(ctx, time.Now(), what, do)
+func (s *Running) Audit(ctx context.Context, action string, do func() error) error {
+	return s.auditAt(ctx, time.Now(), action, do)
 }
 
 // auditAt is like Audit, but records the action with the given start time.
-func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
+func (s *Running) auditAt(ctx context.Context, startTime time.Time, action string, do func() error) error {
 	user := api.CallerOf(ctx).Name
-	s.logAction(began, user, "out", what)
+	s.logAction(startTime, user, "out", action)
 
 	err := do()
 	if err != nil {
-		s.logAction(time.Now(), user, "err", fmt.Sprintf("%s: %v", what, err))
+		s.logAction(time.Now(), user, "err", fmt.Sprintf("%s: %v", action, err))
 	}
 
 	return err

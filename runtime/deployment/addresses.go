@@ -25,7 +25,7 @@ func (c Plan) Readdresses() bool { return len(c.readdressed) > 0 }
 
 // addReaddressSteps adds a destructive restart step to p for each host whose address changes, so that the plan needs
 // the same confirmation as a plan that stops something.
-func (c Plan) confirmAddresses(p *api.Plan) {
+func (c Plan) addReaddressSteps(p *api.Plan) {
 	for _, path := range c.readdressed {
 		p.Confirm = c.environment
 		p.Destroys++
@@ -71,16 +71,18 @@ func (s *Running) applyAddresses(ctx context.Context) error {
 }
 
 // applyAddress restarts the agent of one host with a new address, and waits until the manager sees that address.
-func (s *Running) applyAddress(ctx context.Context, by platform.HostAddresser, st manager.Status, to string) error {
+func (s *Running) applyAddress(
+	ctx context.Context, addresser platform.HostAddresser, st manager.Status, address string,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, upgradeTimeout)
 	defer cancel()
 
-	s.announce(i18n.Textf("giving %s the address %s", st.Path, to))
-	err := s.replaceAgent(ctx, st, by.ApplyAddress)
+	s.announce(i18n.Textf("giving %s the address %s", st.Path, address))
+	err := s.replaceAgent(ctx, st, addresser.ApplyAddress)
 	if err == nil {
 		err = s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
 			now, _ := a.Status(st.Path)
-			return now.State == lifecycle.DeployedStarted && now.Address == to
+			return now.State == lifecycle.DeployedStarted && now.Address == address
 		})
 	}
 

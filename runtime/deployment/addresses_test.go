@@ -31,9 +31,9 @@ func TestAnotherAddressNeedsConsent(t *testing.T) {
 		p.capabilities.HostAddresser = addressedHosts{address: address}
 		p.Recipes = Run
 
-		c := Plan{from: lamp, named: lamp, environment: "prod", hosts: map[string]string{"/back": "one"}}
+		c := Plan{files: lamp, deployedFiles: lamp, environment: "prod", hosts: map[string]string{"/back": "one"}}
 		c.Before.Statuses = []manager.Status{{Path: "/back", Machine: true, MachineID: "one", Address: "10.0.0.1"}}
-		p.openHostNotes(t.Context(), &c)
+		p.hostExposureNotes(t.Context(), &c)
 		if p := c.Summary(); p.Confirm != want || p.LosesData || c.Readdresses() != (want != "") {
 			t.Errorf("%q: %+v", address, p)
 		}

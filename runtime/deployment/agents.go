@@ -46,7 +46,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		restarted[step.Path] = restarted[step.Path] || step.Kind == plan.Restart
 	}
 
-	g := c.from.App.Graph
+	g := c.files.App.Graph
 	machineAt := map[string]string{}
 	decided := map[string]bool{}
 
@@ -56,30 +56,30 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 	}
 
 	needs := map[key]i18n.Text{}
-	language := newLanguage(c.from.App)
-	readers := automation.ValueReaders(c.from.App.Scripts)
+	language := languageFeaturesByPath(c.files.App)
+	readers := automation.ValueReaders(c.files.App.Scripts)
 	var undrained []string
-	for path, i := range model.Walk(c.from.App.Instances) {
-		at := machineAt[model.Parent(path)]
+	for path, i := range model.Walk(c.files.App.Instances) {
+		machinePath := machineAt[model.Parent(path)]
 		if g.IsMachine(g.Component(i.Component)) {
-			at = path
+			machinePath = path
 		}
 
-		machineAt[path] = at
+		machineAt[path] = machinePath
 
-		machine, _ := app.Status(at)
-		if !hasOldAgent(machine) || decided[at] {
+		machine, _ := app.Status(machinePath)
+		if !hasOldAgent(machine) || decided[machinePath] {
 			continue
 		}
 
 		need, known := needs[key{i.Component, machine.Protocol}]
-		if !known && at != path {
-			need = cmp.Or(newFeature(c.from, i.Component, machine.Protocol),
-				stageFeature(c, i.Component, machine.Protocol))
+		if !known && machinePath != path {
+			need = cmp.Or(recipeAgentFeature(c.files, i.Component, machine.Protocol),
+				rolloutAgentFeature(c, i.Component, machine.Protocol))
 			needs[key{i.Component, machine.Protocol}] = need
 		}
 
-		if machine.Protocol < 2 && at != path {
+		if machine.Protocol < 2 && machinePath != path {
 			need = cmp.Or(need, language[path])
 		}
 
@@ -87,23 +87,24 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 			need = cmp.Or(need, i18n.Textf("the reporting of values for rule %s", name))
 		}
 
-		skipsDrain := restarted[path] && machine.Protocol == 0 && at != path
-		if need == "" && at != path && canUpgrade && machine.State == lifecycle.DeployedStarted {
-			need = optionalFeature(c, i.Component, machine, skipsDrain)
+		skipsDrain := restarted[path] && machine.Protocol == 0 && machinePath != path
+		if need == "" && machinePath != path && canUpgrade && machine.State == lifecycle.DeployedStarted {
+			need = optionalAgentFeature(c, i.Component, machine, skipsDrain)
 		}
 
-		decided[at] = need != ""
+		decided[machinePath] = need != ""
 
 		switch {
 		case need != "" && canUpgrade:
-			c.oldAgents = append(c.oldAgents, at)
+			c.oldAgents = append(c.oldAgents, machinePath)
 			c.Notes = append(c.Notes,
 				planline.Preparationf("upgrade the agent of %s first, which stops nothing: %s needs %s",
-					at, path, need))
+					machinePath, path, need))
 		case need != "":
 			c.Blockers = append(c.Blockers,
 				i18n.Textf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
-					"release; undeploy %[3]s first, then this plan creates it with a new agent", path, need, at))
+					"release; undeploy %[3]s first, then this plan creates it with a new agent",
+					path, need, machinePath))
 		case skipsDrain:
 			undrained = append(undrained, path)
 		}
@@ -117,15 +118,15 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 
 // optionalAgentFeature returns a feature that the agent of a machine lacks, and that a component benefits from but does
 // not require. It returns "" if there is none.
-func optionalFeature(c *Plan, component string, machine manager.Status, skipsDrain bool) i18n.Text {
-	g := c.from.App.Graph
+func optionalAgentFeature(c *Plan, component string, machine manager.Status, skipsDrain bool) i18n.Text {
+	g := c.files.App.Graph
 	p := g.Policy(component)
 	imports := len(g.Imports(g.Component(component))) > 0
 	switch {
 	case skipsDrain:
 		return "[[feature]]draining"
 	case machine.Protocol < message.ListenProtocol &&
-		c.hosts[machine.Path] != "" && listenNames(c.from, component) != nil:
+		c.hosts[machine.Path] != "" && listenNames(c.files, component) != nil:
 		return "the address to listen on"
 	case machine.Protocol >= message.VariablesProtocol:
 	case p.Job:
@@ -139,8 +140,8 @@ func optionalFeature(c *Plan, component string, machine manager.Status, skipsDra
 
 // rolloutAgentFeature returns a feature that the stages of a plan may require from the agents of a component, and that
 // the given protocol lacks. It returns "" if there is none.
-func stageFeature(c *Plan, component string, protocol int) i18n.Text {
-	app := c.from.App
+func rolloutAgentFeature(c *Plan, component string, protocol int) i18n.Text {
+	app := c.files.App
 	has := func(k plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return s.Kind == k })
 	}
@@ -157,7 +158,7 @@ func stageFeature(c *Plan, component string, protocol int) i18n.Text {
 
 // languageFeaturesByPath returns, for each instance path, a feature of the model language that the instance uses and
 // that older agents do not support.
-func newLanguage(app *model.Application) map[string]i18n.Text {
+func languageFeaturesByPath(app *model.Application) map[string]i18n.Text {
 	g := app.Graph
 
 	needs := map[string]i18n.Text{}
@@ -196,7 +197,7 @@ func newLanguage(app *model.Application) map[string]i18n.Text {
 
 // recipeAgentFeature returns a feature that the recipe of a component uses and that the given agent protocol lacks. It
 // returns "" if there is none.
-func newFeature(t *template.Template, component string, protocol int) i18n.Text {
+func recipeAgentFeature(t *template.Template, component string, protocol int) i18n.Text {
 	g := t.App.Graph
 	r := recipeOf(t, component)
 	installer := strings.ToLower(g.Installer(g.Component(component)))
@@ -284,15 +285,15 @@ func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 // replaceAgent calls replace with the current specification of a machine, so that the machine gets the agent and the
 // address that its target specifies.
 func (s *Running) replaceAgent(
-	ctx context.Context, st manager.Status, by func(context.Context, target.Spec) error,
+	ctx context.Context, st manager.Status, replace func(context.Context, target.Spec) error,
 ) error {
 	f := s.Current()
 	app, _ := s.manager.App(s.Name)
-	properties, err := f.resolve(s.provider.Properties(f.describedMachine(app, st), s.opt.Agent))
+	properties, err := f.resolveSecrets(s.provider.Properties(f.describedMachine(app, st), s.opt.Agent))
 	if err != nil {
 		return err
 	}
 
 	key := s.machineKey(s.Name, st)
-	return by(ctx, target.Spec{Key: key, ID: st.MachineID, Properties: properties})
+	return replace(ctx, target.Spec{Key: key, ID: st.MachineID, Properties: properties})
 }

@@ -41,13 +41,13 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	}
 
 	file := o.Programs().UserFile(linuxbin.Agent, c.processor)
-	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), file) {
+	if err := changes.blockedError(); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("machines without an agent: %v", err)
 	}
 
 	elftest.Write(t, file, c.processor)
-	if changes, err = Preview(soon(t), o, release.Wanted{}); err != nil || changes.refuse() != nil {
-		t.Errorf("with the agent: %v, %v", err, changes.refuse())
+	if changes, err = Preview(soon(t), o, release.Wanted{}); err != nil || changes.blockedError() != nil {
+		t.Errorf("with the agent: %v, %v", err, changes.blockedError())
 	}
 }
 
@@ -133,10 +133,10 @@ func TestPlanWithOldAgents(t *testing.T) {
 		tt.machine.Machine = true
 
 		for canUpgrade, want := range map[bool]string{true: tt.upgrades, false: tt.refuses} {
-			c := Plan{from: files, Diff: plan.Plan{Steps: tt.steps}}
+			c := Plan{files: files, Diff: plan.Plan{Steps: tt.steps}}
 			checkAgents(&c, api.App{Statuses: []manager.Status{tt.machine}}, canUpgrade)
-			said := strings.Join(planline.Strings(slices.Concat(c.Notes, c.refusals())), "\n")
-			if !strings.Contains(said, want) || (want == "" && said != "") || (canUpgrade && c.refuse() != nil) ||
+			said := strings.Join(planline.Strings(slices.Concat(c.Notes, c.refusalLines())), "\n")
+			if !strings.Contains(said, want) || (want == "" && said != "") || (canUpgrade && c.blockedError() != nil) ||
 				(len(c.oldAgents) == 1) != (canUpgrade && want != "") {
 				t.Errorf("%s, can upgrade %t: %q, upgrades %q; want %q", name, canUpgrade, said, c.oldAgents, want)
 			}
@@ -157,7 +157,7 @@ func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
 	}
 
 	want := map[string]string{"/a/db": "secrets in values", "/b/shop": "secrets in values"}
-	if got := newLanguage(app); !maps.EqualFunc(got, want,
+	if got := languageFeaturesByPath(app); !maps.EqualFunc(got, want,
 		func(a i18n.Text, b string) bool { return a.String() == b }) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -195,7 +195,7 @@ func TestRulesThatNeedValuesOfOldAgents(t *testing.T) {
 			{Path: "/new", Machine: true, State: lifecycle.DeployedStarted, Protocol: message.Protocol},
 		}}
 
-		hosts := Plan{from: files, Diff: plan.Plan{Steps: []plan.Step{{Kind: plan.Scripts}}}}
+		hosts := Plan{files: files, Diff: plan.Plan{Steps: []plan.Step{{Kind: plan.Scripts}}}}
 		containers := hosts
 		checkAgents(&hosts, app, true)
 		checkAgents(&containers, app, false)

@@ -38,7 +38,7 @@ type Application struct {
 
 // uniqueName returns name plus extension, with the number of the application in between, so that it is unique within
 // the deployment. The number 0 is omitted.
-func (a Application) own(name, extension string) string {
+func (a Application) uniqueName(name, extension string) string {
 	if a.Number > 0 {
 		name += fmt.Sprintf(".%d", a.Number)
 	}
@@ -52,7 +52,7 @@ func (s *Running) Title() string {
 	}
 
 	app, _ := s.manager.App(s.Name)
-	if t, there := s.manager.Template(template.ID(app.Template)); there && t.Name == s.Name {
+	if t, exists := s.manager.Template(template.ID(app.Template)); exists && t.Name == s.Name {
 		return t.App.Descriptor.DisplayName
 	}
 
@@ -60,19 +60,19 @@ func (s *Running) Title() string {
 }
 
 // logName returns the name of the file that stores the output of the application's recipes.
-func (a Application) logName() string { return a.own("recipes", ".log") }
+func (a Application) logName() string { return a.uniqueName("recipes", ".log") }
 
 // perApp holds the state that the manager process keeps for each application, outside of the manager itself.
 type perApp struct {
-	output    *outputlog.Log
-	actions   *outputlog.Log // the audit log
-	proposed  atomic.Pointer[proposal]
-	releases  *release.Tracker[Plan]
-	removal   *removal.State
-	bill      atomic.Pointer[datedBill]
-	site      *website.Keeper
-	suspended *suspended.Store
-	attending atomic.Int32 // see Attach
+	output          *outputlog.Log
+	actions         *outputlog.Log // the audit log
+	proposed        atomic.Pointer[proposal]
+	releases        *release.Tracker[Plan]
+	removal         *removal.State
+	cachedBill      atomic.Pointer[datedBill]
+	site            *website.Keeper
+	suspended       *suspended.Store
+	attachedClients atomic.Int32 // see Attach
 
 	writerAlarm atomic.Pointer[i18n.Text] // see watchWriters
 }
@@ -84,7 +84,7 @@ func (r Stored) Applications() []Application {
 
 // withApplication returns the record with the application in the folder source selected. It adds that application if
 // the deployment does not have it yet, and fails if another application has the same name.
-func (f Record) with(name, source string) (Record, error) {
+func (f Record) withApplication(name, source string) (Record, error) {
 	all := f.Applications()
 	for i, a := range all {
 		switch {
@@ -110,7 +110,7 @@ func (f Record) with(name, source string) (Record, error) {
 
 // withoutApplication returns the record with the selected application removed from its list. The last application is
 // never removed.
-func (f Record) without() Record {
+func (f Record) withoutApplication() Record {
 	left := slices.DeleteFunc(f.Applications(), func(a Application) bool { return a.Source == f.Source })
 	if len(left) > 0 {
 		f.Stored.Application = left[0]
@@ -120,7 +120,7 @@ func (f Record) without() Record {
 }
 
 // hasSource reports whether the deployment contains the application in the folder source.
-func (r Stored) has(source string) bool {
+func (r Stored) hasSource(source string) bool {
 	return slices.ContainsFunc(r.Applications(), func(a Application) bool { return a.Source == source })
 }
 
@@ -130,7 +130,7 @@ func (s *Running) Of(name string) (*Running, error) {
 	var names []string
 	for _, a := range all {
 		if a.Name == name {
-			return s.choose(a)
+			return s.openApplication(a)
 		}
 		names = append(names, a.Name)
 	}
@@ -141,7 +141,7 @@ func (s *Running) Of(name string) (*Running, error) {
 
 // forEvent is like Of, but never fails, because events of the manager may arrive after their application was removed.
 // For such an application, it returns a placeholder without a source.
-func (s *Running) about(name string) *Running {
+func (s *Running) forEvent(name string) *Running {
 	if name == s.Name {
 		return s
 	}
@@ -154,9 +154,9 @@ func (s *Running) about(name string) *Running {
 }
 
 // openApplication returns the Running for an application. The first call opens its logs and creates its other state.
-func (s *Running) choose(a Application) (*Running, error) {
-	s.opening.Lock()
-	defer s.opening.Unlock()
+func (s *Running) openApplication(a Application) (*Running, error) {
+	s.appsMu.Lock()
+	defer s.appsMu.Unlock()
 
 	r := s.apps[a.Number]
 	if r == nil {
@@ -165,7 +165,7 @@ func (s *Running) choose(a Application) (*Running, error) {
 			return nil, err
 		}
 
-		actions, err := outputlog.Open(s.path(a.actionsName()), maxActions)
+		actions, err := outputlog.Open(s.path(a.auditLogName()), maxAuditLogBytes)
 		if err != nil {
 			output.Close()
 			return nil, err
@@ -175,7 +175,7 @@ func (s *Running) choose(a Application) (*Running, error) {
 		opened := &Running{Application: a, perApp: r, shared: s.shared}
 		r.releases = opened.newTracker()
 		r.suspended = opened.Current().suspendedStore()
-		r.site = website.NewKeeper(tracked{opened}, opened.Current().siteStore(), opened.progress, s.log)
+		r.site = website.NewKeeper(trackedApp{opened}, opened.Current().siteStore(), opened.reportProgress, s.log)
 		s.apps[a.Number] = r
 	}
 
@@ -183,10 +183,10 @@ func (s *Running) choose(a Application) (*Running, error) {
 }
 
 // openApplications returns a Running for each application of the deployment.
-func (s *Running) each() (list []*Running) {
+func (s *Running) openApplications() (list []*Running) {
 	for _, a := range s.Current().Applications() {
 		// An error means that the log cannot be written, which Open or Join has already reported.
-		if other, err := s.choose(a); err == nil {
+		if other, err := s.openApplication(a); err == nil {
 			list = append(list, other)
 		}
 	}
@@ -195,7 +195,7 @@ func (s *Running) each() (list []*Running) {
 
 // selectSource returns the record with the application in the folder source selected. If the deployment has no such
 // application, the selection does not change.
-func (f Record) chosen(source string) Record {
+func (f Record) selectSource(source string) Record {
 	for _, a := range f.Applications() {
 		if a.Source == source {
 			f.Application = a
@@ -206,25 +206,25 @@ func (f Record) chosen(source string) Record {
 
 // Join adds the application of a folder to the deployment.
 func (s *Running) Join(dir string) error {
-	source, err := absolute(dir)
+	source, err := absoluteDir(dir)
 	if err != nil {
 		return err
 	}
 
-	name, err := nameOf(source)
+	name, err := checkedApplicationName(source)
 	if err != nil {
 		return err
 	}
 
-	s.members.Lock()
-	defer s.members.Unlock()
+	s.membershipMu.Lock()
+	defer s.membershipMu.Unlock()
 
-	f, err := s.Current().with(name, source)
+	f, err := s.Current().withApplication(name, source)
 	if err == nil {
-		err = s.keepMembers(f)
+		err = s.saveApplications(f)
 	}
 	if err == nil {
-		s, err = s.choose(f.Application)
+		s, err = s.openApplication(f.Application)
 	}
 	if err == nil {
 		s.watchReleases()
@@ -234,7 +234,7 @@ func (s *Running) Join(dir string) error {
 }
 
 // saveApplications stores the list of applications of f in the record of the deployment.
-func (s *Running) keepMembers(f Record) error {
+func (s *Running) saveApplications(f Record) error {
 	return s.changeRecord(func(r *Stored) {
 		r.Application = f.Stored.Application
 		r.More = f.More
@@ -244,20 +244,20 @@ func (s *Running) keepMembers(f Record) error {
 
 // removeApplication undeploys one of several applications, and removes its machines and its stored files. Options.Grace
 // limits how long recipes may run without progress.
-func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
+func (s *Running) removeApplication(ctx context.Context, progress removal.Progress) error {
 	// The request for the removal has already canceled any update that holds the lock.
 	if err := s.releases.Lock(ctx); err != nil {
 		return err
 	}
 
 	defer s.releases.Unlock()
-	defer s.forget()
+	defer s.closeApplication()
 
-	app, there := s.manager.App(s.Name)
-	if there {
+	app, exists := s.manager.App(s.Name)
+	if exists {
 		s.warnImporters(progress.Report)
 
-		if u := s.undeployment(shortAbsence, progress); !u.Run(ctx) {
+		if u := s.newUndeployment(shortBrokerWait, progress); !u.Run(ctx) {
 			if err := s.Current().remains().EndMachines(ctx, s.Name, progress.Report); err != nil {
 				return err
 			}
@@ -267,14 +267,14 @@ func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 			}
 		}
 
-		s.forgetTargets(ctx, app.Graph)
+		s.removeTargets(ctx, app.Graph)
 	}
 
 	if err := s.site.Remove(ctx); err != nil {
 		return err
 	}
 
-	if there && !s.Instantiated() {
+	if exists && !s.Instantiated() {
 		if err := s.manager.DeleteTemplate(ctx, template.ID(app.Template), true); err != nil {
 			s.log.Debug("delete the template", "error", err)
 		}
@@ -285,7 +285,7 @@ func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 		s.log.Warn("remove the kept files", "error", err)
 	}
 
-	if err := s.keepMembers(s.Current().without()); err != nil || !s.Current().Uploaded() {
+	if err := s.saveApplications(s.Current().withoutApplication()); err != nil || !s.Current().Uploaded() {
 		return err
 	}
 
@@ -295,10 +295,10 @@ func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 
 // closeApplication releases the state that this process holds for the application. If the application still exists, the
 // next request opens it again.
-func (s *Running) forget() {
-	s.opening.Lock()
+func (s *Running) closeApplication() {
+	s.appsMu.Lock()
 	delete(s.apps, s.Number)
-	s.opening.Unlock()
+	s.appsMu.Unlock()
 
 	s.removal.Finish()
 	s.output.Close()
@@ -306,7 +306,7 @@ func (s *Running) forget() {
 }
 
 // removeTargets removes the targets that defineTarget created for an application.
-func (s *Running) forgetTargets(ctx context.Context, g *model.Graph) {
+func (s *Running) removeTargets(ctx context.Context, g *model.Graph) {
 	if g == nil {
 		return
 	}
@@ -331,7 +331,7 @@ func (s *Running) Externals() []api.External {
 	list := []api.External{}
 	for _, prefix := range ExternalPrefixes(app.Graph, app.Graph.Components()...) {
 		e := api.External{Prefix: prefix, Bound: append([]string{}, app.Bindings[prefix]...), Others: []string{}}
-		for _, other := range s.each() {
+		for _, other := range s.openApplications() {
 			found, _ := s.manager.App(other.Name)
 			if found.ExportsPrefix == prefix && !slices.Contains(e.Bound, other.Name) {
 				e.Others = append(e.Others, other.Name)
@@ -344,7 +344,7 @@ func (s *Running) Externals() []api.External {
 }
 
 // bindAdvice returns the commands that bind the external imports of a component that are still unbound.
-func (s *Running) bindings(g *model.Graph, component string) (commands []i18n.Text) {
+func (s *Running) bindAdvice(g *model.Graph, component string) (commands []i18n.Text) {
 	needs := ExternalPrefixes(g, g.Component(component))
 	if len(needs) == 0 {
 		return nil
@@ -370,17 +370,17 @@ func bindCommand(app, prefix string) i18n.Text {
 }
 
 // addBindAdvice sets the advice of each waiting instance in list to the commands that bind its missing imports.
-func (s *Running) adviseBindings(g *model.Graph, list []api.Instance) {
+func (s *Running) addBindAdvice(g *model.Graph, list []api.Instance) {
 	for n, i := range list {
 		if i.State.Waits() {
-			list[n].Advice = s.bindings(g, i.Component)
+			list[n].Advice = s.bindAdvice(g, i.Component)
 		}
 	}
 }
 
 // warnImporters warns about the applications that are bound to this application, before it is removed.
 func (s *Running) warnImporters(progress func(i18n.Text)) {
-	for _, other := range s.each() {
+	for _, other := range s.openApplications() {
 		for _, e := range other.Externals() {
 			if other.Name != s.Name && slices.Contains(e.Bound, s.Name) {
 				progress(i18n.Textf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
@@ -411,20 +411,20 @@ func ExternalPrefixes(g *model.Graph, components ...*model.Component) []string {
 func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) error {
 	s.removal.Request()
 
-	s.members.Lock()
+	s.membershipMu.Lock()
 
 	switch f := s.Current(); {
-	case !f.has(s.Source): // Another request has removed it, and the rest belongs to other applications.
-		s.members.Unlock()
+	case !f.hasSource(s.Source): // Another request has removed it, and the rest belongs to other applications.
+		s.membershipMu.Unlock()
 		return nil
 	case len(f.More) > 0:
-		defer s.members.Unlock()
-		return s.remove(context.WithoutCancel(ctx), progress) // The client may have disconnected.
+		defer s.membershipMu.Unlock()
+		return s.removeApplication(context.WithoutCancel(ctx), progress) // The client may have disconnected.
 	}
-	s.members.Unlock()
+	s.membershipMu.Unlock()
 
 	sub := s.Feed().Subscribe(0, 0)
-	s.closing.Do(func() { close(s.ends) })
+	s.downOnce.Do(func() { close(s.downRequested) })
 	err := sub.Follow(ctx, func(e feed.Event) error {
 		if e.What == feed.Progress {
 			progress(api.Report{Text: e.Text, Unclean: e.Unclean})
@@ -440,5 +440,5 @@ func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) er
 
 // Attach counts a client as attached until detach is called. first is true if no other client is attached.
 func (s *Running) Attach() (first bool, detach func()) {
-	return s.attending.Add(1) == 1, func() { s.attending.Add(-1) }
+	return s.attachedClients.Add(1) == 1, func() { s.attachedClients.Add(-1) }
 }

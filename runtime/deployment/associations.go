@@ -45,7 +45,7 @@ func (s *Running) Associate(ctx context.Context, element, target string) error {
 	if err := s.Do(ctx, manager.Associate{Element: element, Target: target}); err != nil {
 		return err
 	}
-	return s.restoreTargets(ctx, func(t manager.Target) bool { return element == "" && IsOwnTarget(t.ID) })
+	return s.assignDefaultTargets(ctx, func(t manager.Target) bool { return element == "" && IsOwnTarget(t.ID) })
 }
 
 // IsOwnTarget reports whether an id is reserved for the targets that a deployment defines for its machines.
@@ -55,7 +55,7 @@ const ownTargetPrefix = "here-"
 
 // assignDefaultTargets gives a target to each machine component that has none, or whose target is selected by replace.
 // It uses the default target of the application, or else the target of the deployment.
-func (s *Running) restoreTargets(ctx context.Context, replace func(manager.Target) bool) error {
+func (s *Running) assignDefaultTargets(ctx context.Context, replace func(manager.Target) bool) error {
 	ops, err := managerd.Query(ctx, s.manager, func(m *manager.Manager) (ops []manager.Associate) {
 		g := m.Graph(s.Name)
 		all := m.Targets()

@@ -37,20 +37,20 @@ var notInBackups = []string{
 // Backup writes an archive with everything that a manager needs to continue on another host. It blocks plans while it
 // links the files, but not while it writes to w. It never blocks operations or agents.
 func (s *Running) Backup(ctx context.Context, w io.Writer) error {
-	if there, _ := s.deployed(); !there {
+	if exists, _ := s.deploymentState(); !exists {
 		return i18n.Errorf("back up %s: no plan was applied yet", s.Name)
 	}
 
-	if !s.backingUp.TryLock() {
+	if !s.backupMu.TryLock() {
 		return i18n.Errorf("back up %s: another backup is being written; try again later", s.Name)
 	}
 
-	defer s.backingUp.Unlock()
+	defer s.backupMu.Unlock()
 
 	dir := s.path(snapshotDir)
 	defer os.RemoveAll(dir)
 
-	m, err := s.snapshot(ctx, dir)
+	m, err := s.stageBackup(ctx, dir)
 	if err == nil {
 		err = backup.Write(w, m, os.DirFS(dir))
 	}
@@ -64,21 +64,21 @@ func (s *Running) Backup(ctx context.Context, w io.Writer) error {
 
 // stageBackup fills dir with the files of a backup, and returns its manifest. It copies the database first, because
 // recipes, keys and secrets are stored before the database refers to them, and only plans remove files that it needs.
-func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, err error) {
-	if !s.members.TryLock() {
+func (s *Running) stageBackup(ctx context.Context, dir string) (m backup.Manifest, err error) {
+	if !s.membershipMu.TryLock() {
 		return m, i18n.Errorf("an application is being added or removed; try again later")
 	}
 
-	defer s.members.Unlock()
+	defer s.membershipMu.Unlock()
 
-	apps := s.each()
-	for _, of := range apps {
-		if err := of.releases.Lock(ctx); err != nil {
+	apps := s.openApplications()
+	for _, app := range apps {
+		if err := app.releases.Lock(ctx); err != nil {
 			return m, err
 		}
-		defer of.releases.Unlock()
-		of.output.Sync()
-		of.actions.Sync()
+		defer app.releases.Unlock()
+		app.output.Sync()
+		app.actions.Sync()
 	}
 
 	m = backup.Manifest{
@@ -90,7 +90,7 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 		Applications: map[string]backup.Application{},
 	}
 
-	if err := s.Current().immovable(); err != nil {
+	if err := s.Current().checkCanTakeOver(); err != nil {
 		m.Immovable = err.Error()
 	}
 
@@ -107,14 +107,14 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 		return m, err
 	}
 
-	for _, of := range apps {
-		f := of.Current()
-		files := filepath.Join(dir, backup.Files, of.Name)
-		if err := of.copySource(ctx, files); err != nil {
+	for _, app := range apps {
+		f := app.Current()
+		files := filepath.Join(dir, backup.Files, app.Name)
+		if err := app.copySource(ctx, files); err != nil {
 			return m, err
 		}
 
-		if err := of.addCredentials(&m); err != nil {
+		if err := app.addCredentials(&m); err != nil {
 			return m, err
 		}
 
@@ -230,20 +230,20 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 		settings = slices.AppendSeq(settings, maps.Values(p.All()))
 	}
 
-	var places []model.SecretUse
+	var secretUses []model.SecretUse
 	if app, _ := s.manager.App(s.Name); app.Graph != nil {
-		places = secrets.Stored(&model.Application{Graph: app.Graph, Instances: app.Instances})
+		secretUses = secrets.Stored(&model.Application{Graph: app.Graph, Instances: app.Instances})
 	}
 
-	shared, err := secrets.NewResolver(s.Source, s.opt.Trust, s.opt.Secret).Export(places, settings)
+	shared, err := secrets.NewResolver(s.Source, s.opt.Trust, s.opt.Secret).Export(secretUses, settings)
 	scope := s.Current().Secrets()
-	own, failed := scope.Own.Names()
-	if err = cmp.Or(err, failed); err != nil {
+	ownNames, listErr := scope.Own.Names()
+	if err = cmp.Or(err, listErr); err != nil {
 		return err
 	}
 
 	a.Secrets = map[string][]byte{}
-	for _, name := range own {
+	for _, name := range ownNames {
 		value, err := scope.Value(name)
 		if err != nil {
 			return err
@@ -253,7 +253,7 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 	}
 
 	revisions, err := scope.Revisions()
-	a.Revisions = manager.Revisions(revisions).Only(slices.AppendSeq(own, maps.Keys(shared)))
+	a.Revisions = manager.Revisions(revisions).Only(slices.AppendSeq(ownNames, maps.Keys(shared)))
 	m.Applications[s.Name] = a
 	maps.Copy(m.Secrets, shared)
 

@@ -20,8 +20,8 @@ func (s *Running) openBrokers(ctx context.Context, network brokers.Network) (err
 		Network:    network,
 		Choice:     s.opt.Broker,
 		Save:       func(st brokers.State) error { return s.changeRecord(func(r *Stored) { r.State = st }) },
-		Secret:     s.Record.ownSecrets(s.opt.Secret),
-		Progress:   s.progress,
+		Secret:     s.Record.secretReader(s.opt.Secret),
+		Progress:   s.reportProgress,
 		Announce:   s.announce,
 		Log:        s.log,
 	}, s.State)

@@ -24,7 +24,7 @@ func heldClaims(app managerd.App) map[string][]platform.Claim {
 
 // findHandovers returns the machines that release a port or a writable volume which another machine takes over, as
 // happens when a service is renamed. Two databases on one volume would destroy its data.
-func (p *planner) handovers(t *template.Template, app managerd.App) (paths []string) {
+func (p *planner) findHandovers(t *template.Template, app managerd.App) (paths []string) {
 	if !p.Platform().Containers {
 		return nil
 	}

@@ -22,7 +22,7 @@ func Compare(ctx context.Context, view View, q api.DiffQuery, last Plan) (c Comp
 	switch {
 	case q.Digest != "" && q.Release != 0:
 		return c, api.ErrBadRequest.Errorf("compare files: give a release or the digest of a plan, not both")
-	case q.Digest != "" && (last.from == nil || last.Digest() != q.Digest):
+	case q.Digest != "" && (last.files == nil || last.Digest() != q.Digest):
 		return c, i18n.Errorf("compare the files of the plan %s: %w", q.Digest, api.ErrOtherPlan)
 	}
 
@@ -52,7 +52,7 @@ func Compare(ctx context.Context, view View, q api.DiffQuery, last Plan) (c Comp
 	c.OldDir = releases.Dir(from)
 	c.NewDir = last.Dir
 	old, err := h.readRelease(from)
-	next := last.from
+	next := last.files
 	if err == nil && to.Number != 0 {
 		c.NewDir = releases.Dir(to)
 		next, err = h.readRelease(to)
@@ -78,7 +78,7 @@ func (h Handle) readRelease(r release.Release) (*template.Template, error) {
 		return nil, err
 	}
 
-	return h.completed(t, dir)
+	return h.completeTemplate(t, dir)
 }
 
 // compareWithCurrent adds to c the values that the plan changes, and the warnings that the current release already had.
@@ -92,8 +92,8 @@ func (p *planner) compareWithCurrent(c *Plan, files release.Choice) {
 
 	// The error is ignored because a plan must be able to replace damaged files.
 	if old, err := p.readRelease(files.Kept.Current()); err == nil {
-		c.values = release.ChangedValues(old, c.from)
-		c.known = slices.DeleteFunc(templateNotes(old), func(l planline.Line) bool {
+		c.changedValues = release.ChangedValues(old, c.files)
+		c.knownWarnings = slices.DeleteFunc(templateNotes(old), func(l planline.Line) bool {
 			return l.Kind != planline.Warning
 		})
 	}
@@ -114,7 +114,7 @@ func changedValueLines(list []api.ValueChange) (lines []planline.Line) {
 
 // hostUseLines returns the lines that describe how the plan uses the manager's host, split into new uses and uses that
 // the user has already allowed.
-func (c Plan) useLines() (fresh, allowed []planline.Line) {
+func (c Plan) hostUseLines() (fresh, allowed []planline.Line) {
 	add := func(text i18n.Text, isNew bool) {
 		if isNew {
 			fresh = append(fresh, planline.Warningf(text))

@@ -21,7 +21,7 @@ type Damaged struct {
 	// reason is deliberately not unwrapped, because a missing record must not be mistaken for a missing deployment.
 	reason error
 	// recordCopy is read from the copy of the record. It is nil if that copy is unusable too.
-	spare *Record
+	recordCopy *Record
 }
 
 func (d *Damaged) Error() string { return d.Words().String() }
@@ -31,49 +31,49 @@ func (d *Damaged) Words() i18n.Text {
 	switch {
 	case errors.Is(d.reason, errNewer):
 		return i18n.FromError(d.reason)
-	case d.spare == nil:
+	case d.recordCopy == nil:
 		return i18n.Textf("the deployment %s is damaged: %v; remove it with %s",
 			filepath.Base(d.Dir), d.reason, shellword.Join("roboconf", "down", filepath.Base(d.Dir)))
 	}
 
 	return i18n.Textf("the deployment of %s is damaged: %v; repair it with %s, or remove it with %s",
-		d.spare.Reference(), d.reason,
-		shellword.Join("cp", d.spare.path(recordCopy), d.spare.path(recordFile)),
-		shellword.Join("roboconf", "down", d.spare.Reference()))
+		d.recordCopy.Reference(), d.reason,
+		shellword.Join("cp", d.recordCopy.path(recordCopyFile), d.recordCopy.path(recordFile)),
+		shellword.Join("roboconf", "down", d.recordCopy.Reference()))
 }
 
 // Identify is like Find, but describes a damaged deployment from the copy of its record, so that the user can confirm
 // its removal.
-func (h Host) Identify(what string) (Handle, error) {
-	f, err := h.Find(what)
-	if d, ok := errors.AsType[*Damaged](err); ok && d.spare != nil {
-		record, err := findIn(d.spare.each(), what)
+func (h Host) Identify(reference string) (Handle, error) {
+	f, err := h.Find(reference)
+	if d, ok := errors.AsType[*Damaged](err); ok && d.recordCopy != nil {
+		record, err := findRecord(d.recordCopy.perApplication(), reference)
 		return Handle{Record: record}, err // It only describes the deployment, so it has no adapters.
 	}
 	return f, err
 }
 
 // matches reports whether a user's reference denotes this deployment, see Find.
-func (d *Damaged) is(what string) bool {
-	if d.spare != nil {
-		_, err := findIn(d.spare.each(), what)
+func (d *Damaged) matches(reference string) bool {
+	if d.recordCopy != nil {
+		_, err := findRecord(d.recordCopy.perApplication(), reference)
 		return !errors.Is(err, api.ErrNoDeployment)
 	}
 
-	dir, environment := SplitReference(what)
-	source, _ := absolute(dir) // The reference may be a name instead of a folder.
-	if own := filepath.Base(d.Dir); own == what || own == folderOf(In(source, environment)) {
+	dir, environment := SplitReference(reference)
+	source, _ := absoluteDir(dir) // The reference may be a name instead of a folder.
+	if own := filepath.Base(d.Dir); own == reference || own == folderName(In(source, environment)) {
 		return true
 	}
 
-	return d.application(what) != ""
+	return d.storedApplicationName(reference) != ""
 }
 
 // storedApplicationName returns the name of the application that a reference denotes, if the manager's folder has a
 // copy of that application. Otherwise it returns "".
-func (d *Damaged) application(what string) string {
+func (d *Damaged) storedApplicationName(reference string) string {
 	entries, _ := os.ReadDir(filepath.Join(d.Dir, "manager", "applications")) // The folder may not exist.
-	for _, name := range []string{what, applicationName(what)} {
+	for _, name := range []string{reference, applicationName(reference)} {
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == name }) {
 			return name
 		}
@@ -83,23 +83,23 @@ func (d *Damaged) application(what string) string {
 
 // repair restores the record from its copy, so that Down can proceed. Without a copy, it returns a handle built from
 // the status of the manager, or else from the contents of the folder.
-func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func(i18n.Text)) (Handle, error) {
+func (d *Damaged) repair(ctx context.Context, h Host, reference string, progress func(i18n.Text)) (Handle, error) {
 	if errors.Is(d.reason, errNewer) {
 		return Handle{}, d
 	}
 
 	progress(i18n.Textf("%s; continuing with what is known without it", d.reason))
 
-	if d.spare != nil {
-		if err := d.spare.elsewhere(); err != nil {
+	if d.recordCopy != nil {
+		if err := d.recordCopy.checkManagedHere(); err != nil {
 			return Handle{}, err
 		}
 
-		repaired := h.Handle(*d.spare)
+		repaired := h.Handle(*d.recordCopy)
 		return repaired, repaired.save()
 	}
 
-	f := h.Handle(Record{Dir: d.Dir, Application: Application{Name: d.application(what)}})
+	f := h.Handle(Record{Dir: d.Dir, Application: Application{Name: d.storedApplicationName(reference)}})
 	// The name of the environment is lost, so the user cannot confirm the removal with it.
 	if !isMissing(f.path(protectedFile)) {
 		return f, i18n.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway",
@@ -108,7 +108,7 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 
 	st, err := f.Manager().Status(ctx)
 	if errors.Is(err, api.ErrNoManager) {
-		st, err = d.guess(h.Platforms)
+		st, err = d.guessStatus(h.Platforms)
 	}
 
 	if err != nil {
@@ -123,7 +123,7 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 }
 
 // guessStatus describes a deployment from its folder alone. It fails unless a platform recognizes the folder.
-func (d *Damaged) guess(platforms platform.Registry) (api.Status, error) {
+func (d *Damaged) guessStatus(platforms platform.Registry) (api.Status, error) {
 	f := Handle{Record: Record{Dir: d.Dir}}
 	// Without a domain, all machines of the folder count as part of the deployment.
 	st := api.Status{Name: filepath.Base(d.Dir)}

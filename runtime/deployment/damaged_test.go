@@ -21,7 +21,7 @@ import (
 func recorded(t *testing.T, root, name, source string) Record {
 	t.Helper()
 
-	f := Record{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
+	f := Record{Dir: filepath.Join(root, folderName(source)), Application: Application{Name: name, Source: source}}
 	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: process.Kind}
 	f.Broker = brokers.Embedded
 
@@ -32,9 +32,9 @@ func recorded(t *testing.T, root, name, source string) Record {
 	return f
 }
 
-func down(t *testing.T, root, what string) error {
+func down(t *testing.T, root, reference string) error {
 	_, err := Host{Platforms: testPlatforms(), Root: root, Brokers: drivers.All()}.Down(
-		soon(t), what, slog.New(slog.DiscardHandler), func(r api.Report) { t.Log(r.Text) })
+		soon(t), reference, slog.New(slog.DiscardHandler), func(r api.Report) { t.Log(r.Text) })
 	return err
 }
 
@@ -103,7 +103,7 @@ func TestDamageDoesNotEndAProtection(t *testing.T) {
 
 	root := t.TempDir()
 	f := recorded(t, root, "Shop", "/apps/shop")
-	for _, name := range []string{recordFile, recordCopy, protectedFile} {
+	for _, name := range []string{recordFile, recordCopyFile, protectedFile} {
 		if err := os.WriteFile(f.path(name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +127,7 @@ func TestDownEndsAgentsWhoseRecordsAreEmpty(t *testing.T) {
 		t.Fatal(err, unread)
 	}
 
-	for _, file := range []string{f.path(recordFile), f.path(recordCopy), filepath.Join(dir, "machine.json")} {
+	for _, file := range []string{f.path(recordFile), f.path(recordCopyFile), filepath.Join(dir, "machine.json")} {
 		if err := os.Truncate(file, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -149,11 +149,11 @@ func TestDownOfAWrongFolder(t *testing.T) {
 	recorded(t, root, "Hello", source)
 	expect := func(want error, names ...string) {
 		t.Helper()
-		for _, what := range names {
-			err := down(t, root, what)
+		for _, reference := range names {
+			err := down(t, root, reference)
 			if !errors.Is(err, want) ||
 				(want == api.ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source)) {
-				t.Errorf("down %s: %v; want %v", what, err, want)
+				t.Errorf("down %s: %v; want %v", reference, err, want)
 			}
 		}
 	}
@@ -179,7 +179,7 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 
 	root := t.TempDir()
 	source := deploymenttest.Sample(t, "hello")
-	f := Record{Dir: filepath.Join(root, folderOf(In(source, "staging")))}
+	f := Record{Dir: filepath.Join(root, folderName(In(source, "staging")))}
 	f.Application = Application{Name: "Hello", Source: source}
 	f.Stored = Stored{
 		Application: f.Application, Domain: domainOf(root, In(source, "staging")), Environment: "staging",
@@ -190,12 +190,12 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for what, want := range map[string]error{
+	for reference, want := range map[string]error{
 		"Hello": api.ErrMistaken, source: api.ErrMistaken, "Hello@stagin": api.ErrMistaken,
 		"Hello@prod": api.ErrNoDeployment, "Shop": api.ErrNoDeployment,
 	} {
-		if err := down(t, root, what); !errors.Is(err, want) {
-			t.Errorf("down %s: %v; want %v", what, err, want)
+		if err := down(t, root, reference); !errors.Is(err, want) {
+			t.Errorf("down %s: %v; want %v", reference, err, want)
 		}
 	}
 

@@ -93,7 +93,7 @@ const (
 )
 
 // defaultBootTimeout is how long the agent of a new machine may take to send its first message.
-const firstMessage = time.Minute
+const defaultBootTimeout = time.Minute
 
 // createTimeout limits the attempts to create a machine. It is shorter than the timeout for a cloud, because a user is
 // waiting.
@@ -125,22 +125,22 @@ type shared struct {
 	links        linkReports
 	unlock       func()
 	// downRequested is closed when another program requests the removal of the deployment.
-	ends    chan struct{}
-	closing sync.Once // closes downRequested
+	downRequested chan struct{}
+	downOnce      sync.Once // closes downRequested
 	// leaveRequested is closed when another program asks this manager to stop.
-	leaves  chan struct{}
-	leaving sync.Once   // closes leaveRequested
-	opened  atomic.Bool // set when Open has succeeded
+	leaveRequested chan struct{}
+	leaveOnce      sync.Once   // closes leaveRequested
+	isOpen         atomic.Bool // set when Open has succeeded
 
-	relabeling pendingTask // relabeling is requested when machines may differ from their targets, see needsRelabel.
-	backingUp  sync.Mutex
-	watchers   sync.WaitGroup // see watchReleases
-	members    sync.Mutex     // held while an application is added or removed
-	opening    sync.Mutex     // guards apps
-	apps       map[int]*perApp
-	brokers    *brokers.Set
-	generated  *secrets.Generated
-	mu         sync.Mutex // guards the record
+	relabeling   pendingTask // relabeling is requested when machines may differ from their targets, see needsRelabel.
+	backupMu     sync.Mutex
+	watchers     sync.WaitGroup // see watchReleases
+	membershipMu sync.Mutex     // held while an application is added or removed
+	appsMu       sync.Mutex     // guards apps
+	apps         map[int]*perApp
+	brokers      *brokers.Set
+	generated    *secrets.Generated
+	mu           sync.Mutex // guards the record
 }
 
 // Open starts the broker and the manager of a deployment, and resumes any work that a killed process left unfinished.
@@ -154,17 +154,17 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 		return nil, err
 	}
 
-	source, err := absolute(o.Source)
+	source, err := absoluteDir(o.Source)
 	if err != nil {
 		return nil, err
 	}
 
-	name, err := o.name(source)
+	name, err := o.applicationName(source)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := o.refuseLost(ctx, name, source); err != nil {
+	if err := o.checkNotLost(ctx, name, source); err != nil {
 		return nil, err
 	}
 
@@ -176,14 +176,14 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	first := f.Created.IsZero()
 
 	s := &Running{Application: f.Application, perApp: &perApp{}, shared: &shared{
-		Handle:    f,
-		opt:       o,
-		log:       o.Log,
-		unlock:    unlock,
-		ends:      make(chan struct{}),
-		leaves:    make(chan struct{}),
-		apps:      map[int]*perApp{},
-		generated: f.Generated(),
+		Handle:         f,
+		opt:            o,
+		log:            o.Log,
+		unlock:         unlock,
+		downRequested:  make(chan struct{}),
+		leaveRequested: make(chan struct{}),
+		apps:           map[int]*perApp{},
+		generated:      f.Generated(),
 	}}
 
 	if s.log == nil {
@@ -191,32 +191,32 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	}
 
 	s.onProgress = o.Progress
-	s.opt.Progress = s.progress
+	s.opt.Progress = s.reportProgress
 	s.listener = noListener{}
 
 	if err := s.start(ctx); err != nil {
 		ctx := context.WithoutCancel(ctx)
-		err = errors.Join(err, s.leaveLocked(ctx))
+		err = errors.Join(err, s.leaveKeepingLock(ctx))
 		if first { // Nothing has ever worked with these options, so they must not stay stored.
-			err = errors.Join(err, s.Current().clear(ctx))
+			err = errors.Join(err, s.Current().removeUnstarted(ctx))
 		}
 		s.unlock()
 		return nil, err
 	}
 
-	s.opened.Store(true)
+	s.isOpen.Store(true)
 
-	for _, of := range s.each() {
-		of.watchReleases()
+	for _, app := range s.openApplications() {
+		app.watchReleases()
 	}
 
 	return s, nil
 }
 
 // applicationName returns the name of the application, from its files or, if it is Known, from the record.
-func (o Options) name(source string) (string, error) {
+func (o Options) applicationName(source string) (string, error) {
 	if !o.Known {
-		return nameOf(o.Source) // Errors show the folder as the user wrote it.
+		return checkedApplicationName(o.Source) // Errors show the folder as the user wrote it.
 	}
 	f, err := o.Host().Find(In(source, o.Environment))
 	return f.Name, err
@@ -226,9 +226,9 @@ func (o Options) name(source string) (string, error) {
 // removes them, so that a broker that cannot start does not stay selected.
 func lockFolder(ctx context.Context, o Options, name, source string) (f Handle, unlock func(), err error) {
 	var running error
-	err = whileHeld(ctx, func() error {
+	err = retryWhileLocked(ctx, func() error {
 		f, unlock, err = openFolder(o, name, source)
-		if errors.Is(err, api.ErrHeld) && f.answers(ctx) {
+		if errors.Is(err, api.ErrHeld) && f.hasManager(ctx) {
 			running = err
 			return nil
 		}
@@ -242,7 +242,7 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Handle, 
 		return f, unlock, err
 	}
 
-	err = f.clear(ctx)
+	err = f.removeUnstarted(ctx)
 	unlock()
 	if err != nil {
 		return f, nil, err
@@ -252,7 +252,7 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Handle, 
 }
 
 // removeUnstarted removes a deployment whose broker never ran. The caller holds its lock.
-func (h Handle) clear(ctx context.Context) error {
+func (h Handle) removeUnstarted(ctx context.Context) error {
 	if h.Platform().FindEngine != nil && h.Engine == "" { // No engine was found, so only the folder exists.
 		return removal.Folder(h.Dir)
 	}
@@ -268,7 +268,7 @@ func (h Handle) clear(ctx context.Context) error {
 func (s *Running) start(ctx context.Context) (err error) {
 	retargeted := !s.Created.IsZero() && !s.opt.Known && s.opt.Retargets(s.Record)
 
-	if err := s.chooseOptions(ctx); err != nil {
+	if err := s.resolveOptions(ctx); err != nil {
 		return err
 	}
 
@@ -291,7 +291,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 		return err
 	}
 
-	opened, err := s.choose(s.Application)
+	opened, err := s.openApplication(s.Application)
 	if err != nil {
 		return err
 	}
@@ -299,7 +299,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 	s.perApp = opened.perApp
 
 	if retargeted { // A push has approved the targets, and the manager acts on them immediately.
-		if err := s.keepSettings(ctx); err != nil {
+		if err := s.savePushedSettings(ctx); err != nil {
 			return err
 		}
 	}
@@ -310,7 +310,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 	}
 
 	ready := make(chan struct{})
-	if err := s.connect(ctx, ready); err != nil {
+	if err := s.connectAgents(ctx, ready); err != nil {
 		return err
 	}
 
@@ -341,12 +341,12 @@ func (s *Running) start(ctx context.Context) (err error) {
 
 // openManager starts the manager with hooks into this deployment, and sets s.manager.
 func (s *Running) openManager(ctx context.Context) error {
-	targets, err := target.NewRegistry(s.guardData(s.faults.Guard(s.leased())))
+	targets, err := target.NewRegistry(s.guardData(s.faults.Guard(s.leasedHandler())))
 	if err != nil {
 		return err
 	}
 
-	managed := make(chan struct{}) // closed when s.manager is set
+	managerReady := make(chan struct{}) // closed when s.manager is set
 	beat := cmp.Or(s.opt.Beat, time.Second)
 
 	limits := target.DefaultLimits()
@@ -356,52 +356,54 @@ func (s *Running) openManager(ctx context.Context) error {
 		Domain:     s.Domain,
 		Targets:    targets,
 		Limits:     limits,
-		Agent:      func(app string) map[string]string { return s.about(app).agentSettings(beat) },
+		Agent:      func(app string) map[string]string { return s.forEvent(app).agentSettings(beat) },
 		CheckEvery: beat,
-		Boot:       cmp.Or(s.Platform().BootTimeout, firstMessage),
-		Invite:     s.inviter(ctx, managed),
-		Output:     s.printed,
+		Boot:       cmp.Or(s.Platform().BootTimeout, defaultBootTimeout),
+		Invite:     s.inviteHook(ctx, managerReady),
+		Output:     s.storeOutput,
 		Reports:    s.opt.Reports,
 		Secret: func(app, name string) (string, error) {
-			return s.about(app).Current().machineSecrets(s.opt.Secret)(name)
+			return s.forEvent(app).Current().machineSecretReader(s.opt.Secret)(name)
 		},
 		Origin: func(m manager.Machine) target.Origin {
 			f := s.Current()
-			return f.origin(target.For(f.Target, m.Path, m.Component))
+			return f.machineOrigin(target.For(f.Target, m.Path, m.Component))
 		},
-		Permit:      func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) },
+		Permit: func(m manager.Machine) (map[string]string, error) {
+			return s.forEvent(m.App).permittedProperties(m)
+		},
 		NoScripts:   true,
-		Route:       s.route,
+		Route:       s.routeAgent,
 		Log:         s.log,
 		HostStays:   s.hostStays,
 		Console:     s.consoleReader(),
-		BeforeStop:  s.beforeStop(managed),
-		BeforeStart: s.beforeStart(managed),
+		BeforeStop:  s.beforeStopHook(managerReady),
+		BeforeStart: s.beforeStartHook(managerReady),
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) {
 			if ref := uses[0].Ref; ref.Generated() {
 				return s.generated.Value(app, ref)
 			}
-			return s.about(app).secrets().Value(uses)
+			return s.forEvent(app).secretResolver().Value(uses)
 		},
-		Folder:      func(app string) string { return s.about(app).Source },
-		Mail:        func(app string) (mail.Sender, error) { return s.about(app).mail() },
-		Preferences: func(app string) string { return s.about(app).Current().settingsDir() },
-		Webhook:     func(app, key string) (webhook.Hook, error) { return s.about(app).webhook(key) },
+		Folder:      func(app string) string { return s.forEvent(app).Source },
+		Mail:        func(app string) (mail.Sender, error) { return s.forEvent(app).mailSender() },
+		Preferences: func(app string) string { return s.forEvent(app).Current().settingsDir() },
+		Webhook:     func(app, key string) (webhook.Hook, error) { return s.forEvent(app).webhookFor(key) },
 		Environment: s.Environment,
 		Takeover:    s.Takeover.forManager(),
 		Restarts:    s.Platform().Restarts,
 	}, s.faults.Connect)
 	if err != nil {
-		return s.withAdvice(err)
+		return s.withRecoveryAdvice(err)
 	}
 
-	close(managed)
+	close(managerReady)
 	return nil
 }
 
 // resolveOptions merges the options with the choices of an earlier process, and stores the result before anything is
 // created.
-func (s *Running) chooseOptions(ctx context.Context) error {
+func (s *Running) resolveOptions(ctx context.Context) error {
 	if s.opt.Broker != "" {
 		if err := s.opt.Broker.Check(); err != nil {
 			return err
@@ -410,7 +412,7 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 
 	isNew := s.Created.IsZero()
 	if isNew {
-		s.Machines, s.Recipes = s.opt.firstChoice(ctx)
+		s.Machines, s.Recipes = s.opt.initialPlatform(ctx)
 		s.Environment = s.opt.Environment
 		s.Created = time.Now().UTC().Truncate(time.Second)
 	} else if err := s.CheckOptions(s.opt.Machines, s.opt.Recipes); err != nil {
@@ -422,7 +424,7 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 	}
 
 	if s.opt.Target != nil { // The targets may list other hosts now.
-		if err := s.checkMoved(ctx); err != nil {
+		if err := s.checkMachinesReachable(ctx); err != nil {
 			return err
 		}
 		s.Target = s.opt.Target
@@ -454,9 +456,9 @@ func (f Record) CheckOptions(machines platform.Kind, recipes string) error {
 
 // storeOutput appends the output of a recipe or the result of a probe to the log of its application. The event loop of
 // the manager calls it.
-func (s *Running) printed(o manager.Output) {
-	of := s.about(o.App)
-	if of.output == nil { // The application was removed.
+func (s *Running) storeOutput(o manager.Output) {
+	app := s.forEvent(o.App)
+	if app.output == nil { // The application was removed.
 		return
 	}
 
@@ -468,7 +470,7 @@ func (s *Running) printed(o manager.Output) {
 		op = outputlog.Service
 	}
 
-	of.output.Add(outputlog.Piece{Offset: o.Offset, LogLine: api.LogLine{
+	app.output.Add(outputlog.Piece{Offset: o.Offset, LogLine: api.LogLine{
 		Time:   time.Now().UTC(),
 		Path:   o.Path,
 		Op:     op,
@@ -493,14 +495,14 @@ func (s *Running) Status() api.Status {
 	state := s.manager.Bus().State()
 	st.Broker.State = state.Status.Label()
 	st.Broker.Reason = state.Reason
-	st.Instances = s.Current().instances(app.Graph, app.Statuses)
+	st.Instances = s.Current().describeInstances(app.Graph, app.Statuses)
 	st.Faults = s.faults.List(s.Name)
 	s.Current().addAutomation(&st, app.Automation)
 	s.Current().addBackups(&st, time.Now())
 	s.addWriterAlarm(&st)
-	s.adviseBindings(app.Graph, st.Instances)
+	s.addBindAdvice(app.Graph, st.Instances)
 
-	outlooks := s.outlooks(app)
+	outlooks := s.machineOutlooks(app)
 	for n, i := range st.Instances {
 		st.Instances[n].Outlook = outlooks[i.Path]
 	}
@@ -525,7 +527,7 @@ func (f Record) RecordedStatus() api.Status {
 	}
 
 	var expires time.Time
-	if all := f.expiries(); len(all) > 0 {
+	if all := f.expiryTimes(); len(all) > 0 {
 		expires = all[0]
 	}
 
@@ -595,7 +597,7 @@ func (s *Running) Manager() *managerd.Manager { return s.manager }
 
 // DownRequested returns a channel that is closed when another program requests the removal of the deployment. The owner
 // of s then calls Down.
-func (s *Running) DownRequested() <-chan struct{} { return s.ends }
+func (s *Running) DownRequested() <-chan struct{} { return s.downRequested }
 
 // Leave stops the manager and unlocks the deployment. Machines keep running, and the next manager finds them. It must
 // be called at most once.
@@ -611,12 +613,12 @@ func (s *Running) Leave(ctx context.Context) error {
 		s.faults.Close()
 	}
 
-	s.opening.Lock()
+	s.appsMu.Lock()
 	for _, r := range s.apps {
 		r.output.Close()
 		r.actions.Close()
 	}
-	s.opening.Unlock()
+	s.appsMu.Unlock()
 
 	if s.connection != nil {
 		s.connection.Close()

@@ -278,7 +278,7 @@ func TestUpWaitsForReaders(t *testing.T) {
 	}
 
 	held := func() {
-		unlock, err := lock(s.path(lockFile))
+		unlock, err := acquireLock(s.path(lockFile))
 		if err != nil {
 			t.Fatal(err)
 		}

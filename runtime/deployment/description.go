@@ -49,7 +49,7 @@ func (p *planner) portBlockers(diff plan.Plan, t *template.Template, app manager
 
 // unchangedMachineNotes warns about cloud machines and hosts that keep other packages or volumes than the files
 // specify.
-func (p *planner) keptNotes(t *template.Template, app managerd.App) (notes []planline.Line) {
+func (p *planner) unchangedMachineNotes(t *template.Template, app managerd.App) (notes []planline.Line) {
 	if !p.Platform().Remote {
 		return nil
 	}
@@ -58,8 +58,8 @@ func (p *planner) keptNotes(t *template.Template, app managerd.App) (notes []pla
 		st, _ := app.Status(m.Path)
 
 		requested, known := app.Requested[m.Path]
-		was := described(requested)
-		is := described(m.Properties)
+		was := machineDescription(requested)
+		is := machineDescription(m.Properties)
 		same := was[target.PackagesKey] == is[target.PackagesKey] && was[target.VolumesKey] == is[target.VolumesKey]
 		if known && st.MachineID != "" && st.Component == m.Component && !same {
 			notes = append(notes, planline.Warningf("%s keeps the packages and volumes that it was created with; "+
@@ -92,7 +92,7 @@ func (p *planner) undeployCommand(path string) string {
 
 // machineDescription returns the packages, ports and volumes that a cloud machine or a host gets from the given model
 // properties.
-func described(machine map[string]string) map[string]string {
+func machineDescription(machine map[string]string) map[string]string {
 	p := map[string]string{}
 	platform.AddDescription(p, machine)
 	return p
@@ -100,6 +100,6 @@ func described(machine map[string]string) map[string]string {
 
 // openPorts returns the ports that a firewall opens for a machine with the given model properties.
 func openPorts(machine map[string]string) []model.PublishedPort {
-	ports, _ := model.OpenPorts(described(machine)[target.PortsKey]) // A description has no invalid ports.
+	ports, _ := model.OpenPorts(machineDescription(machine)[target.PortsKey]) // A description has no invalid ports.
 	return ports
 }

@@ -16,21 +16,21 @@ import (
 )
 
 // shortBrokerWait is how long a removal waits for an unavailable broker.
-const shortAbsence = time.Second
+const shortBrokerWait = time.Second
 
 // Down removes the deployment. Unless recipes are simulated, it first runs the stop and undeploy recipes. It then
 // removes the machines, the broker and the state. Recipes that take longer than timeout, or make no progress for
 // Options.Grace, are killed. No method may be called afterwards.
 func (s *Running) Down(ctx context.Context, timeout time.Duration, progress removal.Progress) error {
-	for _, of := range s.each() { // No rollback may begin during the removal.
-		of.removal.Request()
+	for _, application := range s.openApplications() { // No rollback may begin during the removal.
+		application.removal.Request()
 	}
 
 	s.watchers.Wait()
 
 	s.relabeling.cancel() // It could create firewall rules again.
 
-	wait := shortAbsence
+	wait := shortBrokerWait
 	if s.faults.BrokerStopped() {
 		progress.Report("starting the broker, which was stopped on purpose")
 		wait = manager.Returning
@@ -41,9 +41,9 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	}
 
 	within, cancel := context.WithTimeout(ctx, timeout)
-	for _, of := range s.each() {
-		if app, there := s.manager.App(of.Name); there && app.Damaged == "" {
-			of.undeployment(wait, progress).Run(within) // Whatever remains is found by its label below.
+	for _, application := range s.openApplications() {
+		if app, exists := s.manager.App(application.Name); exists && app.Damaged == "" {
+			application.newUndeployment(wait, progress).Run(within) // Whatever remains is found by its label below.
 		}
 	}
 
@@ -59,7 +59,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	}
 
 	s.closeListener()
-	err := s.leaveLocked(context.WithoutCancel(ctx))
+	err := s.leaveKeepingLock(context.WithoutCancel(ctx))
 	if err != nil {
 		s.log.Warn("stop", "error", err)
 	}
@@ -70,7 +70,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 }
 
 // leaveKeepingLock is like Leave, but keeps the lock on the folder.
-func (s *Running) leaveLocked(ctx context.Context) error {
+func (s *Running) leaveKeepingLock(ctx context.Context) error {
 	unlock := s.unlock
 	s.unlock = func() {}
 	err := s.Leave(ctx)
@@ -84,15 +84,15 @@ func (s *Running) leaveLocked(ctx context.Context) error {
 // It returns api.ErrNoDeployment or api.ErrMistaken if there is no such deployment, and ErrShared if only a manager can
 // remove the application. In an environment, it returns api.ErrManagerEnded if the manager died during the removal.
 func (h Host) Down(
-	ctx context.Context, what string, log *slog.Logger, progress removal.Progress, lost ...string,
+	ctx context.Context, reference string, log *slog.Logger, progress removal.Progress, lost ...string,
 ) (Handle, error) {
 	if err := removal.Leftovers(h.Root); err != nil {
 		return Handle{}, err
 	}
 
-	f, err := h.findToRemove(ctx, what, progress.Report)
+	f, err := h.findToRemove(ctx, reference, progress.Report)
 	if err == nil {
-		err = f.elsewhere()
+		err = f.checkManagedHere()
 	}
 
 	if err != nil {
@@ -101,7 +101,7 @@ func (h Host) Down(
 
 	defer func() {
 		if f.isGone() {
-			noteRemoval(h.Root, f.Record)
+			recordRemoval(h.Root, f.Record)
 		}
 	}()
 
@@ -122,7 +122,7 @@ func (h Host) Down(
 		log.Warn("the up that runs did not finish", "error", err)
 	}
 
-	asked := err
+	requestErr := err
 
 	unlock, err := waitLock(ctx, f.Record, remainsTimeout)
 	if err != nil || unlock == nil {
@@ -130,7 +130,7 @@ func (h Host) Down(
 	}
 	defer unlock()
 
-	died := errors.Is(asked, api.ErrEnded)
+	died := errors.Is(requestErr, api.ErrEnded)
 	if died && f.Environment != "" { // The next manager may run the remaining recipes.
 		return f, i18n.Errorf("remove %s: %w", f.Name, api.ErrManagerEnded)
 	}
@@ -143,7 +143,7 @@ func (h Host) Down(
 		return f, i18n.Errorf("find what is left of the machines: the targets are not known: %w", err)
 	}
 
-	if (died || errors.Is(asked, api.ErrNoManager)) && f.Recipes == Run {
+	if (died || errors.Is(requestErr, api.ErrNoManager)) && f.Recipes == Run {
 		progress.Report("no manager runs, so the machines are ended without their stop and undeploy recipes")
 	}
 
@@ -163,7 +163,7 @@ func (h Host) Down(
 // recipes only run with a manager. That applies to hosts that outlive their machines, and to machines that the manager
 // reaches over SSH, unless they are past their removal time.
 func (h Handle) NeedsManagerToEnd(now time.Time) bool {
-	return h.Environment != "" && (h.Platform().HostsStay || (h.connectsOut() && !h.isOver(now)))
+	return h.Environment != "" && (h.Platform().HostsStay || (h.connectsOverSSH() && !h.isPastRemovalTime(now)))
 }
 
 // exitTimeout is how long another process may take to exit.
@@ -176,7 +176,7 @@ const remainsTimeout = 2 * time.Minute
 // isGone reports whether the application has been removed: either the folder of the deployment is gone, or it only
 // contains other applications.
 func (f Record) isGone() bool {
-	if now, err := readFolder(f.Dir); err == nil && f.Source != "" && !now.has(f.Source) {
+	if now, err := readFolder(f.Dir); err == nil && f.Source != "" && !now.hasSource(f.Source) {
 		return true
 	}
 
@@ -200,7 +200,7 @@ func waitLock(ctx context.Context, f Record, timeout time.Duration) (unlock func
 		}
 
 		if _, err = os.Stat(f.Dir); err == nil { // Otherwise, the folder is being removed.
-			unlock, err = lock(f.path(lockFile))
+			unlock, err = acquireLock(f.path(lockFile))
 		}
 
 		return err == nil

@@ -20,12 +20,12 @@ import (
 
 // Drifts returns the changes that were made to the application's machines outside of roboconf. It changes nothing.
 func (h Handle) Drifts(ctx context.Context) ([]api.Drift, error) {
-	if err := h.elsewhere(); err != nil {
+	if err := h.checkManagedHere(); err != nil {
 		return nil, err
 	}
 
 	// Only a running manager knows the ports and volumes of its machines.
-	if h.connectsOut() || h.Platform().Restarts {
+	if h.connectsOverSSH() || h.Platform().Restarts {
 		if list, err := client.Get(ctx, h.Manager(), api.GetDrifts, api.None{}); !errors.Is(err, api.ErrNoManager) {
 			return list, err
 		}
@@ -36,7 +36,7 @@ func (h Handle) Drifts(ctx context.Context) ([]api.Drift, error) {
 
 // Drifts returns the changes that were made to the application's machines outside of roboconf. It changes nothing.
 func (s *Running) Drifts(ctx context.Context) ([]api.Drift, error) {
-	if err := s.Current().elsewhere(); err != nil {
+	if err := s.Current().checkManagedHere(); err != nil {
 		return nil, err
 	}
 	return scanForDrifts(ctx, s)
@@ -53,22 +53,22 @@ func scanForDrifts(ctx context.Context, view View) ([]api.Drift, error) {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	return h.drifts(ctx, provider, app)
+	return h.findDrifts(ctx, provider, app)
 }
 
 // findDrifts returns the drifts of all machines of an application, except those that a user has accepted.
-func (h Handle) drifts(ctx context.Context, here platform.Provider, app managerd.App) ([]api.Drift, error) {
+func (h Handle) findDrifts(ctx context.Context, provider platform.Provider, app managerd.App) ([]api.Drift, error) {
 	var list []api.Drift
 	for _, st := range app.Statuses {
-		if died(st) {
-			list = append(list, notRunning(st.Path, api.Gone))
+		if hasDied(st) {
+			list = append(list, stateDrift(st.Path, api.Gone))
 		}
 
 		if !st.Machine || st.MachineID == "" {
 			continue
 		}
 
-		own, err := h.driftsOf(ctx, here, app, st)
+		own, err := h.machineDrifts(ctx, provider, app, st)
 		if err != nil {
 			return nil, err
 		}
@@ -88,18 +88,18 @@ func (f Record) hasAccepted(d api.Drift) bool {
 }
 
 // stateDrift returns the drift of a machine that should be running, but is in the given state.
-func notRunning(path, state string) api.Drift {
+func stateDrift(path, state string) api.Drift {
 	return api.Drift{Path: path, What: string(api.DriftOfMachine), Want: target.Running.String(), Has: state}
 }
 
 // hasDied reports whether the manager has given up on a machine, because its agent was silent and its target no longer
 // had it (LC-96).
-func died(st manager.Status) bool {
+func hasDied(st manager.Status) bool {
 	return st.Machine && st.State == lifecycle.NotDeployed && st.Failure != nil && st.Failure.Operation == "heartbeat"
 }
 
 // specOf returns the specification of an existing machine, for calls to its handler that bypass the manager.
-func (h Handle) specOf(here platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
+func (h Handle) specOf(provider platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
 	own := h.describedMachine(app, st)
 	// The requested properties also include the image and the memory.
 	if requested, known := app.Requested[st.Path]; known && h.Platform().Restarts {
@@ -111,11 +111,11 @@ func (h Handle) specOf(here platform.Provider, app managerd.App, st manager.Stat
 		maps.Copy(own.Properties, described)
 	}
 
-	properties, err := h.resolve(here.Properties(own, nil))
+	properties, err := h.resolveSecrets(provider.Properties(own, nil))
 	key := target.Key{Domain: h.Domain, App: h.Name, Scope: st.Path, Gen: st.Gen}
 	return target.Spec{
 		Key:        key,
-		Origin:     h.origin(target.For(h.Target, st.Path, st.Component)),
+		Origin:     h.machineOrigin(target.For(h.Target, st.Path, st.Component)),
 		ID:         st.MachineID,
 		Component:  st.Component,
 		Properties: properties,
@@ -123,34 +123,35 @@ func (h Handle) specOf(here platform.Provider, app managerd.App, st manager.Stat
 }
 
 // machineDrifts compares the state, the address and the settings of one machine with what the manager expects.
-func (h Handle) driftsOf(
-	ctx context.Context, here platform.Provider, app managerd.App, st manager.Status,
+func (h Handle) machineDrifts(
+	ctx context.Context, provider platform.Provider, app managerd.App, st manager.Status,
 ) (list []api.Drift, err error) {
-	spec, err := h.specOf(here, app, st)
+	spec, err := h.specOf(provider, app, st)
 	if err != nil {
 		return nil, err
 	}
 
-	m, err := here.Handler().Observe(ctx, spec)
+	m, err := provider.Handler().Observe(ctx, spec)
 	switch {
 	case err != nil:
 		return nil, err
 	case m.Phase == target.Absent:
-		return []api.Drift{notRunning(st.Path, api.Gone)}, nil
+		return []api.Drift{stateDrift(st.Path, api.Gone)}, nil
 	case m.Phase != target.Running:
 		has := m.Phase.String()
 		if reason := strings.TrimSpace(m.Reason); reason != "" {
 			has += " (" + reason + ")"
 		}
-		list = append(list, notRunning(st.Path, has))
+		list = append(list, stateDrift(st.Path, has))
 	}
 
 	now := platform.PublicAddress(m)
-	if now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.Handler(), spec.Properties).Public {
+	if now != "" && st.Address != "" && now != st.Address &&
+		target.NetworkOf(provider.Handler(), spec.Properties).Public {
 		list = append(list, api.Drift{Path: st.Path, What: string(api.DriftOfAddress), Want: st.Address, Has: now})
 	}
 
-	comparer := platform.CapabilitiesOf(here).Comparer
+	comparer := platform.CapabilitiesOf(provider).Comparer
 	if comparer == nil {
 		return list, nil
 	}
@@ -175,8 +176,8 @@ func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 	}
 
 	app, _ := s.manager.App(s.Name)
-	st, there := app.Status(q.Path)
-	if !there || !st.Machine {
+	st, exists := app.Status(q.Path)
+	if !exists || !st.Machine {
 		return api.ErrNoInstance.With("path", q.Path).Errorf("%s is no machine of %s", q.Path, s.Name)
 	}
 
@@ -215,8 +216,8 @@ func (s *Running) replaceMachine(ctx context.Context, path string) error {
 	}
 
 	if err := s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
-		st, there := a.Status(path)
-		return !there || st.State == lifecycle.NotDeployed
+		st, exists := a.Status(path)
+		return !exists || st.State == lifecycle.NotDeployed
 	}); err != nil {
 		return i18n.Errorf("wait for the end of the machine %s: %w", path, err)
 	}

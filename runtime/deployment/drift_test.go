@@ -94,7 +94,7 @@ func TestResolveDrift(t *testing.T) {
 func TestDriftOfADeadMachine(t *testing.T) {
 	t.Parallel()
 
-	list, err := Handle{}.drifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
+	list, err := Handle{}.findDrifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
 		{
 			Path:    "/dead",
 			Machine: true,

@@ -13,7 +13,7 @@ func TestExcerptKeepsTheError(t *testing.T) {
 		"panic: x|goroutine 1|1|2|3|4|5":                 "panic: x|…|1|2|3|4|5",
 		"KeyError: x|0|1|2|3|4|ValueError: y":            "1|2|3|4|ValueError: y",
 	} {
-		if got := strings.Join(excerpt(strings.Split(output, "|")), "|"); got != want {
+		if got := strings.Join(outputExcerpt(strings.Split(output, "|")), "|"); got != want {
 			t.Errorf("%s: %s, want %s", output, got, want)
 		}
 	}

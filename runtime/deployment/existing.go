@@ -12,22 +12,24 @@ import (
 )
 
 // listOwnMachines returns the machines that carry the label of this deployment.
-func (f Record) existing(ctx context.Context, here platform.Provider) ([]platform.Machine, error) {
-	return f.labelled(ctx, here, f.Domain)
+func (f Record) listOwnMachines(ctx context.Context, provider platform.Provider) ([]platform.Machine, error) {
+	return f.listMachines(ctx, provider, f.Domain)
 }
 
 // listMachines returns the machines that carry the label of a domain, or of any domain if domain is empty. If some
 // hosts do not answer, it returns the machines of the other hosts together with a target.Unanswered error.
-func (f Record) labelled(ctx context.Context, here platform.Provider, domain string) ([]platform.Machine, error) {
+func (f Record) listMachines(
+	ctx context.Context, provider platform.Provider, domain string,
+) ([]platform.Machine, error) {
 	var all []platform.Machine
 	silent := target.Unanswered{}
-	for _, properties := range here.Targets() {
-		properties, err := f.resolve(properties)
+	for _, properties := range provider.Targets() {
+		properties, err := f.resolveSecrets(properties)
 		if err != nil {
 			return nil, err
 		}
 
-		list, err := here.Handler().List(ctx, properties, domain)
+		list, err := provider.Handler().List(ctx, properties, domain)
 		if hosts := (target.Unanswered{}); errors.As(err, &hosts) {
 			maps.Copy(silent, hosts)
 		} else if err != nil {
@@ -56,10 +58,10 @@ func Published(ctx context.Context, f Handle) (map[string]string, error) {
 		return nil, nil
 	}
 
-	here := f.openProvider(nil)
-	defer here.Close()
+	provider := f.openProvider(nil)
+	defer provider.Close()
 
-	all, err := f.existing(ctx, here)
+	all, err := f.listOwnMachines(ctx, provider)
 	ports := map[string]string{}
 	for _, m := range all {
 		// A container that failed to start may have the same path.

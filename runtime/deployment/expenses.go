@@ -26,7 +26,7 @@ func (c Plan) priceOf(kind plan.Kind, path string) *price.Bill {
 }
 
 // withPrice adds the total of a bill to the line of a step. b may be nil.
-func priced(line planline.Line, b *price.Bill) planline.Line {
+func withPrice(line planline.Line, b *price.Bill) planline.Line {
 	if b == nil {
 		return line
 	}
@@ -40,7 +40,7 @@ func (c Plan) expenseLines() (lines []i18n.Text) {
 		return nil
 	}
 
-	lines = []i18n.Text{e.Bill.Until(c.left)}
+	lines = []i18n.Text{e.Bill.Until(c.timeLeft)}
 	if e.Bill.Unknown > 0 {
 		lines = append(lines, c.priceAdvice...)
 	}
@@ -80,13 +80,13 @@ func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, 
 // datedBill is a cached result of RecentCosts.
 type datedBill struct {
 	price.Bill
-	at time.Time
+	computedAt time.Time
 }
 
 // RecentCosts is a cached form of Costs for frequent callers, because Costs may query a cloud. The bill is up to five
 // minutes old, and is empty after an error.
 func (s *Running) RecentCosts(ctx context.Context) price.Bill {
-	if last := s.bill.Load(); last != nil && time.Since(last.at) < 5*time.Minute {
+	if last := s.cachedBill.Load(); last != nil && time.Since(last.computedAt) < 5*time.Minute {
 		return last.Bill
 	}
 
@@ -98,15 +98,15 @@ func (s *Running) RecentCosts(ctx context.Context) price.Bill {
 		b = price.Bill{}
 	}
 
-	s.bill.Store(&datedBill{b, time.Now()})
+	s.cachedBill.Store(&datedBill{b, time.Now()})
 	return b
 }
 
 // priceAdvice tells the user how to obtain prices for the clouds of the environment.
-func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
+func (f *Record) priceAdvice(provider platform.Provider) (lines []i18n.Text) {
 	for _, p := range target.Each(f.Target) {
 		name := platform.HandlerOf(p)
-		if _, fetches := target.As[target.PriceFetcher](where.Handler(), p); fetches {
+		if _, fetches := target.As[target.PriceFetcher](provider.Handler(), p); fetches {
 			lines = appendNew(lines, []i18n.Text{
 				i18n.Textf("to fetch prices, run roboconf env prices %s", f.Environment),
 			})
@@ -122,15 +122,15 @@ func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
 
 // timeLeft returns the time until the last machine expires, or 0 if a machine never expires. Once the deployment
 // exists, the time is rounded up to hours, so that a plan reads the same when it is shown and when it is applied.
-func (p *planner) timeLeft(first bool, now time.Time) (left time.Duration) {
+func (p *planner) timeLeft(isFirstPlan bool, now time.Time) (left time.Duration) {
 	for _, properties := range target.Each(p.Target) {
 		life, err := target.Lifetime(properties[target.Expires])
 		if err != nil {
 			return 0
 		}
 
-		if !first {
-			life = min(life, (p.expiry(properties).Sub(now) + time.Hour - 1).Truncate(time.Hour))
+		if !isFirstPlan {
+			life = min(life, (p.expiryTime(properties).Sub(now) + time.Hour - 1).Truncate(time.Hour))
 		}
 
 		left = max(left, life)
@@ -140,6 +140,6 @@ func (p *planner) timeLeft(first bool, now time.Time) (left time.Duration) {
 }
 
 // blockedError returns an error if blockers or exceeded limits prevent the plan from being applied.
-func (c Plan) refuse() error {
-	return api.Plan{Lines: c.refusals(), Blockers: c.Blockers, Expenses: c.Expenses}.Blocked()
+func (c Plan) blockedError() error {
+	return api.Plan{Lines: c.refusalLines(), Blockers: c.Blockers, Expenses: c.Expenses}.Blocked()
 }

@@ -19,7 +19,7 @@ import (
 
 // machineOrigin returns the facts about the deployment that go into the labels of a new machine. properties belong to
 // the target of that machine.
-func (f Record) origin(properties map[string]string) target.Origin {
+func (f Record) machineOrigin(properties map[string]string) target.Origin {
 	if f.Environment == "" {
 		return target.Origin{}
 	}
@@ -29,14 +29,14 @@ func (f Record) origin(properties map[string]string) target.Origin {
 		Manager:     cmp.Or(f.Host, host),
 		Environment: f.Environment,
 		Began:       f.Created,
-		Expires:     f.expiry(properties),
+		Expires:     f.expiryTime(properties),
 	}
 }
 
 // expiryTime returns when the machines of a target expire, or the zero time if they never do. The lifetime counts from
 // the creation of the deployment, so that all machines of an environment expire together, and so that a repeated
 // request for a machine is identical.
-func (f Record) expiry(properties map[string]string) time.Time {
+func (f Record) expiryTime(properties map[string]string) time.Time {
 	life, err := target.Lifetime(properties[target.Expires])
 	if err != nil { // No lifetime is set, because environment.Read rejects invalid values.
 		return time.Time{}
@@ -51,10 +51,10 @@ func (f Record) expiry(properties map[string]string) time.Time {
 }
 
 // expiryTimes returns the distinct times at which the targets of the environment expire, earliest first.
-func (f Record) expiries() []time.Time {
+func (f Record) expiryTimes() []time.Time {
 	var all []time.Time
 	for _, properties := range target.Each(f.Target) {
-		if at := f.expiry(properties); !at.IsZero() {
+		if at := f.expiryTime(properties); !at.IsZero() {
 			all = append(all, at)
 		}
 	}
@@ -71,20 +71,20 @@ func (f Record) removesExpired() bool { return f.asksToRemoveExpired() && !f.Pro
 func (f Record) asksToRemoveExpired() bool { return f.Target[target.Expired] == target.ExpiredRemove }
 
 // removalTime returns when the manager removes the machines of a target, or the zero time if it never does.
-func (f Record) removal(properties map[string]string) time.Time {
+func (f Record) removalTime(properties map[string]string) time.Time {
 	if !f.removesExpired() {
 		return time.Time{}
 	}
-	return f.expiry(properties)
+	return f.expiryTime(properties)
 }
 
 // minRemovalNotice is the minimum time between a change of the targets and a removal that the change causes.
-const shortestNotice = 10 * time.Minute
+const minRemovalNotice = 10 * time.Minute
 
 // earlyRemovalBlocker returns why the planned targets cannot replace the targets of previous, or "" if they can. They
 // must not make the manager remove machines within minRemovalNotice, because a manager acts on its targets without a
 // plan.
-func (p *planner) earlyRemoval(previous Record, app managerd.App, now time.Time) i18n.Text {
+func (p *planner) earlyRemovalBlocker(previous Record, app managerd.App, now time.Time) i18n.Text {
 	if !p.asksToRemoveExpired() || p.plansProtection() {
 		return ""
 	}
@@ -95,10 +95,10 @@ func (p *planner) earlyRemoval(previous Record, app managerd.App, now time.Time)
 			continue
 		}
 
-		was := previous.expiry(target.For(previous.Target, st.Path, st.Component))
-		is := p.expiry(target.For(p.Target, st.Path, st.Component))
+		was := previous.expiryTime(target.For(previous.Target, st.Path, st.Component))
+		is := p.expiryTime(target.For(p.Target, st.Path, st.Component))
 		due := previous.asksToRemoveExpired() && !was.IsZero() && !is.Before(was)
-		if !due && !is.IsZero() && is.Before(now.Add(shortestNotice)) {
+		if !due && !is.IsZero() && is.Before(now.Add(minRemovalNotice)) {
 			paths = append(paths, st.Path)
 		}
 	}
@@ -113,18 +113,18 @@ func (p *planner) earlyRemoval(previous Record, app managerd.App, now time.Time)
 }
 
 // expiredNotes warns that machines may be gone, if they expired while no manager was watching them.
-func (f Record) endedNotes(app managerd.App, now time.Time) []i18n.Text {
+func (f Record) expiredNotes(app managerd.App, now time.Time) []i18n.Text {
 	const text i18n.Text = "the machines expired at %s; those that are off are started, those that are gone get a second plan"
-	if ends := f.expiries(); len(ends) > 0 && len(app.SilentMachines()) > 0 && f.isOver(now) {
+	if ends := f.expiryTimes(); len(ends) > 0 && len(app.SilentMachines()) > 0 && f.isPastRemovalTime(now) {
 		return []i18n.Text{i18n.Textf(text, ends[len(ends)-1].Local().Format("2006-01-02 15:04"))}
 	}
 	return nil
 }
 
 // isPastRemovalTime reports whether the machines of all targets are due for removal.
-func (f Record) isOver(now time.Time) bool {
+func (f Record) isPastRemovalTime(now time.Time) bool {
 	for _, properties := range target.Each(f.Target) {
-		if at := f.removal(properties); at.IsZero() || now.Before(at) {
+		if at := f.removalTime(properties); at.IsZero() || now.Before(at) {
 			return false
 		}
 	}
@@ -154,7 +154,7 @@ func (f Record) previewExpiry(now time.Time, isProtected bool) (notes []planline
 		what = "they stay until roboconf destroy, because the environment is protected"
 	}
 
-	for _, at := range f.expiries() {
+	for _, at := range f.expiryTimes() {
 		text := at.Local().Format("2006-01-02 15:04")
 
 		if !now.Before(at) {
@@ -172,16 +172,16 @@ func (f Record) previewExpiry(now time.Time, isProtected bool) (notes []planline
 }
 
 // expiryWarningLeads lists how long before an expiry the manager warns, shortest first.
-var warnings = []time.Duration{0, 10 * time.Minute, time.Hour}
+var expiryWarningLeads = []time.Duration{0, 10 * time.Minute, time.Hour}
 
 // expiryNotices maps each expiry time to the lead time of the latest warning about it.
 type expiryNotices map[time.Time]time.Duration
 
 // nextWarning returns the warning that is due now and records it in n, or returns "" if none is due. If several
 // warnings are overdue, only the latest one is given.
-func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) i18n.Text {
+func (n expiryNotices) nextWarning(now time.Time, expiries []time.Time, removes bool) i18n.Text {
 	for _, at := range expiries {
-		for _, before := range warnings {
+		for _, before := range expiryWarningLeads {
 			if now.Before(at.Add(-before)) {
 				continue
 			}
@@ -215,7 +215,9 @@ func expiryText(at, now time.Time, removes bool) i18n.Text {
 
 // expiredMachines returns, by application, the paths of the expired machines that are still deployed. all is true if
 // there are such machines and no other deployed ones.
-func (f Record) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
+func (f Record) expiredMachines(
+	now time.Time, app func(name string) managerd.App,
+) (paths map[string][]string, all bool) {
 	paths = map[string][]string{}
 	all = true
 	for _, a := range f.Applications() {
@@ -224,7 +226,7 @@ func (f Record) expired(now time.Time, app func(name string) managerd.App) (path
 				continue
 			}
 
-			if at := f.expiry(target.For(f.Target, st.Path, st.Component)); at.IsZero() || now.Before(at) {
+			if at := f.expiryTime(target.For(f.Target, st.Path, st.Component)); at.IsZero() || now.Before(at) {
 				all = false
 			} else {
 				paths[a.Name] = append(paths[a.Name], st.Path)
@@ -236,41 +238,41 @@ func (f Record) expired(now time.Time, app func(name string) managerd.App) (path
 }
 
 // expiredRetryInterval is how often the manager tries again to undeploy expired machines that still exist.
-const undeployEvery = time.Minute
+const expiredRetryInterval = time.Minute
 
 // expiryWatch holds the state with which a manager warns about expiring machines and removes them.
 type expiryWatch struct {
 	notices expiryNotices
 	// nextUndeploy is the earliest time for the next attempt to undeploy expired machines.
-	next time.Time
+	nextUndeploy time.Time
 	// removesExpired is the setting that the timers on the machines were last given.
-	removes bool
+	removesExpired bool
 }
 
 // enforce warns users, and undeploys expired machines if the environment asks for that. It returns true if all machines
 // have expired, in which case the caller removes the deployment.
-func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (over bool) {
+func (w *expiryWatch) enforce(ctx context.Context, s *Running, now time.Time) (over bool) {
 	f := s.Current()
 	removes := f.removesExpired()
-	if removes != w.removes { // A saved file has protected the environment.
-		w.removes = removes
+	if removes != w.removesExpired { // A saved file has protected the environment.
+		w.removesExpired = removes
 		s.relabeling.request()
 	}
 
-	if _, deployed := s.deployed(); !deployed { // A user may be reading the first plan.
+	if _, deployed := s.deploymentState(); !deployed { // A user may be reading the first plan.
 		return false
 	}
 
-	if news := w.notices.news(now, f.expiries(), removes); news != "" {
+	if news := w.notices.nextWarning(now, f.expiryTimes(), removes); news != "" {
 		s.log.Warn(news.String())
-		s.progress(news)
+		s.reportProgress(news)
 	}
 
-	if !removes || now.Before(w.next) {
+	if !removes || now.Before(w.nextUndeploy) {
 		return false
 	}
 
-	paths, all := f.expired(now, func(name string) managerd.App {
+	paths, all := f.expiredMachines(now, func(name string) managerd.App {
 		app, _ := s.manager.App(name)
 		return app
 	})
@@ -279,7 +281,7 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 	}
 
 	for name, list := range paths {
-		w.next = now.Add(undeployEvery)
+		w.nextUndeploy = now.Add(expiredRetryInterval)
 		for _, path := range list {
 			if _, err := s.manager.Do(ctx, name, manager.UndeployAll{Path: path}); err != nil {
 				s.log.Warn("undeploy a machine that has expired", "instance", path, "error", err)

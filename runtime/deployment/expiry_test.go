@@ -38,7 +38,7 @@ func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
 	} {
 		f := expiring(t, tt.before[0], tt.before[1])
 		next := expiring(t, tt.after[0], tt.after[1])
-		reason := (&planner{Handle: next}).earlyRemoval(f.Record, app, morning.Add(10*time.Hour))
+		reason := (&planner{Handle: next}).earlyRemovalBlocker(f.Record, app, morning.Add(10*time.Hour))
 		if strings.Contains(reason.String(), "would remove /vm now") != tt.refused {
 			t.Errorf("from %q to %q: %q", tt.before, tt.after, reason)
 		}
@@ -83,7 +83,7 @@ func TestAnEndThatNoManagerSaw(t *testing.T) {
 		now := morning.Add(10 * time.Hour)
 		f.Target["connect"] = "ssh"
 
-		notes := f.endedNotes(app, now)
+		notes := f.expiredNotes(app, now)
 		needed := f.NeedsManagerToEnd(now)
 		if (notes != nil) != tt.over ||
 			needed == tt.over {

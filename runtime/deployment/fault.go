@@ -17,7 +17,7 @@ import (
 func (s *Running) newFaultInjector() (*faults.Injector, error) {
 	return faults.Open(faults.Options{
 		File:        s.path("links.json"),
-		Machines:    s.machines,
+		Machines:    s.faultMachines,
 		Ours:        s.brokers.Linked,
 		StopBroker:  s.brokers.Stop,
 		StartBroker: s.brokers.Start,
@@ -26,12 +26,12 @@ func (s *Running) newFaultInjector() (*faults.Injector, error) {
 }
 
 // faultMachines returns the existing machines of all applications for the fault injector, outer machines first.
-func (s *Running) machines() (list []faults.Machine, err error) {
+func (s *Running) faultMachines() (list []faults.Machine, err error) {
 	for _, a := range s.Current().Applications() {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.MachineID != "" {
-				properties, err := s.Current().resolve(s.provider.Properties(machineOf(st), s.opt.Agent))
+				properties, err := s.Current().resolveSecrets(s.provider.Properties(machineOf(st), s.opt.Agent))
 				if err != nil {
 					return nil, err
 				}
@@ -50,7 +50,7 @@ func (s *Running) machines() (list []faults.Machine, err error) {
 
 // Do sends an operation to the manager. An error means that it was refused.
 func (s *Running) Do(ctx context.Context, op manager.Op) error {
-	return s.request(ctx, op)
+	return s.sendOperation(ctx, op)
 }
 
 // Statuses returns the status of each instance, parents first.
@@ -80,7 +80,7 @@ func (s *Running) Unnoticed() time.Time {
 }
 
 // sendOperation sends an operation to the manager. A removal of the application cancels the operation.
-func (s *Running) request(ctx context.Context, op manager.Op) error {
+func (s *Running) sendOperation(ctx context.Context, op manager.Op) error {
 	_, err := s.Submit(ctx, op)
 	return err
 }

@@ -11,7 +11,7 @@ import (
 
 // gateMeasureInterval is the time between two measurements at a gate. It limits the data that are missed when a
 // balancer restarts.
-const gatePause = 15 * time.Second
+const gateMeasureInterval = 15 * time.Second
 
 // Gate takes a measurement, and compares the old and the new instances of a rollout that waits at a gate.
 func (s *Running) Gate(ctx context.Context) api.Gate {
@@ -20,12 +20,12 @@ func (s *Running) Gate(ctx context.Context) api.Gate {
 
 // watchGates takes measurements from the start of each gate, because no client may be connected at that time.
 func (s *Running) watchGates(ctx context.Context) {
-	app := tracked{s}
+	app := trackedApp{s}
 	atGate := func(a api.App) bool { return release.GateOf(a.Rollout) != release.GateID{} }
 	for ctx.Err() == nil && app.Wait(ctx, atGate) == nil {
 		gate := release.GateOf(app.Present().Rollout)
-		app.now().Gate(ctx)
-		pause, cancel := context.WithTimeout(ctx, gatePause)
+		app.current().Gate(ctx)
+		pause, cancel := context.WithTimeout(ctx, gateMeasureInterval)
 
 		err := app.Wait(pause, func(a api.App) bool { return release.GateOf(a.Rollout) != gate })
 		cancel()

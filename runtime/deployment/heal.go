@@ -26,7 +26,7 @@ func (s *Running) heal(ctx context.Context, f fault.Heal) error {
 
 	left := s.faults.EndedAgents(s.Name)
 	for _, path := range slices.DeleteFunc(before, func(path string) bool { return slices.Contains(left, path) }) {
-		if err := s.awaitHeardOrMissed(ctx, path); errors.Is(err, context.DeadlineExceeded) {
+		if err := s.awaitPingOrDisconnect(ctx, path); errors.Is(err, context.DeadlineExceeded) {
 			return i18n.Errorf("the agent of %s was started again, but does not answer; its status may be out of date",
 				path)
 		} else if err != nil {
@@ -39,11 +39,11 @@ func (s *Running) heal(ctx context.Context, f fault.Heal) error {
 
 // awaitPingOrDisconnect waits until the agent of a machine answers a ping, or no longer counts as connected. A new
 // agent reports its states before it answers.
-func (s *Running) awaitHeardOrMissed(ctx context.Context, path string) error {
+func (s *Running) awaitPingOrDisconnect(ctx context.Context, path string) error {
 	events := s.Feed().Subscribe(0, 0)
 	defer events.Close()
 
-	tick := time.NewTicker(pollEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 
 	// The command up prints the text of the echo.

@@ -15,7 +15,7 @@ import (
 // suspendedStore returns a new store for the rules and schedules that a restore has suspended. A manager changes them
 // only through perApp.suspended.
 func (f Record) suspendedStore() *suspended.Store {
-	return suspended.NewStore(f.path(f.own("held-automation", ".json")))
+	return suspended.NewStore(f.path(f.uniqueName("held-automation", ".json")))
 }
 
 // resumeWhenSettled resumes rules and schedules as soon as a restored application runs, even without a client.
@@ -24,7 +24,7 @@ func (s *Running) resumeWhenSettled(ctx context.Context) {
 		return
 	}
 
-	isRunning := func(app api.App) bool { return settled(s.known(app)) && !app.Rollout.Open() }
+	isRunning := func(app api.App) bool { return isSettled(s.knownState(app)) && !app.Rollout.Open() }
 	if s.manager.Wait(ctx, s.Name, isRunning) != nil {
 		return // The next manager continues.
 	}

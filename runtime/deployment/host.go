@@ -27,7 +27,7 @@ func (h Host) Handle(record Record) Handle {
 }
 
 // readHandle returns a handle for the deployment in a folder. It returns the same errors as readFolder.
-func (h Host) read(dir string) (Handle, error) {
+func (h Host) readHandle(dir string) (Handle, error) {
 	record, err := readFolder(dir)
 	return h.Handle(record), err
 }

@@ -25,22 +25,23 @@ import (
 
 // checkMoves adds a warning to c for each machine that would start on a host without its data. Only a plan that a user
 // starts can allow such a move, so a resumed rollout gets a blocker. The loss of disposable data is cleared.
-func (p *planner) judgeMoves(c *Plan, files release.Choice) {
+func (p *planner) checkMoves(c *Plan, files release.Choice) {
 	for k, m := range c.moves {
 		c.Notes = append(c.Notes, planline.Warningf("%s: %s", m.Path, m.Loss))
 
-		switch app := c.named.App; {
+		switch app := c.deployedFiles.App; {
 		case files.Resumes:
 			c.Blockers = append(c.Blockers, i18n.Textf(
 				"the open rollout cannot move %s; end it with roboconf do abort rollout, then push again", m.Path))
-		case !m.Foreign && isDisposable(app.Graph, model.Find(app.Instances, m.Path), p.changesOf(files).Disposable):
+		case !m.Foreign &&
+			isDisposable(app.Graph, model.Find(app.Instances, m.Path), p.environmentChanges(files).Disposable):
 			c.moves[k].Loss = ""
 		}
 	}
 }
 
 // addMoveLosses marks p as a plan that loses data, and requires confirmation, if a machine moves without its data.
-func (c Plan) confirmMoves(p *api.Plan) {
+func (c Plan) addMoveLosses(p *api.Plan) {
 	for _, m := range c.moves {
 		if m.Loss == "" {
 			continue
@@ -60,7 +61,7 @@ func (c Plan) confirmMoves(p *api.Plan) {
 
 // digestWithMoves mixes the moves into the digest of the steps, so that confirming a plan without them does not confirm
 // them.
-func (c Plan) withMoves(digest string) string {
+func (c Plan) digestWithMoves(digest string) string {
 	for _, m := range c.moves {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s %q %q %t", digest, m.Path, m.Host, m.Foreign))
 		digest = hex.EncodeToString(sum[:len(digest)/2])
@@ -136,13 +137,13 @@ func (s *Running) GiveUp(ctx context.Context, machine target.Spec) (api.LostHost
 		if err := keeper.Hosts().GiveUp(ctx, machine); err != nil {
 			return err
 		}
-		return s.endMachine(ctx, machine.Key)
+		return s.undeployMachine(ctx, machine.Key)
 	})
 }
 
 // undeployMachine undeploys a machine and waits for the result. If an attempt is already in progress, it first waits
 // for that attempt.
-func (s *Running) endMachine(ctx context.Context, key target.Key) error {
+func (s *Running) undeployMachine(ctx context.Context, key target.Key) error {
 	var st manager.Status
 	gone := func() bool { return st.Gen != key.Gen || st.State == lifecycle.NotDeployed }
 	settled := func(a managerd.App) bool {
@@ -174,16 +175,16 @@ func (s *Running) endMachine(ctx context.Context, key target.Key) error {
 // HostVolumes returns the folders that the machines of the application left on the hosts of its environment. The
 // deployment need not exist any more, see Planned.
 func (h Handle) HostVolumes(ctx context.Context) ([]removal.CloudVolume, error) {
-	return h.hostVolumes(ctx, true)
+	return h.listHostVolumes(ctx, true)
 }
 
 // listHostVolumes asks the hosts for the unused volumes of the application. Unless always is true, it only asks if the
 // deployment is known to have had volumes there.
-func (h Handle) hostVolumes(ctx context.Context, always bool) (list []removal.CloudVolume, err error) {
-	here := h.openProvider(nil)
-	defer here.Close()
+func (h Handle) listHostVolumes(ctx context.Context, always bool) (list []removal.CloudVolume, err error) {
+	provider := h.openProvider(nil)
+	defer provider.Close()
 
-	keeper := platform.CapabilitiesOf(here).HostKeeper
+	keeper := platform.CapabilitiesOf(provider).HostKeeper
 	if keeper == nil || (!always && !keeper.Hosts().HasVolumes(h.Name)) {
 		return nil, nil
 	}

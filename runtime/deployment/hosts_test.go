@@ -12,7 +12,7 @@ func TestAMoveNeedsItsOwnConfirmation(t *testing.T) {
 
 	c := Plan{environment: "prod", moves: []platform.Move{{Path: "/db", Host: "two", Loss: "empty"}, {Path: "/cache"}}}
 	var p api.Plan
-	c.confirmMoves(&p)
+	c.addMoveLosses(&p)
 	if !p.LosesData || p.Confirm != "prod" || len(p.Losses()) != 1 {
 		t.Errorf("%+v", p)
 	}

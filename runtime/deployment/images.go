@@ -34,7 +34,7 @@ func ProjectOf(source string) string {
 // LockPath returns the file that describes the last build of an application for an environment. root is the result of
 // Root.
 func LockPath(root, source, environment string) string {
-	if real, err := absolute(source); err == nil {
+	if real, err := absoluteDir(source); err == nil {
 		source = real
 	}
 	sum := sha256.Sum256([]byte(In(source, environment)))
@@ -86,12 +86,12 @@ func (h Handle) runsImages() bool { return h.Platform().Containers && h.Recipes 
 
 // completeTemplate returns the template of the files in dir with the changes of the environment applied, and with the
 // images that were built for that environment.
-func (h Handle) completed(t *template.Template, dir string) (*template.Template, error) {
-	t, err := inEnvironment(t, dir, h.Environment)
+func (h Handle) completeTemplate(t *template.Template, dir string) (*template.Template, error) {
+	t, err := applyEnvironment(t, dir, h.Environment)
 	if err != nil {
 		return t, err
 	} else if target.OnOneServer(h.Target) && h.runsImages() {
-		return h.completedOnServer(t, dir)
+		return h.completeForServer(t, dir)
 	}
 	return h.withImages(t, dir)
 }
@@ -118,7 +118,7 @@ func (h Handle) withImages(t *template.Template, dir string) (*template.Template
 
 // reviewImages adds notes and blockers to c for the images and container keys that the platform cannot support.
 func (p *planner) reviewImages(c *Plan) {
-	t := c.from
+	t := c.files
 	for _, name := range t.UnusedVariables {
 		c.Notes = append(c.Notes, planline.Warningf("%s: no process gets env.%s, because no component is built or has "+
 			"a source folder; write env.@COMPONENT.%s", config.VariablesFile(p.Environment), name, name))
@@ -161,7 +161,7 @@ func (p *planner) reviewImages(c *Plan) {
 			if replacer != nil &&
 				(!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(p.Dir), p.source, p.Environment))) {
 				unseen[path] = true
-			} else if replacer != nil && p.Environment != "" && outsideProject(properties, p.source)[key] == "" {
+			} else if replacer != nil && p.Environment != "" && withoutProjectMounts(properties, p.source)[key] == "" {
 				live[path] = true
 			}
 		}
@@ -215,11 +215,12 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 
 // withoutProjectMounts returns the properties of a machine without the mounts from its own project, which need no
 // permission.
-func outsideProject(properties map[string]string, source string) map[string]string {
-	project := resolved(ProjectOf(source))
+func withoutProjectMounts(properties map[string]string, source string) map[string]string {
+	project := resolveSymlinks(ProjectOf(source))
 	properties = maps.Clone(properties)
 	for key, path := range platform.HostPaths(properties) {
-		if inner, err := filepath.Rel(project, resolved(path)); err == nil && filepath.IsLocal(inner) && source != "" {
+		if inner, err := filepath.Rel(project, resolveSymlinks(path)); err == nil &&
+			filepath.IsLocal(inner) && source != "" {
 			delete(properties, key)
 		}
 	}
@@ -230,7 +231,7 @@ func outsideProject(properties map[string]string, source string) map[string]stri
 		}
 
 		folder := v.Definition.BindPath()
-		inner, err := filepath.Rel(project, resolved(folder))
+		inner, err := filepath.Rel(project, resolveSymlinks(folder))
 		if filepath.IsAbs(folder) && !strings.Contains(folder, "${") && err == nil && filepath.IsLocal(inner) {
 			maps.DeleteFunc(properties, func(key, _ string) bool { return image.DefinedVolume(key) == v.Source })
 		}
@@ -240,7 +241,7 @@ func outsideProject(properties map[string]string, source string) map[string]stri
 }
 
 // resolveSymlinks resolves the symbolic links in the existing part of a path.
-func resolved(path string) string {
+func resolveSymlinks(path string) string {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		return real
 	} else if path == filepath.Dir(path) {
@@ -251,8 +252,8 @@ func resolved(path string) string {
 	if target, err := os.Readlink(path); err == nil && filepath.IsAbs(target) {
 		return target
 	} else if err == nil {
-		return filepath.Join(resolved(filepath.Dir(path)), target)
+		return filepath.Join(resolveSymlinks(filepath.Dir(path)), target)
 	}
 
-	return filepath.Join(resolved(filepath.Dir(path)), filepath.Base(path))
+	return filepath.Join(resolveSymlinks(filepath.Dir(path)), filepath.Base(path))
 }

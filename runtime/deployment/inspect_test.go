@@ -72,9 +72,9 @@ func TestPlanInspectsHosts(t *testing.T) {
 		}
 
 		c, err := Preview(soon(t), o, release.Wanted{})
-		said := strings.Join(planline.Strings(slices.Concat(c.refusals(), c.Notes)), "\n")
+		said := strings.Join(planline.Strings(slices.Concat(c.refusalLines(), c.Notes)), "\n")
 		if err != nil || !strings.HasPrefix(said, tt.want) ||
-			(c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
+			(c.blockedError() != nil) != strings.HasPrefix(tt.want, "refused") {
 			t.Errorf("%+v: %q, %v", tt, said, err)
 		}
 	}

@@ -22,7 +22,7 @@ import (
 )
 
 // maxAppNameBytes limits the name that Instantiate accepts, because it becomes part of the names of queues and folders.
-const maxAppName = 100
+const maxAppNameBytes = 100
 
 // Instantiated reports whether the application was created by Instantiate.
 func (a Application) Instantiated() bool { return a.DisplayName != "" }
@@ -38,34 +38,35 @@ func (s *Running) Instantiate(
 	ctx context.Context, t *template.Template, displayName, description string,
 ) (*Running, error) {
 	name := strings.TrimSpace(load.PlainName(displayName))
-	if !model.IsAppName(name) || len(displayName) > maxAppName {
+	if !model.IsAppName(name) || len(displayName) > maxAppNameBytes {
 		return nil, i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
-			"_ - . ( ) or blanks, and has at most %d bytes", displayName, maxAppName)
+			"_ - . ( ) or blanks, and has at most %d bytes", displayName, maxAppNameBytes)
 	}
 
 	ctx = context.WithoutCancel(ctx)
 
-	s.members.Lock()
-	defer s.members.Unlock()
+	s.membershipMu.Lock()
+	defer s.membershipMu.Unlock()
 
 	if old, err := s.Of(name); err == nil {
 		if _, exists := s.manager.App(name); exists || !old.Instantiated() || len(s.Current().More) == 0 {
 			return nil, i18n.Errorf("create %s: there is an application of that name already", name)
 		}
 
-		if err := old.discard(ctx, nil); err != nil { // A crash has interrupted its creation.
+		if err := old.discardApplication(ctx, nil); err != nil { // A crash has interrupted its creation.
 			return nil, err
 		}
 	}
 
-	added, err := s.joinCopy(ctx, t, name, displayName)
+	added, err := s.addTemplateCopy(ctx, t, name, displayName)
 	if err != nil {
 		return nil, i18n.Errorf("create %s: %w", name, err)
 	}
 
 	action := "create the application from the template " + t.String()
-	if err := added.Audit(ctx, action, func() error { return added.createFrom(ctx, t, description) }); err != nil {
-		return nil, errors.Join(err, added.discard(ctx, t.App.Graph))
+	if err := added.Audit(ctx, action,
+		func() error { return added.createFromTemplate(ctx, t, description) }); err != nil {
+		return nil, errors.Join(err, added.discardApplication(ctx, t.App.Graph))
 	}
 
 	added.watchReleases()
@@ -74,9 +75,11 @@ func (s *Running) Instantiate(
 
 // addTemplateCopy adds a copy of a template to the record, under the rules for uploads. The folder of the copy depends
 // only on its name, as its volumes do, because their generated passwords are looked up by that folder.
-func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, displayName string) (*Running, error) {
+func (s *Running) addTemplateCopy(
+	ctx context.Context, t *template.Template, name, displayName string,
+) (*Running, error) {
 	f := s.Current()
-	dir := s.path(uploadedFolder, folderOf(name))
+	dir := s.path(uploadedFolder, folderName(name))
 	f.Application = f.Stored.Application // The first application has the settings.
 	// Confine makes hard links, through which an editor would change the template.
 	u := Upload{Dir: dir + ".new", Admin: api.Require(ctx, api.Admin) == nil, Joins: true}
@@ -94,7 +97,7 @@ func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, disp
 		return nil, err
 	}
 
-	dir, err := absolute(dir)
+	dir, err := absoluteDir(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -103,10 +106,10 @@ func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, disp
 	f.Joined++
 	a := Application{Name: name, Source: dir, Number: f.Joined, DisplayName: displayName}
 	f.More = append(slices.Clone(f.More), a)
-	if err := s.keepMembers(f.Record); err != nil {
+	if err := s.saveApplications(f.Record); err != nil {
 		return nil, err
 	}
-	return s.choose(a)
+	return s.openApplication(a)
 }
 
 // copyTemplate replaces dir with a copy of a template, so that no files of an earlier attempt remain.
@@ -123,7 +126,7 @@ func copyTemplate(ctx context.Context, t *template.Template, dir string) error {
 }
 
 // createFromTemplate creates the application in the manager, with the template as its first release.
-func (s *Running) createFrom(ctx context.Context, t *template.Template, description string) error {
+func (s *Running) createFromTemplate(ctx context.Context, t *template.Template, description string) error {
 	if err := s.releases.Lock(ctx); err != nil {
 		return err
 	}
@@ -131,7 +134,7 @@ func (s *Running) createFrom(ctx context.Context, t *template.Template, descript
 	defer s.releases.Unlock()
 
 	f := s.Current()
-	t, err := f.completed(t, s.Source)
+	t, err := f.completeTemplate(t, s.Source)
 	if err == nil {
 		t, err = f.withRevisions(t, &release.Choice{})
 	}
@@ -140,10 +143,10 @@ func (s *Running) createFrom(ctx context.Context, t *template.Template, descript
 		return err
 	}
 
-	first := Plan{New: true, from: t, named: t}
+	first := Plan{New: true, files: t, deployedFiles: t}
 	first.release.Compare(t, api.App{})
 
-	_, err = s.releases.Add(first.change(api.CallerOf(ctx)))
+	_, err = s.releases.Add(first.releaseChange(api.CallerOf(ctx)))
 	if err == nil {
 		err = s.writeDurations(t.App)
 	}
@@ -158,15 +161,15 @@ func (s *Running) createFrom(ctx context.Context, t *template.Template, descript
 		return err
 	}
 
-	return s.restoreTargets(ctx, func(chosen manager.Target) bool { return chosen.Creator.Name == t.Name })
+	return s.assignDefaultTargets(ctx, func(chosen manager.Target) bool { return chosen.Creator.Name == t.Name })
 }
 
 // Delete removes one of several applications if nothing of it is deployed (MG-24).
 func (s *Running) Delete(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 
-	s.members.Lock()
-	defer s.members.Unlock()
+	s.membershipMu.Lock()
+	defer s.membershipMu.Unlock()
 
 	if f := s.Current(); !slices.Contains(f.Applications(), s.Application) {
 		return api.ErrNoApplication.With("name", s.Name)
@@ -180,14 +183,14 @@ func (s *Running) Delete(ctx context.Context) error {
 		return err
 	}
 
-	return s.discard(ctx, app.Graph)
+	return s.discardApplication(ctx, app.Graph)
 }
 
 // discardApplication removes an application that has no machines. The caller holds membershipMu.
-func (s *Running) discard(ctx context.Context, g *model.Graph) error {
+func (s *Running) discardApplication(ctx context.Context, g *model.Graph) error {
 	s.removal.Request()
-	s.forgetTargets(ctx, g)
-	return s.remove(ctx, func(api.Report) {})
+	s.removeTargets(ctx, g)
+	return s.removeApplication(ctx, func(api.Report) {})
 }
 
 // CheckStart returns the reason why a plan would refuse to create the missing machines at and below a path: the budget,
@@ -228,7 +231,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		c.Blockers = append(c.Blockers, e.Reach.Blockers...)
 	}
 
-	return cmp.Or(c.refuse(), s.checkTrust(c), s.secrets().Check(secrets.Needed(s.provider, t, stored)))
+	return cmp.Or(c.blockedError(), s.checkTrust(c), s.secretResolver().Check(secrets.Needed(s.provider, t, stored)))
 }
 
 // asTemplate returns a template with the current graph and targets of an application, but without its instances.

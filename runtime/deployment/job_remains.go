@@ -47,7 +47,7 @@ func mayHaveUndeployRecipe(app api.App, component string) bool {
 
 // markFailedJobsHarmless clears Destroy in the steps that remove a failed job, so that they need no confirmation.
 // Removing a successful job still needs it, because that can stop the instances that import from the job.
-func (c *Plan) clearFailedJobs() {
+func (c *Plan) markFailedJobsHarmless() {
 	c.Diff.Steps = slices.Clone(c.Diff.Steps)
 	for n, step := range c.Diff.Steps {
 		if step.Kind != plan.Undeploy && step.Kind != plan.Remove {

@@ -13,11 +13,11 @@ import (
 
 // machineSet is a set of machines, keyed by application name and path. An empty path stands for all machines of the
 // application.
-type wantedPaths map[[2]string]bool
+type machineSet map[[2]string]bool
 
 // addApplication adds the machines of an application. It adds the empty path if the application is unknown or damaged,
 // and during a rollout, which may remove a machine and add it again.
-func (w wantedPaths) add(name string, app managerd.App) {
+func (w machineSet) addApplication(name string, app managerd.App) {
 	if app.Name == "" || app.Damaged != "" || (app.Rollout.ID != 0 && app.Rollout.State == manager.RolloutRunning) {
 		w[[2]string{name, ""}] = true
 		return
@@ -30,16 +30,16 @@ func (w wantedPaths) add(name string, app managerd.App) {
 	}
 }
 
-func (w wantedPaths) has(k target.Key) bool {
+func (w machineSet) contains(k target.Key) bool {
 	return w[[2]string{k.App, ""}] || w[[2]string{k.App, k.Scope}]
 }
 
 // machinesKeepingAddresses returns the machines whose public addresses must not be released.
-func (s *Running) wantedPaths() wantedPaths {
-	all := wantedPaths{}
+func (s *Running) machinesKeepingAddresses() machineSet {
+	all := machineSet{}
 	for _, a := range s.Current().Applications() {
 		app, _ := s.manager.App(a.Name)
-		all.add(a.Name, app)
+		all.addApplication(a.Name, app)
 	}
 	return all
 }
@@ -53,19 +53,19 @@ func (s *Running) releaseAddresses(ctx context.Context) {
 	}
 
 	// The set is computed for each call, because the model may change during a request.
-	wanted := func(k target.Key) bool { return s.wantedPaths().has(k) }
-	var done wantedPaths
-	for pause := checkEvery; retry.Sleep(ctx, pause) == nil; {
+	wanted := func(k target.Key) bool { return s.machinesKeepingAddresses().contains(k) }
+	var done machineSet
+	for pause := checkInterval; retry.Sleep(ctx, pause) == nil; {
 		f := s.Current()
 
-		now := s.wantedPaths()
+		now := s.machinesKeepingAddresses()
 		if done != nil && maps.Equal(now, done) {
 			continue
 		}
 
 		var failed error
 		for _, properties := range target.Each(f.Target) {
-			properties, err := f.resolve(properties)
+			properties, err := f.resolveSecrets(properties)
 			if err == nil {
 				err = keeper.ReleaseAddresses(ctx, properties, f.Domain, wanted)
 			}
@@ -73,11 +73,11 @@ func (s *Running) releaseAddresses(ctx context.Context) {
 		}
 
 		done = now
-		pause = checkEvery
+		pause = checkInterval
 		if failed != nil && ctx.Err() == nil {
 			s.log.Warn("release public addresses", "error", failed)
 			done = nil
-			pause = relabelPause
+			pause = relabelRetryDelay
 		}
 	}
 }

@@ -25,10 +25,11 @@ func TestAddressIsWantedUntilItsMachineHasLeft(t *testing.T) {
 		"damaged": damaged,
 		"unknown": {},
 	} {
-		w := wantedPaths{}
-		w.add("shop", app)
-		if !w.has(target.Key{App: "shop", Scope: "/web"}) || w.has(target.Key{App: "removed", Scope: "/web"}) ||
-			w.has(target.Key{App: "shop", Scope: "/left"}) == (name == "idle") {
+		w := machineSet{}
+		w.addApplication("shop", app)
+		if !w.contains(target.Key{App: "shop", Scope: "/web"}) ||
+			w.contains(target.Key{App: "removed", Scope: "/web"}) ||
+			w.contains(target.Key{App: "shop", Scope: "/left"}) == (name == "idle") {
 			t.Errorf("%s: %v", name, w)
 		}
 	}

@@ -45,7 +45,7 @@ func TestSecondManager(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), s.Domain) ||
+	if err := changes.blockedError(); err == nil || !strings.Contains(err.Error(), s.Domain) ||
 		!strings.Contains(err.Error(), "--lost") {
 		t.Errorf("a second manager may create machines: %v", err)
 	}
@@ -65,8 +65,8 @@ func TestSecondManager(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if changes, err = Preview(soon(t), second, release.Wanted{}); err != nil || changes.refuse() != nil {
-		t.Errorf("the way is free: %v, %v", err, changes.refuse())
+	if changes, err = Preview(soon(t), second, release.Wanted{}); err != nil || changes.blockedError() != nil {
+		t.Errorf("the way is free: %v, %v", err, changes.blockedError())
 	}
 
 	_ = os.RemoveAll(s.Dir)
@@ -150,7 +150,7 @@ func TestExpiry(t *testing.T) {
 	n := expiryNotices{}
 	var told []string
 	for at := morning; at.Before(end.Add(time.Hour)); at = at.Add(time.Minute) {
-		if news := n.news(at, f.expiries(), false); news != "" {
+		if news := n.nextWarning(at, f.expiryTimes(), false); news != "" {
 			told = append(told, at.Format("15:04 ")+strings.Split(news.String(), ";")[0])
 		}
 	}
@@ -163,7 +163,7 @@ func TestExpiry(t *testing.T) {
 		t.Errorf("told %q, want %q", told, want)
 	}
 
-	news := (expiryNotices{}).news(end.Add(time.Hour), f.expiries(), true)
+	news := (expiryNotices{}).nextWarning(end.Add(time.Hour), f.expiryTimes(), true)
 	if news.String() != "machines have expired; their manager removes them" {
 		t.Errorf("a manager that starts late tells %q", news)
 	}
@@ -180,17 +180,17 @@ func TestExpiry(t *testing.T) {
 	f.Stored.Application = Application{Name: "shop"}
 
 	app := func(string) managerd.App { return managerd.App{Statuses: statuses} }
-	if paths, all := f.expired(end, app); all || !slices.Equal(paths["shop"], []string{"/vm"}) {
+	if paths, all := f.expiredMachines(end, app); all || !slices.Equal(paths["shop"], []string{"/vm"}) {
 		t.Errorf("expired: %q, all: %t", paths, all)
 	}
 
 	statuses = statuses[:1]
 
-	if _, all := f.expired(end, app); !all {
+	if _, all := f.expiredMachines(end, app); !all {
 		t.Error("everything has expired")
 	}
 
-	if _, all := f.expired(end.Add(-time.Second), app); all {
+	if _, all := f.expiredMachines(end.Add(-time.Second), app); all {
 		t.Error("it expires too early")
 	}
 }

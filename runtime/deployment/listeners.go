@@ -16,7 +16,7 @@ import (
 )
 
 // listeningPort is a port that an instance exports.
-type listener struct {
+type listeningPort struct {
 	path string
 	port uint16 // 0 for a random port
 	// confined is true if the recipe listens only on the address that package listen chooses.
@@ -28,7 +28,7 @@ var portVariable = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$`)
 
 // listenersOn returns the ports of the instances on a machine. If several instances export a port, it belongs to the
 // first of them.
-func listenersOn(t *template.Template, machine string) (list []listener) {
+func listenersOn(t *template.Template, machine string) (list []listeningPort) {
 	g := t.App.Graph
 	find := model.FinderOf(t.App.Instances)
 	for below, i := range model.Walk(find(machine).Children) {
@@ -50,14 +50,14 @@ func listenersOn(t *template.Template, machine string) (list []listener) {
 				continue
 			}
 
-			at := slices.IndexFunc(list, func(l listener) bool {
+			at := slices.IndexFunc(list, func(l listeningPort) bool {
 				return l.port == uint16(n) &&
 					(n != 0 || l.path == path)
 			})
 
 			if at < 0 {
 				at = len(list)
-				list = append(list, listener{path: path, port: uint16(n)})
+				list = append(list, listeningPort{path: path, port: uint16(n)})
 			}
 
 			prefix, local := model.SplitName(v.Name)

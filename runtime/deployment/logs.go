@@ -10,28 +10,28 @@ import (
 )
 
 // logCursor returns the name of the log file that a query reads, and the position at which it starts.
-func (a Application) logOf(q api.LogQuery) (file string, c outputlog.Cursor) {
+func (a Application) logCursor(q api.LogQuery) (file string, c outputlog.Cursor) {
 	if q.Actions {
-		return a.actionsName(), outputlog.Cursor{After: q.After}
+		return a.auditLogName(), outputlog.Cursor{After: q.After}
 	}
 	return a.logName(), outputlog.Cursor{Path: q.Path, After: q.After}
 }
 
 // ReadLog calls take for each log line that matches a query.
 func (s *Running) ReadLog(ctx context.Context, q api.LogQuery, take func(api.LogLine) error) error {
-	book := s.output
+	log := s.output
 	if q.Actions {
-		book = s.actions
+		log = s.actions
 	}
 
-	book.Sync()
-	file, c := s.logOf(q)
+	log.Sync()
+	file, c := s.logCursor(q)
 	if q.New {
-		c.After = book.Newest()
+		c.After = log.Newest()
 	}
 
 	if q.Follow {
-		return book.Stream(ctx, c, take)
+		return log.Stream(ctx, c, take)
 	}
 
 	return c.Read(s.path(file), take)
@@ -39,7 +39,7 @@ func (s *Running) ReadLog(ctx context.Context, q api.LogQuery, take func(api.Log
 
 // IsBusy reports whether a process holds the lock of the deployment, such as a manager that is starting or stopping.
 func (f Record) IsBusy() bool {
-	unlock, err := lock(f.path(lockFile))
+	unlock, err := acquireLock(f.path(lockFile))
 	if err == nil {
 		unlock()
 	}
@@ -52,7 +52,7 @@ func (f Record) StoredLogs(q *api.LogQuery, take func(api.LogLine) error) error 
 		return nil
 	}
 
-	file, c := f.logOf(*q)
+	file, c := f.logCursor(*q)
 	err := c.Read(f.path(file), take)
 	q.After = c.After
 

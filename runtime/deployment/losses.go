@@ -18,7 +18,7 @@ import (
 )
 
 // writtenFileSet describes the files that the program of an image has written outside of volumes.
-type written struct {
+type writtenFileSet struct {
 	files   []string
 	moved   bool // The machine that replaces this one gets the files.
 	unknown bool // A cluster does not list the files, and an engine may fail to list them.
@@ -26,11 +26,11 @@ type written struct {
 
 // findLosses records in c.losses the steps that can lose data. It returns notes about the affected files and mounts.
 func (p *planner) findLosses(
-	ctx context.Context, c *Plan, files release.Choice, found writtenFiles,
+	ctx context.Context, c *Plan, files release.Choice, found writtenFilesCache,
 ) []planline.Line {
-	images := map[string]written{}
-	disposable := p.changesOf(files).Disposable
-	c.clearFailedJobs()
+	images := map[string]writtenFileSet{}
+	disposable := p.environmentChanges(files).Disposable
+	c.markFailedJobsHarmless()
 
 	c.losses = map[int]i18n.Text{}
 	var notes []planline.Line
@@ -43,13 +43,13 @@ func (p *planner) findLosses(
 		st, _ := c.Before.Status(step.Path)
 		if requested := c.Before.Requested[step.Path]; requested[model.DockerImageID] != "" {
 			spec := target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(requested)}
-			images[step.Path] = found.of(ctx, p.capabilities.Replacer, spec)
+			images[step.Path] = found.lookup(ctx, p.capabilities.Replacer, spec)
 		}
 
 		i := model.Find(c.Before.Instances, step.Path)
 		var left []string
 		if p.Environment != "" && slices.Contains(c.Diff.Machines, step.Path) {
-			left = c.leftBy(step.Path, platform.LeftHostPaths)
+			left = c.abandonedBy(step.Path, platform.LeftHostPaths)
 		}
 
 		switch w, isImage := images[step.Path]; {
@@ -68,12 +68,12 @@ func (p *planner) findLosses(
 		}
 	}
 
-	return slices.Concat(notes, c.writtenNotes(images), c.findMoves(disposable))
+	return slices.Concat(notes, c.writtenFileNotes(images), c.findDataMoves(disposable))
 }
 
 // findDataMoves records in c.losses the restarts after which instances may use other data than before, and returns a
 // note for each.
-func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
+func (c *Plan) findDataMoves(disposable []string) (notes []planline.Line) {
 	for _, step := range c.Diff.Steps {
 		start, _ := step.Op.(manager.StartAlone)
 		if step.Kind != plan.Restart && !start.Upgrade {
@@ -87,13 +87,13 @@ func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 
 		for below, was := range model.Walk([]*model.Instance{top}) {
 			path := model.Parent(step.Path) + below
-			is := model.Find(c.named.App.Instances, path)
+			is := model.Find(c.deployedFiles.App.Instances, path)
 			if is == nil || is.Component != was.Component || slices.Contains(disposable, was.Component) {
 				continue
 			}
 
 			before := model.EffectiveExports(c.Before.Graph, path, was, "")
-			name := movedValue(before, model.EffectiveExports(c.named.App.Graph, path, is, ""))
+			name := changedDataVariable(before, model.EffectiveExports(c.deployedFiles.App.Graph, path, is, ""))
 			if name != "" {
 				c.losses[step.Number] = i18n.Textf("with another %s it does not have its present data", name)
 				notes = append(notes,
@@ -108,7 +108,7 @@ func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 
 // changedDataVariable returns the name of a variable in manager.PlacesOfData whose value has changed, or "" if there is
 // none.
-func movedValue(before, after []model.Variable) string {
+func changedDataVariable(before, after []model.Variable) string {
 	for _, was := range before {
 		_, name := model.SplitName(was.Name)
 		changed := func(is model.Variable) bool { return is.Name == was.Name && is.Value != was.Value }
@@ -122,7 +122,7 @@ func movedValue(before, after []model.Variable) string {
 
 // environmentChanges returns the settings of the environment that apply to a plan. A rollback uses the settings of the
 // last push.
-func (p *planner) changesOf(files release.Choice) environment.Changes {
+func (p *planner) environmentChanges(files release.Choice) environment.Changes {
 	dir := files.Dir
 	if now := files.Kept.Current(); files.Back && now.Foreign {
 		dir = p.releases.Dir(now)
@@ -145,17 +145,19 @@ func isDisposable(g *model.Graph, i *model.Instance, components []string) bool {
 
 // writtenFilesCache caches the written files of each machine during one plan, because the engine compares a whole image
 // for each query.
-type writtenFiles map[target.Key]written
+type writtenFilesCache map[target.Key]writtenFileSet
 
 // lookup returns the files that the program of a machine has written. It asks replacer only once for each machine.
-func (found writtenFiles) of(ctx context.Context, replacer platform.Replacer, machine target.Spec) written {
+func (found writtenFilesCache) lookup(
+	ctx context.Context, replacer platform.Replacer, machine target.Spec,
+) writtenFileSet {
 	if replacer == nil {
-		return written{unknown: true}
+		return writtenFileSet{unknown: true}
 	}
 
 	if _, asked := found[machine.Key]; !asked {
 		files, moved, err := replacer.WrittenFiles(ctx, machine)
-		found[machine.Key] = written{files: files, moved: moved, unknown: err != nil}
+		found[machine.Key] = writtenFileSet{files: files, moved: moved, unknown: err != nil}
 	}
 
 	return found[machine.Key]
@@ -163,11 +165,11 @@ func (found writtenFiles) of(ctx context.Context, replacer platform.Replacer, ma
 
 // imageLoss describes the data that the program of an image loses when its machine is removed. It returns "" if nothing
 // is lost.
-func (c Plan) imageLoss(path string, w written) i18n.Text {
+func (c Plan) imageLoss(path string, w writtenFileSet) i18n.Text {
 	replaced := slices.Contains(c.Diff.Machines, path)
 	left := platform.LeftVolumes(c.Before.Requested[path], nil)
 	if replaced {
-		left = c.leftVolumes(path)
+		left = c.abandonedVolumes(path)
 	}
 
 	switch {
@@ -183,14 +185,16 @@ func (c Plan) imageLoss(path string, w written) i18n.Text {
 }
 
 // abandonedVolumes returns the volumes of a replaced machine that its successor does not mount.
-func (c Plan) leftVolumes(path string) []string { return c.leftBy(path, platform.LeftVolumes) }
+func (c Plan) abandonedVolumes(path string) []string {
+	return c.abandonedBy(path, platform.LeftVolumes)
+}
 
 // abandonedBy calls left with the properties of a machine and of its successor, and returns the result. It returns nil
 // if there is no successor.
-func (c Plan) leftBy(path string, left func(has, wanted map[string]string) []string) []string {
-	for m := range platform.Machines(c.named.App) {
+func (c Plan) abandonedBy(path string, left func(has, wanted map[string]string) []string) []string {
+	for m := range platform.Machines(c.deployedFiles.App) {
 		if m.Path == path {
-			wanted, _ := platform.Described(c.named.App.Graph, m, c.named.Targets)
+			wanted, _ := platform.Described(c.deployedFiles.App.Graph, m, c.deployedFiles.Targets)
 			return left(c.Before.Requested[path], wanted)
 		}
 	}
@@ -198,7 +202,7 @@ func (c Plan) leftBy(path string, left func(has, wanted map[string]string) []str
 }
 
 // writtenFileNotes returns notes about the files that the programs of replaced images have written outside of volumes.
-func (c Plan) writtenNotes(images map[string]written) (notes []planline.Line) {
+func (c Plan) writtenFileNotes(images map[string]writtenFileSet) (notes []planline.Line) {
 	wanted := wantedProperties(c)
 
 	var unknown []string

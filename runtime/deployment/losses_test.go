@@ -59,7 +59,7 @@ func TestLossesOfAnImage(t *testing.T) {
 			}},
 		}
 
-		c := Plan{named: &template.Template{App: app}}
+		c := Plan{deployedFiles: &template.Template{App: app}}
 		c.Before.Graph = app.Graph
 		c.Before.Instances = app.Instances
 		c.Before.Statuses = []manager.Status{{Path: "/vm", Machine: true, Surge: tt.surge}}
@@ -73,7 +73,7 @@ func TestLossesOfAnImage(t *testing.T) {
 		}
 
 		p := planner{capabilities: platform.Capabilities{Replacer: tt.where}}
-		p.findLosses(t.Context(), &c, release.Choice{}, writtenFiles{})
+		p.findLosses(t.Context(), &c, release.Choice{}, writtenFilesCache{})
 		if (c.losses[1] != "") != tt.loses {
 			t.Errorf("%s: the loss is %q", name, c.losses[1])
 		}
@@ -93,15 +93,15 @@ func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 		"another database": tree("", " database=tv"),
 	} {
 		c := Plan{
-			named:  &template.Template{App: &model.Application{Graph: g, Instances: next}},
-			losses: map[int]i18n.Text{},
+			deployedFiles: &template.Template{App: &model.Application{Graph: g, Instances: next}},
+			losses:        map[int]i18n.Text{},
 		}
 
 		c.Before.Graph = g
 		c.Before.Instances = tree("", "")
 		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Restart, Path: "/vm/db"}}
 
-		if notes := c.findMoves(nil); !strings.Contains(c.losses[1].String(), want) ||
+		if notes := c.findDataMoves(nil); !strings.Contains(c.losses[1].String(), want) ||
 			(want == "") != (len(notes)+len(c.losses) == 0) {
 			t.Errorf("want %q: %q, %q", want, c.losses[1], notes)
 		}

@@ -29,7 +29,7 @@ func (h Host) Lost(ctx context.Context, target map[string]string) Lost {
 	var lost Lost
 	for _, p := range h.Platforms {
 		if p.Local && (target == nil || p.Kind == h.Platforms.ForTarget(target).Kind) {
-			lost = append(lost, h.labelledOn(ctx, p, target)...)
+			lost = append(lost, h.recordsFromLabels(ctx, p, target)...)
 		}
 	}
 
@@ -42,7 +42,7 @@ func (h Host) Lost(ctx context.Context, target map[string]string) Lost {
 }
 
 // recordsFromLabels returns a record for each application that has machines on a platform.
-func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[string]string) []Record {
+func (h Host) recordsFromLabels(ctx context.Context, p platform.Platform, target map[string]string) []Record {
 	provider := p.Open(platform.Deployment{Target: target, User: h.User()})
 	defer provider.Close()
 
@@ -57,7 +57,7 @@ func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[st
 	for _, a := range found {
 		application := Application{Name: a.Name, Source: a.Source}
 		list = append(list, Record{
-			Dir:         filepath.Join(h.Root, folderOf(In(a.Source, a.Environment))),
+			Dir:         filepath.Join(h.Root, folderName(In(a.Source, a.Environment))),
 			Application: application,
 			Stored: Stored{
 				Application: application,
@@ -75,22 +75,22 @@ func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[st
 }
 
 // Find is like Host.Find, but searches the lost applications.
-func (l Lost) Find(what string) (Record, bool) {
-	f, err := findIn(slices.Clone(l), what)
+func (l Lost) Find(reference string) (Record, bool) {
+	f, err := findRecord(slices.Clone(l), reference)
 	return f, err == nil
 }
 
 // Of returns the lost applications that a reference may denote. A reference without an environment matches all
 // environments, and an empty reference matches everything.
-func (l Lost) Of(what string) Lost {
-	dir, environment := SplitReference(what)
-	source, _ := absolute(dir) // The reference may be a name instead of a folder.
+func (l Lost) Of(reference string) Lost {
+	dir, environment := SplitReference(reference)
+	source, _ := absoluteDir(dir) // The reference may be a name instead of a folder.
 
 	return slices.DeleteFunc(slices.Clone(l), func(f Record) bool {
 		sameApplication := f.Source == source || f.Name == dir || f.Domain == dir
 		sameEnvironment := environment == "" || f.Environment == environment
 
-		return what != "" && (!sameApplication || !sameEnvironment)
+		return reference != "" && (!sameApplication || !sameEnvironment)
 	})
 }
 
@@ -141,7 +141,7 @@ func (h Handle) removeBrokerContainers(ctx context.Context) error {
 
 // checkNotLost returns an error if a new deployment would get the same label as machines whose state is lost. It would
 // mistake them for its own leftovers and remove them.
-func (o Options) refuseLost(ctx context.Context, name, source string) error {
+func (o Options) checkNotLost(ctx context.Context, name, source string) error {
 	host := o.Host()
 	if _, err := host.FindFolder(source, o.Environment); err == nil {
 		return nil
@@ -162,7 +162,7 @@ func (h Handle) hasMachines(ctx context.Context) bool {
 	defer provider.Close()
 
 	// The removal reports a platform that cannot be queried.
-	found, _ := h.existing(ctx, provider)
+	found, _ := h.listOwnMachines(ctx, provider)
 	return len(found) > 0
 }
 

@@ -22,7 +22,7 @@ const (
 	// idleTimeout is how long a manager without a deployment waits for another program to connect.
 	idleTimeout = 10 * time.Second
 	// checkInterval is how often the manager checks its connection to the broker, and whether it is still needed.
-	checkEvery = 500 * time.Millisecond
+	checkInterval = 500 * time.Millisecond
 )
 
 // Manage keeps the deployment running until another program requests its removal, ctx is canceled, or it is idle, which
@@ -35,19 +35,19 @@ func (s *Running) Manage(ctx context.Context) error {
 	defer cancel()
 
 	if s.Current().Environment != "" {
-		work.Go(func() { s.keepLabels(within) })
+		work.Go(func() { s.runRelabelLoop(within) })
 		work.Go(func() { s.releaseAddresses(within) })
 		work.Go(func() { s.runScheduledBackups(within) })
 	}
 
 	work.Go(func() { s.watchWriters(within) })
-	tick := time.NewTicker(checkEvery)
+	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 
-	used := time.Now()
+	lastUsed := time.Now()
 	outage := brokerOutage{}
 	expiry := expiryWatch{notices: expiryNotices{}}
-	expiry.removes = s.Current().removesExpired()
+	expiry.removesExpired = s.Current().removesExpired()
 	folderIsLost := s.Current().watchFolder()
 
 	down := func() error {
@@ -58,10 +58,10 @@ func (s *Running) Manage(ctx context.Context) error {
 
 	for {
 		select {
-		case <-s.ends:
+		case <-s.downRequested:
 			return down()
 
-		case <-s.leaves:
+		case <-s.leaveRequested:
 			return s.Leave(context.WithoutCancel(ctx))
 
 		case <-ctx.Done():
@@ -82,23 +82,23 @@ func (s *Running) Manage(ctx context.Context) error {
 
 			s.listener.Restore()
 
-			if news := outage.news(s.manager.Bus().State()); news != "" {
-				s.progress(news)
+			if news := outage.update(s.manager.Bus().State()); news != "" {
+				s.reportProgress(news)
 			}
 
-			if expiry.check(ctx, s, now) {
+			if expiry.enforce(ctx, s, now) {
 				return down()
 			}
 
-			there, deployed := s.deployed()
+			exists, deployed := s.deploymentState()
 			if s.listener.Connected() || deployed {
-				used = now
+				lastUsed = now
 			}
 
-			if now.Sub(used) < idleTimeout {
+			if now.Sub(lastUsed) < idleTimeout {
 				continue
 			}
-			if there {
+			if exists {
 				return s.Leave(context.WithoutCancel(ctx))
 			}
 
@@ -108,19 +108,19 @@ func (s *Running) Manage(ctx context.Context) error {
 }
 
 // deploymentState reports whether the manager has any application, and whether any instance is deployed.
-func (s *Running) deployed() (there, deployed bool) {
+func (s *Running) deploymentState() (exists, deployed bool) {
 	for _, a := range s.Current().Applications() {
 		app, known := s.manager.App(a.Name)
-		there = there || known
+		exists = exists || known
 		deployed = deployed || (known && !app.All(lifecycle.NotDeployed))
 	}
-	return there, deployed
+	return exists, deployed
 }
 
 // reportProgress tells users about a slow step. It calls Options.Progress while the deployment opens, and publishes an
 // event afterwards.
-func (s *Running) progress(text i18n.Text) {
-	if s.opened.Load() {
+func (s *Running) reportProgress(text i18n.Text) {
+	if s.isOpen.Load() {
 		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})
 	} else if s.onProgress != nil {
 		s.onProgress(text)
@@ -132,13 +132,13 @@ type brokerOutage map[string]bool
 
 // update records a state of the connection, and returns the message for users, or "" if there is nothing new. Attempts
 // to connect keep failing for the same few reasons, so each reason is reported only once.
-func (o brokerOutage) news(st bus.State) i18n.Text {
+func (o brokerOutage) update(st bus.State) i18n.Text {
 	trouble := cmp.Or(st.Blocked, st.Reason)
 	if st.Status == bus.Ready {
 		trouble = st.Blocked
 	}
 
-	trouble = ownEnd.ReplaceAllString(trouble, "")
+	trouble = localAddressPattern.ReplaceAllString(trouble, "")
 	switch {
 	case trouble == "" && st.Status == bus.Ready && len(o) > 0:
 		clear(o)
@@ -152,13 +152,13 @@ func (o brokerOutage) news(st bus.State) i18n.Text {
 }
 
 // localAddressPattern matches the local address in a connection error, whose port changes with each attempt.
-var ownEnd = regexp.MustCompile(`\S+:\d+->`)
+var localAddressPattern = regexp.MustCompile(`\S+:\d+->`)
 
 // ManagerLog opens the log file for the background manager of the application in a folder. The file is removed with the
 // deployment.
 func ManagerLog(root, domain, dir string) (*os.File, error) {
 	dir, environment := SplitReference(dir)
-	source, err := absolute(dir)
+	source, err := absoluteDir(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +193,7 @@ func (noListener) Restore()        {}
 func (noListener) Close()          {}
 
 // RequestLeave makes Manage stop the manager. Machines keep running.
-func (s *Running) RequestLeave() { s.leaving.Do(func() { close(s.leaves) }) }
+func (s *Running) RequestLeave() { s.leaveOnce.Do(func() { close(s.leaveRequested) }) }
 
 // closeListener cancels running updates and terminates all responses to clients.
 func (s *Running) closeListener() {

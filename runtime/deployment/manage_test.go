@@ -26,7 +26,7 @@ func TestUpTellsOutagesBriefly(t *testing.T) {
 		{Status: bus.Ready, Blocked: "low on memory"},
 		{Status: bus.Ready},
 	} {
-		if news := outage.news(st); news != "" {
+		if news := outage.update(st); news != "" {
 			told = append(told, news.String())
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // optionally names a deployment that the application has yet to join. The error says why no manager answers.
 func (h Host) FindManager(ctx context.Context, domain, dir string) (Handle, api.Status, error) {
 	dir, environment := SplitReference(dir)
-	source, err := absolute(dir)
+	source, err := absoluteDir(dir)
 	if err != nil {
 		return Handle{}, api.Status{}, err
 	}
@@ -29,12 +29,12 @@ func (h Host) FindManager(ctx context.Context, domain, dir string) (Handle, api.
 		return Handle{}, api.Status{}, err
 	}
 
-	f, err := h.read(folder)
+	f, err := h.readHandle(folder)
 	if err != nil {
 		return Handle{}, api.Status{}, err
 	}
 
-	f.Record = f.chosen(source)
+	f.Record = f.selectSource(source)
 	st, err := f.Manager().Status(ctx)
 	return f, st, err
 }
@@ -48,7 +48,7 @@ func (h Handle) Manager() *client.Client {
 
 // sendRequest sends a request to the control socket of the manager. For an environment, it first offers the user's SSH
 // agent to the manager.
-func (f Record) send(ctx context.Context, r client.Request, take client.Take) error {
+func (f Record) sendRequest(ctx context.Context, r client.Request, take client.Take) error {
 	if f.Environment != "" {
 		platform.OfferSSHAgent(f.Dir)
 	}
@@ -59,7 +59,7 @@ func (f Record) send(ctx context.Context, r client.Request, take client.Take) er
 	}
 
 	if at == "" {
-		at = f.sharedSocket()
+		at = f.legacySocket()
 		if !f.answersAt(ctx, at) {
 			return i18n.Errorf("%s: %w", r, api.ErrNoManager)
 		}
@@ -73,7 +73,7 @@ func (f Record) send(ctx context.Context, r client.Request, take client.Take) er
 	}
 
 	if errors.Is(err, api.ErrUnresponsive) {
-		return f.unresponsive()
+		return f.unresponsiveError()
 	}
 
 	return err
@@ -85,7 +85,7 @@ func (f Record) Ping(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return client.Ping(ctx, cmp.Or(at, f.sharedSocket()))
+	return client.Ping(ctx, cmp.Or(at, f.legacySocket()))
 }
 
 // WaitExit waits until the manager has exited, and reports whether it removed the application.
@@ -103,13 +103,13 @@ func (f Record) WaitExit(ctx context.Context) (removed bool, err error) {
 // Other readers, and a manager that is starting or stopping, hold the lock without answering. In that case, AskOrRead
 // tries both again.
 func (h Handle) AskOrRead(ctx context.Context, ask func(*client.Client) error, read func() error) error {
-	return whileHeld(ctx, func() error {
+	return retryWhileLocked(ctx, func() error {
 		err := ask(h.Manager())
 		if !errors.Is(err, api.ErrNoManager) {
 			return err
 		}
 
-		unlock, err := lock(h.path(lockFile))
+		unlock, err := acquireLock(h.path(lockFile))
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return i18n.Errorf("read the deployment of %s: %w (%w)", h.Source, api.ErrNoDeployment, fs.ErrNotExist)
@@ -129,7 +129,7 @@ func (h Handle) AskOrRead(ctx context.Context, ask func(*client.Client) error, r
 
 // NotRunning returns api.ErrNoManager with a message that tells the user how to start the manager.
 func (f Record) NotRunning() error {
-	if err := f.superseded(); err != nil {
+	if err := f.checkNotSuperseded(); err != nil {
 		return api.ErrNoManager.Errorf("%w", err)
 	}
 
@@ -168,7 +168,7 @@ func checkNotDamaged(name string, app api.App) error {
 }
 
 // unresponsiveError returns the error for a process that holds the lock of the deployment but does not answer.
-func (f Record) unresponsive() error {
+func (f Record) unresponsiveError() error {
 	return i18n.Errorf("the manager of %s (process %s) %w; if it is suspended, continue it with kill -CONT %[2]s; "+
 		"otherwise end it with kill -9 %[2]s: the machines keep running, and %[4]s starts another one",
 		cmp.Or(f.Name, f.Dir), filelock.Holder(f.path(lockFile)), api.ErrUnresponsive, f.startCommand())
@@ -194,11 +194,11 @@ func (f Record) Vanished(ctx context.Context, err error) bool {
 // IsRemoved reports whether the application has left the deployment, or the deployment was removed or replaced.
 func (f Record) IsRemoved() bool {
 	now, err := readFolder(f.Dir)
-	return errors.Is(err, fs.ErrNotExist) || (err == nil && (!now.has(f.Source) || !now.Created.Equal(f.Created)))
+	return errors.Is(err, fs.ErrNotExist) || (err == nil && (!now.hasSource(f.Source) || !now.Created.Equal(f.Created)))
 }
 
 // hasManager reports whether a process manages the deployment in this folder.
-func (f Record) answers(ctx context.Context) bool {
+func (f Record) hasManager(ctx context.Context) bool {
 	known, err := readFolder(f.Dir)
 	if err != nil {
 		return false
@@ -211,7 +211,7 @@ func (f Record) answers(ctx context.Context) bool {
 // retryWhileLocked calls try again as long as it returns api.ErrHeld, which means that another program holds the lock.
 // It gives up after exitTimeout, which leaves time for a broker to start, or earlier if the caller chose a timeout
 // below the default.
-func whileHeld(ctx context.Context, try func() error) error {
+func retryWhileLocked(ctx context.Context, try func() error) error {
 	limit := time.NewTimer(exitTimeout)
 	if timeout := api.Timeout(ctx); timeout > 0 && timeout < api.DefaultTimeout {
 		limit.Reset(timeout)

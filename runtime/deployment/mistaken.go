@@ -23,11 +23,11 @@ const removalsFile = "removals"
 
 // findToRemove finds a deployment for Down, and repairs its record if that is damaged. It returns api.ErrMistaken
 // instead of api.ErrNoDeployment if the user probably means another deployment.
-func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.Text)) (Handle, error) {
-	f, err := h.Find(what)
+func (h Host) findToRemove(ctx context.Context, reference string, progress func(i18n.Text)) (Handle, error) {
+	f, err := h.Find(reference)
 	if d, ok := errors.AsType[*Damaged](err); ok {
-		if f, err = d.repair(ctx, h, what, progress); err == nil && d.spare != nil {
-			return h.Find(what) // The deployment may have several applications.
+		if f, err = d.repair(ctx, h, reference, progress); err == nil && d.recordCopy != nil {
+			return h.Find(reference) // The deployment may have several applications.
 		}
 	}
 
@@ -37,7 +37,7 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 
 	list, _ := h.List() // The error of Find names the damaged deployments.
 	var advice []i18n.Text
-	for _, other := range mistakenFor(h.Root, what, list) {
+	for _, other := range similarDeployments(h.Root, reference, list) {
 		where := i18n.Raw(other.Source)
 		if isMissing(other.Source) {
 			where = i18n.Textf("%s, which does not exist any more", where)
@@ -47,7 +47,7 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 	}
 
 	if advice != nil {
-		err = i18n.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, what, i18n.Join("\n", advice...))
+		err = i18n.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, reference, i18n.Join("\n", advice...))
 	}
 
 	return f, err
@@ -55,18 +55,18 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 
 // similarDeployments returns the deployments that a user may mean by a reference that is not deployed. It filters list
 // in place.
-func mistakenFor(root, what string, list []Record) []Record {
-	dir, environment := SplitReference(what)
-	source, _ := absolute(dir) // The reference may be a name instead of a folder.
+func similarDeployments(root, reference string, list []Record) []Record {
+	dir, environment := SplitReference(reference)
+	source, _ := absoluteDir(dir) // The reference may be a name instead of a folder.
 
 	text, _ := os.ReadFile(filepath.Join(root, removalsFile)) // The file may not exist.
 	removals := strings.Split(string(text), "\n")
-	again := slices.Contains(removals, In(source, environment)) || slices.Contains(removals, what)
+	again := slices.Contains(removals, In(source, environment)) || slices.Contains(removals, reference)
 	name := applicationName(source)
 	return slices.DeleteFunc(list, func(f Record) bool {
 		switch moved := isMissing(f.Source); {
 		case f.Environment != environment:
-			return again || (f.Source != source && f.Name != dir) || !mayMean(environment, f)
+			return again || (f.Source != source && f.Name != dir) || !mayMeanEnvironment(environment, f)
 		case name != "": // The folder was renamed, or is a copy.
 			return f.Name != name || (again && !moved)
 		case again:
@@ -81,7 +81,7 @@ func mistakenFor(root, what string, list []Record) []Record {
 
 // mayMeanEnvironment reports whether a user who gave an environment name may mean the environment of f, because the
 // name is omitted or misspelt.
-func mayMean(name string, f Record) bool {
+func mayMeanEnvironment(name string, f Record) bool {
 	similar := len(near.Names(name, []string{f.Environment})) > 0
 	return name == "" || (similar && !slices.Contains(environment.List(f.Source), name))
 }
@@ -132,7 +132,7 @@ func isMissing(path string) bool {
 }
 
 // recordRemoval adds an application to removalsFile. If no deployment is left, it removes that file.
-func noteRemoval(root string, f Record) {
+func recordRemoval(root string, f Record) {
 	file := filepath.Join(root, removalsFile)
 
 	// Errors are ignored, because without the entry a second down only asks whether another deployment is meant.

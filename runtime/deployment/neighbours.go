@@ -11,7 +11,7 @@ import (
 // addNeighbourNotes adds a note to a first plan that names the applications already running in the environment, because
 // a changed name in the descriptor would deploy everything a second time. It also sets c.joins. others are the
 // deployments of this host.
-func (p *planner) nameNeighbours(c *Plan, others []Record) {
+func (p *planner) addNeighbourNotes(c *Plan, others []Record) {
 	var apart []string // applications with their own managers, as is usual on one server
 	copies := filepath.Dir(p.Source)
 	for _, other := range others {

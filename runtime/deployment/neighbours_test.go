@@ -16,7 +16,7 @@ func TestASecondApplicationOnAServerIsOnlyNamed(t *testing.T) {
 	blog := record("blog", "/copies/prod/")
 	c := Plan{}
 	p := planner{Handle: Handle{Record: blog}, source: blog.Source}
-	p.nameNeighbours(&c, []Record{blog, record("shop", "/copies/prod/"), record("wiki", "/home/ada/")})
+	p.addNeighbourNotes(&c, []Record{blog, record("shop", "/copies/prod/"), record("wiki", "/home/ada/")})
 	if c.joins != nil || len(c.Notes) != 1 || !strings.Contains(c.Notes[0].Text.String(), "blog beside shop, with") {
 		t.Errorf("it joins %q, with the notes %v", c.joins, c.Notes)
 	}

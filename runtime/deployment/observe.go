@@ -13,8 +13,8 @@ import (
 
 // MachineFacts returns what the platform knows about the machines of the application, by path.
 func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
-	facts := factsOf(ctx, s.capabilities.Observer, s.Name, statuses)
-	for path, outlook := range s.outlooks(s.Present()) {
+	facts := observeMachines(ctx, s.capabilities.Observer, s.Name, statuses)
+	for path, outlook := range s.machineOutlooks(s.Present()) {
 		if facts == nil {
 			facts = map[string]api.MachineFacts{}
 		}
@@ -55,7 +55,7 @@ func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, ta
 func (h Handle) readFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
 	provider := h.openProvider(nil)
 	defer provider.Close()
-	return factsOf(ctx, platform.CapabilitiesOf(provider).Observer, h.Name, statuses)
+	return observeMachines(ctx, platform.CapabilitiesOf(provider).Observer, h.Name, statuses)
 }
 
 // readAgentLog is like Running.FollowAgentLog, but works outside of the manager.
@@ -68,7 +68,7 @@ func (h Handle) readAgentLog(ctx context.Context, machine manager.Status, take f
 }
 
 // observeMachines returns the facts that observer has about the machines in all, by path. observer may be nil.
-func factsOf(
+func observeMachines(
 	ctx context.Context, observer platform.Observer, app string, all []manager.Status,
 ) map[string]api.MachineFacts {
 	if observer == nil {

@@ -36,7 +36,7 @@ func (h Handle) Data() offsite.Data {
 		Target:      h.Target,
 		Store:       offsite.Store(filepath.Join(filepath.Dir(h.parentDir()), "data", storeName)),
 		KeptDir:     filepath.Join(h.MachinesDir(), "kept"), // Package docker uses the same folder, see keptFile.
-		Secret:      h.machineSecrets(platform.OwnSecret),
+		Secret:      h.machineSecretReader(platform.OwnSecret),
 		OpenHandler: func() (target.BackupHandler, func()) {
 			provider := h.openProvider(nil)
 			return platform.CapabilitiesOf(provider).BackupHandler, provider.Close
@@ -68,8 +68,8 @@ func (p *planner) planServerData(ctx context.Context, c *Plan) {
 	}
 
 	change := offsite.Change{IsFirst: c.New, IsEmpty: c.Empty(), HasNewTargets: p.retargeted}
-	for m := range platform.Machines(c.named.App) {
-		properties, _ := platform.Described(c.named.App.Graph, m, c.named.Targets)
+	for m := range platform.Machines(c.deployedFiles.App) {
+		properties, _ := platform.Described(c.deployedFiles.App.Graph, m, c.deployedFiles.Targets)
 		change.Volumes = appendNew(change.Volumes, offsite.NamedVolumes(m.Path, properties))
 		change.HostPaths = appendNew(change.HostPaths, platform.LeftHostPaths(properties, nil))
 	}
@@ -109,13 +109,13 @@ func (s *Running) guardData(handler target.Handler) target.Handler {
 	return offsite.Guard{
 		Handler: handler,
 		Volumes: volumes,
-		DataOf:  func(app string) offsite.Data { return s.about(app).Current().Data() },
+		DataOf:  func(app string) offsite.Data { return s.forEvent(app).Current().Data() },
 	}
 }
 
 // withRestoredFiles moves restored files into the deployment, then calls begin, which returns the number of a release.
 // If the deployment stays empty, the files are set aside again.
-func (s *Running) withRestored(begin func() (int, error)) (number int, err error) {
+func (s *Running) withRestoredFiles(begin func() (int, error)) (number int, err error) {
 	data := s.Current().Data()
 	if !data.HasRestoredAside() {
 		return begin()
@@ -127,7 +127,7 @@ func (s *Running) withRestored(begin func() (int, error)) (number int, err error
 	}
 
 	hasBegun := err == nil && number != 0
-	if hasApplication, _ := s.deployed(); !hasApplication && !hasBegun {
+	if hasApplication, _ := s.deploymentState(); !hasApplication && !hasBegun {
 		err = errors.Join(err, data.SetRestoredAside())
 	}
 
@@ -155,7 +155,7 @@ func (s *Running) backupScheduler() offsite.Scheduler {
 // runScheduledBackups makes the scheduled backups until ctx is canceled, the application is removed, or the manager
 // stops.
 func (s *Running) runScheduledBackups(ctx context.Context) {
-	ctx, cancel := s.untilEnd(ctx)
+	ctx, cancel := s.cancelOnShutdown(ctx)
 	defer cancel()
 
 	s.backupScheduler().Run(ctx)
@@ -163,7 +163,7 @@ func (s *Running) runScheduledBackups(ctx context.Context) {
 
 // BackUpData makes a backup of the data and of the manager at the request of a user.
 func (s *Running) BackUpData(ctx context.Context, progress func(i18n.Text)) error {
-	ctx, cancel := s.untilEnd(ctx)
+	ctx, cancel := s.cancelOnShutdown(ctx)
 	defer cancel()
 
 	return s.backupScheduler().BackUpNow(ctx, progress)
@@ -236,7 +236,7 @@ func (d dataRestore) RestoreManager(ctx context.Context, stage target.Stage, man
 		return err
 	}
 
-	r := restoration{manifest: manifest, o: RestoreOptions{
+	r := restoration{manifest: manifest, options: RestoreOptions{
 		Source:          f.Source,
 		Environment:     f.Environment,
 		WithoutMachines: true,
@@ -246,14 +246,14 @@ func (d dataRestore) RestoreManager(ctx context.Context, stage target.Stage, man
 	}}
 
 	if d.exists {
-		if err := r.addSecrets(); err != nil {
+		if err := r.addSharedSecrets(); err != nil {
 			return err
 		}
-		err = r.addMissing(f.Secrets().Own, manifest.Applications[f.Name].Secrets)
+		err = r.addMissingSecrets(f.Secrets().Own, manifest.Applications[f.Name].Secrets)
 	} else {
 		err = offsite.ReadFile(ctx, stage, offsite.ManagerFile, func(archive io.Reader) (err error) {
-			_, r.notes, err = f.OnHost().Restore(ctx, archive, r.o)
-			r.note("the tokens in the backup work again, also those that were removed after it")
+			_, r.notes, err = f.OnHost().Restore(ctx, archive, r.options)
+			r.addNote("the tokens in the backup work again, also those that were removed after it")
 			return err
 		})
 	}

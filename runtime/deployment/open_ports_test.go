@@ -16,27 +16,31 @@ func TestOpenPortsOfAHost(t *testing.T) {
 	web := []model.PublishedPort{{Machine: 80}}
 	db := []model.PublishedPort{{Machine: 5432}}
 	for _, c := range []struct {
-		host     openHost
+		host     hostExposure
 		want     string
 		warnings int
 	}{
-		{openHost{id: "a", exported: private}, "open on a, only at 10.0.0.5: port 5432 of /db", 0},
-		{openHost{id: "a", exported: "a.test"}, "all addresses of a: port 80 of /lb, port 5432 of /db", 0},
-		{openHost{id: "a:2", exported: public, alone: true, wanted: web}, `embedded.address.a\:2 = 127.0.0.1`, 1},
-		{openHost{id: public, exported: private, reached: private, wanted: web}, "of a private network", 1},
+		{hostExposure{id: "a", exported: private}, "open on a, only at 10.0.0.5: port 5432 of /db", 0},
+		{hostExposure{id: "a", exported: "a.test"}, "all addresses of a: port 80 of /lb, port 5432 of /db", 0},
 		{
-			openHost{id: public, exported: private, reached: public, wanted: web},
+			hostExposure{id: "a:2", exported: public, isOnlyMachine: true, wanted: web},
+			`embedded.address.a\:2 = 127.0.0.1`,
+			1,
+		},
+		{hostExposure{id: public, exported: private, reached: private, wanted: web}, "of a private network", 1},
+		{
+			hostExposure{id: public, exported: private, reached: public, wanted: web},
 			"published on " + public + ": port 80",
 			0,
 		},
-		{openHost{id: "a", exported: private, reached: public}, "a firewall closes them: port 80 of /lb", 1},
-		{openHost{id: "a", exported: private, wanted: db}, "published, but only open at 10.0.0.5", 1},
-		{openHost{id: "a", exported: private, wanted: db, published: db}, "published on a: port 5432", 0},
-		{openHost{id: "a", exported: private, previous: public}, "restart to move from 203.0.113.5 to 10.0.0.5", 1},
-		{openHost{id: "a", previous: private, oldAgent: true}, "all addresses of a: port 80 of /lb, port 5432", 0},
-		{openHost{id: "a", exported: "a.test", previous: private}, "from 10.0.0.5 to a.test: port 5432", 1},
+		{hostExposure{id: "a", exported: private, reached: public}, "a firewall closes them: port 80 of /lb", 1},
+		{hostExposure{id: "a", exported: private, wanted: db}, "published, but only open at 10.0.0.5", 1},
+		{hostExposure{id: "a", exported: private, wanted: db, published: db}, "published on a: port 5432", 0},
+		{hostExposure{id: "a", exported: private, previous: public}, "restart to move from 203.0.113.5 to 10.0.0.5", 1},
+		{hostExposure{id: "a", previous: private, oldAgent: true}, "all addresses of a: port 80 of /lb, port 5432", 0},
+		{hostExposure{id: "a", exported: "a.test", previous: private}, "from 10.0.0.5 to a.test: port 5432", 1},
 	} {
-		c.host.listeners = []listener{{"/lb", 80, false}, {"/db", 5432, true}}
+		c.host.listeners = []listeningPort{{"/lb", 80, false}, {"/db", 5432, true}}
 		var said strings.Builder
 		for _, l := range c.host.notes() {
 			fmt.Fprintln(&said, l.String())

@@ -24,7 +24,7 @@ type Orphan struct {
 }
 
 // newOrphan returns an Orphan whose remove function is not set yet.
-func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan {
+func (f Record) newOrphan(kind, id string, key target.Key, o target.Origin) Orphan {
 	return Orphan{key: key, Orphan: api.Orphan{
 		Kind:       kind,
 		Path:       key.Scope,
@@ -38,7 +38,7 @@ func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan 
 
 // isOrphanCandidate reports whether a resource with these labels belongs to this application in this environment.
 // Resources of the other deployments on this host are excluded, because those deployments track them.
-func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool {
+func (f Record) isOrphanCandidate(others []Record, key target.Key, o target.Origin) bool {
 	if key.App != f.Name || key.Domain == f.Domain {
 		return key.App == f.Name
 	}
@@ -47,7 +47,7 @@ func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool 
 }
 
 // incompleteError returns api.ErrIncomplete with the hosts that could not be queried, or nil if there are none.
-func incomplete(silent target.Unanswered) error {
+func incompleteError(silent target.Unanswered) error {
 	if len(silent) == 0 {
 		return nil
 	}
@@ -65,7 +65,7 @@ func incomplete(silent target.Unanswered) error {
 // for the environment. If some hosts do not answer, it returns the other results together with api.ErrIncomplete.
 func Orphans(ctx context.Context, view View) ([]Orphan, error) {
 	f := view.Current()
-	if err := f.elsewhere(); err != nil {
+	if err := f.checkManagedHere(); err != nil {
 		return nil, err
 	}
 
@@ -75,10 +75,10 @@ func Orphans(ctx context.Context, view View) ([]Orphan, error) {
 		domain = ""
 	}
 
-	here := f.openProvider(nil)
-	defer here.Close()
+	provider := f.openProvider(nil)
+	defer provider.Close()
 
-	machines, err := f.labelled(ctx, here, domain)
+	machines, err := f.listMachines(ctx, provider, domain)
 	var silent target.Unanswered
 	if err != nil && !errors.As(err, &silent) {
 		return nil, err
@@ -86,15 +86,15 @@ func Orphans(ctx context.Context, view View) ([]Orphan, error) {
 
 	var list []Orphan
 	for _, m := range machines {
-		if !f.concerns(others, m.Key, m.Origin) {
+		if !f.isOrphanCandidate(others, m.Key, m.Origin) {
 			continue
 		}
-		o := f.orphan("machine", m.ID, m.Key, m.Origin)
+		o := f.newOrphan("machine", m.ID, m.Key, m.Origin)
 		o.remove = func(ctx context.Context) error { return removeMachine(ctx, view, m) }
 		list = append(list, o)
 	}
 
-	left, err := f.leftovers(ctx, here, domain, others)
+	left, err := f.findLeftovers(ctx, provider, domain, others)
 	if err != nil {
 		return nil, err
 	}
@@ -112,21 +112,21 @@ func Orphans(ctx context.Context, view View) ([]Orphan, error) {
 	return slices.DeleteFunc(list, func(o Orphan) bool {
 		expired := o.Kind == "machine" && o.Expired(now) && !protected
 		return o.key.Domain == f.Domain && o.isKnown(app.Statuses) && !expired
-	}), incomplete(silent)
+	}), incompleteError(silent)
 }
 
 // findLeftovers returns the resources of the application that belong to no machine.
-func (h Handle) leftovers(
-	ctx context.Context, here platform.Provider, domain string, others []Record,
+func (h Handle) findLeftovers(
+	ctx context.Context, provider platform.Provider, domain string, others []Record,
 ) ([]Orphan, error) {
-	cleaner := platform.CapabilitiesOf(here).Cleaner
+	cleaner := platform.CapabilitiesOf(provider).Cleaner
 	if cleaner == nil {
 		return nil, nil
 	}
 
 	var list []Orphan
-	for _, p := range here.Targets() {
-		p, err := h.resolve(p)
+	for _, p := range provider.Targets() {
+		p, err := h.resolveSecrets(p)
 		if err != nil {
 			return nil, err
 		}
@@ -139,18 +139,18 @@ func (h Handle) leftovers(
 		for _, l := range left {
 			// Two targets may share an account.
 			twice := slices.ContainsFunc(list, func(o Orphan) bool { return o.Kind == l.Kind && o.ID == l.ID })
-			if twice || !h.concerns(others, l.Key, l.Origin) {
+			if twice || !h.isOrphanCandidate(others, l.Key, l.Origin) {
 				continue
 			}
 
-			o := h.orphan(l.Kind, l.ID, l.Key, l.Origin)
+			o := h.newOrphan(l.Kind, l.ID, l.Key, l.Origin)
 			o.Created = l.Created
 			o.Kept = l.Kept
 
 			o.remove = func(ctx context.Context) error {
-				here := h.openProvider(nil)
-				defer here.Close()
-				return platform.RemoveLeftover(ctx, platform.CapabilitiesOf(here).Cleaner, p, l)
+				provider := h.openProvider(nil)
+				defer provider.Close()
+				return platform.RemoveLeftover(ctx, platform.CapabilitiesOf(provider).Cleaner, p, l)
 			}
 
 			list = append(list, o)
@@ -166,24 +166,24 @@ func removeMachine(ctx context.Context, view View, m platform.Machine) error {
 	h := view.Current()
 
 	app, err := view.App(ctx)
-	if err == nil && m.Key.Domain == h.Domain && h.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
+	if err == nil && m.Key.Domain == h.Domain && h.newOrphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
 		err := h.Manager().Operate(ctx, manager.UndeployAll{Path: m.Key.Scope})
 		if !errors.Is(err, api.ErrNoManager) {
 			return err
 		}
 	}
 
-	here := h.openProvider(nil)
-	defer here.Close()
+	provider := h.openProvider(nil)
+	defer provider.Close()
 
-	_, err = target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})
+	_, err = target.Converge(ctx, provider.Handler(), m.Spec(), target.Gone, target.Options{})
 	return err
 }
 
 // isKnown reports whether the orphan is a machine that the manager knows, or a resource that a machine being created
 // may be using.
-func (o Orphan) isKnown(now []manager.Status) bool {
-	return slices.ContainsFunc(now, func(st manager.Status) bool {
+func (o Orphan) isKnown(statuses []manager.Status) bool {
+	return slices.ContainsFunc(statuses, func(st manager.Status) bool {
 		switch at := st.Path == o.key.Scope; {
 		case !st.Machine || st.State == lifecycle.NotDeployed:
 			return false

@@ -14,7 +14,7 @@ func TestOneServerIsNoOrphan(t *testing.T) {
 
 	origin := target.Origin{Environment: "prod"}
 	lost := target.Key{Domain: readableName("server_shop"), App: "shop"}
-	if f.concerns(nil, target.ServerKey("shop", "prod"), origin) || !f.concerns(nil, lost, origin) {
+	if f.isOrphanCandidate(nil, target.ServerKey("shop", "prod"), origin) || !f.isOrphanCandidate(nil, lost, origin) {
 		t.Error("the server is not told from the machine of a lost manager")
 	}
 }

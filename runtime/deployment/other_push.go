@@ -15,11 +15,11 @@ import (
 
 // pushStallTimeout is how long a push waits for a rollout that makes no progress. After that, the push takes over,
 // because it may bring the fix for whatever hangs.
-const pushPatience = time.Minute
+const pushStallTimeout = time.Minute
 
 // pushHandoverDelay is the pause between two pushes, during which the first push reports its result or begins its
 // rollback.
-const pushHandover = 5 * time.Second
+const pushHandoverDelay = 5 * time.Second
 
 // isPushing reports whether a rollout is changing a deployed application without waiting for a user: it is not paused,
 // stalled or at a gate.
@@ -32,7 +32,7 @@ func isPushing(app api.App) bool {
 
 // isRolloutActive reports whether a rollout is running a job, such as a migration, or has recently changed the state of
 // an instance.
-func isActive(app api.App, now time.Time) bool {
+func isRolloutActive(app api.App, now time.Time) bool {
 	last := app.Rollout.Began
 
 	for _, st := range app.Statuses {
@@ -44,17 +44,19 @@ func isActive(app api.App, now time.Time) bool {
 		}
 	}
 
-	return now.Sub(last) < pushPatience
+	return now.Sub(last) < pushStallTimeout
 }
 
 // conflictsWithOtherPush reports whether a plan brings other files to an environment during a rollout. A rollback does
 // not count, because it is meant to end that rollout. In a lab, the latest save wins immediately.
-func (c Plan) meetsOtherPush() bool {
+func (c Plan) conflictsWithOtherPush() bool {
 	return c.environment != "" && !c.release.Back && !c.release.Same && isPushing(c.Before)
 }
 
 // WaitsForOtherPush reports whether the plan must not be applied before Running.AwaitOtherPush has returned.
-func (c Plan) WaitsForOtherPush() bool { return c.meetsOtherPush() && isActive(c.Before, time.Now()) }
+func (c Plan) WaitsForOtherPush() bool {
+	return c.conflictsWithOtherPush() && isRolloutActive(c.Before, time.Now())
+}
 
 // OtherPush describes the current release, including who applied it and when.
 func (c Plan) OtherPush() i18n.Text {
@@ -76,7 +78,7 @@ func (c Plan) rolloutNotes() (notes []planline.Line) {
 		}
 	}
 
-	if c.meetsOtherPush() {
+	if c.conflictsWithOtherPush() {
 		notes = append(notes, planline.Warningf("another push has made no progress for a minute: %s", c.OtherPush()))
 	}
 	if note := c.release.RolloutNote(c.Before.Rollout, c.Empty()); note.Text != "" {
@@ -88,14 +90,14 @@ func (c Plan) rolloutNotes() (notes []planline.Line) {
 
 // AwaitOtherPush waits until the current rollout has ended, has stopped at a gate, or makes no more progress.
 func (s *Running) AwaitOtherPush(ctx context.Context) error {
-	ctx, cancel := s.untilEnd(ctx)
+	ctx, cancel := s.cancelOnShutdown(ctx)
 	defer cancel()
 
-	isOver := func(app api.App) bool { return !isPushing(app) || !isActive(app, time.Now()) }
+	isOver := func(app api.App) bool { return !isPushing(app) || !isRolloutActive(app, time.Now()) }
 
 	for {
 		// Time passes without an event, so the condition is also tested at intervals.
-		interval, stop := context.WithTimeout(ctx, pollEvery)
+		interval, stop := context.WithTimeout(ctx, pollInterval)
 		err := s.manager.Wait(interval, s.Name, isOver)
 		stop()
 
@@ -111,5 +113,5 @@ func (s *Running) AwaitOtherPush(ctx context.Context) error {
 		return nil
 	}
 
-	return retry.Sleep(ctx, pushHandover)
+	return retry.Sleep(ctx, pushHandoverDelay)
 }

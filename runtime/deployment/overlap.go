@@ -29,27 +29,27 @@ import (
 type serviceFacts struct {
 	machine, component string
 
-	program   bool // The project builds the image.
-	requested bool // The rollout file asks for a temporary replica.
-	serves    bool // The proxy or a balancer would send requests to the replica.
-	balanced  bool // A balancer would send requests to the replica.
+	isProgram      bool // The project builds the image.
+	surgeRequested bool // The rollout file asks for a temporary replica.
+	getsRequests   bool // The proxy or a balancer would send requests to the replica.
+	isBalanced     bool // A balancer would send requests to the replica.
 	// wantTrial is true if the service has clients, so that a replica is worth starting even if they cannot use it.
 	wantTrial bool
 
 	storage storageFacts
 	// hasWrittenFiles is true if the program has written files outside of volumes, which its next container gets.
-	ownFiles bool
+	hasWrittenFiles bool
 }
 
 // storageFacts describes the volumes that a temporary replica would also write to.
 type storageFacts struct {
-	database string // the path of a database in the volumes
-	unclear  string // a folder with files whose name does not show that they are plain files
-	unread   string // a folder that had to be searched, but could not be
-	unshared bool   // A replica would get its own empty volumes, as in a cluster.
+	database         string // the path of a database in the volumes
+	ambiguousFolder  string // a folder with files whose name does not show that they are plain files
+	unsearchedFolder string // a folder that had to be searched, but could not be
+	unshared         bool   // A replica would get its own empty volumes, as in a cluster.
 
 	exclusive []string // the folders that must not have two writers
-	large     bool     // The exclusive folders are too large for a snapshot.
+	tooLarge  bool     // The exclusive folders are too large for a snapshot.
 	added     []string // the folders that only the successor mounts
 }
 
@@ -57,7 +57,7 @@ type storageFacts struct {
 const maxSnapshotBytes = 256 << 20
 
 // wantsReplica reports whether a temporary replica would be of any use.
-func (s serviceFacts) wantsCopy() bool { return s.requested || s.serves || s.wantTrial }
+func (s serviceFacts) wantsReplica() bool { return s.surgeRequested || s.getsRequests || s.wantTrial }
 
 // addClients records in s what a replica could do for the clients of a machine with the given properties. Only a
 // container engine can start a replica without the published ports, or as a trial.
@@ -66,33 +66,33 @@ func (s *serviceFacts) addClients(callers plan.Callers, properties map[string]st
 	proxied := ingress.WebPort(properties) != 0
 	hasClients := callers != plan.NoCallers || publishes || proxied
 
-	s.balanced = callers == plan.CallersFollow
-	s.serves = proxied || (s.balanced && (onEngine || !publishes))
+	s.isBalanced = callers == plan.CallersFollow
+	s.getsRequests = proxied || (s.isBalanced && (onEngine || !publishes))
 	s.wantTrial = onEngine && mayTry && hasClients
 }
 
 // overlapFor returns how a service is replaced.
 func overlapFor(s serviceFacts) plan.Overlap {
-	canTry := s.wantTrial && !s.balanced // A balancer would send requests to the trial replica.
+	canTry := s.wantTrial && !s.isBalanced // A balancer would send requests to the trial replica.
 
 	switch {
-	case !s.wantsCopy(), s.storage.unshared:
+	case !s.wantsReplica(), s.storage.unshared:
 		return plan.OverlapOnRequest
 
-	case s.storage.unread != "":
+	case s.storage.unsearchedFolder != "":
 		return plan.OverlapNever
 
 	case len(s.storage.exclusive) > 0:
 		// The files of a running database server are useless as a snapshot.
-		if canTry && s.program && !s.storage.large {
+		if canTry && s.isProgram && !s.storage.tooLarge {
 			return plan.OverlapTrial
 		}
 		return plan.OverlapNever
 
-	case s.serves && !s.ownFiles:
+	case s.getsRequests && !s.hasWrittenFiles:
 		return plan.OverlapServing
 
-	case s.serves && s.requested: // The replica serves without the files, see writtenFileNotes.
+	case s.getsRequests && s.surgeRequested: // The replica serves without the files, see writtenFileNotes.
 		return plan.OverlapOnRequest
 
 	case canTry:
@@ -104,8 +104,8 @@ func overlapFor(s serviceFacts) plan.Overlap {
 
 // snapshotFolders returns the folders that a trial replica must not share with the running container. They include a
 // new volume if it is about to receive the files of that container.
-func (s serviceFacts) snapshots() []string {
-	if s.ownFiles {
+func (s serviceFacts) snapshotFolders() []string {
+	if s.hasWrittenFiles {
 		return appendNew(slices.Clone(s.storage.exclusive), s.storage.added)
 	}
 
@@ -119,20 +119,20 @@ func (s serviceFacts) stopWarning() planline.Line {
 	case s.storage.database != "":
 		return planline.Warningf("%s stops before its successor starts, because the database %s must not have two writers",
 			s.machine, s.storage.database)
-	case s.storage.unread != "":
+	case s.storage.unsearchedFolder != "":
 		return planline.Warningf("%s stops before its successor starts, because %s could not be searched for a database",
-			s.machine, s.storage.unread)
-	case s.storage.unclear != "":
+			s.machine, s.storage.unsearchedFolder)
+	case s.storage.ambiguousFolder != "":
 		return planline.Warningf("%s stops before its successor starts, because %s may hold a database; "+
 			"if it only has plain files such as uploads, write \"surge %s by 1\" into %s",
-			s.machine, s.storage.unclear, s.component, model.RolloutFile)
+			s.machine, s.storage.ambiguousFolder, s.component, model.RolloutFile)
 	}
 
 	return planline.Line{}
 }
 
 // overlapDecisions holds how each image of a plan is replaced, by the path of its machine.
-type overlaps struct {
+type overlapDecisions struct {
 	kinds     map[string]plan.Overlap
 	snapshots map[string][]string
 	warnings  map[string]planline.Line
@@ -141,9 +141,9 @@ type overlaps struct {
 // planOverlaps decides for each running image how it is replaced.
 func (p *planner) planOverlaps(
 	ctx context.Context, c Plan, files release.Choice,
-	replaced map[string]plan.Replacement, found writtenFiles,
-) overlaps {
-	result := overlaps{
+	replaced map[string]plan.Replacement, found writtenFilesCache,
+) overlapDecisions {
+	result := overlapDecisions{
 		kinds:     map[string]plan.Overlap{},
 		snapshots: map[string][]string{},
 		warnings:  map[string]planline.Line{},
@@ -152,11 +152,11 @@ func (p *planner) planOverlaps(
 		return result
 	}
 
-	graph := c.named.App.Graph
+	graph := c.deployedFiles.App.Graph
 	wanted := wantedProperties(c)
 	instances := plan.PermanentInstances(c.Before.Statuses)
 	onEngine := p.capabilities.VolumeSearcher != nil
-	rollsBack := p.changesOf(files).Rollback == environment.RollbackOn
+	rollsBack := p.environmentChanges(files).Rollback == environment.RollbackOn
 
 	for _, st := range instances {
 		path := model.Parent(st.Path)
@@ -166,14 +166,14 @@ func (p *planner) planOverlaps(
 			continue
 		}
 
-		facts := serviceFacts{machine: path, component: st.Component, program: c.from.IsProgram(st.Component)}
-		facts.requested = !files.Live &&
-			plan.AsksForCopies(want(c.from, files.Wanted), deployed.Have(c.Before), st.Component)
+		facts := serviceFacts{machine: path, component: st.Component, isProgram: c.files.IsProgram(st.Component)}
+		facts.surgeRequested = !files.Live &&
+			plan.AsksForCopies(wantedState(c.files, files.Wanted), deployed.Have(c.Before), st.Component)
 		if _, isReplaced := replaced[path]; isReplaced {
-			mayTry := facts.requested || (rollsBack && facts.program)
+			mayTry := facts.surgeRequested || (rollsBack && facts.isProgram)
 			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], onEngine, mayTry)
 		}
-		if !facts.wantsCopy() {
+		if !facts.wantsReplica() {
 			continue
 		}
 
@@ -181,12 +181,12 @@ func (p *planner) planOverlaps(
 			Key:        p.machineKey(p.Name, machine),
 			Properties: platform.ModelKeys(c.Before.Requested[path]),
 		}
-		written := found.of(ctx, p.capabilities.Replacer, spec)
-		facts.ownFiles = written.moved && len(written.files) > 0
-		facts.storage = inspectStorage(ctx, p.capabilities.VolumeSearcher, spec, wanted[path], facts.requested)
+		written := found.lookup(ctx, p.capabilities.Replacer, spec)
+		facts.hasWrittenFiles = written.moved && len(written.files) > 0
+		facts.storage = inspectStorage(ctx, p.capabilities.VolumeSearcher, spec, wanted[path], facts.surgeRequested)
 
 		result.kinds[path] = overlapFor(facts)
-		result.snapshots[path] = facts.snapshots()
+		result.snapshots[path] = facts.snapshotFolders()
 		if !files.Live && !files.AtOnce { // Such plans start no replica anyway.
 			result.warnings[path] = facts.stopWarning()
 		}
@@ -198,8 +198,8 @@ func (p *planner) planOverlaps(
 // wantedProperties returns the properties that the files give to each machine, by path.
 func wantedProperties(c Plan) map[string]map[string]string {
 	all := map[string]map[string]string{}
-	for m := range platform.Machines(c.named.App) {
-		properties, _ := platform.Described(c.named.App.Graph, m, c.named.Targets)
+	for m := range platform.Machines(c.deployedFiles.App) {
+		properties, _ := platform.Described(c.deployedFiles.App.Graph, m, c.deployedFiles.Targets)
 		all[m.Path] = platform.ModelKeys(properties)
 	}
 
@@ -241,7 +241,7 @@ func inspectStorage(
 		hasOwnVolume := slices.ContainsFunc(volumes, func(v image.Volume) bool { return v.Kind == image.Anonymous })
 		trusted := errors.Is(err, platform.ErrCannotSearch) && requested && !hasOwnVolume
 		if !trusted {
-			facts.unread = folders[0]
+			facts.unsearchedFolder = folders[0]
 		}
 		return facts
 	}
@@ -255,19 +255,19 @@ func inspectStorage(
 		case isEmpty, requested, volumes[n].NamedForPlainFiles():
 			continue
 		default:
-			facts.unclear = cmp.Or(facts.unclear, folders[n])
+			facts.ambiguousFolder = cmp.Or(facts.ambiguousFolder, folders[n])
 		}
 
 		exclusiveBytes += content.Bytes
 		facts.exclusive = append(facts.exclusive, folders[n])
-		facts.large = facts.large || content.Partial || exclusiveBytes > maxSnapshotBytes
+		facts.tooLarge = facts.tooLarge || content.Partial || exclusiveBytes > maxSnapshotBytes
 	}
 
 	return facts
 }
 
 // notesFor returns notes that say how the machines without another replica are replaced.
-func (o overlaps) notesFor(c Plan) []planline.Line {
+func (o overlapDecisions) notesFor(c Plan) []planline.Line {
 	copied := slices.Collect(maps.Values(c.Diff.Surge))
 
 	var notes []planline.Line
@@ -277,7 +277,7 @@ func (o overlaps) notesFor(c Plan) []planline.Line {
 				"%s keeps running until a temporary copy of the new version is ready; that copy gets no requests",
 				path))
 		}
-		if warning := o.warnings[path]; warning.Text != "" && c.runsAlone(path) {
+		if warning := o.warnings[path]; warning.Text != "" && c.hasSoleReplica(path) {
 			notes = append(notes, warning)
 		}
 	}
@@ -286,7 +286,7 @@ func (o overlaps) notesFor(c Plan) []planline.Line {
 }
 
 // hasSoleReplica reports whether a machine has a started instance that is the only replica of its component.
-func (c Plan) runsAlone(machine string) bool {
+func (c Plan) hasSoleReplica(machine string) bool {
 	instances := plan.PermanentInstances(c.Before.Statuses)
 	return slices.ContainsFunc(instances, func(st manager.Status) bool {
 		isReplica := func(other manager.Status) bool { return other.Component == st.Component && other.Path != st.Path }

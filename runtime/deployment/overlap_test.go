@@ -31,12 +31,12 @@ func TestSuccessorStartsFirstUnlessADatabaseCouldGetTwoWriters(t *testing.T) {
 	data := map[string]string{"docker.mount./data": "data:/data"}
 	own := map[string]string{"docker.volumes": "data:/data"}
 
-	proxied := serviceFacts{serves: true}
-	requested := serviceFacts{serves: true, requested: true}
-	program := serviceFacts{serves: true, wantTrial: true, program: true}
-	balanced := serviceFacts{serves: true, wantTrial: true, program: true, balanced: true}
+	proxied := serviceFacts{getsRequests: true}
+	requested := serviceFacts{getsRequests: true, surgeRequested: true}
+	program := serviceFacts{getsRequests: true, wantTrial: true, isProgram: true}
+	balanced := serviceFacts{getsRequests: true, wantTrial: true, isProgram: true, isBalanced: true}
 	withFiles := func(facts serviceFacts) serviceFacts {
-		facts.ownFiles = true
+		facts.hasWrittenFiles = true
 		return facts
 	}
 
@@ -80,7 +80,7 @@ func TestSuccessorStartsFirstUnlessADatabaseCouldGetTwoWriters(t *testing.T) {
 		facts.machine = "/web"
 		facts.component = "Web"
 		facts.storage = inspectStorage(t.Context(), tt.where,
-			target.Spec{Properties: tt.volumes}, tt.volumes, facts.requested)
+			target.Spec{Properties: tt.volumes}, tt.volumes, facts.surgeRequested)
 
 		got := overlapFor(facts)
 		if got != tt.want {
@@ -90,7 +90,8 @@ func TestSuccessorStartsFirstUnlessADatabaseCouldGetTwoWriters(t *testing.T) {
 			(text == "") != (tt.warning == "") {
 			t.Errorf("%s: got the warning %q, want %q", name, text, tt.warning)
 		}
-		if snapshots := strings.Join(facts.snapshots(), ":"); got == plan.OverlapTrial && snapshots != tt.snapshots {
+		if snapshots := strings.Join(facts.snapshotFolders(), ":"); got == plan.OverlapTrial &&
+			snapshots != tt.snapshots {
 			t.Errorf("%s: got the snapshots %q, want %q", name, snapshots, tt.snapshots)
 		}
 	}

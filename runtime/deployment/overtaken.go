@@ -30,24 +30,24 @@ func (s *Running) planAgainIfOvertaken(ctx context.Context, c Plan) (*Plan, erro
 	}
 
 	app := s.Present()
-	if !c.missesMachines(app, outdated) {
+	if !c.missesMachineChanges(app, outdated) {
 		return nil, nil
 	}
 
 	p := s.newPlanner(c.release.Wanted)
-	next, err := p.makePlan(ctx, c.from, app, c.release)
+	next, err := p.makePlan(ctx, c.files, app, c.release)
 	if err != nil {
 		return nil, err
 	}
 
-	return &next, next.refuse()
+	return &next, next.blockedError()
 }
 
 // missesMachineChanges reports whether a machine that the plan keeps has other settings than the files, or has been
 // undeployed since the plan was made.
-func (c Plan) missesMachines(now api.App, outdated []string) bool {
-	return slices.ContainsFunc(now.Statuses, func(st manager.Status) bool {
-		if !st.Machine || st.Surge || c.removes(st.Path) {
+func (c Plan) missesMachineChanges(app api.App, outdated []string) bool {
+	return slices.ContainsFunc(app.Statuses, func(st manager.Status) bool {
+		if !st.Machine || st.Surge || c.removesMachine(st.Path) {
 			return false
 		}
 
@@ -67,7 +67,7 @@ func isLeaving(st manager.Status) bool {
 }
 
 // removesMachine reports whether a step of the plan undeploys or removes a machine.
-func (c Plan) removes(machine string) bool {
+func (c Plan) removesMachine(machine string) bool {
 	return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool {
 		return (s.Kind == plan.Undeploy || s.Kind == plan.Remove) && model.Within(machine, s.Path)
 	})

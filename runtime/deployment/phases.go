@@ -19,7 +19,7 @@ func (c Plan) stepLines() []planline.Line {
 	lines := c.Diff.Lines()
 	if len(c.Diff.Phases) == 0 {
 		for n, s := range c.Diff.Steps {
-			lines[n] = priced(lines[n], c.priceOf(s.Kind, s.Path))
+			lines[n] = withPrice(lines[n], c.priceOf(s.Kind, s.Path))
 		}
 	}
 
@@ -36,7 +36,7 @@ func (c Plan) stepLines() []planline.Line {
 		}
 
 		if len(sum.Lines) > 0 {
-			lines[n] = priced(lines[n], &sum)
+			lines[n] = withPrice(lines[n], &sum)
 		}
 	}
 
@@ -45,8 +45,8 @@ func (c Plan) stepLines() []planline.Line {
 
 // addSurgeMachines adds the temporary machines of the rollout to c.deployedFiles, because they need prices, quotas,
 // hosts and images too.
-func (c *Plan) addSurge() {
-	app := c.named.App
+func (c *Plan) addSurgeMachines() {
+	app := c.deployedFiles.App
 	app.Instances = slices.Clip(app.Instances)
 	for _, s := range c.Diff.Steps {
 		if add, ok := s.Op.(manager.Add); ok && c.Diff.Surge[s.Path] != "" {

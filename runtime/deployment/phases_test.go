@@ -41,7 +41,7 @@ func TestSurgeCountsForPricesAndQuotas(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		c, err := newPreviewPlanner(f, o, release.Wanted{}).preview(soon(t), o.Trust, app, release.Wanted{})
+		c, err := newPreviewPlanner(f, o, release.Wanted{}).previewPlan(soon(t), o.Trust, app, release.Wanted{})
 		text := strings.Join(planline.Strings(c.Lines()), "\n")
 		if err != nil || c.Expenses == nil || refused != (len(c.Expenses.Refused) > 0) {
 			t.Fatalf("%v\n%s", err, text)

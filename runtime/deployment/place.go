@@ -15,7 +15,7 @@ import (
 
 // placeMachines adds to c the host of each new machine, or a blocker if no host is available. creates is true if the
 // plan creates machines.
-func (p *planner) place(ctx context.Context, c *Plan, now managerd.App, creates bool) {
+func (p *planner) placeMachines(ctx context.Context, c *Plan, app managerd.App, creates bool) {
 	placer := p.capabilities.Placer
 	if placer == nil || p.Environment == "" {
 		return
@@ -23,29 +23,29 @@ func (p *planner) place(ctx context.Context, c *Plan, now managerd.App, creates 
 
 	q := platform.Placement{App: p.Name, Packages: map[string][]string{}}
 	described := map[string]map[string]string{} // These properties include the volumes.
-	for m := range platform.ModelMachines(c.named) {
+	for m := range platform.ModelMachines(c.deployedFiles) {
 		described[m.Path], _ = platform.Description(m.Properties)
 	}
 
-	for m := range platform.Machines(c.named.App) {
+	for m := range platform.Machines(c.deployedFiles.App) {
 		if all := described[m.Path]; all != nil {
 			maps.Copy(all, m.Properties)
 			m.Properties = all
 		}
 
-		st, _ := now.Status(m.Path)
+		st, _ := app.Status(m.Path)
 		m.MachineID = st.MachineID
 		if creates || m.MachineID != "" {
 			q.Machines = append(q.Machines, m)
 		}
 		if creates && m.MachineID == "" && p.Recipes == Run {
-			q.Packages[m.Path] = packagesOn(c.named.App, m.Path)
+			q.Packages[m.Path] = packagesOn(c.deployedFiles.App, m.Path)
 		}
 	}
 
 	late := c.removedLate()
-	for _, st := range now.Statuses {
-		if st.Machine && !late[st.Path] && model.Find(c.named.App.Instances, st.Path) == nil {
+	for _, st := range app.Statuses {
+		if st.Machine && !late[st.Path] && model.Find(c.deployedFiles.App.Instances, st.Path) == nil {
 			q.Leaving = append(q.Leaving, st.Path)
 		}
 	}
@@ -66,16 +66,16 @@ func packagesOn(app *model.Application, machine string) (list []string) {
 }
 
 // reviewWithCluster adds to c the notes and blockers that a cluster reports for the new and the replaced machines.
-func (p *planner) review(ctx context.Context, c *Plan, now managerd.App) {
+func (p *planner) reviewWithCluster(ctx context.Context, c *Plan, app managerd.App) {
 	if reviewer := p.capabilities.Reviewer; reviewer != nil {
 		status := func(path string) manager.Status {
-			st, _ := now.Status(path)
+			st, _ := app.Status(path)
 			return st
 		}
 
 		notes, blockers := reviewer.Review(ctx, platform.Review{
 			App:      p.Name,
-			Template: c.named,
+			Template: c.deployedFiles,
 			Status:   status,
 			Replaced: c.Diff.Machines,
 		})
@@ -85,7 +85,7 @@ func (p *planner) review(ctx context.Context, c *Plan, now managerd.App) {
 }
 
 // savePlannedHosts stores the hosts that a plan has chosen, so that its machines get them.
-func (s *Running) keepHosts(c Plan) error {
+func (s *Running) savePlannedHosts(c Plan) error {
 	if len(c.hosts) == 0 {
 		return nil
 	}

@@ -57,44 +57,44 @@ type Plan struct {
 	Before api.App // the application before the plan, or the zero value if nothing is deployed
 
 	// files is the template that the plan deploys.
-	from *template.Template
+	files *template.Template
 	// deployedFiles is files with the names under which replicas are already deployed, plus the temporary machines of
 	// the rollout.
-	named             *template.Template
-	bills             map[string]price.Bill // the bills of the new machines, by path
-	hosts             map[string]string     // the hosts of the machines, by path
-	moves             []platform.Move       // Loss is empty in the moves of disposable data.
-	readdressed       []string              // the machines whose hosts get another address
-	losses            map[int]i18n.Text     // see api.Step.Loss, by step number
-	priceAdvice       []i18n.Text           // how to obtain missing prices
-	left              time.Duration         // the time until the last machine expires, or 0 for never
-	name, environment string
-	untrusted         []trust.Use
-	values            []api.ValueChange
-	known             []planline.Line // the warnings in Notes that the current release also has
-	unbilled          bool            // The plan changes an environment, but adds no billed machine.
-	secrets, unused   []string
-	missing           []string        // the secrets without a value
-	missingImages     []api.PlanImage // see api.Plan
-	joins             []string        // see api.Plan
-	oldAgents         []string        // the machines whose agents are upgraded first
-	version           *api.AppVersion // the release that a rollback returns to, otherwise nil
-	release           release.Choice
-	settingsPlan      settingsPlan
-	dataLoss          offsite.Loss
-	ports             platform.PortPlan
-	copies            []volumeCopy           // see Running.CopyVolumes
-	topics            map[int]planline.Topic // the topics of Blockers, by index
-	fillsVolumes      bool                   // see movesFilesIntoVolumes
-	rollsBack         bool                   // see planRollback
-	rollbackWarnings  []i18n.Text            // what the plan cannot undo, if it is a rollback
-	setsSite          bool                   // see website.Review.NeedsApply
-	retargeted        bool                   // The plan has other targets than the deployment.
-	settings          bool                   // The plan changes settings that the manager reads while it runs.
+	deployedFiles         *template.Template
+	bills                 map[string]price.Bill // the bills of the new machines, by path
+	hosts                 map[string]string     // the hosts of the machines, by path
+	moves                 []platform.Move       // Loss is empty in the moves of disposable data.
+	readdressed           []string              // the machines whose hosts get another address
+	losses                map[int]i18n.Text     // see api.Step.Loss, by step number
+	priceAdvice           []i18n.Text           // how to obtain missing prices
+	timeLeft              time.Duration         // the time until the last machine expires, or 0 for never
+	name, environment     string
+	untrusted             []trust.Use
+	changedValues         []api.ValueChange
+	knownWarnings         []planline.Line // the warnings in Notes that the current release also has
+	unbilled              bool            // The plan changes an environment, but adds no billed machine.
+	secrets, unusedImages []string
+	missingSecrets        []string        // the secrets without a value
+	missingImages         []api.PlanImage // see api.Plan
+	joins                 []string        // see api.Plan
+	oldAgents             []string        // the machines whose agents are upgraded first
+	version               *api.AppVersion // the release that a rollback returns to, otherwise nil
+	release               release.Choice
+	settingsPlan          settingsPlan
+	dataLoss              offsite.Loss
+	ports                 platform.PortPlan
+	volumeCopies          []volumeCopy           // see Running.CopyVolumes
+	blockerTopics         map[int]planline.Topic // the topics of Blockers, by index
+	fillsVolumes          bool                   // see movesFilesIntoVolumes
+	rollsBack             bool                   // see planRollback
+	rollbackWarnings      []i18n.Text            // what the plan cannot undo, if it is a rollback
+	setsSite              bool                   // see website.Review.NeedsApply
+	retargeted            bool                   // The plan has other targets than the deployment.
+	changesSettings       bool                   // The plan changes settings that the manager reads while it runs.
 }
 
 // Template returns the files of the plan.
-func (c Plan) Template() *template.Template { return c.from }
+func (c Plan) Template() *template.Template { return c.files }
 
 // Empty reports whether the deployment is up to date.
 func (c Plan) Empty() bool { return c.Diff.Empty() }
@@ -110,13 +110,13 @@ func (c Plan) Doable() int {
 // Lines returns the plan as users read it: first what they must know before they confirm it, then the steps with their
 // reasons, then the ports and volumes of the machines, and finally the warnings that they have seen before.
 func (c Plan) Lines() (lines []planline.Line) {
-	uses, known := c.useLines()
-	lines = slices.Concat(c.refusals(), uses, c.costLines())
+	uses, known := c.hostUseLines()
+	lines = slices.Concat(c.refusalLines(), uses, c.costLines())
 
 	var ports, volumes []planline.Line
 	for _, note := range c.Notes {
 		switch {
-		case slices.Contains(c.known, note):
+		case slices.Contains(c.knownWarnings, note):
 			known = append(known, note)
 		case note.Topic == planline.Port:
 			ports = append(ports, note)
@@ -127,7 +127,7 @@ func (c Plan) Lines() (lines []planline.Line) {
 		}
 	}
 
-	lines = append(lines, changedValueLines(c.values)...)
+	lines = append(lines, changedValueLines(c.changedValues)...)
 	for _, i := range c.Images {
 		lines = append(lines, planline.Additionf(i))
 	}
@@ -155,7 +155,7 @@ func (c Plan) hostUses() (uses []i18n.Text) {
 }
 
 // refusalLines returns the lines that say why the plan cannot be applied.
-func (c Plan) refusals() (lines []planline.Line) {
+func (c Plan) refusalLines() (lines []planline.Line) {
 	var refused []i18n.Text
 	if c.Expenses != nil {
 		refused = c.Expenses.Refused
@@ -166,26 +166,26 @@ func (c Plan) refusals() (lines []planline.Line) {
 	}
 
 	for n := range c.Blockers {
-		lines[len(refused)+n].Topic = c.topics[n]
+		lines[len(refused)+n].Topic = c.blockerTopics[n]
 	}
 
 	return lines
 }
 
 // addBlocker adds a blocker with a topic, by which programs can recognize it.
-func (c *Plan) block(topic planline.Topic, reason i18n.Text) {
-	if c.topics == nil {
-		c.topics = map[int]planline.Topic{}
+func (c *Plan) addBlocker(topic planline.Topic, reason i18n.Text) {
+	if c.blockerTopics == nil {
+		c.blockerTopics = map[int]planline.Topic{}
 	}
-	c.topics[len(c.Blockers)] = topic
+	c.blockerTopics[len(c.Blockers)] = topic
 	c.Blockers = append(c.Blockers, reason)
 }
 
 // firstSteps returns the lines for the steps of a new deployment. There is one for each instance or, in an environment,
 // one for each machine.
 func (c Plan) firstSteps() (lines []planline.Line) {
-	graph := c.from.App.Graph
-	for path, i := range model.Walk(c.from.App.Instances) {
+	graph := c.files.App.Graph
+	for path, i := range model.Walk(c.files.App.Instances) {
 		var what, detail i18n.Text = "create machine %s (%s)", "new"
 		switch machine := graph.IsMachine(graph.Component(i.Component)); {
 		case !machine && c.environment != "":
@@ -199,7 +199,7 @@ func (c Plan) firstSteps() (lines []planline.Line) {
 		}
 
 		line := planline.Additionf(what, path, i.Component).With(detail).At(path)
-		lines = append(lines, priced(line, c.priceOf(plan.Start, path)))
+		lines = append(lines, withPrice(line, c.priceOf(plan.Start, path)))
 	}
 
 	return lines
@@ -222,7 +222,7 @@ func (c Plan) Created() iter.Seq2[string, string] {
 			return
 		}
 
-		for path, i := range model.Walk(c.from.App.Instances) {
+		for path, i := range model.Walk(c.files.App.Instances) {
 			if !yield(path, i.Component) {
 				return
 			}
@@ -232,7 +232,7 @@ func (c Plan) Created() iter.Seq2[string, string] {
 
 // checkedApplicationName checks the application in a folder and returns its name. The error for an application with
 // severe findings is a *template.Refused.
-func nameOf(source string) (string, error) {
+func checkedApplicationName(source string) (string, error) {
 	info, err := os.Stat(source)
 	if err != nil || !info.IsDir() {
 		return "", i18n.Errorf("run %s: there is no such folder", source)
@@ -251,14 +251,14 @@ func nameOf(source string) (string, error) {
 func (p *planner) makePlan(
 	ctx context.Context, t *template.Template, app managerd.App, files release.Choice,
 ) (Plan, error) {
-	c := Plan{New: app.Name == "", Before: app, from: t, name: p.Name, environment: p.Environment}
-	c.named = asDeployed(t, app)
+	c := Plan{New: app.Name == "", Before: app, files: t, name: p.Name, environment: p.Environment}
+	c.deployedFiles = asDeployed(t, app)
 	stored := p.storedSecrets(t.App)
 	granted := p.grantedSecretsWith(p.plannedSettingsDir())
 	c.Uses = slices.Concat(
 		hostUses(p.capabilities.HostUser, t, p.source, granted),
 		secrets.Uses(stored, granted...),
-		p.mailUses(p.source),
+		p.gatedPreferenceUses(p.source),
 		sources.Uses(p.source, t.GitSources),
 	)
 
@@ -268,25 +268,25 @@ func (p *planner) makePlan(
 
 	c.Unknown = app.SilentMachines()
 
-	if err := p.checkElements(t.App); err != nil {
+	if err := p.checkTargetElements(t.App); err != nil {
 		return c, err
 	}
 
-	found := writtenFiles{}
+	found := writtenFilesCache{}
 
-	replaced, err := p.replacements(ctx, c.named, app, p.wantedRevisions(app, files.Revisions))
+	replaced, err := p.findReplacements(ctx, c.deployedFiles, app, p.wantedRevisions(app, files.Revisions))
 	if err != nil {
 		return c, err
 	}
 
 	overlaps := p.planOverlaps(ctx, c, files, replaced, found)
-	c.Diff, c.Warnings = p.difference(t, app, files, replaced, overlaps), p.warnings()
+	c.Diff, c.Warnings = p.computeSteps(t, app, files, replaced, overlaps), p.sharedHostWarnings()
 	if c.Diff.Conflict != nil {
 		c.Blockers = []i18n.Text{c.Diff.Conflict.Headline()}
 		return c, nil
 	}
 
-	c.addSurge()
+	c.addSurgeMachines()
 	settingNotes := planline.Notes(p.planSettings(&c, files))
 
 	has := func(kinds ...plan.Kind) bool {
@@ -294,31 +294,31 @@ func (p *planner) makePlan(
 	}
 	needsImages := has(plan.Create, plan.Add) || c.Diff.Machines != nil
 	if maker := p.capabilities.ImageMaker; maker != nil && needsImages {
-		c.Images, err = maker.MissingImages(ctx, c.named)
+		c.Images, err = maker.MissingImages(ctx, c.deployedFiles)
 	}
 
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // A start creates a machine that was undeployed.
-		err = p.estimate(ctx, &c)
+		err = p.addEstimate(ctx, &c)
 		p.planVolumes(ctx, &c)
-		p.inspect(ctx, &c, app)
+		p.inspectTargets(ctx, &c, app)
 	}
 
 	if len(c.Diff.Steps) == 0 {
-		p.planSecondCopy(ctx, &c)
+		p.blockSecondWriter(ctx, &c)
 	}
 
 	if err == nil && c.createsMachines() {
-		p.review(ctx, &c, app)
-		err = p.preflight(ctx, &c, files, p.imagesFollow(files))
+		p.reviewWithCluster(ctx, &c, app)
+		err = p.preflight(ctx, &c, files, p.imagesArriveLater(files))
 	}
 
-	p.place(ctx, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
-	p.judgeMoves(&c, files)
+	p.placeMachines(ctx, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
+	p.checkMoves(&c, files)
 	err = cmp.Or(err, p.planSite(ctx, &c, files))
 	c.secrets = secrets.Needed(p.provider, t, stored)
 	p.planServerData(ctx, &c)
-	p.annotate(&c)
-	c.Notes = append(c.Notes, p.openHostNotes(ctx, &c)...)
+	p.addGeneralNotes(&c)
+	c.Notes = append(c.Notes, p.hostExposureNotes(ctx, &c)...)
 	c.Notes = slices.Concat(c.Notes, p.findLosses(ctx, &c, files, found), overlaps.notesFor(c),
 		closedPortNotes(c), settingNotes)
 	c.fillsVolumes = p.movesFilesIntoVolumes(c, found)
@@ -328,14 +328,14 @@ func (p *planner) makePlan(
 
 // addEstimate adds to c what its new machines cost, when they expire, and how they reach each other. It overwrites the
 // notes and the blockers of c.
-func (p *planner) estimate(ctx context.Context, c *Plan) (err error) {
+func (p *planner) addEstimate(ctx context.Context, c *Plan) (err error) {
 	var e platform.Estimate
 	if estimator := p.capabilities.Estimator; estimator != nil {
 		exists := func(path string) bool {
 			st, _ := c.Before.Status(path)
 			return st.MachineID != ""
 		}
-		e, err = estimator.Estimate(ctx, p.plannedSettingsDir(), c.named, exists)
+		e, err = estimator.Estimate(ctx, p.plannedSettingsDir(), c.deployedFiles, exists)
 	}
 
 	c.Expenses = e.Expenses
@@ -347,43 +347,44 @@ func (p *planner) estimate(ctx context.Context, c *Plan) (err error) {
 }
 
 // addGeneralNotes adds to c the notes and the blockers that do not depend on new machines.
-func (p *planner) annotate(c *Plan) {
-	t := c.from
+func (p *planner) addGeneralNotes(c *Plan) {
+	t := c.files
 	app := c.Before
-	c.priceAdvice, c.left, c.unused = p.priceAdvice(p.provider), p.timeLeft(c.New, time.Now()), p.unusedImages(t)
+	c.priceAdvice, c.timeLeft, c.unusedImages = p.priceAdvice(p.provider),
+		p.timeLeft(c.New, time.Now()), p.unusedImages(t)
 	p.reviewImages(c)
-	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployNotes(t, c.Diff), c.Diff.Notes(),
+	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployScriptNotes(t, c.Diff), c.Diff.Notes(),
 		plan.CopyNotes(t.App, app.Statuses))
-	c.Notes = slices.Concat(c.Notes, p.keptNotes(c.named, app),
-		p.surgeNotes(*c), p.replacementNotes(*c), leftVolumeNotes(*c))
+	c.Notes = slices.Concat(c.Notes, p.unchangedMachineNotes(c.deployedFiles, app),
+		p.surgeNotes(*c), p.replacementNotes(*c), abandonedVolumeNotes(*c))
 	c.Notes = append(c.Notes, sourceNotes(t.Findings)...)
 
 	checkAgents(c, app, p.capabilities.AgentUpgrader != nil)
 
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
-		c.block(planline.NoInstances, api.NoInstances)
+		c.addBlocker(planline.NoInstances, api.NoInstances)
 	}
 
-	c.Blockers = slices.Concat(c.Blockers, p.portBlockers(c.Diff, c.named, app))
+	c.Blockers = slices.Concat(c.Blockers, p.portBlockers(c.Diff, c.deployedFiles, app))
 	c.Notes = append(c.Notes, p.undeployNotes(c.Diff)...)
 	if c.New {
 		others, _ := p.OnHost().List() // Some records may be damaged.
 		c.Notes = append(c.Notes, planline.Notes(p.duplicateNotes(others))...)
-		p.nameNeighbours(c, others)
+		p.addNeighbourNotes(c, others)
 	}
 }
 
 // computeSteps returns the steps that bring a deployment to the state of its files.
-func (p *planner) difference(
+func (p *planner) computeSteps(
 	t *template.Template, app managerd.App, files release.Choice, replaced map[string]plan.Replacement,
-	overlaps overlaps,
+	overlaps overlapDecisions,
 ) plan.Plan {
-	w := want(t, files.Wanted)
+	w := wantedState(t, files.Wanted)
 	w.Overlap = overlaps.kinds
 	w.Snapshots = overlaps.snapshots
 	w.Replace = replaced
-	w.First = p.handovers(asDeployed(t, app), app)
-	w.Context = p.context(t.Targets) + p.limitsText()
+	w.First = p.findHandovers(asDeployed(t, app), app)
+	w.Context = p.digestContext(t.Targets) + p.limitsText()
 	w.FixedHosts = p.Platform().HostsStay
 	w.Revisions = p.wantedRevisions(app, files.Revisions)
 
@@ -407,7 +408,7 @@ func asDeployed(t *template.Template, now managerd.App) *template.Template {
 
 // digestContext returns a text with everything besides the application that the steps of a plan depend on: the
 // deployment, its machines, their targets and their prices.
-func (p *planner) context(targets []template.Target) string {
+func (p *planner) digestContext(targets []template.Target) string {
 	domain := p.Domain
 	if target.OnOneServer(p.Target) { // Its first plan is made on the host of the user.
 		domain = p.Environment
@@ -433,7 +434,7 @@ func (p *planner) context(targets []template.Target) string {
 }
 
 // wantedState converts a template and the options of a request into the input of plan.Make.
-func want(t *template.Template, w release.Wanted) plan.Want {
+func wantedState(t *template.Template, w release.Wanted) plan.Want {
 	folders := map[string]string{}
 	for component, s := range t.Sources {
 		// The project folder contains the model folder.
@@ -455,7 +456,7 @@ func want(t *template.Template, w release.Wanted) plan.Want {
 }
 
 // sharedHostWarnings returns a warning if the machines of an environment are processes on the manager's host.
-func (p *planner) warnings() []i18n.Text {
+func (p *planner) sharedHostWarnings() []i18n.Text {
 	if p.Environment == "" || !p.Platform().SharesHost {
 		return nil
 	}
@@ -472,9 +473,9 @@ func (s *Running) Create(ctx context.Context, c Plan) error {
 		return err
 	}
 
-	if err := errors.Join(s.applySettings(ctx, c), s.request(ctx, c.Diff.Steps[0].Op)); err != nil {
+	if err := errors.Join(s.applySettings(ctx, c), s.sendOperation(ctx, c.Diff.Steps[0].Op)); err != nil {
 		return err
 	}
 
-	return s.associate(ctx, c)
+	return s.associateTargets(ctx, c)
 }

@@ -35,12 +35,12 @@ func (h Handle) ForPlatform() platform.Deployment {
 		Domain:   h.Domain,
 		Dir:      h.Dir,
 		Target:   h.Target,
-		Origin:   h.origin(nil),
+		Origin:   h.machineOrigin(nil),
 		Engine:   h.Engine,
 		Recipes:  h.Recipes,
-		End:      h.removal,
+		End:      h.removalTime,
 		Term:     h.Takeover.Term,
-		Secrets:  h.machineSecrets(platform.OwnSecret),
+		Secrets:  h.machineSecretReader(platform.OwnSecret),
 		Programs: h.programs,
 		Reached:  h.Address != "" && h.Broker != brokers.Sidecar,
 		User:     h.OnHost().User(),
@@ -68,7 +68,7 @@ func (h Handle) openProvider(progress func(i18n.Text)) platform.Provider {
 }
 
 // initialPlatform returns the kind of machines and the recipe mode for a new deployment.
-func (o Options) firstChoice(ctx context.Context) (machines platform.Kind, recipes string) {
+func (o Options) initialPlatform(ctx context.Context) (machines platform.Kind, recipes string) {
 	p := o.Platforms.Find(o.Machines)
 	reason := error(nil)
 	if o.Machines == "" {
@@ -99,7 +99,7 @@ func (s *Running) chooseEngine(ctx context.Context) error {
 }
 
 // connectAgents starts the connection that links the agents to the broker, unless they reach it directly.
-func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error) {
+func (s *Running) connectAgents(ctx context.Context, ready <-chan struct{}) (err error) {
 	connect := s.Platform().Connect
 	if connect == nil {
 		return nil
@@ -112,11 +112,11 @@ func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error
 		Ready:      ready,
 		Machines:   s.machineKeys,
 		Route:      s.faults.Route,
-		Dial:       s.dialFor,
+		Dial:       s.dialBroker,
 		Report:     s.reportLink,
-		Source:     func(app string) string { return s.about(app).Current().settingsDir() },
+		Source:     func(app string) string { return s.forEvent(app).Current().settingsDir() },
 		Settings: func(ctx context.Context, key target.Key) (string, error) {
-			s.links.arrive(key)
+			s.links.markArrived(key)
 			return s.manager.UserData(ctx, key)
 		},
 	})
@@ -126,7 +126,7 @@ func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error
 }
 
 // routeAgent returns the settings with which the agent of a machine reaches a broker.
-func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
+func (s *Running) routeAgent(key target.Key, to bus.Settings) (bus.Settings, error) {
 	if s.connection == nil {
 		return s.faults.Route(key, to)
 	}
@@ -135,8 +135,8 @@ func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
 
 // dialBroker connects to the broker on behalf of a machine, when only this host can reach the broker. The connection
 // passes through the machine's link for fault injection.
-func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
-	s.links.arrive(key)
+func (s *Running) dialBroker(ctx context.Context, key target.Key) (net.Conn, error) {
+	s.links.markArrived(key)
 
 	to, err := s.faults.Route(key, s.brokers.Agents())
 	if err != nil {
@@ -158,19 +158,19 @@ func (o Options) checkBroker() error {
 // inviteHook returns the function that gives new machines their user data, or nil if the manager provides it. The
 // function waits until managerReady is closed, because machine creations of an earlier process resume while the manager
 // opens.
-func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(target.Key) (string, error) {
+func (s *Running) inviteHook(ctx context.Context, managerReady <-chan struct{}) func(target.Key) (string, error) {
 	if s.invitations == nil {
 		return nil
 	}
 
 	return func(key target.Key) (string, error) {
 		select {
-		case <-managed:
+		case <-managerReady:
 		case <-ctx.Done():
 		}
 
 		select {
-		case <-managed:
+		case <-managerReady:
 			return s.invitations.Invite(key)
 		default:
 			return "", ctx.Err()
@@ -179,7 +179,7 @@ func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(tar
 }
 
 // leasedHandler returns the handler with which the manager creates machines.
-func (s *Running) leased() target.Handler {
+func (s *Running) leasedHandler() target.Handler {
 	if leaser := s.capabilities.Leaser; leaser != nil {
 		return leaser.Leased()
 	}
@@ -223,7 +223,7 @@ func (s *Running) machineKeys() map[target.Key]manager.Machine {
 
 // checkTargetElements returns an error if the environment has a target for an instance or a component that is not a
 // machine.
-func (p *planner) checkElements(app *model.Application) error {
+func (p *planner) checkTargetElements(app *model.Application) error {
 	for _, element := range target.Elements(p.Target)[1:] {
 		component, ok := strings.CutPrefix(element, "@")
 		if i := model.Find(app.Instances, element); !ok && i != nil {
@@ -242,7 +242,7 @@ func (p *planner) checkElements(app *model.Application) error {
 
 // associateTargets associates all machine components with the targets of this deployment, whatever their own targets
 // say.
-func (s *Running) associate(ctx context.Context, c Plan) error {
+func (s *Running) associateTargets(ctx context.Context, c Plan) error {
 	ids, err := s.defineTargets(ctx, c, false)
 	for _, component := range slices.Sorted(maps.Keys(ids)) {
 		_, failed := s.manager.Do(ctx, s.Name, manager.Associate{Element: "@" + component, Target: ids[component]})
@@ -253,11 +253,11 @@ func (s *Running) associate(ctx context.Context, c Plan) error {
 
 // defineTargets defines a target for each machine component, and returns their ids by component. mayExist says that the
 // targets probably exist already, which saves one journal record for each.
-func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids map[string]string, err error) {
+func (s *Running) defineTargets(ctx context.Context, p Plan, mayExist bool) (ids map[string]string, err error) {
 	ids = map[string]string{}
 	f := s.Current()
-	t := p.from
-	peers := peersOf(p)
+	t := p.files
+	peers := peerNames(p)
 	for c, installer := range t.App.Graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
@@ -270,7 +270,7 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids ma
 			properties[platform.VariablePrefix+program.PeersVariable] = peers
 		}
 
-		id, failed := s.defineTarget(ctx, c.Name, properties, again)
+		id, failed := s.defineTarget(ctx, c.Name, properties, mayExist)
 		if err = errors.Join(err, failed); failed == nil {
 			ids[c.Name] = id
 		}
@@ -281,10 +281,12 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids ma
 
 // targetID returns the id of the target for the machines of a component. The id includes the number of the application,
 // because two applications may have components with the same name.
-func (s *Running) targetID(component string) string { return s.own(ownTargetPrefix+component, "") }
+func (s *Running) targetID(component string) string {
+	return s.uniqueName(ownTargetPrefix+component, "")
+}
 
 // encodeProperties returns properties in the format of a Java properties file, sorted by key.
-func textOf(properties map[string]string) string {
+func encodeProperties(properties map[string]string) string {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		text.WriteString(javaprops.Encode(key, properties[key], ""))
@@ -294,15 +296,15 @@ func textOf(properties map[string]string) string {
 
 // sharedProperties returns the properties that the manager stores for the machines of a component.
 func (h Handle) sharedProperties(
-	where platform.Provider, t *template.Template, component string, agent []string,
+	provider platform.Provider, t *template.Template, component string, agent []string,
 ) map[string]string {
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
 
-	if definer := platform.CapabilitiesOf(where).Definer; definer != nil {
+	if definer := platform.CapabilitiesOf(provider).Definer; definer != nil {
 		return definer.SharedProperties(own) // permittedProperties adds the properties of the environment.
 	}
 
-	p := where.Properties(manager.Machine{Component: component, Properties: own}, agent)
+	p := provider.Properties(manager.Machine{Component: component, Properties: own}, agent)
 	if h.Platform().Remote {
 		platform.ShareDescription(p, own)
 	}
@@ -311,16 +313,18 @@ func (h Handle) sharedProperties(
 }
 
 // defineTarget defines the target for the machines of a component. Existing machines do not change.
-func (s *Running) defineTarget(ctx context.Context, component string, p map[string]string, again bool) (string, error) {
+func (s *Running) defineTarget(
+	ctx context.Context, component string, p map[string]string, mayExist bool,
+) (string, error) {
 	p["name"], p["handler"] = "machines of this host", s.provider.Handler().Describe().Handler
 	op := manager.SetTarget{
-		Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p},
-		Change: again,
+		Target: manager.Target{ID: s.targetID(component), Text: encodeProperties(p), Properties: p},
+		Change: mayExist,
 	}
 
 	_, err := s.manager.Do(ctx, "", op)
 	if err != nil {
-		op.Change = !again
+		op.Change = !mayExist
 		_, err = s.manager.Do(ctx, "", op)
 	}
 
@@ -329,7 +333,7 @@ func (s *Running) defineTarget(ctx context.Context, component string, p map[stri
 
 // checkMachinesReachable returns an error if an existing machine cannot be found through the new targets, for example
 // because they name another region. The manager would consider the machine lost, and never remove it.
-func (s *Running) checkMoved(ctx context.Context) error {
+func (s *Running) checkMachinesReachable(ctx context.Context) error {
 	if !s.Platform().Regional || s.Target == nil || maps.Equal(s.Target, s.opt.Target) {
 		return nil
 	}
@@ -354,7 +358,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 
 			is := func(p platform.Provider, absent bool) bool {
 				spec := target.Spec{Key: s.machineKey(a.Name, st), ID: st.MachineID, Component: st.Component}
-				spec.Properties, err = s.Current().resolve(p.Properties(machineOf(st), nil))
+				spec.Properties, err = s.Current().resolveSecrets(p.Properties(machineOf(st), nil))
 				if err != nil {
 					return false // A manager reports the error, and then considers no machine lost.
 				}
@@ -374,16 +378,16 @@ func (s *Running) checkMoved(ctx context.Context) error {
 }
 
 // inspectTargets adds to c the problems of the targets that must provide a new machine.
-func (p *planner) inspect(ctx context.Context, c *Plan, now managerd.App) {
+func (p *planner) inspectTargets(ctx context.Context, c *Plan, app managerd.App) {
 	inspector := p.capabilities.Inspector
 	if inspector == nil || p.Environment == "" {
 		return
 	}
 
 	seen := map[string]bool{}
-	for m := range platform.Machines(c.named.App) {
+	for m := range platform.Machines(c.deployedFiles.App) {
 		element := target.ElementOf(p.Target, m.Path, m.Component)
-		if st, _ := now.Status(m.Path); st.MachineID != "" || seen[element] {
+		if st, _ := app.Status(m.Path); st.MachineID != "" || seen[element] {
 			continue
 		}
 
@@ -396,7 +400,7 @@ func (p *planner) inspect(ctx context.Context, c *Plan, now managerd.App) {
 			Unadmitted: p.unadmitted,
 		}
 
-		q.Template = c.named
+		q.Template = c.deployedFiles
 		q.Element = element
 		notes, blockers := inspector.Inspect(ctx, q)
 		c.addRemarks(planline.Notes(notes), blockers)
@@ -404,10 +408,10 @@ func (p *planner) inspect(ctx context.Context, c *Plan, now managerd.App) {
 }
 
 // appendNew appends the items that list does not contain yet. Duplicates arise, for example, when targets share hosts.
-func appendNew[T comparable](list, texts []T) []T {
-	for _, text := range texts {
-		if !slices.Contains(list, text) {
-			list = append(list, text)
+func appendNew[T comparable](list, items []T) []T {
+	for _, item := range items {
+		if !slices.Contains(list, item) {
+			list = append(list, item)
 		}
 	}
 	return list

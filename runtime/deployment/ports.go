@@ -16,14 +16,14 @@ import (
 
 // planPorts adds to c the host ports that its new machines get, so that nothing is created or stopped for a plan that
 // would fail. allowFreePorts lets a free port replace a fixed port that is in use.
-func (p *planner) planPorts(ctx context.Context, c *Plan, free bool) (err error) {
+func (p *planner) planPorts(ctx context.Context, c *Plan, allowFreePorts bool) (err error) {
 	portPlanner := p.capabilities.PortPlanner
 	if portPlanner == nil {
 		return nil
 	}
 
-	t := c.named
-	q := platform.PortQuery{App: p.Name, Stays: c.keepsMachine, Free: free, Pinned: p.Environment != ""}
+	t := c.deployedFiles
+	q := platform.PortQuery{App: p.Name, Stays: c.keepsMachine, Free: allowFreePorts, Pinned: p.Environment != ""}
 	q.Promoted = c.New && q.Pinned
 	for m := range platform.Machines(t.App) {
 		if !c.keepsMachine(m.Path) {
@@ -45,8 +45,8 @@ func (p *planner) planPorts(ctx context.Context, c *Plan, free bool) (err error)
 	}
 
 	for _, r := range c.ports.Refusals {
-		c.block(planline.Port, i18n.Textf("%s; take a free port with --free-ports, or publish another one in %s",
-			r.Reason, portsPlace(t, r.Path)))
+		c.addBlocker(planline.Port, i18n.Textf("%s; take a free port with --free-ports, or publish another one in %s",
+			r.Reason, portsFile(t, r.Path)))
 	}
 
 	return nil
@@ -59,7 +59,7 @@ func (c Plan) keepsMachine(path string) bool {
 		return false
 	}
 
-	if wanted := model.Find(c.named.App.Instances, path); wanted != nil {
+	if wanted := model.Find(c.deployedFiles.App.Instances, path); wanted != nil {
 		return wanted.Component == st.Component
 	}
 
@@ -68,7 +68,7 @@ func (c Plan) keepsMachine(path string) bool {
 }
 
 // portsFile returns the file that publishes the ports of a machine, with the line number if that is known.
-func portsPlace(t *template.Template, path string) string {
+func portsFile(t *template.Template, path string) string {
 	machine := model.Find(t.App.Instances, path)
 	if _, own := model.WithDockerNames(machine.Data)[model.DockerPorts]; own {
 		return machine.File

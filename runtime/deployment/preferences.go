@@ -58,7 +58,7 @@ func webhookUse(value string) i18n.Text {
 // gatedPreferenceUses returns the preferenceUses of a folder that need the user's permission. In an environment there
 // are none, because a user who pushes an application there intends these uses. An instantiated template still needs
 // permission, because it may come from any client with a token.
-func (f *Record) mailUses(dir string) []trust.Use {
+func (f *Record) gatedPreferenceUses(dir string) []trust.Use {
 	if f.Environment != "" && !f.Instantiated() {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (s *Running) trustedPreferences() (p preferences.Preferences, err error) {
 	}
 
 	f := s.Current()
-	missing, err := s.opt.Trust.Missing(s.Source, f.mailUses(f.Source))
+	missing, err := s.opt.Trust.Missing(s.Source, f.gatedPreferenceUses(f.Source))
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
 	}
@@ -86,12 +86,12 @@ func (s *Running) trustedPreferences() (p preferences.Preferences, err error) {
 }
 
 func (s *Running) resolvePreference(text string) (string, error) {
-	value, _, err := secret.Resolve(text, s.Current().ownSecrets(s.opt.Secret))
+	value, _, err := secret.Resolve(text, s.Current().secretReader(s.opt.Secret))
 	return value, err
 }
 
 // mailSender returns the sender for the e-mail of the application.
-func (s *Running) mail() (mail.Sender, error) {
+func (s *Running) mailSender() (mail.Sender, error) {
 	p, err := s.trustedPreferences()
 	if err != nil {
 		return mail.Sender{}, err
@@ -100,7 +100,7 @@ func (s *Running) mail() (mail.Sender, error) {
 }
 
 // webhookFor returns the webhook that a key of the preferences configures.
-func (s *Running) webhook(key string) (webhook.Hook, error) {
+func (s *Running) webhookFor(key string) (webhook.Hook, error) {
 	p, err := s.trustedPreferences()
 	if err != nil {
 		return webhook.Hook{}, err

@@ -55,7 +55,7 @@ func (p *planner) preflight(
 }
 
 // imagesArriveLater reports whether the images of the files reach the engine only after their plan is accepted.
-func (p *planner) imagesFollow(files release.Choice) bool {
+func (p *planner) imagesArriveLater(files release.Choice) bool {
 	return target.OnOneServer(p.Target) && !files.Back && !files.Deployed
 }
 
@@ -65,7 +65,7 @@ func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted
 	again := *c
 	again.Notes = nil
 	again.Blockers = nil
-	again.topics = nil
+	again.blockerTopics = nil
 
 	p := s.newPlanner(w)
 	if err := p.preflight(ctx, &again, c.release, false); err != nil {
@@ -74,10 +74,10 @@ func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted
 
 	// They are cloned because the proposed plan shares them.
 	c.Blockers = slices.Clone(c.Blockers)
-	c.topics = maps.Clone(c.topics)
+	c.blockerTopics = maps.Clone(c.blockerTopics)
 	for n, reason := range again.Blockers {
 		if !slices.Contains(c.Blockers, reason) {
-			c.block(again.topics[n], reason)
+			c.addBlocker(again.blockerTopics[n], reason)
 		}
 	}
 
@@ -117,7 +117,7 @@ func (c Plan) createsMachines() bool {
 
 // newMachines returns the machines that a plan creates, with the properties of the model.
 func (f *Record) newMachines(c Plan) (list []target.Spec) {
-	files := c.named
+	files := c.deployedFiles
 	machines := slices.Collect(platform.Machines(files.App))
 
 	for _, path := range c.Diff.Machines { // A replaced machine may have been added by a rule or a user.

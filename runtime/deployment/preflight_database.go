@@ -31,7 +31,7 @@ type databaseMachine struct {
 // dataLocation is the volume or host folder that contains a data directory, and the path within it.
 type dataLocation struct {
 	storage platform.Storage
-	below   string
+	subpath string
 }
 
 // location returns where the server stores its data. It returns false if the data are lost with the container.
@@ -144,7 +144,7 @@ func (p *planner) databaseOf(path string, properties map[string]string) (databas
 		}
 
 		// The key of an encrypted description may arrive after the plan. repeatPreflight has it.
-		encoded, _, err := secret.Resolve(value, p.machineSecrets(platform.OwnSecret))
+		encoded, _, err := secret.Resolve(value, p.machineSecretReader(platform.OwnSecret))
 		if err != nil {
 			continue
 		}

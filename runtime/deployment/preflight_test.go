@@ -58,7 +58,7 @@ func replacing(previous, next map[string]string, state lifecycle.State) Plan {
 	}
 	app.Instances[0].Data = next
 
-	c := Plan{named: &template.Template{App: app}}
+	c := Plan{deployedFiles: &template.Template{App: app}}
 	c.Diff.Machines = []string{"/vm"}
 
 	if previous != nil {
@@ -83,7 +83,7 @@ func preflightResult(
 		t.Fatal(err)
 	}
 
-	return strings.Join(planline.Strings(slices.Concat(c.refusals(), c.Notes)), "\n")
+	return strings.Join(planline.Strings(slices.Concat(c.refusalLines(), c.Notes)), "\n")
 }
 
 // databaseImage returns the properties of a machine with a volume, whose image has a command and some variables.

@@ -26,7 +26,7 @@ import (
 // Planned returns the deployment of an application or, if there is none, the deployment that a first plan would create.
 // It only uses the options Root, Source, Domain, Environment, Target, Machines, Recipes and Progress.
 func Planned(ctx context.Context, o Options, name string) (Handle, error) {
-	source, err := absolute(o.Source)
+	source, err := absoluteDir(o.Source)
 	if err != nil {
 		return Handle{}, err
 	}
@@ -36,11 +36,11 @@ func Planned(ctx context.Context, o Options, name string) (Handle, error) {
 		return Handle{}, err
 	}
 
-	f, err := o.Host().read(dir)
+	f, err := o.Host().readHandle(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		f = o.Host().Handle(Record{Dir: dir})
 		f.Domain = o.newDomain(name, source)
-		f.Machines, f.Recipes = o.firstChoice(ctx)
+		f.Machines, f.Recipes = o.initialPlatform(ctx)
 		f.Environment = o.Environment
 		f.Target = o.Target
 	} else if err != nil {
@@ -55,16 +55,16 @@ func Planned(ctx context.Context, o Options, name string) (Handle, error) {
 func (o Options) Retargets(f Record) bool { return o.Target != nil && !maps.Equal(o.Target, f.Target) }
 
 // settingsFingerprint returns a text that changes whenever the files change that a manager reads while it runs.
-func (p *planner) settings() string {
+func (p *planner) settingsFingerprint() string {
 	// The plan reports files that cannot be read.
 	own, _ := release.FilesDigest(filepath.Join(p.source, ".roboconf"))
-	return own + p.context(nil)
+	return own + p.digestContext(nil)
 }
 
 // changesSettingsOf reports whether the planned files have other settings than a deployment.
 func (p *planner) changesSettingsOf(deployed Handle) bool {
 	unchanged := planner{Handle: deployed, source: deployed.Source}
-	return unchanged.settings() != p.settings()
+	return unchanged.settingsFingerprint() != p.settingsFingerprint()
 }
 
 // Preview returns the plan that a manager with these options would make, without needing a manager. It changes nothing.
@@ -74,7 +74,7 @@ func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	if !errors.Is(err, api.ErrNoDeployment) {
 		var c Plan
 		if err == nil {
-			c, err = f.preview(ctx, o, w)
+			c, err = f.previewExisting(ctx, o, w)
 		}
 
 		if f.Dir == "" || !f.Vanished(ctx, err) {
@@ -82,7 +82,7 @@ func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 		}
 	}
 
-	name, err := nameOf(cmp.Or(o.Draft, o.Source))
+	name, err := checkedApplicationName(cmp.Or(o.Draft, o.Source))
 	if err == nil {
 		f, err = Planned(ctx, o, name)
 	}
@@ -91,11 +91,11 @@ func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 		return Plan{}, err
 	}
 
-	return newPreviewPlanner(f, o, w).preview(ctx, o.Trust, api.App{}, w)
+	return newPreviewPlanner(f, o, w).previewPlan(ctx, o.Trust, api.App{}, w)
 }
 
 // previewExisting implements Preview for a deployment that exists.
-func (h Handle) preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
+func (h Handle) previewExisting(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	if err := h.CheckOptions(o.Machines, o.Recipes); err != nil {
 		if target.OnOneServer(o.Target) && !target.OnOneServer(h.Target) {
 			err = api.ErrRefused.Errorf("%s", environment.LineAdded(h.Environment))
@@ -119,20 +119,20 @@ func (h Handle) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 		p.Target = o.Target
 	}
 
-	c, err := p.preview(ctx, o.Trust, app, w)
+	c, err := p.previewPlan(ctx, o.Trust, app, w)
 	c.retargeted = p.retargeted
-	c.settings = o.Draft != "" && p.changesSettingsOf(h)
+	c.changesSettings = o.Draft != "" && p.changesSettingsOf(h)
 
-	if reason := h.lostAgents(p.Record, app); reason != "" {
+	if reason := h.disconnectionBlocker(p.Record, app); reason != "" {
 		c.Blockers = append(c.Blockers, reason)
 	}
 
 	now := time.Now()
-	if reason := p.earlyRemoval(h.Record, app, now); reason != "" {
+	if reason := p.earlyRemovalBlocker(h.Record, app, now); reason != "" {
 		c.Blockers = append(c.Blockers, reason)
 	} else if c.Empty() && c.retargeted {
 		notes, _ := p.previewExpiry(now, p.plansProtection())
-		c.Notes = slices.Concat(c.Notes, planline.Notes(h.endedNotes(app, now)), notes)
+		c.Notes = slices.Concat(c.Notes, planline.Notes(h.expiredNotes(app, now)), notes)
 	}
 
 	return c, err
@@ -152,7 +152,7 @@ func newPreviewPlanner(h Handle, o Options, w release.Wanted) *planner {
 }
 
 // previewPlan opens a separate provider, and returns the plan that brings an application to the planned files.
-func (p *planner) preview(ctx context.Context, trusted trust.Store, app api.App, w release.Wanted) (Plan, error) {
+func (p *planner) previewPlan(ctx context.Context, trusted trust.Store, app api.App, w release.Wanted) (Plan, error) {
 	files, t, err := p.readWanted(w, app)
 	if err != nil {
 		return Plan{}, err
@@ -168,10 +168,10 @@ func (p *planner) preview(ctx context.Context, trusted trust.Store, app api.App,
 	}
 
 	if p.retargeted { // The manager also uses the new targets to reach the machines that exist.
-		p.inspect(ctx, &c, api.App{})
+		p.inspectTargets(ctx, &c, api.App{})
 	}
 
-	err = p.complete(ctx, &c, trusted, files)
+	err = p.completePlan(ctx, &c, trusted, files)
 	return c, err
 }
 
@@ -193,7 +193,7 @@ func (p *planner) openPreviewProvider() platform.Provider {
 		if !h.asksToRemoveExpired() || h.isProtectedAfterPlan(p.pushing) {
 			return time.Time{}
 		}
-		return h.expiry(properties)
+		return h.expiryTime(properties)
 	}
 
 	return h.Platform().Open(d)
@@ -206,7 +206,7 @@ func (p *planner) readWanted(w release.Wanted, app api.App) (files release.Choic
 	}
 
 	if err == nil {
-		t, err = p.completed(t, files.Dir)
+		t, err = p.completeTemplate(t, files.Dir)
 	}
 	if err == nil {
 		t, err = p.withRevisions(t, &files)
@@ -220,10 +220,10 @@ func (p *planner) readWanted(w release.Wanted, app api.App) (files release.Choic
 
 // completePlan adds to c the secrets and permissions that the user must still provide, and how its files relate to the
 // releases.
-func (p *planner) complete(
+func (p *planner) completePlan(
 	ctx context.Context, c *Plan, trusted trust.Store, files release.Choice,
 ) (err error) {
-	c.Dir, c.release, c.missing = files.Dir, files, p.missingSecrets(c.secrets)
+	c.Dir, c.release, c.missingSecrets = files.Dir, files, p.missingSecrets(c.secrets)
 
 	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}

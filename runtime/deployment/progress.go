@@ -28,7 +28,7 @@ const hostsHandler = "embedded"
 // Waiting returns what the machines of an environment wait for.
 func (s *Running) Waiting() (w api.Waiting) {
 	app := s.Present()
-	all := s.outlooks(app)
+	all := s.machineOutlooks(app)
 	for _, st := range app.Statuses {
 		w.Add(st.Path, all[st.Path].Progress, all[st.Path].Billed)
 	}
@@ -38,7 +38,7 @@ func (s *Running) Waiting() (w api.Waiting) {
 
 // machineOutlooks returns what the manager has observed about the machines of an environment, by path. It queries the
 // platform only for clusters.
-func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
+func (s *Running) machineOutlooks(app managerd.App) map[string]api.Outlook {
 	f := s.Current()
 	if f.Environment == "" {
 		return nil
@@ -47,7 +47,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 	all := map[string]api.Outlook{}
 	busy := runningRecipes(app.Statuses)
 	now := time.Now()
-	inModel := sync.OnceValue(func() map[string]map[string]string { return s.descriptions(app) })
+	inModel := sync.OnceValue(func() map[string]map[string]string { return s.machineDescriptions(app) })
 	for _, st := range app.Statuses {
 		if !st.Machine || st.State == lifecycle.NotDeployed {
 			continue
@@ -55,21 +55,21 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 
 		key := target.Key{Domain: f.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen}
 		properties := s.provider.Properties(f.describedMachine(app, st), nil)
-		w := watchedMachine{status: st, seen: s.manager.Sighting(key), recipesSince: busy[st.Path]}
-		w.boots = s.boots(app, st, now)
+		w := watchedMachine{status: st, sighting: s.manager.Sighting(key), recipesSince: busy[st.Path]}
+		w.isBooting = s.isBooting(app, st, now)
 
 		var arrived bool
-		w.problem, arrived = s.links.of(key)
+		w.problem, arrived = s.links.lookup(key)
 		if s.invitations != nil && !arrived && !target.OverSSH(properties) {
-			w.mustReach = f.Target[target.ManagerAddress]
+			w.managerAddress = f.Target[target.ManagerAddress]
 		}
 
-		o := api.Outlook{Progress: w.progress(now), PublicAddress: publicAddress(w.seen, properties)}
-		o.Endpoints = endpoints(o.PublicAddress, properties)
+		o := api.Outlook{Progress: w.progress(now), PublicAddress: publicAddress(w.sighting, properties)}
+		o.Endpoints = publishedEndpoints(o.PublicAddress, properties)
 
 		// A host has no firewall that keeps the ports it was created with, so the current model decides.
 		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil {
-			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
+			o.Endpoints = publishedEndpoints(o.PublicAddress, inModel()[st.Path])
 		}
 
 		if locator := s.capabilities.Locator; locator != nil {
@@ -94,12 +94,12 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 }
 
 // machineDescriptions returns the description of each machine in the most recently applied files, by path.
-func (s *Running) descriptions(app managerd.App) map[string]map[string]string {
+func (s *Running) machineDescriptions(app managerd.App) map[string]map[string]string {
 	all := map[string]map[string]string{}
 	for _, t := range s.manager.Templates() {
 		if manager.TemplateID(t.ID) == app.Template && t.App != nil {
 			for m := range platform.ModelMachines(asDeployed(t, app)) {
-				all[m.Path] = described(m.Properties)
+				all[m.Path] = machineDescription(m.Properties)
 			}
 		}
 	}
@@ -108,17 +108,17 @@ func (s *Running) descriptions(app managerd.App) map[string]map[string]string {
 }
 
 // bootTimeout is how long a cloud machine may take from its start until its agent reports.
-const bootTime = 3 * time.Minute
+const bootTimeout = 3 * time.Minute
 
 // isBooting reports whether the manager has just started a machine with connect = ssh whose agent has not reported yet.
-func (s *Running) boots(app managerd.App, st manager.Status, now time.Time) bool {
+func (s *Running) isBooting(app managerd.App, st manager.Status, now time.Time) bool {
 	if !st.Machine || (!st.Unknown && st.State != lifecycle.Problem) {
 		return false
 	}
 
 	f := s.Current()
 	seen := s.manager.Sighting(target.Key{Domain: f.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen})
-	return now.Sub(seen.PoweredOn) < bootTime && target.OverSSH(target.For(f.Target, st.Path, st.Component))
+	return now.Sub(seen.PoweredOn) < bootTimeout && target.OverSSH(target.For(f.Target, st.Path, st.Component))
 }
 
 // runningRecipes returns, by machine path, the start time of the oldest recipe that is still running there.
@@ -142,28 +142,28 @@ func runningRecipes(statuses []manager.Status) map[string]time.Time {
 // watchedMachine holds the facts from which the progress of a machine is computed.
 type watchedMachine struct {
 	status       manager.Status
-	seen         managerd.Sighting
-	boots        bool      // see Running.isBooting
+	sighting     managerd.Sighting
+	isBooting    bool      // see Running.isBooting
 	recipesSince time.Time // zero if no recipe is running
 	problem      i18n.Text // see platform.Manager.Report
 	// managerAddress is set if the machine must join the manager at this address, and has not done so yet.
-	mustReach string
+	managerAddress string
 }
 
 // progress returns what a machine is doing, or nil if it is ready and runs no recipe.
 func (w watchedMachine) progress(now time.Time) *api.Progress {
 	st := w.status
-	p := &api.Progress{Since: st.Since, Problem: w.problem, Console: w.seen.Console}
+	p := &api.Progress{Since: st.Since, Problem: w.problem, Console: w.sighting.Console}
 	awaitsAgent := false
 	switch {
 	case st.State == lifecycle.Undeploying:
 		return &api.Progress{Activity: "being removed", Since: st.Since}
-	case w.boots:
-		return &api.Progress{Activity: managerd.BeingStarted, Since: w.seen.PoweredOn}
-	case st.State == lifecycle.Deploying && w.seen.Activity != "":
-		p.Activity = w.seen.Activity
-		p.Since = w.seen.Since
-		awaitsAgent = w.seen.SetUp
+	case w.isBooting:
+		return &api.Progress{Activity: managerd.BeingStarted, Since: w.sighting.PoweredOn}
+	case st.State == lifecycle.Deploying && w.sighting.Activity != "":
+		p.Activity = w.sighting.Activity
+		p.Since = w.sighting.Since
+		awaitsAgent = w.sighting.SetUp
 	case st.State == lifecycle.Deploying && st.MachineID == "":
 		p.Activity = "being created"
 	case st.SetupFailed:
@@ -182,11 +182,11 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 	}
 
 	late := st.State == lifecycle.Problem || now.Sub(st.Since) >= managerd.SilentAfter
-	if late && w.mustReach != "" && awaitsAgent {
+	if late && w.managerAddress != "" && awaitsAgent {
 		p.Problem = cmp.Or(p.Problem, i18n.Textf(
 			"no agent has reached the manager at %s (%s): that address "+
 				"must lead to its host, and the port must be open",
-			w.mustReach, target.ManagerAddress))
+			w.managerAddress, target.ManagerAddress))
 	}
 
 	return p
@@ -219,7 +219,7 @@ func publicAddress(seen managerd.Sighting, properties map[string]string) string 
 }
 
 // publishedEndpoints returns the endpoints at which users reach the ports that the model publishes for a machine.
-func endpoints(address string, properties map[string]string) (list []string) {
+func publishedEndpoints(address string, properties map[string]string) (list []string) {
 	if address == "" {
 		return nil
 	}

@@ -42,11 +42,14 @@ func TestProgressOfAMachine(t *testing.T) {
 		want    string
 	}{
 		{watchedMachine{status: manager.Status{State: lifecycle.Deploying}}, "being created; "},
-		{watchedMachine{status: late, seen: booting, mustReach: here}, "booting; "},
-		{watchedMachine{status: early, seen: ready, mustReach: here}, "waiting for its agent; "},
-		{watchedMachine{status: late, seen: ready, mustReach: here}, away},
-		{watchedMachine{status: in(lifecycle.Problem, 0), mustReach: here}, away},
-		{watchedMachine{status: early, seen: ready, problem: "a wrong token"}, "waiting for its agent; a wrong token"},
+		{watchedMachine{status: late, sighting: booting, managerAddress: here}, "booting; "},
+		{watchedMachine{status: early, sighting: ready, managerAddress: here}, "waiting for its agent; "},
+		{watchedMachine{status: late, sighting: ready, managerAddress: here}, away},
+		{watchedMachine{status: in(lifecycle.Problem, 0), managerAddress: here}, away},
+		{
+			watchedMachine{status: early, sighting: ready, problem: "a wrong token"},
+			"waiting for its agent; a wrong token",
+		},
 		{watchedMachine{status: in(lifecycle.DeployedStarted, 0), recipesSince: now}, "running recipes; "},
 		{watchedMachine{status: in(lifecycle.DeployedStarted, 0), problem: "it was mended"}, ""},
 	} {
@@ -97,7 +100,7 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 		t.Errorf("%+v with %+v", vm.Outlook, vm.Progress)
 	}
 
-	s.links.arrive(spec.Key)
+	s.links.markArrived(spec.Key)
 	if present.Troubles(s.Waiting()) != nil {
 		t.Errorf("the machine has arrived: %q", present.Troubles(s.Waiting()))
 	}
@@ -117,7 +120,7 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 	}
 
 	properties := s.provider.Properties(s.Current().describedMachine(s.Present(), s.Present().Statuses[0]), nil)
-	if got := endpoints("203.0.113.7", properties); !slices.Equal(got, []string{"http://203.0.113.7/"}) {
+	if got := publishedEndpoints("203.0.113.7", properties); !slices.Equal(got, []string{"http://203.0.113.7/"}) {
 		t.Errorf("the endpoints are %q", got)
 	}
 

@@ -13,13 +13,13 @@ import (
 )
 
 // proposalTTL is how long a proposed plan may be applied without checking quotas, prices and hosts again.
-const proposalLife = 5 * time.Minute
+const proposalTTL = 5 * time.Minute
 
 // proposal is the plan that was most recently made for a client, with a digest of its inputs.
 type proposal struct {
-	plan   Plan
-	inputs [sha256.Size]byte
-	made   time.Time
+	plan      Plan
+	inputs    [sha256.Size]byte
+	createdAt time.Time
 }
 
 // WithFiles returns a copy of s whose plans use the files in the folder draft, or the application's own files if draft
@@ -54,7 +54,7 @@ func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
 		return Plan{}, err
 	}
 
-	inputs := p.inputsOf(t, app, files)
+	inputs := p.inputsDigest(t, app, files)
 
 	c, err := p.makePlan(ctx, t, app, files)
 	if err != nil {
@@ -62,9 +62,9 @@ func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
 	}
 
 	own := s.Current()
-	c.settings = (s.draft != "" && !w.Foreign && p.changesSettingsOf(own)) ||
-		(w.BringsSettings() && !c.New && own.lacksSettings(p.source))
-	err = p.complete(ctx, &c, s.opt.Trust, files)
+	c.changesSettings = (s.draft != "" && !w.Foreign && p.changesSettingsOf(own)) ||
+		(w.BringsSettings() && !c.New && own.hasOtherSettings(p.source))
+	err = p.completePlan(ctx, &c, s.opt.Trust, files)
 	s.proposed.Store(&proposal{c, inputs, time.Now()})
 
 	return c, err
@@ -90,9 +90,9 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 		return Plan{}, err
 	}
 
-	t, err := s.manager.LoadApart(ctx, files.Dir, true, s.own("", ""))
+	t, err := s.manager.LoadApart(ctx, files.Dir, true, s.uniqueName("", ""))
 	if err == nil {
-		t, err = p.completed(t, files.Dir)
+		t, err = p.completeTemplate(t, files.Dir)
 	}
 	if err == nil {
 		t, err = p.withRevisions(t, &files)
@@ -107,16 +107,16 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 
 	app, _ := s.manager.App(s.Name)
 	files.Compare(t, app)
-	if proposed := s.proposed.Swap(nil); proposed.holds(p.inputsOf(t, app, files)) {
+	if proposed := s.proposed.Swap(nil); proposed.isCurrent(p.inputsDigest(t, app, files)) {
 		c := proposed.plan
-		c.from = t
+		c.files = t
 		c.release = files
 		return c, nil
 	}
 
 	c, err := p.makePlan(ctx, t, app, files)
 	if err == nil {
-		err = p.complete(ctx, &c, s.opt.Trust, files)
+		err = p.completePlan(ctx, &c, s.opt.Trust, files)
 	}
 
 	return c, err
@@ -124,17 +124,17 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 
 // isCurrent reports whether the proposed plan would be the same if it were made now. That is never assumed for a plan
 // that is blocked, or that relies on unknown states. p may be nil.
-func (p *proposal) holds(inputs [sha256.Size]byte) bool {
-	return p != nil && p.inputs == inputs && time.Since(p.made) < proposalLife &&
-		p.plan.refuse() == nil && p.plan.Unknown == nil && !p.plan.dataLoss.IsUncertain()
+func (p *proposal) isCurrent(inputs [sha256.Size]byte) bool {
+	return p != nil && p.inputs == inputs && time.Since(p.createdAt) < proposalTTL &&
+		p.plan.blockedError() == nil && p.plan.Unknown == nil && !p.plan.dataLoss.IsUncertain()
 }
 
 // inputsDigest returns a digest of everything on this host that a plan depends on.
-func (p *planner) inputsOf(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
+func (p *planner) inputsDigest(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
 	flags := []bool{
 		files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, p.unadmitted, p.pushing,
 	}
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q %q %q", files.Content, files.Dir, files.Release,
-		app.Name, app.Version, flags, p.context(t.Targets), p.settings(),
+		app.Name, app.Version, flags, p.digestContext(t.Targets), p.settingsFingerprint(),
 		files.Revisions, p.grantedSecretsWith(p.plannedSettingsDir())))
 }

@@ -40,7 +40,7 @@ func (f Record) wasProtected() bool {
 
 // saveProtection stores whether a push protects the environment. The end of the protection is recorded in the audit
 // log.
-func (s *Running) keepProtection(ctx context.Context, protected bool) error {
+func (s *Running) saveProtection(ctx context.Context, protected bool) error {
 	file := s.path(protectedFile)
 	switch {
 	case protected:

@@ -21,7 +21,7 @@ import (
 // release, because a push can change them without a release, and a rollback does not undo them.
 
 // pushedDir returns the folder that holds the copy of the settings of the last push.
-func (f *Record) pushedDir() string { return f.path(f.own("pushed", "")) }
+func (f *Record) pushedDir() string { return f.path(f.uniqueName("pushed", "")) }
 
 // settingsDir returns the folder with the settings that are in effect, see settingsFiles. That is the application
 // folder if there is no copy: for a lab, for an uploaded application, and after a push by an earlier version.
@@ -66,21 +66,21 @@ func (f Record) copySettings(to, from string) error {
 }
 
 // hasOtherSettings reports whether the settings in dir differ from the settings of the last push.
-func (f Record) lacksSettings(dir string) bool {
+func (f Record) hasOtherSettings(dir string) bool {
 	return f.hasEnvironmentFile() && slices.ContainsFunc(f.settingsFiles(dir), func(name string) bool {
-		return contentAt(filepath.Join(dir, name)) != contentAt(filepath.Join(f.pushedDir(), name))
+		return contentFingerprint(filepath.Join(dir, name)) != contentFingerprint(filepath.Join(f.pushedDir(), name))
 	})
 }
 
 // contentFingerprint returns a text that changes with the content of a file or a folder, or "" if it is missing.
-func contentAt(name string) string {
+func contentFingerprint(name string) string {
 	text, _ := os.ReadFile(name)           // It may be a folder.
 	digest, _ := release.FilesDigest(name) // It may be a file.
 	return string(text) + digest
 }
 
 // savePushedSettings stores the settings in the application folder as the settings of the last push.
-func (s *Running) keepSettings(ctx context.Context) error {
+func (s *Running) savePushedSettings(ctx context.Context) error {
 	f := s.Current()
 	if !f.hasEnvironmentFile() {
 		return nil
@@ -90,7 +90,7 @@ func (s *Running) keepSettings(ctx context.Context) error {
 		return i18n.Errorf("keep the settings of %s: %w", f.Environment, err)
 	}
 
-	return s.keepProtection(ctx, environment.IsProtected(f.pushedDir(), f.Environment))
+	return s.saveProtection(ctx, environment.IsProtected(f.pushedDir(), f.Environment))
 }
 
 // replaceSettings replaces the copy of the settings, and leaves it unchanged after an error. While the copy is briefly

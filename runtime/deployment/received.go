@@ -58,7 +58,7 @@ func (h Handle) ReceiveImage(ctx context.Context, q api.ImageContent) error {
 
 // RemoveImages removes the images that were sent to the server. It does nothing while the deployment still exists.
 func (h Handle) RemoveImages(ctx context.Context) error {
-	if _, err := h.OnHost().read(h.Dir); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := h.OnHost().readHandle(h.Dir); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return h.withReceiver(func(r platform.ImageReceiver) error { return r.RemoveImages(ctx) })

@@ -55,10 +55,10 @@ type Stored struct {
 }
 
 // checkManagedHere returns an error if the deployment belongs to another host, or was superseded.
-func (f Record) elsewhere() error {
+func (f Record) checkManagedHere() error {
 	here, err := os.Hostname()
 	if err != nil || f.Host == "" || f.Host == here {
-		return f.superseded()
+		return f.checkNotSuperseded()
 	}
 	return i18n.Errorf("the deployment of %s runs on the host %s; use roboconf there", f.Stored.Source, f.Host)
 }
@@ -67,12 +67,12 @@ const (
 	// latestFormat is the newest format of the record, which restored and superseded deployments need. Cloud machines
 	// need format 3. Environments and deployments with several applications need format 2. Other deployments are stored
 	// as format 1, so that earlier versions can read them.
-	format     = 4
-	recordFile = "site.json"
+	latestFormat = 4
+	recordFile   = "site.json"
 	// recordCopyFile is a second copy of the record, with which a deployment can be identified and removed if
 	// recordFile is damaged.
-	recordCopy = "site.copy.json"
-	lockFile   = "lock"
+	recordCopyFile = "site.copy.json"
+	lockFile       = "lock"
 )
 
 // Record is what is stored about a deployment on this host and where, with one of its applications selected.
@@ -112,12 +112,12 @@ func Root(env func(string) string) (string, error) {
 func folderFor(root, domain, source, environment string) (string, error) {
 	list, damaged, _ := Host{Root: root}.scan() // The caller reports an unusable root.
 	for _, d := range damaged {
-		if d.spare != nil { // Its applications must not get a second deployment.
-			list = append(list, d.spare.each()...)
+		if d.recordCopy != nil { // Its applications must not get a second deployment.
+			list = append(list, d.recordCopy.perApplication()...)
 		}
 	}
 
-	named := filepath.Join(root, folderOf(cmp.Or(domain, In(source, environment))))
+	named := filepath.Join(root, folderName(cmp.Or(domain, In(source, environment))))
 	for _, f := range list {
 		if domain != "" && (f.Domain == domain || f.Name == domain) {
 			named = f.Dir
@@ -139,23 +139,23 @@ func folderFor(root, domain, source, environment string) (string, error) {
 }
 
 // In returns the reference for an application in an environment, such as shop@staging, as Find accepts it.
-func In(what, environment string) string {
+func In(application, environment string) string {
 	if environment == "" {
-		return what
+		return application
 	}
-	return what + "@" + environment
+	return application + "@" + environment
 }
 
 // Reference returns a name with which Find returns this deployment.
 func (f Record) Reference() string { return In(f.Source, f.Environment) }
 
 // SplitReference is the inverse of In. The name of an existing folder is never split, even if it contains an @.
-func SplitReference(what string) (application, environment string) {
-	at := strings.LastIndexByte(what, '@')
-	if _, err := os.Stat(what); err == nil || at < 0 || strings.ContainsRune(what[at:], filepath.Separator) {
-		return what, ""
+func SplitReference(reference string) (application, environment string) {
+	at := strings.LastIndexByte(reference, '@')
+	if _, err := os.Stat(reference); err == nil || at < 0 || strings.ContainsRune(reference[at:], filepath.Separator) {
+		return reference, ""
 	}
-	return what[:at], what[at+1:]
+	return reference[:at], reference[at+1:]
 }
 
 // checkDomain rejects deployment names that would not be readable as a part of other names.
@@ -196,11 +196,11 @@ func ClusterDomain(name, environment string) string {
 }
 
 // folderName returns the name of a deployment's folder below the root.
-func folderOf(source string) string { return readableName(source, source) }
+func folderName(source string) string { return readableName(source, source) }
 
 // readableName returns a sanitized form of the last element of source, followed by a short hash of hashParts.
-func readableName(source string, apart ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(apart, "\x00")))
+func readableName(source string, hashParts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(hashParts, "\x00")))
 
 	plain := strings.Map(func(r rune) rune {
 		if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {
@@ -243,7 +243,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 		if d, ok := errors.AsType[*Damaged](err); ok {
 			damaged = append(damaged, d)
 		} else if err == nil { // Otherwise, the folder is being created or removed.
-			list = append(list, f.each()...)
+			list = append(list, f.perApplication()...)
 		}
 	}
 
@@ -255,7 +255,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 }
 
 // perApplication returns one copy of the record for each application, with that application selected.
-func (f Record) each() (list []Record) {
+func (f Record) perApplication() (list []Record) {
 	for _, a := range f.Applications() {
 		f.Application = a
 		list = append(list, f)
@@ -270,7 +270,7 @@ func readFolder(dir string) (Record, error) {
 		return f, nil
 	}
 
-	spare, spareErr := readRecord(dir, recordCopy)
+	spare, spareErr := readRecord(dir, recordCopyFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		if spareErr != nil {
 			return Record{}, err
@@ -287,7 +287,7 @@ func readFolder(dir string) (Record, error) {
 
 	d := &Damaged{Dir: dir, reason: err}
 	if spareErr == nil && !errors.Is(err, errNewer) {
-		d.spare = &spare
+		d.recordCopy = &spare
 	}
 
 	return Record{Dir: dir}, d
@@ -303,7 +303,7 @@ func readRecord(dir, name string) (Record, error) {
 	}
 
 	switch err = json.Unmarshal(text, &f.Stored); {
-	case f.Format > format:
+	case f.Format > latestFormat:
 		err = errNewer
 	case err == nil && f.Domain == "":
 		err = i18n.Errorf("it names no deployment")
@@ -320,13 +320,13 @@ func readRecord(dir, name string) (Record, error) {
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the
 // deployment. In builds the reference for a deployment in an environment. If the requested deployment cannot be read,
 // the error is a *Damaged. Damage to other deployments does not matter.
-func (h Host) Find(what string) (Handle, error) {
+func (h Host) Find(reference string) (Handle, error) {
 	list, damaged, err := h.scan()
 	if err != nil {
 		return Handle{}, err
 	}
 
-	record, err := findIn(list, what)
+	record, err := findRecord(list, reference)
 	if err == nil {
 		return h.Handle(record), nil
 	}
@@ -335,7 +335,7 @@ func (h Host) Find(what string) (Handle, error) {
 	}
 
 	for _, d := range damaged {
-		if d.is(what) {
+		if d.matches(reference) {
 			return Handle{}, d
 		}
 		err = i18n.Errorf("%w\nskipped: %v", err, d)
@@ -346,7 +346,7 @@ func (h Host) Find(what string) (Handle, error) {
 
 // FindFolder is like Find, but only accepts the folder of an application.
 func (h Host) FindFolder(dir, environment string) (Handle, error) {
-	source, err := absolute(dir)
+	source, err := absoluteDir(dir)
 	if err != nil {
 		return Handle{}, err
 	}
@@ -354,12 +354,12 @@ func (h Host) FindFolder(dir, environment string) (Handle, error) {
 }
 
 // findRecord returns the record that a reference denotes, see Host.Find. It modifies list.
-func findIn(list []Record, what string) (Record, error) {
-	what, environment := SplitReference(what)
+func findRecord(list []Record, reference string) (Record, error) {
+	reference, environment := SplitReference(reference)
 	all := slices.Clone(list)
 
-	list = slices.DeleteFunc(list, func(f Record) bool { return f.Environment != environment && f.Domain != what })
-	if source, err := absolute(what); err == nil {
+	list = slices.DeleteFunc(list, func(f Record) bool { return f.Environment != environment && f.Domain != reference })
+	if source, err := absoluteDir(reference); err == nil {
 		for _, f := range list {
 			if f.Source == source {
 				return f, nil
@@ -368,13 +368,13 @@ func findIn(list []Record, what string) (Record, error) {
 	}
 
 	// This reference means the model of the current project, even if another deployment has that name.
-	if what == image.ModelFolder && applicationName(what) != "" {
-		return Record{}, notFound(what, environment, all)
+	if reference == image.ModelFolder && applicationName(reference) != "" {
+		return Record{}, notFoundError(reference, environment, all)
 	}
 
 	var found []Record
 	for _, f := range list {
-		if f.Name == what || f.Domain == what {
+		if f.Name == reference || f.Domain == reference {
 			found = append(found, f)
 		}
 	}
@@ -384,20 +384,20 @@ func findIn(list []Record, what string) (Record, error) {
 		return found[0], nil
 	case len(found) > 1:
 		return Record{}, i18n.Errorf("find %q: several deployments have that name, of %s; say which folder",
-			what, sourceList(found))
+			reference, sourceList(found))
 	}
 
-	return Record{}, notFound(what, environment, all)
+	return Record{}, notFoundError(reference, environment, all)
 }
 
 // notFoundError returns api.ErrNoDeployment with the environments in which the application runs instead, or else with
 // the deployments that exist.
-func notFound(what, at string, all []Record) error {
-	source, _ := absolute(what) // After an error, source is empty and matches no deployment.
+func notFoundError(reference, environmentName string, all []Record) error {
+	source, _ := absoluteDir(reference) // After an error, source is empty and matches no deployment.
 	var places []i18n.Text
 	for _, f := range all {
 		switch {
-		case f.Source != source && f.Name != what:
+		case f.Source != source && f.Name != reference:
 		case f.Environment == "":
 			places = append(places, "on this host (leave out --at)")
 		default:
@@ -405,13 +405,14 @@ func notFound(what, at string, all []Record) error {
 		}
 	}
 
-	err := i18n.Errorf("find %q: %w", In(what, at), api.ErrNoDeployment)
+	err := i18n.Errorf("find %q: %w", In(reference, environmentName), api.ErrNoDeployment)
 	switch {
 	case len(places) > 0:
 		return i18n.Errorf("%w; it runs %s", err, i18n.Join(" and ", places...))
-	case at != "":
+	case environmentName != "":
 		return i18n.Errorf("%w%s%s; to deploy it: %s",
-			err, expiryHint(source, at), loginHint(source, at), environment.PushCommand(what, at))
+			err, expiryHint(source, environmentName), loginHint(source, environmentName),
+			environment.PushCommand(reference, environmentName))
 	case len(all) == 0:
 		return i18n.Errorf("%w: nothing is deployed on this host; roboconf up DIR does that%s",
 			err, environment.ElsewhereHint(source))
@@ -429,7 +430,7 @@ func sourceList(list []Record) string {
 }
 
 // absoluteDir returns the absolute path of a folder. If the folder exists, symbolic links are resolved.
-func absolute(dir string) (string, error) {
+func absoluteDir(dir string) (string, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return "", i18n.Errorf("find %s: %w", dir, err)
@@ -453,19 +454,19 @@ func openFolder(o Options, name, source string) (f Handle, unlock func(), err er
 		return f, nil, i18n.Errorf("make the folder of the deployment: %w", err)
 	}
 
-	if unlock, err = lock(f.path(lockFile)); err != nil {
+	if unlock, err = acquireLock(f.path(lockFile)); err != nil {
 		return f, nil, i18n.Errorf("take the deployment of %s: %w", source, err)
 	}
 
 	f = o.Host().Handle(f.Record)
 
-	known, err := o.Host().read(f.Dir)
+	known, err := o.Host().readHandle(f.Dir)
 	switch {
-	case err == nil && known.elsewhere() != nil:
+	case err == nil && known.checkManagedHere() != nil:
 		unlock()
-		return f, nil, known.elsewhere()
+		return f, nil, known.checkManagedHere()
 	case err == nil:
-		if known.Record, err = known.with(name, source); err != nil {
+		if known.Record, err = known.withApplication(name, source); err != nil {
 			unlock()
 		}
 		return known, unlock, err
@@ -482,7 +483,7 @@ func openFolder(o Options, name, source string) (f Handle, unlock func(), err er
 }
 
 // acquireLock locks a file until unlock is called or the process exits. It does not wait for another holder.
-func lock(file string) (unlock func(), err error) {
+func acquireLock(file string) (unlock func(), err error) {
 	f, err := filelock.Open(file)
 	switch {
 	case errors.Is(err, filelock.ErrLocked) && filelock.HolderSuspended(file):
@@ -521,7 +522,7 @@ func (h Handle) save() error {
 		return err
 	}
 
-	return writePrivate(h.path(recordCopy), text)
+	return writePrivate(h.path(recordCopyFile), text)
 }
 
 // writePrivate writes a file that only this user can read.

@@ -15,8 +15,8 @@ import (
 func (f Record) ReleaseStore() *release.Store {
 	return release.NewStore(release.Config{
 		App:     f.Name,
-		Dir:     f.path(f.own("versions", "")),
-		Actions: f.path(f.actionsName()),
+		Dir:     f.path(f.uniqueName("versions", "")),
+		Actions: f.path(f.auditLogName()),
 		Read:    func(dir string) (*template.Template, error) { return ReadTemplate(dir, f.Environment) },
 	})
 }
@@ -28,8 +28,8 @@ func (s *Running) ReleaseStore() *release.Store { return s.releases.Store }
 func (s *Running) Releases() *release.Tracker[Plan] { return s.releases }
 
 func (s *Running) newTracker() *release.Tracker[Plan] {
-	return release.NewTracker(s.Current().ReleaseStore(), tracked{s}, release.Hooks{
-		UntilEnd: s.untilEnd,
+	return release.NewTracker(s.Current().ReleaseStore(), trackedApp{s}, release.Hooks{
+		UntilEnd: s.cancelOnShutdown,
 		Announce: s.announce,
 		Log:      s.log,
 		Failed:   func(r release.Release) { s.logAction(time.Now(), r.By, "err", r.Outcome().String()) },
@@ -40,14 +40,14 @@ func (s *Running) newTracker() *release.Tracker[Plan] {
 // removed or the manager stops.
 func (s *Running) watchReleases() {
 	s.watchers.Go(func() {
-		ctx, cancel := s.untilEnd(context.Background())
+		ctx, cancel := s.cancelOnShutdown(context.Background())
 		defer cancel()
 
 		s.site.Run(ctx)
 	})
 
 	s.watchers.Go(func() {
-		ctx, cancel := s.untilEnd(context.Background())
+		ctx, cancel := s.cancelOnShutdown(context.Background())
 		defer cancel()
 
 		s.awaitAgents(ctx)
@@ -58,34 +58,34 @@ func (s *Running) watchReleases() {
 }
 
 // trackedApp adapts a Running to release.Application and website.Application.
-type tracked struct{ opened *Running }
+type trackedApp struct{ opened *Running }
 
 // current returns the application with its current name, because Join may change the name.
-func (t tracked) now() *Running {
+func (t trackedApp) current() *Running {
 	s := *t.opened
-	s.Application = s.Current().chosen(s.Source).Application
+	s.Application = s.Current().selectSource(s.Source).Application
 	return &s
 }
 
 // Present returns the state of the application as it is reported to users.
-func (t tracked) Present() api.App { return t.now().Present() }
+func (t trackedApp) Present() api.App { return t.current().Present() }
 
 // Known removes from a snapshot whatever the manager cannot currently know, see Running.knownState.
-func (t tracked) Known(app api.App) api.App { return t.opened.known(app) }
+func (t trackedApp) Known(app api.App) api.App { return t.opened.knownState(app) }
 
 // Status returns the current status of the application.
-func (t tracked) Status() api.Status { return t.now().Status() }
+func (t trackedApp) Status() api.Status { return t.current().Status() }
 
 // State returns the last known state of the application.
-func (t tracked) State() api.App {
-	s := t.now()
+func (t trackedApp) State() api.App {
+	s := t.current()
 	app, _ := s.manager.App(s.Name)
 	return app
 }
 
 // Site returns the application's part of the proxy, or nil if there is no proxy.
-func (t tracked) Site() ingress.Site {
-	s := t.now()
+func (t trackedApp) Site() ingress.Site {
+	s := t.current()
 	if proxy := s.proxy(); proxy != nil {
 		return proxy.Site(s.Name)
 	}
@@ -93,25 +93,25 @@ func (t tracked) Site() ingress.Site {
 }
 
 // Wait waits until the state of the application meets a condition.
-func (t tracked) Wait(ctx context.Context, holds func(api.App) bool) error {
-	s := t.now()
-	return s.manager.Wait(ctx, s.Name, holds)
+func (t trackedApp) Wait(ctx context.Context, condition func(api.App) bool) error {
+	s := t.current()
+	return s.manager.Wait(ctx, s.Name, condition)
 }
 
 // Await is like Wait, but returns api.ErrStuck if the application stops making progress.
-func (t tracked) Await(ctx context.Context, holds func(api.App) bool) error {
-	return t.now().await(ctx, holds)
+func (t trackedApp) Await(ctx context.Context, condition func(api.App) bool) error {
+	return t.current().awaitCondition(ctx, condition)
 }
 
 // Follow waits for a rollout, see Running.Follow.
-func (t tracked) Follow(ctx context.Context, rollout int, progress func(api.ApplyPart)) error {
-	return t.now().Follow(ctx, rollout, progress)
+func (t trackedApp) Follow(ctx context.Context, rollout int, progress func(api.ApplyPart)) error {
+	return t.current().Follow(ctx, rollout, progress)
 }
 
 // Return starts a rollback to the wanted release, and describes the outcome. The caller holds the lock of the releases.
-func (t tracked) Return(ctx context.Context, w release.Wanted) release.Rollback[Plan] {
+func (t trackedApp) Return(ctx context.Context, w release.Wanted) release.Rollback[Plan] {
 	r := release.Rollback[Plan]{Stuck: t.Status()}
-	r.To, r.Err = t.now().startRelease(ctx, w, func(c Plan) error {
+	r.To, r.Err = t.current().startRelease(ctx, w, func(c Plan) error {
 		r.Plan = &c
 		if c.release.Same { // The failed release was itself a rollback.
 			return api.ErrNoVersion
@@ -123,10 +123,10 @@ func (t tracked) Return(ctx context.Context, w release.Wanted) release.Rollback[
 }
 
 // releaseChange describes the plan for the store of releases.
-func (c Plan) change(by api.Caller) release.Change {
+func (c Plan) releaseChange(by api.Caller) release.Change {
 	return release.Change{
 		Choice:   c.release,
-		Template: c.from,
+		Template: c.files,
 		Before:   c.Before,
 		Steps:    c.Diff.Steps,
 		Digest:   c.Digest(),

@@ -18,7 +18,7 @@ func (s *Running) Removal() *removal.State { return s.removal }
 
 // newUndeployment prepares the removal of the application by its manager. wait is how long the broker may be
 // unavailable.
-func (s *Running) undeployment(wait time.Duration, progress removal.Progress) removal.Undeployment {
+func (s *Running) newUndeployment(wait time.Duration, progress removal.Progress) removal.Undeployment {
 	f := s.Current()
 	u := removal.Undeployment{
 		App:         s.Name,
@@ -57,10 +57,10 @@ func (s *Running) undeployment(wait time.Duration, progress removal.Progress) re
 func (h Handle) remains() removal.Remains {
 	return removal.Remains{
 		Dir:           h.Dir,
-		Superseded:    h.superseded(),
+		Superseded:    h.checkNotSuperseded(),
 		Open:          h.openProvider,
-		Labelled:      h.existing,
-		OnHosts:       h.storedOnHosts,
+		Labelled:      h.listOwnMachines,
+		OnHosts:       h.storedHostMachines,
 		RemoveBrokers: func(ctx context.Context) error { return h.drivers.Remove(ctx, h.forBrokers(), h.State) },
 		RemoveSocket:  h.RemoveSocket,
 	}
@@ -68,7 +68,7 @@ func (h Handle) remains() removal.Remains {
 
 // storedHostMachines returns the machines on SSH hosts, according to the state of the last manager. The caller holds
 // the lock.
-func (h Handle) storedOnHosts(here platform.Provider) (list []platform.Machine, err error) {
+func (h Handle) storedHostMachines(provider platform.Provider) (list []platform.Machine, err error) {
 	if !h.Platform().Remote {
 		return nil, nil
 	}
@@ -78,11 +78,11 @@ func (h Handle) storedOnHosts(here platform.Provider) (list []platform.Machine, 
 		if st.MachineID == "" {
 			continue
 		}
-		if !h.platforms.ForTarget(here.Properties(machineOf(st), nil)).HostsStay {
+		if !h.platforms.ForTarget(provider.Properties(machineOf(st), nil)).HostsStay {
 			continue
 		}
 
-		spec, err := h.specOf(here, app, st)
+		spec, err := h.specOf(provider, app, st)
 		if err != nil {
 			return list, err
 		}
@@ -105,7 +105,7 @@ func (h Handle) Volumes() removal.Volumes {
 		RemoveCertificates: h.removeCertificates,
 		Clouds: func(ctx context.Context) ([]removal.CloudVolume, error) {
 			inClouds, err := h.CloudVolumes(ctx)
-			onHosts, failed := h.hostVolumes(ctx, false)
+			onHosts, failed := h.listHostVolumes(ctx, false)
 			return append(inClouds, onHosts...), errors.Join(err, failed)
 		},
 	}
@@ -135,11 +135,11 @@ func (h Handle) CloudVolumes(ctx context.Context) ([]removal.CloudVolume, error)
 		return nil, nil
 	}
 
-	here := h.openProvider(nil)
-	defer here.Close()
+	provider := h.openProvider(nil)
+	defer provider.Close()
 
 	others, _ := h.OnHost().List() // Some records may be damaged.
-	left, err := h.leftovers(ctx, here, "", others)
+	left, err := h.findLeftovers(ctx, provider, "", others)
 	var list []removal.CloudVolume
 	for _, o := range left {
 		if o.Kept {

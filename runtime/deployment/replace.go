@@ -23,7 +23,7 @@ import (
 // findReplacements returns, by path, the machines that must be replaced, because they were created with another image,
 // other ports or other options than the files specify, or because they have lost a port. A machine that is being
 // created is compared by its request.
-func (p *planner) replacements(
+func (p *planner) findReplacements(
 	ctx context.Context, t *template.Template, app managerd.App, revisions plan.Revisions,
 ) (map[string]plan.Replacement, error) {
 	all := map[string]plan.Replacement{}
@@ -64,7 +64,7 @@ func (p *planner) replacements(
 		if replacer := p.capabilities.Replacer; replacer != nil && reason == "" {
 			spec := target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(wanted)}
 			var err error
-			if reason, err = engineReason(ctx, replacer, spec, st); err != nil {
+			if reason, err = engineReplacementReason(ctx, replacer, spec, st); err != nil {
 				return nil, err
 			}
 		}
@@ -79,7 +79,9 @@ func (p *planner) replacements(
 
 // engineReplacementReason returns why a machine must be replaced although it has the wanted properties, or "" if it can
 // stay.
-func engineReason(ctx context.Context, r platform.Replacer, spec target.Spec, st manager.Status) (i18n.Text, error) {
+func engineReplacementReason(
+	ctx context.Context, r platform.Replacer, spec target.Spec, st manager.Status,
+) (i18n.Text, error) {
 	switch other, err := r.HasOtherImage(ctx, spec); {
 	case err != nil:
 		return "", i18n.Errorf("compare the image of %s: %w", st.Path, err)
@@ -116,9 +118,9 @@ func (p *planner) replacementNotes(c Plan) []planline.Line {
 
 // abandonedVolumeNotes warns about the volumes that replaced machines no longer mount, because their programs then
 // start without those data.
-func leftVolumeNotes(c Plan) (notes []planline.Line) {
+func abandonedVolumeNotes(c Plan) (notes []planline.Line) {
 	for _, path := range c.Diff.Machines {
-		for _, volume := range c.leftVolumes(path) {
+		for _, volume := range c.abandonedVolumes(path) {
 			notes = append(notes, planline.Warningf(
 				"%s no longer mounts the volume %s; it is kept, and its data are not copied", path, volume))
 		}
@@ -146,13 +148,13 @@ func (s *Running) keepData(c Plan) error {
 // peerNames returns the comma-separated names of the machines that a plan may create together. It is empty for an
 // ordered plan, which creates one machine after another, so that none has to wait for a later one. It is also empty for
 // a single machine, which needs no name and whose name Podman may not resolve.
-func peersOf(c Plan) string {
-	if c.Diff.Ordered() || len(c.from.Images) == 0 || len(c.named.App.Instances) < 2 {
+func peerNames(c Plan) string {
+	if c.Diff.Ordered() || len(c.files.Images) == 0 || len(c.deployedFiles.App.Instances) < 2 {
 		return ""
 	}
 
 	var names []string
-	for _, machine := range c.named.App.Instances {
+	for _, machine := range c.deployedFiles.App.Instances {
 		if !strings.Contains(machine.Name, " ") { // No resolver looks up a name with a space.
 			names = append(names, machine.Name)
 		}

@@ -20,7 +20,7 @@ func TestSingleMachineWaitsForNoName(t *testing.T) {
 			Images: map[string]*image.Spec{"Web": {}},
 		}
 
-		if got := peersOf(Plan{from: files, named: files}); got != want {
+		if got := peerNames(Plan{files: files, deployedFiles: files}); got != want {
 			t.Errorf("the peers are %q, want %q", got, want)
 		}
 	}

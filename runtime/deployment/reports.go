@@ -34,7 +34,7 @@ func (r *linkReports) report(key target.Key, problem error) {
 }
 
 // markArrived records that a machine has asked for its settings or for the broker.
-func (r *linkReports) arrive(key target.Key) {
+func (r *linkReports) markArrived(key target.Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -47,7 +47,7 @@ func (r *linkReports) arrive(key target.Key) {
 
 // lookup returns the problem that keeps the agent of a machine from connecting, and whether the machine has ever
 // reached this process.
-func (r *linkReports) of(key target.Key) (problem i18n.Text, arrived bool) {
+func (r *linkReports) lookup(key target.Key) (problem i18n.Text, arrived bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 

@@ -15,7 +15,7 @@ import (
 
 // deployScriptNotes warns about deploy scripts that read a value which a restart changes, because a restart does not
 // run them.
-func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
+func deployScriptNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 	seen := map[plan.Variable]bool{}
 	for _, step := range p.Steps {
 		for _, v := range step.Changed {

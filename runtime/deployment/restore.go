@@ -35,10 +35,10 @@ type RestoreOptions struct {
 // restoration is a restore in progress. Its record is in a temporary folder.
 type restoration struct {
 	Handle
-	o        RestoreOptions
+	options  RestoreOptions
 	host     Host
 	manifest backup.Manifest
-	dir      string         // the folder of the deployment after the restore
+	finalDir string         // the folder of the deployment after the restore
 	undo     []func() error // reverts the changes outside of the temporary folder
 	notes    []i18n.Text
 }
@@ -48,7 +48,7 @@ type restoration struct {
 func (h Host) Restore(
 	ctx context.Context, archive io.Reader, o RestoreOptions,
 ) (_ Handle, notes []i18n.Text, err error) {
-	o.Source, err = absolute(o.Source)
+	o.Source, err = absoluteDir(o.Source)
 	if err != nil {
 		return Handle{}, nil, err
 	}
@@ -64,7 +64,7 @@ func (h Host) Restore(
 	}
 	defer os.RemoveAll(unpacked)
 
-	r := &restoration{o: o, host: h, dir: filepath.Join(h.Root, folderOf(In(o.Source, o.Environment)))}
+	r := &restoration{options: o, host: h, finalDir: filepath.Join(h.Root, folderName(In(o.Source, o.Environment)))}
 	r.manifest, err = backup.Unpack(archive, unpacked)
 	if err == nil {
 		r.Record, err = readRecord(filepath.Join(unpacked, backup.Deployment), recordFile)
@@ -84,7 +84,7 @@ func (h Host) Restore(
 		return Handle{}, nil, i18n.Errorf("restore %s: %w", r.manifest.Application, err)
 	}
 
-	r.Dir = r.dir
+	r.Dir = r.finalDir
 
 	if !o.WithoutMachines {
 		_, _, _ = r.claimMachines(ctx) // The manager later claims the machines that do not answer now.
@@ -96,7 +96,8 @@ func (h Host) Restore(
 // install runs the steps of the restore, then moves the temporary folder to its final place.
 func (r *restoration) install(ctx context.Context) error {
 	for _, step := range []func() error{
-		r.check, r.relocate, func() error { return r.o.Confirm(r.Record) }, r.addSecrets, r.addApplications, r.retarget,
+		r.checkRestorable, r.relocate, func() error { return r.options.Confirm(r.Record) },
+		r.addSharedSecrets, r.addApplications, r.useCurrentTargets,
 		func() error { return r.findMachines(ctx) }, func() error { return r.save() }, ctx.Err,
 	} {
 		if err := step(); err != nil {
@@ -104,7 +105,7 @@ func (r *restoration) install(ctx context.Context) error {
 		}
 	}
 
-	if err := os.Rename(r.Dir, r.dir); err != nil { // Rename fails if the folder exists.
+	if err := os.Rename(r.Dir, r.finalDir); err != nil { // Rename fails if the folder exists.
 		return err
 	}
 
@@ -112,35 +113,36 @@ func (r *restoration) install(ctx context.Context) error {
 	return nil
 }
 
-func (r *restoration) note(format i18n.Text, args ...any) {
+func (r *restoration) addNote(format i18n.Text, args ...any) {
 	r.notes = append(r.notes, i18n.Textf(format, args...))
 }
 
 // checkRestorable rejects a backup of another application or environment, and a backup that would replace a deployment.
-func (r *restoration) check() error {
-	name, err := nameOf(r.o.Source)
+func (r *restoration) checkRestorable() error {
+	name, err := checkedApplicationName(r.options.Source)
 	if err != nil {
 		return err
 	}
 
 	is := In(r.manifest.Application, r.Environment)
-	wanted := In(name, r.o.Environment)
+	wanted := In(name, r.options.Environment)
 	if is != wanted {
 		return i18n.Errorf("the backup is of %s, not of %s", is, wanted)
 	}
 
 	others, _ := r.host.List() // A damaged deployment is detected by its folder below.
 	for _, f := range others {
-		if f.Domain == r.Domain || f.Reference() == In(r.o.Source, r.Environment) {
-			return cmp.Or(f.elsewhere(),
+		if f.Domain == r.Domain || f.Reference() == In(r.options.Source, r.Environment) {
+			return cmp.Or(f.checkManagedHere(),
 				i18n.Errorf("this host has the deployment of %s, and a restore replaces none; "+
 					"if its state is damaged, end its manager and move %s out of %s first",
 					f.Reference(), filepath.Base(f.Dir), r.host.Root))
 		}
 	}
 
-	if !isMissing(r.dir) {
-		return i18n.Errorf("%s exists, and a restore replaces nothing; move it out of %s first", r.dir, r.host.Root)
+	if !isMissing(r.finalDir) {
+		return i18n.Errorf("%s exists, and a restore replaces nothing; move it out of %s first",
+			r.finalDir, r.host.Root)
 	}
 
 	return nil
@@ -153,23 +155,23 @@ func (r *restoration) relocate() error {
 	others, _ := r.host.List() // as in checkRestorable
 	for n, a := range all {
 		taken := slices.ContainsFunc(others, func(f Record) bool { return f.Source == a.Source })
-		switch name, _ := nameOf(a.Source); {
+		switch name, _ := checkedApplicationName(a.Source); {
 		case !backup.IsName(a.Name):
 			return i18n.Errorf("the backup has an application with the name %q", a.Name)
 
 		case a.Name == r.manifest.Application:
-			all[n].Source = r.o.Source
+			all[n].Source = r.options.Source
 
 		case !isMissing(r.path(uploadedFolder, filepath.Base(a.Source))): // Its files are part of the deployment.
-			root, err := absolute(r.host.Root)
+			root, err := absoluteDir(r.host.Root)
 			if err != nil {
 				return err
 			}
-			all[n].Source = filepath.Join(root, filepath.Base(r.dir), uploadedFolder, filepath.Base(a.Source))
+			all[n].Source = filepath.Join(root, filepath.Base(r.finalDir), uploadedFolder, filepath.Base(a.Source))
 
 		case name != a.Name || taken:
-			to := filepath.Join(filepath.Dir(r.o.Source), a.Name)
-			if name, _ := nameOf(to); name != a.Name {
+			to := filepath.Join(filepath.Dir(r.options.Source), a.Name)
+			if name, _ := checkedApplicationName(to); name != a.Name {
 				if err := os.Mkdir(to, 0o700); err != nil {
 					return i18n.Errorf("write the files of %s: %w", a.Name, err)
 				}
@@ -182,16 +184,16 @@ func (r *restoration) relocate() error {
 			}
 
 			all[n].Source = to
-			r.note("the files of %s are in %s", a.Name, to)
+			r.addNote("the files of %s are in %s", a.Name, to)
 		}
 	}
 
 	r.Stored.Application = all[0]
 	r.More = all[1:]
-	r.Record = r.chosen(r.o.Source)
+	r.Record = r.selectSource(r.options.Source)
 	r.Host, _ = os.Hostname() // as in openFolder
 
-	if r.o.WithoutMachines {
+	if r.options.WithoutMachines {
 		r.Domain = domainOf(r.host.Root, r.Reference())
 		r.Engine = ""
 		r.State = brokers.State{Broker: brokers.Embedded}
@@ -203,16 +205,18 @@ func (r *restoration) relocate() error {
 
 // addSharedSecrets stores the shared secrets that this host lacks. Existing secrets stay, because other applications
 // may use them.
-func (r *restoration) addSecrets() error { return r.addMissing(r.o.Secrets, r.manifest.Secrets) }
+func (r *restoration) addSharedSecrets() error {
+	return r.addMissingSecrets(r.options.Secrets, r.manifest.Secrets)
+}
 
 // addOwnSecrets stores the secrets of an application with their revisions. A secret that has another value on this host
 // gets the next revision, so that the instances that use it become outdated.
 func (r *restoration) addOwnSecrets(f Record, a backup.Application) error {
-	scope := secret.Scope{Own: f.Secrets().Own, Fallback: r.o.Secrets}
+	scope := secret.Scope{Own: f.Secrets().Own, Fallback: r.options.Secrets}
 	values := map[string][]byte{}
 	maps.Copy(values, r.manifest.Secrets)
 	maps.Copy(values, a.Secrets)
-	if err := r.addMissing(scope.Own, a.Secrets); err != nil {
+	if err := r.addMissingSecrets(scope.Own, a.Secrets); err != nil {
 		return err
 	}
 
@@ -230,7 +234,7 @@ func (r *restoration) addOwnSecrets(f Record, a backup.Application) error {
 }
 
 // addMissingSecrets stores the values that store lacks, and adds a note for each existing value that differs.
-func (r *restoration) addMissing(store secret.Store, values map[string][]byte) error {
+func (r *restoration) addMissingSecrets(store secret.Store, values map[string][]byte) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		value := string(values[name])
 		own, err := store.Value(name)
@@ -239,7 +243,7 @@ func (r *restoration) addMissing(store secret.Store, values map[string][]byte) e
 				r.undo = append(r.undo, func() error { return store.Remove(name) })
 			}
 		} else if own != value {
-			r.note("the secret %s keeps the value of this host, which differs from that of the backup", name)
+			r.addNote("the secret %s keeps the value of this host, which differs from that of the backup", name)
 		}
 
 		if err != nil {
@@ -253,7 +257,7 @@ func (r *restoration) addMissing(store secret.Store, values map[string][]byte) e
 // addApplications checks that the state of each application can be read, and stores its permissions and passwords.
 func (r *restoration) addApplications() error {
 	known := false
-	for _, f := range r.each() {
+	for _, f := range r.perApplication() {
 		app, err := f.StoredApp(f.Name)
 		if err == nil && app.Damaged != "" {
 			err = i18n.Errorf("%s", app.Damaged)
@@ -283,12 +287,12 @@ func (r *restoration) addApplications() error {
 			return err
 		}
 
-		if err := f.suspendedStore().RecordRestore(app.Automation, r.o.WithoutMachines); err != nil {
+		if err := f.suspendedStore().RecordRestore(app.Automation, r.options.WithoutMachines); err != nil {
 			return err
 		}
 
-		f.Dir = r.dir
-		if err := r.addGenerated(f, a.Generated); err != nil {
+		f.Dir = r.finalDir
+		if err := r.addGeneratedSecrets(f, a.Generated); err != nil {
 			return err
 		}
 
@@ -324,7 +328,7 @@ func (r *restoration) addTrust(folder string, lines []string) error {
 
 // addGeneratedSecrets stores the generated secrets that this host lacks. Existing secrets stay, because they belong to
 // the volumes of this host.
-func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
+func (r *restoration) addGeneratedSecrets(f Record, secrets []backup.Secret) error {
 	var all []api.GeneratedSecret
 	for _, s := range secrets {
 		all = append(all, api.GeneratedSecret(s))
@@ -333,7 +337,7 @@ func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
 	skipped, undo, err := f.Generated().Import(f.Name, all)
 	r.undo = append(r.undo, undo)
 	for _, s := range skipped {
-		r.note("the secret %s of %s keeps the value of this host, which differs from that of the backup",
+		r.addNote("the secret %s of %s keeps the value of this host, which differs from that of the backup",
 			s.Name, s.Path)
 	}
 
@@ -342,12 +346,12 @@ func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
 
 // useCurrentTargets replaces the targets in the record with the targets in the files, which have the keys and the paths
 // of this host.
-func (r *restoration) retarget() error {
+func (r *restoration) useCurrentTargets() error {
 	if r.Environment == "" {
 		return nil
 	}
 
-	kind, target, err := r.o.Target()
+	kind, target, err := r.options.Target()
 	r.Target = target
 	if err == nil && kind != r.Machines {
 		err = i18n.Errorf("the machines of the backup are %s, those of %s are %s now", r.Machines, r.Environment, kind)

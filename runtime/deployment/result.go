@@ -16,16 +16,16 @@ import (
 )
 
 // stateRequest is an operation of a command that concerns the state of an instance and of its descendants.
-type request struct {
+type stateRequest struct {
 	at time.Time
 	status.Action
 }
 
 // stateRequests are the requests of one run of a command, oldest first.
-type requests []request
+type stateRequests []stateRequest
 
 // requestsOf extracts the requests of the run with the given id from history records, oldest first.
-func requestsOf(records []api.Record, id string) (list requests) {
+func requestsOf(records []api.Record, id string) (list stateRequests) {
 	verbs := []status.Verb{
 		status.VerbStartAll, status.VerbStopAll, status.VerbUndeployAll,
 		status.VerbRemove, status.VerbAdd, status.VerbRequest,
@@ -33,7 +33,7 @@ func requestsOf(records []api.Record, id string) (list requests) {
 
 	for _, r := range records {
 		if action := r.Did(); r.Operation == id && r.Kind == "operation" && slices.Contains(verbs, action.Verb) {
-			list = append(list, request{r.At, action})
+			list = append(list, stateRequest{r.At, action})
 		}
 	}
 
@@ -42,7 +42,7 @@ func requestsOf(records []api.Record, id string) (list requests) {
 
 // fulfilledBy reports whether an instance is in the state that the request asks for. concerns is false if the request
 // says nothing about the instance.
-func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
+func (r stateRequest) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 	own := st.Path == r.Path
 	if !own && !strings.HasPrefix(st.Path, r.Path+"/") {
 		return false, false
@@ -69,7 +69,7 @@ func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 // evaluate compares an instance with the last request that concerns it. stale means that the instance has not changed
 // since an earlier request for another state, such as the stop of a restart. failed means that it has failed since the
 // last request, and is not being retried.
-func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool) {
+func (list stateRequests) evaluate(st manager.Status) (fulfilled, stale, failed bool) {
 	fulfilled = true
 	for _, r := range list {
 		ok, concerns := r.fulfilledBy(st)
@@ -89,10 +89,10 @@ func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool)
 }
 
 // unfulfilledPaths returns the paths of the instances that are not in the requested state.
-func (list requests) open(statuses []manager.Status) []string {
+func (list stateRequests) unfulfilledPaths(statuses []manager.Status) []string {
 	paths := []string{}
 	for _, st := range statuses {
-		if fulfilled, _, _ := list.progress(st); !fulfilled {
+		if fulfilled, _, _ := list.evaluate(st); !fulfilled {
 			paths = append(paths, st.Path)
 		}
 	}
@@ -100,10 +100,10 @@ func (list requests) open(statuses []manager.Status) []string {
 }
 
 // isDecided reports whether all requests are fulfilled, or one of them has failed permanently.
-func (list requests) decided(statuses []manager.Status) bool {
+func (list stateRequests) isDecided(statuses []manager.Status) bool {
 	all := true
 	for _, st := range statuses {
-		fulfilled, stale, failed := list.progress(st)
+		fulfilled, stale, failed := list.evaluate(st)
 		if failed {
 			return true
 		}
@@ -116,16 +116,16 @@ func (list requests) decided(statuses []manager.Status) bool {
 // OpenRequests returns the paths of the instances that are not in the states that a run of a command requested. records
 // is the history, oldest first.
 func OpenRequests(records []api.Record, id string, app api.App) []string {
-	return requestsOf(records, id).open(app.Statuses)
+	return requestsOf(records, id).unfulfilledPaths(app.Statuses)
 }
 
 // AwaitRequests waits until all requests of a run are fulfilled or can no longer be fulfilled, then returns the same
 // result as OpenRequests.
 func (s *Running) AwaitRequests(ctx context.Context, records []api.Record, id string) (open []string, err error) {
 	list := requestsOf(records, id)
-	err = s.await(ctx, func(a managerd.App) bool {
-		open = list.open(a.Statuses)
-		return list.decided(a.Statuses)
+	err = s.awaitCondition(ctx, func(a managerd.App) bool {
+		open = list.unfulfilledPaths(a.Statuses)
+		return list.isDecided(a.Statuses)
 	})
 
 	if errors.Is(err, api.ErrStuck) {

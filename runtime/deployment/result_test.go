@@ -55,8 +55,8 @@ func TestResultOfRequests(t *testing.T) {
 
 		list := requestsOf(records, "run")
 		all := []status{{Path: "/vm", Machine: true, State: started}, c.server}
-		open := list.open(all)
-		decided := list.decided(all)
+		open := list.unfulfilledPaths(all)
+		decided := list.isDecided(all)
 		if (len(open) > 0) != c.open || decided != c.decided {
 			t.Errorf("%s, %+v: %v are open, decided: %v", c.requests, c.server, open, decided)
 		}

@@ -23,7 +23,7 @@ func (f Record) needsRelabel(targets map[string]string) bool {
 	if targets != nil {
 		next.Target = targets
 	}
-	return next.connectsOut() || !slices.EqualFunc(f.expiries(), next.expiries(), time.Time.Equal) ||
+	return next.connectsOverSSH() || !slices.EqualFunc(f.expiryTimes(), next.expiryTimes(), time.Time.Equal) ||
 		!maps.Equal(f.serviceTypes(), next.serviceTypes())
 }
 
@@ -39,7 +39,7 @@ func (f Record) serviceTypes() map[string]string {
 }
 
 // connectsOverSSH reports whether a target has connect = ssh.
-func (f Record) connectsOut() bool {
+func (f Record) connectsOverSSH() bool {
 	for _, properties := range target.Each(f.Target) {
 		if target.OverSSH(properties) {
 			return true
@@ -49,19 +49,19 @@ func (f Record) connectsOut() bool {
 }
 
 // relabelRetryDelay is the pause after a failure of relabel.
-const relabelPause = time.Minute
+const relabelRetryDelay = time.Minute
 
 // runRelabelLoop calls relabel periodically until ctx is canceled. It reports the first of consecutive failures to
 // users.
-func (s *Running) keepLabels(ctx context.Context) {
+func (s *Running) runRelabelLoop(ctx context.Context) {
 	for failed := false; ; {
-		pause := checkEvery
+		pause := checkInterval
 		err := s.relabel(ctx)
 		if err != nil && ctx.Err() == nil {
 			s.log.Warn("update machines", "error", err)
-			pause = relabelPause
+			pause = relabelRetryDelay
 			if !failed {
-				s.progress(i18n.FromError(err))
+				s.reportProgress(i18n.FromError(err))
 			}
 		}
 
@@ -110,7 +110,7 @@ func (s *Running) relabelMachines(ctx context.Context, relabeler target.Relabele
 
 // disconnectionBlocker returns why the targets of next would cut off existing agents, or "" if they would not. An agent
 // always reaches its manager in the way that was configured when its machine was created.
-func (h Handle) lostAgents(next Record, app managerd.App) i18n.Text {
+func (h Handle) disconnectionBlocker(next Record, app managerd.App) i18n.Text {
 	if !h.Platform().Regional {
 		return ""
 	}

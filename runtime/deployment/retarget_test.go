@@ -28,7 +28,8 @@ func TestTargetsThatCutOffAgentsAreRefused(t *testing.T) {
 		next.Target = maps.Clone(f.Target)
 		next.Target[tt.key] = tt.value
 
-		if got := f.lostAgents(next, app); !strings.HasPrefix(got.String(), tt.want) || (got == "") != (tt.want == "") {
+		if got := f.disconnectionBlocker(next, app); !strings.HasPrefix(got.String(), tt.want) ||
+			(got == "") != (tt.want == "") {
 			t.Errorf("%+v: %q", tt, got)
 		}
 	}

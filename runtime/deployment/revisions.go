@@ -21,7 +21,7 @@ import (
 
 // secretRevisions returns the current revisions of the secrets. It returns nil for simulated recipes, which get no
 // secrets.
-func (f *Record) revisions() (manager.Revisions, error) {
+func (f *Record) secretRevisions() (manager.Revisions, error) {
 	if f.Recipes != Run {
 		return nil, nil
 	}
@@ -34,7 +34,7 @@ func (f *Record) revisions() (manager.Revisions, error) {
 func (h Handle) withRevisions(t *template.Template, files *release.Choice) (_ *template.Template, err error) {
 	if files.Automatic() && files.Target != nil {
 		files.Revisions = files.Target.Revisions
-	} else if files.Revisions, err = h.revisions(); err != nil {
+	} else if files.Revisions, err = h.secretRevisions(); err != nil {
 		return nil, err
 	}
 
@@ -88,7 +88,7 @@ func (h Handle) wantedRevisions(app api.App, all manager.Revisions) plan.Revisio
 // markChangedSecrets marks the started instances in list as outdated if their secrets have changed since the last plan.
 // After the next plan, their versions show that instead.
 func (h Handle) markChangedSecrets(list []api.Instance, app api.App) {
-	all, err := h.revisions()
+	all, err := h.secretRevisions()
 	if err != nil { // Plans report the error.
 		return
 	}
@@ -116,7 +116,7 @@ func (h Handle) markChangedSecrets(list []api.Instance, app api.App) {
 // MarkForOldManager marks the instances in list whose secrets have changed, for the status of an older manager that
 // does not know revisions.
 func (h Handle) MarkForOldManager(ctx context.Context, list []api.Instance) {
-	if all, _ := h.revisions(); len(all) == 0 { // Plans report errors.
+	if all, _ := h.secretRevisions(); len(all) == 0 { // Plans report errors.
 		return
 	}
 

@@ -56,7 +56,7 @@ func (p *planner) planRollback(c *Plan, files release.Choice) {
 // wantsRollback reports whether the settings ask for an automatic rollback of a plan. By default, a lab rolls back
 // whenever containers are replaced, because the previous containers are gone by then.
 func (p *planner) wantsRollback(c Plan, files release.Choice) bool {
-	setting := p.changesOf(files).Rollback
+	setting := p.environmentChanges(files).Rollback
 	switch {
 	case setting == environment.RollbackOff, c.replacesImageWith(image.FailurePause):
 		return false
@@ -64,13 +64,13 @@ func (p *planner) wantsRollback(c Plan, files release.Choice) bool {
 		return true
 	}
 
-	return p.Environment == "" && len(c.Diff.Machines)+len(p.handovers(c.named, c.Before)) > 0
+	return p.Environment == "" && len(c.Diff.Machines)+len(p.findHandovers(c.deployedFiles, c.Before)) > 0
 }
 
 // replacesImageWith reports whether a plan replaces an image whose recipe sets image.KeyFailureAction to action.
 func (c Plan) replacesImageWith(action string) bool {
 	return slices.ContainsFunc(c.Before.Statuses, func(st manager.Status) bool {
-		spec := c.from.Images[st.Component]
+		spec := c.files.Images[st.Component]
 		replaced := slices.Contains(c.Diff.Machines, model.Parent(st.Path))
 		return replaced && spec != nil && spec.Values[image.KeyFailureAction] == action
 	})
@@ -83,12 +83,12 @@ func (p *planner) movesData(c Plan) bool {
 		return hasOwnVolume && !slices.Contains(c.Diff.Machines, path)
 	}
 
-	return c.fillsVolumes || leftVolumeNotes(c) != nil ||
-		slices.ContainsFunc(p.handovers(c.named, c.Before), leavesOwnVolume)
+	return c.fillsVolumes || abandonedVolumeNotes(c) != nil ||
+		slices.ContainsFunc(p.findHandovers(c.deployedFiles, c.Before), leavesOwnVolume)
 }
 
 // movesFilesIntoVolumes reports whether files that a program has written go into a volume that its next container gets.
-func (p *planner) movesFilesIntoVolumes(c Plan, found writtenFiles) bool {
+func (p *planner) movesFilesIntoVolumes(c Plan, found writtenFilesCache) bool {
 	wanted := wantedProperties(c)
 	for _, path := range c.Diff.Machines {
 		machine, _ := c.Before.Status(path)
@@ -111,14 +111,14 @@ func isInVolume(properties map[string]string, file string) bool {
 }
 
 // jobWarnings warns about the jobs, such as migrations, that have run with the release that a rollback abandons.
-func jobWarnings(c Plan, left release.Release) []i18n.Text {
-	if left.Returns != 0 { // That release was itself a rollback, which runs no job.
+func jobWarnings(c Plan, abandoned release.Release) []i18n.Text {
+	if abandoned.Returns != 0 { // That release was itself a rollback, which runs no job.
 		return nil
 	}
 
 	var warnings []i18n.Text
 	for _, st := range c.Before.Statuses {
-		if !st.Job || !st.Since.After(left.Applied) {
+		if !st.Job || !st.Since.After(abandoned.Applied) {
 			continue
 		}
 
@@ -126,11 +126,11 @@ func jobWarnings(c Plan, left release.Release) []i18n.Text {
 		case st.State == lifecycle.DeployedStarted:
 			warnings = append(warnings, i18n.Textf(
 				"the job %s of release %d has already run; a rollback does not undo its migrations",
-				st.Path, left.Number))
+				st.Path, abandoned.Number))
 		case st.State == lifecycle.Starting, st.Failure != nil:
 			warnings = append(warnings, i18n.Textf(
 				"the job %s of release %d did not finish, so some of its migrations may be applied; a rollback does not undo them",
-				st.Path, left.Number))
+				st.Path, abandoned.Number))
 		}
 	}
 

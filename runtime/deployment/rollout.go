@@ -41,7 +41,7 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 
 // beginRollout implements Begin, without the check whether the previous rollout has overtaken the plan.
 func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack bool) (rolloutID int, err error) {
-	if err := s.keepHosts(c); err != nil {
+	if err := s.savePlannedHosts(c); err != nil {
 		return 0, err
 	}
 
@@ -54,7 +54,7 @@ func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack 
 	op.OrBack = orBack && !c.New
 	before, _ := s.manager.App(s.Name)
 
-	if err := s.request(ctx, op); err != nil {
+	if err := s.sendOperation(ctx, op); err != nil {
 		return 0, err
 	}
 
@@ -79,7 +79,7 @@ func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollou
 	if c.New {
 		// The application is created outside of the rollout, because a rollout needs an existing application.
 		op.Steps[0].Op = nil
-		op.InPlace = c.from.App.Rollout
+		op.InPlace = c.files.App.Rollout
 		return op, s.Create(ctx, c)
 	}
 
@@ -132,7 +132,7 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 			report(api.PartWaiting, i18n.Textf("rollout %d: %s", r.ID, r.ReasonText))
 		}
 		waited = r.Reason
-		within, cancel := context.WithTimeout(ctx, pollEvery)
+		within, cancel := context.WithTimeout(ctx, pollInterval)
 		err = s.manager.Wait(within, s.Name, ended)
 		cancel()
 	}

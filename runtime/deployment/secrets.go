@@ -40,7 +40,7 @@ func secretUsesAnywhere(t *template.Template, dir string) []trust.Use {
 // secretUsesIn is like secretUsesAnywhere, but only for the given environments.
 func secretUsesIn(t *template.Template, dir string, environments []string) (uses []trust.Use) {
 	for _, name := range environments {
-		there, err := inEnvironment(t, dir, name)
+		there, err := applyEnvironment(t, dir, name)
 		if err != nil { // The plan for that environment reports the error.
 			continue
 		}
@@ -76,7 +76,7 @@ func OwnerOf(root, dir, environment string) (Owner, error) {
 		return Owner{}, api.ErrFiles.Errorf("%s has no application; name the folder of one with --site", dir)
 	}
 
-	source, err := absolute(dir)
+	source, err := absoluteDir(dir)
 	return Owner{root, name, source, environment}, err
 }
 
@@ -105,7 +105,7 @@ func (o Owner) Trust() trust.Store {
 func (f Record) Secrets() secret.Scope { return f.Owner().Secrets() }
 
 // secretReader returns a function that reads a secret of the application, and falls back to shared. shared may be nil.
-func (f Record) ownSecrets(shared platform.Secrets) platform.Secrets {
+func (f Record) secretReader(shared platform.Secrets) platform.Secrets {
 	return func(name string) (string, error) {
 		if own := f.Secrets().Own; shared == nil || own.Has(name) {
 			return own.Value(name)
@@ -116,25 +116,25 @@ func (f Record) ownSecrets(shared platform.Secrets) platform.Secrets {
 
 // machineSecretReader is like secretReader, but for the properties of machines. Secrets that the targets name are read
 // from the first application, because all applications of a deployment share its targets.
-func (f Record) machineSecrets(shared platform.Secrets) platform.Secrets {
+func (f Record) machineSecretReader(shared platform.Secrets) platform.Secrets {
 	return func(name string) (string, error) {
 		of := f
 		if f.Stored.Source != "" && slices.Contains(f.targetSecrets(), name) {
 			of.Application = f.Stored.Application
 		}
-		return of.ownSecrets(shared)(name)
+		return of.secretReader(shared)(name)
 	}
 }
 
 // resolveSecrets returns the properties of a machine with the values of their secrets, see platform.Secrets.Resolve.
-func (f Record) resolve(properties map[string]string) (map[string]string, error) {
-	return f.machineSecrets(platform.OwnSecret).Resolve(properties)
+func (f Record) resolveSecrets(properties map[string]string) (map[string]string, error) {
+	return f.machineSecretReader(platform.OwnSecret).Resolve(properties)
 }
 
 // missingSecrets returns the names for which no secret is set.
 func (f Record) missingSecrets(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		_, err := f.machineSecrets(platform.OwnSecret)(name)
+		_, err := f.machineSecretReader(platform.OwnSecret)(name)
 		return !errors.Is(err, secret.ErrNone) // Applying the plan reports other errors.
 	})
 }
@@ -161,9 +161,9 @@ func (f Record) grantedSecretsWith(settingsDir string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofManager, name) })
 }
 
-func (s *Running) secrets() secrets.Resolver {
+func (s *Running) secretResolver() secrets.Resolver {
 	f := s.Current()
-	r := secrets.NewResolver(s.Source, s.opt.Trust, f.machineSecrets(s.opt.Secret))
+	r := secrets.NewResolver(s.Source, s.opt.Trust, f.machineSecretReader(s.opt.Secret))
 	r.Granted = f.grantedSecrets()
 	r.Environment = f.Environment
 	return r

@@ -28,7 +28,7 @@ const settingsFormat = 1
 
 // settingsSnapshot holds the settings of an application from its preferences, its environment and the targets of its
 // components.
-type settings struct {
+type settingsSnapshot struct {
 	Version int                `json:"version"`
 	Keys    []setting          `json:"keys"`
 	Limits  *manager.SetLimits `json:"limits,omitempty"` // nil if the preferences set none
@@ -45,7 +45,7 @@ type setting struct {
 
 // settingsPlan describes how a plan changes the settings.
 type settingsPlan struct {
-	next    *settings          // the settings to store, or nil if they are already stored
+	next    *settingsSnapshot  // the settings to store, or nil if they are already stored
 	limits  *manager.SetLimits // the limits that apply after a limit was removed
 	changed []string           // the changed keys
 }
@@ -70,12 +70,12 @@ var settingLines = map[string]i18n.Text{
 	config.KeyRollback: appliesNow,
 }
 
-func (f *Record) settingsFile() string { return f.path(f.own("settings", ".json")) }
+func (f *Record) settingsFile() string { return f.path(f.uniqueName("settings", ".json")) }
 
 // readSettings reads the settings in dir and the targets in modelDir. It ignores invalid files, which are reported
 // elsewhere.
-func (p *planner) readSettings(dir, modelDir string, g *model.Graph) settings {
-	s := settings{Version: settingsFormat}
+func (p *planner) readSettings(dir, modelDir string, g *model.Graph) settingsSnapshot {
+	s := settingsSnapshot{Version: settingsFormat}
 	add := func(of setting, values map[string]string) {
 		for _, key := range slices.Sorted(maps.Keys(values)) {
 			of.Key = key
@@ -106,9 +106,9 @@ func (p *planner) readSettings(dir, modelDir string, g *model.Graph) settings {
 // planSettings compares the settings with those that were last applied, and records the difference in c. It returns
 // lines that describe the changes.
 func (p *planner) planSettings(c *Plan, files release.Choice) []i18n.Text {
-	now := p.readSettings(p.plannedSettingsDir(), files.Dir, c.from.App.Graph)
+	now := p.readSettings(p.plannedSettingsDir(), files.Dir, c.files.App.Graph)
 	// A damaged file is written again.
-	was, _ := jsonfile.Read[settings](p.settingsFile(), settingsFormat)
+	was, _ := jsonfile.Read[settingsSnapshot](p.settingsFile(), settingsFormat)
 	if !files.Deployed && (was.Version == 0 || !slices.Equal(was.Keys, now.Keys)) {
 		c.settingsPlan.next = &now
 	}
@@ -144,7 +144,7 @@ func (p *planner) describeChanges(c *Plan, was, now []setting) (lines []i18n.Tex
 			continue
 		}
 
-		if g := (group{s.File, p.lineFor(*c, s)}); g.line != "" {
+		if g := (group{s.File, p.effectLine(*c, s)}); g.line != "" {
 			groups[g] = appendNew(groups[g], []string{s.Key})
 			c.settingsPlan.changed = appendNew(c.settingsPlan.changed, []string{s.Key})
 		}
@@ -160,19 +160,19 @@ func (p *planner) describeChanges(c *Plan, was, now []setting) (lines []i18n.Tex
 
 // effectLine returns the format of the line that says when a changed setting takes effect, or "" if the rest of the
 // plan shows that.
-func (p *planner) lineFor(c Plan, s setting) i18n.Text {
+func (p *planner) effectLine(c Plan, s setting) i18n.Text {
 	if s.Component == "" {
 		word, _, _ := strings.Cut(s.Key, ".")
 		return settingLines[word]
 	}
 
-	if c.Before.Graph.Component(s.Component) == nil || c.from.App.Graph.Component(s.Component) == nil {
+	if c.Before.Graph.Component(s.Component) == nil || c.files.App.Graph.Component(s.Component) == nil {
 		return ""
 	}
 
 	machineWith := func(text string) map[string]string {
 		targets := []template.Target{{Component: s.Component, Default: true, Text: "handler = docker\n" + text}}
-		return p.sharedProperties(p.provider, &template.Template{App: c.from.App, Targets: targets}, s.Component, nil)
+		return p.sharedProperties(p.provider, &template.Template{App: c.files.App, Targets: targets}, s.Component, nil)
 	}
 	if s.Unused || maps.Equal(machineWith(""), machineWith(javaprops.Encode(s.Key, "1", ""))) {
 		return appliesElsewhere

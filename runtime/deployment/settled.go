@@ -13,13 +13,13 @@ import (
 )
 
 // pollInterval is how often a wait checks conditions that can change without a step of the manager.
-const pollEvery = 3 * time.Second
+const pollInterval = 3 * time.Second
 
 // reconnectTimeout limits a wait that might otherwise never end, for a silent machine that may be booting or
 // reconnecting.
 const reconnectTimeout = 40 * time.Second
 
-func settled(app api.App) bool { return app.Barrier.State == barrier.Settled }
+func isSettled(app api.App) bool { return app.Barrier.State == barrier.Settled }
 
 // Barrier returns whether the application has settled.
 func (s *Running) Barrier() barrier.Result { return s.Present().Barrier }
@@ -32,7 +32,7 @@ func (s *Running) Started(ctx context.Context) error {
 		return err
 	}
 
-	if err := s.await(ctx, settled); err != nil {
+	if err := s.awaitCondition(ctx, isSettled); err != nil {
 		return err
 	}
 
@@ -42,7 +42,7 @@ func (s *Running) Started(ctx context.Context) error {
 
 // awaitCondition waits for a condition as long as the barrier is waiting and can make progress. Otherwise, it returns
 // api.ErrStuck.
-func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
+func (s *Running) awaitCondition(ctx context.Context, condition func(api.App) bool) error {
 	if err := s.manager.Sync(ctx); err != nil { // The snapshot must include the requests of the caller.
 		return err
 	}
@@ -51,16 +51,16 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 	for since := time.Now(); ; {
 		done := false
 		before := app.Barrier
-		within, cancel := context.WithTimeout(ctx, pollEvery)
+		within, cancel := context.WithTimeout(ctx, pollInterval)
 		err := s.manager.Wait(within, s.Name, func(now api.App) bool {
-			app = s.known(now)
-			done = holds(app)
+			app = s.knownState(now)
+			done = condition(app)
 			return done || app.Barrier != before
 		})
 
 		cancel()
 
-		boots := func(st manager.Status) bool { return s.boots(app, st, time.Now()) }
+		boots := func(st manager.Status) bool { return s.isBooting(app, st, time.Now()) }
 		cause, _ := app.Status(app.Barrier.Path)
 		switch {
 		case ctx.Err() != nil:
@@ -72,7 +72,7 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 		case err == nil && cause.State == lifecycle.Problem: // The target is retrying, which the manager does not see.
 			since = time.Now()
 		case app.Barrier.State != barrier.Waiting:
-			if !s.retriesMachine(app) || time.Since(since) >= reconnectTimeout {
+			if !s.isRetryingMachine(app) || time.Since(since) >= reconnectTimeout {
 				return api.ErrStuck
 			}
 		case err == nil, app.Barrier.Progresses(), slices.ContainsFunc(app.Statuses, boots):
@@ -85,7 +85,7 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 
 // isRetryingMachine reports whether the target of an environment is trying again to start a silent machine. The barrier
 // counts that as a failure, but the network may be its only cause, and a previous manager may have stored it.
-func (s *Running) retriesMachine(app api.App) bool {
+func (s *Running) isRetryingMachine(app api.App) bool {
 	return s.Current().Environment != "" && slices.ContainsFunc(app.Statuses, func(st manager.Status) bool {
 		return st.State == lifecycle.Problem && st.Failure != nil && st.Failure.Operation == lifecycle.StartMachine
 	})
@@ -94,7 +94,7 @@ func (s *Running) retriesMachine(app api.App) bool {
 // awaitAgents waits until all agents have reported or have had enough time to do so, so that a plan starts from current
 // states.
 func (s *Running) awaitAgents(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, manager.Returning+pollEvery)
+	ctx, cancel := context.WithTimeout(ctx, manager.Returning+pollInterval)
 	defer cancel()
 	// The error is ignored because the caller notices when the manager stops.
 	_ = s.manager.Wait(ctx, s.Name, func(a api.App) bool {

@@ -13,10 +13,10 @@ import (
 // Shell runs a command on the machine of an instance, and returns its exit code. The default command is a login shell.
 // It needs no manager.
 func Shell(ctx context.Context, f Handle, path string, t platform.Terminal, command ...string) (int, error) {
-	here := f.openProvider(nil)
-	defer here.Close()
+	provider := f.openProvider(nil)
+	defer provider.Close()
 
-	m, err := nearestMachine(ctx, f, here, path)
+	m, err := nearestMachine(ctx, f, provider, path)
 	if err != nil {
 		return 0, err
 	}
@@ -25,13 +25,13 @@ func Shell(ctx context.Context, f Handle, path string, t platform.Terminal, comm
 		command = []string{"sh", "-c", "exec $(command -v bash || echo sh) -l"}
 	}
 
-	return here.Shell(ctx, m, t, command)
+	return provider.Shell(ctx, m, t, command)
 }
 
 // nearestMachine returns the innermost machine that contains an instance.
-func nearestMachine(ctx context.Context, f Handle, here platform.Provider, path string) (platform.Machine, error) {
+func nearestMachine(ctx context.Context, f Handle, provider platform.Provider, path string) (platform.Machine, error) {
 	// A host that does not answer only matters if no other host has the machine.
-	all, err := f.existing(ctx, here)
+	all, err := f.listOwnMachines(ctx, provider)
 	var scopes []string
 	all = slices.DeleteFunc(all, func(m platform.Machine) bool {
 		if m.Key.App != f.Name {

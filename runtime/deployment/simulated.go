@@ -10,17 +10,17 @@ import (
 
 // simulationFile returns the file with the durations of simulated recipes. It returns "" if agents cannot read that
 // file, or if recipes really run.
-func (h Handle) simulation() string {
+func (h Handle) simulationFile() string {
 	if !h.Platform().SharesHost || h.Recipes != Simulated {
 		return ""
 	}
-	return h.path(h.own("simulation", ".json"))
+	return h.path(h.uniqueName("simulation", ".json"))
 }
 
 // agentSettings returns the settings for every agent.
 func (h Handle) agentSettings(beat time.Duration) map[string]string {
 	all := map[string]string{"heartbeat": beat.String()}
-	if file := h.simulation(); file != "" {
+	if file := h.simulationFile(); file != "" {
 		all["simulation"] = file
 	}
 	return all
@@ -28,7 +28,7 @@ func (h Handle) agentSettings(beat time.Duration) map[string]string {
 
 // writeDurations stores how long simulated recipes take.
 func (s *Running) writeDurations(app *model.Application) error {
-	to := s.Current().simulation()
+	to := s.Current().simulationFile()
 	if to == "" || s.opt.Durations == nil {
 		return nil
 	}

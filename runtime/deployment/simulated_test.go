@@ -7,7 +7,7 @@ import (
 
 func TestOnlyProcessesReadDurations(t *testing.T) {
 	t.Parallel()
-	if _, err := os.Stat((Handle{Record: Record{Dir: t.TempDir()}}).simulation()); err == nil {
+	if _, err := os.Stat((Handle{Record: Record{Dir: t.TempDir()}}).simulationFile()); err == nil {
 		t.Error("agents of containers are told of a file that they do not see")
 	}
 }

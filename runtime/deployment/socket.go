@@ -17,14 +17,14 @@ const (
 	socketName = "control.sock"
 	// socketFile holds the path of the socket if that cannot be in the folder of the deployment. Other terminals may
 	// have another TMPDIR.
-	socketFile = "socket"
-	longest    = 100 // the limit of the strictest system
+	socketFile         = "socket"
+	maxSocketPathBytes = 100 // the limit of the strictest system
 )
 
 // MakeSocket returns a path for the control socket that no other deployment uses. The length of that path is limited,
 // so if the folder of the deployment is too deep, MakeSocket creates a temporary folder that only this user can enter.
 func (f Record) MakeSocket() (string, error) {
-	if near := f.path(socketName); len(near) <= longest {
+	if near := f.path(socketName); len(near) <= maxSocketPathBytes {
 		return near, nil
 	}
 
@@ -33,7 +33,7 @@ func (f Record) MakeSocket() (string, error) {
 	}
 
 	dir, err := os.MkdirTemp("", "roboconf-")
-	if err == nil && len(filepath.Join(dir, socketName)) > longest {
+	if err == nil && len(filepath.Join(dir, socketName)) > maxSocketPathBytes {
 		err = os.Remove(dir)
 		if err == nil {
 			dir, err = os.MkdirTemp("/tmp", "roboconf-")
@@ -51,7 +51,7 @@ func (f Record) MakeSocket() (string, error) {
 // Socket returns the path of the control socket. It returns "" if the socket must be outside of the folder of the
 // deployment, and none has been created.
 func (f Record) Socket() (string, error) {
-	if near := f.path(socketName); len(near) <= longest {
+	if near := f.path(socketName); len(near) <= maxSocketPathBytes {
 		return near, nil
 	}
 
@@ -81,7 +81,7 @@ func (f Record) RemoveSocket() error {
 
 // legacySocket returns the socket path that earlier versions used for a deep folder. Deployments of one application in
 // several state folders share that path.
-func (f Record) sharedSocket() string {
+func (f Record) legacySocket() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("roboconf-%d", os.Getuid()), f.Domain+".sock")
 }
 

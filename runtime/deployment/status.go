@@ -23,20 +23,20 @@ func (f Record) LastOutput(path, op string) []string {
 		texts = append(texts, l.Text)
 	}
 
-	return excerpt(texts)
+	return outputExcerpt(texts)
 }
 
 // errorLinePattern matches the line in which Node, Python, Java, Ruby or Go report the error that terminated a program.
-var errorLine = regexp.MustCompile(
+var errorLinePattern = regexp.MustCompile(
 	`^(Caused by: |Exception in thread |panic: |fatal error: |[\w.$]*(Error|Exception)( \[\w+\])?: )|Error\)$`)
 
 // outputExcerpt returns the last lines of some output. If a stack trace has pushed the last error line out of them,
 // that line is put in front.
-func excerpt(lines []string) []string {
+func outputExcerpt(lines []string) []string {
 	const shown = 5
 	first := max(0, len(lines)-shown)
 	for k, line := range slices.Backward(lines) {
-		if errorLine.MatchString(line) {
+		if errorLinePattern.MatchString(line) {
 			if k >= first {
 				break
 			}
@@ -48,11 +48,11 @@ func excerpt(lines []string) []string {
 }
 
 // describeInstances converts the statuses of the manager into instances for clients.
-func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance {
+func (f Record) describeInstances(g *model.Graph, list []manager.Status) []api.Instance {
 	out := make([]api.Instance, len(list))
 	present := explain.At(time.Now(), g, list)
 	for i, s := range list {
-		out[i] = f.instance(present, s)
+		out[i] = f.describeInstance(present, s)
 		if g != nil && s.State.Waits() {
 			out[i].Waits, out[i].WaitsOutline = reasonsOf(present.Why(s.Path))
 		}
@@ -62,7 +62,7 @@ func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance 
 }
 
 // describeInstance converts one status of the manager into an instance for clients.
-func (f Record) instance(present *explain.Present, s manager.Status) api.Instance {
+func (f Record) describeInstance(present *explain.Present, s manager.Status) api.Instance {
 	i := api.Instance{
 		Path:            s.Path,
 		Component:       s.Component,
@@ -93,12 +93,12 @@ func (f Record) instance(present *explain.Present, s manager.Status) api.Instanc
 		}
 	}
 
-	describe(&i, s, present.Summary(s))
+	addRuntimeDetails(&i, s, present.Summary(s))
 	return i
 }
 
 // addRuntimeDetails adds to i the version that the instance runs, and its condition if that says more than its state.
-func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
+func addRuntimeDetails(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Digest = s.Version.Short()
 	i.Upgrade = explain.Needs(s).String()
 	i.Service = s.Service

@@ -16,13 +16,13 @@ import (
 func (h Handle) StoredStatus() (api.Status, error) {
 	st := h.RecordedStatus()
 
-	if err := h.superseded(); err != nil {
+	if err := h.checkNotSuperseded(); err != nil {
 		return st, err
 	}
 
 	app, err := h.StoredApp(h.Name)
 	if app.Graph != nil {
-		st.Instances = h.instances(app.Graph, app.Statuses)
+		st.Instances = h.describeInstances(app.Graph, app.Statuses)
 		h.addAutomation(&st, app.Automation)
 		h.addBackups(&st, time.Now())
 		h.markChangedSecrets(st.Instances, app)
@@ -37,7 +37,7 @@ func (h Handle) StoredStatus() (api.Status, error) {
 func (f Record) StoredApp(name string) (managerd.App, error) {
 	apps, err := managerd.Peek(f.path("manager"), slog.New(slog.DiscardHandler))
 	if err != nil {
-		return managerd.App{}, f.withAdvice(err)
+		return managerd.App{}, f.withRecoveryAdvice(err)
 	}
 
 	for _, a := range apps {
@@ -51,7 +51,7 @@ func (f Record) StoredApp(name string) (managerd.App, error) {
 
 // withRecoveryAdvice adds advice on how to recover to an error about a damaged store. The machines can be found without
 // the store. Other errors are returned unchanged.
-func (f Record) withAdvice(err error) error {
+func (f Record) withRecoveryAdvice(err error) error {
 	if !errors.Is(err, store.ErrDamaged) {
 		return err
 	}
@@ -64,7 +64,7 @@ func (f Record) withAdvice(err error) error {
 func (f Record) StoredHistory(q store.Query) ([]store.Record, error) {
 	s, err := store.Open(f.path("manager"), store.Options{})
 	if err != nil {
-		return nil, f.withAdvice(err)
+		return nil, f.withRecoveryAdvice(err)
 	}
 
 	all, err := s.History(q)

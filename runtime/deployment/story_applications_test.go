@@ -61,13 +61,13 @@ var bindOne = manager.Bind{Prefix: "One", Apps: []string{"one"}}
 func TestApplicationsAreBound(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		one, two := twoApplications(t)
-		want(t, fmt.Sprint(two.Status().Instances[1].Advice), "roboconf bind two One")
+		wantedState(t, fmt.Sprint(two.Status().Instances[1].Advice), "roboconf bind two One")
 		two.wantExternal("", "one")
 		two.Send(bindOne)
 		two.Reach(lifecycle.DeployedStarted)
 		two.wantExternal("one", "")
-		want(t, two.output(""), `\A.*I got `+one.status("/vm").Address+`\n\z`)
-		want(t, one.output(""), `\A.*I am the first\n\z`)
+		wantedState(t, two.output(""), `\A.*I got `+one.status("/vm").Address+`\n\z`)
+		wantedState(t, one.output(""), `\A.*I am the first\n\z`)
 	})
 }
 
@@ -109,7 +109,7 @@ func TestApplicationIsRemovedAlone(t *testing.T) {
 
 		var progress wait.Log[string]
 		one.Must(one.RequestDown(t.Context(), func(r api.Report) { progress.Add(r.Text.String()) }))
-		want(t, strings.Join(progress.Since(0), "\n"),
+		wantedState(t, strings.Join(progress.Since(0), "\n"),
 			`^two uses one and loses its variables One; when one runs again, bind it with roboconf bind two One$`)
 		two.Reach(lifecycle.Unresolved, "/vm/server")
 		two.wantExternal("", "")
@@ -119,7 +119,7 @@ func TestApplicationIsRemovedAlone(t *testing.T) {
 
 		again := two.join(one.Options.Source)
 		again.succeed(forward, 2)
-		want(t, fmt.Sprint(two.Status().Instances[1].Advice), `\[roboconf bind two One\]`)
+		wantedState(t, fmt.Sprint(two.Status().Instances[1].Advice), `\[roboconf bind two One\]`)
 		one.Close()
 		_, err := one.Host().Down(t.Context(), "two", one.Options.Log, func(api.Report) {})
 		wantIs(t, err, deployment.ErrShared)

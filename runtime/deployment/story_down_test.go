@@ -36,7 +36,7 @@ func TestDownCancelsAHangingStart(t *testing.T) {
 		s.Reach(lifecycle.Starting, "/vm2/server")
 		wantNot(t, strings.Join(s.Remove(), "\n"), "by force|not undeployed cleanly")
 		synctest.Wait()
-		want(t, fmt.Sprint(s.Events.Since(0)), `/vm2/server .*start: cancelled`,
+		wantedState(t, fmt.Sprint(s.Events.Since(0)), `/vm2/server .*start: cancelled`,
 			`/vm/server UNDEPLOYING -> NOT_DEPLOYED`)
 		s.wantRemoved()
 	})
@@ -60,7 +60,7 @@ func TestDownKillsAHangingStop(t *testing.T) {
 				s.Infra.Hold(lifecycle.Stop, "/vm/server")
 				began := time.Now()
 
-				want(t, strings.Join(s.Remove(), "\n"),
+				wantedState(t, strings.Join(s.Remove(), "\n"),
 					`^waiting for /vm/server \(stopping\); without progress for `+
 						grace.String()+` it is ended by force$`,
 					`^not undeployed cleanly: /vm/server: its recipe took too long$`)
@@ -82,7 +82,7 @@ func TestDownWithASilentAgent(t *testing.T) {
 		s.Expect("/vm2")
 		s.Infra.Unplug("/vm2")
 		s.Reach(lifecycle.Problem, "/vm2")
-		want(t, strings.Join(s.Remove(), "\n"), `agents are silent: /vm2$`, `^undeploying 1 instance$`)
+		wantedState(t, strings.Join(s.Remove(), "\n"), `agents are silent: /vm2$`, `^undeploying 1 instance$`)
 		s.wantRemoved()
 	})
 }
@@ -98,7 +98,7 @@ func TestDownWithoutAManager(t *testing.T) {
 			progress += r.Text.String() + "\n"
 		})
 		s.Must(err)
-		want(t, progress, "no manager runs, so the machines are ended without their stop and undeploy recipes")
+		wantedState(t, progress, "no manager runs, so the machines are ended without their stop and undeploy recipes")
 		s.wantRemoved()
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the broker is left")
@@ -190,14 +190,14 @@ func TestExpiredEnvironmentIsRemoved(t *testing.T) {
 		s.inEnvironment("expires", "70m", "expired", "remove")
 		s.Options.Beat = time.Minute
 		s.Open()
-		want(t, s.succeed(forward, 2).lines, "machines expire at .*; then their manager removes them")
+		wantedState(t, s.succeed(forward, 2).lines, "machines expire at .*; then their manager removes them")
 		s.Must(<-s.manage())
 		if age := time.Since(s.Created); age < 70*time.Minute || age > 71*time.Minute {
 			t.Errorf("it is removed after %s", age)
 		}
 
 		synctest.Wait()
-		want(t, fmt.Sprint(s.Events.Since(0)),
+		wantedState(t, fmt.Sprint(s.Events.Since(0)),
 			`expire in 1h0m; .*expire in 10m; .*have expired; their manager removes them.*/vm/server STOPPING`)
 		s.wantRemoved()
 	})
@@ -242,7 +242,8 @@ func TestNewEndOfAnEnvironment(t *testing.T) {
 		s.Options.Target = targetWith("expires", "8h", "expired", "remove")
 		p, err = deployment.Preview(t.Context(), s.Options, release.Wanted{})
 		s.Must(err)
-		want(t, strings.Join(planline.Strings(p.Notes), "\n"), "machines expire at .*; then their manager removes them")
+		wantedState(t, strings.Join(planline.Strings(p.Notes), "\n"),
+			"machines expire at .*; then their manager removes them")
 		s.Open()
 		s.manage()
 

@@ -88,9 +88,9 @@ func TestStoppedBroker(t *testing.T) {
 		s.Must(s.Inject("heal"))
 		s.awaitText("the broker runs again")
 		s.Reach(lifecycle.DeployedStopped, "/vm/server")
-		want(t, s.output(""), `\A.*stops\n\z`)
+		wantedState(t, s.output(""), `\A.*stops\n\z`)
 		s.Must(s.Inject("broker stop"))
-		want(t, strings.Join(s.Remove(), "\n"), "starting the broker, which was stopped on purpose")
+		wantedState(t, strings.Join(s.Remove(), "\n"), "starting the broker, which was stopped on purpose")
 	})
 }
 
@@ -215,7 +215,7 @@ func TestSwitchOfBrokers(t *testing.T) {
 		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(text i18n.Text) {
 			progress += text.String() + "\n"
 		}))
-		want(t, progress, "4 of 4 agents", "all agents use the broker rabbitmq")
+		wantedState(t, progress, "4 of 4 agents", "all agents use the broker rabbitmq")
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the embedded broker is not removed")
 		}
@@ -289,7 +289,7 @@ func TestCredentialsOfAnExistingBroker(t *testing.T) {
 		s.Must(err)
 		status := fmt.Sprintf("%+v", s.Status())
 		s.Remove()
-		want(t, status, "shared.invalid")
+		wantedState(t, status, "shared.invalid")
 		wantNot(t, status+string(record)+log.String(), "hunter2")
 	})
 }

@@ -44,7 +44,7 @@ func TestAbortAndOrBackRunNoJob(t *testing.T) {
 				}
 
 				s.awaitRolloutOf(3)
-				want(t, s.output("/vm2/job"), `\A.*first\n.*second\n\z`)
+				wantedState(t, s.output("/vm2/job"), `\A.*first\n.*second\n\z`)
 			})
 		})
 	}

@@ -117,9 +117,9 @@ func TestBackToAnyKeptRelease(t *testing.T) {
 		s.awaitRolloutOf(s.begin(forward, "echo third"))
 
 		out := s.succeed(updateOptions{Back: true, Restart: true, Release: 1}, 4)
-		want(t, out.lines, "this returns to release 1")
-		want(t, out.progress, `^rollout 4: upgraded 1 of 2$`)
-		want(t, s.output("/vm2/server"), `third\n.*first\n\z`)
+		wantedState(t, out.lines, "this returns to release 1")
+		wantedState(t, out.progress, `^rollout 4: upgraded 1 of 2$`)
+		wantedState(t, s.output("/vm2/server"), `third\n.*first\n\z`)
 		s.wantReleases("1 good, 2 good, 3 good, 4=1 good")
 		wantError(t, s.update(updateOptions{Back: true, Release: 9}).err, "no release 9; these are kept: 1, 2, 3, 4")
 	})
@@ -144,7 +144,7 @@ func TestOldReleasesAreRemoved(t *testing.T) {
 		}
 
 		s.succeed(back, 4)
-		want(t, s.output("/vm/server"), `second\n\z`)
+		wantedState(t, s.output("/vm/server"), `second\n\z`)
 	})
 }
 
@@ -200,7 +200,7 @@ func TestTheSameFilesContinueAPausedRollout(t *testing.T) {
 		wantIs(t, s.Releases().Await(deploymenttest.Context(t), second, func(api.ApplyPart) {}), api.ErrStuck)
 
 		paused := s.Status().Rollout
-		want(t, s.succeed(forward, 4).lines, fmt.Sprint("this continues rollout ", paused.ID))
+		wantedState(t, s.succeed(forward, 4).lines, fmt.Sprint("this continues rollout ", paused.ID))
 		if now := s.Status().Rollout; now.ID != paused.ID || now.State != manager.RolloutDone {
 			t.Errorf("the rollout is %+v", now)
 		}
@@ -215,8 +215,8 @@ func TestOrBackReturnsWithoutAClient(t *testing.T) {
 		s := rolling(t)
 		s.awaitRolloutOf(s.begin(updateOptions{OrBack: true}, "exit 3") + 1)
 		s.wantReleases("1 good, 2 failed, 3=1 good")
-		want(t, s.output("/vm2/server"), `\A.*first\n\z`)
-		want(t, s.update(updateOptions{Back: true, Restart: true, Release: 2}).lines, "! release 2 failed: /vm")
+		wantedState(t, s.output("/vm2/server"), `\A.*first\n\z`)
+		wantedState(t, s.update(updateOptions{Back: true, Restart: true, Release: 2}).lines, "! release 2 failed: /vm")
 	})
 }
 
@@ -237,7 +237,7 @@ func TestAbortReturnsAfterTheEndOfTheManager(t *testing.T) {
 			s.awaitRolloutOf(3)
 			s.Events.Call(t, "everything to start", s.Started)
 			s.wantReleases("1 good, 2 aborted, 3=1 good")
-			want(t, s.output("/vm/server"), `second\n.*first\n\z`)
+			wantedState(t, s.output("/vm/server"), `second\n.*first\n\z`)
 			s.Close()
 		}
 	})
@@ -275,8 +275,8 @@ func TestFilesOfEarlierVersionsBecomeReleases(t *testing.T) {
 		s.Open()
 		s.Events.Call(t, "everything to start", s.Started)
 		s.wantReleases("1 good, 2 good")
-		want(t, s.output("/vm/server"), `\A.*first\n.*second\n\z`)
+		wantedState(t, s.output("/vm/server"), `\A.*first\n.*second\n\z`)
 		s.succeed(back, 4)
-		want(t, s.output("/vm/server"), `second\n.*first\n\z`)
+		wantedState(t, s.output("/vm/server"), `second\n.*first\n\z`)
 	})
 }

@@ -45,7 +45,7 @@ func TestManagerRollsBackAndNamesTheJobsThatRan(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := production(t, "rollback = true")
 				s.Write(fixture.Files{migrationScript: sh(tt.migration), startScript: sh("exit 3")})
-				want(t, s.planLines(), "if this release fails, the manager rolls back to release 1")
+				wantedState(t, s.planLines(), "if this release fails, the manager rolls back to release 1")
 
 				s.begin(updateOptions{}, "exit 3") // no client waits for it
 				s.awaitRolloutOf(3)

@@ -65,7 +65,7 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 
 				s.set("db", "second one")
 				s.wantOutdated("/db/shop", "/shop/app")
-				want(t, s.succeed(forward, 9).lines, "the secret db changed")
+				wantedState(t, s.succeed(forward, 9).lines, "the secret db changed")
 				s.wantPassword("second one")
 				s.wantOutdated()
 				s.wantOnlyOn("second one", "/db", "/shop")
@@ -87,7 +87,7 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 				s.set("db", "third one")
 				s.wantOutdated("/copy/app", "/db/shop", "/shop/app")
 				s.succeed(forward, 11)
-				want(t, s.got("/copy/app", "Database_0_password"), "third one")
+				wantedState(t, s.got("/copy/app", "Database_0_password"), "third one")
 				s.wantOutdated()
 
 				s.Must(s.Current().Secrets().Remove("db"))

@@ -135,9 +135,9 @@ func TestGeneratedSecretReachesOnlyItsImporters(t *testing.T) {
 		s.Up()
 
 		password := s.got("/db/shop", "password")
-		want(t, password, `\A[A-Z2-7]{26}\z`)
+		wantedState(t, password, `\A[A-Z2-7]{26}\z`)
 		s.wantPassword(password)
-		want(t, s.got("/shop/app", "Database_0_url"), `\Adb://user:`+password+`@host/data\z`)
+		wantedState(t, s.got("/shop/app", "Database_0_url"), `\Adb://user:`+password+`@host/data\z`)
 
 		all, err := s.Current().Generated().List(s.Name)
 		other := s.got("/db/blog", "password")
@@ -148,7 +148,7 @@ func TestGeneratedSecretReachesOnlyItsImporters(t *testing.T) {
 		}
 
 		s.Set("/shop/app", lifecycle.DeployedStopped)
-		want(t, s.output("/shop/app"), `"db://user:\*{8}@host/data"`)
+		wantedState(t, s.output("/shop/app"), `"db://user:\*{8}@host/data"`)
 		s.Set("/shop/app", lifecycle.NotDeployed)
 		s.wantOnlyOn(password, "/db")
 		s.wantOnlyOn(other, "/blog", "/db")
@@ -166,7 +166,7 @@ func TestGeneratedSecretIsDrawnOnce(t *testing.T) {
 		s.Up()
 		s.Edit(fixture.Graph, "exports: ip,", "exports: ip, port = 1,")
 		s.succeed(withRestart, 8)
-		want(t, s.got("/shop/app", "Database_0_port"), "1")
+		wantedState(t, s.got("/shop/app", "Database_0_port"), "1")
 		s.wantPassword(password)
 
 		s.Expect("/db", "/shop")
@@ -221,7 +221,7 @@ func TestDamagedStoreOfGeneratedSecrets(t *testing.T) {
 		s.Write(withDatabases(shopDatabase + blogDatabase))
 		s.Expect("/db/blog")
 		wantIs(t, s.update(forward).err, api.ErrStuck)
-		want(t, s.status("/db/blog").Failure.Message,
+		wantedState(t, s.status("/db/blog").Failure.Message,
 			`generated secrets of shop: .*generated.key is not there; restore both`)
 		s.Must(os.Rename(key+".away", key))
 		s.succeed(forward, 9)
@@ -291,7 +291,7 @@ func TestReferenceToTheSecretOfAnotherInstance(t *testing.T) {
 		s.Request()
 		s.Reach(lifecycle.DeployedStarted, "/shop/app")
 		wantIs(t, s.Started(t.Context()), api.ErrStuck)
-		want(t, s.status("/monitor/app").Failure.Message,
+		wantedState(t, s.status("/monitor/app").Failure.Message,
 			`refuses the secret .*no instance on /monitor exports or imports it`)
 		s.wantOnlyOn(s.got("/db/shop", "password"), "/db", "/shop")
 		s.Remove()
@@ -320,7 +320,7 @@ func TestStoredSecretInAValue(t *testing.T) {
 		s.Open()
 
 		plan := s.plan(forward)
-		want(t, s.planLines(), `\A! read your secret db  password, /db/shop\n[^!]`)
+		wantedState(t, s.planLines(), `\A! read your secret db  password, /db/shop\n[^!]`)
 		wantError(t, s.CheckNeeds(plan), "roboconf secret set db$")
 		s.Must(store.Set("db", password))
 		if _, needed := errors.AsType[*trust.Needed](s.update(forward).err); !needed || len(s.Infra.Machines()) > 0 {
@@ -330,11 +330,11 @@ func TestStoredSecretInAValue(t *testing.T) {
 		s.Must(s.Trust(plan, plan.Uses))
 		s.Up()
 		s.wantPassword(password)
-		want(t, s.got("/shop/app", "Database_0_url"), `\Adb://user:p%40ss%20%22w%2Frd%27@host/data\z`)
+		wantedState(t, s.got("/shop/app", "Database_0_url"), `\Adb://user:p%40ss%20%22w%2Frd%27@host/data\z`)
 		s.wantOnlyOn(password, "/db", "/shop")
 
 		s.restart("/shop/app")
-		want(t, s.output("/shop/app"), `password=\*{8}$`, `url=db://user:\*{8}@`)
+		wantedState(t, s.output("/shop/app"), `password=\*{8}$`, `url=db://user:\*{8}@`)
 
 		s.Must(store.Set("db", "another one"))
 		s.restart("/db/shop")
@@ -360,7 +360,8 @@ func TestStoredSecretWithoutAPlan(t *testing.T) {
 		s.Expect("/db")
 		s.Send(manager.Request{Path: "/db/shop", State: lifecycle.DeployedStarted})
 		wantIs(t, s.Started(t.Context()), api.ErrStuck)
-		want(t, s.status("/db/shop").Failure.Message, "is not trusted with this host: it would read your secret db")
+		wantedState(t, s.status("/db/shop").Failure.Message,
+			"is not trusted with this host: it would read your secret db")
 		s.Remove()
 	})
 }

@@ -176,7 +176,7 @@ func matches(text, pattern string) bool {
 	return regexp.MustCompile("(?m)" + pattern).MatchString(text)
 }
 
-func want(t *testing.T, text string, patterns ...string) {
+func wantedState(t *testing.T, text string, patterns ...string) {
 	t.Helper()
 	for _, p := range patterns {
 		if !matches(text, p) {

@@ -35,7 +35,7 @@ func TestEditedRecipeRunsNext(t *testing.T) {
 		s.Up()
 		s.awaitOutput("/vm/server", "first")
 		s.Write(fixture.Files{startScript: sh("echo second")})
-		want(t, s.succeed(forward, 2).lines, `update files /vm/server +scripts/start.sh changed`)
+		wantedState(t, s.succeed(forward, 2).lines, `update files /vm/server +scripts/start.sh changed`)
 		wantNot(t, s.output(""), "second")
 		s.Set("/vm/server", lifecycle.DeployedStopped)
 		s.Set("/vm/server", lifecycle.DeployedStarted)
@@ -62,13 +62,13 @@ func TestWavesStopAtTheFirstFailure(t *testing.T) {
 		s.Write(withPort("port: 81;"))
 
 		out := s.update(forward)
-		want(t, out.lines, `5 +after 4 +undeploy /vm2/server`)
+		wantedState(t, out.lines, `5 +after 4 +undeploy /vm2/server`)
 		wantError(t, out.err, "rollout 2 is paused: /vm1/server: start: exit code 1")
 		s.wantStarted(3, 4)
 		s.succeed(back, 4)
 		s.Write(withPort("port: 82;"))
 		s.succeed(forward, 4)
-		want(t, s.output("/vm2/server"), "port 82")
+		wantedState(t, s.output("/vm2/server"), "port 82")
 		s.Remove()
 	})
 }
@@ -97,11 +97,11 @@ func TestBackFromAVersionThatDoesNotStart(t *testing.T) {
 			t.Errorf("it returns to the version %+v, want that of the plan %s", v, first)
 		}
 
-		want(t, s.succeed(back, 2).lines, "remove instance /vm2")
+		wantedState(t, s.succeed(back, 2).lines, "remove instance /vm2")
 		wantNot(t, s.output("/vm/server"), "the second")
 		wantError(t, s.update(back).err, "there are no other files")
-		want(t, s.planLines(), "vm2")
-		want(t, s.log(api.LogQuery{Actions: true}),
+		wantedState(t, s.planLines(), "vm2")
+		wantedState(t, s.log(api.LogQuery{Actions: true}),
 			`\A.* plan `+first+`$`, `\| return to the last good version: apply 4 steps, plan [0-9a-f]+$`)
 	})
 }
@@ -135,7 +135,7 @@ func TestBackSkipsRecipesThatNeverRan(t *testing.T) {
 		s.Write(fixture.Files{startScript: sh("echo the third")})
 		s.succeed(withRestart, 2)
 		s.succeed(back, 2)
-		want(t, s.output(""), `(?s)the first.*the third.*the first`)
+		wantedState(t, s.output(""), `(?s)the first.*the third.*the first`)
 		s.succeed(back, 2)
 	})
 }
@@ -152,7 +152,7 @@ func TestBackToRecipesThatRanLater(t *testing.T) {
 		s.Write(fixture.Files{startScript: sh("echo the third")})
 		s.succeed(withRestart, 2)
 		s.succeed(back, 2)
-		want(t, s.output(""), `the third\n.*the second\n\z`)
+		wantedState(t, s.output(""), `the third\n.*the second\n\z`)
 	})
 }
 
@@ -186,14 +186,14 @@ func TestNewValueRestartsItsOwnerInPlace(t *testing.T) {
 		s.Edit(fixture.Graph, "8000", "8001")
 
 		out := s.succeed(forward, 6)
-		want(t, out.lines, `restart /back/server with new values +the value of Server.port changed`,
+		wantedState(t, out.lines, `restart /back/server with new values +the value of Server.port changed`,
 			`! graph/Server/scripts/deploy.sh reads Server.port, but a restart runs only stop and start`)
 		wantNot(t, out.lines, "undeploy")
 		if out.plan.Diff.Destroys() == 0 || !s.plan(forward).Empty() {
 			t.Errorf("%d steps stop something; then the plan is:\n%s", out.plan.Diff.Destroys(), s.planLines())
 		}
 
-		want(t, s.output("/back/server"), `(?s)stop on 8000.*start on 8001`)
+		wantedState(t, s.output("/back/server"), `(?s)stop on 8000.*start on 8001`)
 		wantNot(t, s.output("/back/server"), `undeploy on|deploy on 8001`)
 		s.awaitOutput("/front1/client", "uses 8001")
 	})
@@ -206,12 +206,12 @@ func TestRestartsForRecipesAreSteps(t *testing.T) {
 		without := s.plan(forward).Diff.Digest()
 
 		out := s.succeed(withRestart, 6)
-		want(t, out.lines, `restart /back/server with new recipes +scripts/start.sh changed`)
+		wantedState(t, out.lines, `restart /back/server with new recipes +scripts/start.sh changed`)
 		if out.plan.Diff.Destroys() == 0 || out.plan.Diff.Digest() == without {
 			t.Errorf("%d steps stop something, and the digest is %s", out.plan.Diff.Destroys(), without)
 		}
 
-		want(t, s.output("/back/server"), "second start on 8000")
+		wantedState(t, s.output("/back/server"), "second start on 8000")
 	})
 }
 
@@ -223,7 +223,7 @@ func TestFailedRestartSkipsTheOthers(t *testing.T) {
 		wantError(t, s.update(withRestart).err,
 			"rollout 2 is paused: /vm/server: start: exit code 3, tried 5 times; not upgraded: /vm2/server")
 		s.wantStarted(3, 4)
-		want(t, strings.Join(s.LastOutput("/vm/server", "start"), "\n"), `\Ano licence here\z`)
+		wantedState(t, strings.Join(s.LastOutput("/vm/server", "start"), "\n"), `\Ano licence here\z`)
 	})
 }
 
@@ -235,7 +235,8 @@ func TestInstancesAreUndeployedBeforeTheirMachine(t *testing.T) {
 		s.Reach(lifecycle.NotDeployed, "/front1")
 		s.Edit(fixture.Instances, "count: 2", "count: 1")
 		s.succeed(forward, 4)
-		want(t, s.output(""), `(?s)/front2/client stop \| client stops.*/front2/client undeploy \| client leaves`)
+		wantedState(t, s.output(""),
+			`(?s)/front2/client stop \| client stops.*/front2/client undeploy \| client leaves`)
 	})
 }
 
@@ -246,7 +247,7 @@ func TestFailedStopKeepsTheFormerValue(t *testing.T) {
 		s.Write(fixture.Files{stopScript: sh("exit 2")})
 		s.Edit(fixture.Graph, "8000", "8009")
 		wantError(t, s.update(forward).err, "rollout 2 is paused: /back/server: stop: exit code 2")
-		want(t, s.planLines(), `restart /back/server with new values +it still runs with former values`)
+		wantedState(t, s.planLines(), `restart /back/server with new values +it still runs with former values`)
 		wantNot(t, s.output(""), "8009")
 	})
 }
@@ -259,8 +260,8 @@ func TestFailedUndeployEndsAnUpdate(t *testing.T) {
 		s.succeed(forward, 6)
 		s.Edit(fixture.Instances, "name: server;", "name: other;")
 		wantError(t, s.update(forward).err, "rollout 3 is paused: /back/server: undeploy: exit code 4")
-		want(t, s.planLines(), "remove instance /back/server")
-		want(t, strings.Join(s.Remove(), "\n"), `^not undeployed cleanly: /back/server: undeploy: exit code 4$`)
+		wantedState(t, s.planLines(), "remove instance /back/server")
+		wantedState(t, strings.Join(s.Remove(), "\n"), `^not undeployed cleanly: /back/server: undeploy: exit code 4$`)
 	})
 }
 
@@ -283,7 +284,7 @@ func TestBackAfterAnInstanceStopped(t *testing.T) {
 		s.Edit(fixture.Graph, "8001", "13")
 		wantIs(t, s.update(forward).err, api.ErrStuck)
 		s.succeed(back, 6)
-		want(t, s.output("/back/server"), `stop on 8001\n.*deploy on 8001\n.*start on 8001\n\z`)
+		wantedState(t, s.output("/back/server"), `stop on 8001\n.*deploy on 8001\n.*start on 8001\n\z`)
 	})
 }
 
@@ -330,7 +331,7 @@ func TestFailedUpdateIsRestarted(t *testing.T) {
 		s.Set("/vm/db", lifecycle.DeployedStarted)
 		wantIs(t, s.Started(t.Context()), api.ErrStuck)
 		s.wantStarted(3, 3)
-		want(t, s.succeed(forward, 3).lines, `restart /vm/web with its present imports +its update failed`)
+		wantedState(t, s.succeed(forward, 3).lines, `restart /vm/web with its present imports +its update failed`)
 	})
 }
 
@@ -407,10 +408,10 @@ func TestValuesOfAnEnvironment(t *testing.T) {
 		s.Write(fixture.Files{file: "target = here\nexport./vm/server.Server.prot = 3307\n"})
 		wantError(t, s.update(forward).err, "sets /vm/server.Server.prot, which no instance exports")
 		s.Edit(file, "prot", "port")
-		want(t, s.succeed(forward, 2).lines, "the value of Server.port is set")
-		want(t, s.output(""), "started on 3307")
-		want(t, s.succeed(back, 2).lines, "the value of Server.port is no longer set")
-		want(t, s.output(""), `started on 80\n\z`)
+		wantedState(t, s.succeed(forward, 2).lines, "the value of Server.port is set")
+		wantedState(t, s.output(""), "started on 3307")
+		wantedState(t, s.succeed(back, 2).lines, "the value of Server.port is no longer set")
+		wantedState(t, s.output(""), `started on 80\n\z`)
 	})
 }
 
@@ -449,7 +450,7 @@ func TestProbeAddsMachine(t *testing.T) {
 		s.Events.For(t, grown, "the probe to end the event", func(e feedtest.Event) bool {
 			return e.Machine == "/vm" && strings.HasPrefix(e.Text.String(), "busy-cleared: ")
 		})
-		want(t, s.output("/vm/server"), `probe \| file busy: exists is 0, no event$`)
+		wantedState(t, s.output("/vm/server"), `probe \| file busy: exists is 0, no event$`)
 
 		app, _ := s.Manager().App(s.Name)
 		var paths []string

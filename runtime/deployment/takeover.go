@@ -25,7 +25,7 @@ func (t Takeover) forManager() manager.Takeover {
 }
 
 // checkCanTakeOver returns an error if a restored manager would be unable to take over the machines.
-func (h Handle) immovable() error {
+func (h Handle) checkCanTakeOver() error {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
@@ -45,17 +45,17 @@ func (r *restoration) findMachines(ctx context.Context) error {
 	const advice i18n.Text = "--without-machines restores all the rest, with nothing deployed"
 	term := r.Takeover.Term
 
-	if r.o.WithoutMachines {
+	if r.options.WithoutMachines {
 		r.Takeover = Takeover{Term: term.Next(), Lost: true}
 		return nil
 	}
 
-	if err := r.immovable(); err != nil {
+	if err := r.checkCanTakeOver(); err != nil {
 		return i18n.Errorf("%w, so they cannot be taken over; %s", err, advice)
 	}
 
 	found, highest, problems := r.claimMachines(ctx)
-	for _, f := range r.each() {
+	for _, f := range r.perApplication() {
 		app, err := f.StoredApp(f.Name)
 		if err != nil {
 			return err
@@ -69,7 +69,7 @@ func (r *restoration) findMachines(ctx context.Context) error {
 	}
 
 	for _, problem := range problems {
-		r.note("not taken over yet: %v", problem)
+		r.addNote("not taken over yet: %v", problem)
 	}
 
 	r.Takeover = Takeover{Term: max(term, highest).Next(), Machines: found}
@@ -84,7 +84,7 @@ func (h Handle) claimMachines(
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	all, err := h.labelled(ctx, provider, h.Domain)
+	all, err := h.listMachines(ctx, provider, h.Domain)
 	if err != nil {
 		problems = append(problems, err)
 	}
@@ -145,7 +145,7 @@ func (s *Running) reportLink(key target.Key, problem error) {
 }
 
 // checkNotSuperseded returns an error if a restored manager has taken over the machines.
-func (f Record) superseded() error {
+func (f Record) checkNotSuperseded() error {
 	if !f.Superseded {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 // knownState removes from a snapshot whatever may not describe the present. Without its broker the manager hears from
 // no agent, so only the stored state is returned.
-func (s *Running) known(app managerd.App) managerd.App {
+func (s *Running) knownState(app managerd.App) managerd.App {
 	// Other machines than containers ignore these settings.
 	if app.OutdatedContainers != nil && !s.Current().Platform().Containers {
 		app.OutdatedContainers = nil
@@ -26,7 +26,7 @@ func (s *Running) known(app managerd.App) managerd.App {
 // Present returns the state of the application as it is reported to users, see knownState.
 func (s *Running) Present() managerd.App {
 	app, _ := s.manager.App(s.Name)
-	return s.known(app)
+	return s.knownState(app)
 }
 
 // App returns the last known state of the application. It fails if that state is damaged.

@@ -30,14 +30,14 @@ func unmanaged(t *testing.T, o Options) Handle {
 func onlyMachine(t *testing.T, f Handle) (dir string, spec target.Spec) {
 	t.Helper()
 
-	here := f.openProvider(nil)
-	all, err := f.existing(soon(t), here)
+	provider := f.openProvider(nil)
+	all, err := f.listOwnMachines(soon(t), provider)
 	if err != nil || len(all) != 1 {
 		t.Fatalf("machines: %v, %v", all, err)
 	}
 
 	spec = target.Spec{Key: all[0].Key, Properties: all[0].Properties}
-	return here.Handler().(*local.Handler).Dir(spec), spec
+	return provider.Handler().(*local.Handler).Dir(spec), spec
 }
 
 func TestAgentThatEndsAtItsStartIsReported(t *testing.T) {

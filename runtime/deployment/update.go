@@ -22,13 +22,13 @@ func (c Plan) Summary() api.Plan {
 		HostUses:        c.Uses,
 		Untrusted:       c.untrusted,
 		Secrets:         c.secrets,
-		Unused:          c.unused,
+		Unused:          c.unusedImages,
 		Retargeted:      c.retargeted,
 		Version:         c.version,
-		Missing:         c.missing,
+		Missing:         c.missingSecrets,
 		Joins:           c.joins,
-		Values:          c.values,
-		Settings:        c.settings || c.settingsPlan.changed != nil,
+		Values:          c.changedValues,
+		Settings:        c.changesSettings || c.settingsPlan.changed != nil,
 		ChangedSettings: c.settingsPlan.changed,
 		App:             c.name,
 		New:             c.New,
@@ -67,7 +67,7 @@ func (c Plan) Summary() api.Plan {
 		p.Doable = max(p.Doable, 1)
 	}
 
-	p.VolumeCopies = c.offeredCopies()
+	p.VolumeCopies = c.describeVolumeCopies()
 	p.SetLines(c.Lines())
 
 	for path, component := range c.Created() {
@@ -95,8 +95,8 @@ func (c Plan) Summary() api.Plan {
 		}
 	}
 
-	c.confirmMoves(&p)
-	c.confirmAddresses(&p)
+	c.addMoveLosses(&p)
+	c.addReaddressSteps(&p)
 
 	for _, r := range c.Diff.Refused {
 		p.Refused = append(p.Refused, i18n.Textf("%s: %s", r.Change(), r.Reason))
@@ -112,7 +112,7 @@ func (c Plan) Digest() string {
 	if c.release.Resumes {
 		return c.dataLoss.Digest(c.release.Kept.Current().Plan)
 	}
-	return c.dataLoss.Digest(c.withMoves(c.Diff.Digest()))
+	return c.dataLoss.Digest(c.digestWithMoves(c.Diff.Digest()))
 }
 
 // Update starts a release with StartRelease, then waits for it with release.Tracker.Await.
@@ -138,7 +138,7 @@ func (s *Running) StartRelease(ctx context.Context, w release.Wanted, agree func
 
 // startRelease is like StartRelease, for a caller that already holds the lock of the releases.
 func (s *Running) startRelease(ctx context.Context, w release.Wanted, agree func(Plan) error) (int, error) {
-	return s.withRestored(func() (int, error) { return s.planAndBegin(ctx, w, agree) })
+	return s.withRestoredFiles(func() (int, error) { return s.planAndBegin(ctx, w, agree) })
 }
 
 // approvedPlan makes the plan for the wanted files, and returns it once agree has accepted it and its secrets,
@@ -155,7 +155,7 @@ func (s *Running) approvedPlan(ctx context.Context, w release.Wanted, agree func
 	if err := agree(c); err != nil {
 		return c, err
 	}
-	if err := c.refuse(); err != nil {
+	if err := c.blockedError(); err != nil {
 		return c, err
 	}
 	if err := s.CheckNeeds(c); err != nil {
@@ -170,7 +170,7 @@ func (s *Running) approvedPlan(ctx context.Context, w release.Wanted, agree func
 func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func(Plan) error) (number int, err error) {
 	c, err := s.approvedPlan(ctx, w, agree)
 	if err == nil && w.BringsSettings() {
-		err = s.keepSettings(ctx)
+		err = s.savePushedSettings(ctx)
 	}
 	if err == nil {
 		err = s.applyAddresses(ctx)
@@ -186,9 +186,9 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 	case err != nil:
 		return 0, err
 	case c.release.Resumes:
-		return s.resume(ctx, c)
+		return s.resumeRollout(ctx, c)
 	case c.Doable() == 0 && (c.release.Same || (!c.Before.Rollout.Open() && !w.Automatic())):
-		return s.applyNothing(ctx, c)
+		return s.applyEmptyPlan(ctx, c)
 	}
 
 	if err := s.upgradeAgents(ctx, c); err != nil {
@@ -201,17 +201,17 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 
 	c.release.OrBack = c.release.OrBack || c.rollsBackLater()
 
-	r, err := s.releases.Add(c.change(api.CallerOf(ctx)))
+	r, err := s.releases.Add(c.releaseChange(api.CallerOf(ctx)))
 	if err != nil {
 		return 0, err
 	}
 
 	steps := cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
-	what := i18n.Plural(steps, "apply %d step, plan %s", "apply %d steps, plan %s", c.Digest()).String()
+	action := i18n.Plural(steps, "apply %d step, plan %s", "apply %d steps, plan %s", c.Digest()).String()
 	if w.Release != 0 {
-		what = fmt.Sprintf("return to release %d: %s", w.Release, what)
+		action = fmt.Sprintf("return to release %d: %s", w.Release, action)
 	} else if w.Back {
-		what = "return to the last good version: " + what
+		action = "return to the last good version: " + action
 	}
 
 	began := r.Applied
@@ -219,14 +219,14 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 		began = time.Now()
 	}
 
-	return r.Number, s.recordAt(ctx, began, what, func() error {
+	return r.Number, s.auditAt(ctx, began, action, func() error {
 		_, err := s.Begin(ctx, c, r.Number, w.OrBack || c.rollsBack)
 		return err
 	})
 }
 
 // resumeRollout continues the open rollout of the current release.
-func (s *Running) resume(ctx context.Context, c Plan) (number int, err error) {
+func (s *Running) resumeRollout(ctx context.Context, c Plan) (number int, err error) {
 	if c.Before.Rollout.State == manager.RolloutPaused {
 		op := manager.ContinueRollout{}
 		if err := s.Audit(ctx, "continue rollout", func() error { return s.Do(ctx, op) }); err != nil {
@@ -238,7 +238,7 @@ func (s *Running) resume(ctx context.Context, c Plan) (number int, err error) {
 
 // applyEmptyPlan applies the settings and targets of a plan without steps. With OrBack, the current release gets
 // another chance to start.
-func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err error) {
+func (s *Running) applyEmptyPlan(ctx context.Context, c Plan) (number int, err error) {
 	// The files may also differ in a container that does not exist yet, such as one that a command creates.
 	current := s.Current()
 	changed := c.settingsPlan.changed != nil || (!c.release.Same && current.runsImages())
@@ -261,12 +261,12 @@ func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err err
 
 // cancelOnShutdown returns a context that is also canceled when the application is being removed or the manager stops,
 // so that a hanging recipe does not delay either.
-func (s *Running) untilEnd(ctx context.Context) (context.Context, context.CancelFunc) {
+func (s *Running) cancelOnShutdown(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		select {
 		case <-s.removal.Requested():
-		case <-s.leaves:
+		case <-s.leaveRequested:
 		case <-ctx.Done():
 		}
 		cancel()
@@ -280,5 +280,5 @@ func (s *Running) CheckNeeds(c Plan) error {
 	if c.Empty() {
 		return nil
 	}
-	return cmp.Or(s.secrets().Check(c.secrets), s.checkTrust(c))
+	return cmp.Or(s.secretResolver().Check(c.secrets), s.checkTrust(c))
 }

@@ -28,13 +28,13 @@ const uploadedFolder = "applications"
 
 // Uploaded reports whether the application was added by JoinUploaded.
 func (f Record) Uploaded() bool {
-	dir, err := absolute(f.path(uploadedFolder))
+	dir, err := absoluteDir(f.path(uploadedFolder))
 	return err == nil && filepath.Dir(f.Source) == dir
 }
 
 // JoinUploaded adds a copy of the application in a folder to the deployment. The copy is removed with the application.
 func (s *Running) JoinUploaded(ctx context.Context, files string) error {
-	name, err := nameOf(files)
+	name, err := checkedApplicationName(files)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (h Handle) Confine(u Upload, to string) error {
 		return api.ErrFiles.Errorf("%w", err)
 	}
 
-	if name, err := nameOf(u.Dir); err != nil {
+	if name, err := checkedApplicationName(u.Dir); err != nil {
 		return err
 	} else if name != h.Name && !u.Joins {
 		return api.ErrBadRequest.Errorf("the files are those of the application %s, not of %s", name, h.Name)
@@ -98,12 +98,12 @@ func (h Handle) Confine(u Upload, to string) error {
 	}
 
 	kept := h.targetFiles()
-	if err := h.checkSame(u, kept...); err != nil {
+	if err := h.checkUnchanged(u, kept...); err != nil {
 		return err
 	}
 
 	if !u.Admin || (!u.Copy && !u.Joins) {
-		if err := h.checkSame(u, config.PreferencesFile); err != nil {
+		if err := h.checkUnchanged(u, config.PreferencesFile); err != nil {
 			return err
 		}
 
@@ -182,7 +182,8 @@ func (h Handle) checkEnvironment(u Upload) error {
 	}
 
 	if len(changed) > 0 {
-		return h.refuseChange(i18n.Textf("%s in the environment %s", i18n.Join(", ", changed...), h.Environment))
+		return h.forbiddenChangeError(i18n.Textf("%s in the environment %s",
+			i18n.Join(", ", changed...), h.Environment))
 	}
 
 	return nil
@@ -208,16 +209,17 @@ func (h Handle) changedKeys(targets map[string]string, relocated bool) []string 
 }
 
 // checkUnchanged refuses an upload that changes one of the named files or folders. The upload may omit them.
-func (f Record) checkSame(u Upload, names ...string) error {
+func (f Record) checkUnchanged(u Upload, names ...string) error {
 	for _, name := range names {
-		if sent := contentAt(filepath.Join(u.Dir, name)); sent != "" && sent != contentAt(f.deployedFile(name)) {
-			return f.refuseChange(i18n.Raw(name))
+		if sent := contentFingerprint(filepath.Join(u.Dir, name)); sent != "" &&
+			sent != contentFingerprint(f.deployedFile(name)) {
+			return f.forbiddenChangeError(i18n.Raw(name))
 		}
 	}
 	return nil
 }
 
-func (f Record) refuseChange(what i18n.Text) error {
+func (f Record) forbiddenChangeError(what i18n.Text) error {
 	return api.ErrForbidden.Errorf("these files change %s, which this token cannot do: undo that, "+
 		"or ask an administrator to apply it over SSH or on the host of the manager", what)
 }

@@ -103,7 +103,7 @@ func hostUses(user platform.HostUser, t *template.Template, source string, grant
 		return nil
 	}
 	return platform.Uses(t.App, t.Targets, func(properties map[string]string, where func(string) string) []trust.Use {
-		return user.Uses(secrets.WithoutGranted(outsideProject(properties, source), granted), where)
+		return user.Uses(secrets.WithoutGranted(withoutProjectMounts(properties, source), granted), where)
 	})
 }
 
@@ -115,7 +115,7 @@ func (h Host) Uses(dir string, environments ...string) (folder string, uses []tr
 		return "", nil, err
 	}
 
-	folder, err = absolute(dir)
+	folder, err = absoluteDir(dir)
 	// A plan reports errors in the lock file.
 	if built, err := readLock(h.Root, folder, ""); err == nil && len(t.Images) > 0 {
 		t = t.WithImages(built)
@@ -174,7 +174,7 @@ func (s *Running) checkTrust(c Plan) error {
 // permittedProperties returns the properties of a machine: the properties of the deployment, plus those of the model
 // that the user has allowed. If some are not allowed, it also returns an error. It is the last check before a command
 // runs or a file or variable is read, so nothing happens without permission, whatever requested the machine.
-func (s *Running) permit(m manager.Machine) (map[string]string, error) {
+func (s *Running) permittedProperties(m manager.Machine) (map[string]string, error) {
 	own := map[string]string{}
 	maps.Copy(own, m.Properties)
 	for key, value := range m.Properties {
@@ -185,7 +185,7 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 
 	var uses []trust.Use
 	if user := s.capabilities.HostUser; user != nil {
-		asked := outsideProject(withoutAddress(platform.ModelKeys(own), m.Below), s.about(m.App).Source)
+		asked := withoutProjectMounts(withoutAddress(platform.ModelKeys(own), m.Below), s.forEvent(m.App).Source)
 		asked = secrets.WithoutGranted(asked, s.Current().grantedSecrets())
 		uses = user.Uses(asked, func(string) string { return m.Path })
 	}
@@ -208,5 +208,5 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	}
 
 	m.Properties = own
-	return s.confined(s.provider.Properties(m, s.opt.Agent)), err
+	return s.confineToServer(s.provider.Properties(m, s.opt.Agent)), err
 }

@@ -116,7 +116,7 @@ func TestMailNeedsTrust(t *testing.T) {
 		Secret: func(name string) (string, error) { return "the value of " + name, nil },
 	}
 
-	if _, err := s.mail(); !errors.As(err, new(*trust.Needed)) {
+	if _, err := s.mailSender(); !errors.As(err, new(*trust.Needed)) {
 		t.Errorf("allowed: %v", err)
 	}
 
@@ -130,18 +130,18 @@ func TestMailNeedsTrust(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	by, err := s.mail()
+	by, err := s.mailSender()
 	if server, ok := by.Transport.(mail.SMTP); err != nil || !ok || server.Password != "the value of m" {
 		t.Errorf("got %+v, %v", by, err)
 	}
 
 	pushed := madeUp(o.Source, Stored{Environment: "staging"})
 	pushed.opt.Secret = s.opt.Secret
-	if _, err := pushed.mail(); err != nil {
+	if _, err := pushed.mailSender(); err != nil {
 		t.Errorf("in an environment: %v", err)
 	}
 
-	if _, err := madeUp("", Stored{}).mail(); err == nil {
+	if _, err := madeUp("", Stored{}).mailSender(); err == nil {
 		t.Error("a removed application sends messages")
 	}
 }
@@ -181,7 +181,7 @@ func TestPermit(t *testing.T) {
 		"wait.creating":                "5",
 	}}
 
-	p, err := s.permit(m)
+	p, err := s.permittedProperties(m)
 	if needed := (*trust.Needed)(nil); !errors.As(err, &needed) {
 		t.Errorf("allowed: %v", err)
 	}
@@ -203,7 +203,7 @@ func TestPermit(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if p, err = s.permit(m); err != nil || p["docker.option.env.A"] != "${exec:date}" ||
+	if p, err = s.permittedProperties(m); err != nil || p["docker.option.env.A"] != "${exec:date}" ||
 		p["docker.option.run.privileged"] != "true" {
 		t.Errorf("trusted: %v, %v", p, err)
 	}
@@ -246,7 +246,7 @@ func TestTrustedLineWithAddress(t *testing.T) {
 			"docker.option.env.B": "${exec:id} {{ ip }}",
 		}}
 
-		p, err := s.permit(m)
+		p, err := s.permittedProperties(m)
 		if (err == nil) != tt.allowed || (p["docker.option.env.A"] != "") != tt.allowed ||
 			p["docker.option.env.B"] == "" {
 			t.Errorf("%+v: %v, %v", tt, p, err)

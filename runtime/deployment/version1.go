@@ -21,7 +21,7 @@ import (
 // sendOrTranslate sends a request. If a version 1 manager refuses it, it sends an equivalent request that such a
 // manager understands.
 func (h Handle) sendOrTranslate(ctx context.Context, r client.Request, take client.Take) error {
-	err := h.send(ctx, r, take)
+	err := h.sendRequest(ctx, r, take)
 	if !errors.Is(err, api.ErrRefused) {
 		return err
 	}
@@ -46,7 +46,7 @@ func (h Handle) sendOrTranslate(ctx context.Context, r client.Request, take clie
 		if _, old := h.hasVersion1(ctx); old && q.Operation == "" {
 			r.Parameters, err = encodeOperation(*q)
 			if err == nil {
-				return h.send(ctx, r, take)
+				return h.sendRequest(ctx, r, take)
 			}
 		}
 	}

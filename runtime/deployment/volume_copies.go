@@ -19,7 +19,7 @@ type volumeCopy struct {
 }
 
 // findVolumeCopies returns the distinct volume copies that a plan offers.
-func findCopies(machines []machineVolumes) []volumeCopy {
+func findVolumeCopies(machines []machineVolumes) []volumeCopy {
 	var copies []volumeCopy
 	for _, m := range machines {
 		for _, w := range m.Wanted {
@@ -34,7 +34,7 @@ func findCopies(machines []machineVolumes) []volumeCopy {
 }
 
 // volumeCopyWarnings warns about the earlier data that new volumes lack, and says how to take them over.
-func (p *planner) copyWarnings(copies []volumeCopy) []planline.Line {
+func (p *planner) volumeCopyWarnings(copies []volumeCopy) []planline.Line {
 	var lines []planline.Line
 	var names []string
 	for _, c := range copies {
@@ -51,14 +51,14 @@ func (p *planner) copyWarnings(copies []volumeCopy) []planline.Line {
 	advice := i18n.Text("to start with a copy of these data, use --copy-volumes")
 	if names != nil {
 		advice = i18n.Textf("%s; after a start without it, first run %s, then %s",
-			advice, p.commandHere("down"), p.commandHere(append([]string{"volume", "remove"}, names...)...))
+			advice, p.commandLine("down"), p.commandLine(append([]string{"volume", "remove"}, names...)...))
 	}
 
 	return append(lines, planline.Warningf(advice))
 }
 
 // commandLine returns a roboconf command for this deployment, to be run in the folder of its application.
-func (f *Record) commandHere(words ...string) string {
+func (f *Record) commandLine(words ...string) string {
 	words = append([]string{"roboconf"}, words...)
 	if f.Environment != "" {
 		words = append(words, "--at", f.Environment)
@@ -68,9 +68,9 @@ func (f *Record) commandHere(words ...string) string {
 }
 
 // describeVolumeCopies describes the volume copies of a plan for clients.
-func (c Plan) offeredCopies() []api.VolumeCopy {
+func (c Plan) describeVolumeCopies() []api.VolumeCopy {
 	var list []api.VolumeCopy
-	for _, one := range c.copies {
+	for _, one := range c.volumeCopies {
 		list = append(list, api.VolumeCopy{From: one.Former.Name, To: one.Name, Path: one.machine.Key.Scope})
 	}
 
@@ -79,11 +79,11 @@ func (c Plan) offeredCopies() []api.VolumeCopy {
 
 // CopyVolumes makes the copies that a plan offers. It must be called before the plan begins.
 func (s *Running) CopyVolumes(ctx context.Context, c Plan) error {
-	if err := c.refuse(); err != nil {
+	if err := c.blockedError(); err != nil {
 		return err
 	}
 
-	for _, one := range c.copies {
+	for _, one := range c.volumeCopies {
 		copier, ok := target.As[target.VolumeCopier](s.provider.Handler(), one.machine.Properties)
 		if !ok {
 			return i18n.Errorf("the volumes of %s cannot be copied", one.machine.Key.Scope)
@@ -119,7 +119,7 @@ func (f Record) takeOverPasswords(from target.FormerVolume) (undo func() error, 
 	if err == nil && len(different) > 0 {
 		err = i18n.Errorf("the data in the volume %s need their generated passwords, but %s has others by now; "+
 			"to discard these with all its present volumes, run %s",
-			from.Name, f.Name, f.commandHere("down", "--volumes"))
+			from.Name, f.Name, f.commandLine("down", "--volumes"))
 	}
 	if err != nil && undo != nil {
 		err = errors.Join(err, undo())

@@ -35,7 +35,7 @@ func TestOnlyNewVolumesAreOfferedACopy(t *testing.T) {
 	}
 
 	lines := slices.Concat(i18n.Strings(describeVolumes(machines, nil)),
-		planline.Strings(new(planner).copyWarnings(findCopies(machines))))
+		planline.Strings(new(planner).volumeCopyWarnings(findVolumeCopies(machines))))
 	if diff := cmp.Diff([]string{
 		"volume our-rows of /db: new",
 		"volume our-rows of /web: new",
@@ -69,7 +69,7 @@ func TestASecondWriterIsNeverStarted(t *testing.T) {
 		"it has another folder":        {deployed("/shop/other", lifecycle.DeployedStarted), true},
 		"both have been writing there": {deployed(writer.Source, lifecycle.DeployedStarted), false},
 	} {
-		refusals, warnings := judgeVolumes(machines, tt.now)
+		refusals, warnings := checkVolumeWriters(machines, tt.now)
 		if len(refusals)+len(warnings) != 1 || (refusals != nil) != tt.refused {
 			t.Errorf("%s: refusals %q, warnings %q", name, refusals, warnings)
 		}
@@ -77,7 +77,8 @@ func TestASecondWriterIsNeverStarted(t *testing.T) {
 
 	// After a reboot, the last known state is still "started".
 	machines[0].Writers[0].SameProgram = true
-	if refusals, _ := judgeVolumes(machines, deployed(writer.Source, lifecycle.DeployedStarted)); len(refusals) != 1 {
+	if refusals, _ := checkVolumeWriters(machines,
+		deployed(writer.Source, lifecycle.DeployedStarted)); len(refusals) != 1 {
 		t.Errorf("a second copy of the program has the refusals %q, want one", refusals)
 	}
 }
@@ -122,7 +123,7 @@ func TestVolumesOutsideOfTheProjectNeedConsent(t *testing.T) {
 		"external": true,
 	} {
 		const key = "docker.volume.rows"
-		left := outsideProject(map[string]string{
+		left := withoutProjectMounts(map[string]string{
 			model.DockerMountPrefix + "/data": "rows:/data",
 			key:                               definition,
 		}, project)

@@ -31,17 +31,17 @@ type machineVolumes struct {
 // planVolumes adds notes to c about where the data of each volume come from: whether it is new, which volumes a user
 // might expect in its place, and who else writes to it. It adds a blocker if the plan would start a second writer.
 func (p *planner) planVolumes(ctx context.Context, c *Plan) {
-	machines, notes := p.findVolumes(ctx, c.named, c.Before)
+	machines, notes := p.findVolumes(ctx, c.deployedFiles, c.Before)
 	if p.Platform().Containers { // A temporary replica of a container has no volumes of its own.
 		machines = slices.DeleteFunc(machines, func(m machineVolumes) bool {
 			return c.Diff.Surge[m.spec.Key.Scope] != ""
 		})
 	}
-	c.copies = findCopies(machines)
+	c.volumeCopies = findVolumeCopies(machines)
 
-	inModel := func(path string) bool { return model.Find(c.named.App.Instances, path) != nil }
-	lines := append(planline.Notes(describeVolumes(machines, inModel)), p.copyWarnings(c.copies)...)
-	refusals, warnings := judgeVolumes(machines, c.Before)
+	inModel := func(path string) bool { return model.Find(c.deployedFiles.App.Instances, path) != nil }
+	lines := append(planline.Notes(describeVolumes(machines, inModel)), p.volumeCopyWarnings(c.volumeCopies)...)
+	refusals, warnings := checkVolumeWriters(machines, c.Before)
 	for _, text := range warnings {
 		lines = append(lines, planline.Warningf(text))
 	}
@@ -51,18 +51,18 @@ func (p *planner) planVolumes(ctx context.Context, c *Plan) {
 		c.Notes = append(c.Notes, line.About(planline.Volume))
 	}
 	for _, reason := range refusals {
-		c.block(planline.Volume, reason)
+		c.addBlocker(planline.Volume, reason)
 	}
 }
 
 // findVolumes queries the volumes of the new machines, and of all containers, because a replaced container may get
 // other volumes.
 func (p *planner) findVolumes(
-	ctx context.Context, t *template.Template, now managerd.App,
+	ctx context.Context, t *template.Template, app managerd.App,
 ) (machines []machineVolumes, notes []i18n.Text) {
 	keeper := p.capabilities.VolumeKeeper
 	for own := range platform.ModelMachines(t) {
-		st, _ := now.Status(own.Path)
+		st, _ := app.Status(own.Path)
 		m := machineVolumes{exists: st.MachineID != "" && !st.SetupFailed}
 		if !m.exists {
 			notes = appendNew(notes, p.descriptionNotes(own))
@@ -74,7 +74,7 @@ func (p *planner) findVolumes(
 		properties, err := p.volumeProperties(t, own)
 		m.spec = target.Spec{
 			Key:        target.Key{Domain: p.Domain, App: p.Name, Scope: own.Path},
-			Origin:     p.origin(nil),
+			Origin:     p.machineOrigin(nil),
 			Properties: properties,
 		}
 		if st.SetupFailed {
@@ -99,8 +99,8 @@ func (p *planner) findVolumes(
 // checkVolumeWriters returns the reasons why machines must not start, and warnings for the user. Another writer of data
 // that the deployment already writes only causes a warning, because a refusal would block fixes to a running site. A
 // second replica of the same program is always refused.
-func judgeVolumes(machines []machineVolumes, now managerd.App) (refusals, warnings []i18n.Text) {
-	written := writtenStorage(now)
+func checkVolumeWriters(machines []machineVolumes, app managerd.App) (refusals, warnings []i18n.Text) {
+	written := writtenStorage(app)
 	refused := map[string]bool{} // One reason is enough for each container.
 	for _, m := range machines {
 		refusals = appendNew(refusals, m.Refusals)
@@ -196,7 +196,7 @@ func (p *planner) volumeProperties(
 
 	properties := p.provider.Properties(m, nil)
 	if !p.platforms.ForTarget(properties).ModelTarget {
-		return p.resolve(properties)
+		return p.resolveSecrets(properties)
 	}
 
 	all := platform.ModelKeys(template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties())
@@ -218,7 +218,7 @@ func describeVolumes(machines []machineVolumes, inModel func(path string) bool) 
 				continue
 			}
 
-			lines = append(lines, i18n.Textf("volume %s of %s: %s", w.Name, m.spec.Key.Scope, m.contentOf(w)))
+			lines = append(lines, i18n.Textf("volume %s of %s: %s", w.Name, m.spec.Key.Scope, m.describeContent(w)))
 			if previous := w.Former; previous != nil && w.Existing != nil && !told[previous.Name] {
 				told[previous.Name] = true
 				unused = append(unused,
@@ -230,14 +230,14 @@ func describeVolumes(machines []machineVolumes, inModel func(path string) bool) 
 	lines = append(lines, unused...)
 	for _, m := range machines {
 		for _, v := range m.Stored {
-			if !m.exists && !told[v.ID] && m.fits(v, inModel) {
+			if !m.exists && !told[v.ID] && m.mayBeExpected(v, inModel) {
 				told[v.ID] = true
-				which := i18n.Textf("[[volume and date]]%s of %s", v.Name, dateOf(v))
+				which := i18n.Textf("[[volume and date]]%s of %s", v.Name, describeVolumeDate(v))
 				if v.ID != v.Name {
 					which = i18n.Textf("%s (%s)", which, v.ID)
 				}
 				lines = append(lines,
-					i18n.Textf("not used for %s: the volume %s, %s", m.spec.Key.Scope, which, ownerOf(v)))
+					i18n.Textf("not used for %s: the volume %s, %s", m.spec.Key.Scope, which, describeVolumeOwner(v)))
 			}
 		}
 	}
@@ -245,7 +245,7 @@ func describeVolumes(machines []machineVolumes, inModel func(path string) bool) 
 }
 
 // describeContent says where the data of a volume come from.
-func (m machineVolumes) contentOf(w target.WantedVolume) i18n.Text {
+func (m machineVolumes) describeContent(w target.WantedVolume) i18n.Text {
 	content := i18n.Text("[[volume]]new")
 	switch restored := m.restored[w.Name]; {
 	case w.Place != "":
@@ -253,7 +253,7 @@ func (m machineVolumes) contentOf(w target.WantedVolume) i18n.Text {
 	case w.Existing != nil && !restored.IsZero():
 		content = i18n.Textf("restored from the backup of %s", restored.Format("2006-01-02 15:04:05 MST"))
 	case w.Existing != nil:
-		content = i18n.Textf("the one of %s", dateOf(*w.Existing))
+		content = i18n.Textf("the one of %s", describeVolumeDate(*w.Existing))
 	}
 
 	switch {
@@ -270,7 +270,7 @@ func (m machineVolumes) contentOf(w target.WantedVolume) i18n.Text {
 // mayBeExpected reports whether a user may expect the machine to use a kept volume. That is so if the volume has a
 // wanted name, belongs to the same instance in any environment, or belongs to a removed or renamed instance of this
 // environment.
-func (m machineVolumes) fits(v target.Volume, inModel func(path string) bool) bool {
+func (m machineVolumes) mayBeExpected(v target.Volume, inModel func(path string) bool) bool {
 	if !v.Kept {
 		return false
 	}
@@ -283,14 +283,14 @@ func (m machineVolumes) fits(v target.Volume, inModel func(path string) bool) bo
 	return v.Labels[target.LabelApp] == m.spec.Key.App && (path == m.spec.Key.Scope || renamed)
 }
 
-func dateOf(v target.Volume) i18n.Text {
+func describeVolumeDate(v target.Volume) i18n.Text {
 	if v.Created.IsZero() {
 		return "an unknown date"
 	}
 	return i18n.Raw(v.Created.Local().Format(time.DateOnly + " 15:04"))
 }
 
-func ownerOf(v target.Volume) i18n.Text {
+func describeVolumeOwner(v target.Volume) i18n.Text {
 	if v.Unlabelled() {
 		return "which roboconf did not make"
 	}

@@ -158,12 +158,12 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 	for _, machines := range []platform.Kind{container.Kind, cloud.Kind} {
 		f := Record{Stored: Stored{Machines: machines, Recipes: Run, Target: map[string]string{"handler": "docker"}}}
 		h := Host{Platforms: testPlatforms()}.Handle(f)
-		where := h.openProvider(nil)
-		planning := planner{Handle: h, provider: where}
+		provider := h.openProvider(nil)
+		planning := planner{Handle: h, provider: provider}
 		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
 
 		p, err := planning.volumeProperties(files, m)
-		where.Close()
+		provider.Close()
 		if err != nil || p["docker.volumes"] != "data:/srv" ||
 			p[variable] != reference || p[platform.EndpointKey] != "" {
 			t.Errorf("%s: %v, %v", machines, p, err)
@@ -204,11 +204,11 @@ func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 	} {
 		f := Record{Stored: Stored{Machines: cloud.Kind, Target: map[string]string{"handler": handler}}}
 		h := Host{Platforms: testPlatforms()}.Handle(f)
-		where := h.openProvider(nil)
-		planning := planner{Handle: h, provider: where}
+		provider := h.openProvider(nil)
+		planning := planner{Handle: h, provider: provider}
 
 		notes := planning.descriptionNotes(m)
-		where.Close()
+		provider.Close()
 		if len(notes) != min(len(want), 2) ||
 			(notes != nil &&
 				(!strings.HasPrefix(notes[0].String(), unused) || !strings.HasPrefix(notes[1].String(), want))) {

@@ -21,12 +21,12 @@ import (
 
 // siteStore returns the store of what the proxy of one server serves for the application.
 func (f Record) siteStore() website.Store {
-	return website.Store{File: f.path(f.own("proxy", ".json")), Target: f.Target}
+	return website.Store{File: f.path(f.uniqueName("proxy", ".json")), Target: f.Target}
 }
 
 // ingressSettings returns the settings of the proxy for the files in a folder.
 func (f Record) ingressSettings(dir string) (ingress.Settings, error) {
-	isStoredRelease := strings.HasPrefix(dir, f.path(f.own("versions", "")))
+	isStoredRelease := strings.HasPrefix(dir, f.path(f.uniqueName("versions", "")))
 	return f.siteStore().Settings(isStoredRelease)
 }
 
@@ -42,7 +42,7 @@ func (f Record) proxyOf(provider platform.Provider) ingress.Provider {
 }
 
 // completeForServer returns the result of withImages, with the names and the ports that one server requires.
-func (h Handle) completedOnServer(t *template.Template, dir string) (*template.Template, error) {
+func (h Handle) completeForServer(t *template.Template, dir string) (*template.Template, error) {
 	refusal := func(err error) error {
 		return api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, h.Environment), err)
 	}
@@ -72,12 +72,12 @@ func (p *planner) planSite(ctx context.Context, c *Plan, files release.Choice) e
 		return nil
 	}
 
-	settings, _ := p.ingressSettings(files.Dir) // completedOnServer has checked the settings.
+	settings, _ := p.ingressSettings(files.Dir) // completeForServer has checked the settings.
 	review, err := p.siteStore().Review(ctx, proxy.Site(p.Name), website.Change{
 		Environment: p.Environment,
 		Settings:    settings,
-		Template:    c.from,
-		AsDeployed:  asDeployed(c.from, c.Before),
+		Template:    c.files,
+		AsDeployed:  asDeployed(c.files, c.Before),
 		Before:      c.Before,
 		Diff:        c.Diff,
 		IsFirst:     c.New,
@@ -113,26 +113,26 @@ func (s *Running) proxy() ingress.Provider { return s.Current().proxyOf(s.provid
 // beforeStopHook returns the hook that lets the requests of the proxy finish before an instance stops, or nil without a
 // proxy. The hook waits until managerReady is closed, because the operations of an earlier process resume while the
 // manager opens.
-func (s *Running) beforeStop(managed <-chan struct{}) func(ctx context.Context, app, path string) {
+func (s *Running) beforeStopHook(managerReady <-chan struct{}) func(ctx context.Context, app, path string) {
 	if s.proxy() == nil {
 		return nil
 	}
 
 	return func(ctx context.Context, app, path string) {
 		select {
-		case <-managed:
+		case <-managerReady:
 		case <-ctx.Done():
 			return
 		}
 
-		if site := s.about(app).site; site != nil { // A removed application has no site.
+		if site := s.forEvent(app).site; site != nil { // A removed application has no site.
 			site.Withdraw(ctx, path)
 		}
 	}
 }
 
 // confineToServer applies the rules of one server to the properties of a new machine, in place, and returns them.
-func (s *Running) confined(properties map[string]string) map[string]string {
+func (s *Running) confineToServer(properties map[string]string) map[string]string {
 	if proxy := s.proxy(); proxy != nil {
 		settings, _ := ingress.Read(target.ServerSettings(s.Target)) // After an error, fewer ports are public.
 		settings.Confine(properties, proxy.Gateway())

@@ -16,7 +16,7 @@ func (s *Running) Explain(path string) (api.Explanation, error) {
 	app := s.Present()
 	e, err := s.Current().explain(app, s.ReleaseStore(), path)
 	if e.State.Waits() {
-		e.Advice = append(e.Advice, s.bindings(app.Graph, e.Component)...)
+		e.Advice = append(e.Advice, s.bindAdvice(app.Graph, e.Component)...)
 	}
 
 	return e, err
@@ -39,13 +39,13 @@ func (f Record) ExplainStored(path string) (api.Explanation, error) {
 }
 
 func (f Record) explain(app managerd.App, releases *release.Store, path string) (api.Explanation, error) {
-	now, there := app.Status(path)
-	if !there {
+	now, exists := app.Status(path)
+	if !exists {
 		return api.Explanation{}, f.NoInstance(path)
 	}
 
 	present := explain.At(time.Now(), app.Graph, app.Statuses)
-	e := api.Explanation{Instance: f.instance(present, now), Reasons: []i18n.Text{}, Advice: []i18n.Text{}}
+	e := api.Explanation{Instance: f.describeInstance(present, now), Reasons: []i18n.Text{}, Advice: []i18n.Text{}}
 	kept, _ := releases.List(app) // Plans report a damaged index.
 	e.Release = kept.RunBy(now).Name()
 

@@ -19,27 +19,27 @@ import (
 )
 
 const (
-	writersLimit = 30 * time.Second // how long the engine may take to list its containers
-	writersPause = 5 * time.Second  // the pause between two checks of a running application
+	writersCheckTimeout  = 30 * time.Second // how long the engine may take to list its containers
+	writersCheckInterval = 5 * time.Second  // the pause between two checks of a running application
 )
 
 // beforeStartHook returns the hook that keeps a program from starting beside a replica of itself that writes the same
 // data. It returns nil if the machines are not containers. Every start passes through the hook, whether it comes from a
 // rollout, a command file, a rule or a schedule. The hook waits until managerReady is closed, because the operations of
 // an earlier process resume while the manager opens.
-func (s *Running) beforeStart(managed <-chan struct{}) func(ctx context.Context, app, path string) error {
+func (s *Running) beforeStartHook(managerReady <-chan struct{}) func(ctx context.Context, app, path string) error {
 	if !s.Platform().ModelTarget {
 		return nil
 	}
 
 	return func(ctx context.Context, app, path string) error {
 		select {
-		case <-managed:
+		case <-managerReady:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 
-		refusal, err := s.about(app).findSecondCopy(ctx, path)
+		refusal, err := s.forEvent(app).findSecondWriter(ctx, path)
 		if err != nil { // A refusal would keep the program down after the engine is back.
 			s.log.Warn("look for other writers", "instance", path, "error", err)
 		}
@@ -57,12 +57,12 @@ func (s *Running) watchWriters(ctx context.Context) {
 		return
 	}
 
-	ctx, cancel := s.untilEnd(ctx)
+	ctx, cancel := s.cancelOnShutdown(ctx)
 	defer cancel()
 
-	for retry.Sleep(ctx, writersPause) == nil {
-		for _, app := range s.each() {
-			if alarm, err := app.findSecondCopy(ctx, ""); err == nil {
+	for retry.Sleep(ctx, writersCheckInterval) == nil {
+		for _, app := range s.openApplications() {
+			if alarm, err := app.findSecondWriter(ctx, ""); err == nil {
 				app.writerAlarm.Store(&alarm)
 			}
 		}
@@ -77,14 +77,14 @@ func (s *Running) addWriterAlarm(st *api.Status) {
 }
 
 // findSecondWriter returns the result of describeSecondWriter for the containers above and below a path.
-func (s *Running) findSecondCopy(ctx context.Context, path string) (i18n.Text, error) {
-	ctx, cancel := context.WithTimeout(ctx, writersLimit)
+func (s *Running) findSecondWriter(ctx context.Context, path string) (i18n.Text, error) {
+	ctx, cancel := context.WithTimeout(ctx, writersCheckTimeout)
 	defer cancel()
 
 	record := s.Current()
 	machines, err := record.containerVolumes(ctx, s.provider, s.Present(), path)
 
-	return secondCopy(machines), err
+	return describeSecondWriter(machines), err
 }
 
 // checkWriters refuses a user's operation for the same volume conflicts as a plan, before anything is stopped or
@@ -102,7 +102,7 @@ func (s *Running) checkWriters(ctx context.Context, op manager.Op) error {
 		return err
 	}
 
-	if refusals, _ := judgeVolumes(machines, app); len(refusals) > 0 {
+	if refusals, _ := checkVolumeWriters(machines, app); len(refusals) > 0 {
 		return i18n.Errorf(refusals[0])
 	}
 
@@ -125,17 +125,17 @@ func startedPath(op manager.Op) (path string, starts bool) {
 
 // blockSecondWriter adds a blocker to a plan without steps while two replicas of a program write the same data, because
 // that state must not be reported as a success.
-func (p *planner) planSecondCopy(ctx context.Context, c *Plan) {
+func (p *planner) blockSecondWriter(ctx context.Context, c *Plan) {
 	// The error is ignored because nothing starts, so an unknown writer is no obstacle.
 	machines, _ := p.containerVolumes(ctx, p.provider, c.Before, "")
-	if refusal := secondCopy(machines); refusal != "" {
-		c.block(planline.Volume, refusal)
+	if refusal := describeSecondWriter(machines); refusal != "" {
+		c.addBlocker(planline.Volume, refusal)
 	}
 }
 
 // describeSecondWriter describes another replica of a machine's program that writes the same data, or returns "" if
 // there is none.
-func secondCopy(machines []machineVolumes) i18n.Text {
+func describeSecondWriter(machines []machineVolumes) i18n.Text {
 	for _, m := range machines {
 		for _, writer := range m.Writers {
 			if writer.SameProgram {
@@ -149,13 +149,13 @@ func secondCopy(machines []machineVolumes) i18n.Text {
 
 // containerVolumes queries the volumes of the existing containers above and below a path that can write data.
 func (h Handle) containerVolumes(
-	ctx context.Context, where platform.Provider, app managerd.App, path string,
+	ctx context.Context, provider platform.Provider, app managerd.App, path string,
 ) ([]machineVolumes, error) {
 	if !h.Platform().ModelTarget {
 		return nil, nil
 	}
 
-	keeper := platform.CapabilitiesOf(where).VolumeKeeper
+	keeper := platform.CapabilitiesOf(provider).VolumeKeeper
 	if keeper == nil {
 		return nil, nil
 	}
@@ -172,7 +172,7 @@ func (h Handle) containerVolumes(
 			continue
 		}
 
-		maps.Copy(properties, where.Properties(machineOf(st), nil))
+		maps.Copy(properties, provider.Properties(machineOf(st), nil))
 		spec := target.Spec{Key: h.machineKey(h.Name, st), Properties: properties}
 		volumes, err := keeper.Volumes(ctx, spec)
 		if err != nil {
