@@ -1,7 +1,7 @@
 // Package backup defines the file format of the backup of a manager.
 //
-// It is a tar archive, compressed with gzip. Its first entry is the manifest, its last one has the checksums of the
-// others as sha256sum prints them.
+// A backup is a tar archive, compressed with gzip. Its first entry is the manifest. Its last entry lists the checksums
+// of the other entries, in the format of sha256sum.
 package backup
 
 import (
@@ -28,7 +28,7 @@ const (
 	manifestName = "roboconf-backup.json"
 	sumsName     = "SHA256SUMS"
 
-	// The limits of a backup, when it is written and when it is read.
+	// These limits apply both when a backup is written and when it is read.
 	maxBytes    = 16 << 30
 	maxEntries  = 1_000_000
 	maxManifest = 16 << 20
@@ -37,33 +37,35 @@ const (
 // The folders of an archive.
 const (
 	Deployment = "deployment" // the folder of the deployment
-	Files      = "files"      // has the folder of each application, by its name
+	Files      = "files"      // contains the folder of each application, by name
 )
 
-// Manifest describes a backup, and has what a manager keeps outside of its folder.
+// Manifest describes a backup, and holds the state that a manager keeps outside of its folder.
 type Manifest struct {
 	Format      int       `json:"format"`
 	Time        time.Time `json:"time"`
 	Host        string    `json:"host"`
-	Application string    `json:"application"` // that the backup was requested for
+	Application string    `json:"application"` // the application for which the backup was requested
 	Environment string    `json:"environment,omitempty"`
-	// Immovable says why the machines cannot be taken over; "" if they can.
+	// Immovable says why a restored manager cannot take over the machines. It is empty if it can.
 	Immovable string `json:"immovable,omitempty"`
-	// Secrets has the values of ${secret:NAME} that the deployment names.
+	// Secrets holds the values of the shared ${secret:NAME} references that the deployment uses.
 	Secrets      map[string][]byte      `json:"secrets,omitempty"`
 	Applications map[string]Application `json:"applications,omitempty"` // by name
 }
 
-// Application is what the host of a manager keeps for one application.
+// Application holds the secrets and permissions that the manager's host keeps for one application.
 type Application struct {
 	Generated []Secret `json:"generated,omitempty"`
-	// Secrets has those that were set for the application, Revisions the revisions of these and of its shared ones.
+	// Secrets holds the secrets that were set for the application. Revisions holds the revisions of these secrets, and
+	// of the shared secrets that the application uses.
 	Secrets   map[string][]byte `json:"secrets,omitempty"`
 	Revisions map[string]int    `json:"revisions,omitempty"`
-	// Trust and TargetTrust have the digests of the lines that may use the host, of the model and of the targets.
+	// Trust and TargetTrust hold the digests of the lines that are allowed to use the host, in the model and in the
+	// targets respectively.
 	Trust       []string `json:"trust,omitempty"`
 	TargetTrust []string `json:"targetTrust,omitempty"`
-	// EnvironmentTrust has those of the model that are only allowed in this environment.
+	// EnvironmentTrust holds the digests of the model's lines that are only allowed in this environment.
 	EnvironmentTrust []string `json:"environmentTrust,omitempty"`
 }
 
@@ -74,14 +76,15 @@ type Secret struct {
 	Value string `json:"value"`
 }
 
-// tally has the checksums and the size of the entries so far.
+// entryTally accumulates the checksums, the size and the number of the entries of an archive.
 type tally struct {
 	sums    bytes.Buffer
 	bytes   int64
 	entries int
 }
 
-// add passes the content of an entry on.
+// copyEntry copies the content of an entry, and records its size and checksum. It fails if the archive exceeds its
+// limits.
 func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
 	t.entries++
 	if t.entries > maxEntries || h.Size > maxBytes-t.bytes {
@@ -101,9 +104,9 @@ func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
 	return err
 }
 
-// Write writes an archive of all that is in a folder. Files may grow meanwhile.
+// Write writes an archive with a manifest and all files in dir. Files may grow while they are being read.
 func Write(w io.Writer, m Manifest, dir fs.FS) error {
-	zipped, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+	zipped, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // The level is valid.
 	out := tar.NewWriter(zipped)
 	all := &tally{}
 	add := func(h *tar.Header, content io.Reader) error {
@@ -156,7 +159,7 @@ func Write(w io.Writer, m Manifest, dir fs.FS) error {
 	return cmp.Or(addText(sumsName, all.sums.Bytes()), out.Close(), zipped.Close())
 }
 
-// ErrForeign reports a file of another kind.
+// ErrForeign reports a file that is not the backup of a manager.
 var ErrForeign = i18n.Errorf("it is no backup of a manager")
 
 // Verify reads a whole archive, and returns its manifest if nothing is wrong with it.
@@ -164,7 +167,8 @@ func Verify(r io.Reader) (Manifest, error) {
 	return read(r, func(_ *tar.Header, content func(io.Writer) error) error { return content(io.Discard) })
 }
 
-// Unpack is Verify that also writes the entries to an empty folder. After an error, the caller removes that.
+// Unpack is like Verify, but also extracts the entries into an empty folder. After an error, the caller removes that
+// folder.
 func Unpack(r io.Reader, dir string) (Manifest, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -186,7 +190,7 @@ func Unpack(r io.Reader, dir string) (Manifest, error) {
 	})
 }
 
-// read passes the entries between the manifest and the checksums to take.
+// readArchive reads and verifies an archive, and calls take for each entry between the manifest and the checksums.
 func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) error) (m Manifest, err error) {
 	zipped, err := gzip.NewReader(r)
 	if errors.Is(err, gzip.ErrHeader) || err == io.EOF || err == io.ErrUnexpectedEOF {
@@ -245,12 +249,13 @@ func readManifest(in *tar.Reader, all *tally) (m Manifest, err error) {
 	return m, damaged(err)
 }
 
-// IsName reports whether the name of an application can be that of a folder in Files.
+// IsName reports whether an application name is valid as the name of a folder in Files.
 func IsName(name string) bool {
 	return filepath.IsLocal(name) && filepath.Base(name) == name && name != "."
 }
 
-// readEnd compares the checksums. That of gzip, which also covers the modes, is only compared at the end of its stream.
+// verifyTrailer compares the stored checksums with sums, and checks that nothing follows them. It reads to the end,
+// because the checksum of gzip, which also covers the file modes, is only verified there.
 func readEnd(in *tar.Reader, zipped io.Reader, sums []byte) error {
 	stored, err := io.ReadAll(io.LimitReader(in, int64(len(sums))+1))
 	if err != nil || !bytes.Equal(stored, sums) {
@@ -270,7 +275,8 @@ func readEnd(in *tar.Reader, zipped io.Reader, sums []byte) error {
 	return nil
 }
 
-// damaged describes an error of reading. Errors of the disk stay as they are, and so does nil.
+// describeReadError turns an error from reading the archive into a message about a damaged backup. It returns nil and
+// file system errors unchanged.
 func damaged(err error) error {
 	switch {
 	case err == nil || errors.As(err, new(*fs.PathError)):

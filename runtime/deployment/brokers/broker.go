@@ -13,24 +13,26 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
-// broker is one broker of a deployment while a manager runs.
+// broker is one broker of a deployment while its manager runs.
 type broker struct {
 	kind     Choice
 	settings bus.Settings // for the manager
-	agents   bus.Settings // for agents; without credentials if each agent has its own
+	agents   bus.Settings // for agents, without credentials if each agent has its own
 	accounts bus.Accounts // nil if agents share their credentials
-	dial     DialFunc     // how the manager connects; nil for a connection that faults can affect
-	driver   Driver       // nil for an existing broker
+	// dial connects the manager. If it is nil, the manager uses a connection that injected faults can affect.
+	dial     DialFunc
+	driver   Driver // nil for an external broker
 	spec     Spec
 	unneeded atomic.Bool
 
-	shortRuns int // how many times in a row it ended soon after its start; used by its watcher only
+	shortRuns int // shortRuns counts the consecutive runs that exited soon after their start. Only the watcher uses it.
 
 	mu  sync.Mutex
-	run *Process // nil while it does not run, and for an existing broker
+	run *Process // nil while it is stopped, and for an external broker
 }
 
-// open starts an own broker, or finds an existing one: as the user gave it, otherwise as it is stored.
+// openBroker starts a managed broker, or resolves the settings of an external one. For an external broker, it prefers
+// the address that the user gave over the stored one, and stores new credentials.
 func (c Config) open(ctx context.Context, kind Choice, address string) (*broker, error) {
 	s, err := c.readSecrets()
 	if err != nil {
@@ -62,6 +64,7 @@ func (c Config) open(ctx context.Context, kind Choice, address string) (*broker,
 	return &broker{kind: kind, settings: settings, agents: settings}, nil
 }
 
+// startBroker starts a managed broker with its driver.
 func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, error) {
 	driver, err := c.Drivers.driver(kind)
 	if err != nil {
@@ -88,7 +91,7 @@ func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, err
 
 func (b *broker) address() string { return b.settings.Addresses[0] }
 
-// current returns the current process; nil if it does not run.
+// currentProcess returns the running process of the broker, or nil if it is stopped.
 func (b *broker) current() *Process {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -120,7 +123,8 @@ func (b *broker) Remove(ctx context.Context, name string) error {
 	return errStopped
 }
 
-// close disconnects from the broker for good. It ends too, unless it runs beside the machines.
+// close disconnects from the broker permanently. It also stops the broker, unless that runs beside the machines. b may
+// be nil.
 func (b *broker) close(ctx context.Context) error {
 	if b == nil {
 		return nil
@@ -143,7 +147,7 @@ func (b *broker) close(ctx context.Context) error {
 	return p.Stop(ctx)
 }
 
-// stop ends a process if it is the current one.
+// stop stops p if it is still the current process.
 func (b *broker) stop(ctx context.Context, p *Process) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,7 +1,8 @@
 // Package brokers runs the message broker of a deployment.
 //
-// It starts the chosen broker, restarts it when it ends, and switches the agents to another one. The kinds of brokers
-// are adapters that the caller passes in, see Drivers.
+// It starts the chosen broker, restarts it when it exits, and switches the agents to another broker. A managed broker
+// is one that roboconf starts and stops, see Choice.Own. An external broker runs elsewhere, and is given by its
+// address. The caller passes in the adapters for the kinds of brokers, see Drivers.
 package brokers
 
 import (
@@ -17,10 +18,10 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
-// Choice is a broker that a user chooses: one of the constants, or the address of an existing broker.
+// Choice is the broker that a user chooses: one of the constants, or the address of an external broker.
 type Choice string
 
-// The brokers that roboconf starts and ends.
+// The managed brokers, which roboconf starts and stops.
 const (
 	Embedded Choice = "embedded"
 	// Sidecar is the embedded broker in a container, for engines whose containers do not reach this host.
@@ -30,16 +31,17 @@ const (
 	Container Choice = "container"
 )
 
-// Own reports whether roboconf starts and ends the broker.
+// Own reports whether the broker is a managed one, which roboconf starts and stops.
 func (c Choice) Own() bool { return c == Embedded || c == Sidecar || c == RabbitMQ || c == Container }
 
-// Check returns an error if the choice is no broker.
+// Check returns an error unless the choice is a managed broker, or a valid address with credentials.
 func (c Choice) Check() error {
 	_, err := c.Complete()
 	return err
 }
 
-// Complete returns the choice for another process, with the credentials and files that this process finds.
+// Complete returns the choice in a form that another process can use, with the credentials and files that this process
+// finds.
 func (c Choice) Complete() (Choice, error) {
 	if c.Own() {
 		return c, nil
@@ -66,7 +68,8 @@ func (c Choice) Redacted() Choice {
 	return c
 }
 
-// settings reads the address of an existing broker, see bus.ParseURL. The credentials may be in the environment.
+// parseSettings parses the address of an external broker, see bus.ParseURL. Missing credentials are read from
+// environment variables.
 func (c Choice) settings() (bus.Settings, error) {
 	address := string(c)
 	if !strings.HasPrefix(address, "amqp://") && !strings.HasPrefix(address, "amqps://") {
@@ -92,7 +95,8 @@ func (c Choice) settings() (bus.Settings, error) {
 // fileParameter matches a parameter of an address that names a file, such as ?cacertfile=ca.pem.
 var fileParameter = regexp.MustCompile(`[?&](cacert|cert|key)file=[^&#]+`)
 
-// withFilesOfCaller returns an address whose relative files are found after the manager has left its directory.
+// withAbsoluteFiles rewrites the relative file names in an address, so that they are still found after the manager has
+// changed its working directory.
 func withFilesOfCaller(address string) string {
 	return fileParameter.ReplaceAllStringFunc(address, func(parameter string) string {
 		name, escaped, _ := strings.Cut(parameter, "=")
@@ -105,12 +109,13 @@ func withFilesOfCaller(address string) string {
 
 // Network says how the machines of a deployment reach a broker.
 type Network struct {
-	Here    netip.Addr // address of this host that machines reach
-	Apart   i18n.Text  // why they reach none; otherwise ""
-	Sidecar bool       // a broker can run in a container beside them
+	Here    netip.Addr // the address of this host that machines can reach
+	Apart   i18n.Text  // why machines cannot reach this host, or "" if they can
+	Sidecar bool       // A broker can run in a container beside the machines.
 }
 
-// For returns the broker that serves the machines of a network. Brokers of this host only serve those that reach it.
+// For returns the broker that serves the machines of a network. If they cannot reach this host, it replaces Embedded
+// with Sidecar, and returns an error for other brokers on this host.
 func (c Choice) For(n Network) (Choice, error) {
 	switch {
 	case c == Sidecar && !n.Sidecar:

@@ -17,17 +17,19 @@ type Drivers struct {
 	Client
 }
 
-// Driver runs one kind of own broker.
+// Driver runs one kind of managed broker.
 type Driver interface {
-	// Start starts the broker, with the data of an earlier run.
+	// Start starts the broker, with the data of any earlier run.
 	Start(ctx context.Context, s Spec) (*Process, error)
-	// Remove ends a broker that no process manages, and removes its data. It may be repeated.
+	// Remove stops a broker that no process manages, and removes its data. It is idempotent.
 	Remove(ctx context.Context, d Deployment) error
 }
 
 // Client speaks the protocol of brokers.
 type Client interface {
+	// Opener returns the function that connects a manager to a broker.
 	Opener(c Connection) bus.Opener
+	// DeadLetters lists, shows, replays or purges the undeliverable messages of a domain.
 	DeadLetters(ctx context.Context, c Connection, domain string, q api.LetterRequest) (api.Letters, error)
 	// ConvertCertificate converts the client certificate to PEM, which is what agents read.
 	ConvertCertificate(s *bus.Settings, passphrase string) error
@@ -40,7 +42,7 @@ type DialFunc func(ctx context.Context, network, address string) (net.Conn, erro
 type Connection struct {
 	Settings     bus.Settings
 	Dial         DialFunc // nil for TCP
-	VerifySender bool     // each agent has its own account
+	VerifySender bool     // Each agent has its own account.
 	Log          *slog.Logger
 }
 
@@ -48,27 +50,31 @@ type Connection struct {
 type Deployment struct {
 	Dir    string
 	Domain string
-	Engine string // address of its container engine; "" if it has none
+	Engine string // the address of its container engine, if it has one
 }
 
-// Spec describes an own broker to start.
+// Spec describes a managed broker to start.
 type Spec struct {
 	Deployment
-	Address  string      // that machines know; "" at the first start
-	Here     netip.Addr  // where it listens at the first start
+	Address  string      // the address that machines know, or "" at the first start
+	Here     netip.Addr  // where the broker listens at the first start
 	Manager  bus.Account // the user of the manager
 	Progress func(i18n.Text)
 	Log      *slog.Logger
 }
 
-// Process is an own broker from its start to its end.
+// Process is one run of a managed broker.
 type Process struct {
 	Settings bus.Settings // for the manager
 	Users    bus.Accounts
-	Dial     DialFunc                    // how the manager connects; nil if it connects as agents do
-	Stop     func(context.Context) error // ends it and keeps its data; it may be called twice
-	Leave    func(context.Context) error // disconnects and lets it run; nil if it ends with this process
-	Ended    <-chan struct{}             // closed when it has ended; nil if that is not visible
+	// Dial connects the manager. If it is nil, the manager connects as agents do.
+	Dial DialFunc
+	// Stop stops the broker and keeps its data. It may be called twice.
+	Stop func(context.Context) error
+	// Leave disconnects and lets the broker keep running. It is nil if the broker stops with this process.
+	Leave func(context.Context) error
+	// Ended is closed when the broker has exited. It is nil if that cannot be observed.
+	Ended <-chan struct{}
 }
 
 // State is what the record of a deployment stores about its brokers.
@@ -78,7 +84,7 @@ type State struct {
 	Next    *Next  `json:"next,omitempty"` // nil unless the deployment switches to another broker
 }
 
-// ErrNotRunning reports that an own broker is only reached through the manager.
+// ErrNotRunning reports that a managed broker can only be reached while its manager runs.
 var ErrNotRunning = i18n.Errorf("its broker is reached only while its manager runs; start it with roboconf up")
 
 func (all Drivers) driver(c Choice) (Driver, error) {
@@ -97,13 +103,13 @@ func (all Drivers) Remove(ctx context.Context, d Deployment, s State) error {
 	}
 
 	if !s.Broker.Own() {
-		return nil // its credentials are removed with the folder
+		return nil // Its credentials are removed with the folder.
 	}
 
 	return all.remove(ctx, d, s.Broker)
 }
 
-// remove removes what this host has of a broker.
+// removeBroker removes a managed broker with its data, or the stored credentials of an external broker.
 func (all Drivers) remove(ctx context.Context, d Deployment, c Choice) error {
 	if !c.Own() {
 		return d.changeSecrets(func(s *secrets) { delete(s.Brokers, c) })
@@ -117,7 +123,8 @@ func (all Drivers) remove(ctx context.Context, d Deployment, c Choice) error {
 	return driver.Remove(ctx, d)
 }
 
-// Letters acts on the dead letters of a deployment without a manager. It returns ErrNotRunning for an own broker.
+// Letters acts on the dead letters of a deployment whose manager is not running. It returns ErrNotRunning for a managed
+// broker.
 func (all Drivers) Letters(ctx context.Context, d Deployment, c Choice, q api.LetterRequest) (api.Letters, error) {
 	if c.Own() {
 		return api.Letters{}, ErrNotRunning

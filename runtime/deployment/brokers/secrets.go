@@ -17,9 +17,9 @@ import (
 
 const secretsFile = "secrets.json"
 
-// secrets are the credentials of a deployment.
+// credentials holds the broker credentials of a deployment.
 type secrets struct {
-	Manager string            `json:"manager"`           // password of the manager's user on an own broker
+	Manager string            `json:"manager"`           // the password of the manager's user on a managed broker
 	Brokers map[Choice]Choice `json:"brokers,omitempty"` // addresses with credentials, by their redacted form
 }
 
@@ -30,7 +30,7 @@ func (d Deployment) readSecrets() (secrets, error) {
 	text, err := os.ReadFile(filepath.Join(d.Dir, secretsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		var b [24]byte
-		_, _ = rand.Read(b[:]) // never fails
+		_, _ = rand.Read(b[:]) // It never fails.
 		s.Manager = hex.EncodeToString(b[:])
 		return s, d.writeSecrets(s)
 	}
@@ -48,7 +48,7 @@ func (d Deployment) readSecrets() (secrets, error) {
 
 func (d Deployment) writeSecrets(s secrets) error {
 	file := filepath.Join(d.Dir, secretsFile)
-	text, _ := json.Marshal(s) // it has only strings
+	text, _ := json.Marshal(s) // It contains only strings.
 	if err := atomicfile.Write(file, text, 0o600); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
@@ -66,7 +66,8 @@ func (d Deployment) changeSecrets(change func(*secrets)) error {
 	return d.writeSecrets(s)
 }
 
-// Resolve returns the settings for an existing broker, with the values of its secrets and a certificate in PEM.
+// Resolve returns the settings for an external broker, with the values of its secrets and with its certificate in PEM.
+// find looks up a secret.
 func (all Drivers) Resolve(address Choice, find func(name string) (string, error)) (bus.Settings, error) {
 	s, err := address.settings()
 	if err != nil {

@@ -18,7 +18,7 @@ type Config struct {
 	Deployment
 	Drivers  Drivers
 	Network  Network
-	Choice   Choice            // of the user; "" for the stored one
+	Choice   Choice            // the user's choice, or "" to keep the stored one
 	Save     func(State) error // stores the state before it is used
 	Secret   func(name string) (string, error)
 	Progress func(i18n.Text) // receives the progress of a start
@@ -26,24 +26,24 @@ type Config struct {
 	Log      *slog.Logger
 }
 
-// Set is the broker of a running deployment, with a second one during a switch.
+// Set holds the broker of a running deployment, and a second broker during a switch.
 type Set struct {
 	cfg      Config
 	manager  *managerd.Manager
-	dial     DialFunc      // connects the manager through its link for faults
+	dial     DialFunc      // connects the manager through its link for fault injection
 	gone     chan struct{} // see Gone
 	goneOnce sync.Once
 	quit     chan struct{}  // closed when no broker is needed any more
-	switches sync.WaitGroup // they end with the manager
-	watchers sync.WaitGroup // they end with the brokers
+	switches sync.WaitGroup // These goroutines stop with the manager.
+	watchers sync.WaitGroup // These goroutines stop with the brokers.
 
 	mu     sync.Mutex
 	state  State
-	broker *broker // in use
-	next   *broker // to which agents switch; nil if they do not
+	broker *broker // the broker in use
+	next   *broker // the broker to which agents are switching, or nil
 }
 
-// Open starts the broker of a deployment; both brokers if an earlier process ended during a switch.
+// Open starts the broker of a deployment. It starts both brokers if an earlier process exited during a switch.
 func Open(ctx context.Context, cfg Config, stored State) (*Set, error) {
 	s := &Set{cfg: cfg, state: stored, gone: make(chan struct{}), quit: make(chan struct{})}
 	if err := s.open(ctx); err != nil {
@@ -52,6 +52,7 @@ func Open(ctx context.Context, cfg Config, stored State) (*Set, error) {
 	return s, nil
 }
 
+// openBrokers implements Open. It abandons a switch that no agent was told about.
 func (s *Set) open(ctx context.Context) (err error) {
 	if err := s.place(); err != nil {
 		return err
@@ -86,14 +87,15 @@ func (s *Set) open(ctx context.Context) (err error) {
 	return s.change(func(st *State) { st.Address = s.broker.address() })
 }
 
-// place moves the embedded broker of a new deployment to where its machines reach it.
+// adaptToNetwork replaces the embedded broker of a new deployment with a sidecar if its machines cannot reach this
+// host.
 func (s *Set) place() error {
 	apart := s.cfg.Network.Apart
 	fit, err := s.state.Broker.For(s.cfg.Network)
 	switch {
 	case err != nil || fit == s.state.Broker:
 		return err
-	case s.state.Address != "" || s.state.Next != nil: // its machines know its address
+	case s.state.Address != "" || s.state.Next != nil: // The machines already know its address.
 		return i18n.Errorf("start the broker %s: the machines that know it do not reach it: %s; "+
 			"use the engine that they were made with, or roboconf down first", s.state.Broker, apart)
 	}
@@ -102,7 +104,7 @@ func (s *Set) place() error {
 	return s.change(func(st *State) { st.Broker = fit })
 }
 
-// change changes the state, first on disk.
+// updateState applies a change to the state. It saves the result before it updates the state in memory.
 func (s *Set) change(change func(*State)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,14 +119,15 @@ func (s *Set) change(change func(*State)) error {
 	return nil
 }
 
-// current returns the state with the broker in use.
+// current returns the state and the broker in use.
 func (s *Set) current() (State, *broker) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state, s.broker
 }
 
-// OpenManager opens the manager on the broker in use. dial connects it to a broker that it reaches as agents do.
+// OpenManager opens the manager on the broker in use. The manager connects with dial, unless the broker has its own way
+// to connect.
 func (s *Set) OpenManager(ctx context.Context, c managerd.Config, dial DialFunc) (_ *managerd.Manager, err error) {
 	s.dial = dial
 	c.Bus = s.opener(s.broker)
@@ -144,13 +147,14 @@ func (s *Set) opener(b *broker) bus.Opener {
 	return s.cfg.Drivers.Opener(c)
 }
 
-// Agents returns the settings of agents for the broker in use.
+// Agents returns the settings with which agents connect to the broker in use.
 func (s *Set) Agents() bus.Settings {
 	_, b := s.current()
 	return b.agents
 }
 
-// Linked reports whether the broker at an address is an own one that is reached through links of this process.
+// Linked reports whether the broker at an address is a managed broker that clients reach through the fault injection
+// links of this process.
 func (s *Set) Linked(address string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -164,7 +168,7 @@ func (s *Set) Letters(ctx context.Context, q api.LetterRequest) (api.Letters, er
 	return s.cfg.Drivers.DeadLetters(ctx, Connection{Settings: b.settings, Dial: b.dial}, s.cfg.Domain, q)
 }
 
-// Stop ends the broker as an injected fault. An error says why that is not possible.
+// Stop stops the broker as an injected fault. It fails for an external broker, and during a switch.
 func (s *Set) Stop(ctx context.Context) error {
 	st, b := s.current()
 	if b.driver == nil {
@@ -177,7 +181,8 @@ func (s *Set) Stop(ctx context.Context) error {
 	}
 
 	if err := b.stop(ctx, b.current()); err != nil {
-		s.cfg.Log.Warn("stop the broker", "error", err) // it does not run, whatever the reason
+		// The broker counts as stopped, whatever the error is.
+		s.cfg.Log.Warn("stop the broker", "error", err)
 	}
 
 	return nil
@@ -194,10 +199,10 @@ func (s *Set) Start(ctx context.Context) error {
 	return nil
 }
 
-// Gone is closed when an own broker ended by itself and cannot be started again.
+// Gone returns a channel that is closed when a managed broker has exited unexpectedly and cannot be restarted.
 func (s *Set) Gone() <-chan struct{} { return s.gone }
 
-// Close ends the brokers, after the end of the manager.
+// Close stops the brokers. The manager must be closed first.
 func (s *Set) Close(ctx context.Context) error {
 	s.switches.Wait()
 	close(s.quit)
@@ -206,15 +211,16 @@ func (s *Set) Close(ctx context.Context) error {
 }
 
 const (
-	// stableAfter is how long a broker must run to count as stable. A stable one is restarted any number of times.
+	// stableAfter is how long a broker must run to count as stable. A stable broker is restarted any number of times.
 	stableAfter = time.Minute
-	// maxShortRuns limits the runs in a row that are shorter.
+	// maxShortRuns limits the consecutive runs that are shorter than stableAfter.
 	maxShortRuns = 3
-	// restartTimeout limits one start.
+	// restartTimeout limits one restart.
 	restartTimeout = time.Minute
 )
 
-// watch restarts a broker that ends by itself while it is needed. If that fails, it closes gone.
+// watch starts a goroutine that restarts a broker if it exits unexpectedly while it is needed. If that fails, it closes
+// s.gone.
 func (s *Set) watch(b *broker) {
 	p := b.current()
 	if p == nil || p.Ended == nil {
@@ -225,7 +231,7 @@ func (s *Set) watch(b *broker) {
 	s.watchers.Go(func() {
 		<-p.Ended
 
-		if !s.needs(b) || b.current() != p { // its end was requested
+		if !s.needs(b) || b.current() != p { // The broker was stopped on purpose.
 			return
 		}
 
@@ -251,7 +257,7 @@ func (s *Set) needs(b *broker) bool {
 	}
 }
 
-// restart restarts a broker that ended by itself.
+// restartExited cleans up after a broker that exited unexpectedly, and starts it again.
 func (s *Set) restart(b *broker, ended *Process) error {
 	ctx, cancel := context.WithTimeout(context.Background(), restartTimeout)
 	defer cancel()

@@ -27,7 +27,8 @@ type Next struct {
 const (
 	// answerTimeout is how long an agent may take to switch before it is told again.
 	answerTimeout = 10 * time.Second
-	// switchTimeout is how long a user waits for agents that do not switch, because they may be away for long.
+	// switchTimeout is how long a user waits for agents that do not switch, because they may be unreachable for a long
+	// time.
 	switchTimeout = 30 * time.Second
 )
 
@@ -46,8 +47,9 @@ func (s *Set) Resume(ctx context.Context) error {
 	return s.Switch(ctx, s.cfg.Choice, s.cfg.Progress)
 }
 
-// Switch switches to another broker while machines and recipes keep running (MS-90). The old one ends when the last
-// agent has switched, which may be after the return, or in a later process. After an error, the old one stays in use.
+// Switch moves the deployment to another broker while machines and recipes keep running (MS-90). The old broker stops
+// when the last agent has switched, which may happen after Switch returns, or in a later process. After an error, the
+// old broker stays in use.
 func (s *Set) Switch(ctx context.Context, choice Choice, progress func(i18n.Text)) error {
 	if err := choice.Check(); err != nil {
 		return api.ErrBadRequest.Errorf("%w", err)
@@ -129,7 +131,8 @@ func (s *Set) Await(ctx context.Context, timeout time.Duration) error {
 	return nil
 }
 
-// moveAgents moves the manager and all agents to the next broker. It returns early if the rest may take long.
+// moveAgents moves the manager and all agents to the next broker. After switchTimeout, it returns nil and the switch
+// continues in the background.
 func (s *Set) moveAgents(ctx context.Context, next *broker) error {
 	done := make(chan error, 1)
 	s.switches.Go(func() { done <- s.moveAll(ctx, next) })
@@ -138,11 +141,13 @@ func (s *Set) moveAgents(ctx context.Context, next *broker) error {
 		return err
 	case <-time.After(switchTimeout):
 		return nil
-	case <-ctx.Done(): // the switch continues without the caller
+	case <-ctx.Done(): // The switch continues without the caller.
 		return ctx.Err()
 	}
 }
 
+// runSwitch performs the switch, then removes the old broker. If it fails before agents were told, it removes the next
+// broker instead.
 func (s *Set) moveAll(ctx context.Context, next *broker) error {
 	now, _ := s.current()
 	told := now.Next.Told
@@ -168,7 +173,7 @@ func (s *Set) moveAll(ctx context.Context, next *broker) error {
 	})
 
 	switch {
-	case err != nil && told: // the next process continues
+	case err != nil && told: // The next process continues the switch.
 		return err
 	case err != nil:
 		return errors.Join(err, s.abandon(ctx))
@@ -177,7 +182,8 @@ func (s *Set) moveAll(ctx context.Context, next *broker) error {
 	return s.finish(context.WithoutCancel(ctx), next)
 }
 
-// finish removes the old broker with its data. After a crash here, the next process finds both brokers and repeats it.
+// finishSwitch removes the old broker with its data. After a crash here, the next process finds both brokers and
+// repeats this step.
 func (s *Set) finish(ctx context.Context, next *broker) error {
 	s.mu.Lock()
 	old := s.broker
@@ -193,7 +199,7 @@ func (s *Set) finish(ctx context.Context, next *broker) error {
 	return s.change(func(st *State) { *st = State{Broker: next.kind, Address: next.address()} })
 }
 
-// abandon removes the next broker, which no agent knows.
+// abandonSwitch removes the next broker, which no agent knows yet.
 func (s *Set) abandon(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 
@@ -207,7 +213,7 @@ func (s *Set) abandon(ctx context.Context) error {
 		s.change(func(st *State) { st.Next = nil }))
 }
 
-// forward passes the announced texts to progress while do runs.
+// forwardAnnouncements passes the announcements of the manager to progress while do runs.
 func (s *Set) forward(progress func(i18n.Text), do func() error) error {
 	sub := s.manager.Feed().Subscribe(0, 0)
 	done := make(chan struct{})

@@ -12,18 +12,18 @@ type Verdict int
 // The verdicts.
 const (
 	Compatible   Verdict = iota
-	Risky                // the server starts, but the change needs care or cannot be undone
-	Incompatible         // the server does not start, or its makers do not support the change
+	Risky                // The server starts, but the change needs care or cannot be undone.
+	Incompatible         // The server does not start, or its vendor does not support the change.
 )
 
 // Change is the result of Judge.
 type Change struct {
 	Verdict Verdict
-	// Reason says what happens and what to do; "" if the versions are compatible.
+	// Reason says what happens and what to do. It is empty if the versions are compatible.
 	Reason i18n.Text
 }
 
-// Judge returns what happens when a server starts on data of a version.
+// Judge returns what happens when a server starts on data that were written by the given version.
 func Judge(data Version, server Server) Change {
 	switch {
 	case data == server.Version:
@@ -34,7 +34,7 @@ func Judge(data Version, server Server) Change {
 		return judgePostgreSQL(data, server)
 	case server.Product == MongoDB:
 		return judgeMongoDB(data, server.Version)
-	case server.compare(data) < 0: // neither MySQL nor MariaDB can go back to an earlier series in place
+	case server.compare(data) < 0: // Neither MySQL nor MariaDB can be downgraded to an earlier series in place.
 		return cannotOpen(data, server.Version)
 	case server.Product == MySQL:
 		return judgeMySQL(data, server.Version)
@@ -53,7 +53,7 @@ func judgePostgreSQL(data Version, server Server) Change {
 	return cannotOpen(data, server.Version)
 }
 
-// mysqlLongTerm are the series that an upgrade cannot skip, see "Upgrade Paths" in the manual of MySQL.
+// mysqlLongTerm lists the series that an upgrade cannot skip, see "Upgrade Paths" in the MySQL manual.
 var mysqlLongTerm = []Version{{MySQL, 5, 6}, {MySQL, 5, 7}, {MySQL, 8, 0}, {MySQL, 8, 4}, {MySQL, 9, 7}}
 
 func judgeMySQL(data, server Version) Change {
@@ -64,7 +64,7 @@ func judgeMySQL(data, server Version) Change {
 	return converts(data, server)
 }
 
-// mongoMajor are the major releases of MongoDB. An upgrade or a downgrade passes through each one.
+// mongoMajor lists the major releases of MongoDB. An upgrade or a downgrade must pass through each of them.
 var mongoMajor = []Version{
 	{MongoDB, 3, 2},
 	{MongoDB, 3, 4},
@@ -79,8 +79,8 @@ var mongoMajor = []Version{
 	{MongoDB, 9, 0},
 }
 
-// judgeMongoDB cannot accept a change for certain, because only the running server knows its feature compatibility
-// version.
+// judgeMongoDB rates a change between versions of MongoDB. It is risky at best, because only the running server knows
+// its feature compatibility version.
 func judgeMongoDB(data, server Version) Change {
 	older := server
 	if data.compare(server) < 0 {
@@ -96,7 +96,8 @@ func judgeMongoDB(data, server Version) Change {
 		"check that first, and save them with %s", server.String(), data.String(), older.Series(), dumpTool(data))}
 }
 
-// judgeOtherProduct accepts only MariaDB on the data of MySQL 5, whose format it still reads.
+// judgeOtherProduct rates a change to another product. It only accepts MariaDB on the data of MySQL 5, whose format
+// MariaDB still reads.
 func judgeOtherProduct(data, server Version) Change {
 	if data.Product == MySQL && data.Major == 5 && server.Product == MariaDB {
 		return converts(data, server)
@@ -105,7 +106,7 @@ func judgeOtherProduct(data, server Version) Change {
 	return cannotOpen(data, server)
 }
 
-// firstBetween returns the first of some ascending versions that is after one and before another.
+// firstBetween returns the first element of the ascending list versions that lies strictly between after and before.
 func firstBetween(versions []Version, after, before Version) (Version, bool) {
 	at := slices.IndexFunc(versions, func(v Version) bool { return v.compare(after) > 0 && v.compare(before) < 0 })
 	if at < 0 {

@@ -43,20 +43,20 @@ func (v Version) compare(other Version) int {
 	return cmp.Or(cmp.Compare(v.Major, other.Major), cmp.Compare(v.Minor, other.Minor))
 }
 
-// firstSingleNumber is the first major version of PostgreSQL that is one number; 9.6 was the one before it.
+// firstSingleNumber is the first major version of PostgreSQL that consists of one number. Its predecessor was 9.6.
 const firstSingleNumber = 10
 
 // versionPattern matches the start of a version, also with the epoch of a Debian package as in 1:11.4.2+maria.
 var versionPattern = regexp.MustCompile(`^(?:\d+:)?(\d{1,4})(?:\.(\d{1,4}))?(?:\D|$)`)
 
-// ParseVersion returns the series of a version. It reports false if the text does not name one.
+// ParseVersion returns the series of a version string. It returns false if the text names no series.
 func ParseVersion(product Product, text string) (Version, bool) {
 	match := versionPattern.FindStringSubmatch(strings.TrimSpace(text))
 	if match == nil {
 		return Version{}, false
 	}
 
-	major, _ := strconv.Atoi(match[1]) // the pattern allows only digits
+	major, _ := strconv.Atoi(match[1]) // The pattern only allows digits.
 	if product == PostgreSQL && major >= firstSingleNumber {
 		return Version{Product: product, Major: major}, true
 	}
@@ -80,13 +80,13 @@ type Server struct {
 // officialImage describes the official image of a product. Images that are built on it inherit its variables.
 type officialImage struct {
 	product  Product
-	versions []string // the variables with the version, in order of preference
-	programs []string // the names of the server
+	versions []string // the variables that hold the version, in order of preference
+	programs []string // the names of the server's executable
 	dataFlag string
 	dataDir  string
 }
 
-// MariaDB comes before MySQL, because it also runs as mysqld.
+// officialImages lists MariaDB before MySQL, because MariaDB also runs as mysqld.
 var officialImages = []officialImage{
 	{PostgreSQL, []string{"PG_MAJOR", "PG_VERSION"}, []string{"postgres"}, "-D", "/var/lib/postgresql/data"},
 	{
@@ -100,8 +100,8 @@ var officialImages = []officialImage{
 	{MongoDB, []string{"MONGO_MAJOR", "MONGO_VERSION"}, []string{"mongod"}, "--dbpath", "/data/db"},
 }
 
-// Detect returns the server that a container with this command line and these NAME=VALUE variables runs. It reports
-// false for other programs, such as a client that runs in the image of a server.
+// Detect returns the database server that a container runs, given its command line and its NAME=VALUE variables. It
+// returns false for other programs, such as a client that runs in the image of a server.
 func Detect(args, env []string) (Server, bool) {
 	variables := map[string]string{}
 	for _, item := range env {
@@ -109,7 +109,7 @@ func Detect(args, env []string) (Server, bool) {
 		variables[name] = value
 	}
 
-	words := strings.Fields(strings.Join(args, " ")) // the command may be a line for a shell
+	words := strings.Fields(strings.Join(args, " ")) // The command may be a shell line.
 
 	for _, image := range officialImages {
 		version, known := image.version(variables)
@@ -159,7 +159,7 @@ func (i officialImage) startsServer(words []string) bool {
 	return false
 }
 
-// flagValue returns the value of "FLAG VALUE" or "FLAG=VALUE" if that is an absolute path; otherwise "".
+// flagValue returns the value in "FLAG VALUE" or "FLAG=VALUE" if it is an absolute path, and "" otherwise.
 func flagValue(words []string, flag string) string {
 	for n, word := range words {
 		value, found := strings.CutPrefix(word, flag+"=")
@@ -176,8 +176,8 @@ func flagValue(words []string, flag string) string {
 	return ""
 }
 
-// VersionFile returns the file in which the data directory records its version; "" if the product has none that is
-// always up to date.
+// VersionFile returns the file in which the data directory records its version, or "" if the product has no such file
+// that is always up to date.
 func (s Server) VersionFile() string {
 	if s.Product != PostgreSQL {
 		return ""

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 )
 
-// stopBroker ends the broker, unless the fault only starts it again.
+// stopBroker stops the broker for a fault. For a fault.StartBroker, it only checks that the broker is stopped.
 func (s *Injector) stopBroker(ctx context.Context, f fault.Fault) error {
 	_, only := f.(fault.StartBroker)
 	switch away := s.holds(ended, machineRef{}); {
@@ -39,7 +39,7 @@ func (s *Injector) restoreBroker(ctx context.Context, f fault.Fault) error {
 		return s.startBroker(ctx)
 	case fault.RestartBroker:
 		if f.Away == 0 {
-			// the client may end: the broker must not stay away for that
+			// The broker must come back even if the client disconnects.
 			return s.startBroker(context.WithoutCancel(ctx))
 		}
 		s.startLater(f.Away)
@@ -63,9 +63,10 @@ func (s *Injector) startBroker(ctx context.Context) error {
 	return nil
 }
 
-// startLater starts the broker after a while, unless that happens earlier.
+// scheduleBrokerStart starts the broker after a delay, unless it is started earlier.
 func (s *Injector) startLater(away time.Duration) {
-	ctx, stay := context.WithCancel(context.Background()) // lasts as long as the fault
+	// The context lasts as long as the fault.
+	ctx, stay := context.WithCancel(context.Background())
 	s.stopRestart = stay
 	s.work.Go(func() {
 		if retry.Sleep(ctx, away) != nil {
@@ -85,7 +86,7 @@ func (s *Injector) startLater(away time.Duration) {
 	})
 }
 
-// cancelRestart cancels a planned start of the broker. The caller holds doing.
+// cancelRestart cancels a scheduled start of the broker. The caller holds injectMu.
 func (s *Injector) cancelRestart() {
 	if s.stopRestart != nil {
 		s.stopRestart()

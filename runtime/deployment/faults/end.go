@@ -12,12 +12,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// endOrder is the order in which faults end: an agent that returns needs the broker, a running machine and a working
-// link.
+// endOrder is the order in which faults are ended, because a restarted agent needs the broker, a running machine and a
+// working link.
 var endOrder = []string{ended, paused, slow, cut, drop, delay, limit, down}
 
-// heal ends every fault of a machine and of the machines in it. Without a path, it ends all faults of the application
-// and those of everything.
+// heal ends every fault of a machine and of the machines inside it. Without a path, it ends all faults of the
+// application, and the faults that concern all machines or the broker.
 func (s *Injector) heal(ctx context.Context, at machineRef) error {
 	if at.path != "" {
 		if _, err := s.machine(at); err != nil {
@@ -40,10 +40,10 @@ func (s *Injector) heal(ctx context.Context, at machineRef) error {
 	return err
 }
 
-// endFault ends one fault. If that fails, it stays active.
+// endFault ends one fault. If that fails, the fault stays active.
 func (s *Injector) endFault(ctx context.Context, a subject) error {
 	m, err := s.machine(a.machineRef)
-	if a.path != "" && (m.Ending || errors.Is(err, api.ErrNoInstance)) { // it is gone or being undeployed
+	if a.path != "" && (m.Ending || errors.Is(err, api.ErrNoInstance)) { // The machine is gone or being undeployed.
 		s.forgetMachine(a.machineRef)
 		return nil
 	}
@@ -68,7 +68,7 @@ func (s *Injector) endFault(ctx context.Context, a subject) error {
 		return s.again(ctx, m)
 
 	case cut:
-		if a.path == "" { // the broker was disconnected from everybody
+		if a.path == "" { // The broker was disconnected from all clients.
 			s.reunited()
 			break
 		}
@@ -81,14 +81,14 @@ func (s *Injector) endFault(ctx context.Context, a subject) error {
 	s.clear(a.what, a.machineRef)
 
 	s.mu.Lock()
-	delete(s.wrong, a.machineRef) // other faults of this link end with it
+	delete(s.wrong, a.machineRef) // The other faults of this link end too.
 	s.mu.Unlock()
 
 	s.apply()
 	return nil
 }
 
-// again starts what was halted, killed or crashed.
+// restartMachine restarts a machine or an agent that was halted, killed or crashed.
 func (s *Injector) again(ctx context.Context, m Machine) error {
 	if err := over(ctx, m); err != nil {
 		return err
@@ -98,13 +98,13 @@ func (s *Injector) again(ctx context.Context, m Machine) error {
 
 	_, err := target.Converge(ctx, m.Handler, m.Spec, target.Up, target.Options{})
 	if invalid := (*target.Error)(nil); errors.As(err, &invalid) && invalid.Class == target.Conflict {
-		return nil // it is being undeployed meanwhile
+		return nil // The machine is being undeployed by now.
 	}
 
 	return err
 }
 
-// EndAll ends every active fault. Machines that a fault ended are left to the manager.
+// EndAll ends every active fault. It leaves the restart of machines that a fault has stopped to the manager.
 func (s *Injector) EndAll(ctx context.Context) error {
 	s.doing.Lock()
 	defer s.doing.Unlock()
@@ -121,7 +121,7 @@ func (s *Injector) EndAll(ctx context.Context) error {
 	}
 
 	var err error
-	for _, app := range slices.Compact(apps) { // sorted; the first one also ends what concerns the broker
+	for _, app := range slices.Compact(apps) { // The list is sorted. The first call also ends the faults of the broker.
 		err = errors.Join(err, s.heal(ctx, machineRef{app: app}))
 	}
 
@@ -138,7 +138,7 @@ func (s *Injector) EndedAgents(app string) (paths []string) {
 	return paths
 }
 
-// subjects returns what the active faults concern, sorted.
+// activeKeys returns the keys of the active faults, sorted.
 func (s *Injector) subjects() []subject {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,7 +168,7 @@ func (s *Injector) Recover(ctx context.Context) error {
 	return err
 }
 
-// Close closes the links, so that clients lose the broker. Other faults stay, see EndAll.
+// Close closes the links, so that clients lose their connection to the broker. Other faults stay, see EndAll.
 func (s *Injector) Close() {
 	s.doing.Lock()
 	s.cancelRestart()
@@ -180,7 +180,7 @@ func (s *Injector) Close() {
 	defer s.mu.Unlock()
 
 	for _, k := range s.links {
-		_ = k.Close() // clients notice it
+		_ = k.Close() // Clients notice the closed link.
 	}
 
 	s.links = nil

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Guard returns a handler that leaves machines alone that a fault ended. Otherwise the manager would start them again
-// at once. Faults of a machine that it destroys are removed.
+// Guard wraps a handler so that it does not restart machines that a fault has stopped, which the manager would
+// otherwise do immediately. When the handler destroys a machine, the faults of that machine are removed.
 func (s *Injector) Guard(h target.Handler) target.Handler { return guarded{h, s} }
 
 type guarded struct {
@@ -16,7 +16,8 @@ type guarded struct {
 	s *Injector
 }
 
-// Observe returns Failing for a machine that a fault ended, so that nobody starts it.
+// Observe reports a machine that a fault has stopped as Failing, so that the manager does not start it, and a machine
+// that a fault has destroyed as Absent.
 func (g guarded) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	if g.s.destroyed(spec.Key) {
 		return target.Machine{Key: spec.Key, Phase: target.Absent}, nil
@@ -31,7 +32,8 @@ func (g guarded) Observe(ctx context.Context, spec target.Spec) (target.Machine,
 	return m, err
 }
 
-// Advance may follow an Observe from before a fault. Then it ends the agent that it has started.
+// Advance advances a machine, and kills its agent again if a fault has stopped it. That is needed because the preceding
+// Observe may have run before the fault.
 func (g guarded) Advance(ctx context.Context, spec target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	done, again, err := g.Handler.Advance(ctx, spec, seen)
 	if err == nil && g.s.holds(down, machineRef{spec.Key.App, spec.Key.Scope}) {
@@ -40,8 +42,9 @@ func (g guarded) Advance(ctx context.Context, spec target.Spec, seen target.Mach
 	return done, again, err
 }
 
+// Destroy destroys a machine, and forgets its faults and links.
 func (g guarded) Destroy(ctx context.Context, spec target.Spec) error {
-	g.s.pauseSlowdown(machineRef{spec.Key.App, spec.Key.Scope}) // a suspended machine could not end
+	g.s.pauseSlowdown(machineRef{spec.Key.App, spec.Key.Scope}) // A suspended machine could not shut down.
 
 	if err := g.Handler.Destroy(ctx, spec); err != nil {
 		return err
@@ -51,7 +54,7 @@ func (g guarded) Destroy(ctx context.Context, spec target.Spec) error {
 	return nil
 }
 
-// forget removes everything about a machine that is gone.
+// forgetMachine removes the faults and the links of a machine that is gone.
 func (s *Injector) forget(k target.Key) {
 	s.forgetMachine(machineRef{k.App, k.Scope})
 	s.mu.Lock()
@@ -65,7 +68,7 @@ func (s *Injector) destroyed(k target.Key) bool {
 	return s.gone[k]
 }
 
-// forgetMachine ends the faults of a machine that does not exist any more.
+// dropFaults removes the faults of a machine that no longer exists.
 func (s *Injector) forgetMachine(at machineRef) {
 	s.endSlowdown(at)
 

@@ -1,7 +1,7 @@
 // Package faults injects the faults of scenarios into real machines.
 //
-// Agents reach the broker through links that it can disturb; faults of machines are injected by their target. A fault
-// lasts until a user ends it, or the process that injected it ends.
+// Agents reach the broker through links, which are TCP proxies that this package can disturb. Faults of machines are
+// injected by their target. A fault lasts until a user ends it, or until the process that injected it exits.
 package faults
 
 import (
@@ -24,14 +24,15 @@ import (
 
 // Options configure an Injector.
 type Options struct {
-	// Ours reports whether the broker at an address belongs to the deployment: only those are reached through links.
+	// Ours reports whether the broker at an address belongs to the deployment. Only such brokers are reached through
+	// links.
 	Ours func(address string) bool
-	// File stores the addresses that agents received.
+	// File is the file that stores the link addresses that agents have received.
 	File string
 	// Machines returns the existing machines, outer ones first.
 	Machines func() ([]Machine, error)
-	// StopBroker ends the broker of the deployment, which keeps its data; an error says why it cannot. StartBroker
-	// starts it again.
+	// StopBroker stops the broker of the deployment, which keeps its data, or returns why that is not possible.
+	// StartBroker starts it again.
 	StopBroker, StartBroker func(ctx context.Context) error
 	// OnEvent receives events about faults that begin or end.
 	OnEvent func(feed.Event)
@@ -41,29 +42,31 @@ type Options struct {
 type Machine struct {
 	target.Handler
 	target.Spec
-	Ending bool // it is being undeployed, so its faults stay
+	Ending bool // The machine is being undeployed, so its faults are not undone.
 }
 
 // Injector injects faults into the machines of one deployment. Its methods may be called from any goroutine.
 type Injector struct {
-	o           Options
-	doing       sync.Mutex // one fault at a time
-	work        sync.WaitGroup
-	stopRestart context.CancelFunc // cancels a planned start of the broker; nil if there is none; guarded by doing
+	o     Options
+	doing sync.Mutex // serializes the injection of faults
+	work  sync.WaitGroup
+	// stopRestart cancels a scheduled start of the broker, and is nil if there is none. injectMu guards it.
+	stopRestart context.CancelFunc
 
-	mu     sync.Mutex // guards the fields below; never held during calls of others
+	// mu guards the fields below. It is never held during calls to other packages.
+	mu     sync.Mutex
 	active map[subject]api.Fault
-	wrong  map[machineRef]proxy.Trouble // of links, by machine
+	wrong  map[machineRef]proxy.Trouble // the faults of the links, by machine
 	links  []*link
 	slow   map[machineRef]*slowdown
-	gone   map[target.Key]bool // destroyed by a fault; the manager may not know yet
-	back   time.Time           // when the manager could reach its broker again after a fault
+	gone   map[target.Key]bool // machines that a fault destroyed; the manager may not know yet
+	back   time.Time           // when the manager could last reach its broker again after a fault
 }
 
-// machineRef is a machine of an application; the zero value stands for all machines and the broker.
+// machineRef identifies a machine of an application. The zero value stands for all machines and the broker.
 type machineRef struct{ app, path string }
 
-// placeOf returns the place that a fault names.
+// refOrAll returns the reference to a machine, or the zero value if path is empty.
 func placeOf(app, path string) machineRef {
 	if path == "" {
 		return machineRef{}
@@ -71,26 +74,26 @@ func placeOf(app, path string) machineRef {
 	return machineRef{app, path}
 }
 
-// at returns the place of a machine.
+// ref returns the reference to the machine.
 func (m Machine) at() machineRef { return machineRef{m.Key.App, m.Key.Scope} }
 
-// in reports whether a machine is another one, or in it.
+// isWithin reports whether a machine is the same as other, or is nested inside it.
 func (p machineRef) in(other machineRef) bool {
 	return p.app == other.app && (p.path == other.path || strings.HasPrefix(p.path, other.path+"/"))
 }
 
-// subject is what a fault concerns.
+// faultKey identifies an active fault by its kind and its machine.
 type subject struct {
 	what string
 	machineRef
 }
 
 const (
-	down   = "down"   // an agent that a fault ended
+	down   = "down"   // an agent that a fault stopped
 	paused = "paused" // a suspended machine
 	slow   = "slow"
-	ended  = "broker" // the stopped broker; it has no path
-	// For links it is the verb.
+	ended  = "broker" // the stopped broker, which has no path
+	// The kind of a link fault is its verb.
 	cut, drop, delay, limit = "partition", "drop", "delay", "limit"
 )
 
@@ -112,6 +115,7 @@ func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 	return nil
 }
 
+// injectFault dispatches a fault to the code for its type.
 func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Stop:
@@ -185,9 +189,9 @@ func (s *Injector) machine(at machineRef) (Machine, error) {
 	return Machine{}, api.ErrNoInstance.With("path", at.path).Errorf("there is no machine at %s now", at.path)
 }
 
-// hostOf returns the machine that an instance is on. found is false for a machine itself.
+// hostOf returns the machine that an instance runs on. found is false if the instance is itself a machine.
 func (s *Injector) hostOf(at machineRef) (m Machine, found bool) {
-	all, _ := s.machines() // the fault of a machine reports the error
+	all, _ := s.machines() // The caller's fallback reports the error.
 	for _, m := range slices.Backward(all) {
 		if at.in(m.at()) {
 			return m, at != m.at()
@@ -212,7 +216,7 @@ func killService(ctx context.Context, m Machine, path string) error {
 	return k.KillService(ctx, m.Spec, path)
 }
 
-// withInner calls a function for a machine and the machines in it, inner ones first.
+// forEachNested calls do for a machine and the machines inside it, inner machines first. It stops at the first error.
 func (s *Injector) withInner(at machineRef, do func(Machine) error) error {
 	if _, err := s.machine(at); err != nil {
 		return err
@@ -228,7 +232,7 @@ func (s *Injector) withInner(at machineRef, do func(Machine) error) error {
 	return err
 }
 
-// inject asks the target of a machine.
+// inject asks the target of a machine to inject a fault.
 func inject(ctx context.Context, m Machine, what target.FaultKind) error {
 	b, ok := m.Handler.(target.FaultInjector)
 	if !ok {
@@ -237,8 +241,8 @@ func inject(ctx context.Context, m Machine, what target.FaultKind) error {
 	return b.Harm(ctx, m.Spec, what)
 }
 
-// end ends an agent, alone or with its machine. The fault is set first, so that the manager does not start the machine
-// again.
+// takeDown stops an agent, alone or with its machine. It records the fault first, so that the manager does not start
+// the machine again.
 func (s *Injector) end(ctx context.Context, at machineRef, verb string, what target.FaultKind) error {
 	m, err := s.machine(at)
 	if err != nil {
@@ -259,16 +263,17 @@ func (s *Injector) end(ctx context.Context, at machineRef, verb string, what tar
 	return nil
 }
 
-// destroy ends a machine with its disk. It is reported as gone from the start, because its end may take longer than the
-// manager needs to notice the silent agent, and the manager checks only once.
+// destroy removes a machine with its disk. The machine is reported as gone from the start, because its removal may take
+// longer than the manager needs to notice the silent agent, and the manager checks only once.
 func (s *Injector) destroy(ctx context.Context, m Machine) error {
-	s.pauseSlowdown(m.at()) // a suspended machine could not end
+	s.pauseSlowdown(m.at()) // A suspended machine could not shut down.
 
 	s.mu.Lock()
 	s.gone[m.Key] = true
 	s.mu.Unlock()
 
-	_ = inject(ctx, m, target.PowerOff) // the agent sends no message; one that is off need not end
+	// Powering off keeps the agent from sending a message. It may fail because the machine is already off.
+	_ = inject(ctx, m, target.PowerOff)
 
 	if _, err := target.Converge(ctx, m.Handler, m.Spec, target.Gone, target.Options{}); err != nil {
 		s.mu.Lock()
@@ -281,7 +286,7 @@ func (s *Injector) destroy(ctx context.Context, m Machine) error {
 	return nil
 }
 
-// endAgent ends a running agent.
+// stopAgent stops an agent, and fails if a fault has already stopped it.
 func (s *Injector) endAgent(ctx context.Context, at machineRef, verb string, what target.FaultKind) error {
 	if s.holds(down, at) {
 		return i18n.Errorf("no agent runs at %s now", at.path)
@@ -289,8 +294,8 @@ func (s *Injector) endAgent(ctx context.Context, at machineRef, verb string, wha
 	return s.end(ctx, at, verb, what)
 }
 
-// Silenced reports whether a fault silences an agent or removed its machine, and when the manager could reach its
-// broker again: from then on it gives all agents time to return.
+// Silenced reports whether a fault is silencing an agent or has removed its machine. back is when the manager could
+// last reach its broker again, from which point it gives all agents time to reconnect.
 func (s *Injector) Silenced() (silent bool, back time.Time) {
 	all, _ := s.o.Machines()
 
@@ -304,7 +309,7 @@ func (s *Injector) Silenced() (silent bool, back time.Time) {
 	return silent || slices.ContainsFunc(all, func(m Machine) bool { return s.gone[m.Key] }), s.back
 }
 
-// reunited notes that the manager can reach its broker again.
+// markBrokerReachable records that the manager can reach its broker again.
 func (s *Injector) reunited() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -313,7 +318,7 @@ func (s *Injector) reunited() {
 
 func (s *Injector) pause(ctx context.Context, m Machine) error {
 	at := m.at()
-	s.pauseSlowdown(at) // it would resume the machine
+	s.pauseSlowdown(at) // The slowdown would resume the machine.
 
 	before := s.set(paused, at, "pause "+at.path, "heal "+at.path)
 	err := inject(ctx, m, target.Suspend)
@@ -324,7 +329,7 @@ func (s *Injector) pause(ctx context.Context, m Machine) error {
 	return err
 }
 
-// over waits until an agent has ended, because it would otherwise be seen as running.
+// awaitAgentExit waits until an agent has exited, because it would otherwise still be seen as running.
 func over(ctx context.Context, m Machine) error {
 	for {
 		seen, err := m.Observe(ctx, m.Spec)
@@ -344,7 +349,8 @@ func (s *Injector) resume(ctx context.Context, m Machine) error {
 	return inject(ctx, m, target.Resume)
 }
 
-// set adds an active fault. It returns the previous one.
+// activate records an active fault, and returns the fault that it replaces. line describes the fault, and ends is the
+// command that ends it.
 func (s *Injector) set(what string, at machineRef, line, ends string) (before api.Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -356,7 +362,7 @@ func (s *Injector) set(what string, at machineRef, line, ends string) (before ap
 	return before
 }
 
-// restore undoes set.
+// revert undoes activate.
 func (s *Injector) restore(what string, at machineRef, before api.Fault) {
 	s.clear(what, at)
 	if before.Fault != "" {

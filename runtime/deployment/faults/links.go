@@ -20,20 +20,20 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// link is the connection of one client to a broker: of the agent of a machine, or of the manager, which has the zero
-// key.
+// link is the proxy through which one client connects to a broker. The client is the agent of a machine, or the
+// manager, which has the zero key.
 type link struct {
 	*proxy.Link `json:"-"`
 	Key         target.Key `json:"key"`
-	Address     string     `json:"address"` // that the client knows
+	Address     string     `json:"address"` // the address that the client knows
 	Server      string     `json:"server"`
 }
 
-// at returns the place of the agent; the zero value for the manager.
+// ref returns the machine of the link's agent, or the zero value for the manager.
 func (k *link) at() machineRef { return machineRef{k.Key.App, k.Key.Scope} }
 
 // Open returns an Injector without active faults. It restores the links that an earlier process gave to agents, if they
-// lead to an own broker.
+// lead to a broker of the deployment.
 func Open(o Options) (*Injector, error) {
 	s := &Injector{
 		o:      o,
@@ -77,14 +77,15 @@ func Open(o Options) (*Injector, error) {
 
 const opening i18n.Text = "open the way of an agent to the broker"
 
-// serve opens a link on a listener. The caller holds mu, or is alone.
+// serveLink starts a link on a listener. The caller holds mu, or has the only reference to s.
 func (s *Injector) serve(k *link, l net.Listener) {
 	k.Link, k.Address = proxy.New(l, proxy.TCP(k.Server)), l.Addr().String()
 	s.links = append(s.links, k)
 	k.Set(s.troubleOf(k))
 }
 
-// Route returns the link of an agent to a broker. Repeated calls return the same one.
+// Route returns the settings with which an agent connects to a broker through its link. Repeated calls return the same
+// link. The settings of an external broker are returned unchanged.
 func (s *Injector) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	if !s.o.Ours(to.Addresses[0]) {
 		return to, nil
@@ -102,7 +103,7 @@ func (s *Injector) Route(key target.Key, to bus.Settings) (bus.Settings, error) 
 	return to, err
 }
 
-// Connect opens a connection of the manager to the broker, also through a link.
+// Connect opens a connection from the manager to the broker, through a link if the broker belongs to the deployment.
 func (s *Injector) Connect(ctx context.Context, network, address string) (net.Conn, error) {
 	if s.o.Ours(address) {
 		s.mu.Lock()
@@ -117,8 +118,8 @@ func (s *Injector) Connect(ctx context.Context, network, address string) (net.Co
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }
 
-// link finds or creates a link. The caller holds mu. It listens on the host of the broker, because clients reach both
-// or none.
+// findOrCreateLink returns the link of a client to a broker. The caller holds mu. A new link listens on the host of the
+// broker, because clients reach either both or neither.
 func (s *Injector) link(key target.Key, server string) (*link, error) {
 	if i := slices.IndexFunc(s.links, func(k *link) bool { return k.Key == key && k.Server == server }); i >= 0 {
 		return s.links[i], nil
@@ -131,7 +132,7 @@ func (s *Injector) link(key target.Key, server string) (*link, error) {
 		return k, i18n.Errorf("read the address of the broker: %w", err)
 	}
 
-	l, err := freeport.Listen(host) // the next process needs the same port
+	l, err := freeport.Listen(host) // The next process needs the same port.
 	if err != nil {
 		return k, i18n.Errorf("%s: %w", opening, err)
 	}
@@ -140,7 +141,7 @@ func (s *Injector) link(key target.Key, server string) (*link, error) {
 	return k, nil
 }
 
-// save stores the addresses before agents receive them. The caller holds mu.
+// saveLinks stores the addresses of the links, which must happen before agents receive them. The caller holds mu.
 func (s *Injector) save() error {
 	told := slices.DeleteFunc(slices.Clone(s.links), func(k *link) bool { return k.Key == target.Key{} })
 	text, err := json.Marshal(told)
@@ -159,11 +160,11 @@ func (s *Injector) save() error {
 func (s *Injector) dropLink(key target.Key) {
 	s.links = slices.DeleteFunc(s.links, func(k *link) bool {
 		if k.Key == key {
-			_ = k.Close() // nobody uses it
+			_ = k.Close() // No client uses it any more.
 		}
 		return k.Key == key
 	})
-	_ = s.save() // an additional address does no harm
+	_ = s.save() // A stale address in the file does no harm.
 }
 
 // troubleOf returns the faults of a link. The caller holds mu.
@@ -174,7 +175,7 @@ func (s *Injector) troubleOf(k *link) proxy.Trouble {
 	return t
 }
 
-// changeLinks injects a fault into the links of one machine, or of all if none is named.
+// changeLinks injects a fault into the links of one machine, or into all links if the fault names no machine.
 func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Drop:
@@ -203,8 +204,8 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 	return i18n.Errorf("%T is no fault that is known here", f)
 }
 
-// plug disconnects or connects the network of a machine. Without a network of its own, done is false; its links can be
-// cut instead.
+// plugNetwork disconnects or reconnects the network of a machine. done is false if the machine has no network of its
+// own, in which case the caller can cut its links instead.
 func (s *Injector) plug(ctx context.Context, at machineRef, what target.FaultKind) (done bool, err error) {
 	m, err := s.machine(at)
 	if err != nil {
@@ -219,8 +220,8 @@ func (s *Injector) plug(ctx context.Context, at machineRef, what target.FaultKin
 	return err == nil, err
 }
 
-// linked returns an error if a machine does not exist or has no links; for the zero value, if there are no links at
-// all.
+// checkHasLinks returns an error if a machine does not exist or has no links. For the zero value, it returns an error
+// if there are no links at all.
 func (s *Injector) linked(at machineRef) error {
 	if at != (machineRef{}) {
 		if _, err := s.machine(at); err != nil {
@@ -238,7 +239,8 @@ func (s *Injector) linked(at machineRef) error {
 	return nil
 }
 
-// change sets or ends a fault of the links of a machine; of all links for the zero value.
+// setLinkFault begins or ends a fault of the links of a machine, or of all links for the zero value. update changes the
+// trouble of that machine's links.
 func (s *Injector) change(at machineRef, f fault.Fault, what string, wrong bool, how func(*proxy.Trouble)) error {
 	if err := s.linked(at); err != nil {
 		return err
@@ -262,7 +264,7 @@ func (s *Injector) change(at machineRef, f fault.Fault, what string, wrong bool,
 	return nil
 }
 
-// apply applies the faults to every link.
+// applyToLinks applies the active faults to every link.
 func (s *Injector) apply() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -273,6 +275,7 @@ func (s *Injector) apply() {
 	}
 }
 
+// resetLinks breaks the current connections of a machine's links, or of all links for the zero value.
 func (s *Injector) reset(at machineRef) error {
 	if err := s.linked(at); err != nil {
 		return err

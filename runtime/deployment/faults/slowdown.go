@@ -11,11 +11,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// turn is how long a slowed machine runs without a pause.
+// timeSlice is how long a slowed machine runs without a pause.
 const turn = 50 * time.Millisecond
 
-// slowdown makes a machine slow whose target cannot do that: it runs for a turn, then is suspended for a time that
-// depends on the factor.
+// slowdown slows a machine whose target cannot throttle it. The machine runs for a timeSlice, then is suspended for a
+// time that depends on the factor.
 type slowdown struct {
 	machine Machine
 	factor  float64
@@ -23,7 +23,7 @@ type slowdown struct {
 	done    chan struct{}
 }
 
-// slowDown limits the processor of a machine; a factor of 1 ends that.
+// slowDown limits the CPU of a machine. A factor of 1 removes the limit.
 func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) error {
 	m, err := s.machine(at)
 	if err != nil {
@@ -69,7 +69,8 @@ func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) 
 }
 
 func (c *slowdown) start() {
-	ctx, stop := context.WithCancel(context.Background()) // lasts as long as the fault
+	// The context lasts as long as the fault.
+	ctx, stop := context.WithCancel(context.Background())
 	c.stop = stop
 
 	c.done = make(chan struct{})
@@ -78,10 +79,12 @@ func (c *slowdown) start() {
 
 		rest := time.Duration(float64(turn) * (c.factor - 1))
 		for retry.Sleep(ctx, turn) == nil {
-			if inject(ctx, c.machine, target.Suspend) == nil { // otherwise it is gone, or has no processes
-				_ = retry.Sleep(ctx, rest) // the end is noticed in the loop condition
+			// An error means that the machine is gone, or has no processes.
+			if inject(ctx, c.machine, target.Suspend) == nil {
+				_ = retry.Sleep(ctx, rest) // The loop condition notices a cancellation.
 			}
-			_ = inject(context.WithoutCancel(ctx), c.machine, target.Resume) // see above
+			// It fails for the same reasons as Suspend.
+			_ = inject(context.WithoutCancel(ctx), c.machine, target.Resume)
 		}
 	}()
 }

@@ -1,6 +1,7 @@
 // Package outputlog stores the output of recipes in a file of limited size.
 //
-// Lines are JSON objects, oldest first. When the file is full it is renamed, and replaces the older one.
+// Each line is a JSON object, and the oldest line comes first. When the file is full, it is renamed, and replaces the
+// previous full file.
 package outputlog
 
 import (
@@ -19,22 +20,23 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Piece is a part of the output of one run. It may arrive twice, which Offset, from the start of its stream, shows.
+// Piece is a part of the output of one run. Offset is its position from the start of its stream, by which a piece that
+// arrives twice is recognized.
 type Piece struct {
 	api.LogLine
 	Offset int64
 
-	missing int           // pieces before it that were dropped
-	reached chan struct{} // for Sync, which has no text: closed when it is reached
+	missing int           // the number of pieces that were dropped before this one
+	reached chan struct{} // set only by Sync, and closed when the writer reaches this piece
 }
 
-// Log is the file. Add may be called from any goroutine and never waits for the disk.
+// Log writes output to a file in the background. Add may be called from any goroutine, and never waits for the disk.
 type Log struct {
 	file     string
 	maxBytes int64
 	pieces   chan Piece
 	done     chan struct{}
-	last     atomic.Uint64 // Seq of the newest line
+	last     atomic.Uint64 // the Seq of the newest line
 
 	mu        sync.Mutex
 	lost      int // pieces that were dropped since the last stored one, because the disk was slow
@@ -44,11 +46,11 @@ type Log struct {
 
 const (
 	defaultMost = 16 << 20
-	waiting     = 4096 // pieces that wait for the disk
-	knownRuns   = 1024 // streams whose offsets are remembered
+	waiting     = 4096 // the number of pieces that may wait for the disk
+	knownRuns   = 1024 // the number of streams whose offsets are remembered
 )
 
-// Open opens the file for writing. most limits its size in bytes; 16 MiB when zero.
+// Open opens a log file for writing. limit is its maximum size in bytes, or 0 for 16 MiB.
 func Open(file string, limit int64) (*Log, error) {
 	b := &Log{
 		file:      file,
@@ -95,7 +97,7 @@ func (b *Log) Add(p Piece) {
 	}
 }
 
-// Sync waits until all added pieces are in the file.
+// Sync waits until all added pieces are in the file. It returns immediately if the queue is full.
 func (b *Log) Sync() {
 	reached := make(chan struct{})
 
@@ -107,7 +109,7 @@ func (b *Log) Sync() {
 
 	select {
 	case b.pieces <- Piece{reached: reached}:
-	default: // the disk is slow: nobody waits for it
+	default: // The disk is slow, so the caller does not wait for it.
 		close(reached)
 	}
 	b.mu.Unlock()
@@ -115,7 +117,7 @@ func (b *Log) Sync() {
 	<-reached
 }
 
-// write stores pieces until Close.
+// writeLoop writes the queued pieces to the file until Close is called.
 func (b *Log) write(f *os.File) {
 	defer close(b.done)
 
@@ -124,7 +126,7 @@ func (b *Log) write(f *os.File) {
 		size = info.Size()
 	}
 
-	ends := map[string]int64{} // of each stream of each run
+	ends := map[string]int64{} // the end offset of each stream of each run
 	for p := range b.pieces {
 		if p.reached != nil {
 			close(p.reached)
@@ -133,9 +135,10 @@ func (b *Log) write(f *os.File) {
 
 		key := p.Run + "\x00" + p.Path + "\x00" + p.Op + "\x00" + p.Stream
 		end := p.Offset + int64(len(p.Text))
-		again := p.Run == "" && p.Offset == 0 // an older agent, whose runs have no id, begins another run
+		// An older agent, whose runs have no id, begins another run at offset 0.
+		again := p.Run == "" && p.Offset == 0
 		if known, seen := ends[key]; seen && end <= known && !again {
-			continue // it arrived twice
+			continue // The piece arrived twice.
 		}
 
 		if len(ends) >= knownRuns {
@@ -153,10 +156,10 @@ func (b *Log) write(f *os.File) {
 
 			text, err := json.Marshal(line)
 			if err != nil {
-				continue // its time is out of range, so it is not from a recipe
+				continue // Its time is out of range, so it is not from a recipe.
 			}
 
-			n, _ := f.Write(append(text, '\n')) // a full disk must not stop a deployment
+			n, _ := f.Write(append(text, '\n')) // A full disk must not stop a deployment.
 			size += int64(n)
 			b.publish(line)
 		}
@@ -166,10 +169,10 @@ func (b *Log) write(f *os.File) {
 		}
 	}
 
-	_ = f.Close() // it is already written, line by line
+	_ = f.Close() // Each line is already written.
 }
 
-// split splits a text into lines.
+// splitLines returns one LogLine for each line of a text.
 func split(l api.LogLine) []api.LogLine {
 	texts := strings.Split(strings.TrimSuffix(l.Text, "\n"), "\n")
 	lines := make([]api.LogLine, len(texts))
@@ -182,10 +185,10 @@ func split(l api.LogLine) []api.LogLine {
 	return lines
 }
 
-// turn starts a new file.
+// rotate renames the full file, and returns a new file and its size.
 func (b *Log) turn(f *os.File) (*os.File, int64) {
 	_ = f.Close()
-	_ = os.Rename(b.file, b.file+".old") // if that fails, the file grows
+	_ = os.Rename(b.file, b.file+".old") // If that fails, the file keeps growing.
 
 	next, err := b.append()
 	if err != nil {
@@ -195,6 +198,7 @@ func (b *Log) turn(f *os.File) (*os.File, int64) {
 	return next, 0
 }
 
+// publish sends a line to all followers, and disconnects those that are too slow.
 func (b *Log) publish(l api.LogLine) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -209,7 +213,8 @@ func (b *Log) publish(l api.LogLine) {
 	}
 }
 
-// Follow returns the lines from now on. The channel is closed with the log, or if its reader is too slow. stop ends it.
+// Follow returns a channel with the lines that are written from now on. The channel is closed when the log is closed,
+// when its reader is too slow, or when stop is called.
 func (b *Log) Follow() (lines <-chan api.LogLine, stop func()) {
 	to := make(chan api.LogLine, waiting)
 
@@ -232,7 +237,7 @@ func (b *Log) Follow() (lines <-chan api.LogLine, stop func()) {
 	}
 }
 
-// Close writes the waiting pieces.
+// Close writes the waiting pieces, closes the file and disconnects all followers.
 func (b *Log) Close() {
 	b.mu.Lock()
 	if b.closed {
@@ -255,14 +260,14 @@ func (b *Log) Close() {
 	}
 }
 
-// recent is how many bytes at the end of a file Last reads.
+// tailBytes is how many bytes at the end of a file Last reads.
 const recent = 256 << 10
 
 // Service is the operation of the lines that the process of a service printed.
 const Service = "run"
 
-// Last returns the last lines, at most n, of the latest run of a recipe, if that was not long ago. Empty lines do not
-// count. Those of a service also belong to its start and to its check.
+// Last returns at most n last lines of the latest run of a recipe, if they are near the end of the file. It skips empty
+// lines. The lines of a service also count as output of its start and of its readiness check.
 func Last(file, path, op string, n int) []api.LogLine {
 	var last []api.LogLine
 	for l := range tail(file) {
@@ -281,17 +286,17 @@ func Last(file, path, op string, n int) []api.LogLine {
 	return last[max(0, len(last)-n):]
 }
 
-// tail returns the lines in the recent part of a file.
+// tail returns the lines in the last tailBytes of a file.
 func tail(file string) iter.Seq[api.LogLine] {
 	return func(yield func(api.LogLine) bool) {
 		f, err := os.Open(file)
 		if err != nil {
-			return // nothing was printed
+			return // Nothing was printed.
 		}
 		defer f.Close()
 
 		if info, err := f.Stat(); err == nil && info.Size() > recent {
-			_, _ = f.Seek(-recent, io.SeekEnd) // the first line may be incomplete
+			_, _ = f.Seek(-recent, io.SeekEnd) // The first line may be incomplete.
 		}
 
 		in := bufio.NewScanner(f)

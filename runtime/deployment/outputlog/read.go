@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Read returns the stored lines of the instances at a path or below it; all lines for "". Without a file there are
-// none.
+// Read returns the stored lines of the instances at or below a path, or all lines if path is empty. A missing file has
+// no lines.
 func Read(file, path string) ([]api.LogLine, error) {
 	var all []api.LogLine
 	c := Cursor{Path: path}
@@ -28,13 +28,14 @@ func Read(file, path string) ([]api.LogLine, error) {
 
 // Cursor is the position of a reader in a log.
 type Cursor struct {
-	Path  string // see Line.About
-	After uint64 // Seq of the last line that the reader has seen; 0 before the oldest stored one
+	Path  string // see api.LogLine.About
+	After uint64 // the Seq of the last line that the reader has seen, or 0 at the start
 
-	skipped uint64 // lines that the reader has missed and does not know of yet
+	skipped uint64 // missed lines that have not been reported to the reader yet
 }
 
-// advance passes a line to take, unless the reader has seen it or does not want it.
+// advance moves the cursor to a line and passes the line to take, unless the reader has seen it or it is about another
+// path.
 func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 	if l.Seq <= c.After {
 		return nil
@@ -55,10 +56,10 @@ func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 	return take(l)
 }
 
-// Read passes the stored lines after the cursor to take. An error of take ends it.
+// Read passes the stored lines after the cursor to take, and advances the cursor. It stops if take returns an error.
 func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 	var files []*os.File
-	for _, name := range []string{file, file + ".old"} { // in this order, a rename in between hides no line
+	for _, name := range []string{file, file + ".old"} { // In this order, a rename in between hides no line.
 		f, err := os.Open(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -77,7 +78,7 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 		for in.Scan() {
 			var l api.LogLine
 			if json.Unmarshal(in.Bytes(), &l) != nil {
-				continue // a crash cut this line
+				continue // A crash cut this line.
 			}
 
 			seq = cmp.Or(l.Seq, seq+1)
@@ -96,25 +97,25 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 	return nil
 }
 
-// lastSeq returns the Seq of the newest stored line; 0 if there is none.
+// lastSeq returns the Seq of the newest stored line, or 0 if there is none.
 func lastSeq(file string) uint64 {
 	var c Cursor
 	for l := range tail(file) {
 		c.After = l.Seq
 	}
 
-	if c.After == 0 { // the file was just begun, or an earlier version wrote it
-		_ = c.Read(file, func(api.LogLine) error { return nil }) // the lines that can be read count
+	if c.After == 0 { // The file is new, or an earlier version wrote it.
+		_ = c.Read(file, func(api.LogLine) error { return nil }) // The lines that can be read count.
 	}
 
 	return c.After
 }
 
-// Newest returns the Seq of the newest line; 0 if there is none.
+// Newest returns the Seq of the newest line, or 0 if there is none.
 func (b *Log) Newest() uint64 { return b.last.Load() }
 
-// Stream passes the lines after a cursor to take, then the new ones until ctx ends or the log is closed. take may pause
-// for any time: what the log has dropped by then is counted in LogLine.Skipped.
+// Stream passes the lines after a cursor to take, then the new lines until ctx is canceled or the log is closed. take
+// may block for any time. Lines that the log has dropped by then are counted in LogLine.Skipped.
 func (b *Log) Stream(ctx context.Context, c Cursor, take func(api.LogLine) error) error {
 	for ctx.Err() == nil {
 		b.mu.Lock()
@@ -134,7 +135,7 @@ func (b *Log) Stream(ctx context.Context, c Cursor, take func(api.LogLine) error
 	return nil
 }
 
-// streamWhileFast is Stream until the reader falls too far behind.
+// streamWhileFast is like Stream, but returns when the reader falls too far behind.
 func (b *Log) streamWhileFast(ctx context.Context, c *Cursor, take func(api.LogLine) error) (err error) {
 	lines, stop := b.Follow()
 	defer stop()

@@ -12,38 +12,38 @@ import (
 
 // Wanted says which files a deployment should get, and how. The zero value stands for the files of the user.
 type Wanted struct {
-	Back    bool // the files of the last good release before the current one
-	Release int  // with Back: the files of this release instead
-	Restart bool // upgrade all outdated instances in place, also without a rollout file
-	AtOnce  bool // stop all that changes, then upgrade it; see plan.Want
-	Live    bool // a saved file causes it; see plan.Want
-	OrBack  bool // return to the last good release if this one fails
+	Back    bool // Use the files of the last good release before the current one.
+	Release int  // With Back, use the files of this release instead.
+	Restart bool // Upgrade all outdated instances in place, even without a rollout file.
+	AtOnce  bool // Stop everything that changes, then upgrade it; see plan.Want.
+	Live    bool // Saving a file caused the request; see plan.Want.
+	OrBack  bool // Roll back to the last good release if this release fails.
 	// NoRollback leaves a failed release in place, whatever the environment says.
 	NoRollback bool
 	// FreePorts lets a free port of the host replace a fixed one that is in use.
 	FreePorts bool
 	// Foreign means that the files are an upload, and do not replace the folder of the application.
 	Foreign bool
-	// Deployed takes the files of the current release if those were foreign, for a client that cannot see the folder.
+	// Deployed selects the files of the current release if they were Foreign, for a client that cannot see the folder.
 	Deployed bool
 
-	undoes int // see Release
+	undoes int // see Release.Undoes
 }
 
 // Choice says how the files of a plan relate to the releases.
 type Choice struct {
 	Wanted
 	Kept      List
-	Target    *Release // that it returns to; nil for the files of the user
+	Target    *Release // the release to roll back to, or nil for the files of the user
 	Dir       string
-	Content   string            // see contentOf
-	Same      bool              // the current release has these files
-	Revisions manager.Revisions // of the secrets, for this plan
-	Resumes   bool              // the open rollout does all that the plan would do
+	Content   string            // see contentDigest
+	Same      bool              // The current release has these files.
+	Revisions manager.Revisions // the revisions of the secrets for this plan
+	Resumes   bool              // The open rollout does everything that the plan would do.
 }
 
-// Choose finds the wanted files; source has those of the user.
-// It returns api.ErrNoVersion or api.ErrNoRelease if there is nothing to return to.
+// Choose finds the wanted files. source is the folder with the user's files. For a rollback, it returns
+// api.ErrNoVersion or api.ErrNoRelease if there is no release to return to.
 func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 	kept, err := s.List(app)
 	p := Choice{Wanted: w, Kept: kept, Dir: source}
@@ -79,7 +79,8 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 	return p, nil
 }
 
-// Compare completes the plan with the files that were read.
+// Compare compares the files that were read with the current release, and sets Content, Same and Resumes. For the files
+// of an open rollout, p also inherits Restart and AtOnce from that release.
 func (p *Choice) Compare(t *template.Template, app api.App) {
 	now := p.Kept.Current()
 	rollout := app.Rollout
@@ -96,7 +97,8 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 	p.AtOnce = p.AtOnce || now.AtOnce
 }
 
-// RolloutNote returns the line of a plan that says what becomes of an open rollout; "" for nothing.
+// RolloutNote returns the plan line that says what happens to an open rollout, or the zero value if there is nothing to
+// say. empty is true for a plan without steps.
 func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 	switch {
 	case p.Resumes && r.State == manager.RolloutPaused:
@@ -113,8 +115,8 @@ func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 	return planline.Line{}
 }
 
-// ForeignNote returns the line of a plan that says that its files may be out of date; "" if not. uploader has sent
-// them; it is the zero value for the folder of the application.
+// ForeignNote returns the plan line that warns that the files may be out of date, or the zero value if no warning is
+// needed. uploader is the caller who sent the files, or the zero value for the folder of the application.
 func (p Choice) ForeignNote(uploader api.Caller) planline.Line {
 	now := p.Kept.Current()
 
@@ -134,7 +136,7 @@ func (p Choice) ForeignNote(uploader api.Caller) planline.Line {
 	return planline.Line{}
 }
 
-// fromOther reports whether the release is known to come from another user or folder than a caller.
+// isFromOtherCaller reports whether the release is known to come from another user or folder than a caller.
 func (r Release) fromOther(c api.Caller) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	return differ(r.By, c.Name) || differ(r.From, c.Folder)
@@ -143,10 +145,11 @@ func (r Release) fromOther(c api.Caller) bool {
 // BringsSettings reports whether the settings of the files replace those of the last push.
 func (w Wanted) BringsSettings() bool { return !w.Back && !w.Foreign && !w.Deployed }
 
-// Automatic reports whether a Tracker wants the files, to leave a release that failed or was aborted.
+// Automatic reports whether this is a rollback that a Tracker started, from a release that failed or was aborted.
 func (w Wanted) Automatic() bool { return w.undoes != 0 }
 
-// noVersion returns api.ErrNoVersion. After a rollback, it names the earlier release that the user may mean.
+// noVersionError returns api.ErrNoVersion. After a rollback, the message names the earlier release that the user may
+// mean.
 func (list List) noVersion() error {
 	for _, r := range slices.Backward(list) {
 		if r.Result == api.ReleaseGood && !r.sameFiles(list.Current()) {

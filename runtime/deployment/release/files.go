@@ -29,8 +29,7 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// LinkAll makes a copy of a folder whose files never change. Where the file system can, it shares their content
-// with the original.
+// LinkAll copies a folder whose files never change. It uses hard links where the file system supports them.
 func LinkAll(from, to string) error {
 	return filepath.WalkDir(from, func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -48,7 +47,7 @@ func LinkAll(from, to string) error {
 
 		text, err := os.ReadFile(name)
 		if err == nil {
-			err = os.WriteFile(copied, text, 0o700) // recipes may be programs
+			err = os.WriteFile(copied, text, 0o700) // Recipes may be programs.
 		}
 
 		return err
@@ -102,8 +101,8 @@ func FilesDigest(dir string) (string, error) {
 	return string(sum.Sum(nil)), nil
 }
 
-// changedFiles returns the names of the files that differ between two folders, sorted. They only inform users, so a
-// file that cannot be read counts as missing.
+// changedFiles returns the sorted names of the files that differ between two folders. The result only informs users, so
+// a file that cannot be read counts as missing.
 func changedFiles(old, next string) (names []string) {
 	before := fileVersions(old, next)
 	after := fileVersions(next, old)
@@ -125,7 +124,7 @@ type fileVersion struct {
 	executable   bool
 }
 
-// fileVersions returns the files of a folder, without those in the packs that another folder has too.
+// fileVersions returns the files of a folder, except for the files in packs that the folder other also contains.
 func fileVersions(dir, other string) map[fileVersion]bool {
 	all := map[fileVersion]bool{}
 	shared, _ := sources.Stored(other)
@@ -143,13 +142,13 @@ func fileVersions(dir, other string) map[fileVersion]bool {
 	return all
 }
 
-// contentOf returns the digest of what a deployment gets from a template. Other files in its folder do not count.
+// contentDigest returns a digest of what a deployment gets from a template. Other files in its folder do not count.
 func contentOf(t *template.Template) string {
 	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
 
-	// a plan fails if they cannot be encoded
+	// The error is ignored because the plan fails too if the template cannot be encoded.
 	text, _ := manager.EncodeEventAs(manager.Do{Op: create}, manager.DigestFormat)
-	p, _ := preferences.Read(t.Dir) // applying the plan reports errors
+	p, _ := preferences.Read(t.Dir) // Applying the plan reports errors.
 	text = fmt.Appendf(text, "%q %t %q", t.ID, t.App.Rollout, p.All())
 	for _, target := range t.Targets {
 		text = fmt.Appendf(text, " %q %q", target.Component, target.Text)
@@ -158,7 +157,8 @@ func contentOf(t *template.Template) string {
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
-// keepLock stores the build of a template with the files of its release, so that a return to it builds nothing.
+// saveBuildLock stores the lock file of a template's build with the files of its release, so that a rollback to that
+// release builds nothing.
 func keepLock(t *template.Template, dir string) error {
 	if t.Lock.Format == 0 {
 		return nil

@@ -24,8 +24,8 @@ func GateOf(r manager.RolloutStatus) GateID {
 	return GateID{r.ID, r.Begun}
 }
 
-// Gate compares old and new if the rollout is at a gate. Measurements take turns, because an older one after a newer
-// one would look like counters that began again.
+// Gate compares the old and the new instances if the rollout is at a gate. Measurements are serialized, because an
+// older measurement after a newer one would look like a reset of the counters.
 func (t *Tracker[P]) Gate(ctx context.Context, measure func() api.Usage) api.Gate {
 	select {
 	case t.measuring <- struct{}{}:
@@ -42,7 +42,7 @@ func (t *Tracker[P]) Gate(ctx context.Context, measure func() api.Usage) api.Gat
 	return t.gate.Add(time.Now(), app, measure())
 }
 
-// GateCounter counts what happens during a gate, from counters that began earlier and may begin again.
+// GateCounter counts what happens during a gate, from counters that started earlier and may be reset.
 type GateCounter struct {
 	gate        GateID
 	since       time.Time
@@ -50,7 +50,7 @@ type GateCounter struct {
 	statuses    []manager.Status // at the last measurement
 }
 
-// Add takes a measurement, and returns the comparison.
+// Add records a measurement, and returns the comparison of the old and the new instances.
 func (c *GateCounter) Add(now time.Time, app api.App, usage api.Usage) api.Gate {
 	if gate := GateOf(app.Rollout); gate == (GateID{}) {
 		return api.Gate{}
@@ -59,9 +59,9 @@ func (c *GateCounter) Add(now time.Time, app api.App, usage api.Usage) api.Gate 
 	}
 
 	for path, f := range usage {
-		last := c.last[path] // a measurement leaves out an instance without load or restarts
+		last := c.last[path] // A measurement omits an instance without load or restarts.
 		c.total[path] = c.total[path].Plus(growth(last, f))
-		if f.Load == nil { // its agent may not have answered
+		if f.Load == nil { // Its agent may not have answered.
 			f.Restarts = max(f.Restarts, last.Restarts)
 		}
 		f.Traffic = cmp.Or(f.Traffic, last.Traffic)
@@ -72,12 +72,13 @@ func (c *GateCounter) Add(now time.Time, app api.App, usage api.Usage) api.Gate 
 	return api.Gate{Since: c.since, Sides: c.sides(app.Statuses, usage)}
 }
 
-// baseline returns the figures from which a gate counts. A new instance serves before the first measurement, so it
-// counts from its start, or from where the gate before has ended.
+// baseline returns the figures from which a gate counts. A new instance serves requests before the first measurement,
+// so it counts from its start, or from the end of the previous gate.
 func (c *GateCounter) baseline(app api.App, usage api.Usage) api.Usage {
 	from := maps.Collect(maps.All(usage))
 	for _, s := range app.Statuses {
-		if s.Age == rollout.New && !s.Since.Before(app.Rollout.Began) { // a reloaded one has counts of the old version
+		// An instance that was only reloaded still has the counts of the old version.
+		if s.Age == rollout.New && !s.Since.Before(app.Rollout.Began) {
 			from[s.Path] = api.Figures{Traffic: &api.Traffic{}}
 		}
 	}
@@ -91,7 +92,7 @@ func (c *GateCounter) baseline(app api.App, usage api.Usage) api.Usage {
 	return from
 }
 
-// growth returns what was counted between two measurements.
+// countedBetween returns how much the counters have grown between two measurements.
 func growth(last, now api.Figures) api.Figures {
 	more := api.Figures{Restarts: max(now.Restarts-last.Restarts, 0), Traffic: now.Traffic}
 	was := cmp.Or(last.Traffic, now.Traffic)
@@ -103,7 +104,8 @@ func growth(last, now api.Figures) api.Figures {
 	return more
 }
 
-// sides returns the components that have a new instance and some figure; those with requests come first.
+// sides returns the figures of the old and the new instances for each component that has a new instance and any
+// figures. Components with requests come first.
 func (c *GateCounter) sides(statuses []manager.Status, usage api.Usage) []api.GateSide {
 	var components []string
 	paths := map[rollout.Age]map[string][]string{rollout.Old: {}, rollout.New: {}}
@@ -133,6 +135,7 @@ func (c *GateCounter) sides(statuses []manager.Status, usage api.Usage) []api.Ga
 	return append(visited, others...)
 }
 
+// side returns the totals and the average load of some instances of a component.
 func (c *GateCounter) side(component string, paths []string, usage api.Usage) api.GateSide {
 	s := api.GateSide{Component: component, Instances: len(paths), Figures: c.total.Sum(paths...)}
 	measured := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return usage[path].Load == nil })

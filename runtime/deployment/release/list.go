@@ -1,6 +1,6 @@
-// Package release keeps the numbered versions of an application with what became of them.
+// Package release keeps the numbered versions of an application with their results.
 //
-// A Store has them on disk. In the process of the manager, a Tracker records their results and begins rollbacks.
+// A Store holds them on disk. In the process of the manager, a Tracker records their results and begins rollbacks.
 package release
 
 import (
@@ -23,30 +23,33 @@ const (
 	indexFormat = 1
 	// Kept is how many releases are kept, besides the last good one and those that instances still run.
 	Kept       = 10
-	maxChanges = 20 // names of changed files in a release
+	maxChanges = 20 // the number of changed file names that a release lists
 )
 
 // Release is an entry of the index.
 type Release struct {
 	api.Release
-	Folder  string `json:"folder"`  // a release that returns to another one shares its folder
-	Content string `json:"content"` // see contentOf
-	// From identifies the folder that has sent it, see api.Caller.Folder.
+	Folder  string `json:"folder"`  // A rollback shares the folder of the release that it restores.
+	Content string `json:"content"` // see contentDigest
+	// From identifies the folder from which the release was sent, see api.Caller.Folder.
 	From string `json:"from,omitempty"`
-	// First is the id of its first rollout; 0 for a first deployment.
-	First   int  `json:"first,omitempty"`
-	Restart bool `json:"restart,omitempty"` // see Wanted, as the next three
+	// First is the id of the first rollout of the release, or 0 for a first deployment.
+	First int `json:"first,omitempty"`
+	// Restart, Foreign, AtOnce and OrBack are described in Wanted.
+	Restart bool `json:"restart,omitempty"`
 	Foreign bool `json:"foreign,omitempty"`
 	AtOnce  bool `json:"atOnce,omitempty"`
 	OrBack  bool `json:"orBack,omitempty"`
-	Undoes  int  `json:"undoes,omitempty"` // the failed or aborted release from which it returned by itself
-	// Relapsed means that it was good, then failed. Only another rollout makes it good again.
+	// Undoes is the number of the failed or aborted release that this release automatically rolled back.
+	Undoes int `json:"undoes,omitempty"`
+	// Relapsed means that the release was good, then failed. Only another rollout makes it good again.
 	Relapsed bool `json:"relapsed,omitempty"`
-	// Older has the releases of the instances that were outdated already when it began, by path.
+	// Older maps the paths of the instances that were already outdated when this release began to the releases that
+	// they ran.
 	Older map[string]int `json:"older,omitempty"`
-	// Unproven are the instances without a version that got new files, but no restart.
+	// Unproven lists the instances without a version that got new files, but were not restarted.
 	Unproven []string `json:"unproven,omitempty"`
-	// Revisions are those that the secrets of its instances had when it began.
+	// Revisions holds the revisions of the secrets of the instances when the release began.
 	Revisions manager.Revisions `json:"revisions,omitempty"`
 }
 
@@ -54,7 +57,7 @@ func (r Release) sameFiles(other Release) bool {
 	return r.Folder == other.Folder || (r.Content != "" && r.Content == other.Content)
 }
 
-// unproven reports whether an instance without a version has not been started since it got the files of the release.
+// isUnproven reports whether an instance without a version has not been started since it got the files of the release.
 func (r Release) unproven(st manager.Status) bool {
 	return slices.Contains(r.Unproven, st.Path) && !st.Since.After(r.Applied)
 }
@@ -69,10 +72,10 @@ func (r *Release) reopen(orBack bool) {
 	}
 }
 
-// List has the releases that are kept, the oldest first.
+// List holds the releases that are kept, oldest first.
 type List []Release
 
-// Current returns the release that the deployment should run; the zero value if there is none.
+// Current returns the release that the deployment should run, or the zero value if there is none.
 func (list List) Current() Release {
 	if len(list) == 0 {
 		return Release{}
@@ -110,7 +113,7 @@ func (list List) noRelease(number int) error {
 	return api.ErrNoRelease.Errorf("there is no release %d; these are kept: %s", number, strings.Join(kept, ", "))
 }
 
-// begun returns the releases without a last one that the manager never got.
+// withoutUnstarted returns the list without its last release if the manager never received the rollout of that release.
 func (list List) begun(app api.App) List {
 	if r := list.Current(); r.Result == api.ReleasePending && (app.Name == "" || app.Rollout.ID < r.First) {
 		return list[:len(list)-1]
@@ -118,10 +121,10 @@ func (list List) begun(app api.App) List {
 	return list
 }
 
-// outdated reports whether an instance runs other files or values than those of the model.
+// isOutdated reports whether an instance runs other files or values than the model specifies.
 func outdated(st manager.Status) bool { return st.Upgrade != 0 || st.Outdated != "" }
 
-// runBy returns the number of the release that an instance runs; 0 if it runs none, or that is not known.
+// numberRunBy returns the number of the release that an instance runs, or 0 if it runs none or that is not known.
 func (list List) runBy(st manager.Status) int {
 	now := list.Current()
 	switch {
@@ -137,13 +140,13 @@ func (list List) runBy(st manager.Status) int {
 
 	last := list[:max(0, len(list)-1)].Current()
 	if st.Age == rollout.Old && st.Since.After(now.Applied) && last.Result == api.ReleaseReplaced {
-		return 0 // a rule may have added it with the release before that one
+		return 0 // A rule may have added the instance during an even earlier release.
 	}
 
 	return last.Number
 }
 
-// withCurrent returns a copy whose current release is changed.
+// withCurrent returns a copy of the list with a change applied to its current release.
 func (list List) withCurrent(change func(*Release)) List {
 	list = slices.Clone(list)
 	if len(list) > 0 {
@@ -152,7 +155,7 @@ func (list List) withCurrent(change func(*Release)) List {
 	return list
 }
 
-// pruned returns the releases that are kept.
+// pruned returns the list without the releases that are too old to be kept.
 func (list List) pruned() List {
 	good, _ := list.previousGood()
 	needed := append(slices.Collect(maps.Values(list.Current().Older)), good.Number)
@@ -161,7 +164,7 @@ func (list List) pruned() List {
 	})
 }
 
-// RunBy returns the release that an instance runs; the zero value if it runs none, or that is not known.
+// RunBy returns the release that an instance runs, or the zero value if it runs none or that is not known.
 func (list List) RunBy(st manager.Status) Release {
 	r, _ := list.find(list.runBy(st))
 	return r

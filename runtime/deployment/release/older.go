@@ -8,15 +8,15 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
 
-// planOfAction preceded the digest in the action that applied a plan.
+// planOfAction precedes the digest of a plan in the audit log entry that applied it.
 const planOfAction = ", plan "
 
-// unnumbered returns the files that versions without an index kept, such as 7c6d33f. The folder "applied" has
-// the last ones, and "good" the last other ones with which everything was started. Both stay where they are. The file
-// "started" has the digest of the applied files if they were good, and "unproven" lists the instances that did
-// not run them.
+// readLegacyReleases returns the releases that were stored by versions without an index, such as commit 7c6d33f. The
+// folder "applied" has the latest files, and "good" has the latest other files with which everything was started. Both
+// folders stay where they are. The file "started" has the digest of the applied files if they were good, and "unproven"
+// lists the instances that did not run them.
 func (s *Store) unnumbered() (list List) {
-	actions, _ := outputlog.Read(s.config.Actions, "") // without them, the time is still known
+	actions, _ := outputlog.Read(s.config.Actions, "") // Without the log, the time is still known.
 	for _, folder := range []string{"good", "applied"} {
 		dir := s.path(folder)
 		info, err := os.Stat(dir)
@@ -36,7 +36,7 @@ func (s *Store) unnumbered() (list List) {
 			}
 		}
 
-		if t, err := s.config.Read(dir); err == nil { // a plan that returns to it reports the error
+		if t, err := s.config.Read(dir); err == nil { // A rollback to this release reports the error.
 			r.Content = contentOf(t)
 			r.Version = t.Version
 		}
@@ -47,7 +47,7 @@ func (s *Store) unnumbered() (list List) {
 			r.Changed = len(changes)
 		}
 
-		started, _ := os.ReadFile(s.path("started")) // there may be none
+		started, _ := os.ReadFile(s.path("started")) // The file may not exist.
 		if digest, _ := FilesDigest(dir); folder == "applied" && digest != string(started) {
 			unproven, _ := os.ReadFile(s.path("unproven"))
 			r.Result = api.ReleasePending

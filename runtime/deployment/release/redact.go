@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// MaySeeValues reports whether the client of a request gets the values that plans hide. Authors do, because they can
-// read the files anyway.
+// MaySeeValues reports whether the client of a request may see the values that plans hide. Authors may, because they
+// can read the files anyway.
 func MaySeeValues(ctx context.Context) bool { return api.Require(ctx, api.Author) == nil }
 
 // Redactor hides the values of an application that plans hide, and the exports that were made from them. It never
@@ -30,8 +30,8 @@ func NewRedactor(g *model.Graph, instances []*model.Instance) *Redactor {
 	return &Redactor{graph: g, find: model.FinderOf(instances), secrets: map[string][]string{}}
 }
 
-// Hides reports whether an export of an instance is a secret, or contains one that a reference may have put there.
-// siblings are the exports that came with it, which is all that is known of an instance of another application.
+// Hides reports whether an export of an instance is a secret, or contains a secret that a reference may have put there.
+// siblings are the other exports of that instance, which is all that is known about an instance of another application.
 func (r *Redactor) Hides(path string, v model.Variable, siblings []model.Variable) bool {
 	if IsSecret(v) {
 		return true
@@ -46,7 +46,8 @@ func (r *Redactor) Hides(path string, v model.Variable, siblings []model.Variabl
 	return slices.ContainsFunc(r.secretsOf(path), isPart) || slices.ContainsFunc(secretValues(siblings), isPart)
 }
 
-// secretsOf returns the secret values to which an instance can refer: its own, and those of its ancestors.
+// secretsOf returns the secret values to which an instance can refer: its own, and those of its ancestors. It caches
+// the result.
 func (r *Redactor) secretsOf(path string) []string {
 	if secrets, known := r.secrets[path]; known || path == "" || r.graph == nil {
 		return secrets
@@ -73,7 +74,7 @@ func secretValues(variables []model.Variable) (values []string) {
 	return values
 }
 
-// Exports returns the exports of an instance without the values that it Hides.
+// Exports returns the exports of an instance, with the values masked for which Hides is true.
 func (r *Redactor) Exports(path string, exports []model.Variable) []model.Variable {
 	secrets := slices.DeleteFunc(slices.Clone(exports), func(v model.Variable) bool { return !IsSecret(v) })
 
@@ -85,8 +86,8 @@ func (r *Redactor) Exports(path string, exports []model.Variable) []model.Variab
 	})
 }
 
-// StateChange returns a change of a stream without the hidden values. It must get every change of that stream, in
-// order, because it follows their model.
+// StateChange returns a change from a stream with the hidden values masked. It must be called for every change of that
+// stream, in order, because the Redactor updates its model from them.
 func (r *Redactor) StateChange(c api.StateChange) *api.StateChange {
 	if c.Model != nil {
 		app := api.View{}.With(api.StateChange{Model: c.Model}).App
@@ -124,7 +125,7 @@ func redactModel(m api.Model) *api.Model {
 	})
 
 	g.Policies = maps.Clone(g.Policies)
-	for component, p := range g.Policies { // any order: each has its own key
+	for component, p := range g.Policies { // Any order works, because each policy has its own key.
 		p.Variables = model.NewEnv(RedactValues(p.Variables.Values()))
 		g.Policies[component] = p
 	}
@@ -151,10 +152,10 @@ func redactDefault(v model.Variable) model.Variable {
 	return v
 }
 
-// RedactValues returns a copy of some values by name, without those that plans hide.
+// RedactValues returns a copy of a map of values by name, in which the values that plans hide are masked.
 func RedactValues(values map[string]string) map[string]string {
 	redacted := maps.Clone(values)
-	for name, text := range values { // any order: each has its own key
+	for name, text := range values { // Any order works, because each value has its own key.
 		redacted[name] = redactValue(name, text)
 	}
 
@@ -169,7 +170,8 @@ func redactValue(name, text string) string {
 	return text
 }
 
-// mask returns what stands for a hidden value. An empty value and a bare reference to a secret reveal nothing.
+// mask returns the placeholder for a hidden value. An empty value and a bare reference to a secret are returned
+// unchanged, because they reveal nothing.
 func mask(text string) string {
 	if model.ReplaceSecretRefs(text, func(model.SecretRef) string { return "" }) == "" {
 		return text
@@ -178,7 +180,7 @@ func mask(text string) string {
 	return target.Masked
 }
 
-// mapList returns a new list with the result of f for each item; nil for nil.
+// mapList returns a new list with the result of f for each item. It returns nil for nil.
 func mapList[T any](list []T, f func(T) T) []T {
 	mapped := slices.Clone(list)
 	for i, item := range list {

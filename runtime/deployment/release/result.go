@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// runsIn reports whether every instance runs the release.
+// isFullyDeployed reports whether the application has settled, and every instance runs the release.
 func (r Release) runsIn(app api.App) bool {
 	if len(app.OutdatedContainers) > 0 {
 		return false
@@ -28,10 +28,10 @@ func (r Release) abortedIn(app api.App) bool {
 	return app.Rollout.Release == r.Number && app.Rollout.State == manager.RolloutAborted
 }
 
-// probation is how long a failure is put down to the last release.
+// probation is how long after a rollout a crash is still attributed to its release.
 const probation = time.Minute
 
-// failureIn describes why an application has not settled.
+// failureReason describes why an application has not settled.
 func failureIn(app api.App) i18n.Text {
 	if st, _ := app.Status(app.Barrier.Path); st.UpdateFailed() {
 		return i18n.Textf("the update of %s failed: %s", st.Path, st.Failure.Reason())
@@ -40,7 +40,7 @@ func failureIn(app api.App) i18n.Text {
 }
 
 // crashAfterRollout describes a service that keeps crashing right after the last rollout, or an image that the rollout
-// has deployed and that stays down; "" for none.
+// has deployed and that stays down. It returns "" if there is none.
 func crashAfterRollout(app api.App) i18n.Text {
 	const crashes = 3
 	for _, st := range app.Statuses {
@@ -64,7 +64,8 @@ func crashAfterRollout(app api.App) i18n.Text {
 	return ""
 }
 
-// resultIn returns the result that the current release has now. stuck means that no more instances will start.
+// evaluateResult returns the result that the current release has in the given state. stuck means that no more instances
+// will start.
 func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i18n.Text) {
 	rollout := app.Rollout
 	switch own := rollout.Release == r.Number; {
@@ -73,12 +74,13 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i1
 		if reason := crashAfterRollout(app); own && reason != "" {
 			return api.ReleaseFailed, reason
 		}
-	case r.abortedIn(app) && rollout.Back && rollout.Cause.Kind != status.CauseRequest: // by a gate
+	// A gate has aborted the rollout.
+	case r.abortedIn(app) && rollout.Back && rollout.Cause.Kind != status.CauseRequest:
 		return api.ReleaseAborted, rollout.ReasonText
 	case r.abortedIn(app):
 		return api.ReleaseAborted, r.Reason
 	case own && rollout.Open() && (rollout.Failed || rollout.Back || rollout.State == manager.RolloutStalled):
-		if r.Result != api.ReleaseFailed { // the reason of a stalled rollout may change all the time
+		if r.Result != api.ReleaseFailed { // The reason of a stalled rollout may change all the time.
 			return api.ReleaseFailed, rollout.ReasonText
 		}
 	case rollout.Open():
@@ -94,7 +96,7 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i1
 	return r.Result, r.Reason
 }
 
-// Outcome says why a release is left.
+// Outcome describes how a release failed or was aborted.
 func (r Release) Outcome() i18n.Text {
 	switch {
 	case r.Result != api.ReleaseAborted:
@@ -105,7 +107,7 @@ func (r Release) Outcome() i18n.Text {
 	return i18n.Textf("release %d was aborted: %s", r.Number, r.Reason)
 }
 
-// wantsBack reports whether the deployment has to leave the current release.
+// needsRollback reports whether the deployment must roll back from the current release.
 func (r Release) wantsBack(app api.App) bool {
 	asked := app.Rollout.Back && app.Rollout.Release == r.Number && r.Result != api.ReleaseGood
 	noReturn := app.Rollout.NoReturn != "" && app.Rollout.Release == r.Number

@@ -13,8 +13,8 @@ func (p Choice) RollbackTarget() (number int, exists bool) {
 	return target.Number, exists && target.Content != p.Content
 }
 
-// rolledBack describes the automatic rollback that has made the current release. It returns nil if there was none, also
-// after a user has aborted a rollout.
+// automaticRollback describes the automatic rollback that created the current release. It returns nil if there was
+// none, or if the rollback followed an abort by a user.
 func (list List) rolledBack() *api.Rollback {
 	current := list.Current()
 	left, kept := list.find(current.Undoes)

@@ -32,17 +32,17 @@ import (
 type Store struct {
 	config Config
 
-	mu   sync.Mutex // guards the next two
+	mu   sync.Mutex // guards list and isLoaded
 	list List
 	read bool
 }
 
 // Config says where the releases of an application are.
 type Config struct {
-	App string // its name, for errors
+	App string // the name of the application, for errors
 	Dir string
-	// Actions is the log of what users did, and Read reads the files in a folder. They describe the releases of
-	// versions that kept no index.
+	// Actions is the path of the audit log, and Read reads the files in a folder. Both are needed to describe the
+	// releases of versions that kept no index.
 	Actions string
 	Read    func(dir string) (*template.Template, error)
 }
@@ -58,7 +58,7 @@ func NewStore(c Config) *Store { return &Store{config: c} }
 
 func (s *Store) path(name string) string { return filepath.Join(s.config.Dir, name) }
 
-// Dir returns the folder with the files of a release; "" for the zero value.
+// Dir returns the folder with the files of a release, or "" for the zero value.
 func (s *Store) Dir(r Release) string {
 	if r.Folder == "" {
 		return ""
@@ -113,7 +113,7 @@ func (s *Store) writeIndex(list List) error {
 	return writePrivate(s.path(indexFile), indented.Bytes())
 }
 
-// save replaces the index.
+// save replaces the index, on disk and then in memory.
 func (s *Store) save(list List) error {
 	if err := s.writeIndex(list); err != nil {
 		return i18n.Errorf("record the releases of %s: %w", s.config.App, err)
@@ -140,7 +140,7 @@ func (s *Store) List(app api.App) (list List, err error) {
 	return s.list.begun(app), err
 }
 
-// Describe is List for clients.
+// Describe returns the result of List in the form that clients receive.
 func (s *Store) Describe(app api.App) ([]api.Release, error) {
 	kept, err := s.List(app)
 	list := []api.Release{}
@@ -155,9 +155,9 @@ func (s *Store) Describe(app api.App) ([]api.Release, error) {
 	return list, err
 }
 
-// AddTo adds to a status what the deployment should run, and what each instance runs.
+// AddTo adds to a status the release that the deployment should run, and the release that each instance runs.
 func (s *Store) AddTo(st *api.Status, app api.App) {
-	kept, _ := s.List(app) // plans and the list of releases report a damaged index
+	kept, _ := s.List(app) // Plans and the list of releases report a damaged index.
 	st.Release = kept.Current().Name()
 	st.Rollout = app.Rollout
 	st.Barrier = app.Barrier
@@ -181,8 +181,8 @@ type Change struct {
 	Warnings []i18n.Text // see api.Release
 }
 
-// Add stores the release of a plan before its rollout begins. Files that the current release has already make no
-// new one.
+// Add stores the release of a plan before its rollout begins. If the current release already has these files, Add
+// reopens it instead of creating a new release.
 func (s *Store) Add(c Change) (Release, error) {
 	list := c.Kept
 	if !c.Same {
@@ -208,7 +208,7 @@ func (s *Store) Add(c Change) (Release, error) {
 	return list.Current(), s.save(list)
 }
 
-// next returns the new release of a plan, and keeps its files.
+// createRelease returns the new release for a plan, and stores its files.
 func (s *Store) next(c Change) (Release, error) {
 	last := c.Kept.Current()
 	r := Release{Content: c.Content, Folder: strconv.Itoa(last.Number + 1), Undoes: c.undoes, Older: map[string]int{}}
@@ -255,7 +255,7 @@ func (s *Store) next(c Change) (Release, error) {
 		r.Folder = c.Target.Folder
 		r.Returns = c.Target.Number
 		r.Origin = c.Target.Origin
-	} else if err := os.RemoveAll(s.path(r.Folder)); err != nil { // a crash may have left it
+	} else if err := os.RemoveAll(s.path(r.Folder)); err != nil { // A crash may have left the folder.
 		return r, err
 	} else if err := LinkAll(c.Template.Dir, s.path(r.Folder)); err != nil {
 		return r, err
@@ -281,7 +281,7 @@ func (s *Store) Reopen(app api.App, orBack bool) (int, error) {
 	return list.Current().Number, s.save(list.withCurrent(func(r *Release) { r.reopen(orBack) }))
 }
 
-// DisableRollback keeps the current release from returning to an earlier one by itself.
+// DisableRollback keeps the current release from being rolled back automatically.
 func (s *Store) DisableRollback() error {
 	list, err := s.readIndex()
 	if err != nil || !list.Current().OrBack {
@@ -290,7 +290,7 @@ func (s *Store) DisableRollback() error {
 	return s.save(list.withCurrent(func(r *Release) { r.OrBack = false }))
 }
 
-// removeUnlisted deletes the files that no release has.
+// removeUnlisted deletes the folders that belong to no release in list.
 func (s *Store) removeUnlisted(list List) error {
 	entries, err := os.ReadDir(s.config.Dir)
 	for _, e := range entries {

@@ -14,44 +14,47 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// ErrRolloutReplaced reports that a later plan has taken over what a rollout had not done.
+// ErrRolloutReplaced reports that a later plan has replaced a rollout before it was done.
 var ErrRolloutReplaced = i18n.Errorf("a later rollout has replaced this one")
 
 // Application is what a Tracker sees of a deployed application. P is the type of its plans.
 type Application[P any] interface {
-	// Present returns its state.
+	// Present returns the current state of the application.
 	Present() api.App
-	// Known returns a state of Wait as far as it describes the present.
+	// Known removes from a state that Wait passed whatever may not describe the present.
 	Known(api.App) api.App
-	// Wait waits for a state.
+	// Wait waits until the state meets a condition.
 	Wait(ctx context.Context, holds func(api.App) bool) error
-	// Await is Wait that returns api.ErrStuck when instances stop making progress.
+	// Await is like Wait, but returns api.ErrStuck when instances stop making progress.
 	Await(ctx context.Context, holds func(api.App) bool) error
-	// Follow waits until a rollout is done. It returns ErrRolloutReplaced after another one has begun.
+	// Follow waits until a rollout is done. It returns ErrRolloutReplaced after another rollout has begun.
 	Follow(ctx context.Context, rollout int, progress func(api.ApplyPart)) error
-	// Return begins a release with earlier files, under the lock of the Tracker. It sets To, Stuck, Plan and Err.
+	// Return begins a rollback to earlier files. The caller holds the lock of the Tracker. It sets To, Stuck, Plan and
+	// Err in the result.
 	Return(ctx context.Context, w Wanted) Rollback[P]
-	// Status returns its state for clients.
+	// Status returns the status of the application for clients.
 	Status() api.Status
 }
 
 // Hooks connect a Tracker to its process.
 type Hooks struct {
-	// UntilEnd returns a context that also ends with the application or its manager.
+	// UntilEnd returns a context that is also canceled when the application is removed or its manager stops.
 	UntilEnd func(context.Context) (context.Context, context.CancelFunc)
-	Failed   func(Release)   // hears of a release that has failed, or that a gate has aborted
-	Announce func(i18n.Text) // tells all clients
+	Failed   func(Release)   // is called for a release that has failed, or that a gate has aborted
+	Announce func(i18n.Text) // sends a message to all clients
 	Log      *slog.Logger
 }
 
-// Rollback is the return from a release that failed or was aborted.
+// Rollback describes the rollback from a release that failed or was aborted.
 type Rollback[P any] struct {
-	From, To int // the release that it leaves, and the new one; To is 0 if it could not begin
-	Rollout  int // the id of the rollout that it leaves
+	// From is the abandoned release, and To is the new release. To is 0 if the rollback could not begin.
+	From, To int
+	Rollout  int // the id of the abandoned rollout
 	Cause    i18n.Text
-	Stuck    api.Status // before it began
-	Plan     *P         // nil if an earlier process began it
-	Err      error      // why it could not begin; api.ErrNoVersion if there is no good release
+	Stuck    api.Status // the status before the rollback began
+	Plan     *P         // nil if an earlier process began the rollback
+	// Err says why the rollback could not begin. It is api.ErrNoVersion if there is no good release.
+	Err error
 }
 
 // Tracker records the result of the current release of an application, and begins its rollback when that is due.
@@ -66,15 +69,15 @@ type Tracker[P any] struct {
 	app   Application[P]
 	hooks Hooks
 
-	locked   chan struct{} // has a value while the lock is held
+	locked   chan struct{} // holds a value while the lock is held
 	watched  atomic.Bool
-	rollback atomic.Pointer[Rollback[P]] // the last one that this process began, or could not begin
+	rollback atomic.Pointer[Rollback[P]] // the last rollback that this process tried
 
-	measuring chan struct{} // has a value while gate is in use
+	measuring chan struct{} // holds a value while gate is in use
 	gate      GateCounter
 }
 
-// NewTracker returns the tracker of a store. It acts by itself only in Watch.
+// NewTracker returns the tracker for a store. The tracker only acts on its own while Watch runs.
 func NewTracker[P any](s *Store, app Application[P], hooks Hooks) *Tracker[P] {
 	return &Tracker[P]{
 		Store:     s,
@@ -85,7 +88,7 @@ func NewTracker[P any](s *Store, app Application[P], hooks Hooks) *Tracker[P] {
 	}
 }
 
-// Lock waits until no other plan is being made or begun. It fails only if ctx ends.
+// Lock waits until no other plan is being made or begun, and takes the lock. It fails only if ctx is canceled.
 func (t *Tracker[P]) Lock(ctx context.Context) error {
 	select {
 	case t.locked <- struct{}{}:
@@ -98,7 +101,8 @@ func (t *Tracker[P]) Lock(ctx context.Context) error {
 // Unlock releases the lock.
 func (t *Tracker[P]) Unlock() { <-t.locked }
 
-// Start calls begin under the lock, once the current release has its final result. begin returns the next release.
+// Start takes the lock, stores the final result of the current release, and calls begin. begin returns the number of
+// the next release.
 func (t *Tracker[P]) Start(ctx context.Context, begin func(context.Context) (int, error)) (number int, err error) {
 	ctx, cancel := t.hooks.UntilEnd(ctx)
 	defer cancel()
@@ -117,18 +121,20 @@ func (t *Tracker[P]) Start(ctx context.Context, begin func(context.Context) (int
 	return begin(ctx)
 }
 
-// awaitConfirmation gives agents a moment to answer, so that a release that has just settled is good when it is
-// replaced.
+// awaitConfirmation gives agents a moment to answer, so that a release that has just settled is recorded as good before
+// it is replaced.
 func (t *Tracker[P]) awaitConfirmation(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_ = t.app.Wait(ctx, func(app api.App) bool { // otherwise the release keeps its result
+	// After an error, the release keeps its result.
+	_ = t.app.Wait(ctx, func(app api.App) bool {
 		return !app.Barrier.Progresses() || app.Rollout.Open() || !app.All(lifecycle.DeployedStarted)
 	})
 }
 
-// Await waits until the rollout of a release is done; 0 is the current one. It returns api.ErrStuck if that
-// cannot go on, and api.ErrReplaced after another release has begun. Rollback tells what follows from an error.
+// Await waits until the rollout of a release is done. The number 0 stands for the current release. It returns
+// api.ErrStuck if the rollout cannot continue, and api.ErrReplaced after another release has begun. After an error, the
+// method Rollback tells whether a rollback follows.
 func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.ApplyPart)) error {
 	ctx, cancel := t.hooks.UntilEnd(ctx)
 	defer cancel()
@@ -147,7 +153,8 @@ func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.Ap
 			return kept.noRelease(number)
 		case number < now:
 			return api.ErrReplaced.Errorf("release %d was replaced by release %d", number, now)
-		case app.Rollout.ID == 0 || app.Rollout.Release != number: // a first deployment of an earlier release
+		// An earlier version of roboconf made the first deployment, without a rollout.
+		case app.Rollout.ID == 0 || app.Rollout.Release != number:
 			return nil
 		}
 
@@ -157,7 +164,7 @@ func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.Ap
 			err = t.checkContainers(number)
 		}
 
-		if !errors.Is(err, ErrRolloutReplaced) { // otherwise the next rollout may bring the same release
+		if !errors.Is(err, ErrRolloutReplaced) { // Otherwise, the next rollout may bring the same release.
 			return err
 		}
 	}
@@ -180,7 +187,8 @@ func (t *Tracker[P]) checkContainers(number int) error {
 		number, api.Few(app.OutdatedContainers))
 }
 
-// review stores the result of the current release if that has changed. The caller holds the lock.
+// updateResult stores the result of the current release if it has changed, and removes the files of releases that are
+// no longer kept. The caller holds the lock.
 func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 	app := t.app.Present()
 	list, err := t.List(app)
@@ -212,18 +220,18 @@ func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 	return list.Current(), nil
 }
 
-// Review stores the result of the current release at once, for a client that asks for it next.
+// Review stores the result of the current release immediately, for a client that is about to ask for it.
 func (t *Tracker[P]) Review() {
 	ctx, cancel := t.hooks.UntilEnd(context.Background())
 	defer cancel()
 	if t.Lock(ctx) == nil {
 		defer t.Unlock()
-		_, _ = t.review(false) // Watch reports the error
+		_, _ = t.review(false) // Watch reports the error.
 	}
 }
 
-// Rollback returns the rollback from a release, which it begins if that is due; nil if none is wanted. stuck means that
-// the caller has waited for its instances in vain.
+// Rollback returns the rollback from a release, and first begins it if it is due. It returns nil if no rollback is
+// wanted. stuck means that the caller has given up waiting for the instances of that release.
 func (t *Tracker[P]) Rollback(ctx context.Context, from int, stuck bool) (*Rollback[P], error) {
 	ctx, cancel := t.hooks.UntilEnd(ctx)
 	defer cancel()
@@ -251,13 +259,14 @@ func (t *Tracker[P]) Rollback(ctx context.Context, from int, stuck bool) (*Rollb
 	return nil, err
 }
 
-// isDue reports whether the rollback is wanted, and this process has not tried it for the present rollout.
+// isRollbackDue reports whether a rollback is wanted, and this process has not tried it yet for the current rollout.
 func (t *Tracker[P]) isDue(now Release, app api.App) bool {
 	way := t.rollback.Load()
 	return now.wantsBack(app) && (way == nil || way.From != now.Number || way.Rollout != app.Rollout.ID)
 }
 
-// conclude stores the result of the current release, and begins the rollback if that is due. The caller holds the lock.
+// updateAndRollBack stores the result of the current release, and begins the rollback if that is due. The caller holds
+// the lock.
 func (t *Tracker[P]) conclude(ctx context.Context, stuck bool) error {
 	now, err := t.review(stuck)
 	app := t.app.Present()
@@ -275,7 +284,7 @@ func (t *Tracker[P]) conclude(ctx context.Context, stuck bool) error {
 		way.To = 0
 	}
 
-	if ctx.Err() != nil { // the next process begins it
+	if ctx.Err() != nil { // The next process begins the rollback.
 		return ctx.Err()
 	}
 
@@ -288,10 +297,11 @@ func (t *Tracker[P]) conclude(ctx context.Context, stuck bool) error {
 	return nil
 }
 
-// reviewPause is the time after which a result that could not be stored is tried again.
+// reviewPause is the pause before another attempt to store a result.
 const reviewPause = 10 * time.Second
 
-// Watch follows the current release until ctx or the manager ends. Further calls return at once.
+// Watch records the results of the current release and begins rollbacks, until ctx is canceled or the manager stops.
+// Further calls return immediately.
 func (t *Tracker[P]) Watch(ctx context.Context) {
 	if t.watched.Swap(true) {
 		return
@@ -313,14 +323,14 @@ func (t *Tracker[P]) Watch(ctx context.Context) {
 	}
 }
 
-// awaitNews waits until the current release has another result, or its rollback is due. stuck reports whether the
-// instances of a snapshot have stopped to make progress.
+// awaitChange waits until the current release has another result, or its rollback is due. The function stuck reports
+// whether the instances of a snapshot have stopped making progress.
 func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, err error) {
 	var news, starting bool
 	var last api.App
 	scan := func(app api.App) {
 		last, app = app, t.app.Known(app)
-		list, _ := t.List(app) // plans report a damaged index
+		list, _ := t.List(app) // Plans report a damaged index.
 		now := list.Current()
 		result, _ := now.resultIn(app, false)
 		news = result != now.Result || t.isDue(now, app)

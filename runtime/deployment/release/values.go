@@ -32,12 +32,13 @@ func ChangedValues(old, next *template.Template) []api.ValueChange {
 	return found.list
 }
 
+// variableValue is the value of an export or of an environment variable.
 type value struct {
 	text   string
-	secret bool // it is declared as one
+	secret bool // The variable is declared as a secret.
 }
 
-// exportsOf returns the exports of an instance. One that it has under several prefixes counts once.
+// exportsOf returns the exports of an instance, by name. An export that it has under several prefixes counts once.
 func exportsOf(t *template.Template, path string, i *model.Instance) map[string]value {
 	all := map[string]value{}
 	for _, v := range model.EffectiveExports(t.App.Graph, path, i, "") {
@@ -55,6 +56,7 @@ func exportsOf(t *template.Template, path string, i *model.Instance) map[string]
 	return all
 }
 
+// variablesOf returns the environment variables and the image name of a component, by name.
 func variablesOf(t *template.Template, component string) map[string]value {
 	all := map[string]value{}
 	if spec := t.Images[component]; spec != nil {
@@ -72,12 +74,13 @@ func variablesOf(t *template.Template, component string) map[string]value {
 	return all
 }
 
-// valueChanges lists equal changes of several owners once.
+// valueChanges collects changed values. A change that is the same for several owners is listed once.
 type valueChanges struct {
 	list  []api.ValueChange
 	index map[[4]string]int
 }
 
+// addDifferences adds the values that differ between old and next. owner is an instance or a component.
 func (f *valueChanges) compare(owner string, old, next map[string]value) {
 	both := maps.Clone(old)
 	maps.Copy(both, next)
@@ -129,7 +132,8 @@ func Rebuilt(old, next *template.Template) []string {
 	})
 }
 
-// Pair returns the releases that a query compares. from is the zero value if no earlier one is kept, and to for a plan.
+// Pair returns the two releases that a query compares. from is the zero value if no earlier release is kept. to is the
+// zero value if the query is about a plan.
 func (list List) Pair(q api.DiffQuery) (from, to Release, err error) {
 	for _, number := range []int{q.From, q.Release} {
 		if _, kept := list.find(number); number != 0 && !kept {

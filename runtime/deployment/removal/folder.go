@@ -9,11 +9,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Suffix is added to the name of a folder that is being removed. Then it is no deployment any more.
+// Suffix is appended to the name of a folder that is being removed, so that it no longer counts as a deployment.
 const Suffix = ".removed"
 
-// Folder removes the folder of a deployment, at once for other programs.
-// If it crashes, the next down removes the rest.
+// Folder removes the folder of a deployment. It renames the folder first, so that other programs see it disappear
+// atomically. After a crash, the next down removes the rest.
 func Folder(dir string) error {
 	gone := dir + Suffix
 	if err := os.RemoveAll(gone); err != nil {
@@ -31,7 +31,7 @@ func Folder(dir string) error {
 	return nil
 }
 
-// Leftovers removes what an interrupted down left.
+// Leftovers removes the folders below root that an interrupted down has left.
 func Leftovers(root string) error {
 	left, err := filepath.Glob(filepath.Join(root, "*"+Suffix))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// HostsAwayError reports that a deployment cannot end, because hosts with its machines do not answer.
+// HostsAwayError reports that a deployment cannot be removed, because hosts with its machines do not answer.
 type HostsAwayError struct {
 	Hosts   []string
 	reasons []i18n.Text
@@ -24,8 +24,9 @@ func (e *HostsAwayError) Words() i18n.Text {
 	return i18n.Join("\n", i18n.Join("\n", e.reasons...), "try again when the host answers")
 }
 
-// removable returns the machines of a deployment that ends. A host that cannot be asked is named. It is an error only
-// if the stored state has a machine there, and the user did not give that host up in lost.
+// findRemovable returns the machines of a deployment that is being removed. It reports each host that does not answer,
+// and gives up those in lost. A silent host is an error only if the stored state may have a machine there, and the host
+// is not in lost.
 func (r Remains) removable(
 	ctx context.Context, here platform.Provider, lost []string, progress func(i18n.Text),
 ) ([]platform.Machine, error) {
@@ -37,10 +38,10 @@ func (r Remains) removable(
 
 	keeper := platform.CapabilitiesOf(here).HostKeeper
 	stored, unread := r.OnHosts(here)
-	served := map[string]string{} // by host that cannot be asked: the path of its machine
+	served := map[string]string{} // the path of the machine on each host
 	for _, m := range stored {
 		if silent[m.ID] == nil && !slices.ContainsFunc(all, func(e platform.Machine) bool { return e.Key == m.Key }) {
-			// Its host may have left the environment, and then no list has it.
+			// Its host may have left the environment, in which case no listing includes it.
 			seen, err := here.Handler().Observe(ctx, m.Spec())
 			if err != nil {
 				silent[m.ID] = err
@@ -51,7 +52,7 @@ func (r Remains) removable(
 
 		isGivenUp := silent[m.ID] != nil && slices.Contains(lost, m.ID)
 		if keeper != nil && isGivenUp {
-			if err := keeper.Hosts().GiveUp(ctx, m.Spec()); err != nil { // the next deployment ends it
+			if err := keeper.Hosts().GiveUp(ctx, m.Spec()); err != nil { // The next deployment removes the machine.
 				return all, err
 			}
 		}
@@ -67,8 +68,8 @@ func (r Remains) removable(
 	return all, err
 }
 
-// judgeSilentHosts returns what a user must know of hosts that could not be asked, and an error if the deployment
-// cannot end because of them. known is false if it cannot be read which hosts serve a machine.
+// checkSilentHosts returns notes about the hosts that did not answer, and an error if they prevent the removal of the
+// deployment. known is false if the stored state does not tell which hosts have a machine.
 func judgeSilentHosts(
 	silent target.Unanswered, served map[string]string, known bool, lost []string,
 ) (notes []i18n.Text, err error) {

@@ -15,20 +15,21 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// workers is how many machines are ended at the same time.
+// maxParallelRemovals is how many machines are removed at the same time.
 const workers = 8
 
-// Remains are what exists of a deployment, whatever its manager knows. The caller holds the lock of the deployment.
+// Remains finds and removes whatever exists of a deployment, regardless of what its manager knows. The caller holds the
+// lock of the deployment.
 //
 // Invariants:
-//   - The order is: machines, brokers, what machines shared, socket, folder. An error ends it. The folder is last,
-//     because its record leads to all the rest, so a removal can be repeated after an error or a crash.
+//   - The order is: machines, brokers, what machines shared, socket, folder. An error stops the removal. The folder is
+//     last, because its record leads to all the rest, so a removal can be repeated after an error or a crash.
 //   - A host that does not answer and may have a machine is an error, unless the user has given it up.
 //   - Remove touches nothing of a deployment that another manager has taken over.
 type Remains struct {
 	Dir        string
-	Superseded error // not nil if another manager has the machines
-	// Open returns what makes the machines. progress may be nil.
+	Superseded error // not nil if another manager has taken over the machines
+	// Open returns the provider of the machines. progress may be nil.
 	Open func(progress func(i18n.Text)) platform.Provider
 	// Labelled returns the machines with the label of the deployment. With a target.Unanswered, some may be missing.
 	Labelled func(context.Context, platform.Provider) ([]platform.Machine, error)
@@ -38,7 +39,7 @@ type Remains struct {
 	RemoveSocket  func() error
 }
 
-// Remove removes everything. lost are hosts that are gone for good.
+// Remove removes everything. lost lists hosts that are permanently gone.
 func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...string) error {
 	if r.Superseded != nil {
 		return r.Superseded
@@ -66,7 +67,8 @@ func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...s
 	return Folder(r.Dir)
 }
 
-// EndMachines ends every machine with the label of a deployment; only those of one application unless that is "".
+// EndMachines removes every machine with the label of the deployment. If application is not empty, it only removes the
+// machines of that application.
 func (r Remains) EndMachines(ctx context.Context, application string, progress func(i18n.Text), lost ...string) error {
 	here := r.Open(progress)
 	defer here.Close()
@@ -77,7 +79,8 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 		}
 	}
 
-	left, failed := r.removable(ctx, here, lost, progress) // those that can be reached end in any case
+	// The machines that can be reached are removed even after an error.
+	left, failed := r.removable(ctx, here, lost, progress)
 	left = slices.DeleteFunc(left, func(m platform.Machine) bool {
 		return application != "" &&
 			m.Key.App != application
@@ -106,8 +109,8 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 	return failed
 }
 
-// AwaitPending waits for the machines that a platform still creates for a killed manager, because they would
-// never be removed. st is the status that the manager has stored.
+// AwaitPending waits for the machines that a platform is still creating for a killed manager, because they would
+// otherwise never be removed. st is the status that the manager has stored.
 func (r Remains) AwaitPending(ctx context.Context, st api.Status, timeout time.Duration, progress func(i18n.Text)) {
 	var making []string
 	for _, i := range st.Instances {

@@ -1,7 +1,7 @@
-// Package removal takes a deployment apart.
+// Package removal removes a deployment.
 //
-// An Undeployment does that through the manager, with recipes. Remains then finds the rest by its label, also without a
-// manager. Volumes come last, and only on request.
+// An Undeployment does that through the manager, and runs the recipes. Remains then finds the rest by its label, even
+// without a manager. Volumes are removed last, and only on request.
 package removal
 
 import (
@@ -18,10 +18,10 @@ func unclean(what i18n.Text) api.Report {
 // Progress receives the reports of a removal.
 type Progress func(api.Report)
 
-// Report reports a text.
+// Report sends a progress message.
 func (p Progress) Report(text i18n.Text) { p(api.Report{Text: text}) }
 
-// State says how far the removal of a running application is. Its methods may be called from any goroutine.
+// State tracks the removal of a running application. Its methods may be called from any goroutine.
 //
 // Invariants: it only goes from running to requested to finished, and each operation is cancelled once.
 type State struct {
@@ -29,32 +29,32 @@ type State struct {
 	request, finish     sync.Once
 
 	mu         sync.Mutex
-	operations []string // ids
+	operations []string // the ids of the operations to cancel
 }
 
-// NewState returns the state of an application that runs.
+// NewState returns the state of an application whose removal has not been requested.
 func NewState() *State { return &State{requested: make(chan struct{}), finished: make(chan struct{})} }
 
-// Request marks the begin of the removal, which ends updates and rollbacks.
+// Request marks the start of the removal, which cancels updates and rollbacks.
 func (s *State) Request() { s.request.Do(func() { close(s.requested) }) }
 
-// Requested is closed by Request.
+// Requested returns a channel that Request closes.
 func (s *State) Requested() <-chan struct{} { return s.requested }
 
-// Finish marks the end of the removal of an application while others stay.
+// Finish marks the end of the removal of an application whose deployment stays.
 func (s *State) Finish() {
 	s.Request()
 	s.finish.Do(func() { close(s.finished) })
 }
 
-// Finished is closed by Finish.
+// Finished returns a channel that Finish closes.
 func (s *State) Finished() <-chan struct{} { return s.finished }
 
-// AddOperation notes an operation that the removal has to cancel.
+// AddOperation records an operation that the removal has to cancel.
 func (s *State) AddOperation(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	const limit = 1000 // earlier ones have ended long ago
+	const limit = 1000 // Earlier operations have finished long ago.
 	s.operations = append(s.operations[max(0, len(s.operations)-limit):], id)
 }
 

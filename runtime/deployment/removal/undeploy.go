@@ -18,23 +18,23 @@ import (
 // Docker gives containers as long to stop.
 const Grace = 10 * time.Second
 
-// In an environment, recipes that stop or undeploy get more time, because a database may write its data in silence.
+// In an environment, stop and undeploy recipes get more time, because a database may write its data without any output.
 const (
 	environmentGrace   = 5 * time.Minute // replaces Grace while such a recipe runs
 	environmentTimeout = time.Hour       // replaces LabTimeout
 )
 
-// proxyGrace replaces Grace while a stop may wait for the requests of a proxy, which changes no state. It is above the
-// limits of ingress.Router.
+// proxyGrace replaces Grace while a stop may be waiting for the requests of a proxy, which changes no state. It is
+// longer than the timeouts of ingress.Router.
 const proxyGrace = time.Minute
 
-// hintAfter is how long a user waits before the program reports the reason.
+// hintAfter is how long a removal waits before it tells the user what it is waiting for.
 const hintAfter = 1500 * time.Millisecond
 
 // LabTimeout limits how long undeploying a lab may take, even with progress.
 const LabTimeout = 2 * time.Minute
 
-// Timeout returns how long undeploying an environment may take, even with progress; "" is a lab.
+// Timeout returns how long undeploying an environment may take, even with progress. An empty name stands for a lab.
 func Timeout(environment string) time.Duration {
 	if environment != "" {
 		return environmentTimeout
@@ -64,16 +64,16 @@ type Undeployment struct {
 	Environment string // "" for a lab
 	Manager     Manager
 	State       *State
-	Grace       time.Duration // the constant Grace when zero
-	HasProxy    bool          // it runs on one server
-	// Connect waits until agents can be reached; nil if recipes are simulated, and so need not be undone.
+	Grace       time.Duration // If it is zero, the constant Grace applies.
+	HasProxy    bool          // The application runs on one server, behind its proxy.
+	// Connect waits until agents can be reached. It is nil if recipes are simulated, and so need not be undone.
 	Connect func(context.Context) error
 	// Output follows what recipes print, which counts as progress.
 	Output   func() (lines <-chan api.LogLine, stop func())
 	Progress Progress
 }
 
-// Run undeploys everything, and reports whether that succeeded. If not, the caller must end the rest by force.
+// Run undeploys everything, and returns whether that succeeded. If not, the caller must remove the rest by force.
 func (u Undeployment) Run(ctx context.Context) (done bool) {
 	err := u.undeploySoftware(ctx)
 	if err == nil {
@@ -91,7 +91,7 @@ func (u Undeployment) statuses() []manager.Status {
 	return app.Statuses
 }
 
-// EndMachines ends the machines of the application, then deletes it.
+// EndMachines removes the machines of the application, then deletes the application from the manager.
 func (u Undeployment) EndMachines(ctx context.Context) error {
 	u.Progress.Report("ending machines")
 
@@ -99,7 +99,7 @@ func (u Undeployment) EndMachines(ctx context.Context) error {
 		return err
 	}
 
-	u.Manager.Abandon(u.App) // the rest of such a machine is found by its label
+	u.Manager.Abandon(u.App) // Whatever remains of an abandoned machine is found by its label.
 
 	if err := u.awaitProgress(ctx,
 		func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
@@ -145,8 +145,9 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 		return nil
 	}
 
-	for _, id := range u.State.takeOperations() { // this kills recipes, so that a hanging start does not delay the end
-		_, _ = u.Manager.Do(ctx, u.App, manager.Cancel{ID: id}) // most have ended, which is an error
+	// Canceling kills running recipes, so that a hanging start does not delay the removal.
+	for _, id := range u.State.takeOperations() {
+		_, _ = u.Manager.Do(ctx, u.App, manager.Cancel{ID: id}) // Most have finished, which is an error here.
 	}
 
 	u.Progress.Report(i18n.Plural(len(tops), "undeploying %d instance", "undeploying %d instances"))
@@ -169,8 +170,8 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 	return err
 }
 
-// undeployPending reports whether the undeployment of tops still waits for an instance. Those below them count too,
-// because their last change may be reported after that of their parent.
+// isUndeployPending reports whether the undeployment of the instances in tops is still waiting for an instance. Their
+// descendants count too, because the last change of a child may be reported after the change of its parent.
 func undeployPending(earlier api.App, tops []string, st manager.Status) bool {
 	if slices.Contains(tops, st.Path) {
 		return st.State != lifecycle.NotDeployed && !undeployFailed(earlier, st)
@@ -178,7 +179,7 @@ func undeployPending(earlier api.App, tops []string, st manager.Status) bool {
 	return leaves(st) && slices.ContainsFunc(tops, func(top string) bool { return strings.HasPrefix(st.Path, top+"/") })
 }
 
-// newFailure returns the failure of an instance unless it had that one earlier.
+// newFailure returns the failure of an instance, or nil if it already had that failure in the earlier state.
 func newFailure(earlier api.App, st manager.Status) *lifecycle.Failure {
 	if was, _ := earlier.Status(st.Path); st.Failure != nil &&
 		was.Failure != nil && was.Failure.Time.Equal(st.Failure.Time) {
@@ -187,19 +188,20 @@ func newFailure(earlier api.App, st manager.Status) *lifecycle.Failure {
 	return st.Failure
 }
 
-// undeployFailed reports whether an undeploy recipe, or the end of a machine, has failed since. It is not repeated.
+// hasUndeployFailed reports whether an undeploy recipe, or the removal of a machine, has failed since the earlier
+// state. Such a failure is not retried.
 func undeployFailed(earlier api.App, st manager.Status) bool {
 	f := newFailure(earlier, st)
 	return f != nil && !st.State.Transitive() &&
 		(f.Operation == lifecycle.Undeploy.String() || f.Operation == manager.EndMachine)
 }
 
-// leaves reports whether a recipe stops or undeploys an instance.
+// isStoppingOrUndeploying reports whether a recipe is stopping or undeploying an instance.
 func leaves(st manager.Status) bool {
 	return !st.Machine && (st.State == lifecycle.Stopping || st.State == lifecycle.Undeploying)
 }
 
-// graceOf returns how long nothing may happen to the instances before they are ended by force.
+// graceOf returns how long the instances may make no progress before they are removed by force.
 func (u Undeployment) graceOf(all []manager.Status, usual time.Duration) time.Duration {
 	runs := func(st manager.Status) bool { return leaves(st) && st.Unreachable == nil }
 	if u.Environment != "" && slices.ContainsFunc(all, runs) {
@@ -216,8 +218,8 @@ func (u Undeployment) graceOf(all []manager.Status, usual time.Duration) time.Du
 	return usual
 }
 
-// awaitProgress waits until no instance is pending, as long as a state changes or a recipe prints. It reports what it
-// waits for.
+// awaitProgress waits until no instance is pending. It gives up if no state changes and no recipe prints anything for
+// the grace period. After a moment, it tells the user what it is waiting for.
 func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.Status) bool) error {
 	usual := cmp.Or(u.Grace, Grace)
 	var grace atomic.Int64
@@ -238,7 +240,7 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	lines, stop := u.Output()
 	defer stop()
 
-	go func() { // until stop
+	go func() { // It exits when stop is called.
 		for range lines {
 			force.Reset(time.Duration(grace.Load()))
 		}
@@ -263,7 +265,8 @@ func (u Undeployment) describePending(pending func(manager.Status) bool) i18n.Te
 	all := u.statuses()
 	busy := slices.ContainsFunc(all, func(st manager.Status) bool { return st.State.Transitive() })
 	for _, st := range all {
-		if st.State.Transitive() || (!busy && pending(st)) { // an agent does one thing at a time, so others wait for it
+		// An agent does one thing at a time, so the other instances only wait for the busy ones.
+		if st.State.Transitive() || (!busy && pending(st)) {
 			words = append(words, i18n.Textf("%s (%s)", st.Path, st.State))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// detachTimeout is how long a cloud may hold on to a volume after the end of its machine.
+// detachTimeout is how long a cloud may keep a volume attached after the removal of its machine.
 const detachTimeout = 2 * time.Minute
 
 // CloudVolume is a kept volume in a cloud or on a host that no machine uses.
@@ -22,12 +22,12 @@ type CloudVolume struct {
 	remove func(context.Context) error
 }
 
-// NewCloudVolume returns a volume that remove tries to remove once.
+// NewCloudVolume returns a CloudVolume. remove makes a single attempt to remove the volume.
 func NewCloudVolume(v api.Volume, remove func(context.Context) error) CloudVolume {
 	return CloudVolume{v, remove}
 }
 
-// Remove removes the volume with its content.
+// Remove removes the volume with its content. It retries temporary errors for up to detachTimeout.
 func (v CloudVolume) Remove(ctx context.Context) error {
 	for deadline := time.Now().Add(detachTimeout); ; {
 		err := v.remove(ctx)
@@ -48,24 +48,24 @@ func (v CloudVolume) Remove(ctx context.Context) error {
 //   - Generated secrets go only with the last data that may need them.
 type Volumes struct {
 	App, Domain string
-	HostsStay   bool // they keep the folders with their data
-	// Engine opens the volumes of containers; the store is nil if there are none.
+	HostsStay   bool // The hosts keep the folders with the data.
+	// Engine opens the volume store of the container engine. The store is nil if there are no containers.
 	Engine        func() (store platform.VolumeStore, release func())
 	Clouds        func(context.Context) ([]CloudVolume, error)
 	RemoveSecrets func(app string) error
-	// RemoveCertificates removes those of a proxy that serves no application any more. It may be nil.
+	// RemoveCertificates removes the certificates of a proxy that no longer serves any application. It may be nil.
 	RemoveCertificates func(context.Context) error
 
 	progress func(i18n.Text) // may be nil
 }
 
-// Saying returns volumes that name each one that is removed.
+// Saying returns a copy of s that calls report for each volume that it removes.
 func (s Volumes) Saying(report func(i18n.Text)) Volumes {
 	s.progress = report
 	return s
 }
 
-// report names a volume unless its removal has failed, and returns that error.
+// reportRemoval reports the removal of a volume unless err is set, and returns err.
 func (s Volumes) report(name string, err error) error {
 	if err == nil && s.progress != nil {
 		s.progress(i18n.Textf("removed the volume %s", name))
@@ -73,7 +73,8 @@ func (s Volumes) report(name string, err error) error {
 	return err
 }
 
-// Leave removes the volumes of an application that was removed, or says which stay.
+// Leave handles the volumes of a removed application, and returns those that stay. If remove is true, it removes them,
+// along with the generated secrets and certificates that are no longer needed.
 func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error) {
 	var kept api.KeptVolumes
 	var err error
@@ -84,7 +85,7 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 	case unknown == nil:
 	case remove:
 		err = errors.Join(err, i18n.Errorf("find the volumes to remove: %w", unknown))
-	default: // the account may lack that right
+	default: // The account may lack that permission.
 		kept.VolumesUnknown = i18n.FromError(unknown)
 	}
 
@@ -124,7 +125,8 @@ func (s Volumes) leaveEngineVolumes(ctx context.Context, remove bool) (kept int,
 	defer release()
 
 	all, err := store.Volumes(ctx, s.Domain)
-	all = slices.DeleteFunc(all, func(v api.Volume) bool { return v.App != s.App }) // others share its deployment
+	// Other applications may share the deployment.
+	all = slices.DeleteFunc(all, func(v api.Volume) bool { return v.App != s.App })
 
 	if !remove {
 		return len(all), err

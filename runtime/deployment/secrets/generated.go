@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// generatedForm is what is stored of the generated secrets of one application, as one encrypted file.
+// generatedFile is the content of the encrypted file with the generated secrets of one application.
 type generatedForm struct {
 	Format  int                   `json:"format"`
 	Secrets []api.GeneratedSecret `json:"secrets"`
@@ -24,7 +24,7 @@ type generatedForm struct {
 
 const generatedFormat = 1
 
-// Generated has the secrets that are drawn for the applications of a deployment.
+// Generated stores the random secrets that are generated for the applications of a deployment.
 //
 // Invariants:
 //   - A secret is stored before it is returned, and keeps its value until Remove or Overwrite, because data need it.
@@ -37,7 +37,8 @@ type Generated struct {
 	mu    sync.Mutex // held while a file is changed
 }
 
-// NewGenerated returns the secrets in a folder, whose key is beside it. file names the file of an application.
+// NewGenerated returns the store of secrets in a folder, whose key file is beside that folder. file returns the file
+// name for an application.
 func NewGenerated(dir string, file func(app string) string) *Generated {
 	return &Generated{store: secret.Store{Dir: dir, Key: dir + ".key"}, file: file}
 }
@@ -59,7 +60,8 @@ func (g *Generated) List(app string) ([]api.GeneratedSecret, error) {
 	return form.Secrets, nil
 }
 
-// Value returns a secret. The first call draws it: 26 capital letters and digits, with 130 random bits.
+// Value returns a secret. The first call generates and stores it. It consists of 26 capital letters and digits, with
+// 130 random bits.
 func (g *Generated) Value(app string, ref model.SecretRef) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -82,8 +84,8 @@ func (g *Generated) Value(app string, ref model.SecretRef) (string, error) {
 	return all[at].Value, nil
 }
 
-// Import adds the secrets of a backup, except for those that have another value here, which it returns.
-// undo restores the former state, also after an error.
+// Import adds the secrets of a backup. It skips and returns the secrets that already have another value. undo restores
+// the previous state, even after an error.
 func (g *Generated) Import(
 	app string, secrets []api.GeneratedSecret,
 ) (skipped []api.GeneratedSecret, undo func() error, err error) {
@@ -107,7 +109,7 @@ func (g *Generated) Import(
 	return skipped, func() error { return g.replace(app, own) }, g.write(app, all)
 }
 
-// Overwrite stores the secrets that belong to restored data. The others stay.
+// Overwrite stores the secrets that belong to restored data, and replaces their current values. Other secrets stay.
 func (g *Generated) Overwrite(app string, secrets []api.GeneratedSecret) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -131,6 +133,7 @@ func (g *Generated) Overwrite(app string, secrets []api.GeneratedSecret) error {
 // Remove deletes the secrets of an application.
 func (g *Generated) Remove(app string) error { return g.replace(app, nil) }
 
+// replaceAll replaces all secrets of an application, and deletes its file if the list is empty.
 func (g *Generated) replace(app string, all []api.GeneratedSecret) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -147,11 +150,11 @@ func (g *Generated) replace(app string, all []api.GeneratedSecret) error {
 }
 
 func (g *Generated) write(app string, all []api.GeneratedSecret) error {
-	text, _ := json.Marshal(generatedForm{generatedFormat, all}) // it has only texts and numbers
+	text, _ := json.Marshal(generatedForm{generatedFormat, all}) // It contains only strings and numbers.
 	return g.store.Set(g.file(app), string(text))
 }
 
-// find returns where a secret is in a sorted list, or where it belongs.
+// findSecret returns the index of a secret in a sorted list, or the index at which to insert it.
 func find(all []api.GeneratedSecret, path, name string) (at int, found bool) {
 	return slices.BinarySearchFunc(all, path, func(s api.GeneratedSecret, path string) int {
 		return cmp.Or(strings.Compare(s.Path, path), strings.Compare(s.Name, name))

@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// Stored returns the places of ${secret:NAME} in the values of an application.
+// Stored returns the uses of ${secret:NAME} in the values of an application, without generated and sealed secrets.
 func Stored(app *model.Application) []model.SecretUse {
 	all := model.SecretUses(app.Graph, app.Instances)
 	return slices.DeleteFunc(all, func(u model.SecretUse) bool { return u.Ref.Generated() || u.Ref.Sealed })
@@ -31,8 +31,8 @@ func useOf(u model.SecretUse) trust.Use {
 	return trust.Use{What: what, Line: local + " = " + u.Ref.String(), Where: u.Path}
 }
 
-// Uses returns one use for each secret of each instance. It names the variable that is the secret, if there is one,
-// and not a URL that contains it. Granted secrets have none.
+// Uses returns one permission to ask for each secret of each instance, except for granted secrets. It names the
+// variable whose whole value is the secret, if there is one, instead of a URL that contains the secret.
 func Uses(places []model.SecretUse, granted ...string) (uses []trust.Use) {
 	type key struct{ path, name string }
 	chosen := map[key]int{}
@@ -98,7 +98,7 @@ type Resolver struct {
 	lookup func(name string) (string, error)
 
 	Granted     []string // the names that need no permission, because they were set for the application
-	Environment string   // for advised commands
+	Environment string   // for the commands that errors suggest
 }
 
 // NewResolver returns the resolver for the folder of an application. lookup is nil if there is no store of secrets.
@@ -106,9 +106,10 @@ func NewResolver(source string, trusted trust.Store, lookup func(name string) (s
 	return Resolver{source: source, trust: trusted, lookup: lookup}
 }
 
-// Value returns the value of a reference with these places. One of them must be allowed.
+// Value returns the value of a secret reference that is used in the given places. The secret must be granted, or at
+// least one of these uses must be allowed.
 func (r Resolver) Value(places []model.SecretUse) (string, error) {
-	if ref := places[0].Ref; ref.Sealed { // it has its value, so it needs no permission
+	if ref := places[0].Ref; ref.Sealed { // A sealed reference contains its value, so it needs no permission.
 		value, _, err := secret.Resolve(ref.String(), r.lookup)
 		return value, err
 	}
@@ -130,13 +131,13 @@ func (r Resolver) Value(places []model.SecretUse) (string, error) {
 	return r.lookup(places[0].Ref.Name)
 }
 
-// Allowed returns those of some uses that the user has allowed.
+// Allowed returns the elements of uses that the user has allowed.
 func (r Resolver) Allowed(uses []trust.Use) ([]trust.Use, error) {
 	missing, err := r.trust.Missing(r.source, uses)
 	return slices.DeleteFunc(slices.Clone(uses), func(u trust.Use) bool { return slices.Contains(missing, u) }), err
 }
 
-// Check returns an error with the secrets that must be stored before machines can be created.
+// Check returns an error that lists the secrets among names that the user must set before machines can be created.
 func (r Resolver) Check(names []string) error {
 	var missing []string
 	for _, name := range names {
@@ -164,7 +165,8 @@ func (r Resolver) Check(names []string) error {
 	return nil
 }
 
-// Export returns by name, for a backup, the allowed secrets of some places and those that trusted settings refer to.
+// Export returns the values of secrets for a backup, by name. It includes the allowed secrets in places, and the
+// secrets that the trusted settings refer to.
 func (r Resolver) Export(places []model.SecretUse, settings []string) (map[string][]byte, error) {
 	if r.lookup == nil {
 		return nil, nil

@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// RevisionsByPath returns the revisions of the secrets that each instance gets. ofMachine returns the names of those
-// that a root has from its creation.
+// RevisionsByPath returns the revisions of the secrets that each instance gets. ofMachine returns the names of the
+// secrets that a root machine gets when it is created.
 func RevisionsByPath(
 	app *model.Application, all manager.Revisions, ofMachine func(manager.Machine) []string,
 ) map[string]manager.Revisions {
@@ -27,7 +27,7 @@ func RevisionsByPath(
 	for path, i := range model.Walk(app.Instances) {
 		var names []string
 		switch c := g.Component(i.Component); {
-		case c == nil, model.IsStandIn(i): // it runs nothing, and its restart would stop its importers
+		case c == nil, model.IsStandIn(i): // A stand-in runs nothing, and its restart would stop its importers.
 		case !g.IsMachine(c):
 			for _, u := range changed {
 				if !slices.Contains(names, u.Ref.Name) && u.Reaches(g, path, i.Component) {
@@ -47,8 +47,8 @@ func RevisionsByPath(
 	return byPath
 }
 
-// ofImages returns the secrets in the variables of the services on a machine that are images. A new value replaces the
-// machine, whose successor can start first.
+// imageSecrets returns the secrets in the variables of the services on a machine that are images. A new value replaces
+// the machine, whose successor can start first.
 func ofImages(g *model.Graph, machine *model.Instance) (names []string) {
 	for _, i := range model.Walk(machine.Children) {
 		if p := g.Policy(i.Component); p.Image && p.Service() {
@@ -68,7 +68,7 @@ func InVariables(properties map[string]string) (names []string) {
 	return names
 }
 
-// WithoutGranted returns the properties of a machine without the variables that only refer to some secrets.
+// WithoutGranted returns the properties of a machine without the variables that only refer to granted secrets.
 func WithoutGranted(properties map[string]string, granted []string) map[string]string {
 	other := func(r secret.Reference) bool { return r.Kind != secret.Kept || !slices.Contains(granted, r.Name) }
 	properties = maps.Clone(properties)

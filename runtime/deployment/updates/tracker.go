@@ -16,13 +16,13 @@ type Tracker struct {
 	last    map[string]stamped // by application
 }
 
-// stamped is a view with a stamp for each status. Statuses with the same index and the same stamp are equal.
+// stampedView is a view with a stamp for each status. Statuses with the same index and the same stamp are equal.
 type stamped struct {
 	api.View
 	stamps []uint64
 }
 
-// use counts a stream until release is called. Without streams, no snapshot is kept.
+// addStream counts a stream until release is called. Without streams, no snapshot is kept.
 func (t *Tracker) use() (release func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -43,7 +43,7 @@ func (t *Tracker) use() (release func()) {
 	}
 }
 
-// stamp returns a view with its stamps. Views may come in any order.
+// stamp returns a view with its stamps, and remembers it for the next call. Views may come in any order.
 func (t *Tracker) stamp(v api.View) stamped {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -68,9 +68,10 @@ func (t *Tracker) stamp(v api.View) stamped {
 	return next
 }
 
+// isSameSlice reports whether two non-empty slices share all their elements in memory.
 func shared(a, b []manager.Status) bool { return len(a) == len(b) && len(a) > 0 && &a[0] == &b[0] }
 
-// since returns the same as View.Since.
+// since returns the same result as api.View.Since, but uses the stamps to skip unchanged statuses.
 func (s stamped) since(last stamped) api.StateChange {
 	return s.SinceExcept(last.View, func(i int) bool { return s.stamps[i] == last.stamps[i] })
 }

@@ -17,14 +17,16 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// Source is what a stream is made of. Its functions that have a take follow until their context ends.
+// Source provides the data of a stream. Each of its functions with a take parameter keeps calling take until its
+// context is canceled.
 type Source struct {
 	First      api.View
-	History    []api.Record // up to the revision of First, the oldest first
+	History    []api.Record // up to the revision of First, oldest first
 	HistoryErr error
-	Tracker    *Tracker // shared with other streams; nil for none
+	Tracker    *Tracker // shared with other streams; may be nil
 
-	// Views passes on the views after First. The stream ends with it. A view without a revision gets the last one.
+	// Views passes the views after First to take. The stream ends when Views returns. A view without a revision gets
+	// the revision of the last event.
 	Views    func(ctx context.Context, take func(api.View) error) error
 	Events   func(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error
 	Output   func(ctx context.Context, q api.LogQuery, take func(api.LogLine) error) error
@@ -48,7 +50,7 @@ func (s Source) SendFirst(q api.EventQuery, send func(api.Update) error) error {
 	return send(api.Update{Event: header(api.StateUpdate, s.First.Revision), State: new(s.First.Since(api.View{}))})
 }
 
-// Send sends the stream of a query with the state. It makes one call of send at a time.
+// Send sends the first state, then all updates that a query asks for. It never calls send concurrently.
 func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
 	if err := s.SendFirst(q, send); err != nil {
 		return err
@@ -59,7 +61,7 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 	defer s.Tracker.use()()
 
 	out := &stream{Source: s, view: s.Tracker.stamp(s.First), revision: s.First.Revision}
-	var failed error // of send, which ends the stream
+	var failed error // the first error of send, which ends the stream
 	out.send = func(u api.Update) error {
 		if failed == nil {
 			failed = send(u)
@@ -72,7 +74,8 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 	}
 
 	events := api.EventQuery{Since: s.First.Revision, Each: q.Each}
-	out.work.Go(func() { _ = s.Events(ctx, events, out.sendEvent) }) // they end with the manager, like the views
+	// The error is ignored because the events stop with the manager, like the views.
+	out.work.Go(func() { _ = s.Events(ctx, events, out.sendEvent) })
 
 	if q.Output {
 		out.work.Go(func() { out.followOutput(ctx) })
@@ -92,23 +95,23 @@ func header(what feed.What, revision uint64) feed.Event {
 	return feed.Event{What: what, Rev: revision, Time: time.Now()}
 }
 
-// stream is one response.
+// stream holds the state of one streaming response.
 type stream struct {
 	Source
 	work sync.WaitGroup
 
 	mu       sync.Mutex
 	send     func(api.Update) error
-	revision uint64    // of the last event that was sent
-	view     stamped   // that the client has
-	waiting  []stamped // for their events
+	revision uint64    // the revision of the last event that was sent
+	view     stamped   // the view that the client has
+	waiting  []stamped // views whose events have not been sent yet
 }
 
-// maxWaiting limits the snapshots that a reader keeps in memory while it is behind with the events. The oldest stays,
-// so that such a reader still gets states.
+// maxWaiting limits the views that a stream keeps in memory while it is behind with the events. The oldest view stays,
+// so that a slow client still gets states.
 const maxWaiting = 2
 
-// sendView sends the changes up to a view as soon as its events are sent.
+// sendView queues a view, and sends its changes as soon as its events have been sent.
 func (s *stream) sendView(view api.View) error {
 	v := s.Tracker.stamp(view)
 
@@ -123,7 +126,7 @@ func (s *stream) sendView(view api.View) error {
 	return s.flush()
 }
 
-// flush sends the newest view whose events are sent. The caller holds the lock.
+// flush sends the changes up to the newest view whose events have been sent. The caller holds the lock.
 func (s *stream) flush() error {
 	due := 0
 	for due < len(s.waiting) && s.waiting[due].Revision <= s.revision {
@@ -159,7 +162,7 @@ func (s *stream) sendEvent(e feed.Event) error {
 	return s.flush()
 }
 
-// sendOther sends an update that changes no revision.
+// sendUnversioned sends an update that does not change the revision.
 func (s *stream) sendOther(what feed.What, u api.Update) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,14 +184,16 @@ func (s *stream) followOutput(ctx context.Context) {
 }
 
 const (
-	// listEvery is how often new machines are looked for.
+	// machinePollInterval is how often the stream looks for new machines.
 	listEvery = 300 * time.Millisecond
-	// Facts are read while something changes, and at rest. That is expensive on a host with many processes.
+	// Facts are read often while something changes, and rarely otherwise, because reading them is expensive on a host
+	// with many processes.
 	factsEvery  = 2 * time.Second
 	factsAtRest = 30 * time.Second
 )
 
-// followMachines follows the agent of each machine as long as that exists, and sends facts when they have changed.
+// followMachines streams the agent log of each machine as long as that machine exists, and sends the facts of the
+// machines when they change.
 func (s *stream) followMachines(ctx context.Context) {
 	tick := time.NewTicker(listEvery)
 	defer tick.Stop()
@@ -221,8 +226,8 @@ func (s *stream) followMachines(ctx context.Context) {
 	}
 }
 
-// inProgress reports whether a machine is not ready, so that its facts change without the application, and
-// clients show a time that grows.
+// hasProgress reports whether a machine is not ready. Its facts then change even if the application does not, and
+// clients show an increasing time.
 func inProgress(facts map[string]api.MachineFacts) bool {
 	for _, f := range facts {
 		if f.Progress != nil {
@@ -232,7 +237,7 @@ func inProgress(facts map[string]api.MachineFacts) bool {
 	return false
 }
 
-// alike reports whether a user would not notice the difference.
+// areFactsSimilar reports whether two sets of facts are so close that a user would not notice the difference.
 func alike(a, b api.MachineFacts) bool {
 	return a.Kind == b.Kind && a.Image == b.Image && slices.Equal(a.Ports, b.Ports) &&
 		reflect.DeepEqual(a.Outlook, b.Outlook) &&
@@ -244,7 +249,8 @@ type machine struct {
 	generation int
 }
 
-// followAgents begins to follow the machines that are new, and stops for those that are gone.
+// followAgents starts following the agent logs of new machines, and stops following machines that are gone. It consumes
+// before, and returns the new set.
 func (s *stream) followAgents(
 	ctx context.Context, before map[machine]context.CancelFunc, statuses []manager.Status,
 ) map[machine]context.CancelFunc {

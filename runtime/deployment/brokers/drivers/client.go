@@ -15,15 +15,17 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 )
 
-// client speaks AMQP.
+// amqpClient implements brokers.Client for AMQP.
 type client struct{}
 
 func config(c brokers.Connection) amqp.Config {
 	return amqp.Config{Settings: c.Settings, VerifySender: c.VerifySender, Connect: c.Dial, Log: c.Log}
 }
 
+// Opener returns the function that opens an AMQP connection to a broker.
 func (client) Opener(c brokers.Connection) bus.Opener { return amqp.Opener(config(c)) }
 
+// DeadLetters lists, shows, replays or purges the dead letters of a domain, as q asks.
 func (client) DeadLetters(
 	ctx context.Context, c brokers.Connection, domain string, q api.LetterRequest,
 ) (api.Letters, error) {
@@ -59,7 +61,8 @@ func (client) DeadLetters(
 	return out, err
 }
 
-// ConvertCertificate converts PKCS#12, so that the program of agents needs no reader for it.
+// ConvertCertificate converts a PKCS#12 client certificate in s to PEM, in place, so that the agent needs no PKCS#12
+// reader.
 func (client) ConvertCertificate(s *bus.Settings, passphrase string) error {
 	if s.Cert == "" || strings.Contains(s.Cert, "-----BEGIN ") {
 		return nil

@@ -17,8 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 )
 
-// All returns the drivers of all brokers. The arguments are the command of a sidecar, a statically linked program that
-// calls sidecar.Run with the arguments that follow. Without them, a sidecar can only be removed.
+// All returns the drivers of all brokers. sidecarCommand is the command of a sidecar: a statically linked program that
+// calls sidecar.Run with the arguments that follow. Without that command, a sidecar can only be removed.
 func All(sidecarCommand ...string) brokers.Drivers {
 	return brokers.Drivers{Client: client{}, Own: map[brokers.Choice]brokers.Driver{
 		brokers.Embedded: embedded{}, brokers.Sidecar: sidecarBroker{sidecarCommand},
@@ -26,9 +26,10 @@ func All(sidecarCommand ...string) brokers.Drivers {
 	}}
 }
 
-// embedded is the embedded broker in this process.
+// embedded is the driver that runs the embedded broker inside this process.
 type embedded struct{}
 
+// Start opens the broker's data, and serves it on its previous address or else on a free port.
 func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, error) {
 	users := []broker.User{broker.User(s.Manager)}
 	b, err := broker.Open(broker.Config{Dir: filepath.Join(s.Dir, "broker"), Log: s.Log, Users: users})
@@ -62,10 +63,12 @@ func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 	}, nil
 }
 
+// Remove deletes the data of the broker.
 func (embedded) Remove(_ context.Context, d brokers.Deployment) error {
 	return os.RemoveAll(filepath.Join(d.Dir, "broker"))
 }
 
+// embeddedUsers adapts the users of the embedded broker to bus.Accounts.
 type embeddedUsers struct{ *broker.Broker }
 
 func (u embeddedUsers) Ensure(ctx context.Context, a bus.Account) error {
@@ -76,7 +79,7 @@ func settings(address string, a bus.Account) bus.Settings {
 	return bus.Settings{Addresses: []string{address}, User: a.Name, Password: a.Password}
 }
 
-// connect connects to the container engine of a deployment.
+// connectEngine connects to the container engine of a deployment.
 func connect(ctx context.Context, d brokers.Deployment) (*docker.Engine, error) {
 	engines := docker.HostDiscovery()
 	engines.Known = d.Engine

@@ -13,9 +13,10 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 )
 
-// rabbitProcess is RabbitMQ as a private process.
+// rabbitProcess is the driver that runs RabbitMQ as a private process.
 type rabbitProcess struct{}
 
+// Start starts RabbitMQ with its data in the folder of the deployment.
 func (rabbitProcess) Start(ctx context.Context, s brokers.Spec) (*brokers.Process, error) {
 	s.Progress("starting RabbitMQ as a private process, which takes some seconds")
 
@@ -33,6 +34,7 @@ func (rabbitProcess) Start(ctx context.Context, s brokers.Spec) (*brokers.Proces
 	return &brokers.Process{Settings: own, Users: users, Stop: server.Stop, Ended: server.Done()}, nil
 }
 
+// Remove stops RabbitMQ if it is running, and deletes its data.
 func (rabbitProcess) Remove(ctx context.Context, d brokers.Deployment) error {
 	dir := filepath.Join(d.Dir, "rabbitmq")
 	if err := rabbit.End(ctx, dir, nil); err != nil {
@@ -41,15 +43,17 @@ func (rabbitProcess) Remove(ctx context.Context, d brokers.Deployment) error {
 	return os.RemoveAll(dir)
 }
 
+// rabbitUsers adapts the users of RabbitMQ to bus.Accounts.
 type rabbitUsers struct{ rabbit.Accounts }
 
 func (r rabbitUsers) Ensure(ctx context.Context, a bus.Account) error {
 	return r.Accounts.Ensure(ctx, rabbit.Account(a))
 }
 
-// rabbitContainer is RabbitMQ in its own container.
+// rabbitContainer is the driver that runs RabbitMQ in its own container.
 type rabbitContainer struct{}
 
+// Start runs the container, and publishes it on its previous address or else on a free port.
 func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Process, error) {
 	engine, err := connect(ctx, s.Deployment)
 	if err != nil {
@@ -69,7 +73,7 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 		Progress:   s.Progress,
 	})
 	if err != nil {
-		_ = engine.Close() // the first error matters
+		_ = engine.Close() // The first error matters more.
 		return nil, i18n.Errorf("start RabbitMQ in a container: %w", err)
 	}
 
@@ -81,6 +85,7 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 	return &brokers.Process{Settings: settings(server.Address, s.Manager), Users: server, Stop: stop}, nil
 }
 
+// Remove removes the container of RabbitMQ.
 func (rabbitContainer) Remove(ctx context.Context, d brokers.Deployment) error {
 	engine, err := connect(ctx, d)
 	if err != nil {

@@ -21,10 +21,12 @@ import (
 // sidecarTimeout is how long a new sidecar may take to answer.
 const sidecarTimeout = 30 * time.Second
 
-// sidecarBroker is the embedded broker in a container beside the machines. It outlives this process, because machines
-// need it to reach each other.
+// sidecarBroker is the driver that runs the embedded broker in a container beside the machines. That container outlives
+// this process, because machines need it to reach each other.
 type sidecarBroker struct{ command []string }
 
+// Start runs the container, and creates the manager's user. The manager connects through a relay that runs in the
+// container.
 func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Process, err error) {
 	defer func() {
 		if err != nil {
@@ -79,7 +81,7 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 	}, nil
 }
 
-// program returns the file of the broker for an engine.
+// findProgram returns the executable of the broker for the CPU architecture of an engine.
 func (d sidecarBroker) program(ctx context.Context, e *docker.Engine, s brokers.Spec) (string, error) {
 	processor, err := e.Processor(ctx)
 	if err != nil {
@@ -88,6 +90,7 @@ func (d sidecarBroker) program(ctx context.Context, e *docker.Engine, s brokers.
 	return linuxbin.New(d.command, filepath.Dir(s.Dir), s.Progress).Find(ctx, processor, linuxbin.Workbench)
 }
 
+// Remove removes the container of the broker.
 func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {
 	engine, err := connect(ctx, d)
 	if err != nil {
@@ -98,6 +101,7 @@ func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {
 	return engine.RemoveBeside(ctx, d.Domain)
 }
 
+// sidecarUsers adapts the users of a sidecar to bus.Accounts.
 type sidecarUsers struct{ sidecar.Users }
 
 func (u sidecarUsers) Ensure(ctx context.Context, a bus.Account) error {
