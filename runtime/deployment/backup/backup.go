@@ -24,14 +24,14 @@ import (
 )
 
 const (
-	format       = 1
-	manifestName = "roboconf-backup.json"
-	sumsName     = "SHA256SUMS"
+	currentFormat = 1
+	manifestName  = "roboconf-backup.json"
+	sumsName      = "SHA256SUMS"
 
 	// These limits apply both when a backup is written and when it is read.
-	maxBytes    = 16 << 30
-	maxEntries  = 1_000_000
-	maxManifest = 16 << 20
+	maxBytes         = 16 << 30
+	maxEntries       = 1_000_000
+	maxManifestBytes = 16 << 20
 )
 
 // The folders of an archive.
@@ -77,7 +77,7 @@ type Secret struct {
 }
 
 // entryTally accumulates the checksums, the size and the number of the entries of an archive.
-type tally struct {
+type entryTally struct {
 	sums    bytes.Buffer
 	bytes   int64
 	entries int
@@ -85,7 +85,7 @@ type tally struct {
 
 // copyEntry copies the content of an entry, and records its size and checksum. It fails if the archive exceeds its
 // limits.
-func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
+func (t *entryTally) copyEntry(h *tar.Header, from io.Reader, to io.Writer) error {
 	t.entries++
 	if t.entries > maxEntries || h.Size > maxBytes-t.bytes {
 		return i18n.Errorf("a backup has at most %d files and %d GiB", maxEntries, maxBytes>>30)
@@ -108,23 +108,23 @@ func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
 func Write(w io.Writer, m Manifest, dir fs.FS) error {
 	zipped, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // The level is valid.
 	out := tar.NewWriter(zipped)
-	all := &tally{}
+	tally := &entryTally{}
 	add := func(h *tar.Header, content io.Reader) error {
 		h.ModTime = m.Time
 		if err := out.WriteHeader(h); err != nil {
 			return err
 		}
-		return all.add(h, content, out)
+		return tally.copyEntry(h, content, out)
 	}
 
 	addText := func(name string, text []byte) error {
 		return add(&tar.Header{Name: name, Size: int64(len(text)), Mode: 0o600}, bytes.NewReader(text))
 	}
-	m.Format = format
+	m.Format = currentFormat
 
 	text, err := json.MarshalIndent(m, "", "  ")
-	if len(text) > maxManifest {
-		return i18n.Errorf("a backup has at most %d MiB of secrets", maxManifest>>20)
+	if len(text) > maxManifestBytes {
+		return i18n.Errorf("a backup has at most %d MiB of secrets", maxManifestBytes>>20)
 	}
 
 	if err = cmp.Or(err, addText(manifestName, text)); err != nil {
@@ -156,7 +156,7 @@ func Write(w io.Writer, m Manifest, dir fs.FS) error {
 		return err
 	}
 
-	return cmp.Or(addText(sumsName, all.sums.Bytes()), out.Close(), zipped.Close())
+	return cmp.Or(addText(sumsName, tally.sums.Bytes()), out.Close(), zipped.Close())
 }
 
 // ErrForeign reports a file that is not the backup of a manager.
@@ -164,7 +164,7 @@ var ErrForeign = i18n.Errorf("it is no backup of a manager")
 
 // Verify reads a whole archive, and returns its manifest if nothing is wrong with it.
 func Verify(r io.Reader) (Manifest, error) {
-	return read(r, func(_ *tar.Header, content func(io.Writer) error) error { return content(io.Discard) })
+	return readArchive(r, func(_ *tar.Header, content func(io.Writer) error) error { return content(io.Discard) })
 }
 
 // Unpack is like Verify, but also extracts the entries into an empty folder. After an error, the caller removes that
@@ -176,7 +176,7 @@ func Unpack(r io.Reader, dir string) (Manifest, error) {
 	}
 	defer root.Close()
 
-	return read(r, func(h *tar.Header, content func(io.Writer) error) error {
+	return readArchive(r, func(h *tar.Header, content func(io.Writer) error) error {
 		if h.Typeflag == tar.TypeDir {
 			return cmp.Or(content(io.Discard), root.MkdirAll(h.Name, 0o700))
 		}
@@ -191,17 +191,17 @@ func Unpack(r io.Reader, dir string) (Manifest, error) {
 }
 
 // readArchive reads and verifies an archive, and calls take for each entry between the manifest and the checksums.
-func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) error) (m Manifest, err error) {
+func readArchive(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) error) (m Manifest, err error) {
 	zipped, err := gzip.NewReader(r)
 	if errors.Is(err, gzip.ErrHeader) || err == io.EOF || err == io.ErrUnexpectedEOF {
 		return m, ErrForeign
 	} else if err != nil {
-		return m, damaged(err)
+		return m, describeReadError(err)
 	}
 
 	in := tar.NewReader(zipped)
-	all := &tally{}
-	if m, err = readManifest(in, all); err != nil {
+	tally := &entryTally{}
+	if m, err = readManifest(in, tally); err != nil {
 		return m, err
 	}
 
@@ -209,30 +209,30 @@ func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) e
 		h, err := in.Next()
 		switch {
 		case err != nil:
-			return m, damaged(err)
+			return m, describeReadError(err)
 		case h.Name == sumsName:
-			return m, damaged(readEnd(in, zipped, all.sums.Bytes()))
+			return m, describeReadError(verifyTrailer(in, zipped, tally.sums.Bytes()))
 		case !filepath.IsLocal(h.Name) || path.Clean(h.Name) != h.Name:
 			return m, i18n.Errorf("its entry %q is no path inside the backup", h.Name)
 		case h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeDir:
 			return m, i18n.Errorf("its entry %q is neither a file nor a folder", h.Name)
 		}
 
-		if err := take(h, func(to io.Writer) error { return all.add(h, in, to) }); err != nil {
-			return m, damaged(err)
+		if err := take(h, func(to io.Writer) error { return tally.copyEntry(h, in, to) }); err != nil {
+			return m, describeReadError(err)
 		}
 	}
 }
 
-func readManifest(in *tar.Reader, all *tally) (m Manifest, err error) {
+func readManifest(in *tar.Reader, tally *entryTally) (m Manifest, err error) {
 	h, err := in.Next()
-	if errors.Is(err, tar.ErrHeader) || (err == nil && (h.Name != manifestName || h.Size > maxManifest)) {
+	if errors.Is(err, tar.ErrHeader) || (err == nil && (h.Name != manifestName || h.Size > maxManifestBytes)) {
 		return m, ErrForeign
 	}
 
 	var text bytes.Buffer
 	if err == nil {
-		err = all.add(h, in, &text)
+		err = tally.copyEntry(h, in, &text)
 	}
 
 	if err == nil {
@@ -240,13 +240,14 @@ func readManifest(in *tar.Reader, all *tally) (m Manifest, err error) {
 	}
 
 	switch {
-	case m.Format > format:
-		return m, i18n.Errorf("it has the format %d, and this roboconf reads %d; use a newer one", m.Format, format)
+	case m.Format > currentFormat:
+		return m, i18n.Errorf("it has the format %d, and this roboconf reads %d; use a newer one",
+			m.Format, currentFormat)
 	case err == nil && (m.Format < 1 || !IsName(m.Application)):
 		return m, ErrForeign
 	}
 
-	return m, damaged(err)
+	return m, describeReadError(err)
 }
 
 // IsName reports whether an application name is valid as the name of a folder in Files.
@@ -256,7 +257,7 @@ func IsName(name string) bool {
 
 // verifyTrailer compares the stored checksums with sums, and checks that nothing follows them. It reads to the end,
 // because the checksum of gzip, which also covers the file modes, is only verified there.
-func readEnd(in *tar.Reader, zipped io.Reader, sums []byte) error {
+func verifyTrailer(in *tar.Reader, zipped io.Reader, sums []byte) error {
 	stored, err := io.ReadAll(io.LimitReader(in, int64(len(sums))+1))
 	if err != nil || !bytes.Equal(stored, sums) {
 		return cmp.Or(err, i18n.Errorf("its checksums are wrong"))
@@ -277,7 +278,7 @@ func readEnd(in *tar.Reader, zipped io.Reader, sums []byte) error {
 
 // describeReadError turns an error from reading the archive into a message about a damaged backup. It returns nil and
 // file system errors unchanged.
-func damaged(err error) error {
+func describeReadError(err error) error {
 	switch {
 	case err == nil || errors.As(err, new(*fs.PathError)):
 		return err

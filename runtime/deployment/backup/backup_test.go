@@ -76,8 +76,8 @@ func wrongArchives(t testing.TB) map[string][]byte {
 func unpack(t *testing.T, plain []byte) error {
 	dir := t.TempDir()
 	_, err := Unpack(zip(t, plain), dir)
-	if all, _ := os.ReadDir(filepath.Dir(dir)); len(all) != 1 {
-		t.Errorf("beside the folder: %v", all)
+	if tally, _ := os.ReadDir(filepath.Dir(dir)); len(tally) != 1 {
+		t.Errorf("beside the folder: %v", tally)
 	}
 
 	return err

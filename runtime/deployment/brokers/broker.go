@@ -15,25 +15,25 @@ import (
 
 // broker is one broker of a deployment while its manager runs.
 type broker struct {
-	kind     Choice
-	settings bus.Settings // for the manager
-	agents   bus.Settings // for agents, without credentials if each agent has its own
-	accounts bus.Accounts // nil if agents share their credentials
+	kind          Choice
+	settings      bus.Settings // for the manager
+	agentSettings bus.Settings // for agents, without credentials if each agent has its own
+	accounts      bus.Accounts // nil if agents share their credentials
 	// dial connects the manager. If it is nil, the manager uses a connection that injected faults can affect.
 	dial     DialFunc
 	driver   Driver // nil for an external broker
 	spec     Spec
-	unneeded atomic.Bool
+	isClosed atomic.Bool
 
 	shortRuns int // shortRuns counts the consecutive runs that exited soon after their start. Only the watcher uses it.
 
-	mu  sync.Mutex
-	run *Process // nil while it is stopped, and for an external broker
+	mu      sync.Mutex
+	process *Process // nil while it is stopped, and for an external broker
 }
 
 // openBroker starts a managed broker, or resolves the settings of an external one. For an external broker, it prefers
 // the address that the user gave over the stored one, and stores new credentials.
-func (c Config) open(ctx context.Context, kind Choice, address string) (*broker, error) {
+func (c Config) openBroker(ctx context.Context, kind Choice, address string) (*broker, error) {
 	s, err := c.readSecrets()
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func (c Config) open(ctx context.Context, kind Choice, address string) (*broker,
 	if kind.Own() {
 		spec := Spec{c.Deployment, address, c.Network.Here, bus.ManagerAccount(c.Domain), c.Progress, c.Log}
 		spec.Manager.Password = s.Manager
-		return c.start(ctx, kind, spec)
+		return c.startBroker(ctx, kind, spec)
 	}
 
 	full := s.Brokers[kind]
@@ -56,17 +56,17 @@ func (c Config) open(ctx context.Context, kind Choice, address string) (*broker,
 	}
 
 	if u, err := url.Parse(string(full)); err == nil && u.User != nil && s.Brokers[kind] != full {
-		if err := c.changeSecrets(func(s *secrets) { s.Brokers[kind] = full }); err != nil {
+		if err := c.changeSecrets(func(s *credentials) { s.Brokers[kind] = full }); err != nil {
 			return nil, err
 		}
 	}
 
-	return &broker{kind: kind, settings: settings, agents: settings}, nil
+	return &broker{kind: kind, settings: settings, agentSettings: settings}, nil
 }
 
 // startBroker starts a managed broker with its driver.
-func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, error) {
-	driver, err := c.Drivers.driver(kind)
+func (c Config) startBroker(ctx context.Context, kind Choice, spec Spec) (*broker, error) {
+	driver, err := c.Drivers.driverFor(kind)
 	if err != nil {
 		return nil, err
 	}
@@ -76,9 +76,16 @@ func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, err
 		return nil, err
 	}
 
-	b := &broker{kind: kind, settings: first.Settings, agents: first.Settings, driver: driver, spec: spec, run: first}
-	b.agents.User = ""
-	b.agents.Password = ""
+	b := &broker{
+		kind:          kind,
+		settings:      first.Settings,
+		agentSettings: first.Settings,
+		driver:        driver,
+		spec:          spec,
+		process:       first,
+	}
+	b.agentSettings.User = ""
+	b.agentSettings.Password = ""
 	b.accounts = b
 	b.spec.Address = b.address()
 
@@ -92,16 +99,16 @@ func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, err
 func (b *broker) address() string { return b.settings.Addresses[0] }
 
 // currentProcess returns the running process of the broker, or nil if it is stopped.
-func (b *broker) current() *Process {
+func (b *broker) currentProcess() *Process {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.run
+	return b.process
 }
 
 var errStopped = i18n.Errorf("the broker does not run at the moment")
 
 func (b *broker) dialCurrent(ctx context.Context, network, address string) (net.Conn, error) {
-	if p := b.current(); p != nil {
+	if p := b.currentProcess(); p != nil {
 		return p.Dial(ctx, network, address)
 	}
 	return nil, errStopped
@@ -109,7 +116,7 @@ func (b *broker) dialCurrent(ctx context.Context, network, address string) (net.
 
 // Ensure creates or updates a user.
 func (b *broker) Ensure(ctx context.Context, a bus.Account) error {
-	if p := b.current(); p != nil {
+	if p := b.currentProcess(); p != nil {
 		return p.Users.Ensure(ctx, a)
 	}
 	return errStopped
@@ -117,7 +124,7 @@ func (b *broker) Ensure(ctx context.Context, a bus.Account) error {
 
 // Remove removes a user.
 func (b *broker) Remove(ctx context.Context, name string) error {
-	if p := b.current(); p != nil {
+	if p := b.currentProcess(); p != nil {
 		return p.Users.Remove(ctx, name)
 	}
 	return errStopped
@@ -130,13 +137,13 @@ func (b *broker) close(ctx context.Context) error {
 		return nil
 	}
 
-	b.unneeded.Store(true)
+	b.isClosed.Store(true)
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	p := b.run
-	b.run = nil
+	p := b.process
+	b.process = nil
 	switch {
 	case p == nil:
 		return nil
@@ -152,11 +159,11 @@ func (b *broker) stop(ctx context.Context, p *Process) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if p == nil || b.run != p {
+	if p == nil || b.process != p {
 		return nil
 	}
 
-	b.run = nil
+	b.process = nil
 	return p.Stop(ctx)
 }
 
@@ -166,12 +173,12 @@ func (b *broker) restart(ctx context.Context) error {
 	defer b.mu.Unlock()
 
 	const tries = 5
-	for n := 1; b.run == nil; n++ {
+	for n := 1; b.process == nil; n++ {
 		p, err := b.driver.Start(ctx, b.spec)
 		if err != nil && (n == tries || retry.Sleep(ctx, time.Second) != nil) {
 			return err
 		}
-		b.run = p
+		b.process = p
 	}
 
 	return nil

@@ -47,7 +47,7 @@ func (c Choice) Complete() (Choice, error) {
 		return c, nil
 	}
 
-	s, err := c.settings()
+	s, err := c.parseSettings()
 	if err != nil {
 		return "", err
 	}
@@ -70,14 +70,14 @@ func (c Choice) Redacted() Choice {
 
 // parseSettings parses the address of an external broker, see bus.ParseURL. Missing credentials are read from
 // environment variables.
-func (c Choice) settings() (bus.Settings, error) {
+func (c Choice) parseSettings() (bus.Settings, error) {
 	address := string(c)
 	if !strings.HasPrefix(address, "amqp://") && !strings.HasPrefix(address, "amqps://") {
 		const known = "embedded, beside, rabbitmq, container, amqp://HOST, amqps://HOST"
 		return bus.Settings{}, i18n.Errorf("use the broker %q: it is none of %s", c.Redacted(), known)
 	}
 
-	s, err := bus.ParseURL(withFilesOfCaller(address))
+	s, err := bus.ParseURL(withAbsoluteFiles(address))
 	if err != nil {
 		return bus.Settings{}, i18n.Errorf("use the broker %s: %w", c.Redacted(), err)
 	}
@@ -92,13 +92,13 @@ func (c Choice) settings() (bus.Settings, error) {
 	return s, nil
 }
 
-// fileParameter matches a parameter of an address that names a file, such as ?cacertfile=ca.pem.
-var fileParameter = regexp.MustCompile(`[?&](cacert|cert|key)file=[^&#]+`)
+// fileParameterPattern matches a parameter of an address that names a file, such as ?cacertfile=ca.pem.
+var fileParameterPattern = regexp.MustCompile(`[?&](cacert|cert|key)file=[^&#]+`)
 
 // withAbsoluteFiles rewrites the relative file names in an address, so that they are still found after the manager has
 // changed its working directory.
-func withFilesOfCaller(address string) string {
-	return fileParameter.ReplaceAllStringFunc(address, func(parameter string) string {
+func withAbsoluteFiles(address string) string {
+	return fileParameterPattern.ReplaceAllStringFunc(address, func(parameter string) string {
 		name, escaped, _ := strings.Cut(parameter, "=")
 		if file, err := url.QueryUnescape(escaped); err == nil && daemon.Path(file) != file {
 			return name + "=" + url.QueryEscape(daemon.Path(file))

@@ -48,7 +48,7 @@ func TestAddresses(t *testing.T) { // MS-76
 		{"rabbit", "", "", "none of embedded"},
 		{"http://u:secret@h", "", "", "none of embedded"},
 	} {
-		s, err := Choice(c.address).settings()
+		s, err := Choice(c.address).parseSettings()
 		switch {
 		case c.wrong != "" &&
 			(err == nil || !strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "secret")):

@@ -87,7 +87,7 @@ type State struct {
 // ErrNotRunning reports that a managed broker can only be reached while its manager runs.
 var ErrNotRunning = i18n.Errorf("its broker is reached only while its manager runs; start it with roboconf up")
 
-func (all Drivers) driver(c Choice) (Driver, error) {
+func (all Drivers) driverFor(c Choice) (Driver, error) {
 	if d := all.Own[c]; d != nil {
 		return d, nil
 	}
@@ -97,7 +97,7 @@ func (all Drivers) driver(c Choice) (Driver, error) {
 // Remove removes the brokers of a deployment that no process manages.
 func (all Drivers) Remove(ctx context.Context, d Deployment, s State) error {
 	if s.Next != nil && s.Next.Broker.Own() {
-		if err := all.remove(ctx, d, s.Next.Broker); err != nil {
+		if err := all.removeBroker(ctx, d, s.Next.Broker); err != nil {
 			return err
 		}
 	}
@@ -106,16 +106,16 @@ func (all Drivers) Remove(ctx context.Context, d Deployment, s State) error {
 		return nil // Its credentials are removed with the folder.
 	}
 
-	return all.remove(ctx, d, s.Broker)
+	return all.removeBroker(ctx, d, s.Broker)
 }
 
 // removeBroker removes a managed broker with its data, or the stored credentials of an external broker.
-func (all Drivers) remove(ctx context.Context, d Deployment, c Choice) error {
+func (all Drivers) removeBroker(ctx context.Context, d Deployment, c Choice) error {
 	if !c.Own() {
-		return d.changeSecrets(func(s *secrets) { delete(s.Brokers, c) })
+		return d.changeSecrets(func(s *credentials) { delete(s.Brokers, c) })
 	}
 
-	driver, err := all.driver(c)
+	driver, err := all.driverFor(c)
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (all Drivers) Letters(ctx context.Context, d Deployment, c Choice, q api.Le
 		return api.Letters{}, err
 	}
 
-	settings, err := s.Brokers[c].settings()
+	settings, err := s.Brokers[c].parseSettings()
 	if err != nil {
 		return api.Letters{}, err
 	}

@@ -18,14 +18,14 @@ import (
 const secretsFile = "secrets.json"
 
 // credentials holds the broker credentials of a deployment.
-type secrets struct {
+type credentials struct {
 	Manager string            `json:"manager"`           // the password of the manager's user on a managed broker
 	Brokers map[Choice]Choice `json:"brokers,omitempty"` // addresses with credentials, by their redacted form
 }
 
 // readSecrets returns the credentials of a deployment. The first call creates them.
-func (d Deployment) readSecrets() (secrets, error) {
-	s := secrets{Brokers: map[Choice]Choice{}}
+func (d Deployment) readSecrets() (credentials, error) {
+	s := credentials{Brokers: map[Choice]Choice{}}
 
 	text, err := os.ReadFile(filepath.Join(d.Dir, secretsFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -46,7 +46,7 @@ func (d Deployment) readSecrets() (secrets, error) {
 	return s, nil
 }
 
-func (d Deployment) writeSecrets(s secrets) error {
+func (d Deployment) writeSecrets(s credentials) error {
 	file := filepath.Join(d.Dir, secretsFile)
 	text, _ := json.Marshal(s) // It contains only strings.
 	if err := atomicfile.Write(file, text, 0o600); err != nil {
@@ -56,7 +56,7 @@ func (d Deployment) writeSecrets(s secrets) error {
 	return nil
 }
 
-func (d Deployment) changeSecrets(change func(*secrets)) error {
+func (d Deployment) changeSecrets(change func(*credentials)) error {
 	s, err := d.readSecrets()
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (d Deployment) changeSecrets(change func(*secrets)) error {
 // Resolve returns the settings for an external broker, with the values of its secrets and with its certificate in PEM.
 // find looks up a secret.
 func (all Drivers) Resolve(address Choice, find func(name string) (string, error)) (bus.Settings, error) {
-	s, err := address.settings()
+	s, err := address.parseSettings()
 	if err != nil {
 		return s, err
 	}

@@ -46,25 +46,25 @@ type Set struct {
 // Open starts the broker of a deployment. It starts both brokers if an earlier process exited during a switch.
 func Open(ctx context.Context, cfg Config, stored State) (*Set, error) {
 	s := &Set{cfg: cfg, state: stored, gone: make(chan struct{}), quit: make(chan struct{})}
-	if err := s.open(ctx); err != nil {
+	if err := s.openBrokers(ctx); err != nil {
 		return nil, errors.Join(err, s.Close(context.WithoutCancel(ctx)))
 	}
 	return s, nil
 }
 
 // openBrokers implements Open. It abandons a switch that no agent was told about.
-func (s *Set) open(ctx context.Context) (err error) {
-	if err := s.place(); err != nil {
+func (s *Set) openBrokers(ctx context.Context) (err error) {
+	if err := s.adaptToNetwork(); err != nil {
 		return err
 	}
 
 	if s.state.Next != nil && !s.state.Next.Told {
-		if err := s.abandon(ctx); err != nil {
+		if err := s.abandonSwitch(ctx); err != nil {
 			return err
 		}
 	}
 
-	s.broker, err = s.cfg.open(ctx, s.state.Broker, s.state.Address)
+	s.broker, err = s.cfg.openBroker(ctx, s.state.Broker, s.state.Address)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (s *Set) open(ctx context.Context) (err error) {
 	s.watch(s.broker)
 
 	if next := s.state.Next; next != nil {
-		s.next, err = s.cfg.open(ctx, next.Broker, next.Address)
+		s.next, err = s.cfg.openBroker(ctx, next.Broker, next.Address)
 		if err != nil {
 			return i18n.Errorf("go on to the broker %s, to which agents have gone: %w; "+
 				"when that cannot be mended, roboconf down takes everything away", next.Broker, err)
@@ -84,12 +84,12 @@ func (s *Set) open(ctx context.Context) (err error) {
 		return nil
 	}
 
-	return s.change(func(st *State) { st.Address = s.broker.address() })
+	return s.updateState(func(st *State) { st.Address = s.broker.address() })
 }
 
 // adaptToNetwork replaces the embedded broker of a new deployment with a sidecar if its machines cannot reach this
 // host.
-func (s *Set) place() error {
+func (s *Set) adaptToNetwork() error {
 	apart := s.cfg.Network.Apart
 	fit, err := s.state.Broker.For(s.cfg.Network)
 	switch {
@@ -101,11 +101,11 @@ func (s *Set) place() error {
 	}
 
 	s.cfg.Progress(i18n.Textf("the broker runs in a container beside the machines: %s", apart))
-	return s.change(func(st *State) { st.Broker = fit })
+	return s.updateState(func(st *State) { st.Broker = fit })
 }
 
 // updateState applies a change to the state. It saves the result before it updates the state in memory.
-func (s *Set) change(change func(*State)) error {
+func (s *Set) updateState(change func(*State)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -131,7 +131,7 @@ func (s *Set) current() (State, *broker) {
 func (s *Set) OpenManager(ctx context.Context, c managerd.Config, dial DialFunc) (_ *managerd.Manager, err error) {
 	s.dial = dial
 	c.Bus = s.opener(s.broker)
-	c.Broker = s.broker.agents
+	c.Broker = s.broker.agentSettings
 	c.Accounts = s.broker.accounts
 	c.Switchable = true
 	s.manager, err = managerd.Open(ctx, c)
@@ -150,7 +150,7 @@ func (s *Set) opener(b *broker) bus.Opener {
 // Agents returns the settings with which agents connect to the broker in use.
 func (s *Set) Agents() bus.Settings {
 	_, b := s.current()
-	return b.agents
+	return b.agentSettings
 }
 
 // Linked reports whether the broker at an address is a managed broker that clients reach through the fault injection
@@ -180,7 +180,7 @@ func (s *Set) Stop(ctx context.Context) error {
 			st.Broker, st.Next.Broker)
 	}
 
-	if err := b.stop(ctx, b.current()); err != nil {
+	if err := b.stop(ctx, b.currentProcess()); err != nil {
 		// The broker counts as stopped, whatever the error is.
 		s.cfg.Log.Warn("stop the broker", "error", err)
 	}
@@ -222,7 +222,7 @@ const (
 // watch starts a goroutine that restarts a broker if it exits unexpectedly while it is needed. If that fails, it closes
 // s.gone.
 func (s *Set) watch(b *broker) {
-	p := b.current()
+	p := b.currentProcess()
 	if p == nil || p.Ended == nil {
 		return
 	}
@@ -231,7 +231,7 @@ func (s *Set) watch(b *broker) {
 	s.watchers.Go(func() {
 		<-p.Ended
 
-		if !s.needs(b) || b.current() != p { // The broker was stopped on purpose.
+		if !s.isNeeded(b) || b.currentProcess() != p { // The broker was stopped on purpose.
 			return
 		}
 
@@ -240,25 +240,25 @@ func (s *Set) watch(b *broker) {
 			b.shortRuns = 0
 		}
 
-		if b.shortRuns < maxShortRuns && s.restart(b, p) == nil {
+		if b.shortRuns < maxShortRuns && s.restartExited(b, p) == nil {
 			s.watch(b)
-		} else if s.needs(b) {
+		} else if s.isNeeded(b) {
 			s.goneOnce.Do(func() { close(s.gone) })
 		}
 	})
 }
 
-func (s *Set) needs(b *broker) bool {
+func (s *Set) isNeeded(b *broker) bool {
 	select {
 	case <-s.quit:
 		return false
 	default:
-		return !b.unneeded.Load()
+		return !b.isClosed.Load()
 	}
 }
 
 // restartExited cleans up after a broker that exited unexpectedly, and starts it again.
-func (s *Set) restart(b *broker, ended *Process) error {
+func (s *Set) restartExited(b *broker, ended *Process) error {
 	ctx, cancel := context.WithTimeout(context.Background(), restartTimeout)
 	defer cancel()
 

@@ -35,7 +35,8 @@ const (
 // Resume completes a switch that an earlier process began, then switches to the broker that the user chose.
 func (s *Set) Resume(ctx context.Context) error {
 	if s.next != nil {
-		if err := s.forward(s.cfg.Progress, func() error { return s.moveAgents(ctx, s.next) }); err != nil {
+		if err := s.forwardAnnouncements(s.cfg.Progress,
+			func() error { return s.moveAgents(ctx, s.next) }); err != nil {
 			return err
 		}
 	}
@@ -60,18 +61,18 @@ func (s *Set) Switch(ctx context.Context, choice Choice, progress func(i18n.Text
 		return err
 	}
 
-	now, _ := s.current()
-	if now.Next != nil && now.Next.Broker != name {
+	state, _ := s.current()
+	if state.Next != nil && state.Next.Broker != name {
 		return i18n.Errorf("use the broker %s: agents are still going from %s to %s; try again when that is over",
-			name, now.Broker, now.Next.Broker)
+			name, state.Broker, state.Next.Broker)
 	}
 
-	if now.Next != nil || now.Broker == name {
+	if state.Next != nil || state.Broker == name {
 		return nil
 	}
 
-	if err := s.forward(progress, func() error { return s.switchTo(ctx, name, choice) }); err != nil {
-		return i18n.Errorf("use the broker %s: %w; the deployment stays with %s", name, err, now.Broker)
+	if err := s.forwardAnnouncements(progress, func() error { return s.switchTo(ctx, name, choice) }); err != nil {
+		return i18n.Errorf("use the broker %s: %w; the deployment stays with %s", name, err, state.Broker)
 	}
 
 	return nil
@@ -84,7 +85,7 @@ func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
 	}
 
 	busy := false
-	err := s.change(func(st *State) {
+	err := s.updateState(func(st *State) {
 		busy = st.Next != nil
 		if !busy {
 			st.Next = &Next{Broker: name}
@@ -101,9 +102,9 @@ func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
 	cfg.Choice = choice
 	cfg.Progress = cfg.Announce
 
-	next, err := cfg.open(ctx, name, "")
+	next, err := cfg.openBroker(ctx, name, "")
 	if err != nil {
-		return errors.Join(err, s.abandon(ctx))
+		return errors.Join(err, s.abandonSwitch(ctx))
 	}
 
 	s.mu.Lock()
@@ -135,7 +136,7 @@ func (s *Set) Await(ctx context.Context, timeout time.Duration) error {
 // continues in the background.
 func (s *Set) moveAgents(ctx context.Context, next *broker) error {
 	done := make(chan error, 1)
-	s.switches.Go(func() { done <- s.moveAll(ctx, next) })
+	s.switches.Go(func() { done <- s.runSwitch(ctx, next) })
 	select {
 	case err := <-done:
 		return err
@@ -148,12 +149,12 @@ func (s *Set) moveAgents(ctx context.Context, next *broker) error {
 
 // runSwitch performs the switch, then removes the old broker. If it fails before agents were told, it removes the next
 // broker instead.
-func (s *Set) moveAll(ctx context.Context, next *broker) error {
-	now, _ := s.current()
-	told := now.Next.Told
+func (s *Set) runSwitch(ctx context.Context, next *broker) error {
+	state, _ := s.current()
+	told := state.Next.Told
 	_, err := s.manager.Switch(ctx, managerd.Other{
 		Bus:      s.opener(next),
-		Broker:   next.agents,
+		Broker:   next.agentSettings,
 		Accounts: next.accounts,
 		Within:   answerTimeout,
 		Patient:  true,
@@ -162,7 +163,7 @@ func (s *Set) moveAll(ctx context.Context, next *broker) error {
 				return nil
 			}
 
-			err := s.change(func(st *State) { st.Next = &Next{next.kind, next.address(), true} })
+			err := s.updateState(func(st *State) { st.Next = &Next{next.kind, next.address(), true} })
 			told = err == nil
 			if told {
 				s.watch(next)
@@ -176,31 +177,31 @@ func (s *Set) moveAll(ctx context.Context, next *broker) error {
 	case err != nil && told: // The next process continues the switch.
 		return err
 	case err != nil:
-		return errors.Join(err, s.abandon(ctx))
+		return errors.Join(err, s.abandonSwitch(ctx))
 	}
 
-	return s.finish(context.WithoutCancel(ctx), next)
+	return s.finishSwitch(context.WithoutCancel(ctx), next)
 }
 
 // finishSwitch removes the old broker with its data. After a crash here, the next process finds both brokers and
 // repeats this step.
-func (s *Set) finish(ctx context.Context, next *broker) error {
+func (s *Set) finishSwitch(ctx context.Context, next *broker) error {
 	s.mu.Lock()
 	old := s.broker
 	s.broker = next
 	s.next = nil
 	s.mu.Unlock()
 
-	if err := errors.Join(old.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, old.kind)); err != nil {
+	if err := errors.Join(old.close(ctx), s.cfg.Drivers.removeBroker(ctx, s.cfg.Deployment, old.kind)); err != nil {
 		s.cfg.Log.Warn("end the old broker", "error", err)
 	}
 
 	s.cfg.Announce(i18n.Textf("all agents use the broker %s; %s is not needed any more", next.kind, old.kind))
-	return s.change(func(st *State) { *st = State{Broker: next.kind, Address: next.address()} })
+	return s.updateState(func(st *State) { *st = State{Broker: next.kind, Address: next.address()} })
 }
 
 // abandonSwitch removes the next broker, which no agent knows yet.
-func (s *Set) abandon(ctx context.Context) error {
+func (s *Set) abandonSwitch(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 
 	s.mu.Lock()
@@ -209,12 +210,12 @@ func (s *Set) abandon(ctx context.Context) error {
 	s.next = nil
 	s.mu.Unlock()
 
-	return errors.Join(next.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, kind),
-		s.change(func(st *State) { st.Next = nil }))
+	return errors.Join(next.close(ctx), s.cfg.Drivers.removeBroker(ctx, s.cfg.Deployment, kind),
+		s.updateState(func(st *State) { st.Next = nil }))
 }
 
 // forwardAnnouncements passes the announcements of the manager to progress while do runs.
-func (s *Set) forward(progress func(i18n.Text), do func() error) error {
+func (s *Set) forwardAnnouncements(progress func(i18n.Text), do func() error) error {
 	sub := s.manager.Feed().Subscribe(0, 0)
 	done := make(chan struct{})
 	go func() {

@@ -35,22 +35,22 @@ func Judge(data Version, server Server) Change {
 	case server.Product == MongoDB:
 		return judgeMongoDB(data, server.Version)
 	case server.compare(data) < 0: // Neither MySQL nor MariaDB can be downgraded to an earlier series in place.
-		return cannotOpen(data, server.Version)
+		return incompatibleChange(data, server.Version)
 	case server.Product == MySQL:
 		return judgeMySQL(data, server.Version)
 	}
 
 	return Change{Risky, i18n.Textf("%s; set MARIADB_AUTO_UPGRADE=1 so that its system tables are upgraded too",
-		converts(data, server.Version).Reason)}
+		conversionChange(data, server.Version).Reason)}
 }
 
 // judgePostgreSQL follows "Upgrading a PostgreSQL Cluster": each major version has its own data format.
 func judgePostgreSQL(data Version, server Server) Change {
 	if server.Upgrades && server.compare(data) > 0 {
-		return converts(data, server.Version)
+		return conversionChange(data, server.Version)
 	}
 
-	return cannotOpen(data, server.Version)
+	return incompatibleChange(data, server.Version)
 }
 
 // mysqlLongTerm lists the series that an upgrade cannot skip, see "Upgrade Paths" in the MySQL manual.
@@ -58,10 +58,10 @@ var mysqlLongTerm = []Version{{MySQL, 5, 6}, {MySQL, 5, 7}, {MySQL, 8, 0}, {MySQ
 
 func judgeMySQL(data, server Version) Change {
 	if skipped, skips := firstBetween(mysqlLongTerm, data, server); skips {
-		return skipsSeries(data, server, skipped)
+		return skippedSeriesChange(data, server, skipped)
 	}
 
-	return converts(data, server)
+	return conversionChange(data, server)
 }
 
 // mongoMajor lists the major releases of MongoDB. An upgrade or a downgrade must pass through each of them.
@@ -86,10 +86,10 @@ func judgeMongoDB(data, server Version) Change {
 	if data.compare(server) < 0 {
 		older = data
 		if skipped, skips := firstBetween(mongoMajor, data, server); skips {
-			return skipsSeries(data, server, skipped)
+			return skippedSeriesChange(data, server, skipped)
 		}
 	} else if _, skips := firstBetween(mongoMajor, server, data); skips {
-		return cannotOpen(data, server)
+		return incompatibleChange(data, server)
 	}
 
 	return Change{Risky, i18n.Textf("%s starts on the data of %s only if their featureCompatibilityVersion is %s; "+
@@ -100,10 +100,10 @@ func judgeMongoDB(data, server Version) Change {
 // MariaDB still reads.
 func judgeOtherProduct(data, server Version) Change {
 	if data.Product == MySQL && data.Major == 5 && server.Product == MariaDB {
-		return converts(data, server)
+		return conversionChange(data, server)
 	}
 
-	return cannotOpen(data, server)
+	return incompatibleChange(data, server)
 }
 
 // firstBetween returns the first element of the ascending list versions that lies strictly between after and before.
@@ -116,18 +116,18 @@ func firstBetween(versions []Version, after, before Version) (Version, bool) {
 	return versions[at], true
 }
 
-func cannotOpen(data, server Version) Change {
+func incompatibleChange(data, server Version) Change {
 	return Change{Incompatible, i18n.Textf("%s cannot open the data of %s; keep that version, or move the data: "+
 		"save them with %s, give the service a new volume, deploy, then load the dump with %s",
 		server.String(), data.String(), dumpTool(data), loadTool(server))}
 }
 
-func skipsSeries(data, server, skipped Version) Change {
+func skippedSeriesChange(data, server, skipped Version) Change {
 	return Change{Incompatible, i18n.Textf("%s cannot open the data of %s; upgrade to %s first",
 		server.String(), data.String(), skipped.String())}
 }
 
-func converts(data, server Version) Change {
+func conversionChange(data, server Version) Change {
 	return Change{
 		Risky, i18n.Textf("%s converts the data of %s, and a rollback cannot undo that; save them with %s first",
 			server.String(), data.String(), dumpTool(data)),

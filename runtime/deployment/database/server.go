@@ -79,11 +79,11 @@ type Server struct {
 
 // officialImage describes the official image of a product. Images that are built on it inherit its variables.
 type officialImage struct {
-	product  Product
-	versions []string // the variables that hold the version, in order of preference
-	programs []string // the names of the server's executable
-	dataFlag string
-	dataDir  string
+	product          Product
+	versionVariables []string // the variables that hold the version, in order of preference
+	programs         []string // the names of the server's executable
+	dataFlag         string
+	dataDir          string
 }
 
 // officialImages lists MariaDB before MySQL, because MariaDB also runs as mysqld.
@@ -112,7 +112,7 @@ func Detect(args, env []string) (Server, bool) {
 	words := strings.Fields(strings.Join(args, " ")) // The command may be a shell line.
 
 	for _, image := range officialImages {
-		version, known := image.version(variables)
+		version, known := image.findVersion(variables)
 		if !known || !image.startsServer(words) {
 			continue
 		}
@@ -130,8 +130,8 @@ func Detect(args, env []string) (Server, bool) {
 	return Server{}, false
 }
 
-func (i officialImage) version(variables map[string]string) (Version, bool) {
-	for _, name := range i.versions {
+func (i officialImage) findVersion(variables map[string]string) (Version, bool) {
+	for _, name := range i.versionVariables {
 		if version, known := ParseVersion(i.product, variables[name]); known {
 			return version, true
 		}

@@ -12,20 +12,20 @@ import (
 
 // stopBroker stops the broker for a fault. For a fault.StartBroker, it only checks that the broker is stopped.
 func (s *Injector) stopBroker(ctx context.Context, f fault.Fault) error {
-	_, only := f.(fault.StartBroker)
-	switch away := s.holds(ended, machineRef{}); {
-	case only && away:
+	_, isStart := f.(fault.StartBroker)
+	switch isStopped := s.isActive(kindBroker, machineRef{}); {
+	case isStart && isStopped:
 		return nil
-	case only:
+	case isStart:
 		return i18n.Errorf("the broker runs already")
-	case away:
+	case isStopped:
 		return i18n.Errorf("the broker is stopped already; broker start ends that")
 	}
 
-	s.set(ended, machineRef{}, f.Fault(), "broker start")
+	s.activate(kindBroker, machineRef{}, f.Fault(), "broker start")
 
-	if err := s.o.StopBroker(ctx); err != nil {
-		s.clear(ended, machineRef{})
+	if err := s.options.StopBroker(ctx); err != nil {
+		s.deactivate(kindBroker, machineRef{})
 		return err
 	}
 
@@ -42,7 +42,7 @@ func (s *Injector) restoreBroker(ctx context.Context, f fault.Fault) error {
 			// The broker must come back even if the client disconnects.
 			return s.startBroker(context.WithoutCancel(ctx))
 		}
-		s.startLater(f.Away)
+		s.scheduleBrokerStart(f.Away)
 	}
 
 	return nil
@@ -52,19 +52,19 @@ func (s *Injector) restoreBroker(ctx context.Context, f fault.Fault) error {
 func (s *Injector) startBroker(ctx context.Context) error {
 	s.cancelRestart()
 
-	if err := s.o.StartBroker(ctx); err != nil {
+	if err := s.options.StartBroker(ctx); err != nil {
 		return i18n.Errorf("%w; broker start tries again", err)
 	}
 
-	s.clear(ended, machineRef{})
-	s.reunited()
-	s.o.OnEvent(feed.Event{What: feed.Said, Text: "the broker runs again"})
+	s.deactivate(kindBroker, machineRef{})
+	s.markBrokerReachable()
+	s.options.OnEvent(feed.Event{What: feed.Said, Text: "the broker runs again"})
 
 	return nil
 }
 
 // scheduleBrokerStart starts the broker after a delay, unless it is started earlier.
-func (s *Injector) startLater(away time.Duration) {
+func (s *Injector) scheduleBrokerStart(away time.Duration) {
 	// The context lasts as long as the fault.
 	ctx, stay := context.WithCancel(context.Background())
 	s.stopRestart = stay
@@ -73,15 +73,15 @@ func (s *Injector) startLater(away time.Duration) {
 			return
 		}
 
-		s.doing.Lock()
-		defer s.doing.Unlock()
+		s.injectMu.Lock()
+		defer s.injectMu.Unlock()
 
 		if ctx.Err() != nil {
 			return
 		}
 
 		if err := s.startBroker(context.WithoutCancel(ctx)); err != nil {
-			s.o.OnEvent(feed.Event{What: feed.Said, Text: i18n.Textf("the broker does not come back: %s", err)})
+			s.options.OnEvent(feed.Event{What: feed.Said, Text: i18n.Textf("the broker does not come back: %s", err)})
 		}
 	})
 }
@@ -95,4 +95,4 @@ func (s *Injector) cancelRestart() {
 }
 
 // BrokerStopped reports whether the broker is stopped by a fault.
-func (s *Injector) BrokerStopped() bool { return s.holds(ended, machineRef{}) }
+func (s *Injector) BrokerStopped() bool { return s.isActive(kindBroker, machineRef{}) }

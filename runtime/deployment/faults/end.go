@@ -14,24 +14,24 @@ import (
 
 // endOrder is the order in which faults are ended, because a restarted agent needs the broker, a running machine and a
 // working link.
-var endOrder = []string{ended, paused, slow, cut, drop, delay, limit, down}
+var endOrder = []string{kindBroker, kindPaused, kindSlow, kindPartition, kindDrop, kindDelay, kindLimit, kindDown}
 
 // heal ends every fault of a machine and of the machines inside it. Without a path, it ends all faults of the
 // application, and the faults that concern all machines or the broker.
-func (s *Injector) heal(ctx context.Context, at machineRef) error {
-	if at.path != "" {
-		if _, err := s.machine(at); err != nil {
+func (s *Injector) heal(ctx context.Context, ref machineRef) error {
+	if ref.path != "" {
+		if _, err := s.findMachine(ref); err != nil {
 			return err
 		}
 	}
 
 	var err error
-	held := s.subjects()
-	for _, what := range endOrder {
+	held := s.activeKeys()
+	for _, kind := range endOrder {
 		for _, a := range held {
-			if a.what == what &&
-				((at.path != "" && a.in(at)) ||
-					(at.path == "" && (at.app == a.app || a.machineRef == (machineRef{})))) {
+			if a.kind == kind &&
+				((ref.path != "" && a.isWithin(ref)) ||
+					(ref.path == "" && (ref.app == a.app || a.machineRef == (machineRef{})))) {
 				err = errors.Join(err, s.endFault(ctx, a))
 			}
 		}
@@ -41,60 +41,60 @@ func (s *Injector) heal(ctx context.Context, at machineRef) error {
 }
 
 // endFault ends one fault. If that fails, the fault stays active.
-func (s *Injector) endFault(ctx context.Context, a subject) error {
-	m, err := s.machine(a.machineRef)
+func (s *Injector) endFault(ctx context.Context, a faultKey) error {
+	m, err := s.findMachine(a.machineRef)
 	if a.path != "" && (m.Ending || errors.Is(err, api.ErrNoInstance)) { // The machine is gone or being undeployed.
-		s.forgetMachine(a.machineRef)
+		s.dropFaults(a.machineRef)
 		return nil
 	}
 
-	switch a.what {
-	case ended:
+	switch a.kind {
+	case kindBroker:
 		return s.startBroker(ctx)
 
-	case slow:
+	case kindSlow:
 		return s.slowDown(ctx, a.machineRef, 1)
 
-	case paused, down:
-		m, err := s.machine(a.machineRef)
+	case kindPaused, kindDown:
+		m, err := s.findMachine(a.machineRef)
 		if err != nil {
 			return err
 		}
 
-		if a.what == paused {
+		if a.kind == kindPaused {
 			return s.resume(ctx, m)
 		}
 
-		return s.again(ctx, m)
+		return s.restartMachine(ctx, m)
 
-	case cut:
+	case kindPartition:
 		if a.path == "" { // The broker was disconnected from all clients.
-			s.reunited()
+			s.markBrokerReachable()
 			break
 		}
 
-		if _, err := s.plug(ctx, a.machineRef, target.Plug); err != nil {
+		if _, err := s.plugNetwork(ctx, a.machineRef, target.Plug); err != nil {
 			return err
 		}
 	}
 
-	s.clear(a.what, a.machineRef)
+	s.deactivate(a.kind, a.machineRef)
 
 	s.mu.Lock()
-	delete(s.wrong, a.machineRef) // The other faults of this link end too.
+	delete(s.linkTrouble, a.machineRef) // The other faults of this link end too.
 	s.mu.Unlock()
 
-	s.apply()
+	s.applyToLinks()
 	return nil
 }
 
 // restartMachine restarts a machine or an agent that was halted, killed or crashed.
-func (s *Injector) again(ctx context.Context, m Machine) error {
-	if err := over(ctx, m); err != nil {
+func (s *Injector) restartMachine(ctx context.Context, m Machine) error {
+	if err := awaitAgentExit(ctx, m); err != nil {
 		return err
 	}
 
-	s.clear(down, m.at())
+	s.deactivate(kindDown, m.ref())
 
 	_, err := target.Converge(ctx, m.Handler, m.Spec, target.Up, target.Options{})
 	if invalid := (*target.Error)(nil); errors.As(err, &invalid) && invalid.Class == target.Conflict {
@@ -106,17 +106,17 @@ func (s *Injector) again(ctx context.Context, m Machine) error {
 
 // EndAll ends every active fault. It leaves the restart of machines that a fault has stopped to the manager.
 func (s *Injector) EndAll(ctx context.Context) error {
-	s.doing.Lock()
-	defer s.doing.Unlock()
+	s.injectMu.Lock()
+	defer s.injectMu.Unlock()
 
-	for _, a := range s.subjects() {
-		if a.what == down {
-			s.clear(down, a.machineRef)
+	for _, a := range s.activeKeys() {
+		if a.kind == kindDown {
+			s.deactivate(kindDown, a.machineRef)
 		}
 	}
 
 	var apps []string
-	for _, a := range s.subjects() {
+	for _, a := range s.activeKeys() {
 		apps = append(apps, a.app)
 	}
 
@@ -130,8 +130,8 @@ func (s *Injector) EndAll(ctx context.Context) error {
 
 // EndedAgents returns the paths of the machines of an application that are halted, killed or crashed.
 func (s *Injector) EndedAgents(app string) (paths []string) {
-	for _, a := range s.subjects() {
-		if a.what == down && a.app == app {
+	for _, a := range s.activeKeys() {
+		if a.kind == kindDown && a.app == app {
 			paths = append(paths, a.path)
 		}
 	}
@@ -139,18 +139,18 @@ func (s *Injector) EndedAgents(app string) (paths []string) {
 }
 
 // activeKeys returns the keys of the active faults, sorted.
-func (s *Injector) subjects() []subject {
+func (s *Injector) activeKeys() []faultKey {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.SortedFunc(maps.Keys(s.active), func(x, y subject) int {
-		return cmp.Or(strings.Compare(x.app, y.app), strings.Compare(x.path+" "+x.what, y.path+" "+y.what))
+	return slices.SortedFunc(maps.Keys(s.active), func(x, y faultKey) int {
+		return cmp.Or(strings.Compare(x.app, y.app), strings.Compare(x.path+" "+x.kind, y.path+" "+y.kind))
 	})
 }
 
 // Recover resumes machines that are suspended or disconnected, because an earlier process died before it could end its
 // faults.
 func (s *Injector) Recover(ctx context.Context) error {
-	all, err := s.o.Machines()
+	all, err := s.options.Machines()
 	for _, m := range all {
 		seen, bad := m.Observe(ctx, m.Spec)
 		if bad != nil || seen.Phase != target.Running {
@@ -170,9 +170,9 @@ func (s *Injector) Recover(ctx context.Context) error {
 
 // Close closes the links, so that clients lose their connection to the broker. Other faults stay, see EndAll.
 func (s *Injector) Close() {
-	s.doing.Lock()
+	s.injectMu.Lock()
 	s.cancelRestart()
-	s.doing.Unlock()
+	s.injectMu.Unlock()
 
 	s.work.Wait()
 

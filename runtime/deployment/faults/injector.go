@@ -47,27 +47,27 @@ type Machine struct {
 
 // Injector injects faults into the machines of one deployment. Its methods may be called from any goroutine.
 type Injector struct {
-	o     Options
-	doing sync.Mutex // serializes the injection of faults
-	work  sync.WaitGroup
+	options  Options
+	injectMu sync.Mutex // serializes the injection of faults
+	work     sync.WaitGroup
 	// stopRestart cancels a scheduled start of the broker, and is nil if there is none. injectMu guards it.
 	stopRestart context.CancelFunc
 
 	// mu guards the fields below. It is never held during calls to other packages.
-	mu     sync.Mutex
-	active map[subject]api.Fault
-	wrong  map[machineRef]proxy.Trouble // the faults of the links, by machine
-	links  []*link
-	slow   map[machineRef]*slowdown
-	gone   map[target.Key]bool // machines that a fault destroyed; the manager may not know yet
-	back   time.Time           // when the manager could last reach its broker again after a fault
+	mu                sync.Mutex
+	active            map[faultKey]api.Fault
+	linkTrouble       map[machineRef]proxy.Trouble // the faults of the links, by machine
+	links             []*link
+	slowdowns         map[machineRef]*slowdown
+	destroyedMachines map[target.Key]bool // machines that a fault destroyed; the manager may not know yet
+	brokerBackAt      time.Time           // when the manager could last reach its broker again after a fault
 }
 
 // machineRef identifies a machine of an application. The zero value stands for all machines and the broker.
 type machineRef struct{ app, path string }
 
 // refOrAll returns the reference to a machine, or the zero value if path is empty.
-func placeOf(app, path string) machineRef {
+func refOrAll(app, path string) machineRef {
 	if path == "" {
 		return machineRef{}
 	}
@@ -75,38 +75,38 @@ func placeOf(app, path string) machineRef {
 }
 
 // ref returns the reference to the machine.
-func (m Machine) at() machineRef { return machineRef{m.Key.App, m.Key.Scope} }
+func (m Machine) ref() machineRef { return machineRef{m.Key.App, m.Key.Scope} }
 
 // isWithin reports whether a machine is the same as other, or is nested inside it.
-func (p machineRef) in(other machineRef) bool {
+func (p machineRef) isWithin(other machineRef) bool {
 	return p.app == other.app && (p.path == other.path || strings.HasPrefix(p.path, other.path+"/"))
 }
 
 // faultKey identifies an active fault by its kind and its machine.
-type subject struct {
-	what string
+type faultKey struct {
+	kind string
 	machineRef
 }
 
 const (
-	down   = "down"   // an agent that a fault stopped
-	paused = "paused" // a suspended machine
-	slow   = "slow"
-	ended  = "broker" // the stopped broker, which has no path
+	kindDown   = "down"   // an agent that a fault stopped
+	kindPaused = "paused" // a suspended machine
+	kindSlow   = "slow"
+	kindBroker = "broker" // the stopped broker, which has no path
 	// The kind of a link fault is its verb.
-	cut, drop, delay, limit = "partition", "drop", "delay", "limit"
+	kindPartition, kindDrop, kindDelay, kindLimit = "partition", "drop", "delay", "limit"
 )
 
 // Do injects a fault into an application. An error says why that is not possible.
 func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
-	s.doing.Lock()
-	defer s.doing.Unlock()
+	s.injectMu.Lock()
+	defer s.injectMu.Unlock()
 
-	if err := s.do(ctx, app, f); err != nil {
+	if err := s.injectFault(ctx, app, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
 
-	s.o.OnEvent(feed.OfFault(fault.Words(f)))
+	s.options.OnEvent(feed.OfFault(fault.Words(f)))
 
 	if err := s.restoreBroker(ctx, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
@@ -116,36 +116,36 @@ func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 }
 
 // injectFault dispatches a fault to the code for its type.
-func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
+func (s *Injector) injectFault(ctx context.Context, app string, f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Stop:
-		if s.holds(paused, machineRef{app, f.Machine}) {
+		if s.isActive(kindPaused, machineRef{app, f.Machine}) {
 			return i18n.Errorf("it stands still; heal it first")
 		}
-		return s.endAgent(ctx, machineRef{app, f.Machine}, "halt", target.EndAgent)
+		return s.stopAgent(ctx, machineRef{app, f.Machine}, "halt", target.EndAgent)
 
 	case fault.Kill:
-		return s.endAgent(ctx, machineRef{app, f.Machine}, "kill", target.KillAgent)
+		return s.stopAgent(ctx, machineRef{app, f.Machine}, "kill", target.KillAgent)
 
 	case fault.Crash:
 		if m, found := s.hostOf(machineRef{app, f.Machine}); found {
 			return killService(ctx, m, f.Machine)
 		}
-		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error {
-			return s.end(ctx, m.at(), "crash", target.PowerOff)
+		return s.forEachNested(machineRef{app, f.Machine}, func(m Machine) error {
+			return s.takeDown(ctx, m.ref(), "crash", target.PowerOff)
 		})
 
 	case fault.Destroy:
-		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
+		return s.forEachNested(machineRef{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
 
 	case fault.Evict:
-		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return evict(ctx, m) })
+		return s.forEachNested(machineRef{app, f.Machine}, func(m Machine) error { return evict(ctx, m) })
 
 	case fault.Wipe, fault.Split:
 		return i18n.Errorf("only a simulation can do that; in a cluster, evict gives a machine an empty disk")
 
 	case fault.Pause:
-		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return s.pause(ctx, m) })
+		return s.forEachNested(machineRef{app, f.Machine}, func(m Machine) error { return s.pause(ctx, m) })
 
 	case fault.Heal:
 		return s.heal(ctx, machineRef{app, f.Machine})
@@ -167,34 +167,34 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	return s.changeLinks(ctx, app, f)
 }
 
-// machines returns the existing machines, outer ones first.
-func (s *Injector) machines() ([]Machine, error) {
-	all, err := s.o.Machines()
+// listMachines returns the existing machines, outer ones first.
+func (s *Injector) listMachines() ([]Machine, error) {
+	all, err := s.options.Machines()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.DeleteFunc(all, func(m Machine) bool { return s.gone[m.Key] }), err
+	return slices.DeleteFunc(all, func(m Machine) bool { return s.destroyedMachines[m.Key] }), err
 }
 
-// machine returns an existing machine.
-func (s *Injector) machine(at machineRef) (Machine, error) {
-	all, err := s.machines()
+// findMachine returns an existing machine.
+func (s *Injector) findMachine(ref machineRef) (Machine, error) {
+	all, err := s.listMachines()
 	if err != nil {
 		return Machine{}, err
 	}
 
-	if i := slices.IndexFunc(all, func(m Machine) bool { return m.at() == at }); i >= 0 {
+	if i := slices.IndexFunc(all, func(m Machine) bool { return m.ref() == ref }); i >= 0 {
 		return all[i], nil
 	}
 
-	return Machine{}, api.ErrNoInstance.With("path", at.path).Errorf("there is no machine at %s now", at.path)
+	return Machine{}, api.ErrNoInstance.With("path", ref.path).Errorf("there is no machine at %s now", ref.path)
 }
 
 // hostOf returns the machine that an instance runs on. found is false if the instance is itself a machine.
-func (s *Injector) hostOf(at machineRef) (m Machine, found bool) {
-	all, _ := s.machines() // The caller's fallback reports the error.
+func (s *Injector) hostOf(ref machineRef) (m Machine, found bool) {
+	all, _ := s.listMachines() // The caller's fallback reports the error.
 	for _, m := range slices.Backward(all) {
-		if at.in(m.at()) {
-			return m, at != m.at()
+		if ref.isWithin(m.ref()) {
+			return m, ref != m.ref()
 		}
 	}
 	return m, false
@@ -217,14 +217,14 @@ func killService(ctx context.Context, m Machine, path string) error {
 }
 
 // forEachNested calls do for a machine and the machines inside it, inner machines first. It stops at the first error.
-func (s *Injector) withInner(at machineRef, do func(Machine) error) error {
-	if _, err := s.machine(at); err != nil {
+func (s *Injector) forEachNested(ref machineRef, do func(Machine) error) error {
+	if _, err := s.findMachine(ref); err != nil {
 		return err
 	}
 
-	all, err := s.machines()
+	all, err := s.listMachines()
 	for _, m := range slices.Backward(all) {
-		if err == nil && m.at().in(at) {
+		if err == nil && m.ref().isWithin(ref) {
 			err = do(m)
 		}
 	}
@@ -233,31 +233,31 @@ func (s *Injector) withInner(at machineRef, do func(Machine) error) error {
 }
 
 // inject asks the target of a machine to inject a fault.
-func inject(ctx context.Context, m Machine, what target.FaultKind) error {
+func inject(ctx context.Context, m Machine, kind target.FaultKind) error {
 	b, ok := m.Handler.(target.FaultInjector)
 	if !ok {
-		return i18n.Errorf("%s: the target %s cannot do that: %w", what, m.Describe().Handler, errors.ErrUnsupported)
+		return i18n.Errorf("%s: the target %s cannot do that: %w", kind, m.Describe().Handler, errors.ErrUnsupported)
 	}
-	return b.Harm(ctx, m.Spec, what)
+	return b.Harm(ctx, m.Spec, kind)
 }
 
 // takeDown stops an agent, alone or with its machine. It records the fault first, so that the manager does not start
 // the machine again.
-func (s *Injector) end(ctx context.Context, at machineRef, verb string, what target.FaultKind) error {
-	m, err := s.machine(at)
+func (s *Injector) takeDown(ctx context.Context, ref machineRef, verb string, kind target.FaultKind) error {
+	m, err := s.findMachine(ref)
 	if err != nil {
 		return err
 	}
 
-	before := s.set(down, at, verb+" "+at.path, "heal "+at.path)
+	before := s.activate(kindDown, ref, verb+" "+ref.path, "heal "+ref.path)
 
-	if err := inject(ctx, m, what); err != nil {
-		s.restore(down, at, before)
+	if err := inject(ctx, m, kind); err != nil {
+		s.revert(kindDown, ref, before)
 		return err
 	}
 
-	if what == target.PowerOff {
-		s.clear(paused, at)
+	if kind == target.PowerOff {
+		s.deactivate(kindPaused, ref)
 	}
 
 	return nil
@@ -266,10 +266,10 @@ func (s *Injector) end(ctx context.Context, at machineRef, verb string, what tar
 // destroy removes a machine with its disk. The machine is reported as gone from the start, because its removal may take
 // longer than the manager needs to notice the silent agent, and the manager checks only once.
 func (s *Injector) destroy(ctx context.Context, m Machine) error {
-	s.pauseSlowdown(m.at()) // A suspended machine could not shut down.
+	s.pauseSlowdown(m.ref()) // A suspended machine could not shut down.
 
 	s.mu.Lock()
-	s.gone[m.Key] = true
+	s.destroyedMachines[m.Key] = true
 	s.mu.Unlock()
 
 	// Powering off keeps the agent from sending a message. It may fail because the machine is already off.
@@ -278,59 +278,61 @@ func (s *Injector) destroy(ctx context.Context, m Machine) error {
 	if _, err := target.Converge(ctx, m.Handler, m.Spec, target.Gone, target.Options{}); err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		delete(s.gone, m.Key)
+		delete(s.destroyedMachines, m.Key)
 		return err
 	}
 
-	s.forget(m.Key)
+	s.forgetMachine(m.Key)
 	return nil
 }
 
 // stopAgent stops an agent, and fails if a fault has already stopped it.
-func (s *Injector) endAgent(ctx context.Context, at machineRef, verb string, what target.FaultKind) error {
-	if s.holds(down, at) {
-		return i18n.Errorf("no agent runs at %s now", at.path)
+func (s *Injector) stopAgent(ctx context.Context, ref machineRef, verb string, kind target.FaultKind) error {
+	if s.isActive(kindDown, ref) {
+		return i18n.Errorf("no agent runs at %s now", ref.path)
 	}
-	return s.end(ctx, at, verb, what)
+	return s.takeDown(ctx, ref, verb, kind)
 }
 
 // Silenced reports whether a fault is silencing an agent or has removed its machine. back is when the manager could
 // last reach its broker again, from which point it gives all agents time to reconnect.
 func (s *Injector) Silenced() (silent bool, back time.Time) {
-	all, _ := s.o.Machines()
+	all, _ := s.options.Machines()
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	for about := range s.active {
-		silent = silent || (about.path != "" && (about.what == down || about.what == paused || about.what == cut))
+	for key := range s.active {
+		silent = silent ||
+			(key.path != "" && (key.kind == kindDown || key.kind == kindPaused || key.kind == kindPartition))
 	}
 
-	return silent || slices.ContainsFunc(all, func(m Machine) bool { return s.gone[m.Key] }), s.back
+	return silent ||
+		slices.ContainsFunc(all, func(m Machine) bool { return s.destroyedMachines[m.Key] }), s.brokerBackAt
 }
 
 // markBrokerReachable records that the manager can reach its broker again.
-func (s *Injector) reunited() {
+func (s *Injector) markBrokerReachable() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.back = time.Now()
+	s.brokerBackAt = time.Now()
 }
 
 func (s *Injector) pause(ctx context.Context, m Machine) error {
-	at := m.at()
-	s.pauseSlowdown(at) // The slowdown would resume the machine.
+	ref := m.ref()
+	s.pauseSlowdown(ref) // The slowdown would resume the machine.
 
-	before := s.set(paused, at, "pause "+at.path, "heal "+at.path)
+	before := s.activate(kindPaused, ref, "pause "+ref.path, "heal "+ref.path)
 	err := inject(ctx, m, target.Suspend)
 	if err != nil {
-		s.restore(paused, at, before)
+		s.revert(kindPaused, ref, before)
 	}
 
 	return err
 }
 
 // awaitAgentExit waits until an agent has exited, because it would otherwise still be seen as running.
-func over(ctx context.Context, m Machine) error {
+func awaitAgentExit(ctx context.Context, m Machine) error {
 	for {
 		seen, err := m.Observe(ctx, m.Spec)
 		if err != nil || seen.Phase != target.Running {
@@ -344,44 +346,44 @@ func over(ctx context.Context, m Machine) error {
 }
 
 func (s *Injector) resume(ctx context.Context, m Machine) error {
-	s.clear(paused, m.at())
-	s.resumeSlowdown(m.at())
+	s.deactivate(kindPaused, m.ref())
+	s.resumeSlowdown(m.ref())
 	return inject(ctx, m, target.Resume)
 }
 
 // activate records an active fault, and returns the fault that it replaces. line describes the fault, and ends is the
 // command that ends it.
-func (s *Injector) set(what string, at machineRef, line, ends string) (before api.Fault) {
+func (s *Injector) activate(kind string, ref machineRef, line, ends string) (before api.Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	about := subject{what, at}
-	before = s.active[about]
-	s.active[about] = api.Fault{Fault: line, Since: time.Now().UTC(), Ends: ends}
+	key := faultKey{kind, ref}
+	before = s.active[key]
+	s.active[key] = api.Fault{Fault: line, Since: time.Now().UTC(), Ends: ends}
 
 	return before
 }
 
 // revert undoes activate.
-func (s *Injector) restore(what string, at machineRef, before api.Fault) {
-	s.clear(what, at)
+func (s *Injector) revert(kind string, ref machineRef, before api.Fault) {
+	s.deactivate(kind, ref)
 	if before.Fault != "" {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.active[subject{what, at}] = before
+		s.active[faultKey{kind, ref}] = before
 	}
 }
 
-func (s *Injector) clear(what string, at machineRef) {
+func (s *Injector) deactivate(kind string, ref machineRef) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.active, subject{what, at})
+	delete(s.active, faultKey{kind, ref})
 }
 
-func (s *Injector) holds(what string, at machineRef) bool {
+func (s *Injector) isActive(kind string, ref machineRef) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, holds := s.active[subject{what, at}]
+	_, holds := s.active[faultKey{kind, ref}]
 	return holds
 }
 
@@ -391,8 +393,8 @@ func (s *Injector) List(app string) []api.Fault {
 	defer s.mu.Unlock()
 
 	list := make([]api.Fault, 0, len(s.active))
-	for about, a := range s.active {
-		if about.app == app || about.machineRef == (machineRef{}) {
+	for key, a := range s.active {
+		if key.app == app || key.machineRef == (machineRef{}) {
 			list = append(list, a)
 		}
 	}

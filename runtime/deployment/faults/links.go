@@ -30,17 +30,17 @@ type link struct {
 }
 
 // ref returns the machine of the link's agent, or the zero value for the manager.
-func (k *link) at() machineRef { return machineRef{k.Key.App, k.Key.Scope} }
+func (k *link) ref() machineRef { return machineRef{k.Key.App, k.Key.Scope} }
 
 // Open returns an Injector without active faults. It restores the links that an earlier process gave to agents, if they
 // lead to a broker of the deployment.
 func Open(o Options) (*Injector, error) {
 	s := &Injector{
-		o:      o,
-		active: map[subject]api.Fault{},
-		wrong:  map[machineRef]proxy.Trouble{},
-		slow:   map[machineRef]*slowdown{},
-		gone:   map[target.Key]bool{},
+		options:           o,
+		active:            map[faultKey]api.Fault{},
+		linkTrouble:       map[machineRef]proxy.Trouble{},
+		slowdowns:         map[machineRef]*slowdown{},
+		destroyedMachines: map[target.Key]bool{},
 	}
 
 	text, err := os.ReadFile(o.File)
@@ -66,19 +66,20 @@ func Open(o Options) (*Injector, error) {
 		if err != nil {
 			s.Close()
 			const advice i18n.Text = "try again when it is free, or end what has it"
-			return nil, i18n.Errorf("%s: %w; the agent of %s knows this address: %s", opening, err, k.Key.Scope, advice)
+			return nil, i18n.Errorf("%s: %w; the agent of %s knows this address: %s",
+				openLinkAction, err, k.Key.Scope, advice)
 		}
 
-		s.serve(k, l)
+		s.serveLink(k, l)
 	}
 
 	return s, nil
 }
 
-const opening i18n.Text = "open the way of an agent to the broker"
+const openLinkAction i18n.Text = "open the way of an agent to the broker"
 
 // serveLink starts a link on a listener. The caller holds mu, or has the only reference to s.
-func (s *Injector) serve(k *link, l net.Listener) {
+func (s *Injector) serveLink(k *link, l net.Listener) {
 	k.Link, k.Address = proxy.New(l, proxy.TCP(k.Server)), l.Addr().String()
 	s.links = append(s.links, k)
 	k.Set(s.troubleOf(k))
@@ -87,16 +88,16 @@ func (s *Injector) serve(k *link, l net.Listener) {
 // Route returns the settings with which an agent connects to a broker through its link. Repeated calls return the same
 // link. The settings of an external broker are returned unchanged.
 func (s *Injector) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
-	if !s.o.Ours(to.Addresses[0]) {
+	if !s.options.Ours(to.Addresses[0]) {
 		return to, nil
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	k, err := s.link(key, to.Addresses[0])
+	k, err := s.findOrCreateLink(key, to.Addresses[0])
 	if err == nil {
-		err = s.save()
+		err = s.saveLinks()
 	}
 
 	to.Addresses = []string{k.Address}
@@ -105,9 +106,9 @@ func (s *Injector) Route(key target.Key, to bus.Settings) (bus.Settings, error) 
 
 // Connect opens a connection from the manager to the broker, through a link if the broker belongs to the deployment.
 func (s *Injector) Connect(ctx context.Context, network, address string) (net.Conn, error) {
-	if s.o.Ours(address) {
+	if s.options.Ours(address) {
 		s.mu.Lock()
-		k, err := s.link(target.Key{}, address)
+		k, err := s.findOrCreateLink(target.Key{}, address)
 		s.mu.Unlock()
 		if err != nil {
 			return nil, err
@@ -120,7 +121,7 @@ func (s *Injector) Connect(ctx context.Context, network, address string) (net.Co
 
 // findOrCreateLink returns the link of a client to a broker. The caller holds mu. A new link listens on the host of the
 // broker, because clients reach either both or neither.
-func (s *Injector) link(key target.Key, server string) (*link, error) {
+func (s *Injector) findOrCreateLink(key target.Key, server string) (*link, error) {
 	if i := slices.IndexFunc(s.links, func(k *link) bool { return k.Key == key && k.Server == server }); i >= 0 {
 		return s.links[i], nil
 	}
@@ -134,19 +135,19 @@ func (s *Injector) link(key target.Key, server string) (*link, error) {
 
 	l, err := freeport.Listen(host) // The next process needs the same port.
 	if err != nil {
-		return k, i18n.Errorf("%s: %w", opening, err)
+		return k, i18n.Errorf("%s: %w", openLinkAction, err)
 	}
 
-	s.serve(k, l)
+	s.serveLink(k, l)
 	return k, nil
 }
 
 // saveLinks stores the addresses of the links, which must happen before agents receive them. The caller holds mu.
-func (s *Injector) save() error {
+func (s *Injector) saveLinks() error {
 	told := slices.DeleteFunc(slices.Clone(s.links), func(k *link) bool { return k.Key == target.Key{} })
 	text, err := json.Marshal(told)
 	if err == nil {
-		err = atomicfile.Write(s.o.File, text, 0o600)
+		err = atomicfile.Write(s.options.File, text, 0o600)
 	}
 
 	if err != nil {
@@ -164,13 +165,13 @@ func (s *Injector) dropLink(key target.Key) {
 		}
 		return k.Key == key
 	})
-	_ = s.save() // A stale address in the file does no harm.
+	_ = s.saveLinks() // A stale address in the file does no harm.
 }
 
 // troubleOf returns the faults of a link. The caller holds mu.
 func (s *Injector) troubleOf(k *link) proxy.Trouble {
-	t := s.wrong[k.at()]
-	_, away := s.active[subject{what: cut}]
+	t := s.linkTrouble[k.ref()]
+	_, away := s.active[faultKey{kind: kindPartition}]
 	t.Silent = t.Silent || away
 	return t
 }
@@ -179,26 +180,28 @@ func (s *Injector) troubleOf(k *link) proxy.Trouble {
 func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Drop:
-		return s.change(placeOf(app, f.Machine), f, drop, f.Rate > 0, func(t *proxy.Trouble) { t.Loss = f.Rate })
+		return s.setLinkFault(refOrAll(app, f.Machine), f, kindDrop,
+			f.Rate > 0, func(t *proxy.Trouble) { t.Loss = f.Rate })
 	case fault.Delay:
-		return s.change(placeOf(app, f.Machine), f, delay, max(f.By, f.Most) > 0, func(t *proxy.Trouble) {
+		return s.setLinkFault(refOrAll(app, f.Machine), f, kindDelay, max(f.By, f.Most) > 0, func(t *proxy.Trouble) {
 			t.Delay = f.By
 			t.Jitter = max(0, f.Most-f.By)
 		})
 	case fault.Limit:
-		return s.change(placeOf(app, f.Machine), f, limit, true, func(t *proxy.Trouble) { t.Rate = f.Rate })
+		return s.setLinkFault(refOrAll(app, f.Machine), f, kindLimit, true, func(t *proxy.Trouble) { t.Rate = f.Rate })
 	case fault.Partition:
 		if f.Machine != "" {
-			if done, err := s.plug(ctx, machineRef{app, f.Machine}, target.Unplug); done || err != nil {
+			if done, err := s.plugNetwork(ctx, machineRef{app, f.Machine}, target.Unplug); done || err != nil {
 				if err == nil {
-					s.set(cut, machineRef{app, f.Machine}, f.Fault(), "heal "+f.Machine)
+					s.activate(kindPartition, machineRef{app, f.Machine}, f.Fault(), "heal "+f.Machine)
 				}
 				return err
 			}
 		}
-		return s.change(placeOf(app, f.Machine), f, cut, true, func(t *proxy.Trouble) { t.Silent = true })
+		return s.setLinkFault(refOrAll(app, f.Machine), f, kindPartition,
+			true, func(t *proxy.Trouble) { t.Silent = true })
 	case fault.Reset:
-		return s.reset(placeOf(app, f.Machine))
+		return s.resetLinks(refOrAll(app, f.Machine))
 	}
 
 	return i18n.Errorf("%T is no fault that is known here", f)
@@ -206,13 +209,13 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 
 // plugNetwork disconnects or reconnects the network of a machine. done is false if the machine has no network of its
 // own, in which case the caller can cut its links instead.
-func (s *Injector) plug(ctx context.Context, at machineRef, what target.FaultKind) (done bool, err error) {
-	m, err := s.machine(at)
+func (s *Injector) plugNetwork(ctx context.Context, ref machineRef, kind target.FaultKind) (done bool, err error) {
+	m, err := s.findMachine(ref)
 	if err != nil {
 		return false, err
 	}
 
-	err = inject(ctx, m, what)
+	err = inject(ctx, m, kind)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false, nil
 	}
@@ -222,9 +225,9 @@ func (s *Injector) plug(ctx context.Context, at machineRef, what target.FaultKin
 
 // checkHasLinks returns an error if a machine does not exist or has no links. For the zero value, it returns an error
 // if there are no links at all.
-func (s *Injector) linked(at machineRef) error {
-	if at != (machineRef{}) {
-		if _, err := s.machine(at); err != nil {
+func (s *Injector) checkHasLinks(ref machineRef) error {
+	if ref != (machineRef{}) {
+		if _, err := s.findMachine(ref); err != nil {
 			return err
 		}
 	}
@@ -232,7 +235,7 @@ func (s *Injector) linked(at machineRef) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if !slices.ContainsFunc(s.links, func(k *link) bool { return at == (machineRef{}) || k.at() == at }) {
+	if !slices.ContainsFunc(s.links, func(k *link) bool { return ref == (machineRef{}) || k.ref() == ref }) {
 		return i18n.Errorf("the broker is reached at its own address: only the way to a broker of this host can be harmed")
 	}
 
@@ -241,31 +244,33 @@ func (s *Injector) linked(at machineRef) error {
 
 // setLinkFault begins or ends a fault of the links of a machine, or of all links for the zero value. update changes the
 // trouble of that machine's links.
-func (s *Injector) change(at machineRef, f fault.Fault, what string, wrong bool, how func(*proxy.Trouble)) error {
-	if err := s.linked(at); err != nil {
+func (s *Injector) setLinkFault(
+	ref machineRef, f fault.Fault, kind string, isActive bool, update func(*proxy.Trouble),
+) error {
+	if err := s.checkHasLinks(ref); err != nil {
 		return err
 	}
 
-	if at != (machineRef{}) {
+	if ref != (machineRef{}) {
 		s.mu.Lock()
-		t := s.wrong[at]
-		how(&t)
-		s.wrong[at] = t
+		t := s.linkTrouble[ref]
+		update(&t)
+		s.linkTrouble[ref] = t
 		s.mu.Unlock()
 	}
 
-	s.clear(what, at)
+	s.deactivate(kind, ref)
 
-	if wrong {
-		s.set(what, at, f.Fault(), strings.TrimSpace("heal "+at.path))
+	if isActive {
+		s.activate(kind, ref, f.Fault(), strings.TrimSpace("heal "+ref.path))
 	}
 
-	s.apply()
+	s.applyToLinks()
 	return nil
 }
 
 // applyToLinks applies the active faults to every link.
-func (s *Injector) apply() {
+func (s *Injector) applyToLinks() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range s.links {
@@ -276,20 +281,20 @@ func (s *Injector) apply() {
 }
 
 // resetLinks breaks the current connections of a machine's links, or of all links for the zero value.
-func (s *Injector) reset(at machineRef) error {
-	if err := s.linked(at); err != nil {
+func (s *Injector) resetLinks(ref machineRef) error {
+	if err := s.checkHasLinks(ref); err != nil {
 		return err
 	}
 
-	if at == (machineRef{}) {
-		s.reunited()
+	if ref == (machineRef{}) {
+		s.markBrokerReachable()
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	for _, k := range s.links {
-		if at == (machineRef{}) || k.at() == at {
+		if ref == (machineRef{}) || k.ref() == ref {
 			k.Reset()
 		}
 	}

@@ -80,7 +80,7 @@ func TestAddressesOutliveTheProcess(t *testing.T) {
 	if got, err := io.ReadAll(c); err != nil || string(got) != server {
 		t.Errorf("behind the old address is %q, %v", got, err)
 	}
-	s.forget(target.Key{App: "shop", Scope: "/b", Gen: 1})
+	s.forgetMachine(target.Key{App: "shop", Scope: "/b", Gen: 1})
 	s.Close()
 
 	s = open()

@@ -12,7 +12,7 @@ import (
 )
 
 // timeSlice is how long a slowed machine runs without a pause.
-const turn = 50 * time.Millisecond
+const timeSlice = 50 * time.Millisecond
 
 // slowdown slows a machine whose target cannot throttle it. The machine runs for a timeSlice, then is suspended for a
 // time that depends on the factor.
@@ -24,8 +24,8 @@ type slowdown struct {
 }
 
 // slowDown limits the CPU of a machine. A factor of 1 removes the limit.
-func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) error {
-	m, err := s.machine(at)
+func (s *Injector) slowDown(ctx context.Context, ref machineRef, factor float64) error {
+	m, err := s.findMachine(ref)
 	if err != nil {
 		return i18n.Errorf("%w: a recipe cannot be slowed down alone, its whole machine can", err)
 	}
@@ -43,13 +43,13 @@ func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) 
 		return i18n.Errorf("the target %s cannot slow down a machine: %w", m.Describe().Handler, errors.ErrUnsupported)
 	}
 
-	s.endSlowdown(at)
+	s.endSlowdown(ref)
 
 	if factor <= 1 {
 		return nil
 	}
 
-	s.set(slow, at, fault.Slow{Path: at.path, Factor: factor}.Fault(), "slow "+at.path+" x1")
+	s.activate(kindSlow, ref, fault.Slow{Path: ref.path, Factor: factor}.Fault(), "slow "+ref.path+" x1")
 
 	if ok {
 		return nil
@@ -59,9 +59,9 @@ func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) 
 	defer s.mu.Unlock()
 
 	c := &slowdown{machine: m, factor: factor}
-	s.slow[at] = c
+	s.slowdowns[ref] = c
 
-	if _, still := s.active[subject{paused, at}]; !still {
+	if _, still := s.active[faultKey{kindPaused, ref}]; !still {
 		c.start()
 	}
 
@@ -77,8 +77,8 @@ func (c *slowdown) start() {
 	go func() {
 		defer close(c.done)
 
-		rest := time.Duration(float64(turn) * (c.factor - 1))
-		for retry.Sleep(ctx, turn) == nil {
+		rest := time.Duration(float64(timeSlice) * (c.factor - 1))
+		for retry.Sleep(ctx, timeSlice) == nil {
 			// An error means that the machine is gone, or has no processes.
 			if inject(ctx, c.machine, target.Suspend) == nil {
 				_ = retry.Sleep(ctx, rest) // The loop condition notices a cancellation.
@@ -90,9 +90,9 @@ func (c *slowdown) start() {
 }
 
 // pauseSlowdown lets a machine run at full speed until resumeSlowdown.
-func (s *Injector) pauseSlowdown(at machineRef) {
+func (s *Injector) pauseSlowdown(ref machineRef) {
 	s.mu.Lock()
-	c := s.slow[at]
+	c := s.slowdowns[ref]
 	s.mu.Unlock()
 
 	if c != nil && c.stop != nil {
@@ -102,18 +102,18 @@ func (s *Injector) pauseSlowdown(at machineRef) {
 	}
 }
 
-func (s *Injector) resumeSlowdown(at machineRef) {
+func (s *Injector) resumeSlowdown(ref machineRef) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c := s.slow[at]; c != nil && c.stop == nil {
+	if c := s.slowdowns[ref]; c != nil && c.stop == nil {
 		c.start()
 	}
 }
 
-func (s *Injector) endSlowdown(at machineRef) {
-	s.pauseSlowdown(at)
+func (s *Injector) endSlowdown(ref machineRef) {
+	s.pauseSlowdown(ref)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.slow, at)
-	delete(s.active, subject{slow, at})
+	delete(s.slowdowns, ref)
+	delete(s.active, faultKey{kindSlow, ref})
 }

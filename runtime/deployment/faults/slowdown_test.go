@@ -18,8 +18,8 @@ type old struct {
 }
 
 func (old) Slow(context.Context, target.Spec, float64) error { return errors.ErrUnsupported }
-func (o old) Harm(_ context.Context, _ target.Spec, what target.FaultKind) error {
-	o.harmed <- what
+func (o old) Harm(_ context.Context, _ target.Spec, kind target.FaultKind) error {
+	o.harmed <- kind
 	return nil
 }
 

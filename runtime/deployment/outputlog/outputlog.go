@@ -26,51 +26,51 @@ type Piece struct {
 	api.LogLine
 	Offset int64
 
-	missing int           // the number of pieces that were dropped before this one
-	reached chan struct{} // set only by Sync, and closed when the writer reaches this piece
+	droppedBefore int           // the number of pieces that were dropped before this one
+	synced        chan struct{} // set only by Sync, and closed when the writer reaches this piece
 }
 
 // Log writes output to a file in the background. Add may be called from any goroutine, and never waits for the disk.
 type Log struct {
-	file     string
-	maxBytes int64
-	pieces   chan Piece
-	done     chan struct{}
-	last     atomic.Uint64 // the Seq of the newest line
+	file      string
+	maxBytes  int64
+	pieces    chan Piece
+	done      chan struct{}
+	newestSeq atomic.Uint64 // the Seq of the newest line
 
 	mu        sync.Mutex
-	lost      int // pieces that were dropped since the last stored one, because the disk was slow
+	dropped   int // pieces that were dropped since the last stored one, because the disk was slow
 	closed    bool
 	followers map[chan api.LogLine]struct{}
 }
 
 const (
-	defaultMost = 16 << 20
-	waiting     = 4096 // the number of pieces that may wait for the disk
-	knownRuns   = 1024 // the number of streams whose offsets are remembered
+	defaultMaxBytes   = 16 << 20
+	queueSize         = 4096 // the number of pieces that may wait for the disk
+	maxTrackedStreams = 1024 // the number of streams whose offsets are remembered
 )
 
 // Open opens a log file for writing. limit is its maximum size in bytes, or 0 for 16 MiB.
 func Open(file string, limit int64) (*Log, error) {
 	b := &Log{
 		file:      file,
-		maxBytes:  cmp.Or(limit, defaultMost),
-		pieces:    make(chan Piece, waiting),
+		maxBytes:  cmp.Or(limit, defaultMaxBytes),
+		pieces:    make(chan Piece, queueSize),
 		done:      make(chan struct{}),
 		followers: map[chan api.LogLine]struct{}{},
 	}
 
-	f, err := b.append()
+	f, err := b.openForAppend()
 	if err != nil {
 		return nil, err
 	}
 
-	b.last.Store(lastSeq(file))
-	go b.write(f)
+	b.newestSeq.Store(lastSeq(file))
+	go b.writeLoop(f)
 	return b, nil
 }
 
-func (b *Log) append() (*os.File, error) {
+func (b *Log) openForAppend() (*os.File, error) {
 	f, err := os.OpenFile(b.file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, i18n.Errorf("open the log of recipes: %w", err)
@@ -87,13 +87,13 @@ func (b *Log) Add(p Piece) {
 		return
 	}
 
-	p.missing = b.lost
+	p.droppedBefore = b.dropped
 
 	select {
 	case b.pieces <- p:
-		b.lost = 0
+		b.dropped = 0
 	default:
-		b.lost++
+		b.dropped++
 	}
 }
 
@@ -108,7 +108,7 @@ func (b *Log) Sync() {
 	}
 
 	select {
-	case b.pieces <- Piece{reached: reached}:
+	case b.pieces <- Piece{synced: reached}:
 	default: // The disk is slow, so the caller does not wait for it.
 		close(reached)
 	}
@@ -118,7 +118,7 @@ func (b *Log) Sync() {
 }
 
 // writeLoop writes the queued pieces to the file until Close is called.
-func (b *Log) write(f *os.File) {
+func (b *Log) writeLoop(f *os.File) {
 	defer close(b.done)
 
 	var size int64
@@ -128,8 +128,8 @@ func (b *Log) write(f *os.File) {
 
 	ends := map[string]int64{} // the end offset of each stream of each run
 	for p := range b.pieces {
-		if p.reached != nil {
-			close(p.reached)
+		if p.synced != nil {
+			close(p.synced)
 			continue
 		}
 
@@ -141,18 +141,18 @@ func (b *Log) write(f *os.File) {
 			continue // The piece arrived twice.
 		}
 
-		if len(ends) >= knownRuns {
+		if len(ends) >= maxTrackedStreams {
 			clear(ends)
 		}
 
 		ends[key] = end
 
-		if p.missing > 0 {
-			p.Text = fmt.Sprintf("(%d pieces of output were not kept: the disk was slow)\n%s", p.missing, p.Text)
+		if p.droppedBefore > 0 {
+			p.Text = fmt.Sprintf("(%d pieces of output were not kept: the disk was slow)\n%s", p.droppedBefore, p.Text)
 		}
 
-		for _, line := range split(p.LogLine) {
-			line.Seq = b.last.Add(1)
+		for _, line := range splitLines(p.LogLine) {
+			line.Seq = b.newestSeq.Add(1)
 
 			text, err := json.Marshal(line)
 			if err != nil {
@@ -165,7 +165,7 @@ func (b *Log) write(f *os.File) {
 		}
 
 		if size > b.maxBytes {
-			f, size = b.turn(f)
+			f, size = b.rotate(f)
 		}
 	}
 
@@ -173,7 +173,7 @@ func (b *Log) write(f *os.File) {
 }
 
 // splitLines returns one LogLine for each line of a text.
-func split(l api.LogLine) []api.LogLine {
+func splitLines(l api.LogLine) []api.LogLine {
 	texts := strings.Split(strings.TrimSuffix(l.Text, "\n"), "\n")
 	lines := make([]api.LogLine, len(texts))
 	for i, text := range texts {
@@ -186,11 +186,11 @@ func split(l api.LogLine) []api.LogLine {
 }
 
 // rotate renames the full file, and returns a new file and its size.
-func (b *Log) turn(f *os.File) (*os.File, int64) {
+func (b *Log) rotate(f *os.File) (*os.File, int64) {
 	_ = f.Close()
 	_ = os.Rename(b.file, b.file+".old") // If that fails, the file keeps growing.
 
-	next, err := b.append()
+	next, err := b.openForAppend()
 	if err != nil {
 		return f, 0
 	}
@@ -216,7 +216,7 @@ func (b *Log) publish(l api.LogLine) {
 // Follow returns a channel with the lines that are written from now on. The channel is closed when the log is closed,
 // when its reader is too slow, or when stop is called.
 func (b *Log) Follow() (lines <-chan api.LogLine, stop func()) {
-	to := make(chan api.LogLine, waiting)
+	to := make(chan api.LogLine, queueSize)
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -261,7 +261,7 @@ func (b *Log) Close() {
 }
 
 // tailBytes is how many bytes at the end of a file Last reads.
-const recent = 256 << 10
+const tailBytes = 256 << 10
 
 // Service is the operation of the lines that the process of a service printed.
 const Service = "run"
@@ -295,12 +295,12 @@ func tail(file string) iter.Seq[api.LogLine] {
 		}
 		defer f.Close()
 
-		if info, err := f.Stat(); err == nil && info.Size() > recent {
-			_, _ = f.Seek(-recent, io.SeekEnd) // The first line may be incomplete.
+		if info, err := f.Stat(); err == nil && info.Size() > tailBytes {
+			_, _ = f.Seek(-tailBytes, io.SeekEnd) // The first line may be incomplete.
 		}
 
 		in := bufio.NewScanner(f)
-		in.Buffer(nil, recent)
+		in.Buffer(nil, tailBytes)
 		for in.Scan() {
 			var l api.LogLine
 			if json.Unmarshal(in.Bytes(), &l) == nil && !yield(l) {

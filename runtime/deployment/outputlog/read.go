@@ -112,7 +112,7 @@ func lastSeq(file string) uint64 {
 }
 
 // Newest returns the Seq of the newest line, or 0 if there is none.
-func (b *Log) Newest() uint64 { return b.last.Load() }
+func (b *Log) Newest() uint64 { return b.newestSeq.Load() }
 
 // Stream passes the lines after a cursor to take, then the new lines until ctx is canceled or the log is closed. take
 // may block for any time. Lines that the log has dropped by then are counted in LogLine.Skipped.

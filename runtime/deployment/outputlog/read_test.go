@@ -52,13 +52,13 @@ func pausedReader(t *testing.T, limit int64, count int) (got, skipped uint64) {
 }
 
 func TestReaderThatPausesLosesNothing(t *testing.T) {
-	if got, skipped := pausedReader(t, 0, 3*waiting/100*100); skipped != 0 {
+	if got, skipped := pausedReader(t, 0, 3*queueSize/100*100); skipped != 0 {
 		t.Errorf("%d lines, %d skipped", got, skipped)
 	}
 }
 
 func TestDroppedLinesAreCounted(t *testing.T) {
-	if got, skipped := pausedReader(t, 50_000, 3*waiting/100*100); skipped == 0 {
+	if got, skipped := pausedReader(t, 50_000, 3*queueSize/100*100); skipped == 0 {
 		t.Errorf("%d lines, none skipped", got)
 	}
 }

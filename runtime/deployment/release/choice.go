@@ -47,10 +47,10 @@ type Choice struct {
 func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 	kept, err := s.List(app)
 	p := Choice{Wanted: w, Kept: kept, Dir: source}
-	now := kept.Current()
-	p.Deployed = w.Deployed && now.Foreign && !w.Back
+	current := kept.Current()
+	p.Deployed = w.Deployed && current.Foreign && !w.Back
 	if p.Deployed {
-		p.Dir = s.path(now.Folder)
+		p.Dir = s.path(current.Folder)
 		p.Foreign = true
 	}
 
@@ -58,23 +58,24 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 		return p, err
 	}
 
-	target, there := kept.previousGood()
+	target, exists := kept.previousGood()
 
 	// A script that runs "push || back" must neither fail nor go back a second time.
-	undoneAlready := there && !w.Automatic() && kept.rolledBack() != nil
+	undoneAlready := exists && !w.Automatic() && kept.automaticRollback() != nil
 	if w.Release != 0 {
-		target, there = kept.find(w.Release)
-		if !there {
-			return p, kept.noRelease(w.Release)
+		target, exists = kept.find(w.Release)
+		if !exists {
+			return p, kept.noReleaseError(w.Release)
 		}
-	} else if !there ||
-		(target.sameFiles(now) && !undoneAlready && (now.Result == api.ReleaseGood || now.runsIn(app))) {
-		return p, kept.noVersion()
+	} else if !exists ||
+		(target.hasSameFiles(current) && !undoneAlready &&
+			(current.Result == api.ReleaseGood || current.isFullyDeployed(app))) {
+		return p, kept.noVersionError()
 	}
 
 	p.Target = &target
 	p.Dir = s.path(target.Folder)
-	p.Foreign = target.Foreign || now.Foreign
+	p.Foreign = target.Foreign || current.Foreign
 
 	return p, nil
 }
@@ -82,19 +83,19 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 // Compare compares the files that were read with the current release, and sets Content, Same and Resumes. For the files
 // of an open rollout, p also inherits Restart and AtOnce from that release.
 func (p *Choice) Compare(t *template.Template, app api.App) {
-	now := p.Kept.Current()
+	current := p.Kept.Current()
 	rollout := app.Rollout
-	p.Content = contentOf(t)
-	p.Same = p.Content == now.Content || (p.Target != nil && p.Target.sameFiles(now))
-	if !p.Same || !rollout.Open() || rollout.Release != now.Number {
+	p.Content = contentDigest(t)
+	p.Same = p.Content == current.Content || (p.Target != nil && p.Target.hasSameFiles(current))
+	if !p.Same || !rollout.Open() || rollout.Release != current.Number {
 		return
 	}
 
 	// A stalled rollout gets a new plan, which also starts what it waits for.
 	p.Resumes = rollout.State != manager.RolloutStalled && !rollout.Settling() &&
-		(now.Restart || !p.Restart) && (now.AtOnce || !p.AtOnce)
-	p.Restart = p.Restart || now.Restart
-	p.AtOnce = p.AtOnce || now.AtOnce
+		(current.Restart || !p.Restart) && (current.AtOnce || !p.AtOnce)
+	p.Restart = p.Restart || current.Restart
+	p.AtOnce = p.AtOnce || current.AtOnce
 }
 
 // RolloutNote returns the plan line that says what happens to an open rollout, or the zero value if there is nothing to
@@ -118,26 +119,27 @@ func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 // ForeignNote returns the plan line that warns that the files may be out of date, or the zero value if no warning is
 // needed. uploader is the caller who sent the files, or the zero value for the folder of the application.
 func (p Choice) ForeignNote(uploader api.Caller) planline.Line {
-	now := p.Kept.Current()
+	current := p.Kept.Current()
 
 	if p.Deployed {
-		return planline.Notef("this plan has the files of release %d, which %s has sent", now.Number, now.By)
+		return planline.Notef("this plan has the files of release %d, which %s has sent", current.Number, current.By)
 	}
 
-	if restored, kept := p.Kept.find(now.Returns); kept && !now.fromOther(uploader) && restored.fromOther(uploader) {
-		now = restored
+	if restored, kept := p.Kept.find(current.Returns); kept &&
+		!current.isFromOtherCaller(uploader) && restored.isFromOtherCaller(uploader) {
+		current = restored
 	}
 
-	if !p.Same && ((now.Foreign && !p.Foreign) || now.fromOther(uploader)) {
+	if !p.Same && ((current.Foreign && !p.Foreign) || current.isFromOtherCaller(uploader)) {
 		return planline.Warningf("%s has sent release %d from another folder; "+
-			"this undoes its changes unless your files have them", now.By, now.Number)
+			"this undoes its changes unless your files have them", current.By, current.Number)
 	}
 
 	return planline.Line{}
 }
 
 // isFromOtherCaller reports whether the release is known to come from another user or folder than a caller.
-func (r Release) fromOther(c api.Caller) bool {
+func (r Release) isFromOtherCaller(c api.Caller) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	return differ(r.By, c.Name) || differ(r.From, c.Folder)
 }
@@ -150,9 +152,9 @@ func (w Wanted) Automatic() bool { return w.undoes != 0 }
 
 // noVersionError returns api.ErrNoVersion. After a rollback, the message names the earlier release that the user may
 // mean.
-func (list List) noVersion() error {
+func (list List) noVersionError() error {
 	for _, r := range slices.Backward(list) {
-		if r.Result == api.ReleaseGood && !r.sameFiles(list.Current()) {
+		if r.Result == api.ReleaseGood && !r.hasSameFiles(list.Current()) {
 			return api.ErrNoVersion.Errorf("the last good files are deployed already; for earlier ones, add --release %d",
 				r.Number)
 		}

@@ -20,11 +20,12 @@ func TestBackAfterARollbackNamesTheEarlierRelease(t *testing.T) {
 
 	list[2].Result = api.ReleaseFailed
 
-	if err := list.noVersion(); !errors.Is(err, api.ErrNoVersion) || !strings.HasSuffix(err.Error(), "--release 1") {
+	if err := list.noVersionError(); !errors.Is(err, api.ErrNoVersion) ||
+		!strings.HasSuffix(err.Error(), "--release 1") {
 		t.Errorf("got %v", err)
 	}
 
-	if err := list[1:].noVersion(); err != api.ErrNoVersion {
+	if err := list[1:].noVersionError(); err != api.ErrNoVersion {
 		t.Errorf("without other good files: %v", err)
 	}
 }

@@ -143,7 +143,7 @@ func fileVersions(dir, other string) map[fileVersion]bool {
 }
 
 // contentDigest returns a digest of what a deployment gets from a template. Other files in its folder do not count.
-func contentOf(t *template.Template) string {
+func contentDigest(t *template.Template) string {
 	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
 
 	// The error is ignored because the plan fails too if the template cannot be encoded.
@@ -159,7 +159,7 @@ func contentOf(t *template.Template) string {
 
 // saveBuildLock stores the lock file of a template's build with the files of its release, so that a rollback to that
 // release builds nothing.
-func keepLock(t *template.Template, dir string) error {
+func saveBuildLock(t *template.Template, dir string) error {
 	if t.Lock.Format == 0 {
 		return nil
 	}

@@ -60,7 +60,7 @@ func (c *GateCounter) Add(now time.Time, app api.App, usage api.Usage) api.Gate 
 
 	for path, f := range usage {
 		last := c.last[path] // A measurement omits an instance without load or restarts.
-		c.total[path] = c.total[path].Plus(growth(last, f))
+		c.total[path] = c.total[path].Plus(countedBetween(last, f))
 		if f.Load == nil { // Its agent may not have answered.
 			f.Restarts = max(f.Restarts, last.Restarts)
 		}
@@ -93,7 +93,7 @@ func (c *GateCounter) baseline(app api.App, usage api.Usage) api.Usage {
 }
 
 // countedBetween returns how much the counters have grown between two measurements.
-func growth(last, now api.Figures) api.Figures {
+func countedBetween(last, now api.Figures) api.Figures {
 	more := api.Figures{Restarts: max(now.Restarts-last.Restarts, 0), Traffic: now.Traffic}
 	was := cmp.Or(last.Traffic, now.Traffic)
 	is := now.Traffic

@@ -53,12 +53,12 @@ type Release struct {
 	Revisions manager.Revisions `json:"revisions,omitempty"`
 }
 
-func (r Release) sameFiles(other Release) bool {
+func (r Release) hasSameFiles(other Release) bool {
 	return r.Folder == other.Folder || (r.Content != "" && r.Content == other.Content)
 }
 
 // isUnproven reports whether an instance without a version has not been started since it got the files of the release.
-func (r Release) unproven(st manager.Status) bool {
+func (r Release) isUnproven(st manager.Status) bool {
 	return slices.Contains(r.Unproven, st.Path) && !st.Since.After(r.Applied)
 }
 
@@ -100,7 +100,7 @@ func (list List) previousGood() (Release, bool) {
 	return Release{}, false
 }
 
-func (list List) noRelease(number int) error {
+func (list List) noReleaseError(number int) error {
 	kept := []string{}
 	for _, r := range list {
 		kept = append(kept, strconv.Itoa(r.Number))
@@ -114,7 +114,7 @@ func (list List) noRelease(number int) error {
 }
 
 // withoutUnstarted returns the list without its last release if the manager never received the rollout of that release.
-func (list List) begun(app api.App) List {
+func (list List) withoutUnstarted(app api.App) List {
 	if r := list.Current(); r.Result == api.ReleasePending && (app.Name == "" || app.Rollout.ID < r.First) {
 		return list[:len(list)-1]
 	}
@@ -122,24 +122,24 @@ func (list List) begun(app api.App) List {
 }
 
 // isOutdated reports whether an instance runs other files or values than the model specifies.
-func outdated(st manager.Status) bool { return st.Upgrade != 0 || st.Outdated != "" }
+func isOutdated(st manager.Status) bool { return st.Upgrade != 0 || st.Outdated != "" }
 
 // numberRunBy returns the number of the release that an instance runs, or 0 if it runs none or that is not known.
-func (list List) runBy(st manager.Status) int {
-	now := list.Current()
+func (list List) numberRunBy(st manager.Status) int {
+	current := list.Current()
 	switch {
 	case st.Machine || st.State == lifecycle.NotDeployed:
 		return 0
-	case !outdated(st) && !now.unproven(st) && st.Age != rollout.Old:
-		return now.Number
+	case !isOutdated(st) && !current.isUnproven(st) && st.Age != rollout.Old:
+		return current.Number
 	}
 
-	if number, was := now.Older[st.Path]; was {
+	if number, was := current.Older[st.Path]; was {
 		return number
 	}
 
 	last := list[:max(0, len(list)-1)].Current()
-	if st.Age == rollout.Old && st.Since.After(now.Applied) && last.Result == api.ReleaseReplaced {
+	if st.Age == rollout.Old && st.Since.After(current.Applied) && last.Result == api.ReleaseReplaced {
 		return 0 // A rule may have added the instance during an even earlier release.
 	}
 
@@ -166,6 +166,6 @@ func (list List) pruned() List {
 
 // RunBy returns the release that an instance runs, or the zero value if it runs none or that is not known.
 func (list List) RunBy(st manager.Status) Release {
-	r, _ := list.find(list.runBy(st))
+	r, _ := list.find(list.numberRunBy(st))
 	return r
 }

@@ -15,7 +15,7 @@ const planOfAction = ", plan "
 // folder "applied" has the latest files, and "good" has the latest other files with which everything was started. Both
 // folders stay where they are. The file "started" has the digest of the applied files if they were good, and "unproven"
 // lists the instances that did not run them.
-func (s *Store) unnumbered() (list List) {
+func (s *Store) readLegacyReleases() (list List) {
 	actions, _ := outputlog.Read(s.config.Actions, "") // Without the log, the time is still known.
 	for _, folder := range []string{"good", "applied"} {
 		dir := s.path(folder)
@@ -37,7 +37,7 @@ func (s *Store) unnumbered() (list List) {
 		}
 
 		if t, err := s.config.Read(dir); err == nil { // A rollback to this release reports the error.
-			r.Content = contentOf(t)
+			r.Content = contentDigest(t)
 			r.Version = t.Version
 		}
 

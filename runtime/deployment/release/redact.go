@@ -163,7 +163,7 @@ func RedactValues(values map[string]string) map[string]string {
 }
 
 func redactValue(name, text string) string {
-	if (value{text: text}).isSecret(name) {
+	if (variableValue{text: text}).isSecret(name) {
 		return mask(text)
 	}
 

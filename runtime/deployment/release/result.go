@@ -15,16 +15,16 @@ import (
 )
 
 // isFullyDeployed reports whether the application has settled, and every instance runs the release.
-func (r Release) runsIn(app api.App) bool {
+func (r Release) isFullyDeployed(app api.App) bool {
 	if len(app.OutdatedContainers) > 0 {
 		return false
 	}
 
-	behind := func(st manager.Status) bool { return outdated(st) || r.unproven(st) }
-	return !app.Rollout.Open() && !r.abortedIn(app) && settled(app) && !slices.ContainsFunc(app.Statuses, behind)
+	behind := func(st manager.Status) bool { return isOutdated(st) || r.isUnproven(st) }
+	return !app.Rollout.Open() && !r.isAbortedIn(app) && isSettled(app) && !slices.ContainsFunc(app.Statuses, behind)
 }
 
-func (r Release) abortedIn(app api.App) bool {
+func (r Release) isAbortedIn(app api.App) bool {
 	return app.Rollout.Release == r.Number && app.Rollout.State == manager.RolloutAborted
 }
 
@@ -32,7 +32,7 @@ func (r Release) abortedIn(app api.App) bool {
 const probation = time.Minute
 
 // failureReason describes why an application has not settled.
-func failureIn(app api.App) i18n.Text {
+func failureReason(app api.App) i18n.Text {
 	if st, _ := app.Status(app.Barrier.Path); st.UpdateFailed() {
 		return i18n.Textf("the update of %s failed: %s", st.Path, st.Failure.Reason())
 	}
@@ -66,7 +66,7 @@ func crashAfterRollout(app api.App) i18n.Text {
 
 // evaluateResult returns the result that the current release has in the given state. stuck means that no more instances
 // will start.
-func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i18n.Text) {
+func (r Release) evaluateResult(app api.App, stuck bool) (result api.Result, reason i18n.Text) {
 	rollout := app.Rollout
 	switch own := rollout.Release == r.Number; {
 	case r.Number == 0 || r.Relapsed:
@@ -75,9 +75,9 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i1
 			return api.ReleaseFailed, reason
 		}
 	// A gate has aborted the rollout.
-	case r.abortedIn(app) && rollout.Back && rollout.Cause.Kind != status.CauseRequest:
+	case r.isAbortedIn(app) && rollout.Back && rollout.Cause.Kind != status.CauseRequest:
 		return api.ReleaseAborted, rollout.ReasonText
-	case r.abortedIn(app):
+	case r.isAbortedIn(app):
 		return api.ReleaseAborted, r.Reason
 	case own && rollout.Open() && (rollout.Failed || rollout.Back || rollout.State == manager.RolloutStalled):
 		if r.Result != api.ReleaseFailed { // The reason of a stalled rollout may change all the time.
@@ -85,12 +85,12 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i1
 		}
 	case rollout.Open():
 		return api.ReleasePending, ""
-	case r.runsIn(app):
+	case r.isFullyDeployed(app):
 		return api.ReleaseGood, ""
-	case settled(app):
+	case isSettled(app):
 		return api.ReleaseApplied, ""
 	case stuck && r.Result == api.ReleasePending:
-		return api.ReleaseFailed, failureIn(app)
+		return api.ReleaseFailed, failureReason(app)
 	}
 
 	return r.Result, r.Reason
@@ -108,10 +108,10 @@ func (r Release) Outcome() i18n.Text {
 }
 
 // needsRollback reports whether the deployment must roll back from the current release.
-func (r Release) wantsBack(app api.App) bool {
+func (r Release) needsRollback(app api.App) bool {
 	asked := app.Rollout.Back && app.Rollout.Release == r.Number && r.Result != api.ReleaseGood
 	noReturn := app.Rollout.NoReturn != "" && app.Rollout.Release == r.Number
 	return asked || (r.OrBack && r.Result == api.ReleaseFailed && !noReturn)
 }
 
-func settled(app api.App) bool { return app.Barrier.State == barrier.Settled }
+func isSettled(app api.App) bool { return app.Barrier.State == barrier.Settled }

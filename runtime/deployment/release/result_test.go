@@ -47,7 +47,7 @@ func TestOrBackEndsAtThePointOfNoReturn(t *testing.T) {
 	failed := Release{Release: api.Release{Number: 2, Result: api.ReleaseFailed}, OrBack: true}
 	for noReturn, back := range map[string]bool{"": true, "a job has run": false} {
 		app := api.App{Rollout: manager.RolloutStatus{Release: 2, State: manager.RolloutPaused, NoReturn: noReturn}}
-		if failed.wantsBack(app) != back {
+		if failed.needsRollback(app) != back {
 			t.Errorf("%q: the way back is not %t", noReturn, back)
 		}
 	}

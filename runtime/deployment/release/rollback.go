@@ -15,7 +15,7 @@ func (p Choice) RollbackTarget() (number int, exists bool) {
 
 // automaticRollback describes the automatic rollback that created the current release. It returns nil if there was
 // none, or if the rollback followed an abort by a user.
-func (list List) rolledBack() *api.Rollback {
+func (list List) automaticRollback() *api.Rollback {
 	current := list.Current()
 	left, kept := list.find(current.Undoes)
 	abortedByUser := left.Result == api.ReleaseAborted && left.Reason == ""

@@ -32,9 +32,9 @@ import (
 type Store struct {
 	config Config
 
-	mu   sync.Mutex // guards list and isLoaded
-	list List
-	read bool
+	mu       sync.Mutex // guards list and isLoaded
+	list     List
+	isLoaded bool
 }
 
 // Config says where the releases of an application are.
@@ -81,7 +81,7 @@ func (s *Store) readIndex() (List, error) {
 	file := s.path(indexFile)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s.unnumbered(), nil
+		return s.readLegacyReleases(), nil
 	}
 
 	var stored index
@@ -123,7 +123,7 @@ func (s *Store) save(list List) error {
 	defer s.mu.Unlock()
 
 	s.list = list
-	s.read = true
+	s.isLoaded = true
 	return nil
 }
 
@@ -132,12 +132,12 @@ func (s *Store) List(app api.App) (list List, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if !s.read {
+	if !s.isLoaded {
 		s.list, err = s.readIndex()
-		s.read = err == nil
+		s.isLoaded = err == nil
 	}
 
-	return s.list.begun(app), err
+	return s.list.withoutUnstarted(app), err
 }
 
 // Describe returns the result of List in the form that clients receive.
@@ -161,7 +161,7 @@ func (s *Store) AddTo(st *api.Status, app api.App) {
 	st.Release = kept.Current().Name()
 	st.Rollout = app.Rollout
 	st.Barrier = app.Barrier
-	st.Rollback = kept.rolledBack()
+	st.Rollback = kept.automaticRollback()
 
 	for n, now := range app.Statuses {
 		st.Instances[n].Release = kept.RunBy(now).Name()
@@ -186,7 +186,7 @@ type Change struct {
 func (s *Store) Add(c Change) (Release, error) {
 	list := c.Kept
 	if !c.Same {
-		next, err := s.next(c)
+		next, err := s.createRelease(c)
 		if err != nil {
 			return next, i18n.Errorf("keep the files of %s: %w", s.config.App, err)
 		}
@@ -209,7 +209,7 @@ func (s *Store) Add(c Change) (Release, error) {
 }
 
 // createRelease returns the new release for a plan, and stores its files.
-func (s *Store) next(c Change) (Release, error) {
+func (s *Store) createRelease(c Change) (Release, error) {
 	last := c.Kept.Current()
 	r := Release{Content: c.Content, Folder: strconv.Itoa(last.Number + 1), Undoes: c.undoes, Older: map[string]int{}}
 	r.Number = last.Number + 1
@@ -245,7 +245,7 @@ func (s *Store) next(c Change) (Release, error) {
 	}
 
 	for _, st := range c.Before.Statuses {
-		if number := c.Kept.runBy(st); number != 0 && number != last.Number {
+		if number := c.Kept.numberRunBy(st); number != 0 && number != last.Number {
 			r.Older[st.Path] = number
 		}
 	}
@@ -259,7 +259,7 @@ func (s *Store) next(c Change) (Release, error) {
 		return r, err
 	} else if err := LinkAll(c.Template.Dir, s.path(r.Folder)); err != nil {
 		return r, err
-	} else if err := keepLock(c.Template, s.path(r.Folder)); err != nil {
+	} else if err := saveBuildLock(c.Template, s.path(r.Folder)); err != nil {
 		return r, err
 	}
 

@@ -24,9 +24,9 @@ type Application[P any] interface {
 	// Known removes from a state that Wait passed whatever may not describe the present.
 	Known(api.App) api.App
 	// Wait waits until the state meets a condition.
-	Wait(ctx context.Context, holds func(api.App) bool) error
+	Wait(ctx context.Context, condition func(api.App) bool) error
 	// Await is like Wait, but returns api.ErrStuck when instances stop making progress.
-	Await(ctx context.Context, holds func(api.App) bool) error
+	Await(ctx context.Context, condition func(api.App) bool) error
 	// Follow waits until a rollout is done. It returns ErrRolloutReplaced after another rollout has begun.
 	Follow(ctx context.Context, rollout int, progress func(api.ApplyPart)) error
 	// Return begins a rollback to earlier files. The caller holds the lock of the Tracker. It sets To, Stuck, Plan and
@@ -69,9 +69,9 @@ type Tracker[P any] struct {
 	app   Application[P]
 	hooks Hooks
 
-	locked   chan struct{} // holds a value while the lock is held
-	watched  atomic.Bool
-	rollback atomic.Pointer[Rollback[P]] // the last rollback that this process tried
+	locked       chan struct{} // holds a value while the lock is held
+	isWatched    atomic.Bool
+	lastRollback atomic.Pointer[Rollback[P]] // the last rollback that this process tried
 
 	measuring chan struct{} // holds a value while gate is in use
 	gate      GateCounter
@@ -114,7 +114,7 @@ func (t *Tracker[P]) Start(ctx context.Context, begin func(context.Context) (int
 
 	t.awaitConfirmation(ctx)
 
-	if _, err := t.review(false); err != nil {
+	if _, err := t.updateResult(false); err != nil {
 		return 0, err
 	}
 
@@ -150,7 +150,7 @@ func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.Ap
 		number = cmp.Or(number, now)
 		switch {
 		case number > now || number < 0:
-			return kept.noRelease(number)
+			return kept.noReleaseError(number)
 		case number < now:
 			return api.ErrReplaced.Errorf("release %d was replaced by release %d", number, now)
 		// An earlier version of roboconf made the first deployment, without a rollout.
@@ -178,8 +178,8 @@ func (t *Tracker[P]) checkContainers(number int) error {
 		return err
 	}
 
-	now := list.Current()
-	if now.Number != number || now.Result != api.ReleaseApplied || len(app.OutdatedContainers) == 0 {
+	current := list.Current()
+	if current.Number != number || current.Result != api.ReleaseApplied || len(app.OutdatedContainers) == 0 {
 		return nil
 	}
 
@@ -189,14 +189,14 @@ func (t *Tracker[P]) checkContainers(number int) error {
 
 // updateResult stores the result of the current release if it has changed, and removes the files of releases that are
 // no longer kept. The caller holds the lock.
-func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
+func (t *Tracker[P]) updateResult(stuck bool) (current Release, err error) {
 	app := t.app.Present()
 	list, err := t.List(app)
-	now = list.Current()
+	current = list.Current()
 
-	result, reason := now.resultIn(app, stuck)
-	if err != nil || result == now.Result {
-		return now, err
+	result, reason := current.evaluateResult(app, stuck)
+	if err != nil || result == current.Result {
+		return current, err
 	}
 
 	list = list.withCurrent(func(r *Release) {
@@ -205,12 +205,12 @@ func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 		r.Reason = reason
 	})
 
-	if result == api.ReleaseFailed || (result == api.ReleaseAborted && reason.String() != now.Reason.String()) {
+	if result == api.ReleaseFailed || (result == api.ReleaseAborted && reason.String() != current.Reason.String()) {
 		t.hooks.Failed(list.Current())
 	}
 
 	if err := t.save(list); err != nil {
-		return now, err
+		return current, err
 	}
 
 	if err := t.removeUnlisted(list); err != nil {
@@ -226,7 +226,7 @@ func (t *Tracker[P]) Review() {
 	defer cancel()
 	if t.Lock(ctx) == nil {
 		defer t.Unlock()
-		_, _ = t.review(false) // Watch reports the error.
+		_, _ = t.updateResult(false) // Watch reports the error.
 	}
 }
 
@@ -243,55 +243,58 @@ func (t *Tracker[P]) Rollback(ctx context.Context, from int, stuck bool) (*Rollb
 
 	list, err := t.List(t.app.Present())
 	if err == nil && list.Current().Number == from {
-		err = t.conclude(ctx, stuck)
+		err = t.updateAndRollBack(ctx, stuck)
 	}
 
-	way := t.rollback.Load()
-	if way != nil && way.From == from && (way.To != 0 || way.Rollout == t.app.Present().Rollout.ID) {
-		return way, err
+	rollback := t.lastRollback.Load()
+	if rollback != nil && rollback.From == from &&
+		(rollback.To != 0 || rollback.Rollout == t.app.Present().Rollout.ID) {
+		return rollback, err
 	}
 
-	if now := list.Current(); now.Undoes == from && from != 0 {
+	if current := list.Current(); current.Undoes == from && from != 0 {
 		left, _ := list.find(from)
-		return &Rollback[P]{From: from, To: now.Number, Cause: left.Outcome(), Stuck: t.app.Status()}, err
+		return &Rollback[P]{From: from, To: current.Number, Cause: left.Outcome(), Stuck: t.app.Status()}, err
 	}
 
 	return nil, err
 }
 
 // isRollbackDue reports whether a rollback is wanted, and this process has not tried it yet for the current rollout.
-func (t *Tracker[P]) isDue(now Release, app api.App) bool {
-	way := t.rollback.Load()
-	return now.wantsBack(app) && (way == nil || way.From != now.Number || way.Rollout != app.Rollout.ID)
+func (t *Tracker[P]) isRollbackDue(current Release, app api.App) bool {
+	rollback := t.lastRollback.Load()
+	return current.needsRollback(app) &&
+		(rollback == nil || rollback.From != current.Number || rollback.Rollout != app.Rollout.ID)
 }
 
 // updateAndRollBack stores the result of the current release, and begins the rollback if that is due. The caller holds
 // the lock.
-func (t *Tracker[P]) conclude(ctx context.Context, stuck bool) error {
-	now, err := t.review(stuck)
+func (t *Tracker[P]) updateAndRollBack(ctx context.Context, stuck bool) error {
+	current, err := t.updateResult(stuck)
 	app := t.app.Present()
-	if err != nil || !t.isDue(now, app) {
+	if err != nil || !t.isRollbackDue(current, app) {
 		return err
 	}
 
-	w := Wanted{Back: true, Restart: true, AtOnce: now.AtOnce, undoes: now.Number}
-	way := t.app.Return(api.WithCaller(ctx, api.Caller{Name: now.By}), w)
-	way.From, way.Rollout, way.Cause = now.Number, app.Rollout.ID, now.Outcome()
-	if way.Err == nil && way.To == 0 {
-		way.Err = api.ErrNoVersion
+	w := Wanted{Back: true, Restart: true, AtOnce: current.AtOnce, undoes: current.Number}
+	rollback := t.app.Return(api.WithCaller(ctx, api.Caller{Name: current.By}), w)
+	rollback.From, rollback.Rollout, rollback.Cause = current.Number, app.Rollout.ID, current.Outcome()
+	if rollback.Err == nil && rollback.To == 0 {
+		rollback.Err = api.ErrNoVersion
 	}
-	if way.Err != nil {
-		way.To = 0
+	if rollback.Err != nil {
+		rollback.To = 0
 	}
 
 	if ctx.Err() != nil { // The next process begins the rollback.
 		return ctx.Err()
 	}
 
-	t.rollback.Store(&way)
+	t.lastRollback.Store(&rollback)
 
-	if way.Err != nil {
-		t.hooks.Announce(i18n.Textf("release %d stays, because the way back cannot begin: %v", now.Number, way.Err))
+	if rollback.Err != nil {
+		t.hooks.Announce(i18n.Textf("release %d stays, because the way back cannot begin: %v",
+			current.Number, rollback.Err))
 	}
 
 	return nil
@@ -303,17 +306,17 @@ const reviewPause = 10 * time.Second
 // Watch records the results of the current release and begins rollbacks, until ctx is canceled or the manager stops.
 // Further calls return immediately.
 func (t *Tracker[P]) Watch(ctx context.Context) {
-	if t.watched.Swap(true) {
+	if t.isWatched.Swap(true) {
 		return
 	}
 
 	for {
-		stuck, err := t.awaitNews(ctx)
+		stuck, err := t.awaitChange(ctx)
 		if err != nil || t.Lock(ctx) != nil {
 			return
 		}
 
-		err = t.conclude(ctx, stuck(t.app.Present()))
+		err = t.updateAndRollBack(ctx, stuck(t.app.Present()))
 		t.Unlock()
 
 		if err != nil && ctx.Err() == nil {
@@ -325,16 +328,16 @@ func (t *Tracker[P]) Watch(ctx context.Context) {
 
 // awaitChange waits until the current release has another result, or its rollback is due. The function stuck reports
 // whether the instances of a snapshot have stopped making progress.
-func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, err error) {
+func (t *Tracker[P]) awaitChange(ctx context.Context) (stuck func(api.App) bool, err error) {
 	var news, starting bool
 	var last api.App
 	scan := func(app api.App) {
 		last, app = app, t.app.Known(app)
 		list, _ := t.List(app) // Plans report a damaged index.
-		now := list.Current()
-		result, _ := now.resultIn(app, false)
-		news = result != now.Result || t.isDue(now, app)
-		starting = now.Result == api.ReleasePending && !app.Rollout.Open()
+		current := list.Current()
+		result, _ := current.evaluateResult(app, false)
+		news = result != current.Result || t.isRollbackDue(current, app)
+		starting = current.Result == api.ReleasePending && !app.Rollout.Open()
 	}
 
 	for err == nil && !news {

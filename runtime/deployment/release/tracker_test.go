@@ -68,8 +68,8 @@ func (a *fakeApp) set(change func(*api.App)) {
 	}
 }
 
-func (a *fakeApp) Wait(ctx context.Context, holds func(api.App) bool) error {
-	for !holds(a.Present()) {
+func (a *fakeApp) Wait(ctx context.Context, condition func(api.App) bool) error {
+	for !condition(a.Present()) {
 		select {
 		case <-a.changed:
 		case <-ctx.Done():
@@ -80,8 +80,8 @@ func (a *fakeApp) Wait(ctx context.Context, holds func(api.App) bool) error {
 	return nil
 }
 
-func (a *fakeApp) Await(ctx context.Context, holds func(api.App) bool) error {
-	return a.Wait(ctx, holds)
+func (a *fakeApp) Await(ctx context.Context, condition func(api.App) bool) error {
+	return a.Wait(ctx, condition)
 }
 func (*fakeApp) Follow(context.Context, int, func(api.ApplyPart)) error { return nil }
 func (*fakeApp) Known(app api.App) api.App                              { return app }

@@ -21,33 +21,33 @@ func ChangedValues(old, next *template.Template) []api.ValueChange {
 	for path, i := range model.Walk(next.App.Instances) {
 		if was := before[path]; was != nil && was.Component == i.Component {
 			used[i.Component] = true
-			found.compare(path, exportsOf(old, path, was), exportsOf(next, path, i))
+			found.addDifferences(path, exportsOf(old, path, was), exportsOf(next, path, i))
 		}
 	}
 
 	for _, component := range slices.Sorted(maps.Keys(used)) {
-		found.compare(component, variablesOf(old, component), variablesOf(next, component))
+		found.addDifferences(component, variablesOf(old, component), variablesOf(next, component))
 	}
 
 	return found.list
 }
 
 // variableValue is the value of an export or of an environment variable.
-type value struct {
+type variableValue struct {
 	text   string
 	secret bool // The variable is declared as a secret.
 }
 
 // exportsOf returns the exports of an instance, by name. An export that it has under several prefixes counts once.
-func exportsOf(t *template.Template, path string, i *model.Instance) map[string]value {
-	all := map[string]value{}
+func exportsOf(t *template.Template, path string, i *model.Instance) map[string]variableValue {
+	all := map[string]variableValue{}
 	for _, v := range model.EffectiveExports(t.App.Graph, path, i, "") {
 		if v.Value.Set {
-			all[v.Name] = value{v.Value.Text, v.RandomSecret()}
+			all[v.Name] = variableValue{v.Value.Text, v.RandomSecret()}
 		}
 	}
 
-	maps.DeleteFunc(all, func(name string, v value) bool {
+	maps.DeleteFunc(all, func(name string, v variableValue) bool {
 		prefix, local := model.SplitName(name)
 		own, ok := all[i.Component+"."+local]
 		return prefix != i.Component && ok && own == v
@@ -57,18 +57,19 @@ func exportsOf(t *template.Template, path string, i *model.Instance) map[string]
 }
 
 // variablesOf returns the environment variables and the image name of a component, by name.
-func variablesOf(t *template.Template, component string) map[string]value {
-	all := map[string]value{}
+func variablesOf(t *template.Template, component string) map[string]variableValue {
+	all := map[string]variableValue{}
 	if spec := t.Images[component]; spec != nil {
 		for key, text := range spec.Values {
 			if name, ok := strings.CutPrefix(key, image.KeyEnv); ok || key == image.KeyImage {
-				all[name] = value{text: text}
+				all[name] = variableValue{text: text}
 			}
 		}
 	}
 
 	for name, text := range t.App.Graph.Policy(component).Variables.Values() {
-		all[strings.TrimPrefix(strings.TrimPrefix(name, model.EnvInterpolated), model.EnvEncoded)] = value{text: text}
+		all[strings.TrimPrefix(strings.TrimPrefix(name, model.EnvInterpolated),
+			model.EnvEncoded)] = variableValue{text: text}
 	}
 
 	return all
@@ -81,7 +82,7 @@ type valueChanges struct {
 }
 
 // addDifferences adds the values that differ between old and next. owner is an instance or a component.
-func (f *valueChanges) compare(owner string, old, next map[string]value) {
+func (f *valueChanges) addDifferences(owner string, old, next map[string]variableValue) {
 	both := maps.Clone(old)
 	maps.Copy(both, next)
 	for _, name := range slices.Sorted(maps.Keys(both)) {
@@ -114,9 +115,11 @@ func (f *valueChanges) compare(owner string, old, next map[string]value) {
 }
 
 // IsSecret reports whether an export is a secret, or looks like one.
-func IsSecret(v model.Variable) bool { return value{v.Value.Text, v.RandomSecret()}.isSecret(v.Name) }
+func IsSecret(v model.Variable) bool {
+	return variableValue{v.Value.Text, v.RandomSecret()}.isSecret(v.Name)
+}
 
-func (v value) isSecret(name string) bool {
+func (v variableValue) isSecret(name string) bool {
 	name = strings.NewReplacer(".", "_", "-", "_").Replace(name)
 	hasAccount := strings.Contains(v.text, ":") && strings.Contains(v.text, "@") // also USER:PASSWORD@tcp(HOST)
 	return v.secret || hasAccount || model.HasSecretRef(v.text) || secret.IsLikely(name, v.text)
@@ -137,7 +140,7 @@ func Rebuilt(old, next *template.Template) []string {
 func (list List) Pair(q api.DiffQuery) (from, to Release, err error) {
 	for _, number := range []int{q.From, q.Release} {
 		if _, kept := list.find(number); number != 0 && !kept {
-			return from, to, list.noRelease(number)
+			return from, to, list.noReleaseError(number)
 		}
 	}
 

@@ -27,22 +27,22 @@ func (e *HostsAwayError) Words() i18n.Text {
 // findRemovable returns the machines of a deployment that is being removed. It reports each host that does not answer,
 // and gives up those in lost. A silent host is an error only if the stored state may have a machine there, and the host
 // is not in lost.
-func (r Remains) removable(
-	ctx context.Context, here platform.Provider, lost []string, progress func(i18n.Text),
+func (r Remains) findRemovable(
+	ctx context.Context, provider platform.Provider, lost []string, progress func(i18n.Text),
 ) ([]platform.Machine, error) {
-	all, err := r.Labelled(ctx, here)
+	all, err := r.Labelled(ctx, provider)
 	silent := target.Unanswered{}
 	if err != nil && !errors.As(err, &silent) {
 		return nil, err
 	}
 
-	keeper := platform.CapabilitiesOf(here).HostKeeper
-	stored, unread := r.OnHosts(here)
+	keeper := platform.CapabilitiesOf(provider).HostKeeper
+	stored, unread := r.OnHosts(provider)
 	served := map[string]string{} // the path of the machine on each host
 	for _, m := range stored {
 		if silent[m.ID] == nil && !slices.ContainsFunc(all, func(e platform.Machine) bool { return e.Key == m.Key }) {
 			// Its host may have left the environment, in which case no listing includes it.
-			seen, err := here.Handler().Observe(ctx, m.Spec())
+			seen, err := provider.Handler().Observe(ctx, m.Spec())
 			if err != nil {
 				silent[m.ID] = err
 			} else if seen.Phase != target.Absent {
@@ -60,7 +60,7 @@ func (r Remains) removable(
 		served[m.ID] = m.Key.Scope
 	}
 
-	notes, err := judgeSilentHosts(silent, served, unread == nil, lost)
+	notes, err := checkSilentHosts(silent, served, unread == nil, lost)
 	for _, note := range notes {
 		progress(note)
 	}
@@ -70,7 +70,7 @@ func (r Remains) removable(
 
 // checkSilentHosts returns notes about the hosts that did not answer, and an error if they prevent the removal of the
 // deployment. known is false if the stored state does not tell which hosts have a machine.
-func judgeSilentHosts(
+func checkSilentHosts(
 	silent target.Unanswered, served map[string]string, known bool, lost []string,
 ) (notes []i18n.Text, err error) {
 	var blocking []string

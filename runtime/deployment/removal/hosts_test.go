@@ -30,7 +30,7 @@ func TestSilentHostsAtDown(t *testing.T) {
 		},
 		"nothing is known": {nil, false, nil, "", "b:22 may have a machine"},
 	} {
-		notes, err := judgeSilentHosts(silent, tt.served, tt.known, tt.lost)
+		notes, err := checkSilentHosts(silent, tt.served, tt.known, tt.lost)
 		if !strings.Contains(strings.Join(i18n.Strings(notes), "\n"), tt.note) || (err != nil) != (tt.wrong != "") ||
 			!strings.Contains(fmt.Sprint(err), tt.wrong) {
 			t.Errorf("%s: %q, %v", name, notes, err)

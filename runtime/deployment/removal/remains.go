@@ -16,7 +16,7 @@ import (
 )
 
 // maxParallelRemovals is how many machines are removed at the same time.
-const workers = 8
+const maxParallelRemovals = 8
 
 // Remains finds and removes whatever exists of a deployment, regardless of what its manager knows. The caller holds the
 // lock of the deployment.
@@ -49,14 +49,14 @@ func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...s
 		return err
 	}
 
-	here := r.Open(progress)
-	defer here.Close()
+	provider := r.Open(progress)
+	defer provider.Close()
 
 	if err := r.RemoveBrokers(ctx); err != nil {
 		return err
 	}
 
-	if err := here.Remove(ctx); err != nil {
+	if err := provider.Remove(ctx); err != nil {
 		return err
 	}
 
@@ -70,17 +70,17 @@ func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...s
 // EndMachines removes every machine with the label of the deployment. If application is not empty, it only removes the
 // machines of that application.
 func (r Remains) EndMachines(ctx context.Context, application string, progress func(i18n.Text), lost ...string) error {
-	here := r.Open(progress)
-	defer here.Close()
+	provider := r.Open(progress)
+	defer provider.Close()
 
-	if sweeper := platform.CapabilitiesOf(here).Sweeper; sweeper != nil && application == "" {
+	if sweeper := platform.CapabilitiesOf(provider).Sweeper; sweeper != nil && application == "" {
 		if err := sweeper.RemoveDamaged(ctx, progress); err != nil {
 			return err
 		}
 	}
 
 	// The machines that can be reached are removed even after an error.
-	left, failed := r.removable(ctx, here, lost, progress)
+	left, failed := r.findRemovable(ctx, provider, lost, progress)
 	left = slices.DeleteFunc(left, func(m platform.Machine) bool {
 		return application != "" &&
 			m.Key.App != application
@@ -92,13 +92,13 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 
 	var mu sync.Mutex
 	var work sync.WaitGroup
-	slots := make(chan struct{}, workers)
+	slots := make(chan struct{}, maxParallelRemovals)
 	for _, m := range left {
 		slots <- struct{}{}
 
 		work.Go(func() {
 			defer func() { <-slots }()
-			_, err := target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})
+			_, err := target.Converge(ctx, provider.Handler(), m.Spec(), target.Gone, target.Options{})
 			mu.Lock()
 			defer mu.Unlock()
 			failed = errors.Join(failed, err)

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-func unclean(what i18n.Text) api.Report {
+func uncleanReport(what i18n.Text) api.Report {
 	return api.Report{Text: i18n.Textf("not undeployed cleanly: %s", what), Unclean: what}
 }
 
@@ -25,8 +25,8 @@ func (p Progress) Report(text i18n.Text) { p(api.Report{Text: text}) }
 //
 // Invariants: it only goes from running to requested to finished, and each operation is cancelled once.
 type State struct {
-	requested, finished chan struct{}
-	request, finish     sync.Once
+	requested, finished     chan struct{}
+	requestOnce, finishOnce sync.Once
 
 	mu         sync.Mutex
 	operations []string // the ids of the operations to cancel
@@ -36,7 +36,7 @@ type State struct {
 func NewState() *State { return &State{requested: make(chan struct{}), finished: make(chan struct{})} }
 
 // Request marks the start of the removal, which cancels updates and rollbacks.
-func (s *State) Request() { s.request.Do(func() { close(s.requested) }) }
+func (s *State) Request() { s.requestOnce.Do(func() { close(s.requested) }) }
 
 // Requested returns a channel that Request closes.
 func (s *State) Requested() <-chan struct{} { return s.requested }
@@ -44,7 +44,7 @@ func (s *State) Requested() <-chan struct{} { return s.requested }
 // Finish marks the end of the removal of an application whose deployment stays.
 func (s *State) Finish() {
 	s.Request()
-	s.finish.Do(func() { close(s.finished) })
+	s.finishOnce.Do(func() { close(s.finished) })
 }
 
 // Finished returns a channel that Finish closes.

@@ -45,7 +45,7 @@ func Timeout(environment string) time.Duration {
 // Manager is what an Undeployment needs of a managerd.Manager.
 type Manager interface {
 	App(name string) (api.App, bool)
-	Wait(ctx context.Context, app string, holds func(api.App) bool) error
+	Wait(ctx context.Context, app string, condition func(api.App) bool) error
 	Do(ctx context.Context, app string, op manager.Op) (id string, err error)
 	Shutdown(ctx context.Context, app string) error
 	Abandon(app string)
@@ -120,10 +120,10 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 	}
 
 	app, _ := u.Manager.App(u.App)
-	speaks := map[string]bool{}
+	isConnected := map[string]bool{}
 	silent := []string(nil)
 	for _, st := range app.Statuses {
-		speaks[st.Path] = st.Machine && st.State == lifecycle.DeployedStarted
+		isConnected[st.Path] = st.Machine && st.State == lifecycle.DeployedStarted
 		if st.Machine && st.State == lifecycle.Problem {
 			silent = append(silent, st.Path)
 		}
@@ -136,7 +136,8 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 
 	var tops []string
 	for _, st := range app.Statuses {
-		if !st.Machine && speaks[st.Path[:strings.LastIndexByte(st.Path, '/')]] && st.State != lifecycle.NotDeployed {
+		if !st.Machine && isConnected[st.Path[:strings.LastIndexByte(st.Path, '/')]] &&
+			st.State != lifecycle.NotDeployed {
 			tops = append(tops, st.Path)
 		}
 	}
@@ -156,14 +157,14 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 		return err
 	}
 
-	err := u.awaitProgress(ctx, func(st manager.Status) bool { return undeployPending(app, tops, st) })
+	err := u.awaitProgress(ctx, func(st manager.Status) bool { return isUndeployPending(app, tops, st) })
 
 	for _, st := range u.statuses() {
 		switch f := newFailure(app, st); {
-		case leaves(st):
-			u.Progress(unclean(i18n.Textf("%s: its recipe took too long", st.Path)))
+		case isStoppingOrUndeploying(st):
+			u.Progress(uncleanReport(i18n.Textf("%s: its recipe took too long", st.Path)))
 		case f != nil && (f.Operation == lifecycle.Stop.String() || f.Operation == lifecycle.Undeploy.String()):
-			u.Progress(unclean(i18n.Textf("%s: %s", st.Path, f)))
+			u.Progress(uncleanReport(i18n.Textf("%s: %s", st.Path, f)))
 		}
 	}
 
@@ -172,11 +173,12 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 
 // isUndeployPending reports whether the undeployment of the instances in tops is still waiting for an instance. Their
 // descendants count too, because the last change of a child may be reported after the change of its parent.
-func undeployPending(earlier api.App, tops []string, st manager.Status) bool {
+func isUndeployPending(earlier api.App, tops []string, st manager.Status) bool {
 	if slices.Contains(tops, st.Path) {
-		return st.State != lifecycle.NotDeployed && !undeployFailed(earlier, st)
+		return st.State != lifecycle.NotDeployed && !hasUndeployFailed(earlier, st)
 	}
-	return leaves(st) && slices.ContainsFunc(tops, func(top string) bool { return strings.HasPrefix(st.Path, top+"/") })
+	return isStoppingOrUndeploying(st) &&
+		slices.ContainsFunc(tops, func(top string) bool { return strings.HasPrefix(st.Path, top+"/") })
 }
 
 // newFailure returns the failure of an instance, or nil if it already had that failure in the earlier state.
@@ -190,20 +192,20 @@ func newFailure(earlier api.App, st manager.Status) *lifecycle.Failure {
 
 // hasUndeployFailed reports whether an undeploy recipe, or the removal of a machine, has failed since the earlier
 // state. Such a failure is not retried.
-func undeployFailed(earlier api.App, st manager.Status) bool {
+func hasUndeployFailed(earlier api.App, st manager.Status) bool {
 	f := newFailure(earlier, st)
 	return f != nil && !st.State.Transitive() &&
 		(f.Operation == lifecycle.Undeploy.String() || f.Operation == manager.EndMachine)
 }
 
 // isStoppingOrUndeploying reports whether a recipe is stopping or undeploying an instance.
-func leaves(st manager.Status) bool {
+func isStoppingOrUndeploying(st manager.Status) bool {
 	return !st.Machine && (st.State == lifecycle.Stopping || st.State == lifecycle.Undeploying)
 }
 
 // graceOf returns how long the instances may make no progress before they are removed by force.
 func (u Undeployment) graceOf(all []manager.Status, usual time.Duration) time.Duration {
-	runs := func(st manager.Status) bool { return leaves(st) && st.Unreachable == nil }
+	runs := func(st manager.Status) bool { return isStoppingOrUndeploying(st) && st.Unreachable == nil }
 	if u.Environment != "" && slices.ContainsFunc(all, runs) {
 		return max(usual, environmentGrace)
 	}

@@ -52,7 +52,7 @@ func TestUndeploymentWaitsForChildren(t *testing.T) {
 		{"/silent/tomcat/app", lifecycle.Undeploying, false},
 	} {
 		st := manager.Status{Path: c.path, State: c.state}
-		if got := undeployPending(api.App{}, []string{"/vm/tomcat"}, st); got != c.pending {
+		if got := isUndeployPending(api.App{}, []string{"/vm/tomcat"}, st); got != c.pending {
 			t.Errorf("%s is %s: pending is %v", c.path, c.state, got)
 		}
 	}
@@ -70,8 +70,8 @@ func (m *fakeManager) App(string) (api.App, bool) {
 	return api.App{Statuses: all}, true
 }
 
-func (m *fakeManager) Wait(ctx context.Context, name string, holds func(api.App) bool) error {
-	if app, _ := m.App(name); !holds(app) {
+func (m *fakeManager) Wait(ctx context.Context, name string, condition func(api.App) bool) error {
+	if app, _ := m.App(name); !condition(app) {
 		<-ctx.Done()
 	}
 	return ctx.Err()

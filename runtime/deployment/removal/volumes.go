@@ -66,7 +66,7 @@ func (s Volumes) Saying(report func(i18n.Text)) Volumes {
 }
 
 // reportRemoval reports the removal of a volume unless err is set, and returns err.
-func (s Volumes) report(name string, err error) error {
+func (s Volumes) reportRemoval(name string, err error) error {
 	if err == nil && s.progress != nil {
 		s.progress(i18n.Textf("removed the volume %s", name))
 	}
@@ -91,7 +91,7 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 
 	for _, v := range inClouds {
 		if remove && v.Deployment == s.Domain && v.Stays == "" {
-			failed := s.report(v.Name, v.Remove(ctx))
+			failed := s.reportRemoval(v.Name, v.Remove(ctx))
 			if err = errors.Join(err, failed); failed == nil {
 				continue
 			}
@@ -133,7 +133,7 @@ func (s Volumes) leaveEngineVolumes(ctx context.Context, remove bool) (kept int,
 	}
 
 	for _, v := range all {
-		err = errors.Join(err, s.report(v.Name, store.RemoveVolume(ctx, v.Name)))
+		err = errors.Join(err, s.reportRemoval(v.Name, store.RemoveVolume(ctx, v.Name)))
 	}
 
 	return 0, err

@@ -17,7 +17,7 @@ import (
 )
 
 // generatedFile is the content of the encrypted file with the generated secrets of one application.
-type generatedForm struct {
+type generatedFile struct {
 	Format  int                   `json:"format"`
 	Secrets []api.GeneratedSecret `json:"secrets"`
 }
@@ -50,7 +50,7 @@ func (g *Generated) List(app string) ([]api.GeneratedSecret, error) {
 		return []api.GeneratedSecret{}, nil
 	}
 
-	var form generatedForm
+	var form generatedFile
 	if err != nil || json.Unmarshal([]byte(text), &form) != nil || form.Format != generatedFormat {
 		return nil, i18n.Errorf("read the generated secrets of %s: %s is damaged or of a newer roboconf, or its key %s is "+
 			"not there; restore both, or remove the first to get new passwords",
@@ -71,7 +71,7 @@ func (g *Generated) Value(app string, ref model.SecretRef) (string, error) {
 		return "", err
 	}
 
-	at, found := find(all, ref.Path, ref.Name)
+	at, found := findSecret(all, ref.Path, ref.Name)
 	if found {
 		return all[at].Value, nil
 	}
@@ -99,14 +99,14 @@ func (g *Generated) Import(
 
 	all := slices.Clone(own)
 	for _, s := range secrets {
-		if at, found := find(all, s.Path, s.Name); !found {
+		if at, found := findSecret(all, s.Path, s.Name); !found {
 			all = slices.Insert(all, at, s)
 		} else if all[at].Value != s.Value {
 			skipped = append(skipped, s)
 		}
 	}
 
-	return skipped, func() error { return g.replace(app, own) }, g.write(app, all)
+	return skipped, func() error { return g.replaceAll(app, own) }, g.write(app, all)
 }
 
 // Overwrite stores the secrets that belong to restored data, and replaces their current values. Other secrets stay.
@@ -120,7 +120,7 @@ func (g *Generated) Overwrite(app string, secrets []api.GeneratedSecret) error {
 	}
 
 	for _, s := range secrets {
-		if at, found := find(all, s.Path, s.Name); found {
+		if at, found := findSecret(all, s.Path, s.Name); found {
 			all[at] = s
 		} else {
 			all = slices.Insert(all, at, s)
@@ -131,10 +131,10 @@ func (g *Generated) Overwrite(app string, secrets []api.GeneratedSecret) error {
 }
 
 // Remove deletes the secrets of an application.
-func (g *Generated) Remove(app string) error { return g.replace(app, nil) }
+func (g *Generated) Remove(app string) error { return g.replaceAll(app, nil) }
 
 // replaceAll replaces all secrets of an application, and deletes its file if the list is empty.
-func (g *Generated) replace(app string, all []api.GeneratedSecret) error {
+func (g *Generated) replaceAll(app string, all []api.GeneratedSecret) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -150,12 +150,12 @@ func (g *Generated) replace(app string, all []api.GeneratedSecret) error {
 }
 
 func (g *Generated) write(app string, all []api.GeneratedSecret) error {
-	text, _ := json.Marshal(generatedForm{generatedFormat, all}) // It contains only strings and numbers.
+	text, _ := json.Marshal(generatedFile{generatedFormat, all}) // It contains only strings and numbers.
 	return g.store.Set(g.file(app), string(text))
 }
 
 // findSecret returns the index of a secret in a sorted list, or the index at which to insert it.
-func find(all []api.GeneratedSecret, path, name string) (at int, found bool) {
+func findSecret(all []api.GeneratedSecret, path, name string) (at int, found bool) {
 	return slices.BinarySearchFunc(all, path, func(s api.GeneratedSecret, path string) int {
 		return cmp.Or(strings.Compare(s.Path, path), strings.Compare(s.Name, name))
 	})

@@ -36,7 +36,7 @@ func RevisionsByPath(
 			}
 		case model.Parent(path) == "":
 			names = ofMachine(manager.Machine{Path: path, Component: i.Component, Properties: i.Data})
-			names = append(names, ofImages(g, i)...)
+			names = append(names, imageSecrets(g, i)...)
 		}
 
 		if own := all.Only(names); len(own) > 0 {
@@ -49,7 +49,7 @@ func RevisionsByPath(
 
 // imageSecrets returns the secrets in the variables of the services on a machine that are images. A new value replaces
 // the machine, whose successor can start first.
-func ofImages(g *model.Graph, machine *model.Instance) (names []string) {
+func imageSecrets(g *model.Graph, machine *model.Instance) (names []string) {
 	for _, i := range model.Walk(machine.Children) {
 		if p := g.Policy(i.Component); p.Image && p.Service() {
 			names = append(names, secret.NamesIn(string(p.Variables))...)

@@ -37,7 +37,7 @@ type Source struct {
 // SendFirst sends the history and the whole state. It calls no function of the source.
 func (s Source) SendFirst(q api.EventQuery, send func(api.Update) error) error {
 	if q.History > 0 {
-		u := api.Update{Event: header(api.HistoryUpdate, s.First.Revision), History: s.History}
+		u := api.Update{Event: newEventHeader(api.HistoryUpdate, s.First.Revision), History: s.History}
 		if s.HistoryErr != nil {
 			u.Text = i18n.FromError(s.HistoryErr)
 		}
@@ -47,7 +47,10 @@ func (s Source) SendFirst(q api.EventQuery, send func(api.Update) error) error {
 		}
 	}
 
-	return send(api.Update{Event: header(api.StateUpdate, s.First.Revision), State: new(s.First.Since(api.View{}))})
+	return send(api.Update{
+		Event: newEventHeader(api.StateUpdate, s.First.Revision),
+		State: new(s.First.Since(api.View{})),
+	})
 }
 
 // Send sends the first state, then all updates that a query asks for. It never calls send concurrently.
@@ -58,7 +61,7 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 
 	ctx, cancel := context.WithCancel(ctx)
 	s.Tracker = cmp.Or(s.Tracker, &Tracker{})
-	defer s.Tracker.use()()
+	defer s.Tracker.addStream()()
 
 	out := &stream{Source: s, view: s.Tracker.stamp(s.First), revision: s.First.Revision}
 	var failed error // the first error of send, which ends the stream
@@ -91,7 +94,7 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 	return cmp.Or(failed, err)
 }
 
-func header(what feed.What, revision uint64) feed.Event {
+func newEventHeader(what feed.What, revision uint64) feed.Event {
 	return feed.Event{What: what, Rev: revision, Time: time.Now()}
 }
 
@@ -102,9 +105,9 @@ type stream struct {
 
 	mu       sync.Mutex
 	send     func(api.Update) error
-	revision uint64    // the revision of the last event that was sent
-	view     stamped   // the view that the client has
-	waiting  []stamped // views whose events have not been sent yet
+	revision uint64        // the revision of the last event that was sent
+	view     stampedView   // the view that the client has
+	waiting  []stampedView // views whose events have not been sent yet
 }
 
 // maxWaiting limits the views that a stream keeps in memory while it is behind with the events. The oldest view stays,
@@ -146,7 +149,7 @@ func (s *stream) flush() error {
 		return nil
 	}
 
-	return s.send(api.Update{Event: header(api.StateUpdate, s.view.Revision), State: new(s.view.since(last))})
+	return s.send(api.Update{Event: newEventHeader(api.StateUpdate, s.view.Revision), State: new(s.view.since(last))})
 }
 
 func (s *stream) sendEvent(e feed.Event) error {
@@ -163,7 +166,7 @@ func (s *stream) sendEvent(e feed.Event) error {
 }
 
 // sendUnversioned sends an update that does not change the revision.
-func (s *stream) sendOther(what feed.What, u api.Update) error {
+func (s *stream) sendUnversioned(what feed.What, u api.Update) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -176,30 +179,30 @@ func (s *stream) sendOther(what feed.What, u api.Update) error {
 
 func (s *stream) followOutput(ctx context.Context) {
 	err := s.Output(ctx, api.LogQuery{Follow: true}, func(l api.LogLine) error {
-		return s.sendOther(api.OutputUpdate, api.Update{Line: &l})
+		return s.sendUnversioned(api.OutputUpdate, api.Update{Line: &l})
 	})
 	if err != nil && ctx.Err() == nil {
-		_ = s.sendOther(api.OutputUpdate, api.Update{Event: feed.Event{Text: i18n.FromError(err)}})
+		_ = s.sendUnversioned(api.OutputUpdate, api.Update{Event: feed.Event{Text: i18n.FromError(err)}})
 	}
 }
 
 const (
 	// machinePollInterval is how often the stream looks for new machines.
-	listEvery = 300 * time.Millisecond
+	machinePollInterval = 300 * time.Millisecond
 	// Facts are read often while something changes, and rarely otherwise, because reading them is expensive on a host
 	// with many processes.
-	factsEvery  = 2 * time.Second
-	factsAtRest = 30 * time.Second
+	factsInterval     = 2 * time.Second
+	idleFactsInterval = 30 * time.Second
 )
 
 // followMachines streams the agent log of each machine as long as that machine exists, and sends the facts of the
 // machines when they change.
 func (s *stream) followMachines(ctx context.Context) {
-	tick := time.NewTicker(listEvery)
+	tick := time.NewTicker(machinePollInterval)
 	defer tick.Stop()
 
 	var facts map[string]api.MachineFacts
-	followed := map[machine]context.CancelFunc{}
+	followed := map[machineKey]context.CancelFunc{}
 	read := time.Time{}
 	version := uint64(0)
 	for {
@@ -208,13 +211,13 @@ func (s *stream) followMachines(ctx context.Context) {
 		s.mu.Unlock()
 
 		followed = s.followAgents(ctx, followed, app.Statuses)
-		changing := app.Version != version || inProgress(facts)
-		if since := time.Since(read); since >= factsAtRest || (changing && since >= factsEvery) {
+		changing := app.Version != version || hasProgress(facts)
+		if since := time.Since(read); since >= idleFactsInterval || (changing && since >= factsInterval) {
 			read = time.Now()
 			version = app.Version
-			if now := s.Facts(ctx, app.Statuses); inProgress(now) || !maps.EqualFunc(now, facts, alike) {
+			if now := s.Facts(ctx, app.Statuses); hasProgress(now) || !maps.EqualFunc(now, facts, areFactsSimilar) {
 				facts = now
-				_ = s.sendOther(api.MachinesUpdate, api.Update{Machines: facts})
+				_ = s.sendUnversioned(api.MachinesUpdate, api.Update{Machines: facts})
 			}
 		}
 
@@ -228,7 +231,7 @@ func (s *stream) followMachines(ctx context.Context) {
 
 // hasProgress reports whether a machine is not ready. Its facts then change even if the application does not, and
 // clients show an increasing time.
-func inProgress(facts map[string]api.MachineFacts) bool {
+func hasProgress(facts map[string]api.MachineFacts) bool {
 	for _, f := range facts {
 		if f.Progress != nil {
 			return true
@@ -238,13 +241,13 @@ func inProgress(facts map[string]api.MachineFacts) bool {
 }
 
 // areFactsSimilar reports whether two sets of facts are so close that a user would not notice the difference.
-func alike(a, b api.MachineFacts) bool {
+func areFactsSimilar(a, b api.MachineFacts) bool {
 	return a.Kind == b.Kind && a.Image == b.Image && slices.Equal(a.Ports, b.Ports) &&
 		reflect.DeepEqual(a.Outlook, b.Outlook) &&
 		max(a.Memory-b.Memory, b.Memory-a.Memory) < b.Memory/10+1<<20
 }
 
-type machine struct {
+type machineKey struct {
 	path       string
 	generation int
 }
@@ -252,16 +255,16 @@ type machine struct {
 // followAgents starts following the agent logs of new machines, and stops following machines that are gone. It consumes
 // before, and returns the new set.
 func (s *stream) followAgents(
-	ctx context.Context, before map[machine]context.CancelFunc, statuses []manager.Status,
-) map[machine]context.CancelFunc {
-	now := map[machine]context.CancelFunc{}
-	take := func(lines ...api.AgentLine) { _ = s.sendOther(api.AgentUpdate, api.Update{Agent: lines}) }
+	ctx context.Context, before map[machineKey]context.CancelFunc, statuses []manager.Status,
+) map[machineKey]context.CancelFunc {
+	now := map[machineKey]context.CancelFunc{}
+	take := func(lines ...api.AgentLine) { _ = s.sendUnversioned(api.AgentUpdate, api.Update{Agent: lines}) }
 	for _, st := range statuses {
 		if !st.Machine || st.Gen == 0 || st.State == lifecycle.NotDeployed {
 			continue
 		}
 
-		key := machine{st.Path, st.Gen}
+		key := machineKey{st.Path, st.Gen}
 		now[key] = before[key]
 		if now[key] == nil {
 			own, cancel := context.WithCancel(ctx)

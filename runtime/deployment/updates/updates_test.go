@@ -14,7 +14,7 @@ import (
 func TestStampsHideNoChange(t *testing.T) {
 	chance := seed.Rand(t)
 	tracker := Tracker{}
-	release := tracker.use()
+	release := tracker.addStream()
 
 	views := make([]api.View, 12)
 	for i := range views {
@@ -27,7 +27,7 @@ func TestStampsHideNoChange(t *testing.T) {
 		}
 	}
 
-	var readers [3]stamped
+	var readers [3]stampedView
 	for range 500 {
 		last, now := &readers[chance.IntN(len(readers))], tracker.stamp(views[chance.IntN(len(views))])
 		got := now.since(*last)
@@ -51,7 +51,7 @@ func TestLateEventsKeepFewViewsWaiting(t *testing.T) {
 		return nil
 	}}
 
-	defer s.Tracker.use()()
+	defer s.Tracker.addStream()()
 
 	const last = 100
 	for i := 1; i <= last; i++ {

@@ -16,20 +16,20 @@ import (
 )
 
 // amqpClient implements brokers.Client for AMQP.
-type client struct{}
+type amqpClient struct{}
 
-func config(c brokers.Connection) amqp.Config {
+func amqpConfig(c brokers.Connection) amqp.Config {
 	return amqp.Config{Settings: c.Settings, VerifySender: c.VerifySender, Connect: c.Dial, Log: c.Log}
 }
 
 // Opener returns the function that opens an AMQP connection to a broker.
-func (client) Opener(c brokers.Connection) bus.Opener { return amqp.Opener(config(c)) }
+func (amqpClient) Opener(c brokers.Connection) bus.Opener { return amqp.Opener(amqpConfig(c)) }
 
 // DeadLetters lists, shows, replays or purges the dead letters of a domain, as q asks.
-func (client) DeadLetters(
+func (amqpClient) DeadLetters(
 	ctx context.Context, c brokers.Connection, domain string, q api.LetterRequest,
 ) (api.Letters, error) {
-	dead, err := amqp.OpenDeadLetters(config(c), domain)
+	dead, err := amqp.OpenDeadLetters(amqpConfig(c), domain)
 	if err != nil {
 		return api.Letters{}, err
 	}
@@ -63,7 +63,7 @@ func (client) DeadLetters(
 
 // ConvertCertificate converts a PKCS#12 client certificate in s to PEM, in place, so that the agent needs no PKCS#12
 // reader.
-func (client) ConvertCertificate(s *bus.Settings, passphrase string) error {
+func (amqpClient) ConvertCertificate(s *bus.Settings, passphrase string) error {
 	if s.Cert == "" || strings.Contains(s.Cert, "-----BEGIN ") {
 		return nil
 	}

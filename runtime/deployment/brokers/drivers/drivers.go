@@ -20,7 +20,7 @@ import (
 // All returns the drivers of all brokers. sidecarCommand is the command of a sidecar: a statically linked program that
 // calls sidecar.Run with the arguments that follow. Without that command, a sidecar can only be removed.
 func All(sidecarCommand ...string) brokers.Drivers {
-	return brokers.Drivers{Client: client{}, Own: map[brokers.Choice]brokers.Driver{
+	return brokers.Drivers{Client: amqpClient{}, Own: map[brokers.Choice]brokers.Driver{
 		brokers.Embedded: embedded{}, brokers.Sidecar: sidecarBroker{sidecarCommand},
 		brokers.RabbitMQ: rabbitProcess{}, brokers.Container: rabbitContainer{},
 	}}
@@ -52,7 +52,7 @@ func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 	}()
 
 	return &brokers.Process{
-		Settings: settings(listener.Addr().String(), s.Manager),
+		Settings: busSettings(listener.Addr().String(), s.Manager),
 		Users:    embeddedUsers{b},
 		Ended:    ended,
 		Stop: func(context.Context) error {
@@ -75,12 +75,12 @@ func (u embeddedUsers) Ensure(ctx context.Context, a bus.Account) error {
 	return u.Broker.Ensure(ctx, broker.User(a))
 }
 
-func settings(address string, a bus.Account) bus.Settings {
+func busSettings(address string, a bus.Account) bus.Settings {
 	return bus.Settings{Addresses: []string{address}, User: a.Name, Password: a.Password}
 }
 
 // connectEngine connects to the container engine of a deployment.
-func connect(ctx context.Context, d brokers.Deployment) (*docker.Engine, error) {
+func connectEngine(ctx context.Context, d brokers.Deployment) (*docker.Engine, error) {
 	engines := docker.HostDiscovery()
 	engines.Known = d.Engine
 	return docker.Connect(ctx, engines, "")

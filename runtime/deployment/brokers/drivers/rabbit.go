@@ -26,7 +26,7 @@ func (rabbitProcess) Start(ctx context.Context, s brokers.Spec) (*brokers.Proces
 	}
 
 	at := server.Endpoint()
-	own := settings(at.Address, bus.Account{Name: at.User, Password: at.Password})
+	own := busSettings(at.Address, bus.Account{Name: at.User, Password: at.Password})
 	own.CA = at.CA
 	own.TLS = at.CA != ""
 	users := rabbitUsers{server.Accounts()}
@@ -55,7 +55,7 @@ type rabbitContainer struct{}
 
 // Start runs the container, and publishes it on its previous address or else on a free port.
 func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Process, error) {
-	engine, err := connect(ctx, s.Deployment)
+	engine, err := connectEngine(ctx, s.Deployment)
 	if err != nil {
 		return nil, i18n.Errorf("start RabbitMQ in a container: %w", err)
 	}
@@ -82,12 +82,12 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 		return server.Stop(ctx)
 	}
 
-	return &brokers.Process{Settings: settings(server.Address, s.Manager), Users: server, Stop: stop}, nil
+	return &brokers.Process{Settings: busSettings(server.Address, s.Manager), Users: server, Stop: stop}, nil
 }
 
 // Remove removes the container of RabbitMQ.
 func (rabbitContainer) Remove(ctx context.Context, d brokers.Deployment) error {
-	engine, err := connect(ctx, d)
+	engine, err := connectEngine(ctx, d)
 	if err != nil {
 		return i18n.Errorf("remove RabbitMQ's container: %w", err)
 	}

@@ -38,12 +38,12 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 		return nil, i18n.Errorf("its program is not known")
 	}
 
-	engine, err := connect(ctx, s.Deployment)
+	engine, err := connectEngine(ctx, s.Deployment)
 	if err != nil {
 		return nil, err
 	}
 
-	file, err := d.program(ctx, engine, s)
+	file, err := d.findProgram(ctx, engine, s)
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())
 	}
@@ -71,7 +71,7 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 	}
 
 	return &brokers.Process{
-		Settings: settings(netip.AddrPortFrom(b.Address, sidecar.Port).String(), s.Manager),
+		Settings: busSettings(netip.AddrPortFrom(b.Address, sidecar.Port).String(), s.Manager),
 		Users:    users,
 		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return start(ctx, sidecar.ClientRelayArgs())
@@ -82,7 +82,7 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 }
 
 // findProgram returns the executable of the broker for the CPU architecture of an engine.
-func (d sidecarBroker) program(ctx context.Context, e *docker.Engine, s brokers.Spec) (string, error) {
+func (d sidecarBroker) findProgram(ctx context.Context, e *docker.Engine, s brokers.Spec) (string, error) {
 	processor, err := e.Processor(ctx)
 	if err != nil {
 		return "", err
@@ -92,7 +92,7 @@ func (d sidecarBroker) program(ctx context.Context, e *docker.Engine, s brokers.
 
 // Remove removes the container of the broker.
 func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {
-	engine, err := connect(ctx, d)
+	engine, err := connectEngine(ctx, d)
 	if err != nil {
 		return i18n.Errorf("remove the broker beside the machines: %w", err)
 	}
