@@ -9,10 +9,11 @@ import (
 
 // HostAddresser is a Placer that knows the addresses of its hosts.
 type HostAddresser interface {
-	// HostAddresses returns the address that the host MachineID has to export, and that of its SSH server. What is not
-	// known is "", as is a default address that its agent keeps. It only reads, and may be called concurrently.
+	// HostAddresses returns the address that the host m.MachineID must export, and the address of its SSH server. An
+	// unknown address is empty, and so is a default address that the agent keeps. It changes nothing, and may be called
+	// concurrently.
 	HostAddresses(ctx context.Context, m manager.Machine) (exported, reached string)
-	// ApplyAddress restarts the agent of a host with the address that it has to export. It may be repeated.
+	// ApplyAddress restarts the agent of a host with the address that it must export. It is idempotent.
 	ApplyAddress(ctx context.Context, s target.Spec) error
 }
 

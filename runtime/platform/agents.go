@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// CheckAgent returns why there is no agent for a processor, which is "" if it is not known. It may build the agent.
+// CheckAgent returns an error if no agent is available for a CPU architecture. processor is empty if the architecture
+// is not known. CheckAgent may build the agent.
 func (d Deployment) CheckAgent(ctx context.Context, processor string) (err error) {
 	switch {
 	case d.Programs.Own == nil:
@@ -24,7 +25,8 @@ func (d Deployment) CheckAgent(ctx context.Context, processor string) (err error
 	return err
 }
 
-// SplitAgent returns the program of agents and its arguments, as properties have them. agent may be nil.
+// SplitAgent splits the command of an agent into its program and its space-separated arguments, as properties store
+// them. agent may be nil.
 func SplitAgent(agent []string) (program, args string) {
 	if len(agent) == 0 {
 		return "", ""
@@ -38,8 +40,8 @@ func IsFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// PublicAddress returns the public address of a machine; "" if there is none. The id of a host is the address by
-// which the user knows it.
+// PublicAddress returns the public address of a machine, or "" if there is none. It also considers the id, because the
+// id of a host is the address by which the user knows it.
 func PublicAddress(m target.Machine) string {
 	known := m.ID
 	if host, _, err := net.SplitHostPort(m.ID); err == nil {

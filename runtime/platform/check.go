@@ -13,25 +13,25 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Check asks whether a target can provide machines.
+// Check is a request to find out whether a target can provide machines.
 type Check struct {
 	Environment string
-	Element     string // that has the target, see target.Each
+	Element     string // the element that has the target, see target.Each
 	Properties  map[string]string
-	// Named is set if the user named the environment. Only then secrets are read, because the files may be those of
-	// others. Quotas and warnings count then too.
+	// Named is true if the user named the environment. Only then are secrets read, because the files may come from
+	// other people, and only then do quotas and warnings count.
 	Named   bool
 	Secrets Secrets
 }
 
-// Check checks whether the machines of an environment can be created, and returns where they are. For this host, the
-// environment is "" and has no targets.
+// Check checks whether the machines of an environment can be created, and describes where they would be. For this host,
+// environment and targets are empty.
 func (p Platform) Check(
 	ctx context.Context, environment string, targets map[string]string, named bool, secrets Secrets,
 	programs linuxbin.Finder,
 ) (where i18n.Text, needs []api.Requirement) {
 	d := Deployment{Target: targets, Secrets: secrets}
-	if named { // a build takes time
+	if named { // Building an agent takes time.
 		d.Programs = programs
 	}
 
@@ -53,7 +53,8 @@ func (p Platform) Check(
 // FixTargets is the advice for a target that does not work.
 const FixTargets = "check .roboconf/targets"
 
-// Probe returns whether a target at a place answers. It passes the properties to probe with their secrets.
+// Probe checks whether a target answers, by calling probe with the properties and their resolved secrets. place
+// describes where the target is. A target with secrets is not checked unless Named is set.
 func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) error) api.Requirement {
 	need := api.Requirement{
 		Name:  i18n.Join(" ", "target", i18n.Raw(c.Element)),

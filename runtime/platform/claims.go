@@ -10,20 +10,20 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// Claim is what a container takes of its host: a port, or else a shared volume or a path that it can write. The first
-// port of a range stands for the one that it has.
+// Claim is a resource of the host that a container takes: either a port, or a shared volume or path that it can write
+// to. A range of ports is represented by its first port.
 type Claim struct {
-	Port     netip.AddrPort // the address is zero if the model names none
+	Port     netip.AddrPort // Its address is zero if the model names none.
 	Protocol string
 	Storage  string
 }
 
-// Overlaps reports whether two claims may be for the same thing.
+// Overlaps reports whether two claims may be for the same resource.
 func (c Claim) Overlaps(other Claim) bool {
 	return c.Port.Port() == other.Port.Port() && c.Protocol == other.Protocol && c.Storage == other.Storage
 }
 
-// Claims returns those of a container with some properties of the model.
+// Claims returns the claims of a container with the given model properties.
 func Claims(properties map[string]string) (list []Claim) {
 	properties = ModelKeys(properties)
 	for _, item := range targetkeys.Items(properties[model.DockerPorts]) {
@@ -41,7 +41,7 @@ func Claims(properties map[string]string) (list []Claim) {
 	return list
 }
 
-// Without returns the claims of a list that overlap none of some others.
+// Without returns the claims in list that overlap with none of others.
 func Without(list, others []Claim) []Claim {
 	return slices.DeleteFunc(slices.Clone(list), func(c Claim) bool { return slices.ContainsFunc(others, c.Overlaps) })
 }

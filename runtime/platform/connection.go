@@ -12,9 +12,9 @@ import (
 
 // Connection links the agents of a deployment to its broker, while a manager runs.
 type Connection interface {
-	// Route changes the settings of the broker to those with which the agent of a machine reaches it.
+	// Route converts the settings of the broker into the settings with which the agent of a machine reaches it.
 	Route(key target.Key, to bus.Settings) (bus.Settings, error)
-	// Close ends all links.
+	// Close closes all links.
 	Close()
 }
 
@@ -27,7 +27,7 @@ type Inviter interface {
 // Manager is what a Connection needs from the manager of a deployment.
 type Manager struct {
 	Deployment
-	Agent []string // the program of agents, with its arguments
+	Agent []string // the command that starts an agent
 	Log   *slog.Logger
 	// Ready is closed when the manager knows its machines. A Connection starts before that.
 	Ready <-chan struct{}
@@ -38,12 +38,12 @@ type Manager struct {
 	Source func(app string) string
 	// Settings returns the settings of the agent of a machine, as properties.
 	Settings func(ctx context.Context, key target.Key) (string, error)
-	// Route returns the settings with which an agent reaches the broker directly, through its link for faults.
+	// Route returns the settings with which an agent reaches the broker directly, through its link for fault injection.
 	Route func(key target.Key, to bus.Settings) (bus.Settings, error)
-	// Dial connects to the broker for a machine, through its link for faults.
+	// Dial connects to the broker on behalf of a machine, through its link for fault injection.
 	Dial func(ctx context.Context, key target.Key) (net.Conn, error)
-	// Report tells users what keeps the agent of a machine away; a nil problem is mended. The zero key stands for a
-	// machine that is not identified. The text must hold no secret, and should not name the machine, because one reason
-	// is told once for all machines. It returns at once.
+	// Report tells users why the agent of a machine cannot connect. A nil problem clears the report, and the zero key
+	// stands for an unidentified machine. The text must contain no secret. It should not name the machine, because each
+	// reason is shown once for all machines. Report returns immediately.
 	Report func(key target.Key, problem error)
 }

@@ -15,29 +15,30 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The manager stores the packages of a component under these keys, so that those in the data of an instance can be told
-// from them.
+// The manager stores the packages of a component under these keys, so that they can be distinguished from the packages
+// in the data of an instance.
 const (
-	// declaredKey has the packages that the target of the model names. It is missing for machines that an earlier
-	// release requested: they got no packages and no volumes, and get none later.
+	// declaredKey holds the packages that the target in the model names. It is missing for machines that an earlier
+	// version requested, which got no packages and no volumes, and get none later.
 	declaredKey = "model.packages"
-	// imageKey has these and the packages of all recipes that the machine may get.
+	// imageKey holds the declared packages, plus the packages of all recipes that the machine may get.
 	imageKey = "model.image-packages"
 )
 
-// describes reports whether a key describes a machine for every target.
+// isDescriptionKey reports whether a key describes a machine on every kind of target: its packages, ports or volumes.
 func describes(key string) bool {
 	return slices.Contains([]string{model.DockerPackages, model.DockerPorts, model.DockerVolumes, declaredKey}, key) ||
 		strings.HasPrefix(key, target.VolumeSizePrefix)
 }
 
-// OnlyForContainers reports whether hosts and clouds ignore a key of ModelKeys that the user may miss there.
+// OnlyForContainers reports whether hosts and clouds ignore a key of ModelKeys that the user may expect to work there.
 func OnlyForContainers(key string) bool {
 	return strings.HasPrefix(key, "docker.") && !describes(key) && key != debian.Key
 }
 
-// ShareDescription puts the packages, ports and volumes of ModelProperties into the properties that the manager stores
-// for a component, in a form that the data of an instance override under either name.
+// ShareDescription copies the packages, ports and volumes from own, a result of ModelProperties, into shared, the
+// properties that the manager stores for a component. It uses keys that the data of an instance override under either
+// of their names.
 func ShareDescription(shared, own map[string]string) {
 	maps.DeleteFunc(shared, func(key, _ string) bool { return describes(model.DockerName(key)) })
 	for key, value := range own {
@@ -50,8 +51,8 @@ func ShareDescription(shared, own map[string]string) {
 	}
 }
 
-// Description returns those properties of a machine that describe it for clouds and hosts, and says which items it
-// leaves out: invalid ones, and those with a reference, which would run or read something on this host.
+// Description returns the properties of a machine that describe it for clouds and hosts. unused explains the items that
+// it omits: invalid items, and items with a reference, which would run or read something on this host.
 func Description(properties map[string]string) (description map[string]string, unused []string) {
 	description = map[string]string{}
 	properties = model.WithDockerNames(properties)
@@ -77,10 +78,11 @@ func Description(properties map[string]string) (description map[string]string, u
 	return description, unused
 }
 
-// hostPort matches a reference in place of the port of the host, which only containers have.
+// hostPortPattern matches a reference in the position of the host port, which only containers have.
 var hostPort = regexp.MustCompile(`\$\{[^{}]*\}:([^:{}]+)$`)
 
-// usableItem returns an item of the list of a key as clouds and hosts get it.
+// usableItem converts one list item of a key into the form that clouds and hosts get. It returns an error if they
+// cannot use the item.
 func usableItem(key, item string) (_ string, err error) {
 	if key == model.DockerPorts {
 		item = hostPort.ReplaceAllString(item, "0:$1")
@@ -104,8 +106,8 @@ func usableItem(key, item string) (_ string, err error) {
 
 var errReference = i18n.Errorf("has a reference, which is only resolved for containers")
 
-// AddDescription adds the Description of a machine to the properties of its target in an environment, under the neutral
-// names. A size that this target has for a volume stays.
+// AddDescription adds the Description of a machine to p, the properties of its target in an environment, under the
+// neutral key names. A volume size that p already has stays.
 func AddDescription(p, machine map[string]string) {
 	d, _ := Description(machine)
 

@@ -15,11 +15,12 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// ImageChanged is the Difference of a machine with another image.
+// ImageChanged is the result of Difference for a machine with another image.
 const ImageChanged = "its image changed"
 
-// Difference says why a container with some properties of the model is not the wanted one; "" if it is. It names no
-// value, because those may be secrets. Of packages, only the declared ones count: an agent installs those of recipes.
+// Difference returns why a container that has some model properties differs from the wanted container, or "" if it does
+// not. It names no values, because they may be secrets. Only the declared packages count, because an agent installs the
+// packages of recipes.
 func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 	has = ModelKeys(has)
 	wanted = ModelKeys(wanted)
@@ -37,7 +38,7 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 		return i18n.Textf("its system changes from %s to %s", from.String(), to.String())
 	}
 
-	// a needless relay may stay
+	// A relay that is no longer needed may stay.
 	if held := VariablePrefix + program.HeldVariable; has[held] == "" && wanted[held] != "" {
 		return describe(model.DockerPorts)
 	}
@@ -49,7 +50,7 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 	return ""
 }
 
-// describe says that a key of a container changed.
+// describeChangedKey returns the message for a changed key of a container.
 func describe(key string) i18n.Text {
 	switch variable, isVariable := strings.CutPrefix(key, VariablePrefix); {
 	case key == model.DockerPorts:
@@ -67,7 +68,8 @@ func describe(key string) i18n.Text {
 	return i18n.Textf("%s changed", key)
 }
 
-// DeclaredPackages returns the packages that the data of a machine name, or else the Description of its target.
+// DeclaredPackages returns the packages that the data of a machine name, or else the packages in the Description of its
+// target.
 func DeclaredPackages(description, data map[string]string) []string {
 	if own, overridden := model.WithDockerNames(data)[model.DockerPackages]; overridden {
 		return targetkeys.Items(own)
@@ -81,7 +83,7 @@ func LeftVolumes(has, wanted map[string]string) []string {
 	return slices.DeleteFunc(volumesOf(has), func(item string) bool { return slices.Contains(kept, item) })
 }
 
-// LeftHostPaths returns the paths of the host that a machine can write to, and that the next one does not mount.
+// LeftHostPaths returns the host paths that a machine can write to, and that its successor does not mount.
 func LeftHostPaths(has, wanted map[string]string) (left []string) {
 	kept := slices.Collect(maps.Values(HostPaths(wanted)))
 	for key, path := range HostPaths(has) {
@@ -94,7 +96,7 @@ func LeftHostPaths(has, wanted map[string]string) (left []string) {
 	return slices.Compact(left)
 }
 
-// volumesOf returns the volumes of a machine and the shared ones that it mounts, sorted.
+// volumesOf returns the own volumes of a machine and the shared volumes that it mounts, sorted.
 func volumesOf(properties map[string]string) []string {
 	properties = ModelKeys(properties)
 	list := targetkeys.Items(properties[model.DockerVolumes])
@@ -108,7 +110,7 @@ func volumesOf(properties map[string]string) []string {
 	return list
 }
 
-// HostPaths returns the paths of the host that some properties of the model mount, by key.
+// HostPaths returns the host paths that the given model properties mount, by key.
 func HostPaths(properties map[string]string) map[string]string {
 	paths := map[string]string{}
 	for key, value := range properties {

@@ -16,8 +16,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// ReadExtra reads a file for cloud-init. It must be one of the application, because it leaves the host of the manager.
-// It refuses a file that cloud-init would drop, or with which it would not run our scripts.
+// ReadExtra reads an additional file for cloud-init. The file must be inside the application, because it leaves the
+// host of the manager. ReadExtra refuses a file that cloud-init would ignore, or with which it would not run our
+// scripts.
 func ReadExtra(source, name string) (string, error) {
 	file, err := os.OpenInRoot(source, filepath.FromSlash(name))
 	if err != nil {
@@ -38,6 +39,7 @@ func ReadExtra(source, name string) (string, error) {
 	return string(text), nil
 }
 
+// checkExtra returns an error if cloud-init would ignore the user data, or would not start the agent.
 func checkExtra(text []byte) error {
 	switch targetkeys.UserDataHeader(string(text)) {
 	case "":
@@ -50,7 +52,8 @@ func checkExtra(text []byte) error {
 	return nil
 }
 
-// checkCloudConfig accepts one YAML mapping, or only comments. It reads nodes, because cloud-init allows repeated keys.
+// checkCloudConfig accepts one YAML mapping, or only comments. It decodes YAML nodes instead of maps, because
+// cloud-init allows repeated keys.
 func checkCloudConfig(text []byte) error {
 	var document, second yaml.Node
 	documents := yaml.NewDecoder(bytes.NewReader(text))
@@ -80,8 +83,8 @@ func checkCloudConfig(text []byte) error {
 	return nil
 }
 
-// namesScripts reports whether a list of modules of cloud-init has the one that runs the scripts of user data. An item
-// is a name, or a list or mapping with the name and more (cloudinit/config/modules.py).
+// hasScriptsModule reports whether a list of cloud-init modules contains the module that runs the scripts of user data.
+// An item is a name, or a list or mapping with the name and more (cloudinit/config/modules.py).
 func namesScripts(n *yaml.Node) bool {
 	return strings.TrimPrefix(strings.ReplaceAll(n.Value, "-", "_"), "cc_") == "scripts_user" ||
 		slices.ContainsFunc(n.Content, namesScripts)

@@ -7,11 +7,11 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// factsAtOnce limits the open requests of ReadFacts.
+// maxParallelFacts limits the concurrent calls that ReadFacts makes.
 const factsAtOnce = 8
 
-// ReadFacts asks for several machines at once, and leaves out facts without a kind. Docker 20.10 takes up to a second
-// for the statistics of each container.
+// ReadFacts calls read for each machine, and returns the facts by path, except for those without a kind. The calls are
+// concurrent, because Docker 20.10 takes up to a second for the statistics of each container.
 func ReadFacts(machines []manager.Status, read func(manager.Status) api.MachineFacts) map[string]api.MachineFacts {
 	found := make([]api.MachineFacts, len(machines))
 	slots := make(chan struct{}, factsAtOnce)

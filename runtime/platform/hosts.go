@@ -13,16 +13,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Placer is a Provider that puts machines on hosts that exist.
+// Placer is a Provider that puts machines on existing hosts.
 type Placer interface {
-	// Place chooses the hosts of new machines for a plan. It only reads.
+	// Place chooses the hosts of new machines for a plan. It changes nothing.
 	Place(ctx context.Context, q Placement) Places
 }
 
-// Placement has the machines that an application should have.
+// Placement describes the machines that an application should have after a plan.
 type Placement struct {
 	App      string
-	Machines []manager.Machine // those that exist have their MachineID
+	Machines []manager.Machine // Existing machines have their MachineID.
 	Leaving  []string          // the paths of machines that the plan removes
 	// Packages has the Debian packages that the recipes on each machine install, by its path.
 	Packages map[string][]string
@@ -30,7 +30,7 @@ type Placement struct {
 
 // Places say which machine gets which host.
 type Places struct {
-	Hosts           map[string]string // by path, also of the machines that exist
+	Hosts           map[string]string // by path, including the existing machines
 	Notes, Blockers []i18n.Text
 	Moves           []Move
 }
@@ -39,31 +39,34 @@ type Places struct {
 type Move struct {
 	Path, Host string
 	Loss       i18n.Text
-	Foreign    bool // it would get the data of another machine, application or environment
+	Foreign    bool // It would get the data of another machine, application or environment.
 }
 
-// HostKeeper is a Provider whose machines may leave their volumes on hosts that exist.
+// HostKeeper is a Provider whose machines may leave their volumes on existing hosts.
 type HostKeeper interface{ Hosts() Hosts }
 
-// Hosts knows which hosts have the data of machines, and which ones are given up.
+// Hosts tracks which hosts have the data of machines, and which hosts the user has given up.
 type Hosts interface {
-	// AllowMoves lets new machines of an application do without their data. It replaces the earlier moves.
+	// AllowMoves lets new machines of an application start without their data. It replaces the moves that were allowed
+	// earlier.
 	AllowMoves(app string, moves []Move) error
-	// GiveUp makes a machine count as ended, unless its host answers. It is removed there when the host is back.
+	// GiveUp makes a machine count as removed, unless its host answers. The machine is really removed when the host
+	// comes back.
 	GiveUp(ctx context.Context, s target.Spec) error
-	// HasVolumes reports whether a machine of the application is known to have had volumes. It asks no host.
+	// HasVolumes reports whether a machine of the application is known to have had volumes. It contacts no host.
 	HasVolumes(app string) bool
 	// FreeVolumes returns the volumes of the application in its environment that no machine uses.
 	FreeVolumes(ctx context.Context, app string) ([]HostVolume, error)
 }
 
-// HostVolume is a folder of a host.
+// HostVolume is a folder on a host that serves as a volume.
 type HostVolume struct {
 	api.Volume
 	Remove func(context.Context) error
 }
 
-// Files in the folder of a deployment. They are hints: without them, any free host and the agent of the process serve.
+// These files in the folder of a deployment are only hints. Without them, the manager uses any free host, and the SSH
+// agent of its own process.
 const (
 	plannedHostsFile = "planned-hosts.json"
 	sshAgentFile     = "ssh-agent"
@@ -83,7 +86,7 @@ func (d Deployment) KeepPlannedHosts(hosts map[string]string) error {
 	return nil
 }
 
-// PlannedHosts returns what KeepPlannedHosts has stored; nil if nothing can be read.
+// PlannedHosts returns the hosts that KeepPlannedHosts has stored, or nil if they cannot be read.
 func (d Deployment) PlannedHosts() (hosts map[string]string) {
 	if json.Unmarshal(d.hint(plannedHostsFile), &hosts) != nil {
 		return nil
@@ -91,21 +94,23 @@ func (d Deployment) PlannedHosts() (hosts map[string]string) {
 	return hosts
 }
 
-// OfferSSHAgent gives the SSH agent of this process to the manager, which outlives the terminal that started it.
+// OfferSSHAgent stores the socket of this process's SSH agent in the folder of a deployment. Its manager needs that,
+// because it outlives the terminal that started it.
 func OfferSSHAgent(dir string) {
 	socket := os.Getenv("SSH_AUTH_SOCK")
 	if _, err := os.Stat(socket); err == nil && socket != (Deployment{Dir: dir}).SSHAgent() {
-		_ = atomicfile.Write(filepath.Join(dir, sshAgentFile), []byte(socket), 0o600) // the folder may be gone
+		// The error is ignored because the folder may be gone.
+		_ = atomicfile.Write(filepath.Join(dir, sshAgentFile), []byte(socket), 0o600)
 	}
 }
 
-// SSHAgent returns the socket that was offered last; "" if there is none.
+// SSHAgent returns the socket that was most recently offered, or "" if there is none.
 func (d Deployment) SSHAgent() string { return string(d.hint(sshAgentFile)) }
 
 func (d Deployment) hint(name string) []byte {
 	if d.Dir == "" {
 		return nil
 	}
-	text, _ := os.ReadFile(filepath.Join(d.Dir, name)) // it may not exist
+	text, _ := os.ReadFile(filepath.Join(d.Dir, name)) // The file may not exist.
 	return text
 }

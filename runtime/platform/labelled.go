@@ -5,7 +5,7 @@ import "context"
 // ApplicationFinder is a Provider whose machines have labels that name their user and their application. It finds
 // deployments without their records.
 type ApplicationFinder interface {
-	// Applications returns those for which Deployment.User has machines.
+	// Applications returns the applications for which Deployment.User has machines.
 	Applications(ctx context.Context) ([]LabelledApplication, error)
 }
 

@@ -10,25 +10,26 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// removePause is the time before another attempt to remove what a cloud still counts as used.
+// removePause is the pause before another attempt to remove a resource that a cloud still considers in use.
 const removePause = 2 * time.Second
 
-// ReportProgress calls Progress, if there is one.
+// ReportProgress calls Progress, unless it is nil.
 func (d Deployment) ReportProgress(text i18n.Text) {
 	if d.Progress != nil {
 		d.Progress(text)
 	}
 }
 
-// RemoveLeftovers removes what the deployment left in a target, except for what is kept. It tries until nothing is
-// left, because one resource may hold on to another one for a while.
+// RemoveLeftovers removes the resources that the deployment left in a target, except for those marked as kept. It
+// retries until nothing is left or the time limit has passed, because one resource may depend on another for a while.
 func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, properties map[string]string) error {
 	p, err := d.Secrets.Resolve(properties)
 	if err != nil {
 		return err
 	}
 
-	limits, _ := target.LimitsOf(p, target.DefaultLimits()) // a wrong limit must not prevent a removal
+	// An invalid limit must not prevent a removal.
+	limits, _ := target.LimitsOf(p, target.DefaultLimits())
 	deadline := time.Now().Add(limits.Deleting)
 	tried := map[string]bool{}
 	for {
@@ -66,13 +67,14 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 	}
 }
 
-// RemoveLeftover removes one leftover, and waits until it is gone. The secrets in properties are resolved.
+// RemoveLeftover removes one leftover, and waits until it is gone. The secrets in properties must already be resolved.
 func RemoveLeftover(ctx context.Context, c target.Cleaner, properties map[string]string, l target.Leftover) error {
 	if err := c.Remove(ctx, properties, l); err != nil {
 		return err
 	}
 
-	limits, _ := target.LimitsOf(properties, target.DefaultLimits()) // a wrong limit must not prevent a removal
+	// An invalid limit must not prevent a removal.
+	limits, _ := target.LimitsOf(properties, target.DefaultLimits())
 	deadline := time.Now().Add(limits.Deleting)
 	same := func(other target.Leftover) bool {
 		return other.Key == l.Key && other.Kind == l.Kind && other.ID == l.ID

@@ -21,12 +21,12 @@ const (
 	EndpointKey = "docker.endpoint"
 	// VariablePrefix begins the keys that set an environment variable of a machine, which recipes inherit.
 	VariablePrefix = "docker.option.env."
-	// ShortVariablePrefix is another name of VariablePrefix. The target of a process has it.
+	// ShortVariablePrefix is an alias of VariablePrefix, which the target of a process uses.
 	ShortVariablePrefix = "env."
 )
 
-// ModelKeys returns the properties that a model can set: image, packages, ports, options, time limits. Keys
-// with two names have that of docker.
+// ModelKeys returns the properties that a model may set: image, packages, ports, options and time limits. Keys that
+// have two names are returned under their docker name.
 func ModelKeys(properties map[string]string) map[string]string {
 	reserved := []string{EndpointKey, "docker.network", "docker.agent", "docker.agent.args", "docker.recipes"}
 	own := map[string]string{}
@@ -43,7 +43,8 @@ func ModelKeys(properties map[string]string) map[string]string {
 	return own
 }
 
-// Variables returns the environment variables that a model sets for a machine. Simulated recipes need no secrets.
+// Variables returns the environment variables that a model sets for a machine. For simulated recipes, it omits
+// variables with references, because they need no secrets.
 func Variables(own map[string]string, recipes string) map[string]string {
 	variables := map[string]string{}
 	for key, value := range own {
@@ -56,8 +57,8 @@ func Variables(own map[string]string, recipes string) map[string]string {
 	return variables
 }
 
-// ModelProperties returns the properties of template.InheritedTarget. The packages of the recipes that such a machine
-// may get are added to those of its image, so that machines which rules add have them too.
+// ModelProperties returns the properties of a component's template.InheritedTarget. It adds the packages of all recipes
+// that such a machine may get to the packages of its image, so that machines which rules add have them too.
 func ModelProperties(g *model.Graph, targets []template.Target, component string) map[string]string {
 	properties := model.WithDockerNames(template.InheritedTarget(g, targets, component).Properties())
 	properties[declaredKey] = properties[model.DockerPackages]
@@ -89,8 +90,8 @@ func Machines(app *model.Application) iter.Seq[manager.Machine] {
 	}
 }
 
-// ModelMachines is Machines for clouds and hosts: each also has the packages, ports and volumes of the target of its
-// component, as the manager passes them to Provider.Properties for a new machine.
+// ModelMachines is like Machines, but for clouds and hosts. Each machine also has the packages, ports and volumes of
+// its component's target, as the manager passes them to Provider.Properties for a new machine.
 func ModelMachines(t *template.Template) iter.Seq[manager.Machine] {
 	return func(yield func(manager.Machine) bool) {
 		shared := map[string]map[string]string{} // by component
@@ -127,8 +128,8 @@ func Described(
 	}
 }
 
-// UseFinder returns the ways in which a machine with these properties of the model uses this host. where returns the
-// origin of a key.
+// UseFinder returns the ways in which a machine with the given model properties uses this host. where returns the file
+// or the instance that defines a key.
 type UseFinder func(properties map[string]string, where func(key string) string) []trust.Use
 
 // Uses returns the ways in which the machines of an application use this host, each once, sorted.
@@ -137,7 +138,8 @@ func Uses(app *model.Application, targets []template.Target, find UseFinder) []t
 	for m := range Machines(app) {
 		properties, where := Described(app.Graph, m, targets)
 		for key, value := range properties {
-			if where(key) != m.Path { // it comes from a target: in the data of instances nothing is replaced
+			// Only values from a target are expanded, not the data of instances.
+			if where(key) != m.Path {
 				properties[key] = manager.ExpandIP(value, "")
 			}
 		}

@@ -9,9 +9,10 @@ import (
 
 // PortPlanner is a Provider whose machines share the ports of a host with other deployments.
 type PortPlanner interface {
-	// PlanPorts only reads.
+	// PlanPorts chooses the host ports of new machines. It changes nothing until the caller calls PortPlan.Keep.
 	PlanPorts(ctx context.Context, q PortQuery) (PortPlan, error)
-	// ForgetPorts lets an application that is not deployed begin with its usual ports again.
+	// ForgetPorts discards the remembered ports of an application that is not deployed, so that it starts with its
+	// usual ports again.
 	ForgetPorts(app string) error
 }
 
@@ -20,17 +21,18 @@ type PortQuery struct {
 	App      string
 	Machines []manager.Machine      // with the properties of Described
 	Stays    func(path string) bool // reports whether a machine exists, and keeps its ports
-	Free     bool                   // a fixed port that is busy is replaced by a free one
-	Promoted bool                   // the same, but only if another deployment of the same folder has it
-	Pinned   bool                   // a kept port counts as a fixed one
+	Free     bool                   // A fixed port that is in use is replaced by a free port.
+	// Promoted is like Free, but only if another deployment of the same folder uses the port.
+	Promoted bool
+	Pinned   bool // A remembered port counts as a fixed port.
 }
 
 // PortPlan says which ports machines get.
 type PortPlan struct {
 	Notes    []i18n.Text
 	Refusals []PortRefusal
-	Held     map[string][]uint16 // by the machines that exist
-	Keep     func() error        // makes the machines get these ports; nil if there are none
+	Held     map[string][]uint16 // the ports of the existing machines, by path
+	Keep     func() error        // stores these ports for the machines; nil if there are none
 }
 
 // PortRefusal says why a machine does not get a port.

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Preflighter is a Provider that can tell, before anything is stopped, whether its engine can create a machine.
-// The properties of its machines are those of Described.
+// Preflighter is a Provider that can tell, before anything is stopped, whether its engine can create a machine. The
+// machines that it receives have the properties that Described returns.
 type Preflighter interface {
 	// LacksImage reports whether a machine runs the image of a component, and the engine does not have that image.
 	LacksImage(ctx context.Context, machine target.Spec) (bool, error)
@@ -19,14 +19,14 @@ type Preflighter interface {
 	// FreeSpace returns the bytes that are free on the disk of the engine. known is false if it cannot tell.
 	FreeSpace(ctx context.Context) (bytes uint64, known bool)
 	// ReadData returns the start of a file that a new machine would find in one of its volumes. The error is
-	// fs.ErrNotExist if it would find none; any other error means that this is not known.
+	// fs.ErrNotExist if the machine would find no such file. Any other error means that the answer is not known.
 	ReadData(ctx context.Context, machine target.Spec, file string) ([]byte, error)
 }
 
 // Storage identifies a volume or a folder of the host, which outlasts the containers that mount it.
 type Storage struct {
 	Source  string // the name of the volume in the model with its subpath, or the path on the host
-	Machine string // the path of the machine that owns the volume; "" if machines can share it
+	Machine string // the path of the machine that owns the volume, or "" if it can be shared
 }
 
 // Mounts returns the WritableVolumes of the machine at a path, by the folder in its container.
@@ -44,7 +44,7 @@ func Mounts(machine string, properties map[string]string) map[string]Storage {
 	return mounts
 }
 
-// Locate returns the storage that holds an absolute path of a container, and the path below that storage. It reports
+// Locate returns the storage that holds an absolute path of a container, and the path below that storage. It returns
 // false if the path is in none of the mounts.
 func Locate(mounts map[string]Storage, file string) (storage Storage, below string, found bool) {
 	for folder := file; folder != "/" && folder != "."; folder = path.Dir(folder) {

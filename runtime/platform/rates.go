@@ -7,14 +7,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Rates are what the machines of an application cost in an environment.
+// Rates holds the prices of machines in an environment.
 type Rates struct {
 	environment map[string]string
 	providers   map[string]Provider    // by handler
 	prices      map[string]price.Table // by handler
 }
 
-// ReadRates reads the prices that an application has for the targets of an environment. Callers must close them.
+// ReadRates reads the prices that an application has for the targets of an environment. The caller must close the
+// result.
 func (r Registry) ReadRates(source string, environment map[string]string) (*Rates, error) {
 	rates := &Rates{environment, map[string]Provider{}, map[string]price.Table{}}
 	for _, properties := range target.Each(environment) {
@@ -42,7 +43,7 @@ func (r *Rates) Close() {
 	}
 }
 
-// Add adds the parts of a machine to a bill.
+// Add adds the billed parts of a machine to b.
 func (r *Rates) Add(b *price.Bill, path, component string) {
 	properties := target.For(r.environment, path, component)
 	var parts []target.Part

@@ -27,7 +27,7 @@ func (r Registry) Find(kind Kind) Platform {
 // HandlerOf returns the name of the handler of a target.
 func HandlerOf(properties map[string]string) string { return strings.ToLower(properties["handler"]) }
 
-// ForTarget returns the platform that has the handler of a target; the zero value if there is none.
+// ForTarget returns the platform that has the handler of a target, or the zero value if there is none.
 func (r Registry) ForTarget(properties map[string]string) Platform {
 	for _, p := range r {
 		if slices.Contains(p.Handlers, HandlerOf(properties)) {
@@ -47,7 +47,7 @@ func (r Registry) Local() (kinds []string) {
 	return kinds
 }
 
-// Default returns the first local platform that works on this host. reason says why it is not the preferred one.
+// Default returns the first local platform that works on this host. reason says why a preferred platform was skipped.
 func (r Registry) Default(ctx context.Context) (p Platform, reason error) {
 	for _, p := range r {
 		if !p.Local {
@@ -96,8 +96,9 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 	return chosen, nil
 }
 
-// mixed returns the platform that takes in the targets of others, because an environment uses one of its own handlers
-// or several of those that it includes; the zero value if there is none.
+// combiningPlatform returns the platform that can combine the targets of an environment, because the environment mixes
+// its own handlers with handlers that it includes, or uses several of the included ones. It returns the zero value if
+// there is none.
 func (r Registry) mixed(environment map[string]string) Platform {
 	for _, p := range r {
 		own := false
@@ -118,7 +119,7 @@ func (r Registry) mixed(environment map[string]string) Platform {
 	return Platform{}
 }
 
-// handlers describes the handlers of all platforms for users.
+// describeHandlers describes the handlers of all platforms for users.
 func (r Registry) handlers() i18n.Text {
 	var parts []i18n.Text
 	for _, p := range r {
@@ -127,7 +128,7 @@ func (r Registry) handlers() i18n.Text {
 	return i18n.Join(", ", parts...)
 }
 
-// unknown is the provider for a deployment that a program with other platforms made.
+// unknownProvider is the provider for a kind of machines that this program does not support. All its operations fail.
 type unknown Kind
 
 func (u unknown) err() error {
@@ -138,7 +139,9 @@ func (u unknown) Prepare(context.Context) (Network, error) { return Network{}, u
 func (u unknown) Remove(context.Context) error             { return u.err() }
 func (u unknown) Close()                                   {}
 
-func (u unknown) Handler() target.Handler      { return target.Mux{} } // it refuses every call
+// Handler returns an empty Mux, which refuses every call.
+func (u unknown) Handler() target.Handler { return target.Mux{} }
+
 func (u unknown) Targets() []map[string]string { return []map[string]string{{"handler": string(u)}} }
 
 func (u unknown) Properties(manager.Machine, []string) map[string]string { return u.Targets()[0] }

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 )
 
-// OwnSecret reads a secret of the user.
+// OwnSecret reads a secret from the store of the user's account.
 func OwnSecret(name string) (string, error) {
 	store, err := secret.Own(os.Getenv)
 	if err != nil {
@@ -16,7 +16,7 @@ func OwnSecret(name string) (string, error) {
 	return store.Value(name)
 }
 
-// Secrets returns the value of ${secret:NAME} for a deployment. nil stands for OwnSecret.
+// Secrets returns the value of ${secret:NAME} for a deployment. A nil Secrets uses OwnSecret.
 type Secrets func(name string) (string, error)
 
 // Value returns a secret.
@@ -27,9 +27,8 @@ func (s Secrets) Value(name string) (string, error) {
 	return s(name)
 }
 
-// Resolve returns the properties of a target of an environment with the values of their secrets, for calls to
-// its handler that no manager makes. It may run commands of the target, so a user must have named the
-// environment.
+// Resolve returns the properties of an environment's target with the values of their secrets, for calls to its handler
+// that bypass the manager. It may run commands that the target names, so a user must have named the environment.
 func (s Secrets) Resolve(properties map[string]string) (map[string]string, error) {
 	all := make(map[string]string, len(properties))
 	for key, value := range properties {

@@ -16,21 +16,21 @@ import (
 // ErrCannotSearch reports that the agent of a machine is too old to search for databases.
 var ErrCannotSearch = errors.New("the agent cannot search for databases")
 
-// VolumeSearcher is a Provider on which a temporary copy of a machine mounts the volumes of that machine.
+// VolumeSearcher is a Provider on which a temporary replica of a machine mounts the volumes of that machine.
 type VolumeSearcher interface {
-	// SearchFolders returns what each of some folders of a running machine holds.
+	// SearchFolders returns what each of the given folders of a running machine contains, in the same order.
 	SearchFolders(ctx context.Context, machine target.Spec, folders []string) ([]FolderContent, error)
 }
 
 // FolderContent says what a folder of a machine holds.
 type FolderContent struct {
-	Database string // the path of a file of a database; "" for none
+	Database string // the path of a database file, or "" if there is none
 	Bytes    int64
-	Partial  bool // it has more files than were counted
+	Partial  bool // The folder has more files than were counted.
 }
 
-// WritableVolumes returns the volumes and host folders that a container can write to. Those that belong to the machine
-// alone have the kind image.Anonymous.
+// WritableVolumes returns the volumes and host folders that a container can write to. Volumes that belong to the
+// machine alone have the kind image.Anonymous.
 func WritableVolumes(properties map[string]string) []image.Volume {
 	properties = ModelKeys(properties)
 
@@ -45,7 +45,7 @@ func WritableVolumes(properties map[string]string) []image.Volume {
 			continue
 		}
 
-		volume, _ := image.ParseVolume(properties[key]) // the handler reports errors
+		volume, _ := image.ParseVolume(properties[key]) // The handler reports errors.
 		if !volume.ReadOnly {
 			volumes = append(volumes, volume)
 		}

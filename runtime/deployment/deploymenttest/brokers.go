@@ -21,7 +21,7 @@ type Brokers struct {
 	mu      sync.Mutex
 	all     map[string]*local.Broker // by address
 	running map[brokers.Choice]*brokers.Process
-	cut     sync.Map // the identities of the clients that reach no broker
+	cut     sync.Map // the identities of the disconnected clients
 }
 
 // Drivers returns the drivers for the options of a deployment.
@@ -56,10 +56,10 @@ func (b *Brokers) At(address string) *local.Broker {
 	return b.all[address]
 }
 
-// Exists reports whether an own broker was started and not removed.
+// Exists reports whether a managed broker was started and not removed.
 func (b *Brokers) Exists(c brokers.Choice) bool { return b.process(c) != nil }
 
-// Crash ends an own broker without a request.
+// Crash stops a managed broker unexpectedly.
 func (b *Brokers) Crash(c brokers.Choice) { _ = b.process(c).Stop(context.Background()) }
 
 func (b *Brokers) process(c brokers.Choice) *brokers.Process {
@@ -68,7 +68,7 @@ func (b *Brokers) process(c brokers.Choice) *brokers.Process {
 	return b.running[c]
 }
 
-// Opener returns how a client connects to the broker with these settings.
+// Opener returns the function that connects a client to the broker with these settings.
 func (b *Brokers) Opener(s bus.Settings) bus.Opener {
 	return b.At(s.Addresses[0]).Opener(local.Config{})
 }
@@ -90,6 +90,7 @@ func (b *Brokers) Cut(id bus.Identity, cut bool) {
 	}
 }
 
+// memoryDriver is the driver for one kind of managed broker, which it replaces with a broker in memory.
 type driver struct {
 	*Brokers
 	kind brokers.Choice
@@ -120,7 +121,7 @@ func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 			stop()
 			return nil
 		},
-		// With its own Dial, the deployment opens no links for faults, which are sockets.
+		// With a Dial function, the deployment opens no links for fault injection, which would be real sockets.
 		Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
 	}
 
@@ -139,12 +140,13 @@ func (d driver) Remove(context.Context, brokers.Deployment) error {
 	return nil
 }
 
-// anyUser are the accounts of a broker that asks for no credentials.
+// noAccounts implements bus.Accounts for a broker that asks for no credentials.
 type anyUser struct{}
 
 func (anyUser) Ensure(context.Context, bus.Account) error { return nil }
 func (anyUser) Remove(context.Context, string) error      { return nil }
 
+// memoryClient implements brokers.Client for the brokers in memory.
 type client struct{ *Brokers }
 
 func (c client) Opener(to brokers.Connection) bus.Opener      { return c.Brokers.Opener(to.Settings) }

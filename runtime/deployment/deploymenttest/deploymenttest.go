@@ -1,6 +1,6 @@
 // Package deploymenttest has what the tests of package deployment share with its end-to-end tests.
 //
-// It does not import site, because the tests inside that package use it.
+// It does not import package deployment, because the tests inside that package use it.
 package deploymenttest
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/samples"
 )
 
-// Context returns the context for one call. It ends after the limit of a wait.
+// Context returns the context for one call. It times out after wait.Limit.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit)
 	t.Cleanup(cancel)

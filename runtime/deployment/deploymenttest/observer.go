@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-// Observer waits for the states of one application. Its waits end at the first failure that the test does not expect.
+// Observer waits for the states of one application. Its waits stop at the first failure that the test does not expect.
 type Observer struct {
 	*feedtest.Log
 	manager *managerd.Manager
@@ -30,7 +30,7 @@ func Observe(t testing.TB, m *managerd.Manager, app string) *Observer {
 	return &Observer{manager: m, app: app, from: events.From, Log: feedtest.Record(t, events.Follow)}
 }
 
-// Await waits until the application is in a state that lasts.
+// Await waits until the application meets a condition. The condition must describe a lasting state.
 func (o *Observer) Await(t testing.TB, what string, holds func(managerd.App) bool) {
 	t.Helper()
 	o.Until(t, 0, what, func() error {
@@ -108,7 +108,7 @@ func (o *Observer) states() string {
 	return States(app.Statuses)
 }
 
-// States returns the state of each instance, one in a line.
+// States returns the state of each instance, one on each line.
 func States(list []manager.Status) string {
 	text := "the instances are:"
 	for _, st := range list {

@@ -9,13 +9,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// resticError is a failure of restic in few words. Decisions use its exit code.
+// resticError summarizes a failure of restic. Code that makes decisions uses the exit code of the wrapped error.
 type resticError struct{ failed *target.StageError }
 
 func (e resticError) Error() string { return e.Words().String() }
 func (e resticError) Unwrap() error { return e.failed }
 
-// causes has words for what restic 0.18 prints once for each file and each try.
+// knownCauses maps the errors that restic 0.18 prints, once for each file and each attempt, to short messages.
 var causes = []struct {
 	printed *regexp.Regexp
 	words   i18n.Text
@@ -31,11 +31,11 @@ var causes = []struct {
 	},
 }
 
-// noise matches the beginning of a line about one try, and the lines about the signal of timeout(1).
+// noisePattern matches the prefix of a line about one attempt, and the lines about the signal of timeout(1).
 var noise = regexp.MustCompile(`^Fatal: |^\w+\(<.*\) (returned error, retrying after \S+|failed): |` +
 	`.*signal \w+ received.*|.*context canceled$`)
 
-// Words returns a known cause, or else the first complaint and the fatal one.
+// Words returns a known cause of the failure, or else the first error line and the fatal error line of restic.
 func (e resticError) Words() i18n.Text {
 	for _, c := range causes {
 		if slices.ContainsFunc(e.failed.Lines, c.printed.MatchString) {
@@ -51,7 +51,7 @@ func (e resticError) Words() i18n.Text {
 			kept = append(kept, text)
 		}
 
-		if fatal { // advice follows
+		if fatal { // The remaining lines are advice.
 			break
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The files of a backup beside its data. ManagerFile has the format of package backup.
+// The files that a backup contains besides its data. ManagerFile has the format of package backup.
 const (
 	ManagerFile  = "manager.backup"
 	manifestFile = "roboconf-data.json"
@@ -26,19 +26,20 @@ const manifestFormat = 1
 
 // Manifest describes a backup.
 type Manifest struct {
-	Format      int                 `json:"format"`
-	Time        time.Time           `json:"time"`
-	Application string              `json:"application"`
-	Environment string              `json:"environment"`
-	Series      string              `json:"series"`
-	Branch      string              `json:"branch,omitempty"`
-	Key         string              `json:"key"` // with it, a server that is restored from a file continues the backups
-	Parts       []target.BackupPart `json:"parts"`
-	Unsaved     i18n.Text           `json:"unsaved,omitempty"` // see target.Collected
-	Omitted     []i18n.Text         `json:"omitted,omitempty"`
+	Format      int       `json:"format"`
+	Time        time.Time `json:"time"`
+	Application string    `json:"application"`
+	Environment string    `json:"environment"`
+	Series      string    `json:"series"`
+	Branch      string    `json:"branch,omitempty"`
+	// Key lets a server that is restored from a file continue the backups.
+	Key     string              `json:"key"`
+	Parts   []target.BackupPart `json:"parts"`
+	Unsaved i18n.Text           `json:"unsaved,omitempty"` // see target.Collected
+	Omitted []i18n.Text         `json:"omitted,omitempty"`
 }
 
-// Volumes returns those that a model names.
+// Volumes returns the named volumes in the backup.
 func (m Manifest) Volumes() (list []target.NamedVolume) {
 	for _, p := range m.Parts {
 		if p.Kind == target.BackupVolume {
@@ -72,7 +73,8 @@ func parseManifest(text []byte) (m Manifest, err error) {
 	return m, nil
 }
 
-// ReadManifest returns that of the backup in a stage, if all its parts are there, and the disk has room for a copy.
+// ReadManifest returns the manifest of the backup in a stage. It fails if a part is missing, or if the disk has no room
+// for a copy.
 func ReadManifest(ctx context.Context, from target.Stage) (Manifest, error) {
 	var text, size bytes.Buffer
 	unread := from.Run(ctx, target.StageScript{
@@ -88,7 +90,7 @@ func ReadManifest(ctx context.Context, from target.Stage) (Manifest, error) {
 
 	files := []string{target.StageDir + "/" + ManagerFile}
 	for _, p := range m.Parts {
-		if p.Kind != target.BackupWritten { // such files may have just gone
+		if p.Kind != target.BackupWritten { // Such files may have just been deleted.
 			files = append(files, target.StageData+"/"+p.Dir)
 		}
 	}
@@ -101,7 +103,7 @@ func ReadManifest(ctx context.Context, from target.Stage) (Manifest, error) {
 	return m, cmp.Or(err, from.NeedRoom(ctx, n))
 }
 
-// Import reads a whole archive of Repository.Export into a stage. gzip has a checksum.
+// Import extracts an archive of Repository.Export into a stage. The checksum of gzip detects a damaged archive.
 func Import(ctx context.Context, to target.Stage, archive io.Reader) error {
 	return to.Run(ctx, target.StageScript{
 		Text: `mkdir -p "$1"; tar -xzp --numeric-owner --xattrs --xattrs-include='*' -C "$1"`,
@@ -121,14 +123,14 @@ func WriteFile(ctx context.Context, to target.Stage, name string, write func(io.
 	})
 }
 
-// ReadFile passes on a file of the backup in a stage.
+// ReadFile passes the content of a file of the backup in a stage to read.
 func ReadFile(ctx context.Context, from target.Stage, name string, read func(io.Reader) error) error {
 	return pipe(func(w io.Writer) error {
 		return from.Run(ctx, target.StageScript{Text: `cat "$1/$2"`, Args: []string{target.StageDir, name}, Out: w})
 	}, read)
 }
 
-// pipe returns the error of read, which gets that of write.
+// pipe connects write to read, and returns the error of read. An error of write reaches read as a read error.
 func pipe(write func(io.Writer) error, read func(io.Reader) error) error {
 	in, out := io.Pipe()
 	done := make(chan error)

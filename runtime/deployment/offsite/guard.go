@@ -19,7 +19,7 @@ type Guard struct {
 	DataOf func(app string) Data
 }
 
-// Create implements target.Handler.
+// Create creates a machine unless its data are gone, and records its volumes.
 func (g Guard) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	data := g.DataOf(spec.Key.App)
 	wanted := NamedVolumes(spec.Key.Scope, spec.Properties)

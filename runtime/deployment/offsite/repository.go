@@ -24,7 +24,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// sshKey derives the key with which a server logs in, so that its successor needs nothing but the key of the backups.
+// sshKey derives the SSH key with which a server logs in from the key of the backups, so that its successor needs
+// nothing else.
 func sshKey(key string) ed25519.PrivateKey {
 	seed := sha256.Sum256([]byte("roboconf backup sftp\x00" + key))
 	return ed25519.NewKeyFromSeed(seed[:])
@@ -32,7 +33,7 @@ func sshKey(key string) ed25519.PrivateKey {
 
 // AuthorizedKey returns the line of authorized_keys that gives a server SFTP, and no shell (sshd(8)).
 func AuthorizedKey(key string) string {
-	public, _ := ssh.NewPublicKey(sshKey(key).Public()) // it knows this type
+	public, _ := ssh.NewPublicKey(sshKey(key).Public()) // The package supports this type of key.
 	return `restrict,command="internal-sftp" ` + keyText(public) + " roboconf-backup"
 }
 
@@ -42,41 +43,44 @@ type Repository struct {
 	target.Stage
 	Application, Environment string
 	Key                      string
-	HostKeys                 []string // of SFTP, unless the settings have one
+	HostKeys                 []string // the SFTP host keys, used unless the settings have one
 	Credentials              []string // the values of Settings.Secrets
 }
 
-// Dir returns the path of the repository in its place.
+// Dir returns the path of the repository within its storage.
 func (r Repository) Dir() string {
 	plain := func(name string) string { return strings.ReplaceAll(url.QueryEscape(name), "%", "_") }
 	return plain(r.Application) + "/" + plain(r.Environment)
 }
 
-// The exit codes of restic 0.17 and later (restic backup --help), and that of timeout(1).
+// The exit codes of restic 0.17 and later (restic backup --help), and of timeout(1).
 const (
 	exitNoRepository = 10
 	exitWrongKey     = 12
 	exitTimeout      = 124
 )
 
-// ErrNone means that the place has no repository for the environment.
+// ErrNone means that the storage has no repository for the environment.
 var ErrNone = i18n.Errorf("it has no backups of this environment")
 
-// sshSetup lets ssh know the host as "backup". /run is in memory.
+// sshSetup is a script that configures the SSH host "backup" and logs in. It writes the key to /run, which is in
+// memory.
 const sshSetup = `umask 077; mkdir -p /root/.ssh; cat >/run/key; printf 'backup %s\n' "${@:4}" >/run/known_hosts
 printf '%s\n' "User $1" "HostName $2" "Port $3" 'HostKeyAlias backup' 'UserKnownHostsFile /run/known_hosts' \
 	'StrictHostKeyChecking yes' 'IdentityFile /run/key' 'BatchMode yes' 'ConnectTimeout 15' 'ServerAliveInterval 20' \
 	>/root/.ssh/config
 ` + sshLogin
 
-// sshLogin ends with exitUnreachable if the port accepts no connection, because sftp has one code for all failures.
+// sshLogin is a script that tries to log in. It exits with exitUnreachable if the port accepts no connection, because
+// sftp has one exit code for all failures.
 const sshLogin = `sftp -b /dev/null backup && exit
 timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$2" "$3" 2>/dev/null || exit 69
 exit 1`
 
 const exitUnreachable = 69
 
-// Connect must be called first. Its error is ErrNone or an api.ErrBackupKey if the place answers.
+// Connect logs in to the storage and opens the repository. It must be called before the other methods. If the storage
+// answers, the error is ErrNone for a missing repository, and api.ErrBackupKey for a wrong key.
 func (r Repository) Connect(ctx context.Context) error {
 	if r.Kind == SFTP {
 		if err := r.logIn(ctx); err != nil {
@@ -84,7 +88,8 @@ func (r Repository) Connect(ctx context.Context) error {
 		}
 	}
 
-	err := r.restic(ctx, nil, "timeout 30 restic cat config --no-lock") // it would retry for 15 minutes
+	// Without the timeout, restic would retry for 15 minutes.
+	err := r.restic(ctx, nil, "timeout 30 restic cat config --no-lock")
 	switch failed, ok := errors.AsType[*target.StageError](err); {
 	case !ok:
 		return err
@@ -107,7 +112,7 @@ func (r Repository) logIn(ctx context.Context) error {
 			"this again, or write backup.host-key into the environment", r.Host)
 	}
 
-	private, _ := ssh.MarshalPrivateKey(sshKey(r.Key), "") // it knows this type
+	private, _ := ssh.MarshalPrivateKey(sshKey(r.Key), "") // The package supports this type of key.
 	err := r.Run(ctx, target.StageScript{
 		Text: sshSetup,
 		Args: append([]string{r.User, r.Host, cmp.Or(r.Port, "22")}, r.HostKeys...),
@@ -125,9 +130,11 @@ func (r Repository) logIn(ctx context.Context) error {
 	return nil
 }
 
-// restic runs a script with the variables of restic's manual, "Preparing a new repository".
+// runRestic runs a script with the environment variables that restic needs, see "Preparing a new repository" in its
+// manual.
 func (r Repository) restic(ctx context.Context, out io.Writer, script string, args ...string) error {
-	env := []string{"RESTIC_PASSWORD=" + r.Key, "RESTIC_CACHE_DIR=/stage/cache", "GOGC=20"} // servers may be small
+	// GOGC is low because servers may have little memory.
+	env := []string{"RESTIC_PASSWORD=" + r.Key, "RESTIC_CACHE_DIR=/stage/cache", "GOGC=20"}
 	location := path.Join(target.StageMount, r.Dir())
 	switch r.Kind {
 	case SFTP:
@@ -152,21 +159,22 @@ const (
 	incompleteTag = "incomplete"
 )
 
-// tags returns those of a backup. As a filter, such a list selects the snapshots that have all of them (restic's
-// manual, "Removing snapshots according to a policy").
+// tags returns the comma-separated tags of a backup. As a filter, such a list selects the snapshots that have all of
+// these tags (restic's manual, "Removing snapshots according to a policy").
 func (m Manifest) tags() string {
 	return seriesTag + m.Series + ",branch-" + cmp.Or(m.Branch, "first")
 }
 
-// Save stores the stage as a backup, and checks the repository with a sample of its data.
+// Save stores the stage as a backup, and checks the repository with a sample of its data. If create is true, it first
+// creates the repository.
 func (r Repository) Save(ctx context.Context, create bool, host string, m Manifest) error {
-	first := "restic unlock" // it only removes the locks of processes that have ended
+	first := "restic unlock" // It only removes the locks of processes that have exited.
 	if create {
 		first = "restic init"
 	}
 
 	script := first + `; cd "$1"; restic backup -q --force --host="$2" --tag="$3" --time="$4" .`
-	at := m.Time.UTC().Format(time.DateTime) // the zone of the stage
+	at := m.Time.UTC().Format(time.DateTime) // The stage uses UTC.
 
 	tags := m.tags()
 	if m.Unsaved != "" {
@@ -185,7 +193,8 @@ func (r Repository) Save(ctx context.Context, create bool, host string, m Manife
 	return nil
 }
 
-// Prune removes the backups that a new one displaces. Those of the last day all stay.
+// Prune removes the backups of the series and branch of m that the retention settings no longer keep. All backups of
+// the last day stay.
 func (r Repository) Prune(ctx context.Context, m Manifest) error {
 	err := r.restic(ctx, nil, `restic forget -q --prune --group-by= --keep-within=24h "$@"`, "--tag="+m.tags(),
 		"--keep-daily="+r.values[targetkeys.BackupDaily], "--keep-weekly="+r.values[targetkeys.BackupWeekly],
@@ -196,7 +205,7 @@ func (r Repository) Prune(ctx context.Context, m Manifest) error {
 	return nil
 }
 
-// List returns the backups, the oldest first. The fields are those of restic's manual, "Scripting".
+// List returns the backups, oldest first. The JSON fields are described in restic's manual, "Scripting".
 func (r Repository) List(ctx context.Context) ([]api.DataBackup, error) {
 	var out bytes.Buffer
 
@@ -209,7 +218,7 @@ func (r Repository) List(ctx context.Context) ([]api.DataBackup, error) {
 		}
 	}
 
-	// restic only warns of a snapshot that it cannot read, so an older one would pass for the latest.
+	// restic only warns about a snapshot that it cannot read, so an older snapshot would be mistaken for the latest.
 	err := r.restic(ctx, &out, `restic snapshots --json --no-lock 2>/run/errors && [[ ! -s /run/errors ]] ||
 		{ cat /run/errors >&2; exit 1; }`)
 	if err = cmp.Or(err, json.Unmarshal(out.Bytes(), &snapshots)); err != nil {
@@ -236,7 +245,7 @@ func (r Repository) List(ctx context.Context) ([]api.DataBackup, error) {
 	return list, err
 }
 
-// Find returns a backup, see Choose.
+// Find returns the backup with an id, or the latest one if id is empty, see Choose.
 func (r Repository) Find(ctx context.Context, id string) (api.DataBackup, error) {
 	list, unread := r.List(ctx)
 	b, err := Choose(list, id)
@@ -249,11 +258,11 @@ func (r Repository) Find(ctx context.Context, id string) (api.DataBackup, error)
 	return b, nil
 }
 
-// doubtTime is how long after an empty start the latest backup may not be the one that a user means.
+// ambiguityPeriod is how long after a start with empty data the latest backup may not be the one that a user means.
 const doubtTime = 30 * 24 * time.Hour
 
-// Choose returns the backup with an id from a sorted list. For "" it is the latest, unless data have started empty
-// or it is incomplete.
+// Choose returns the backup with an id from a list that is sorted by time. For an empty id, it returns the latest
+// backup, but fails if that is incomplete, or if the data have recently started empty.
 func Choose(list []api.DataBackup, id string) (none api.DataBackup, _ error) {
 	if len(list) == 0 {
 		return none, ErrNone
@@ -285,7 +294,7 @@ func Choose(list []api.DataBackup, id string) (none api.DataBackup, _ error) {
 
 // Load reads a whole backup into the stage.
 func (r Repository) Load(ctx context.Context, b api.DataBackup) error {
-	if err := r.NeedRoom(ctx, 2*b.Bytes); err != nil { // for the stage and the volumes
+	if err := r.NeedRoom(ctx, 2*b.Bytes); err != nil { // The stage and the volumes each need a copy.
 		return err
 	}
 	const script = `restic restore -q --no-lock --sparse --verify --target="$1" "$2"`
@@ -297,6 +306,7 @@ func (r Repository) Export(ctx context.Context, b api.DataBackup, w io.Writer) e
 	return unreadable(b, r.restic(ctx, w, `restic dump -q --no-lock "$1" / | gzip -1`, b.ID))
 }
 
+// wrapReadError adds advice to an error from reading a backup. It returns nil for nil.
 func unreadable(b api.DataBackup, err error) error {
 	if err == nil {
 		return nil

@@ -1,4 +1,4 @@
-// Package offsite keeps the backups of one server in a repository of restic.
+// Package offsite keeps the backups of one server in a restic repository.
 //
 // Data is the entry point for plans, statuses and restores. A Scheduler makes the backups, and a Guard keeps machines
 // from starting without their data.
@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Kind is the kind of a Place.
+// Kind is the kind of a Storage.
 type Kind uint8
 
 // The kinds. Nowhere means that no backups are made.
@@ -31,18 +31,18 @@ const (
 	S3
 )
 
-// Storage has the repositories of any applications and environments.
+// Storage is a location for backups. It can hold the repositories of any applications and environments.
 type Storage struct {
 	Kind             Kind
 	Address          string // as the user wrote it
-	User, Host, Port string // of SFTP; the port may be ""
+	User, Host, Port string // for SFTP; the port may be empty
 	Path             string // for S3, the URL
 }
 
 var loginWord = regexp.MustCompile(`^[A-Za-z0-9_:][A-Za-z0-9_.:-]*$`)
 
-// ParsePlace parses the value of targetkeys.Backup. As for sftp, a folder of SFTP begins at the home folder, unless it
-// has a second slash.
+// ParsePlace parses the value of targetkeys.Backup. As with sftp, the folder of an SFTP address is relative to the home
+// folder, unless it begins with a second slash.
 func ParsePlace(address string) (Storage, error) {
 	if address == "" {
 		return Storage{}, nil
@@ -68,15 +68,15 @@ func ParsePlace(address string) (Storage, error) {
 		"s3://HOST/BUCKET or an absolute folder, without a password")
 }
 
-// Settings are those of an environment about backups.
+// Settings are the backup settings of an environment.
 type Settings struct {
 	Storage
 	Schedule *cron.Schedule
 	HostKey  string
-	values   map[string]string // with their defaults
+	values   map[string]string // all server settings, with their defaults
 }
 
-// Read returns the settings in the properties of an environment. After an error, they name no place.
+// Read returns the backup settings in the properties of an environment. After an error, they have no storage.
 func Read(environment map[string]string) (s Settings, err error) {
 	s.values = target.ServerSettings(environment)
 	for _, k := range targetkeys.Server {
@@ -110,7 +110,8 @@ func Read(environment map[string]string) (s Settings, err error) {
 	return s, nil
 }
 
-// Secrets returns the names of the access key and of its secret; nil unless the place is S3.
+// Secrets returns the names of the secrets with the S3 access key and secret key. It returns nil for other kinds of
+// storage.
 func (s Settings) Secrets() []string {
 	if s.Kind != S3 {
 		return nil

@@ -29,28 +29,30 @@ type State struct {
 	Format   int                 `json:"format"`
 	Key      string              `json:"key"`
 	KeyGiven bool                `json:"keyGiven,omitempty"`
-	HostKeys map[string][]string `json:"hostKeys,omitempty"` // by Place.Address
+	HostKeys map[string][]string `json:"hostKeys,omitempty"` // by Storage.Address
 
-	Series    string               `json:"series,omitempty"`    // see api.DataBackup; "" before the first plan
-	Volumes   []target.NamedVolume `json:"volumes,omitempty"`   // that must exist
-	Restoring bool                 `json:"restoring,omitempty"` // the data may be incomplete
-	Restored  bool                 `json:"restored,omitempty"`  // no plan was applied since
+	// Series is empty before the first plan, see api.DataBackup.
+	Series    string               `json:"series,omitempty"`
+	Volumes   []target.NamedVolume `json:"volumes,omitempty"`   // the volumes that must exist
+	Restoring bool                 `json:"restoring,omitempty"` // The data may be incomplete.
+	Restored  bool                 `json:"restored,omitempty"`  // No plan was applied since the restore.
 	// RestoredFrom is the time of the backup that was restored last.
 	RestoredFrom time.Time `json:"restoredFrom,omitzero"`
-	// Branch changes with each restore. A backup only displaces those of its branch, since others have replaced data.
+	// Branch changes with each restore. A backup only displaces the backups of its own branch, because the others
+	// contain data that were replaced.
 	Branch string `json:"branch,omitempty"`
 
-	Place   string    `json:"place,omitempty"` // the address that the next fields are about
-	Since   time.Time `json:"since,omitzero"`  // no backup is owed for earlier times
-	Last    time.Time `json:"last,omitzero"`   // of the last good backup
+	Place   string    `json:"place,omitempty"` // the address of the storage that the next fields are about
+	Since   time.Time `json:"since,omitzero"`  // No backup is due for earlier times.
+	Last    time.Time `json:"last,omitzero"`   // the time of the last good backup
 	Failed  time.Time `json:"failed,omitzero"` // zero unless the last attempt has failed
 	Failure i18n.Text `json:"failure,omitempty"`
-	// Unsaved is that of the last Manifest, and Omitted that of the last good one.
+	// Unsaved comes from the last Manifest, and Omitted from the last good Manifest.
 	Unsaved i18n.Text   `json:"unsaved,omitempty"`
 	Omitted []i18n.Text `json:"omitted,omitempty"`
 }
 
-// For returns the state with the times of a place.
+// For returns the state for a storage. If the state was about another storage, the history of backups is reset.
 func (st State) For(p Storage, now time.Time) State {
 	if st.Place != p.Address {
 		st.Place = p.Address
@@ -65,7 +67,8 @@ func (st State) For(p Storage, now time.Time) State {
 	return st
 }
 
-// Stored records a new backup. An incomplete one is not a good one, but the next one waits for the schedule.
+// Stored records a new backup. An incomplete backup does not count as good, but the next attempt still waits for the
+// schedule.
 func (st *State) Stored(m Manifest, now time.Time) {
 	st.Since = now
 	st.Failed = time.Time{}
@@ -78,18 +81,18 @@ func (st *State) Stored(m Manifest, now time.Time) {
 	}
 }
 
-// HasBackups reports whether one was stored in the place.
+// HasBackups reports whether a backup was stored in the current storage.
 func (st State) HasBackups() bool { return !st.Last.IsZero() || st.Unsaved != "" }
 
 const (
 	retryPause = time.Hour
-	lateAfter  = 2 * time.Hour // a backup may take that long without an alarm
+	lateAfter  = 2 * time.Hour // A backup may take this long without an alert.
 )
 
-// Due returns when the next backup begins; zero for never. It is in the past if one was missed.
+// Due returns when the next backup begins, or the zero time for never. It is in the past if a backup was missed.
 func (st State) Due(s Settings, now time.Time) time.Time {
 	since := cmp.Or(st.Failed, st.Since)
-	if since.After(now.Add(time.Minute)) { // the clock was put back
+	if since.After(now.Add(time.Minute)) { // The clock was set back.
 		return now
 	}
 
@@ -103,7 +106,7 @@ func (st State) Due(s Settings, now time.Time) time.Time {
 	return next
 }
 
-// Alarms say why the data could not be restored after a loss of the server.
+// Alarms returns the reasons why the data could not be restored if the server were lost.
 func (st State) Alarms(s Settings, now time.Time) (list []i18n.Text) {
 	switch due := st.Due(s, now); {
 	case !st.Failed.IsZero():
@@ -121,13 +124,13 @@ func (st State) Alarms(s Settings, now time.Time) (list []i18n.Text) {
 	return list
 }
 
-// KeyReminder says how to get the key.
+// KeyReminder returns the alert that tells the user to save the key of the backups.
 func KeyReminder(environment string) i18n.Text {
 	return i18n.Textf("only the server has the key of its backups; get it with roboconf backup key --at %s",
 		environment)
 }
 
-// Vanished returns the wanted volumes that had data, and do not exist.
+// Vanished returns the wanted volumes that had data, but no longer exist.
 func (st State) Vanished(wanted, existing []target.NamedVolume) []target.NamedVolume {
 	return Without(Without(wanted, Without(wanted, st.Volumes)), existing)
 }
@@ -137,7 +140,8 @@ func Without(list, others []target.NamedVolume) []target.NamedVolume {
 	return slices.DeleteFunc(slices.Clone(list), func(v target.NamedVolume) bool { return slices.Contains(others, v) })
 }
 
-// Accept records that a plan is applied, with which some volumes start empty although data were expected.
+// Accept records that a plan is applied. empty lists the volumes that start empty although data were expected, which
+// begins a new series.
 func (st *State) Accept(empty []target.NamedVolume, now time.Time) {
 	if st.Series == "" || len(empty) > 0 {
 		st.Series = now.UTC().Format("20060102T150405")
@@ -149,10 +153,10 @@ func (st *State) Accept(empty []target.NamedVolume, now time.Time) {
 	st.Restored = false
 }
 
-// Store is the file of a State. The manager and gateways change it.
+// Store is the path of the file that holds a State. The manager and gateways change it.
 type Store string
 
-// Read returns the zero value if nothing is stored.
+// Read returns the stored state, or the zero value if nothing is stored.
 func (file Store) Read() (st State, err error) {
 	text, err := os.ReadFile(string(file))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -165,7 +169,8 @@ func (file Store) Read() (st State, err error) {
 	return st, err
 }
 
-// Change stores a change, and returns the result. The first one draws the key.
+// Change applies a change to the stored state under a file lock, and returns the result. The first change generates the
+// key.
 func (file Store) Change(ctx context.Context, change func(*State)) (st State, err error) {
 	if err := os.MkdirAll(filepath.Dir(string(file)), 0o700); err != nil {
 		return st, err

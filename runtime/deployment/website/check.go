@@ -18,8 +18,8 @@ import (
 
 const visitTimeout = 30 * time.Second
 
-// Check returns an error unless the address of a settled application serves a page. It removes the site if all
-// machines run and none of them takes visitors.
+// Check returns an error unless the address of a settled application serves a page. It removes the site if all machines
+// run and none of them accepts HTTP requests.
 func (k *Keeper) Check(ctx context.Context) error {
 	site := k.app.Site()
 	if site == nil {

@@ -39,7 +39,7 @@ type Change struct {
 	AtOnce     bool
 }
 
-// Review returns which ports a change opens on the server, and why visitors would not reach the application. It
+// Review returns which ports a change opens on the server, and why HTTP clients would not reach the application. It
 // changes nothing. After an error, the result has what was found until then.
 func (s Store) Review(ctx context.Context, site ingress.Site, change Change) (Review, error) {
 	var review Review

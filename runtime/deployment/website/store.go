@@ -60,8 +60,8 @@ func (s Store) ServerName() string {
 	return cmp.Or(ingress.ReachedAt(), current.Server, ingress.ServerName())
 }
 
-// Settings returns the settings of the environment that concern visitors. The files of a stored release get the names
-// that the proxy serves now.
+// Settings returns the settings of the environment that concern HTTP clients. The files of a stored release get the
+// names that the proxy serves now.
 func (s Store) Settings(isStoredRelease bool) (ingress.Settings, error) {
 	keys := target.ServerSettings(s.Target)
 

@@ -17,7 +17,7 @@ type Lab interface {
 	Back() error
 	// KillContainer kills the container of a service, if it has one.
 	KillContainer(service string)
-	// KillManager ends the manager, if one runs. The next command starts another one.
+	// KillManager kills the manager, if one is running. The next command starts another one.
 	KillManager()
 	// Down removes the lab.
 	Down()
@@ -30,7 +30,7 @@ type Player struct {
 	project *Project
 	lab     Lab
 
-	submitted []variables // of all deployments so far, so of all releases
+	submitted []variables // the variables of all deployments so far, and so of all releases
 	// mayRollBack is set from a deployment that may fail until the next success. rolledBackAt is the length of RunsFile
 	// at the last moment at which a rollback was possible.
 	mayRollBack  bool
@@ -41,8 +41,8 @@ type Player struct {
 // NewPlayer returns a player for a lab of a project.
 func NewPlayer(project *Project, lab Lab) *Player { return &Player{project: project, lab: lab} }
 
-// Play executes the steps, and fails the test if a command reports a success that is none. Then it repairs the job,
-// after which the files must be deployable.
+// Play executes the steps, and fails the test if a command wrongly reports success. Then it repairs the job, after
+// which the files must be deployable.
 func (p *Player) Play(t testing.TB, steps []Step) {
 	t.Helper()
 
@@ -77,7 +77,7 @@ func (p *Player) execute(t testing.TB, step Step) {
 	case RepairJob:
 		p.project.repairJob()
 	case Up:
-		_ = p.up(t, step.Delay) // it may fail, as long as it says so
+		_ = p.up(t, step.Delay) // It may fail, as long as it reports the failure.
 	case InterruptedUp:
 		p.submitted = append(p.submitted, p.project.variables)
 		p.mayRollBack = true
@@ -139,7 +139,7 @@ func (p *Player) checkJob(t testing.TB) {
 	}
 }
 
-// back rolls back, and checks that all services have the values of one release if that succeeds.
+// rollBack rolls back and, if that succeeds, checks that all services have the values of one release.
 func (p *Player) back(t testing.TB) {
 	t.Helper()
 

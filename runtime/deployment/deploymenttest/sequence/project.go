@@ -61,7 +61,7 @@ const composeFile = `services:
 // variables is the content of .env.
 type variables struct{ shared, web, job int }
 
-// of returns the variable VALUES of a service.
+// valuesOf returns the variable VALUES of a service.
 func (v variables) of(service string) string {
 	switch service {
 	case Web:

@@ -22,7 +22,7 @@ const (
 	Up            Action = "up"
 	InterruptedUp Action = "interrupted up"
 	Back          Action = "back"
-	KillContainer Action = "kill container" // that of the service Subject
+	KillContainer Action = "kill container" // kill the container of the service Subject
 	KillManager   Action = "kill manager"
 	Down          Action = "down"
 )
