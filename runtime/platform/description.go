@@ -26,26 +26,26 @@ const (
 )
 
 // isDescriptionKey reports whether a key describes a machine on every kind of target: its packages, ports or volumes.
-func describes(key string) bool {
+func isDescriptionKey(key string) bool {
 	return slices.Contains([]string{model.DockerPackages, model.DockerPorts, model.DockerVolumes, declaredKey}, key) ||
 		strings.HasPrefix(key, target.VolumeSizePrefix)
 }
 
 // OnlyForContainers reports whether hosts and clouds ignore a key of ModelKeys that the user may expect to work there.
 func OnlyForContainers(key string) bool {
-	return strings.HasPrefix(key, "docker.") && !describes(key) && key != debian.Key
+	return strings.HasPrefix(key, "docker.") && !isDescriptionKey(key) && key != debian.Key
 }
 
 // ShareDescription copies the packages, ports and volumes from own, a result of ModelProperties, into shared, the
 // properties that the manager stores for a component. It uses keys that the data of an instance override under either
 // of their names.
 func ShareDescription(shared, own map[string]string) {
-	maps.DeleteFunc(shared, func(key, _ string) bool { return describes(model.DockerName(key)) })
+	maps.DeleteFunc(shared, func(key, _ string) bool { return isDescriptionKey(model.DockerName(key)) })
 	for key, value := range own {
 		switch {
 		case key == model.DockerPackages:
 			shared[imageKey] = value
-		case describes(key):
+		case isDescriptionKey(key):
 			shared[key] = value
 		}
 	}
@@ -59,7 +59,7 @@ func Description(properties map[string]string) (description map[string]string, u
 
 	_, overridden := properties[model.DockerPackages]
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
-		if !describes(key) {
+		if !isDescriptionKey(key) {
 			continue
 		}
 
@@ -79,13 +79,13 @@ func Description(properties map[string]string) (description map[string]string, u
 }
 
 // hostPortPattern matches a reference in the position of the host port, which only containers have.
-var hostPort = regexp.MustCompile(`\$\{[^{}]*\}:([^:{}]+)$`)
+var hostPortPattern = regexp.MustCompile(`\$\{[^{}]*\}:([^:{}]+)$`)
 
 // usableItem converts one list item of a key into the form that clouds and hosts get. It returns an error if they
 // cannot use the item.
 func usableItem(key, item string) (_ string, err error) {
 	if key == model.DockerPorts {
-		item = hostPort.ReplaceAllString(item, "0:$1")
+		item = hostPortPattern.ReplaceAllString(item, "0:$1")
 	}
 
 	switch {

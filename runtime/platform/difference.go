@@ -40,18 +40,18 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 
 	// A relay that is no longer needed may stay.
 	if held := VariablePrefix + program.HeldVariable; has[held] == "" && wanted[held] != "" {
-		return describe(model.DockerPorts)
+		return describeChangedKey(model.DockerPorts)
 	}
 
 	if len(changed) > 0 {
-		return describe(changed[0])
+		return describeChangedKey(changed[0])
 	}
 
 	return ""
 }
 
 // describeChangedKey returns the message for a changed key of a container.
-func describe(key string) i18n.Text {
+func describeChangedKey(key string) i18n.Text {
 	switch variable, isVariable := strings.CutPrefix(key, VariablePrefix); {
 	case key == model.DockerPorts:
 		return "its ports changed"

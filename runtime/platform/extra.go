@@ -74,7 +74,7 @@ func checkCloudConfig(text []byte) error {
 	}
 
 	for entry := range slices.Chunk(document.Content[0].Content, 2) {
-		if entry[0].Value == "cloud_final_modules" && !namesScripts(entry[1]) {
+		if entry[0].Value == "cloud_final_modules" && !hasScriptsModule(entry[1]) {
 			return i18n.Errorf("the agent would not start, because cloud_final_modules in line %d lacks scripts-user",
 				entry[0].Line)
 		}
@@ -85,7 +85,7 @@ func checkCloudConfig(text []byte) error {
 
 // hasScriptsModule reports whether a list of cloud-init modules contains the module that runs the scripts of user data.
 // An item is a name, or a list or mapping with the name and more (cloudinit/config/modules.py).
-func namesScripts(n *yaml.Node) bool {
+func hasScriptsModule(n *yaml.Node) bool {
 	return strings.TrimPrefix(strings.ReplaceAll(n.Value, "-", "_"), "cc_") == "scripts_user" ||
-		slices.ContainsFunc(n.Content, namesScripts)
+		slices.ContainsFunc(n.Content, hasScriptsModule)
 }

@@ -8,13 +8,13 @@ import (
 )
 
 // maxParallelFacts limits the concurrent calls that ReadFacts makes.
-const factsAtOnce = 8
+const maxParallelFacts = 8
 
 // ReadFacts calls read for each machine, and returns the facts by path, except for those without a kind. The calls are
 // concurrent, because Docker 20.10 takes up to a second for the statistics of each container.
 func ReadFacts(machines []manager.Status, read func(manager.Status) api.MachineFacts) map[string]api.MachineFacts {
 	found := make([]api.MachineFacts, len(machines))
-	slots := make(chan struct{}, factsAtOnce)
+	slots := make(chan struct{}, maxParallelFacts)
 	var work sync.WaitGroup
 	for k, st := range machines {
 		slots <- struct{}{}

@@ -88,7 +88,7 @@ func (d Deployment) KeepPlannedHosts(hosts map[string]string) error {
 
 // PlannedHosts returns the hosts that KeepPlannedHosts has stored, or nil if they cannot be read.
 func (d Deployment) PlannedHosts() (hosts map[string]string) {
-	if json.Unmarshal(d.hint(plannedHostsFile), &hosts) != nil {
+	if json.Unmarshal(d.readHintFile(plannedHostsFile), &hosts) != nil {
 		return nil
 	}
 	return hosts
@@ -105,9 +105,9 @@ func OfferSSHAgent(dir string) {
 }
 
 // SSHAgent returns the socket that was most recently offered, or "" if there is none.
-func (d Deployment) SSHAgent() string { return string(d.hint(sshAgentFile)) }
+func (d Deployment) SSHAgent() string { return string(d.readHintFile(sshAgentFile)) }
 
-func (d Deployment) hint(name string) []byte {
+func (d Deployment) readHintFile(name string) []byte {
 	if d.Dir == "" {
 		return nil
 	}

@@ -58,7 +58,7 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 		case err != nil && (over || !target.MayRetry(err)):
 			return err
 		case over:
-			return stillThere(left[0], limits.Deleting)
+			return stillExistsError(left[0], limits.Deleting)
 		case again || err != nil:
 			if err := retry.Sleep(ctx, removePause); err != nil {
 				return err
@@ -87,7 +87,7 @@ func RemoveLeftover(ctx context.Context, c target.Cleaner, properties map[string
 		case err != nil && (over || !target.MayRetry(err)):
 			return err
 		case over:
-			return stillThere(l, limits.Deleting)
+			return stillExistsError(l, limits.Deleting)
 		}
 
 		if err := retry.Sleep(ctx, removePause); err != nil {
@@ -96,6 +96,6 @@ func RemoveLeftover(ctx context.Context, c target.Cleaner, properties map[string
 	}
 }
 
-func stillThere(l target.Leftover, after time.Duration) error {
+func stillExistsError(l target.Leftover, after time.Duration) error {
 	return i18n.Errorf("remove the %s %s: it is still there after %s", i18n.FromKey(l.Kind), l.ID, after)
 }

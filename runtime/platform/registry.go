@@ -21,7 +21,7 @@ func (r Registry) Find(kind Kind) Platform {
 			return p
 		}
 	}
-	return Platform{Kind: kind, Open: func(Deployment) Provider { return unknown(kind) }}
+	return Platform{Kind: kind, Open: func(Deployment) Provider { return unknownProvider(kind) }}
 }
 
 // HandlerOf returns the name of the handler of a target.
@@ -71,7 +71,7 @@ func (r Registry) Default(ctx context.Context) (p Platform, reason error) {
 // ForEnvironment returns the platform for all targets of an environment.
 func (r Registry) ForEnvironment(environment map[string]string) (Platform, error) {
 	var chosen Platform
-	mixed := r.mixed(environment)
+	mixed := r.combiningPlatform(environment)
 	for element, properties := range target.Each(environment) {
 		own := r.ForTarget(properties)
 		handler := HandlerOf(properties)
@@ -81,7 +81,7 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 
 		switch {
 		case own.Kind == "":
-			return Platform{}, i18n.Errorf("its target has the handler %q; use %s", handler, r.handlers())
+			return Platform{}, i18n.Errorf("its target has the handler %q; use %s", handler, r.describeHandlers())
 		case element != "" && !own.Remote:
 			return Platform{}, i18n.Errorf("%s has a target of its own; "+
 				"that is only possible for hosts and machines of clouds, and for containers beside those", element)
@@ -99,7 +99,7 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 // combiningPlatform returns the platform that can combine the targets of an environment, because the environment mixes
 // its own handlers with handlers that it includes, or uses several of the included ones. It returns the zero value if
 // there is none.
-func (r Registry) mixed(environment map[string]string) Platform {
+func (r Registry) combiningPlatform(environment map[string]string) Platform {
 	for _, p := range r {
 		own := false
 		included := map[string]bool{}
@@ -120,7 +120,7 @@ func (r Registry) mixed(environment map[string]string) Platform {
 }
 
 // describeHandlers describes the handlers of all platforms for users.
-func (r Registry) handlers() i18n.Text {
+func (r Registry) describeHandlers() i18n.Text {
 	var parts []i18n.Text
 	for _, p := range r {
 		parts = append(parts, i18n.Textf("%s for %s", strings.Join(p.Handlers, ", "), p.Noun))
@@ -129,25 +129,31 @@ func (r Registry) handlers() i18n.Text {
 }
 
 // unknownProvider is the provider for a kind of machines that this program does not support. All its operations fail.
-type unknown Kind
+type unknownProvider Kind
 
-func (u unknown) err() error {
+func (u unknownProvider) err() error {
 	return i18n.Errorf("this roboconf has no machines of the kind %q", Kind(u))
 }
 
-func (u unknown) Prepare(context.Context) (Network, error) { return Network{}, u.err() }
-func (u unknown) Remove(context.Context) error             { return u.err() }
-func (u unknown) Close()                                   {}
+func (u unknownProvider) Prepare(context.Context) (Network, error) { return Network{}, u.err() }
+func (u unknownProvider) Remove(context.Context) error             { return u.err() }
+func (u unknownProvider) Close()                                   {}
 
 // Handler returns an empty Mux, which refuses every call.
-func (u unknown) Handler() target.Handler { return target.Mux{} }
+func (u unknownProvider) Handler() target.Handler { return target.Mux{} }
 
-func (u unknown) Targets() []map[string]string { return []map[string]string{{"handler": string(u)}} }
+func (u unknownProvider) Targets() []map[string]string {
+	return []map[string]string{{"handler": string(u)}}
+}
 
-func (u unknown) Properties(manager.Machine, []string) map[string]string { return u.Targets()[0] }
+func (u unknownProvider) Properties(manager.Machine, []string) map[string]string {
+	return u.Targets()[0]
+}
 
-func (u unknown) Shell(context.Context, Machine, Terminal, []string) (int, error) { return 0, u.err() }
+func (u unknownProvider) Shell(context.Context, Machine, Terminal, []string) (int, error) {
+	return 0, u.err()
+}
 
-func (u unknown) Check(context.Context, Check) (i18n.Text, []api.Requirement) {
+func (u unknownProvider) Check(context.Context, Check) (i18n.Text, []api.Requirement) {
 	return i18n.Raw(string(u)), []api.Requirement{{Name: "machines", Problem: i18n.FromError(u.err())}}
 }

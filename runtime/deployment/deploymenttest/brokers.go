@@ -18,19 +18,19 @@ type Brokers struct {
 	// Starting is called before a broker starts; its error fails the start. It may be nil.
 	Starting func(brokers.Choice) error
 
-	mu      sync.Mutex
-	all     map[string]*local.Broker // by address
-	running map[brokers.Choice]*brokers.Process
-	cut     sync.Map // the identities of the disconnected clients
+	mu           sync.Mutex
+	byAddress    map[string]*local.Broker // by address
+	running      map[brokers.Choice]*brokers.Process
+	disconnected sync.Map // the identities of the disconnected clients
 }
 
 // Drivers returns the drivers for the options of a deployment.
 func (b *Brokers) Drivers() brokers.Drivers {
 	own := map[brokers.Choice]brokers.Driver{}
 	for _, c := range []brokers.Choice{brokers.Embedded, brokers.Sidecar, brokers.RabbitMQ, brokers.Container} {
-		own[c] = driver{b, c}
+		own[c] = memoryDriver{b, c}
 	}
-	return brokers.Drivers{Own: own, Client: client{b}}
+	return brokers.Drivers{Own: own, Client: memoryClient{b}}
 }
 
 // At returns the broker at an address. It is unreachable until it is started, or until a test calls SetAway.
@@ -38,22 +38,22 @@ func (b *Brokers) At(address string) *local.Broker {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if b.all == nil {
-		b.all = map[string]*local.Broker{}
+	if b.byAddress == nil {
+		b.byAddress = map[string]*local.Broker{}
 		b.running = map[brokers.Choice]*brokers.Process{}
 	}
 
-	if b.all[address] == nil {
+	if b.byAddress[address] == nil {
 		created := local.New()
 		created.SetAway(true)
 		created.SetFaults(local.Faults{Cut: func(id bus.Identity) bool {
-			_, cut := b.cut.Load(id)
+			_, cut := b.disconnected.Load(id)
 			return cut
 		}})
-		b.all[address] = created
+		b.byAddress[address] = created
 	}
 
-	return b.all[address]
+	return b.byAddress[address]
 }
 
 // Exists reports whether a managed broker was started and not removed.
@@ -76,29 +76,29 @@ func (b *Brokers) Opener(s bus.Settings) bus.Opener {
 // Cut disconnects a client from all brokers, or lets it connect again.
 func (b *Brokers) Cut(id bus.Identity, cut bool) {
 	if !cut {
-		b.cut.Delete(id)
+		b.disconnected.Delete(id)
 		return
 	}
 
-	b.cut.Store(id, true)
+	b.disconnected.Store(id, true)
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	for _, broker := range b.all {
+	for _, broker := range b.byAddress {
 		broker.CutOff(id)
 	}
 }
 
 // memoryDriver is the driver for one kind of managed broker, which it replaces with a broker in memory.
-type driver struct {
+type memoryDriver struct {
 	*Brokers
 	kind brokers.Choice
 }
 
-func (d driver) address() string { return fmt.Sprintf("%s.invalid:5672", d.kind) }
+func (d memoryDriver) address() string { return fmt.Sprintf("%s.invalid:5672", d.kind) }
 
-func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, error) {
+func (d memoryDriver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, error) {
 	if d.Starting != nil {
 		if err := d.Starting(d.kind); err != nil {
 			return nil, err
@@ -115,7 +115,7 @@ func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 
 	p := &brokers.Process{
 		Settings: bus.Settings{Addresses: []string{d.address()}, User: s.Manager.Name, Password: s.Manager.Password},
-		Users:    anyUser{},
+		Users:    noAccounts{},
 		Ended:    ended,
 		Stop: func(context.Context) error {
 			stop()
@@ -132,28 +132,28 @@ func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 	return p, nil
 }
 
-func (d driver) Remove(context.Context, brokers.Deployment) error {
+func (d memoryDriver) Remove(context.Context, brokers.Deployment) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	delete(d.all, d.address())
+	delete(d.byAddress, d.address())
 	delete(d.running, d.kind)
 	return nil
 }
 
 // noAccounts implements bus.Accounts for a broker that asks for no credentials.
-type anyUser struct{}
+type noAccounts struct{}
 
-func (anyUser) Ensure(context.Context, bus.Account) error { return nil }
-func (anyUser) Remove(context.Context, string) error      { return nil }
+func (noAccounts) Ensure(context.Context, bus.Account) error { return nil }
+func (noAccounts) Remove(context.Context, string) error      { return nil }
 
 // memoryClient implements brokers.Client for the brokers in memory.
-type client struct{ *Brokers }
+type memoryClient struct{ *Brokers }
 
-func (c client) Opener(to brokers.Connection) bus.Opener      { return c.Brokers.Opener(to.Settings) }
-func (client) ConvertCertificate(*bus.Settings, string) error { return nil }
+func (c memoryClient) Opener(to brokers.Connection) bus.Opener      { return c.Brokers.Opener(to.Settings) }
+func (memoryClient) ConvertCertificate(*bus.Settings, string) error { return nil }
 
 // DeadLetters lists the dead letters, whatever the request is.
-func (c client) DeadLetters(
+func (c memoryClient) DeadLetters(
 	_ context.Context, to brokers.Connection, domain string, _ api.LetterRequest,
 ) (api.Letters, error) {
 	out := api.Letters{List: []api.Letter{}}

@@ -31,10 +31,10 @@ func Observe(t testing.TB, m *managerd.Manager, app string) *Observer {
 }
 
 // Await waits until the application meets a condition. The condition must describe a lasting state.
-func (o *Observer) Await(t testing.TB, what string, holds func(managerd.App) bool) {
+func (o *Observer) Await(t testing.TB, what string, condition func(managerd.App) bool) {
 	t.Helper()
 	o.Until(t, 0, what, func() error {
-		if app, _ := o.manager.App(o.app); !holds(app) {
+		if app, _ := o.manager.App(o.app); !condition(app) {
 			return errors.New(States(app.Statuses))
 		}
 		return nil

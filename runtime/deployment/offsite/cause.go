@@ -16,7 +16,7 @@ func (e resticError) Error() string { return e.Words().String() }
 func (e resticError) Unwrap() error { return e.failed }
 
 // knownCauses maps the errors that restic 0.18 prints, once for each file and each attempt, to short messages.
-var causes = []struct {
+var knownCauses = []struct {
 	printed *regexp.Regexp
 	words   i18n.Text
 }{
@@ -32,12 +32,12 @@ var causes = []struct {
 }
 
 // noisePattern matches the prefix of a line about one attempt, and the lines about the signal of timeout(1).
-var noise = regexp.MustCompile(`^Fatal: |^\w+\(<.*\) (returned error, retrying after \S+|failed): |` +
+var noisePattern = regexp.MustCompile(`^Fatal: |^\w+\(<.*\) (returned error, retrying after \S+|failed): |` +
 	`.*signal \w+ received.*|.*context canceled$`)
 
 // Words returns a known cause of the failure, or else the first error line and the fatal error line of restic.
 func (e resticError) Words() i18n.Text {
-	for _, c := range causes {
+	for _, c := range knownCauses {
 		if slices.ContainsFunc(e.failed.Lines, c.printed.MatchString) {
 			return c.words
 		}
@@ -45,7 +45,7 @@ func (e resticError) Words() i18n.Text {
 
 	var kept []string
 	for _, line := range e.failed.Lines {
-		text := noise.ReplaceAllString(line, "")
+		text := noisePattern.ReplaceAllString(line, "")
 		fatal := strings.HasPrefix(line, "Fatal: ")
 		if text != "" && (kept == nil || (fatal && !strings.Contains(text, kept[0]))) {
 			kept = append(kept, text)

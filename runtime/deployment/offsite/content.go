@@ -55,7 +55,7 @@ func (m Manifest) Write(ctx context.Context, to target.Stage) error {
 	return WriteFile(ctx, to, manifestFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
 }
 
-var partDir = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
+var partDirPattern = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 
 func parseManifest(text []byte) (m Manifest, err error) {
 	err = json.Unmarshal(text, &m)
@@ -66,7 +66,7 @@ func parseManifest(text []byte) (m Manifest, err error) {
 	}
 
 	if err != nil || m.Format < 1 || m.Series == "" ||
-		slices.ContainsFunc(m.Parts, func(p target.BackupPart) bool { return !partDir.MatchString(p.Dir) }) {
+		slices.ContainsFunc(m.Parts, func(p target.BackupPart) bool { return !partDirPattern.MatchString(p.Dir) }) {
 		return m, i18n.Errorf("it is no backup of the data of a server")
 	}
 

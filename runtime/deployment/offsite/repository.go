@@ -89,7 +89,7 @@ func (r Repository) Connect(ctx context.Context) error {
 	}
 
 	// Without the timeout, restic would retry for 15 minutes.
-	err := r.restic(ctx, nil, "timeout 30 restic cat config --no-lock")
+	err := r.runRestic(ctx, nil, "timeout 30 restic cat config --no-lock")
 	switch failed, ok := errors.AsType[*target.StageError](err); {
 	case !ok:
 		return err
@@ -132,7 +132,7 @@ func (r Repository) logIn(ctx context.Context) error {
 
 // runRestic runs a script with the environment variables that restic needs, see "Preparing a new repository" in its
 // manual.
-func (r Repository) restic(ctx context.Context, out io.Writer, script string, args ...string) error {
+func (r Repository) runRestic(ctx context.Context, out io.Writer, script string, args ...string) error {
 	// GOGC is low because servers may have little memory.
 	env := []string{"RESTIC_PASSWORD=" + r.Key, "RESTIC_CACHE_DIR=/stage/cache", "GOGC=20"}
 	location := path.Join(target.StageMount, r.Dir())
@@ -181,11 +181,11 @@ func (r Repository) Save(ctx context.Context, create bool, host string, m Manife
 		tags += "," + incompleteTag
 	}
 
-	if err := r.restic(ctx, nil, script, target.StageDir, host, tags, at); err != nil {
+	if err := r.runRestic(ctx, nil, script, target.StageDir, host, tags, at); err != nil {
 		return i18n.Errorf("write to %s: %w", r.Address, err)
 	}
 
-	if err := r.restic(ctx, nil, "restic check -q --read-data-subset=5%"); err != nil {
+	if err := r.runRestic(ctx, nil, "restic check -q --read-data-subset=5%"); err != nil {
 		return i18n.Errorf("the backups in %s may be damaged; repair them with restic, or name another folder: %w",
 			r.Address, err)
 	}
@@ -196,7 +196,7 @@ func (r Repository) Save(ctx context.Context, create bool, host string, m Manife
 // Prune removes the backups of the series and branch of m that the retention settings no longer keep. All backups of
 // the last day stay.
 func (r Repository) Prune(ctx context.Context, m Manifest) error {
-	err := r.restic(ctx, nil, `restic forget -q --prune --group-by= --keep-within=24h "$@"`, "--tag="+m.tags(),
+	err := r.runRestic(ctx, nil, `restic forget -q --prune --group-by= --keep-within=24h "$@"`, "--tag="+m.tags(),
 		"--keep-daily="+r.values[targetkeys.BackupDaily], "--keep-weekly="+r.values[targetkeys.BackupWeekly],
 		"--keep-monthly="+r.values[targetkeys.BackupMonthly])
 	if err != nil {
@@ -219,7 +219,7 @@ func (r Repository) List(ctx context.Context) ([]api.DataBackup, error) {
 	}
 
 	// restic only warns about a snapshot that it cannot read, so an older snapshot would be mistaken for the latest.
-	err := r.restic(ctx, &out, `restic snapshots --json --no-lock 2>/run/errors && [[ ! -s /run/errors ]] ||
+	err := r.runRestic(ctx, &out, `restic snapshots --json --no-lock 2>/run/errors && [[ ! -s /run/errors ]] ||
 		{ cat /run/errors >&2; exit 1; }`)
 	if err = cmp.Or(err, json.Unmarshal(out.Bytes(), &snapshots)); err != nil {
 		err = i18n.Errorf("the backups in %s cannot be read: %w", r.Address, err)
@@ -259,7 +259,7 @@ func (r Repository) Find(ctx context.Context, id string) (api.DataBackup, error)
 }
 
 // ambiguityPeriod is how long after a start with empty data the latest backup may not be the one that a user means.
-const doubtTime = 30 * 24 * time.Hour
+const ambiguityPeriod = 30 * 24 * time.Hour
 
 // Choose returns the backup with an id from a list that is sorted by time. For an empty id, it returns the latest
 // backup, but fails if that is incomplete, or if the data have recently started empty.
@@ -278,7 +278,7 @@ func Choose(list []api.DataBackup, id string) (none api.DataBackup, _ error) {
 	latest := list[len(list)-1]
 	first := list[slices.IndexFunc(list, func(b api.DataBackup) bool { return b.Series == latest.Series })]
 	for _, b := range slices.Backward(list) {
-		if b.Series != latest.Series && b.Time.Before(first.Time) && latest.Time.Sub(first.Time) < doubtTime {
+		if b.Series != latest.Series && b.Time.Before(first.Time) && latest.Time.Sub(first.Time) < ambiguityPeriod {
 			return none, i18n.Errorf("data have started empty after the backup %s, so name the one that you want: "+
 				"that one, or the latest, %s", b.ID, latest.ID)
 		}
@@ -298,16 +298,16 @@ func (r Repository) Load(ctx context.Context, b api.DataBackup) error {
 		return err
 	}
 	const script = `restic restore -q --no-lock --sparse --verify --target="$1" "$2"`
-	return unreadable(b, r.restic(ctx, nil, script, target.StageDir, b.ID))
+	return wrapReadError(b, r.runRestic(ctx, nil, script, target.StageDir, b.ID))
 }
 
 // Export writes a backup as an archive for Import.
 func (r Repository) Export(ctx context.Context, b api.DataBackup, w io.Writer) error {
-	return unreadable(b, r.restic(ctx, w, `restic dump -q --no-lock "$1" / | gzip -1`, b.ID))
+	return wrapReadError(b, r.runRestic(ctx, w, `restic dump -q --no-lock "$1" / | gzip -1`, b.ID))
 }
 
 // wrapReadError adds advice to an error from reading a backup. It returns nil for nil.
-func unreadable(b api.DataBackup, err error) error {
+func wrapReadError(b api.DataBackup, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -27,7 +27,7 @@ const (
 )
 
 var (
-	errDataMove   = i18n.Errorf("machines are being changed; try again when that is done")
+	errDataMoving = i18n.Errorf("machines are being changed; try again when that is done")
 	errIncomplete = i18n.Errorf("the backup is stored, but incomplete")
 )
 
@@ -161,7 +161,7 @@ func (s Scheduler) checkReady() error {
 	}
 
 	if rolloutRunsSteps || slices.ContainsFunc(app.Statuses, isChangingMachine) {
-		return errDataMove
+		return errDataMoving
 	}
 
 	return nil
@@ -188,7 +188,7 @@ func (s Scheduler) backUp(ctx context.Context, isRequested bool, progress func(i
 		return nil
 	}
 
-	wasInterrupted := ctx.Err() != nil || errors.Is(err, errDataMove)
+	wasInterrupted := ctx.Err() != nil || errors.Is(err, errDataMoving)
 	if wasInterrupted || errors.Is(err, errIncomplete) {
 		return err
 	}

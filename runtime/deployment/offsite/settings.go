@@ -39,7 +39,7 @@ type Storage struct {
 	Path             string // for S3, the URL
 }
 
-var loginWord = regexp.MustCompile(`^[A-Za-z0-9_:][A-Za-z0-9_.:-]*$`)
+var loginWordPattern = regexp.MustCompile(`^[A-Za-z0-9_:][A-Za-z0-9_.:-]*$`)
 
 // ParsePlace parses the value of targetkeys.Backup. As with sftp, the folder of an SFTP address is relative to the home
 // folder, unless it begins with a second slash.
@@ -56,8 +56,8 @@ func ParsePlace(address string) (Storage, error) {
 		switch scheme := map[string]string{"s3": "https", "s3+http": "http"}[u.Scheme]; {
 		case scheme != "" && u.User == nil && strings.Trim(u.Path, "/") != "":
 			return Storage{Kind: S3, Address: address, Path: scheme + "://" + u.Host + path.Clean(u.Path)}, nil
-		case u.Scheme == "sftp" && !password && loginWord.MatchString(u.User.Username()) &&
-			loginWord.MatchString(u.Hostname()):
+		case u.Scheme == "sftp" && !password && loginWordPattern.MatchString(u.User.Username()) &&
+			loginWordPattern.MatchString(u.Hostname()):
 			return Storage{
 				SFTP, address, u.User.Username(), u.Hostname(), u.Port(), strings.TrimPrefix(u.Path, "/"),
 			}, nil

@@ -78,7 +78,7 @@ func (k *Keeper) serve(ctx context.Context, keys map[string]string) error {
 	}
 
 	server := k.store.ServerName()
-	next := served{Version: servedFormat, Keys: keys, URL: settings.URL(server), Server: server}
+	next := servedSite{Version: servedFormat, Keys: keys, URL: settings.URL(server), Server: server}
 	if err := jsonfile.Write(k.store.File, next); err != nil {
 		return err
 	}

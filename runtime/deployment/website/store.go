@@ -16,9 +16,9 @@ import (
 
 const servedFormat = 1
 
-// served is what the proxy serves for an application. It differs from the settings of the environment after a
+// servedSite is what the proxy serves for an application. It differs from the settings of the environment after a
 // certificate was refused.
-type served struct {
+type servedSite struct {
 	Version int               `json:"version"` // Version is 0 if the proxy serves nothing.
 	Keys    map[string]string `json:"keys"`    // Keys has the values of ingress.SiteKeys.
 	URL     string            `json:"url"`
@@ -32,11 +32,11 @@ type Store struct {
 	Target map[string]string
 }
 
-func (s Store) read() (served, error) {
+func (s Store) read() (servedSite, error) {
 	if !target.OnOneServer(s.Target) {
-		return served{}, nil
+		return servedSite{}, nil
 	}
-	return jsonfile.Read[served](s.File, servedFormat)
+	return jsonfile.Read[servedSite](s.File, servedFormat)
 }
 
 // URL returns the address of the application in the proxy, or "" if it has none.

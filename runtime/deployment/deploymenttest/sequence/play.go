@@ -83,7 +83,7 @@ func (p *Player) execute(t testing.TB, step Step) {
 		p.mayRollBack = true
 		p.lab.InterruptUp(step.Delay)
 	case Back:
-		p.back(t)
+		p.rollBack(t)
 	case KillContainer:
 		p.lab.KillContainer(step.Subject)
 	case KillManager:
@@ -111,8 +111,8 @@ func (p *Player) up(t testing.TB, delay int) error {
 	}
 
 	for _, service := range []string{Web, Worker} {
-		if got := p.lab.Values(service); got != wanted.of(service) {
-			p.fail(t, "up succeeded, but %s runs with %s instead of %s", service, got, wanted.of(service))
+		if got := p.lab.Values(service); got != wanted.valuesOf(service) {
+			p.fail(t, "up succeeded, but %s runs with %s instead of %s", service, got, wanted.valuesOf(service))
 		}
 	}
 
@@ -127,7 +127,7 @@ func (p *Player) checkJob(t testing.TB) {
 	t.Helper()
 
 	runs := p.project.runs()
-	success := fmt.Sprintf("end %s %d", p.project.variables.of(Job), p.project.migrations)
+	success := fmt.Sprintf("end %s %d", p.project.variables.valuesOf(Job), p.project.migrations)
 
 	counted := runs
 	if p.rolledBackAt != len(runs) {
@@ -140,7 +140,7 @@ func (p *Player) checkJob(t testing.TB) {
 }
 
 // rollBack rolls back and, if that succeeds, checks that all services have the values of one release.
-func (p *Player) back(t testing.TB) {
+func (p *Player) rollBack(t testing.TB) {
 	t.Helper()
 
 	err := p.lab.Back()
@@ -154,9 +154,9 @@ func (p *Player) back(t testing.TB) {
 	worker := p.lab.Values(Worker)
 	runs := p.project.runs()
 	isDeployed := func(v variables) bool {
-		finished := func(run string) bool { return strings.HasPrefix(run, "end "+v.of(Job)+" ") }
+		finished := func(run string) bool { return strings.HasPrefix(run, "end "+v.valuesOf(Job)+" ") }
 
-		return v.of(Web) == web && v.of(Worker) == worker && slices.ContainsFunc(runs, finished)
+		return v.valuesOf(Web) == web && v.valuesOf(Worker) == worker && slices.ContainsFunc(runs, finished)
 	}
 
 	if !slices.ContainsFunc(p.submitted, isDeployed) {

@@ -62,7 +62,7 @@ const composeFile = `services:
 type variables struct{ shared, web, job int }
 
 // valuesOf returns the variable VALUES of a service.
-func (v variables) of(service string) string {
+func (v variables) valuesOf(service string) string {
 	switch service {
 	case Web:
 		return fmt.Sprintf("%d-%d", v.shared, v.web)

@@ -63,27 +63,27 @@ type generator struct{ *rand.Rand }
 func (g generator) episode() []Step {
 	switch g.IntN(10) {
 	case 0:
-		return []Step{g.edit(), g.deployment(Up)}
+		return []Step{g.editStep(), g.deployStep(Up)}
 	case 1, 2:
-		return []Step{g.edit(), g.deployment(InterruptedUp), g.edit(), g.deployment(Up)}
+		return []Step{g.editStep(), g.deployStep(InterruptedUp), g.editStep(), g.deployStep(Up)}
 	case 3:
-		return []Step{{Action: BreakJob}, g.edit(), g.anyDeployment(), {Action: RepairJob}, g.deployment(Up)}
+		return []Step{{Action: BreakJob}, g.editStep(), g.anyDeployStep(), {Action: RepairJob}, g.deployStep(Up)}
 	case 4:
-		return []Step{g.edit(), g.anyDeployment(), {Action: Back}}
+		return []Step{g.editStep(), g.anyDeployStep(), {Action: Back}}
 	case 5:
-		return []Step{g.edit(), g.deployment(InterruptedUp), g.kill(), g.anyDeployment()}
+		return []Step{g.editStep(), g.deployStep(InterruptedUp), g.killStep(), g.anyDeployStep()}
 	case 6:
-		return []Step{{Action: Down}, g.deployment(InterruptedUp), g.edit(), g.deployment(Up)}
+		return []Step{{Action: Down}, g.deployStep(InterruptedUp), g.editStep(), g.deployStep(Up)}
 	case 7:
-		return []Step{{Action: BreakJob}, g.edit(), g.anyDeployment()}
+		return []Step{{Action: BreakJob}, g.editStep(), g.anyDeployStep()}
 	case 8:
-		return []Step{{Action: RepairJob}, g.kill()}
+		return []Step{{Action: RepairJob}, g.killStep()}
 	default:
-		return []Step{g.edit(), g.deployment(InterruptedUp)}
+		return []Step{g.editStep(), g.deployStep(InterruptedUp)}
 	}
 }
 
-func (g generator) edit() Step {
+func (g generator) editStep() Step {
 	switch g.IntN(6) {
 	case 0:
 		return Step{Action: AddMigration}
@@ -94,19 +94,19 @@ func (g generator) edit() Step {
 	}
 }
 
-func (g generator) deployment(action Action) Step {
+func (g generator) deployStep(action Action) Step {
 	return Step{Action: action, Delay: g.IntN(MaxDelay + 1)}
 }
 
-func (g generator) anyDeployment() Step {
+func (g generator) anyDeployStep() Step {
 	if g.IntN(3) == 0 {
-		return g.deployment(InterruptedUp)
+		return g.deployStep(InterruptedUp)
 	}
 
-	return g.deployment(Up)
+	return g.deployStep(Up)
 }
 
-func (g generator) kill() Step {
+func (g generator) killStep() Step {
 	if g.IntN(2) == 0 {
 		return Step{Action: KillManager}
 	}
