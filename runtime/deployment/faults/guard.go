@@ -57,7 +57,7 @@ func (g guardedHandler) Destroy(ctx context.Context, spec target.Spec) error {
 	return nil
 }
 
-// dropFaults removes the faults and the links of a machine that is gone.
+// forgetMachine removes the faults and the links of a machine that is gone.
 func (s *Injector) forgetMachine(k target.Key) {
 	s.dropFaults(machineRef{k.App, k.Scope})
 	s.mu.Lock()
