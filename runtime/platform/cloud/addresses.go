@@ -10,12 +10,13 @@ import (
 
 var _ platform.HostAddresser = (*provider)(nil)
 
-// HostAddresses implements platform.HostAddresser for the machines that are hosts.
+// HostAddresses returns the address that a host has to export, and the address of its SSH server. It serves only the
+// machines that are existing hosts.
 func (c *provider) HostAddresses(ctx context.Context, m manager.Machine) (exported, reached string) {
 	return c.hosts.HostAddresses(ctx, m)
 }
 
-// ApplyAddress implements platform.HostAddresser.
+// ApplyAddress restarts the agent of a host with the address that it has to export.
 func (c *provider) ApplyAddress(ctx context.Context, s target.Spec) error {
 	return c.hosts.ApplyAddress(ctx, s)
 }

@@ -21,15 +21,17 @@ var (
 )
 
 const (
-	// login is the account of a manager on its machines.
+	// managerAccount is the account with which a manager logs in to its machines.
 	login = "roboconf"
 	// keyOptions are what the key of a manager may do besides running commands (sshd(8), AUTHORIZED_KEYS FILE FORMAT).
 	keyOptions = "restrict,port-forwarding,pty "
-	// headStart is how long after its end a machine powers off, so that a manager that is awake can run stop recipes.
+	// powerOffDelay is how long after its expiry a machine powers off, so that a running manager has time to run the
+	// stop recipes.
 	headStart = 2 * time.Minute
 )
 
-// firstBoot returns the user data of a machine that its manager connects to. end is zero if it does not end by itself.
+// firstBootUserData returns the user data of a machine that its manager connects to over SSH. end is the time at which
+// the machine expires, or zero if it does not power off automatically.
 func firstBoot(source string, properties map[string]string, keys machineKeys, end time.Time) (string, error) {
 	extra := ""
 	if name := properties[target.UserDataExtra]; name != "" {
@@ -49,7 +51,7 @@ func firstBoot(source string, properties map[string]string, keys machineKeys, en
 	return cloud.Multipart(extra, append(scripts, access)...), nil
 }
 
-// sampleBoot returns user data as long as those of a machine. It creates no key.
+// sampleUserData returns user data that are as long as the user data of a real machine. It creates no key.
 func sampleBoot(source string, properties map[string]string) (string, error) {
 	keys, err := deriveKeys(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), target.Key{})
 	if err != nil {
@@ -58,13 +60,13 @@ func sampleBoot(source string, properties map[string]string) (string, error) {
 	return firstBoot(source, properties, keys, time.Now())
 }
 
-// script returns a script with its arguments in its second line.
+// scriptWithArguments returns a cloud-init script that sets its own arguments in its second line.
 func script(name, text string, arguments ...string) cloud.Script {
 	interpreter, rest, _ := strings.Cut(text, "\n")
 	return cloud.Script{Name: name, Text: interpreter + "\nset -- " + shellword.Join(arguments...) + "\n" + rest}
 }
 
-// timerArgument returns the argument of the timer script.
+// timerArgument returns the argument of the timer script, which is the Unix time of the power-off, or "0" for never.
 func timerArgument(end time.Time) string {
 	if end.IsZero() {
 		return "0"

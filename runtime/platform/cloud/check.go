@@ -18,6 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// Check probes whether a target can provide machines. It returns the name of the location for users, and the
+// requirements with their results. If the user named the environment, quotas and the agent are checked too.
 func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []api.Requirement) {
 	if other := c.other(q.Properties); other != nil {
 		return other.Check(ctx, q)
@@ -27,13 +29,14 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []ap
 	place := i18n.FromKey(strings.TrimSpace(c.machines.Network(q.Properties).Name))
 	need := q.Probe(place, func(properties map[string]string) error {
 		err := c.machines.Probe(ctx, properties)
-		if err != nil && target.ClassOf(err) != target.Quota { // a plan without new machines can use a full cloud
+		// a plan without new machines works even if the quota is exhausted
+		if err != nil && target.ClassOf(err) != target.Quota {
 			return err
 		}
 
 		if q.Named {
 			quotas = c.checkQuotas(ctx, properties)
-			processor, _ := c.machines.Processor(ctx, properties) // Probe has reported that
+			processor, _ := c.machines.Processor(ctx, properties) // Probe has already reported any error
 			return c.CheckAgent(ctx, processor)
 		}
 
@@ -43,7 +46,8 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []ap
 	return place, append([]api.Requirement{need}, quotas...)
 }
 
-// checkQuotas returns the quotas of a target. One has a problem if it has no room for another machine.
+// checkQuotas returns one requirement for each quota of a target. A requirement has a problem if its quota has no room
+// for another machine.
 func (c *provider) checkQuotas(ctx context.Context, properties map[string]string) (needs []api.Requirement) {
 	usages, err := c.machines.Usages(ctx, properties)
 	if err != nil {
@@ -80,7 +84,7 @@ func (c *provider) reachability(app *model.Application) reach.Answer {
 	return reach.Check(machines, linksOf(app), c.Target[target.ManagerAddress])
 }
 
-// linksOf returns which machines of an application need which others.
+// linksOf returns the pairs of machines of an application in which one machine imports from the other.
 func linksOf(app *model.Application) (links []reach.Link) {
 	on := map[string]string{} // the machine of each instance
 	for m := range platform.Machines(app) {
@@ -100,7 +104,8 @@ func linksOf(app *model.Application) (links []reach.Link) {
 	return links
 }
 
-// foreignAddress warns if the address of a manager is none of this host. A router may forward it all the same.
+// warnForeignAddress returns a warning if the address of the manager does not belong to this host. It is only a
+// warning, because a router may forward the address.
 func foreignAddress(ctx context.Context, address string) []i18n.Text {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -116,7 +121,7 @@ func foreignAddress(ctx context.Context, address string) []i18n.Text {
 		return []i18n.Text{i18n.Textf("warning: this host does not know the name %s of manager.address", host)}
 	}
 
-	own, _ := net.InterfaceAddrs() // without them, it warns
+	own, _ := net.InterfaceAddrs() // after an error, the warning is returned
 	for _, a := range own {
 		at, err := netip.ParsePrefix(a.String())
 		if err == nil &&

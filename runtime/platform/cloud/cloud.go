@@ -24,11 +24,11 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// Kind is the kind of the machines of clouds, and of hosts and containers in an environment with several kinds of
-// places.
+// Kind is the kind of cloud machines. Hosts and containers also have this kind in an environment that mixes several
+// kinds of targets.
 const Kind platform.Kind = "cloud"
 
-// Handlers return new handlers of clouds, by name.
+// Handlers maps the name of each cloud handler to its constructor.
 type Handlers map[string]func() target.Handler
 
 // Platform returns the platform for these clouds.
@@ -54,7 +54,7 @@ type provider struct {
 	platform.Deployment
 	clouds     Handlers
 	machines   *machines
-	hosts      *ssh.Provider       // also for the machines of clouds with connect = ssh
+	hosts      *ssh.Provider       // also serves the cloud machines with connect = ssh
 	containers *container.Provider // nil if no machine is a container
 }
 
@@ -72,6 +72,7 @@ var _ interface {
 	ssh.Tunneler
 } = (*provider)(nil)
 
+// newProvider returns the provider of a deployment, with a handler for each of its targets.
 func open(d platform.Deployment, clouds Handlers) *provider {
 	c := &provider{Deployment: d, clouds: clouds, hosts: ssh.Open(d)}
 	all := target.Mux{sshtarget.Name: c.hosts.Handler()}
@@ -90,7 +91,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 			all[name] = clouds[name]()
 		case name == docker.Name:
 			beside := d
-			// its agents come to the port of the manager
+			// The agents of containers connect to the port of the manager.
 			beside.Target = p
 			beside.Reached = true
 			c.containers = container.Open(beside)
@@ -101,7 +102,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 	return c
 }
 
-// other returns the provider of a target that is no cloud; nil for a cloud.
+// delegateFor returns the provider of hosts or of containers that serves a target. It returns nil for a cloud.
 func (c *provider) other(properties map[string]string) platform.Provider {
 	switch name := platform.HandlerOf(properties); {
 	case name == sshtarget.Name:
@@ -112,16 +113,17 @@ func (c *provider) other(properties map[string]string) platform.Provider {
 	return nil
 }
 
-// otherOf is other for the target of an instance.
+// delegateForInstance is like delegateFor, for the target of the instance at path.
 func (c *provider) otherOf(path, component string) platform.Provider {
 	return c.other(target.For(c.Target, path, component))
 }
 
-// Boots implements join.Booter.
+// Boots reports whether the machines of a target boot from user data, which is true for all clouds.
 func (c *provider) Boots(properties map[string]string) bool {
 	return c.clouds[platform.HandlerOf(properties)] != nil
 }
 
+// Prepare checks that every target has a handler, and prepares the container engine if a target uses it.
 func (c *provider) Prepare(ctx context.Context) (n platform.Network, err error) {
 	for _, p := range target.Each(c.Target) {
 		if name := platform.HandlerOf(p); c.machines.Mux[name] == nil {
@@ -146,6 +148,7 @@ func (c *provider) Close() {
 	}
 }
 
+// Targets returns the completed properties of each target of the environment.
 func (c *provider) Targets() (list []map[string]string) {
 	for _, p := range target.Each(c.Target) {
 		list = append(list, c.complete(p, manager.Machine{}, nil))
@@ -153,11 +156,13 @@ func (c *provider) Targets() (list []map[string]string) {
 	return list
 }
 
+// Properties returns the properties with which a machine is created. agent is the command that starts its agent.
 func (c *provider) Properties(m manager.Machine, agent []string) map[string]string {
 	return c.complete(target.For(c.Target, m.Path, m.Component), m, agent)
 }
 
-// complete adds to a target what the model may set for a machine, and what does not depend on the user.
+// completeProperties returns the properties of the target p, completed with the keys that the model may set for the
+// machine and with the keys that do not depend on the user. It may modify p.
 func (c *provider) complete(p map[string]string, m manager.Machine, agent []string) map[string]string {
 	if c.other(p) == c.containers {
 		return c.containers.Properties(m, agent)
@@ -188,7 +193,7 @@ func (c *provider) complete(p map[string]string, m manager.Machine, agent []stri
 	return p
 }
 
-// MissingImages implements platform.ImageMaker.
+// MissingImages describes the images that must be built or pulled for the machines that are containers.
 func (c *provider) MissingImages(ctx context.Context, t *template.Template) ([]i18n.Text, error) {
 	if c.containers == nil {
 		return nil, nil
@@ -197,7 +202,8 @@ func (c *provider) MissingImages(ctx context.Context, t *template.Template) ([]i
 	return c.containers.MissingFor(ctx, t, isContainer)
 }
 
-// Uses implements platform.HostUser.
+// Uses returns the ways in which a container with these properties uses this host. It returns nil if the environment
+// has no containers.
 func (c *provider) Uses(properties map[string]string, where func(key string) string) []trust.Use {
 	if c.containers == nil {
 		return nil

@@ -18,7 +18,8 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// connection links each agent to the broker as its target says: through SSH, or by the port of the manager.
+// connection links each agent to the broker in the way that its target specifies: through an SSH tunnel, or through the
+// join port of the manager.
 type connection struct {
 	provider *provider
 	manager  platform.Manager
@@ -26,7 +27,8 @@ type connection struct {
 	port     platform.Connection // nil if no machine joins
 }
 
-// connect implements platform.Platform.Connect.
+// connect starts the SSH tunnels of a manager, and opens its join port if a target needs it. It also gives the provider
+// access to the settings of agents.
 func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ platform.Connection, err error) {
 	c := &connection{provider: p.(*provider), manager: m}
 	c.provider.machines.settings = c.settings
@@ -51,7 +53,8 @@ func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ pl
 	return c, err
 }
 
-// joins reports whether the machines of a target connect to their manager. Hosts do if the manager has an address.
+// usesJoinPort reports whether the machines of a target connect to the join port of their manager. Existing hosts do so
+// if the manager has an address.
 func (c *provider) joins(properties map[string]string) bool {
 	if platform.HandlerOf(properties) == sshtarget.Name {
 		return c.Target[target.ManagerAddress] != ""
@@ -70,6 +73,7 @@ func (c *connection) Close() {
 	}
 }
 
+// Route returns the broker settings for the agent of a machine, which point to its tunnel or to the join port.
 func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	if c.port != nil && c.provider.joins(c.targetOf(c.manager.Machines()[key])) {
 		return c.port.Route(key, to)
@@ -77,7 +81,8 @@ func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error
 	return c.tunnels.Route(key, to)
 }
 
-// Invite implements platform.Inviter.
+// Invite returns the user data of a new machine. They contain an invitation to the join port, the SSH keys of a cloud
+// machine that the manager connects to, or the settings of the agent on an existing host.
 func (c *connection) Invite(key target.Key) (string, error) {
 	p := c.targetOf(c.manager.Machines()[key])
 	switch {
@@ -95,7 +100,7 @@ func (c *connection) Invite(key target.Key) (string, error) {
 	return firstBoot(c.manager.Source(key.App), p, keys, c.provider.machines.end(p))
 }
 
-// settings returns those of an agent that the manager starts over SSH.
+// agentSettings returns the settings of an agent that the manager starts over SSH.
 func (c *connection) settings(ctx context.Context, s target.Spec) (string, error) {
 	more, err := c.provider.agentSettings(ctx, s)
 	if err != nil {
@@ -106,13 +111,15 @@ func (c *connection) settings(ctx context.Context, s target.Spec) (string, error
 	return settings + more, err
 }
 
-// Tunnel implements ssh.Tunneler. Each new connection also sets the timer, which may have been moved meanwhile.
+// Tunnel forwards the broker connections of a machine over SSH, until ctx is canceled or the connection is lost. Each
+// new connection to a cloud machine also sets its power-off timer, because the expiry may have changed.
 func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	if !c.Boots(s.Properties) {
 		return c.hosts.Tunnel(ctx, s, dial)
 	}
 
-	if key, err := c.machines.keys.host(s.Key, s.ID); err == nil && key == "" { // the cloud need not be asked
+	// never connected, so there is no need to ask the cloud
+	if key, err := c.machines.keys.host(s.Key, s.ID); err == nil && key == "" {
 		return sshtarget.ErrNoMachine
 	}
 
@@ -125,7 +132,7 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 		return err
 	}
 
-	for { // the lease follows the first connection at once
+	for { // the lease on the host is taken immediately after the first connection
 		if err := c.hosts.Tunnel(ctx, host, dial); !errors.Is(err, sshtarget.ErrNoMachine) {
 			return err
 		}
@@ -136,7 +143,8 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 	}
 }
 
-// Immovable implements platform.Claimer.
+// Immovable returns an error if no manager on another host can take over, because some machines connect to the address
+// of this manager.
 func (c *provider) Immovable() error {
 	if slices.ContainsFunc(c.Targets(), c.joins) {
 		return i18n.Errorf("it has machines that connect to the " +
@@ -145,7 +153,7 @@ func (c *provider) Immovable() error {
 	return nil
 }
 
-// Claim implements platform.Claimer.
+// Claim makes a machine refuse managers with a lower term. It returns the highest term that the machine has seen.
 func (c *provider) Claim(ctx context.Context, s target.Spec) (_ target.Term, err error) {
 	if c.Boots(s.Properties) {
 		if s, err = c.machines.locate(ctx, s); err != nil {

@@ -19,16 +19,17 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// nearly is the part of the budget or of a quota from which on a plan warns.
+// warningThreshold is the fraction of the budget or of a quota at which a plan starts to warn.
 const nearly = 0.8
 
-// Estimate implements platform.Estimator.
+// Estimate computes what the machines of an application cost, whether budget and quotas allow the new ones, and how the
+// machines reach each other. source is the folder of the application, which contains the price files.
 func (c *provider) Estimate(
 	ctx context.Context, source string, t *template.Template, exists func(path string) bool,
 ) (platform.Estimate, error) {
 	app, e, partsOf := t.App, &api.Expenses{}, c.partsReader(ctx)
 	out := platform.Estimate{Expenses: e, Created: map[string]price.Bill{}, Reach: c.reachability(app)}
-	var dearest price.Bill   // of one machine
+	var dearest price.Bill   // the bill of the most expensive machine
 	more := map[string]int{} // new machines, by the element that has their target
 	for m := range platform.ModelMachines(t) {
 		p := c.Properties(m, nil)
@@ -63,7 +64,7 @@ func (c *provider) Estimate(
 	return out, budget(e, c.Target[target.Budget], len(out.Created))
 }
 
-// Bill implements platform.Estimator.
+// Bill returns the total cost of the machines with the given properties.
 func (c *provider) Bill(ctx context.Context, source string, machines []map[string]string) (b price.Bill, _ error) {
 	partsOf := c.partsReader(ctx)
 	for _, p := range machines {
@@ -77,7 +78,7 @@ func (c *provider) Bill(ctx context.Context, source string, machines []map[strin
 	return b, nil
 }
 
-// pricesFor reads the prices of a handler, which must be in the currency of a bill.
+// pricesFor reads the prices of a handler. It returns an error if they are not in the currency of the bill b.
 func pricesFor(b price.Bill, source, handler string) (price.Table, error) {
 	prices, err := price.Read(os.DirFS(source), handler)
 	if err == nil && b.Currency != "" && prices.Currency != "" && b.Currency != prices.Currency {
@@ -87,8 +88,8 @@ func pricesFor(b price.Bill, source, handler string) (price.Table, error) {
 	return prices, err
 }
 
-// partsReader returns a function for the parts of a machine, which asks its cloud once for each kind. Sizes that cannot
-// be read stay unknown.
+// partsReader returns a function that lists the billable parts of a machine. The function asks the cloud once for each
+// kind of machine. Sizes that cannot be read stay unknown.
 func (c *provider) partsReader(ctx context.Context) func(properties map[string]string) []target.Part {
 	read := map[string][]target.Part{}
 	return func(p map[string]string) []target.Part {
@@ -109,8 +110,8 @@ func (c *provider) partsReader(ctx context.Context) func(properties map[string]s
 	}
 }
 
-// admit adds to the expenses why new machines are refused: another manager, a missing agent, quotas. The machines are
-// counted by the element that has their target.
+// addRefusals adds to e the reasons why new machines would be refused: another manager, a missing agent or an exhausted
+// quota. machines counts the new machines by the element that defines their target.
 func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machines map[string]int) error {
 	if len(machines) == 0 {
 		return nil
@@ -133,8 +134,9 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 			return err
 		}
 
-		processor, _ := c.machines.Processor(ctx, properties)                                  // Inspect reports a size that does not exist
-		if err := c.CheckAgent(ctx, processor); err != nil && c.other(properties) != c.hosts { // hosts are asked
+		processor, _ := c.machines.Processor(ctx, properties) // Inspect reports a size that does not exist
+		// existing hosts are checked by logging in
+		if err := c.CheckAgent(ctx, processor); err != nil && c.other(properties) != c.hosts {
 			if text := i18n.FromError(err); !slices.Contains(e.Refused, text) {
 				e.Refused = append(e.Refused, text)
 			}
@@ -152,16 +154,17 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 	return nil
 }
 
-// quota is a limit, with what new machines take of it.
+// quota is a limit of an account, together with the amount that new machines need.
 type quota struct {
 	target.Usage
-	element string // that has its target; "" if all targets of its account share it
+	// element is the element that defines the target. It is "" if all targets of the account share the quota.
+	element string
 	needed  int
 }
 
 type quotas []quota
 
-// add counts the new machines of the target of an element.
+// add records what a number of new machines in the target of an element need of each quota.
 func (all *quotas) add(element string, usages []target.Usage, machines int) {
 	for _, u := range usages {
 		q := quota{Usage: u, needed: machines * u.Each}
@@ -179,7 +182,7 @@ func (all *quotas) add(element string, usages []target.Usage, machines int) {
 	}
 }
 
-// report compares the quotas with what new machines take.
+// addToExpenses compares each quota with what the new machines need, and records the result in e.
 func (all quotas) report(e *api.Expenses) {
 	for _, q := range all {
 		if q.Limit < 0 {
@@ -198,7 +201,7 @@ func (all quotas) report(e *api.Expenses) {
 	}
 }
 
-// elastic says how many machines rules may add, and what these cost at most.
+// describeAutoscaling says how many machines autonomic rules may add, and what these machines cost at most.
 func elastic(source string, dearest price.Bill) (i18n.Text, error) {
 	p, err := preferences.Read(source)
 	if err != nil {
@@ -225,8 +228,8 @@ func elastic(source string, dearest price.Bill) (i18n.Text, error) {
 		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency), nil
 }
 
-// budget compares the costs of a month with a limit; "" for none. A plan without new machines is not refused,
-// because it would not cost less then.
+// checkBudget compares the monthly cost with the budget in text, and adds a refusal or a warning to e. An empty text
+// means no budget. A plan without new machines is never refused, because refusing it would save nothing.
 func budget(e *api.Expenses, text string, machines int) error {
 	if text == "" {
 		return nil

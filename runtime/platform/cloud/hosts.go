@@ -10,15 +10,17 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// isAgentKey reports whether a key of hosts says which agent they get, see ssh.Provider.Complete.
+// isAgentKey reports whether a property of hosts selects the agent that they get. See ssh.Provider.Complete.
 func isAgentKey(key string) bool {
 	return strings.HasPrefix(key, "embedded.agent") || key == "embedded.recipes"
 }
 
-// errJoins reports that a machine connects to its manager, which therefore cannot log in.
+// errNoSSHAccess means that the manager cannot log in to a machine, because the machine uses the join port instead of
+// SSH.
 var errJoins = i18n.Errorf("roboconf has no key for it, because its target lacks connect = ssh")
 
-// hostOf returns a machine as a host. The properties may have references to secrets.
+// resolveHost returns the spec with which the SSH handler reaches a cloud machine. It resolves the references to
+// secrets in the properties.
 func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec, err error) {
 	if !target.OverSSH(s.Properties) {
 		return s, i18n.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
@@ -32,6 +34,8 @@ func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec,
 	return c.machines.locate(ctx, s)
 }
 
+// Shell runs a command on a machine in the user's terminal, and returns its exit code. A cloud machine must have
+// connect = ssh.
 func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
 	if other := c.other(m.Properties); other != nil {
 		return other.Shell(ctx, m, t, command)

@@ -21,12 +21,13 @@ import (
 type inspection struct {
 	*provider
 	platform.Inspection
-	paths           []string                     // of its machines
+	paths           []string                     // the paths of the machines in this target
 	properties      map[string]map[string]string // by path
 	notes, blockers []i18n.Text
 }
 
-// Inspect implements platform.Inspector.
+// Inspect checks for a plan whether a target can provide its new machines. It returns notes for the user, and the
+// reasons why the machines would not work.
 func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
 	if other := platform.CapabilitiesOf(c.other(q.Properties)).Inspector; other != nil {
 		return other.Inspect(ctx, q)
@@ -76,7 +77,8 @@ func (i *inspection) checkUserData() error {
 	return err
 }
 
-// probe asks the cloud once for each kind of machine. It reports whether all answers were good.
+// probeMachines probes the cloud once for each kind of machine, and records the problems. It returns true if all probes
+// succeeded.
 func (i *inspection) probe(ctx context.Context) bool {
 	asked := map[string]bool{}
 	for _, path := range i.paths {
@@ -108,7 +110,7 @@ func (i *inspection) probe(ctx context.Context) bool {
 	return true
 }
 
-// review adds what the machines get of network and firewall.
+// reviewNetwork adds notes about the network and the firewall that the machines get.
 func (i *inspection) review(ctx context.Context) {
 	p, err := i.Secrets.Resolve(i.Inspection.Properties)
 	reviewer, reviews := target.As[target.Reviewer](i.machines, p)
@@ -149,7 +151,7 @@ func (i *inspection) review(ctx context.Context) {
 	i.blockers = slices.Concat(i.blockers, r.Refusals, i18n.RawAll(r.Blockers))
 }
 
-// openPorts says what the firewall of the deployment lets in.
+// describeOpenPorts says which ports the firewall of the deployment opens.
 func (i *inspection) openPorts() i18n.Text {
 	var order []string
 	machines := map[string][]string{} // by their ports
@@ -181,7 +183,7 @@ func (i *inspection) openPorts() i18n.Text {
 	return i18n.Textf("open to %s: %s", to, i18n.Join("; ", open...))
 }
 
-// some names the first machines of a list.
+// abbreviatePaths joins paths with commas. A long list is cut off, with a count of the omitted paths.
 func some(paths []string) i18n.Text {
 	const limit = 4
 	if len(paths) > limit {
@@ -190,8 +192,8 @@ func some(paths []string) i18n.Text {
 	return i18n.Raw(strings.Join(paths, ", "))
 }
 
-// checkOutsiders refuses imports that the firewall of the deployment would keep out. publicMembers is that of
-// target.Review.
+// checkBlockedImports adds a blocker if the firewall of the deployment would block an import. publicMembers is the
+// field of the same name in target.Review.
 func (i *inspection) checkOutsiders(publicMembers bool) {
 	others := map[string]map[string]string{}
 	for m := range platform.Machines(i.Template.App) {
@@ -214,7 +216,7 @@ func (i *inspection) checkOutsiders(publicMembers bool) {
 	}
 }
 
-// describeManager says what holds while the manager is away.
+// describeManagerDowntime adds notes about what happens to the machines while the manager is off.
 func (i *inspection) describeManager(ctx context.Context) {
 	p := i.Inspection.Properties
 	address := i.Target[target.ManagerAddress]
@@ -232,7 +234,7 @@ func (i *inspection) describeManager(ctx context.Context) {
 		i.notes = append(i.notes, i18n.Textf("if the manager is off at the end, machines %s", after))
 	}
 
-	if address == "" { // a manager on a host of its own has one
+	if address == "" { // a manager on its own host has an address
 		i.notes = append(i.notes, "while this host sleeps, no rule acts; manager = ssh://HOST avoids that")
 	}
 }

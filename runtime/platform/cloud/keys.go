@@ -27,13 +27,13 @@ import (
 // the folder of the deployment.
 type keyStore struct {
 	dir string
-	mu  sync.Mutex // for creating the key
+	mu  sync.Mutex // serializes the creation of the key
 }
 
-// file returns the path of the private key of the manager.
+// privateKeyFile returns the path of the private key of the manager.
 func (k *keyStore) file() string { return filepath.Join(k.dir, "key") }
 
-// private returns the key of the manager. The first call creates it.
+// privateKey returns the key of the manager. The first call creates it.
 func (k *keyStore) private() (ed25519.PrivateKey, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -90,7 +90,7 @@ type machineKeys struct {
 	hostPublic, hostPrivate string // for the first connection only
 }
 
-// of returns the keys for a new machine.
+// keysFor returns the keys for a new machine. It creates the key of the manager if necessary.
 func (k *keyStore) of(machine target.Key) (machineKeys, error) {
 	key, err := k.private()
 	if err != nil {
@@ -99,8 +99,9 @@ func (k *keyStore) of(machine target.Key) (machineKeys, error) {
 	return deriveKeys(key, machine)
 }
 
-// deriveKeys returns the same keys for the same machine, because a repeated request must have the same user data. The
-// host key has another type than the one that replaces it, so a server offers both meanwhile.
+// deriveKeys derives the keys of a machine from the key of the manager. The result is deterministic, because a repeated
+// request must have the same user data. The temporary host key has a different type than the key that replaces it, so
+// the SSH server can offer both during the change.
 func deriveKeys(manager ed25519.PrivateKey, machine target.Key) (machineKeys, error) {
 	scalar, err := hkdf.Key(sha256.New, manager.Seed(), nil, "first host key "+machine.Token(), 32)
 	if err != nil {
@@ -113,7 +114,7 @@ func deriveKeys(manager ed25519.PrivateKey, machine target.Key) (machineKeys, er
 		return machineKeys{}, err
 	}
 
-	der, errDER := x509.MarshalECPrivateKey(host) // the format of OpenSSH has random bytes; sshd reads PEM too
+	der, errDER := x509.MarshalECPrivateKey(host) // the OpenSSH format contains random bytes; sshd also reads PEM
 	own, errOwn := ssh.NewPublicKey(manager.Public())
 	public, errPublic := ssh.NewPublicKey(host.Public())
 	if err := errors.Join(errDER, errOwn, errPublic); err != nil {
@@ -124,17 +125,18 @@ func deriveKeys(manager ed25519.PrivateKey, machine target.Key) (machineKeys, er
 	return machineKeys{manager: keyLine(own), hostPublic: keyLine(public), hostPrivate: string(private)}, nil
 }
 
+// authorizedKeyLine formats a public key as a line of authorized_keys.
 func keyLine(key ssh.PublicKey) string {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))
 }
 
-// hostFile returns the file with the host key of a machine. A cloud may have made several for one key, one after
-// another.
+// hostKeyFile returns the path of the file with the host key of a machine. The path includes the id, because a cloud
+// may have created several machines for one target.Key, one after another.
 func (k *keyStore) hostFile(machine target.Key, id string) string {
 	return filepath.Join(k.dir, fmt.Sprintf("%s-%.8x.pub", machine.Token(), sha256.Sum256([]byte(id))))
 }
 
-// host returns the host key of a machine; "" before the first connection.
+// readHostKey returns the stored host key of a machine, or "" before the first connection.
 func (k *keyStore) host(machine target.Key, id string) (string, error) {
 	text, err := os.ReadFile(k.hostFile(machine, id))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -143,7 +145,7 @@ func (k *keyStore) host(machine target.Key, id string) (string, error) {
 	return strings.TrimSpace(string(text)), err
 }
 
-// keepHost stores the host key that a machine printed.
+// storeHostKey stores the host key that a machine printed.
 func (k *keyStore) keepHost(machine target.Key, id, printed string) error {
 	key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(printed))
 	if err == nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// rivals returns the machines of another deployment of the same application in the same environment, if that one may
-// create machines there and this one may not (TG-121). That is the one that has machines. If both have some, because
-// neither saw the other, it is the one that began first.
+// findRivalMachines returns the machines of another deployment of the same application and environment, if that
+// deployment has precedence over this one (TG-121). The deployment that has machines has precedence. If both have
+// machines, because neither saw the other, the older deployment has precedence.
 func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Machine {
 	var mine bool
 	others := map[string][]target.Machine{} // by the name of the deployment
@@ -47,11 +47,11 @@ func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Mach
 	return first
 }
 
-// errLeased reports that another manager has the machines of the environment.
+// errLeased means that another manager owns the machines of the environment.
 var errLeased = i18n.Errorf("another manager has the machines of this environment")
 
-// checkRivals returns errLeased, with the name of the other manager and the ways out. has reports whether this
-// deployment has machines there.
+// checkRivals returns errLeased if another manager has precedence. The error names that manager, and says what the user
+// can do. ok reports whether this deployment has machines of the application.
 func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err error) {
 	all, err := c.inClouds(ctx)
 	if err != nil {
@@ -59,7 +59,7 @@ func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err er
 	}
 
 	o := c.Origin
-	if o.Began.IsZero() { // it would begin now
+	if o.Began.IsZero() { // the deployment has not started, so it would start now
 		o.Began = time.Now()
 	}
 
@@ -88,11 +88,11 @@ func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err er
 		shellword.Join(o.Environment), name)
 }
 
-// inClouds returns the machines of all deployments in the clouds of the environment.
+// listCloudMachines returns the machines of all deployments in the clouds of the environment.
 func (c *provider) inClouds(ctx context.Context) ([]target.Machine, error) {
 	var all []target.Machine
 	for _, p := range c.Targets() {
-		if !c.Boots(p) { // a host serves one manager at a time
+		if !c.Boots(p) { // an existing host already serves only one manager at a time
 			continue
 		}
 
@@ -112,24 +112,26 @@ func (c *provider) inClouds(ctx context.Context) ([]target.Machine, error) {
 	return all, nil
 }
 
-// leaseTime is how long a deployment with machines need not look for others.
+// leaseTime is how long a deployment that has machines may skip the check for other managers.
 const leaseTime = time.Minute
 
-// leased is a handler that creates no machines beside those of another manager. No cloud here has a lock that two
-// managers could take, so each one looks before and after its first creation.
+// leasingHandler is a handler that creates no machine while another manager owns the environment. None of the clouds
+// offers a lock that two managers could take, so each manager checks before and after it creates its first machine.
 type leased struct {
 	target.Handler
 	check func(ctx context.Context, app string) (ok bool, err error)
 
 	mu    sync.Mutex
-	until map[string]time.Time // by application: the end of its lease
+	until map[string]time.Time // the expiry of the lease, by application
 }
 
-// Leased implements platform.Leaser.
+// Leased returns a handler that creates no machine while another manager owns the environment.
 func (c *provider) Leased() target.Handler {
 	return &leased{Handler: c.machines, until: map[string]time.Time{}, check: c.checkRivals}
 }
 
+// renewLease checks for other managers, unless the lease of the application is still valid. It extends the lease if
+// this deployment has machines and no rival.
 func (l *leased) renew(ctx context.Context, app string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,7 +151,8 @@ func (l *leased) renew(ctx context.Context, app string) error {
 	return err
 }
 
-// Create implements target.Handler.
+// Create creates a machine unless another manager owns the environment. If a rival turns up during the creation, it
+// destroys the new machine again.
 func (l *leased) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	if err := l.renew(ctx, s.Key.App); err != nil {
 		return target.Machine{Key: s.Key}, err

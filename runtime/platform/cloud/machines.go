@@ -13,32 +13,33 @@ import (
 	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// hostHandler puts agents on hosts, see embedded.Handler.
+// hostHandler installs agents on existing hosts, and runs scripts there. The handler of package target/ssh implements
+// it.
 type hostHandler interface {
 	target.Handler
 	Run(ctx context.Context, properties map[string]string, script string, arguments ...string) (string, error)
 }
 
-// machines combines the handlers of clouds with that of hosts. For a target with connect = ssh, the cloud provides a
-// machine, which then is a host. Other targets are only passed on.
+// machineHandler combines the handlers of clouds with the handler of hosts. For a target with connect = ssh, the cloud
+// provides a machine, which is then treated as a host. Calls for other targets are passed on unchanged.
 type machines struct {
 	target.Mux
 	hosts hostHandler
 	keys  *keyStore
-	// end returns when the machines of a target end by themselves; zero for never.
+	// expiryOf returns when the machines of a target power off automatically, or zero for never.
 	end func(properties map[string]string) time.Time
-	// settings returns those of the agent of a machine. It is nil in other processes than the manager, which do not ask
-	// machines how their agents are.
+	// agentSettings returns the settings of the agent of a machine. It is only set in the manager. Other processes do
+	// not ask machines for the state of their agents.
 	settings func(context.Context, target.Spec) (string, error)
 
 	mu   sync.Mutex
 	seen map[target.Key]sighting
 }
 
-// sighting is what the last calls have found out about a machine.
+// observation is what the latest calls have found out about a machine.
 type sighting struct {
 	target.Machine           // as its cloud reported it
-	waiting        i18n.Text // what the last attempt to connect waits for
+	waiting        i18n.Text // why the last attempt to connect failed
 	stopped        time.Time // when its cloud last reported it as stopped
 }
 
@@ -52,6 +53,7 @@ func (h *machines) last(key target.Key) sighting {
 	return h.seen[key]
 }
 
+// updateObservation applies change to the observation of a machine. An observation that becomes empty is deleted.
 func (h *machines) note(key target.Key, change func(*sighting)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -65,7 +67,8 @@ func (h *machines) note(key target.Key, change func(*sighting)) {
 	}
 }
 
-// Create implements target.Handler. The user data are those of firstBoot.
+// Create creates a machine. For a target with connect = ssh, it adds the public key of the manager to the spec, and
+// expects the user data from firstBootUserData.
 func (h *machines) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	if target.OverSSH(s.Properties) {
 		keys, err := h.keys.of(s.Key)
@@ -78,7 +81,7 @@ func (h *machines) Create(ctx context.Context, s target.Spec) (target.Machine, e
 	return h.Mux.Create(ctx, s)
 }
 
-// inCloud returns a machine as its cloud sees it.
+// observeInCloud returns a machine as its cloud reports it, and records the observation.
 func (h *machines) inCloud(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m, err := h.Mux.Observe(ctx, s)
 	if err == nil {
@@ -95,7 +98,8 @@ func (h *machines) inCloud(ctx context.Context, s target.Spec) (target.Machine, 
 	return m, err
 }
 
-// Observe implements target.Handler. For a manager, a machine only runs when its agent does.
+// Observe returns the state of a machine. In the manager, a machine with connect = ssh only counts as running when its
+// agent runs.
 func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	if !target.OverSSH(s.Properties) || h.settings == nil {
 		return h.Mux.Observe(ctx, s)
@@ -132,7 +136,9 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 	return m, nil
 }
 
-// Advance implements target.Handler.
+// Advance takes the next step in setting up a machine. With connect = ssh, the steps of the cloud are followed by
+// learning the host key and starting the agent. It returns whether the setup is complete, and otherwise how long to
+// wait before the next call.
 func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	if !target.OverSSH(s.Properties) || h.settings == nil {
 		return h.Mux.Advance(ctx, s, seen)
@@ -172,7 +178,7 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 	}
 
 	done, again, err := h.startAgent(ctx, s, host)
-	if target.MayRetry(err) && time.Since(h.last(s.Key).stopped) < sshDelay { // it boots
+	if target.MayRetry(err) && time.Since(h.last(s.Key).stopped) < sshDelay { // the machine is still booting
 		return false, connectPause, nil
 	}
 
@@ -195,7 +201,7 @@ func waitingForSSH(properties map[string]string, address string, err error) i18n
 	return i18n.Textf("waiting for SSH at %s", address)
 }
 
-// startAgent makes the next change that a machine needs which the manager knows.
+// startAgent takes the next step toward a running agent, on a machine whose host key the manager knows.
 func (h *machines) startAgent(ctx context.Context, s, host target.Spec) (done bool, again time.Duration, err error) {
 	on, err := h.hosts.Observe(ctx, host)
 	if err == nil && on.Phase == target.Absent {
@@ -215,7 +221,8 @@ func (h *machines) startAgent(ctx context.Context, s, host target.Spec) (done bo
 	return h.hosts.Advance(ctx, host, on)
 }
 
-// connect learns the host key of a machine, by the key of its user data.
+// learnHostKey logs in with the temporary host key from the user data, and stores the host key that the machine has
+// generated.
 func (h *machines) connect(ctx context.Context, s target.Spec, m target.Machine) error {
 	keys, err := h.keys.of(s.Key)
 	if err != nil {
@@ -234,7 +241,8 @@ func (h *machines) connect(ctx context.Context, s target.Spec, m target.Machine)
 	return h.keys.keepHost(s.Key, m.ID, printed)
 }
 
-// settle replaces the host key of the user data, and sets the timer. It may be repeated, also at the same time.
+// finishFirstBoot replaces the temporary host key from the user data, and sets the power-off timer. It may be called
+// repeatedly and concurrently.
 func (h *machines) settle(ctx context.Context, s, host target.Spec) error {
 	keys, err := h.keys.of(s.Key)
 	if err == nil {
@@ -245,7 +253,7 @@ func (h *machines) settle(ctx context.Context, s, host target.Spec) error {
 	return err
 }
 
-// Relabel implements target.Relabeler. It also moves the timer of the machine.
+// Relabel updates the labels and the firewall of a machine. It also resets the power-off timer.
 func (h *machines) Relabel(ctx context.Context, s target.Spec) error {
 	if !target.OverSSH(s.Properties) {
 		return h.Mux.Relabel(ctx, s)
@@ -258,7 +266,7 @@ func (h *machines) Relabel(ctx context.Context, s target.Spec) error {
 	if err == nil {
 		err = h.settle(ctx, s, host)
 	}
-	if errors.Is(err, errNotConnected) || errors.Is(err, errNotRunning) { // the next connection does it
+	if errors.Is(err, errNotConnected) || errors.Is(err, errNotRunning) { // the next connection sets the timer
 		err = nil
 	}
 
@@ -271,7 +279,8 @@ var (
 	errNoAddress    = i18n.Errorf("the machine has no address")
 )
 
-// locate returns a machine as a host, at the address that its cloud reports now.
+// locateHost asks the cloud for the current address of a machine, and returns the spec with which the SSH handler
+// reaches it.
 func (h *machines) locate(ctx context.Context, s target.Spec) (target.Spec, error) {
 	m, err := h.inCloud(ctx, s)
 	if err != nil {
@@ -284,7 +293,8 @@ func (h *machines) locate(ctx context.Context, s target.Spec) (target.Spec, erro
 	return h.host(s, m)
 }
 
-// host returns a machine as a host with its own key, or errNotConnected.
+// knownHostSpec returns the SSH spec of a machine with its stored host key. It returns errNotConnected if no key is
+// stored yet.
 func (h *machines) host(s target.Spec, m target.Machine) (target.Spec, error) {
 	key, err := h.keys.host(s.Key, m.ID)
 	if err == nil && key == "" {
@@ -293,12 +303,12 @@ func (h *machines) host(s target.Spec, m target.Machine) (target.Spec, error) {
 	return h.hostSpec(s, m, key), err
 }
 
-// hostSpec returns a machine as a host that must have a key.
+// hostSpec returns the spec with which the SSH handler reaches a machine that must present hostKey.
 func (h *machines) hostSpec(s target.Spec, m target.Machine, hostKey string) target.Spec {
 	p := maps.Clone(s.Properties)
 	maps.DeleteFunc(p, func(key, _ string) bool { return !isAgentKey(key) })
 
-	// whatever ~/.ssh/config says
+	// These settings override ~/.ssh/config.
 	p["handler"] = "embedded"
 
 	p["embedded.ip"] = login + "@" + m.Address + ":22"

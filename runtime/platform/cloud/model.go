@@ -16,7 +16,7 @@ import (
 
 var _ join.Configurer = (*provider)(nil)
 
-// SharedProperties implements platform.Definer.
+// SharedProperties returns the properties of the model that the manager stores for a component.
 func (c *provider) SharedProperties(own map[string]string) map[string]string {
 	shared := map[string]string{}
 	if c.containers != nil {
@@ -27,7 +27,7 @@ func (c *provider) SharedProperties(own map[string]string) map[string]string {
 	return shared
 }
 
-// addModel adds to the target of a cloud what the model says of a machine.
+// addModelProperties adds the model's description of a machine to p, the properties of a cloud target.
 func (c *provider) addModel(p map[string]string, m manager.Machine) {
 	platform.AddDescription(p, m.Properties)
 
@@ -45,7 +45,7 @@ func (c *provider) addModel(p map[string]string, m manager.Machine) {
 	}
 }
 
-// AgentSettings implements join.Configurer.
+// AgentSettings returns the agent settings that are only known when a machine runs. See volumeSettings.
 func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, error) {
 	if len(targetkeys.VolumesOf(s.Properties)) == 0 || !c.Boots(s.Properties) {
 		return "", nil
@@ -60,8 +60,8 @@ func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, er
 	return c.agentSettings(ctx, s)
 }
 
-// agentSettings returns the settings that the agent of a machine of a cloud gets for the volumes of the model, as
-// properties. The machine runs. An error that may be retried says that they are not known yet.
+// volumeSettings returns the settings, in properties format, that the agent of a running cloud machine needs for the
+// volumes of the model. A retryable error means that they are not known yet.
 func (c *provider) agentSettings(ctx context.Context, s target.Spec) (string, error) {
 	attacher, attaches := target.As[target.VolumeAttacher](c.machines, s.Properties)
 	wanted := targetkeys.VolumesOf(s.Properties)

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// Facts implements platform.Observer.
+// Facts describes machines by path. For a cloud machine, it only reports the id.
 func (c *provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
 	facts := map[string]api.MachineFacts{}
 	for _, st := range machines {
@@ -24,7 +24,8 @@ func (c *provider) Facts(ctx context.Context, app string, machines []manager.Sta
 	return facts
 }
 
-// FollowLog implements platform.LogReader.
+// FollowLog streams the log of an agent if the provider of its machine can read it. For a cloud machine, it returns
+// immediately.
 func (c *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
 	if other := platform.CapabilitiesOf(c.otherOf(st.Path, st.Component)).LogReader; other != nil {
 		other.FollowLog(ctx, app, st, take)

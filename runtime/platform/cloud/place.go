@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// Place implements platform.Placer for the machines that are hosts.
+// Place chooses hosts for the new machines whose target is a pool of existing hosts. It ignores all other machines.
 func (c *provider) Place(ctx context.Context, q platform.Placement) platform.Places {
 	q.Machines = slices.DeleteFunc(slices.Clone(q.Machines), func(m manager.Machine) bool {
 		return platform.HandlerOf(target.For(c.Target, m.Path, m.Component)) != ssh.Name
@@ -21,5 +21,5 @@ func (c *provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 	return c.hosts.Place(ctx, q)
 }
 
-// Hosts implements platform.HostKeeper.
+// Hosts returns the record of which existing hosts have the data of machines.
 func (c *provider) Hosts() platform.Hosts { return c.hosts }

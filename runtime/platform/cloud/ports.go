@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// PlanPorts implements platform.PortPlanner, for the machines that are containers.
+// PlanPorts plans the published ports of the machines that are containers. It ignores all other machines.
 func (c *provider) PlanPorts(ctx context.Context, q platform.PortQuery) (platform.PortPlan, error) {
 	if c.containers == nil {
 		return platform.PortPlan{}, nil
@@ -19,7 +19,7 @@ func (c *provider) PlanPorts(ctx context.Context, q platform.PortQuery) (platfor
 	return c.containers.PlanPorts(ctx, q)
 }
 
-// ForgetPorts implements platform.PortPlanner.
+// ForgetPorts drops the ports that were recorded for the containers of an application.
 func (c *provider) ForgetPorts(app string) error {
 	if c.containers == nil {
 		return nil

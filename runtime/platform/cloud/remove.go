@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Remove removes what the deployment made in its clouds, except for the volumes that are kept.
+// Remove removes the resources that the deployment created in its clouds, except for the volumes that are kept.
 func (c *provider) Remove(ctx context.Context) (err error) {
 	for _, p := range c.Targets() {
 		if !c.Boots(p) {
@@ -17,7 +17,7 @@ func (c *provider) Remove(ctx context.Context) (err error) {
 
 		failed := c.RemoveLeftovers(ctx, c.machines, p)
 
-		// the rights of 7c6d33f
+		// An account with only the permissions that commit 7c6d33f required may be refused here, which is not an error.
 		if failed != nil && !target.OverSSH(p) && target.ClassOf(failed) == target.Credentials {
 			c.ReportProgress(i18n.Textf("%s; roboconf orphans shows what is left", failed))
 		} else {

@@ -11,10 +11,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Account is the account that user data create on a machine. It has sudo.
+// Account is the account that the user data create on a machine. It may use sudo.
 const Account = login
 
-// Access is the SSH access to machines that have no manager yet. Dir has the key of this host.
+// Access is the SSH access to machines that have no manager yet. Dir is the folder with the key of this host.
 type Access struct{ Dir string }
 
 func (a Access) keys() *keyStore { return &keyStore{dir: a.Dir} }
@@ -22,8 +22,9 @@ func (a Access) keys() *keyStore { return &keyStore{dir: a.Dir} }
 // KeyFile returns the path of the private key. Boot creates it.
 func (a Access) KeyFile() string { return a.keys().file() }
 
-// Boot gives a new machine its user data, which also admit other keys. It returns the host key for the first
-// connection. source is the folder of the application, end is zero if the machine does not end by itself.
+// Boot sets the user data and the public key in s, the spec of a new machine. The machine also accepts the public keys
+// in others. Boot returns the temporary host key for the first connection. source is the folder of the application, and
+// end is zero if the machine does not power off automatically.
 func (a Access) Boot(s *target.Spec, source string, others []string, end time.Time) (hostKey string, err error) {
 	unique := s.Key
 	unique.Gen = int(s.Origin.Began.Unix()) // the user data of an earlier machine must not have this host key
@@ -40,35 +41,36 @@ func (a Access) Boot(s *target.Spec, source string, others []string, end time.Ti
 	return keys.hostPublic, err
 }
 
-// Remember notes that a machine with a host key admits KeyFile.
+// Remember records that the machine with this host key accepts the key in KeyFile.
 func (a Access) Remember(machine target.Key, hostKey string) error {
 	return a.keys().write(a.keys().hostFile(machine, hostKey), []byte(hostKey+"\n"))
 }
 
-// Admitted reports whether Remember was called.
+// Admitted reports whether Remember was called for this machine and host key.
 func (a Access) Admitted(machine target.Key, hostKey string) bool {
-	known, _ := a.keys().host(machine, hostKey) // the keys of the user are tried then
+	known, _ := a.keys().host(machine, hostKey) // after an error, the user's keys are tried
 	return known != ""
 }
 
 // Shell runs a script on a machine as root, and returns its output.
 type Shell func(script string, arguments ...string) (string, error)
 
-// HostKey returns a host key that the machine has made itself.
+// HostKey returns a host key that the machine has generated itself.
 func (run Shell) HostKey() (string, error) { return run(accessScript, "show") }
 
-// ReplaceHostKey replaces the host key of the user data, if the machine still has it.
+// ReplaceHostKey replaces the temporary host key from the user data, if the machine still has it.
 func (run Shell) ReplaceHostKey(first string) error {
 	_, err := run(locked, accessScript, "sh", "replace", first)
 	return err
 }
 
-// SetEnd sets when the machine powers off; zero for never.
+// SetEnd sets the time at which the machine powers off. The zero time means never.
 func (run Shell) SetEnd(end time.Time) error {
 	_, err := run(locked, timerScript, "sh", timerArgument(end))
 	return err
 }
 
+// lockedCommand runs its arguments as a shell script while it holds a lock on /etc/ssh.
 const locked = `flock -o /etc/ssh sh -c "$@"`
 
 // SampleBoot returns user data like those of Access.Boot without other keys. It creates no key.
@@ -76,7 +78,7 @@ func SampleBoot(source string, properties map[string]string) (string, error) {
 	return sampleBoot(source, properties)
 }
 
-// ExpensesOfOne returns what one machine costs. limit is the budget; "" for none. Only a new machine is refused.
+// ExpensesOfOne returns what one machine costs. limit is the budget, or "" for none. Only a new machine can be refused.
 func ExpensesOfOne(
 	ctx context.Context, h target.Mux, source string, properties map[string]string, limit string, isNew bool,
 ) (*api.Expenses, error) {

@@ -20,14 +20,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// agentStore keeps the programs of agents in a folder. A machine fetches the one that it was created with at each
-// start, so that stays after an upgrade of the manager. DIGEST is a program; the empty file DIGEST.TOKEN says who may
-// need it.
+// agentStore keeps agent executables in a folder. At each start, a machine fetches the agent that it was created with,
+// so that agent must survive an upgrade of the manager. The file DIGEST is an executable. The empty file DIGEST.TOKEN
+// records that the machine with that token may need it.
 type agentStore struct {
-	dir     string
-	digests map[string]string // of the agents for new machines, by the names of uname -m
+	dir string
+	// digests identifies the agents for new machines, by architecture as uname -m prints it.
+	digests map[string]string
 }
 
+// openAgentStore writes the current agent executables into dir, and returns the store.
 func openAgents(dir string, programs map[string][]byte) (agentStore, error) {
 	s := agentStore{dir, map[string]string{}}
 	err := os.MkdirAll(dir, 0o700)
@@ -55,7 +57,7 @@ func (s agentStore) String() string {
 	return strings.Join(items, " ")
 }
 
-// hold keeps the present agents while a machine exists.
+// retain marks the current agents as needed by a machine, so that prune keeps them while the machine exists.
 func (s agentStore) hold(key target.Key) (err error) {
 	for _, digest := range s.digests {
 		err = errors.Join(err, os.WriteFile(filepath.Join(s.dir, digest+"."+key.Token()), nil, 0o600))
@@ -63,7 +65,7 @@ func (s agentStore) hold(key target.Key) (err error) {
 	return err
 }
 
-// prune removes the earlier agents that none of the machines holds.
+// prune removes the older agents that none of the machines needs.
 func (s agentStore) prune(machines []target.Key) error {
 	files, err := os.ReadDir(s.dir)
 	exists := map[string]bool{}
@@ -91,16 +93,17 @@ func (s agentStore) prune(machines []target.Key) error {
 	return err
 }
 
-// connection is the port of the manager. It is no platform.Inviter: a token binds to its first user, so the second
-// container of a machine would be refused.
+// connection links agents to the broker through the join port of the manager. It does not implement platform.Inviter,
+// because a token is bound to its first user, so the second container of a machine would be refused.
 type connection struct {
 	port   platform.Connection
 	agents agentStore
 	stop   func()
 }
 
+// connect stores the agent executables, and opens the join port through which containers reach the manager.
 func connect(_ context.Context, from platform.Provider, m platform.Manager) (platform.Connection, error) {
-	p := from.(*provider) // Platform pairs them
+	p := from.(*provider) // Platform only uses connect with this provider
 
 	programs, err := join.Agents(m)
 	if err != nil {
@@ -137,6 +140,7 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 	})}, nil
 }
 
+// Route returns the broker settings for the agent of a machine. It also retains the current agents for that machine.
 func (c connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	if err := c.agents.hold(key); err != nil {
 		return to, i18n.Errorf("keep the agent of %s: %w", key.Scope, err)

@@ -27,7 +27,7 @@ import (
 // Engine is the handler of a cluster.
 type Engine = cluster.Engine
 
-// Platform returns the platform of an engine. name is that of its handler, and the kind of its machines.
+// Platform returns the platform of an engine. name is both the name of its handler and the kind of its machines.
 func Platform(name string, noun i18n.Text, engine func() Engine) platform.Platform {
 	return platform.Platform{
 		Kind:           platform.Kind(name),
@@ -49,7 +49,7 @@ func Platform(name string, noun i18n.Text, engine func() Engine) platform.Platfo
 	}
 }
 
-// provider makes machines with an engine.
+// provider creates machines with the engine of a cluster.
 type provider struct {
 	platform.Deployment
 	engine    Engine
@@ -75,11 +75,11 @@ func (p *provider) Handler() target.Handler { return p.engine }
 
 func (p *provider) Close() { p.engine.Close() }
 
-// Remove removes what the deployment made, except for its volumes.
+// Remove removes what the deployment created, except for its volumes.
 func (p *provider) Remove(ctx context.Context) (err error) {
 	for _, properties := range p.Targets() {
 		known, failed := p.Secrets.Resolve(properties)
-		if failed == nil { // a push that was refused because the engine is away must not wait for it
+		if failed == nil { // fail fast, so that a refused push does not wait for an unreachable engine
 			_, failed = p.engine.Leftovers(ctx, known, p.Domain)
 		}
 		if failed == nil {
@@ -98,20 +98,22 @@ func (p *provider) Targets() (list []map[string]string) {
 	return list
 }
 
-// The keys of containers that a cluster takes from the model.
+// These are the container properties that a cluster takes from the model.
 const (
 	modelImage   = "docker.image"
 	modelOptions = "docker.option.run."
 	modelMemory  = modelOptions + "memory"
 )
 
-// SharedProperties implements platform.Definer.
+// SharedProperties returns the properties of the model that the manager stores for a component.
 func (p *provider) SharedProperties(own map[string]string) map[string]string {
 	shared := platform.ModelKeys(own)
 	platform.ShareDescription(shared, own)
 	return shared
 }
 
+// Properties returns the properties with which a machine is created. They combine its target with what the model may
+// set.
 func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 	all := target.For(p.Target, m.Path, m.Component)
 	plain := maps.Clone(m.Properties) // a reference would run or read something on this host
@@ -147,7 +149,7 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 	return all
 }
 
-// addImage adds the image of a machine for recipes.
+// addRecipeImage adds to all the image of a machine that runs recipes. described holds the properties from the model.
 func addImage(all, described map[string]string) {
 	pushed, _ := pushedImage(all, described)
 	if all[cluster.ImageKey]+pushed == "" && cmp.Or(described[modelImage], cluster.StockImage) == cluster.StockImage {
@@ -164,14 +166,16 @@ func addImage(all, described map[string]string) {
 	setAll(all, map[string]string{cluster.ImageKey: cmp.Or(all[cluster.ImageKey], pushed, named)})
 }
 
-// managerAddress returns how machines reach their manager; "" before that is installed in the cluster.
+// managerAddress returns the address at which machines reach their manager, or "" until the manager is installed in the
+// cluster.
 func (p *provider) managerAddress() string {
 	return cmp.Or(p.Target[target.ManagerAddress], os.Getenv(cluster.ServiceVariable))
 }
 
-// Uses implements platform.HostUser. Only the references in variables are resolved.
+// Uses returns the ways in which a machine uses this host. Only references in variables count, because no others are
+// resolved.
 func (p *provider) Uses(properties map[string]string, where func(key string) string) (list []trust.Use) {
-	if len(p.Target) == 0 { // containers report the same uses for a folder
+	if len(p.Target) == 0 { // without a target, the container platform reports the same uses
 		return nil
 	}
 
@@ -185,12 +189,14 @@ func (p *provider) Uses(properties map[string]string, where func(key string) str
 	return list
 }
 
+// Check probes the engine of a target. It returns the name of the cluster for users, and the result of the probe.
 func (p *provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	place := p.engine.Place(c.Properties)
 	probe := func(properties map[string]string) error { return p.engine.Probe(ctx, properties) }
 	return place, []api.Requirement{c.Probe(place, probe)}
 }
 
+// Shell runs a command in the container of a machine, and returns its exit code.
 func (p *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
 	return p.engine.Shell(ctx, m.Spec(), cluster.Terminal(t), command)
 }

@@ -13,10 +13,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// registryKey names where the images that a lab builds are pushed to.
+// registryKey is the property that names the registry to which the images built by a lab are pushed.
 const registryKey = targetkeys.Registry
 
-// Images returns the images that the machines of an environment expect in its registries, by their names there.
+// Images returns the images that the machines of an environment expect in its registries, keyed by their names in those
+// registries.
 func Images(environment map[string]string, t *template.Template) map[string]docker.Image {
 	all := map[string]docker.Image{}
 	for m := range platform.Machines(t.App) {
@@ -29,8 +30,8 @@ func Images(environment map[string]string, t *template.Template) map[string]dock
 	return all
 }
 
-// pushedImage returns the image of a machine in a lab, and its name in the registry of a target. The name is "" if the
-// target uses none, or nothing has to be built.
+// pushedImage returns the image that a machine has in a lab, and the name of that image in the registry of a target.
+// The name is "" if the target uses no registry, or if nothing has to be built.
 func pushedImage(own, described map[string]string) (name string, image docker.Image) {
 	if own[registryKey] == "" || own[cluster.ImageKey] != "" || runsImage(described) {
 		return "", image
@@ -44,12 +45,14 @@ func pushedImage(own, described map[string]string) (name string, image docker.Im
 	return inRegistry(own, image.Tag), image
 }
 
-// inRegistry returns the name of an image in the registry of a target. Some allow only one name below an account.
+// nameInRegistry returns the name of an image in the registry of a target. Some registries allow only one path element
+// below an account.
 func inRegistry(own map[string]string, tag string) string {
 	return strings.TrimSuffix(own[registryKey], "/") + "/" + strings.ReplaceAll(tag, "/", "-")
 }
 
-// Processors returns those of the nodes that the targets of an environment may use; none if that is not known.
+// Processors returns the CPU architectures of the nodes that the targets of an environment may use, or nil if they are
+// unknown.
 func Processors(ctx context.Context, p platform.Platform, environment map[string]string) (all []string) {
 	where := p.Open(platform.Deployment{Target: environment})
 	defer where.Close()

@@ -15,16 +15,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// factsTimeout keeps a status quick while the engine is away.
+// factsTimeout keeps a status request fast while the engine is unreachable.
 const factsTimeout = 3 * time.Second
 
-// spec returns a machine that exists, with the properties that find it.
+// specOf returns the spec of an existing machine, with the properties that are needed to find it.
 func (p *provider) spec(app string, st manager.Status) (target.Spec, error) {
 	properties, err := p.Secrets.Resolve(target.For(p.Target, st.Path, st.Component))
 	return target.Spec{Key: p.Key(app, st), ID: st.MachineID, Component: st.Component, Properties: properties}, err
 }
 
-// Facts implements platform.Observer.
+// Facts asks the engine about machines, and returns the answers by path. Machines that cannot be seen are left out.
 func (p *provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
 	ctx, cancel := context.WithTimeout(ctx, factsTimeout)
 	defer cancel()
@@ -54,25 +54,27 @@ func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (
 	return facts
 }
 
-// locationAge is when the engine is asked again for the endpoints of a machine that has not moved.
+// locationMaxAge is how long the endpoints of a machine that has not moved are cached.
 const locationAge = 10 * time.Second
 
-// locationCache has the last answer for each machine.
+// locationCache holds the engine's last answer for each machine.
 type locationCache struct {
 	mu    sync.Mutex
-	known map[target.Key]location // without generations
+	known map[target.Key]location // the keys have no generation
 	away  time.Time               // when the engine last did not answer in time
 }
 
+// location says on which node a machine runs, and how users reach its ports.
 type location struct {
 	endpoints []string
 	access    i18n.Text
 	node      string
-	address   string // of the machine
+	address   string // the address of the machine
 	read      time.Time
 }
 
-// Locate implements platform.Locator. While the engine is away, it returns the last answer.
+// Locate returns the node of a machine, the endpoints of its ports, and a text that tells users how to reach them.
+// Answers are cached. While the engine is unreachable, it returns the last answer.
 func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string, []string, i18n.Text) {
 	c := &p.locations
 	key := target.Key{App: app, Scope: st.Path}
@@ -111,10 +113,11 @@ func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string,
 	return last.node, slices.Clone(last.endpoints), last.access
 }
 
-// reportLag is how long after its agent an engine may learn that a container runs.
+// reportLag is how much later than the agent an engine may learn that a container runs.
 const reportLag = 2 * time.Second
 
-// placedFacts is factsOf, but waits for the node of a machine with ports that has just started.
+// awaitPlacedFacts is like factsOf, but if a machine with ports has just started, it waits until the engine knows its
+// node.
 func (p *provider) placedFacts(ctx context.Context, app string, st manager.Status, hasPorts bool) api.MachineFacts {
 	for {
 		facts := p.factsOf(ctx, app, st)
@@ -125,9 +128,9 @@ func (p *provider) placedFacts(ctx context.Context, app string, st manager.Statu
 	}
 }
 
-// Console implements target.ConsoleReader, with the log of the container.
+// Console returns the log of the container of a machine.
 func (p *provider) Console(ctx context.Context, s target.Spec) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, factsTimeout) // the log has no end
+	ctx, cancel := context.WithTimeout(ctx, factsTimeout) // the log is streamed without an end
 	defer cancel()
 
 	var text strings.Builder
@@ -139,7 +142,8 @@ func (p *provider) Console(ctx context.Context, s target.Spec) (string, error) {
 	return text.String(), err
 }
 
-// FollowLog implements platform.LogReader. The log ends with its container, so the next one is asked for.
+// FollowLog streams the log of a machine to take until ctx is canceled. When the container exits, it continues with the
+// log of the next container.
 func (p *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
 	s, err := p.spec(app, st)
 	for last := (time.Time{}); err == nil; err = retry.Sleep(ctx, time.Second) {

@@ -15,12 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// portName returns how targetkeys.ClusterPorts names a port: by its outer number, as the key publish of one server.
+// portName returns the name of a port in targetkeys.ClusterPorts. The name is the external port number, as in the key
+// "publish" of one server.
 func portName(p model.PublishedPort) string {
 	return strings.TrimSuffix(fmt.Sprintf("%d/%s", cmp.Or(p.Host, p.Machine), p.Protocol), "/tcp")
 }
 
-// isWeb reports whether one side of a port is usual for web servers, and the inner one is not that of a database.
+// isWebPort reports whether the external or the internal number of a port is usual for web servers, and the internal
+// number is not a database port.
 func isWeb(p model.PublishedPort) bool {
 	usual := func(port uint16) bool { return strings.HasPrefix(api.EndpointAt("", 0, int(port), "tcp"), "http") }
 	hasVisitors := len(program.HeldPortsFor([]uint16{p.Machine})) > 0
@@ -43,17 +45,17 @@ func allowedPorts(own map[string]string) (names []string, err error) {
 	return names, err
 }
 
-// limitPorts removes the ports that the target does not allow from the properties of a machine, and returns their
-// names. Other machines reach them all the same.
+// removeDisallowedPorts removes the ports that the target does not allow from the properties of a machine, and returns
+// their names. Other machines can still reach those ports.
 func limitPorts(all map[string]string) (closed []string) {
 	if all[targetkeys.ClusterPorts] == "" {
 		return nil
 	}
 
-	allowed, _ := allowedPorts(all) // the plan refuses an error
+	allowed, _ := allowedPorts(all) // the plan refuses invalid values
 	var open []string
 	for _, item := range targetkeys.Items(all[target.PortsKey]) {
-		p, _ := model.ParsePublishedPort(item) // platform.Description has only valid ones
+		p, _ := model.ParsePublishedPort(item) // platform.Description keeps only valid ports
 		if slices.Contains(allowed, portName(p)) || (slices.Contains(allowed, targetkeys.WebPorts) && isWeb(p)) {
 			open = append(open, item)
 		} else {
@@ -75,7 +77,7 @@ func (p *provider) portRefusals() (blockers []i18n.Text) {
 	return slices.Compact(blockers)
 }
 
-// closedPorts names the ports of a machine that its target does not allow.
+// closedPorts returns the names of the ports of a machine that its target does not allow.
 func closedPorts(path string, own, described map[string]string) (names []string) {
 	all := map[string]string{targetkeys.ClusterPorts: own[targetkeys.ClusterPorts]}
 	platform.AddDescription(all, described)

@@ -24,16 +24,17 @@ import (
 
 const (
 	modelCPUs = modelOptions + "cpus"
-	// modelNanoCPUs is what init makes of the key cpus of Compose.
+	// modelNanoCPUs is the property into which "roboconf init" converts the Compose key "cpus".
 	modelNanoCPUs = modelOptions + "nano-cpus"
 	// modelPeers is set for all machines of an application with images.
 	modelPeers = platform.VariablePrefix + program.PeersVariable
 )
 
-// runsImage reports whether a machine with some properties of the model runs the image of a component.
+// runsImage reports whether a machine with these model properties runs the image of a component.
 func runsImage(described map[string]string) bool { return described[model.DockerImageID] != "" }
 
-// IsBuilt reports whether it runs one that was built. Package build names those by their ids.
+// IsBuilt reports whether a machine with these model properties runs an image that Roboconf built. Package build names
+// such images after their ids.
 func IsBuilt(described map[string]string) bool {
 	name := described[model.DockerImage]
 	id := strings.TrimPrefix(described[model.DockerImageID], "sha256:")
@@ -41,8 +42,8 @@ func IsBuilt(described map[string]string) bool {
 		strings.HasSuffix(name, fmt.Sprintf("-%.12s", id))
 }
 
-// BuiltImages returns the names on this host of the images that were built for the machines of an environment, by
-// their names in its registries. The template has the images of a lock.
+// BuiltImages maps the registry name of each image that was built for the machines of an environment to its name on
+// this host. The template must contain the images of a lock.
 func BuiltImages(environment map[string]string, t *template.Template) map[string]string {
 	all := map[string]string{}
 	for m := range platform.Machines(t.App) {
@@ -55,7 +56,8 @@ func BuiltImages(environment map[string]string, t *template.Template) map[string
 	return all
 }
 
-// addNames lets the other machines of an application with images reach a machine by its name and its aliases.
+// addHostNames adds to all the name and the aliases by which the other machines of an application with images reach a
+// machine.
 func addNames(all, described map[string]string, machine string) {
 	names := targetkeys.Items(described[model.DockerAliases])
 	if _, ok := described[modelPeers]; ok || runsImage(described) {
@@ -68,7 +70,8 @@ func addNames(all, described map[string]string, machine string) {
 	}
 }
 
-// addProgram adds the properties of a machine that runs an image. Its named volumes become its own, see refusals.
+// addProgram adds to all the properties of a machine that runs an image. Its named volumes become private to the
+// machine, see refusals.
 func addProgram(all, described map[string]string) {
 	all[cluster.ProgramImageKey] = described[model.DockerImage]
 	if IsBuilt(described) && all[registryKey] != "" {
@@ -98,7 +101,7 @@ func addProgram(all, described map[string]string) {
 	}
 }
 
-// cpusOf returns the processors that the options of a container allow; "" for no limit.
+// cpusOf returns the number of CPUs that the options of a container allow, or "" for no limit.
 func cpusOf(described map[string]string) string {
 	if nano, _ := strconv.ParseFloat(described[modelNanoCPUs], 64); nano > 0 {
 		return strconv.FormatFloat(nano/1e9, 'f', -1, 64)
@@ -106,7 +109,7 @@ func cpusOf(described map[string]string) string {
 	return described[modelCPUs]
 }
 
-// setAll sets the properties that have a value.
+// copyNonEmpty copies the properties that have a value into all.
 func setAll(all, properties map[string]string) {
 	for key, value := range properties {
 		if value != "" {
@@ -121,9 +124,10 @@ type refusal struct {
 	reason i18n.Text
 }
 
-// refusals returns what a cluster cannot honour of the images of an application, each at the line of its key.
+// refusals returns the settings of an application's images that a cluster cannot honour. Each text names the line of
+// its key.
 func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
-	users := map[string][]string{} // of the named volumes
+	users := map[string][]string{} // the machines that mount each named volume
 	for m := range platform.Machines(t.App) {
 		described, _ := platform.Described(t.App.Graph, m, t.Targets)
 		for _, v := range image.Mounts(described) {
@@ -154,7 +158,7 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 	return append(blockers, p.portRefusals()...)
 }
 
-// lineOf returns the file and the line at which an image on a machine has a key; "" if none has it.
+// positionOfKey returns the file and the line at which an image on a machine sets a key, or "" if no image sets it.
 func lineOf(t *template.Template, machine, key string) string {
 	for _, i := range model.Walk(model.Find(t.App.Instances, machine).Children) {
 		if s := t.Images[i.Component]; s != nil && s.Lines[key] > 0 {
@@ -164,7 +168,8 @@ func lineOf(t *template.Template, machine, key string) string {
 	return ""
 }
 
-// volumeRefusals checks the mounts of a machine. users has the machines of each named volume, once for each mount.
+// volumeRefusals returns the mounts of a machine that a cluster cannot honour. users lists the machines of each named
+// volume, once for each mount.
 func volumeRefusals(described map[string]string, users map[string][]string) (list []refusal) {
 	own := targetkeys.VolumesOf(map[string]string{target.VolumesKey: described[model.DockerVolumes]})
 	for _, v := range image.Mounts(described) {
@@ -198,7 +203,8 @@ func volumeRefusals(described map[string]string, users map[string][]string) (lis
 	return list
 }
 
-// settingRefusals checks the image, the options and the labels of a machine. own is its target.
+// settingRefusals returns what a cluster cannot honour of the image, the options and the labels of a machine.
+// targetProperties are the properties of its target.
 func settingRefusals(machine string, own, described map[string]string) (list []refusal) {
 	if IsBuilt(described) && own[registryKey] == "" {
 		list = append(list, refusal{image.KeyBuild, "needs a registry from which the nodes get the image; set " +

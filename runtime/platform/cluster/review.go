@@ -16,13 +16,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// Review implements platform.Reviewer.
+// Review checks for a plan whether the cluster can run all new machines together. It returns the lines of the plan, and
+// the reasons why machines would be refused.
 func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planline.Line, blockers []i18n.Text) {
 	var specs []target.Spec
 	var installing, pushed, volatile, unused, closed []string
 
 	blockers = p.refusals(q.Template)
-	if blockers != nil { // the engine would report what follows from them
+	if blockers != nil { // the engine would only report their consequences
 		return nil, blockers
 	}
 
@@ -102,7 +103,8 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 	return append(lines, planline.Notes(notes)...), append(blockers, refused...)
 }
 
-// leftToUser returns the images of machines that push does not send. It sends all if it needs an engine anyway.
+// imagesToPushManually returns the images of machines that "roboconf push" does not send to the registry. If the push
+// needs a container engine anyway, it sends all of them.
 func leftToUser(q platform.Review, images []string) []string {
 	if len(q.Template.UsedImages()) > 0 {
 		return nil
@@ -110,7 +112,7 @@ func leftToUser(q platform.Review, images []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(images)))
 }
 
-// askEngine returns the review of the engine.
+// reviewWithEngine asks the engine to review the new machines, and returns its lines and blockers.
 func (p *provider) askEngine(ctx context.Context, specs []target.Spec) (lines []planline.Line, blockers []i18n.Text) {
 	r, err := p.engine.Review(ctx, specs)
 	if err != nil {
@@ -133,7 +135,7 @@ func unusedOptions(properties map[string]string) (keys []string) {
 	return keys
 }
 
-// warn returns a line about some names, if there are any.
+// warnAbout returns one warning with names inserted into format, or nil if there are no names.
 func warn(format i18n.Text, names []string) []i18n.Text {
 	if len(names) == 0 {
 		return nil

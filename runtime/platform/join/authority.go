@@ -22,20 +22,23 @@ import (
 
 const (
 	authorityFile = "authority.pem" // the certificate, then the key
-	// lasting is how long the authority is valid. Machines that know it cannot learn another one.
+	// authorityLifetime is how long the authority is valid. It is long, because existing machines cannot learn a new
+	// authority.
 	lasting = 20 * 365 * 24 * time.Hour
-	// machines is the domain of the names by which machines say who they are. It exists in certificates only.
+	// machineDomain is the DNS domain of the server names with which machines identify themselves. It only exists in
+	// certificates.
 	machines = ".machine.roboconf"
 )
 
-// authority signs the certificate of the server. Machines get it with their user data.
+// authority is the certificate authority that signs the certificate of the server. Machines get its certificate with
+// their user data.
 type authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	pem  string // the certificate
 }
 
-// openAuthority reads the authority of a folder. The first time it creates one.
+// openAuthority reads the authority in a folder, and creates one if there is none.
 func openAuthority(dir string) (*authority, error) {
 	file := filepath.Join(dir, authorityFile)
 	text, err := os.ReadFile(file)
@@ -69,6 +72,7 @@ func openAuthority(dir string) (*authority, error) {
 	return &authority{cert, key, string(pem.EncodeToMemory(first))}, nil
 }
 
+// generateAuthority returns the certificate and the key of a new authority, in PEM format.
 func newAuthority() ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -94,18 +98,20 @@ func newAuthority() ([]byte, error) {
 		pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: private})...), nil
 }
 
+// certificateTemplate returns an unsigned certificate with a random serial number.
 func certificate(name string, lasts time.Duration) *x509.Certificate {
 	number, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)) // never fails
 	return &x509.Certificate{
 		SerialNumber: number,
 		Subject:      pkix.Name{CommonName: name},
-		// clocks of new machines may be wrong
+		// The clock of a new machine may be wrong.
 		NotBefore: time.Now().Add(-24 * time.Hour),
 		NotAfter:  time.Now().Add(lasts),
 	}
 }
 
-// server returns a new certificate for the server: for its host, and for the names of machines.
+// issueServerCertificate returns a new certificate that is valid for the host of the server and for the names of
+// machines.
 func (a *authority) server(host string) (tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -13,24 +13,24 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// boot starts the agent on a new machine.
+// bootScript starts the agent on a new machine.
 //
 //go:embed boot.sh
 var boot string
 
-// Processors returns the processors that machines can have, as Go calls them.
+// Processors returns the CPU architectures that machines can have, as GOARCH values.
 func Processors() []string { return slices.Sorted(maps.Keys(processors)) }
 
 // Uname returns what uname -m prints for one of the Processors.
 func Uname(processor string) string { return processors[processor] }
 
-// processors are the names of uname -m, by the names of Go.
+// unameByArch maps GOARCH values to the output of uname -m.
 var processors = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
 // Boot says what a machine does when it starts for the first time.
 type Boot struct {
-	InImage bool   // the agent is a program of its image, so it is not downloaded
-	Extra   string // a file of the user for cloud-init: cloud-config, a script; "" for none
+	InImage bool   // the image contains the agent, so it is not downloaded
+	Extra   string // the user's cloud-config or script for cloud-init; "" for none
 }
 
 // UserData returns user data with which cloud-init starts the agent.
@@ -38,8 +38,8 @@ func (s *Server) UserData(j userdata.Join, b Boot) string {
 	return b.userData(j, s.offer())
 }
 
-// Sample returns user data that are no shorter than those of a machine, also when they are compressed. It needs no
-// server.
+// Sample returns user data that are at least as long as the user data of a real machine, even after compression. It
+// needs no server.
 func (b Boot) Sample(address string) string {
 	random := func(n int) string {
 		data := make([]byte, n/4*3)
@@ -55,9 +55,9 @@ func (b Boot) Sample(address string) string {
 	return b.userData(userdata.Join{URL: "https://" + address, CA: random(800), Token: random(200)}, agents)
 }
 
-// userData returns the user data of a machine. agents are the digests of those that it can download, by processor.
-// The script brings all its files, because cloud-init merges lists such as write_files with those of the user, where an
-// empty one drops ours. Its name makes it the last script.
+// userData returns the user data of a machine. agents holds the digests of the agents that the machine can download, by
+// CPU architecture. The script contains all of its files, because cloud-init merges lists such as write_files with the
+// user's lists, and an empty list of the user would drop ours. The name of the script makes it run last.
 func (b Boot) userData(j userdata.Join, agents map[string]string) string {
 	var digests []string
 	for _, name := range slices.Sorted(maps.Keys(agents)) {

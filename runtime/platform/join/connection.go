@@ -19,7 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Booter is a platform.Provider with machines that boot from user data. Others get the invitation as properties.
+// Booter is a platform.Provider with machines that boot from user data. Other machines get the invitation as
+// properties.
 type Booter interface {
 	// Boots reports whether the machines of a target boot from user data.
 	Boots(properties map[string]string) bool
@@ -27,7 +28,8 @@ type Booter interface {
 
 // Configurer is a platform.Provider whose agents need settings that are only known when their machine runs.
 type Configurer interface {
-	// AgentSettings returns them as properties. The references in the properties of the machine are not resolved.
+	// AgentSettings returns those settings in properties format. The references in the properties of the machine are
+	// not resolved.
 	AgentSettings(ctx context.Context, s target.Spec) (string, error)
 }
 
@@ -36,7 +38,7 @@ var (
 	errStarting  = i18n.Errorf("the manager is starting")
 )
 
-// connection lets the machines of a deployment join by the port of their manager.
+// connection lets the machines of a deployment join through the port of their manager.
 type connection struct {
 	server   *Server
 	manager  platform.Manager
@@ -83,7 +85,7 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 	return c, nil
 }
 
-// Agents returns Config.Agents for a manager.
+// Agents returns the function that a manager uses as Config.Agents.
 func Agents(m platform.Manager) (func() map[string][]byte, error) {
 	if err := m.Programs.FindUsual(context.Background(), linuxbin.Agent); err != nil && len(agents(m.Deployment)) == 0 {
 		return nil, i18n.Errorf("new machines download their agent from here: %w", err)
@@ -91,12 +93,12 @@ func Agents(m platform.Manager) (func() map[string][]byte, error) {
 	return func() map[string][]byte { return agents(m.Deployment) }, nil
 }
 
-// agents returns the programs for new machines, by processor.
+// readAgents returns the agent executables for new machines, by CPU architecture.
 func agents(d platform.Deployment) map[string][]byte {
 	all := map[string][]byte{}
 	for _, processor := range Processors() {
 		file, _ := d.Programs.Installed().Find(context.Background(), processor, linuxbin.Agent)
-		if text, err := os.ReadFile(file); err == nil { // a plan says which one is missing
+		if text, err := os.ReadFile(file); err == nil { // a plan reports missing agents
 			all[processor] = text
 		}
 	}
@@ -106,11 +108,13 @@ func agents(d platform.Deployment) map[string][]byte {
 
 func (c *connection) Close() { c.server.Close() }
 
+// Route returns the settings with which an agent reaches the broker through the join port.
 func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	return c.server.Route(key, to), nil
 }
 
-// Invite implements platform.Inviter.
+// Invite returns the user data of a new machine, with its token. They are for cloud-init if the machine boots from user
+// data, and in properties format if the agent reads them itself.
 func (c *connection) Invite(key target.Key) (string, error) {
 	j := c.server.Invite(key)
 
@@ -127,7 +131,7 @@ func (c *connection) Invite(key target.Key) (string, error) {
 	return c.server.UserData(j, b), nil
 }
 
-// find returns the machine with a token.
+// findMachine returns the machine whose target.Key.Token is token.
 func (c *connection) find(token string) (target.Key, manager.Machine, error) {
 	select {
 	case <-c.manager.Ready:
@@ -144,7 +148,7 @@ func (c *connection) find(token string) (target.Key, manager.Machine, error) {
 	return target.Key{}, manager.Machine{}, errNoMachine
 }
 
-// awaits reports whether the manager has a machine, or is creating it.
+// awaitsMachine reports whether the manager has the machine with this token, or is creating it.
 func (c *connection) awaits(token string) (bool, error) {
 	_, _, err := c.find(token)
 	if errors.Is(err, errNoMachine) {
@@ -153,7 +157,7 @@ func (c *connection) awaits(token string) (bool, error) {
 	return err == nil, err
 }
 
-// report shows users why a machine cannot join.
+// reportProblem shows users why a machine cannot join.
 func (c *connection) report(token string, problem error) {
 	if key, _, err := c.find(token); err == nil {
 		c.manager.Report(key, problem)
@@ -168,8 +172,9 @@ func (c *connection) dial(ctx context.Context, token string) (net.Conn, error) {
 	return c.manager.Dial(ctx, key)
 }
 
-// settings returns the settings of an agent, with the address by which machines of other networks reach it, because the
-// machine only knows its private one. An agent asks at each start, and again while the public address is not there yet.
+// agentSettings returns the settings of an agent. They include the address by which machines of other networks reach
+// it, because the machine only knows its private address. An agent asks at each start, and asks again until the public
+// address is assigned.
 func (c *connection) settings(ctx context.Context, token string) (string, error) {
 	key, m, err := c.find(token)
 	if err != nil {
@@ -216,8 +221,8 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	return settings + "agent.ip-address-of-the-agent = " + at + "\n", nil
 }
 
-// BootOf returns how the machines of a target boot (TG-165). With plain, an agent in their image reads the
-// user data itself.
+// BootOf returns how the machines of a target boot (TG-165). If plain is true, an agent in their image reads the user
+// data itself.
 func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) {
 	format := strings.ToLower(p[target.UserDataFormat])
 	install := strings.ToLower(p[target.AgentInstall])

@@ -1,7 +1,7 @@
-// Package join is the port of a manager that machines of clouds know.
+// Package join serves the port through which cloud machines reach their manager.
 //
-// A new machine has a token, and trusts the certificate authority of the manager. Here it gets its agent, exchanges the
-// token for its settings, and then reaches the broker.
+// A new machine has a token, and trusts the certificate authority of the manager. Through this port it downloads its
+// agent, exchanges the token for its settings, and then reaches the broker.
 package join
 
 import (
@@ -33,26 +33,28 @@ import (
 
 // Config configures a server.
 type Config struct {
-	Dir     string // keeps the authority, and who joined
+	Dir     string // stores the authority and the tokens that were used
 	Listen  string // the address to listen on
-	Address string // HOST:PORT by which machines reach it
-	// Agents returns the programs of agents, by the name of Go for the processor. There may be more later.
+	Address string // HOST:PORT at which machines reach the server
+	// Agents returns the agent executables, by GOARCH. A later call may return more of them.
 	Agents func() map[string][]byte
-	// Plain has agents by digest that are served without TLS, to machines that know the digest; nil for none.
+	// Plain contains agents, named by digest, that are served without TLS to machines that know the digest. It may be
+	// nil.
 	Plain fs.FS
 	// Settings returns the user data of a machine by its token, see target.Key.Token.
 	Settings func(ctx context.Context, machine string) (string, error)
-	// Awaits reports whether the manager has a machine. Its token holds for that long.
+	// Awaits reports whether the manager has a machine. The token of the machine stays valid for as long as that is
+	// true.
 	Awaits func(machine string) (bool, error)
-	// Report tells users why a machine does not get its settings; nil when it has them.
+	// Report tells users why a machine does not get its settings. problem is nil once the machine has them.
 	Report func(machine string, problem error)
 	// Dial connects a machine to the broker.
 	Dial func(ctx context.Context, machine string) (net.Conn, error)
 	Log  *slog.Logger
-	// Patience is how long a client may take for a request, or to say that it wants the broker; 10 seconds when zero.
+	// Patience is how long a client may take to send a request, or to ask for the broker. Zero means 10 seconds.
 	Patience time.Duration
-	// Unknown is the most connections of clients that are not connected to the broker; 256 when zero. More of them
-	// wait.
+	// Unknown is the maximum number of client connections that are not connected to the broker. Further clients wait.
+	// Zero means 256.
 	Unknown int
 }
 
@@ -64,15 +66,15 @@ type Server struct {
 	secure    *tls.Config
 	web       *http.Server
 	requests  queue
-	programs  sync.Map      // of agents, by digest
-	unknown   chan struct{} // has an element for each connection that Config.Unknown counts
+	programs  sync.Map      // agent executables, by digest
+	unknown   chan struct{} // a semaphore that enforces Config.Unknown
 	ctx       context.Context
 	stop      context.CancelFunc
 	work      sync.WaitGroup
-	admitting sync.Mutex // guards the folder joined
+	admitting sync.Mutex // guards the folder joinedDir
 }
 
-// joined is the folder with a file for each token that was used.
+// joinedDir is the folder with a file for each token that was used.
 const joined = "joined"
 
 // Start starts a server.
@@ -120,12 +122,12 @@ func Start(c Config) (*Server, error) {
 		ErrorLog:       slog.NewLogLogger(c.Log.Handler(), slog.LevelDebug),
 	}
 
-	s.work.Go(func() { _ = s.web.Serve(&s.requests) }) // it ends with the queue
+	s.work.Go(func() { _ = s.web.Serve(&s.requests) }) // it returns when the server is closed
 	s.work.Go(s.accept)
 	return s, nil
 }
 
-// offer makes the agents available, and returns their digests by processor.
+// publishAgents makes the agents available for download, and returns their digests by CPU architecture.
 func (s *Server) offer() map[string]string {
 	digests := map[string]string{}
 	for processor, program := range s.Agents() {
@@ -140,7 +142,7 @@ func digest(program []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Close ends the server.
+// Close stops the server.
 func (s *Server) Close() {
 	s.stop()
 	_ = s.listener.Close() // it was open
@@ -148,7 +150,7 @@ func (s *Server) Close() {
 	s.work.Wait()
 }
 
-// accept tells the protocols of the port apart by their first bytes.
+// acceptLoop accepts connections until the server is closed, and passes each to serveConn.
 func (s *Server) accept() {
 	for {
 		select {
@@ -176,6 +178,8 @@ func (s *Server) accept() {
 	}
 }
 
+// serveConn tells the protocol of a connection from its first bytes, and passes it to the plain download, the HTTP
+// server or the broker.
 func (s *Server) serve(conn net.Conn) {
 	defer context.AfterFunc(s.ctx, func() { _ = conn.Close() })()
 
@@ -193,7 +197,7 @@ func (s *Server) serve(conn net.Conn) {
 
 	word, err := first.Peek(4)
 	if err != nil {
-		_ = whole.Close() // a scanner, or somebody who does not trust the authority
+		_ = whole.Close() // a scanner, or a client that does not trust the authority
 		return
 	}
 
@@ -225,7 +229,8 @@ func (s *Server) serve(conn net.Conn) {
 // downloadTimeout is how long a machine may take to fetch its agent without TLS.
 const downloadTimeout = time.Minute
 
-// servePlain answers one request for an agent. It is apart from the other routes, which must never lack TLS.
+// servePlain answers one request for an agent without TLS. It is separate from the other routes, which must never be
+// served without TLS.
 func (s *Server) servePlain(c peeked) {
 	defer c.Close()
 
@@ -252,11 +257,11 @@ func (s *Server) servePlain(c peeked) {
 	_, _ = io.Copy(c.Conn, program) // the machine checks the digest, and tries again
 }
 
-// peeked is a connection whose first bytes were read already.
+// peekedConn is a connection whose first bytes are already in a buffer.
 type peeked struct {
 	net.Conn
 	first *bufio.Reader
-	known func() // ends its part of Config.Unknown
+	known func() // frees its slot in Config.Unknown
 }
 
 func (p peeked) Read(b []byte) (int, error) { return p.first.Read(b) }
@@ -266,13 +271,14 @@ func (p peeked) Close() error {
 	return p.Conn.Close()
 }
 
-// queue passes connections to the HTTP server.
+// queueListener is a net.Listener that passes accepted connections to the HTTP server.
 type queue struct {
 	conns chan net.Conn
 	done  <-chan struct{}
 	at    net.Addr
 }
 
+// enqueue passes a connection to Accept, or closes it if the server is closed.
 func (q *queue) add(c net.Conn) {
 	select {
 	case q.conns <- c:
@@ -281,7 +287,7 @@ func (q *queue) add(c net.Conn) {
 	}
 }
 
-// Accept implements net.Listener.
+// Accept returns the next queued connection.
 func (q *queue) Accept() (net.Conn, error) {
 	select {
 	case c := <-q.conns:
@@ -291,13 +297,13 @@ func (q *queue) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements net.Listener.
+// Close does nothing, because the queue stops with the server.
 func (q *queue) Close() error { return nil }
 
-// Addr implements net.Listener.
+// Addr returns the address of the join port.
 func (q *queue) Addr() net.Addr { return q.at }
 
-// maxBytes is the most that a request has.
+// maxRequestBytes is the maximum size of a request.
 const maxBytes = 4 << 10
 
 func (s *Server) routes() http.Handler {
@@ -317,12 +323,12 @@ func (s *Server) routes() http.Handler {
 	return mux
 }
 
-// join answers a token with the settings of its machine.
+// handleJoin answers a token with the settings of its machine.
 func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxBytes)
 
 	i, err := s.read(r.PostFormValue("token"))
-	if err != nil { // a stranger, who could fill the log
+	if err != nil { // not logged, because an unknown client could fill the log
 		s.Log.Debug("a machine may not join", "from", r.RemoteAddr, "error", err)
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
@@ -346,7 +352,7 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 		level = slog.LevelWarn
 	}
 
-	if !errors.Is(err, errExpired) { // such a token is not that of the present machine
+	if !errors.Is(err, errExpired) { // an expired token does not belong to the current machine
 		s.Report(i.machine, i18n.Errorf("its agent cannot join: %w", err))
 	}
 
@@ -354,13 +360,13 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 	http.Error(w, err.Error(), code)
 }
 
-// Invite returns the user data of a new machine.
+// Invite returns the invitation for the user data of a new machine: the URL of the server, its authority and a token.
 func (s *Server) Invite(key target.Key) userdata.Join {
 	return userdata.Join{URL: "https://" + s.Address, CA: s.authority.pem, Token: s.token(key.Token(), time.Now())}
 }
 
-// Route changes the settings of the broker to those with which a machine reaches it here. The name in the certificate
-// says which machine it is.
+// Route returns the broker settings with which a machine reaches the broker through this server. The TLS server name in
+// them identifies the machine.
 func (s *Server) Route(key target.Key, to bus.Settings) bus.Settings {
 	to.Addresses, to.TLS, to.CA, to.ServerName = []string{s.Address}, true, s.authority.pem, key.Token()+machines
 	return to

@@ -17,17 +17,17 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
-// valid is how long a token may be used for the first time, also if the manager does not wait for its machine.
+// tokenLifetime is how long a token may be used for the first time, even if the manager is not waiting for its machine.
 const valid = 15 * time.Minute
 
-// The reasons to refuse a token. They say nothing about other machines.
+// These errors are the reasons to refuse a token. They reveal nothing about other machines.
 var (
 	errWrong   = i18n.Errorf("the token is wrong")
 	errExpired = i18n.Errorf("the token has expired")
 	errTaken   = i18n.Errorf("another machine has used the token; if that was not yours, undeploy this machine")
 )
 
-// token returns the token of a machine: its own name, the end of its validity, both signed.
+// issueToken returns a token that consists of the name of a machine, the expiry of the token, and a signature of both.
 func (s *Server) token(machine string, now time.Time) string {
 	text := machine + "." + strconv.FormatInt(now.Add(valid).Unix(), 10)
 	return text + "." + s.sign(text)
@@ -40,14 +40,16 @@ func (s *Server) sign(text string) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// invitation is what a token says, after its signature was checked.
+// invitation is the content of a token whose signature was verified.
 type invitation struct {
-	// unique for the token: a machine has the same key again after its application was removed and deployed again
+	// name is unique for each token. The machine is not, because it gets the same key again if its application is
+	// removed and deployed again.
 	name    string
 	machine string
 	until   time.Time
 }
 
+// verifyToken checks the signature of a token, and returns its content.
 func (s *Server) read(token string) (i invitation, err error) {
 	at := strings.LastIndexByte(token, '.')
 	if at < 0 || subtle.ConstantTimeCompare([]byte(s.sign(token[:at])), []byte(token[at+1:])) != 1 {
@@ -62,7 +64,8 @@ func parseInvitation(name string) (invitation, error) {
 	return invitation{name, machine, time.Unix(seconds, 0)}, err
 }
 
-// admit binds a token to the first secret that comes with it. The same one may come again.
+// redeemToken binds a token to the first secret that is sent with it, and stores that on disk. Later requests only
+// succeed with the same secret.
 func (s *Server) admit(i invitation, secret string, now time.Time) error {
 	sum := sha256.Sum256([]byte(secret))
 	mark := hex.EncodeToString(sum[:])
@@ -92,8 +95,9 @@ func (s *Server) admit(i invitation, secret string, now time.Time) error {
 	return nil
 }
 
-// checkLate returns errExpired unless the manager still waits for the machine of a token. A clone or the upgrades of a
-// first boot can take any time. The wait is over when the machine is gone, or has joined with a later token.
+// checkStillAwaited returns errExpired unless the manager is still waiting for the machine of a token. Cloning a
+// machine or upgrading it at its first boot can take arbitrarily long. The wait is over when the machine is gone, or
+// has joined with a later token.
 func (s *Server) checkLate(i invitation) error {
 	used, err := os.ReadDir(filepath.Join(s.Dir, joined))
 	if err != nil {

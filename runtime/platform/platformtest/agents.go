@@ -24,6 +24,7 @@ import (
 // recipeTime is how long a script takes in virtual time, which stands still while its process runs.
 const recipeTime = 50 * time.Millisecond
 
+// agent is the in-process agent of one machine.
 type agent struct {
 	data   userdata.Data
 	cancel context.CancelFunc // nil while it does not run
@@ -51,7 +52,7 @@ func (m *Machines) Starts() (n int) {
 	return n
 }
 
-// Unplug disconnects a machine from all brokers until plug is called, without a fault that its manager knows.
+// Unplug disconnects a machine from all brokers until plug is called. The manager does not know about this fault.
 func (m *Machines) Unplug(path string) (plug func()) {
 	for _, machine := range m.Machines() {
 		if id := identity(machine.Key); id.Scope == path {
@@ -75,7 +76,7 @@ func identity(k target.Key) bus.Identity {
 // Folder returns the folder of the agent of a machine.
 func (m *Machines) Folder(k target.Key) string { return filepath.Join(m.dir, k.Name(60)) }
 
-// start starts the agent of a machine, unless it runs.
+// startAgent starts the agent of a machine, unless it is already running.
 func (m *Machines) start(machine target.Machine, recipes string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -116,7 +117,7 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 		defer close(done)
 
 		if previous != nil {
-			<-previous // after its goodbye, that agent still has the folder
+			<-previous // the previous agent still uses the folder after its goodbye
 		}
 
 		if err := agentd.Run(ctx, c); err != nil && ctx.Err() == nil {
@@ -163,7 +164,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 	return c
 }
 
-// stop ends the agent of a machine. A silent one cannot say goodbye.
+// stopAgent stops the agent of a machine. If silent is true, the agent cannot say goodbye to the manager.
 func (m *Machines) stop(k target.Key, silent bool) {
 	m.mu.Lock()
 	var was agent
@@ -176,7 +177,8 @@ func (m *Machines) stop(k target.Key, silent bool) {
 
 	if was.cancel != nil {
 		m.options.Cut(identity(k), silent)
-		// the agent notices the cut first: otherwise chance decides how long it tries to send its last messages
+		// Let the agent notice the disconnection first. Otherwise the time that it spends on its last messages would be
+		// random.
 		if silent {
 			time.Sleep(time.Millisecond)
 		}
@@ -185,12 +187,13 @@ func (m *Machines) stop(k target.Key, silent bool) {
 	}
 }
 
-// scripts runs the scripts of recipes.
+// scriptPlugin runs the scripts of recipes, and makes them take virtual time.
 type scripts struct {
 	plugin.Plugin
 	machines *Machines
 }
 
+// Run waits while the test holds the script, lets recipeTime pass, and then runs the script.
 func (s scripts) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	began := time.Now()
 

@@ -12,19 +12,20 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// createTime is how long a container is requested, but has no id yet.
+// createTime is how long a requested container has no id yet.
 const createTime = time.Second
 
 // Program simulates the start of the program of an image, or the whole run of a job. It gets the machine, and the
 // properties that the machine was created with.
 type Program func(ctx context.Context, c *plugin.Call, machine target.Key, properties map[string]string) error
 
-// Check ignores the properties of containers, which the fake infrastructure does not know.
+// Check validates the properties, except for the container properties, which the fake infrastructure does not know.
 func (h handler) Check(properties map[string]string) []target.Finding {
 	return h.Handler.Check(withoutContainerKeys(properties))
 }
 
-// Create records the properties of a machine. Like a container, it keeps those of the first call.
+// Create creates a machine and records its properties. Like a container, the machine keeps the properties of the first
+// call.
 func (h handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	h.machines.properties.LoadOrStore(s.Key, s.Properties)
 	s.Properties = withoutContainerKeys(s.Properties)
@@ -45,7 +46,7 @@ func withoutContainerKeys(properties map[string]string) map[string]string {
 	return properties
 }
 
-// programs is the plugin of a machine whose images run Options.Program.
+// programPlugin calls Options.Program to start the image of a component. It passes all other operations on.
 type programs struct {
 	plugin.Plugin
 	machines *Machines

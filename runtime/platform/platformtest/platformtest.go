@@ -29,23 +29,25 @@ const Kind platform.Kind = "fake"
 type Options struct {
 	// Bus returns how an agent connects to the broker with these settings, such as one of package bustest/local.
 	Bus func(bus.Settings) bus.Opener
-	// Cut disconnects an agent from all brokers, or lets it connect again. Faults of the network need it.
+	// Cut disconnects an agent from all brokers, or lets it connect again. Network faults need it.
 	Cut func(agent bus.Identity, cut bool)
-	// Scripts is set if scripts really run, unless the deployment simulates recipes. Otherwise Recipes serves all.
+	// Scripts makes scripts really run, unless the deployment simulates recipes. Otherwise Recipes simulates all of
+	// them.
 	Scripts bool
 	Recipes mock.Options
-	Script  fake.Script // its clock is that of the test unless it has one
-	// Program makes the machines containers, and stands for the programs of their images. It excludes Scripts.
+	Script  fake.Script // without a clock, it uses the clock of the test
+	// Program makes the machines containers, and simulates the programs of their images. It cannot be combined with
+	// Scripts.
 	Program Program
 }
 
 // Machines are the machines of a test. They outlive managers, and end with the test.
 type Machines struct {
-	// Infra has the machines. A test can read its calls, and let them fail.
+	// Infra holds the machines. A test can read its calls, and make them fail.
 	*fake.Infra
 	// Probes lets new agents that run scripts also run probes. Only use it for probes of files that the test has made.
 	Probes bool
-	// Services are the processes of services, which are always simulated. A test can look at them and end them.
+	// Services are the processes of services, which are always simulated. A test can inspect and kill them.
 	Services mock.Services
 
 	t       testing.TB
@@ -56,8 +58,8 @@ type Machines struct {
 	mu     sync.Mutex
 	agents map[target.Key]*agent
 
-	unplugged  sync.Map // its keys are those of machines, see Unplug
-	properties sync.Map // those that each machine was created with, by its key
+	unplugged  sync.Map // the set of machines that Unplug has disconnected
+	properties sync.Map // the properties that each machine was created with, by key
 }
 
 // New returns an infrastructure without machines. With testing/synctest, call it inside the bubble.
@@ -79,7 +81,7 @@ func New(t testing.TB, o Options) *Machines {
 	return m
 }
 
-// Platform returns the line for a registry. An environment chooses it with the handler fake.Name.
+// Platform returns the entry for a registry of platforms. An environment chooses it with the handler fake.Name.
 func (m *Machines) Platform() platform.Platform {
 	return platform.Platform{
 		Kind:       Kind,
@@ -97,7 +99,7 @@ func (m *Machines) Platform() platform.Platform {
 	}
 }
 
-// handler starts and ends the agents with their machines.
+// handler starts and stops the agents together with their machines.
 type handler struct {
 	target.Handler
 	target.Relabeler
@@ -105,6 +107,7 @@ type handler struct {
 	recipes  string
 }
 
+// Advance advances the fake machine, and starts its agent when the setup is complete.
 func (h handler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	done, again, err := h.Handler.Advance(ctx, s, seen)
 	if done {
@@ -115,6 +118,7 @@ func (h handler) Advance(ctx context.Context, s target.Spec, seen target.Machine
 	return done, again, err
 }
 
+// Destroy destroys the fake machine, stops its agent and services, and removes its folder.
 func (h handler) Destroy(ctx context.Context, s target.Spec) error {
 	if err := h.Handler.Destroy(ctx, s); err != nil {
 		return err
@@ -131,7 +135,7 @@ func (h handler) Destroy(ctx context.Context, s target.Spec) error {
 	return os.RemoveAll(h.machines.Folder(s.Key))
 }
 
-// Harm implements target.FaultInjector. A suspended machine is only disconnected.
+// Harm injects a fault by stopping or disconnecting the agent. A suspended machine is only disconnected.
 func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) error {
 	switch what {
 	case target.EndAgent, target.KillAgent, target.PowerOff:
@@ -147,7 +151,7 @@ func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) e
 	return nil
 }
 
-// KillService implements target.ServiceKiller.
+// KillService kills the simulated service of the instance at path.
 func (h handler) KillService(_ context.Context, _ target.Spec, path string) error {
 	if !h.machines.Services.Kill(path) {
 		return target.ErrNoService
@@ -155,7 +159,7 @@ func (h handler) KillService(_ context.Context, _ target.Spec, path string) erro
 	return nil
 }
 
-// Slow implements target.CPUThrottler. It has no effect, because work takes no virtual time.
+// Slow has no effect, because work takes no virtual time.
 func (handler) Slow(context.Context, target.Spec, float64) error { return nil }
 
 type provider struct{ handler handler }

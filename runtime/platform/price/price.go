@@ -1,7 +1,7 @@
 // Package price computes what the machines of clouds cost.
 //
 // Prices are in files of the application, because every account has its own. Users write them, or fetch them from the
-// provider. What has no price is unknown, never free.
+// provider. A part without a price counts as unknown, never as free.
 package price
 
 import (
@@ -19,15 +19,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Folder has a file for each handler, such as iaas-ec2.properties.
+// Folder is the folder with a price file for each handler, such as iaas-ec2.properties.
 const Folder = config.Prices
 
-// hours is how long a month is in bills: a year has 8760 hours.
+// hoursPerMonth is the length of a month in bills. It is a twelfth of the 8760 hours of a year.
 const hours = 730
 
-// Table are the prices of a handler.
+// Table holds the prices of a handler.
 type Table struct {
-	Date     string // of the prices: 2026-12-01
+	Date     string // the date of the prices, such as 2026-12-01
 	Currency string
 	prices   map[string]float64
 	fetched  map[string]string // the dates of the prices that Store wrote, by key
@@ -63,7 +63,7 @@ func Read(files fs.FS, handler string) (Table, error) {
 	return t, nil
 }
 
-// find returns the most precise key that has a price for a part.
+// findKey returns the most specific key that has a price for a part.
 func (t Table) find(p target.Part) (key string, known bool) {
 	kind := string(p.Kind)
 	for _, key := range []string{p.Place + "." + kind + "." + p.Name, kind + "." + p.Name, p.Place + "." + kind, kind} {
@@ -74,7 +74,7 @@ func (t Table) find(p target.Part) (key string, known bool) {
 	return "", false
 }
 
-// month returns what a part costs in a month, and the date of that price; "" if the cost is unknown.
+// monthlyCost returns what a part costs in a month, and the date of that price. The date is "" if the cost is unknown.
 func (t Table) month(p target.Part) (cost float64, date string) {
 	key, known := t.find(p)
 	amount := hours
@@ -93,23 +93,23 @@ func (t Table) month(p target.Part) (cost float64, date string) {
 type Bill struct {
 	Month    float64 `json:"month"`
 	Currency string  `json:"currency,omitempty"`
-	Date     string  `json:"date,omitempty"` // of its oldest price
+	Date     string  `json:"date,omitempty"` // the date of the oldest price
 	Unknown  int     `json:"unknown"`        // how many parts have no price
 	Lines    []Line  `json:"lines"`
 }
 
-// Line is a kind of part.
+// Line is the entry of a bill for one kind of part.
 type Line struct {
 	What    i18n.Text `json:"what"`
 	Count   int       `json:"count"`
-	Month   float64   `json:"month"` // of all
+	Month   float64   `json:"month"` // the monthly cost of all these parts
 	Unknown bool      `json:"unknown,omitempty"`
 }
 
-// During returns the costs of a shorter time than a month.
+// During returns the cost for the duration t.
 func (b Bill) During(t time.Duration) float64 { return b.Month * t.Hours() / hours }
 
-// Add adds the parts of a machine.
+// Add adds the parts of a machine to the bill, at the prices of t.
 func (b *Bill) Add(t Table, parts []target.Part) {
 	if t.Date != "" {
 		b.Currency = t.Currency
@@ -158,10 +158,10 @@ func Describe(p target.Part) i18n.Text {
 	return what
 }
 
-// String says what all parts cost in an hour and in a month; "" if nothing costs money.
+// String says what all parts cost in an hour and in a month. It returns "" if nothing costs money.
 func (b Bill) String() string { return b.Until(0).String() }
 
-// Until is String, and adds what they cost until their end, unless the time that is left is 0.
+// Until is like String, but also says what the parts cost in the time that is left, unless that time is 0.
 func (b Bill) Until(left time.Duration) i18n.Text {
 	hour := amount(b.During(time.Hour))
 	month := fmt.Sprintf("%.2f", b.Month)
@@ -182,7 +182,7 @@ func (b Bill) Until(left time.Duration) i18n.Text {
 	return i18n.Textf("costs %v %v an hour, %v a month", hour, b.Currency, month)
 }
 
-// amount formats money. A small amount gets a third decimal, so that it does not look free.
+// formatAmount formats money. A small amount gets a third decimal, so that it does not look free.
 func amount(money float64) string {
 	if money > 0 && money < 0.1 {
 		return fmt.Sprintf("%.3f", max(money, 0.001))

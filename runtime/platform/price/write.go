@@ -25,16 +25,16 @@ import (
 // user has changed since is recognised.
 var fetchedComment = regexp.MustCompile(`^# fetched (\d{4}-\d\d-\d\d): (\S+)\s*$`)
 
-// plainKey matches keys that need no escapes, as the names of all regions and sizes of providers do.
+// plainKey matches keys that need no escaping, which is true for the names of all regions and sizes of providers.
 var plainKey = regexp.MustCompile(`^[\w.-]+$`)
 
-// fetched is a price that Store wrote, and that the user has not changed.
+// fetchedPrice is a price that Store wrote, and that the user has not changed.
 type fetched struct {
 	date  string
 	lines source.Span // the comment and the price
 }
 
-// fetchedIn returns the fetched prices of a file, by key.
+// findFetchedPrices returns the fetched prices of a file, by key.
 func fetchedIn(f *properties.File) map[string]fetched {
 	all := map[string]fetched{}
 	for i, l := range f.Lines {
@@ -64,7 +64,7 @@ func (e OtherCurrency) Error() string {
 	return fmt.Sprintf("the prices of the file are in %s, those of the provider in %s", e.File, e.Fetched)
 }
 
-// With returns the table with fetched prices, as Store would write them.
+// With returns a table that also has the fetched prices p, as Store would write them.
 func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	if len(p.Of) == 0 {
 		return t, nil
@@ -75,7 +75,7 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 
 	today := now.Format(time.DateOnly)
 	next := Table{Date: t.Date, Currency: t.Currency, prices: map[string]float64{}, fetched: map[string]string{}}
-	if len(t.prices) == len(t.fetched) { // otherwise the date is that of the user's prices
+	if len(t.prices) == len(t.fetched) { // otherwise the table keeps the date of the user's prices
 		next.Date = today
 	}
 
@@ -96,14 +96,14 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	return next, nil
 }
 
-// IsUsers reports whether the price of a part is one that the user wrote.
+// IsUsers reports whether the user wrote the price of a part.
 func (t Table) IsUsers(p target.Part) bool {
 	key, known := t.find(p)
 	return known && t.fetched[key] == ""
 }
 
-// Store writes fetched prices into the file of a handler, in the folder of an application. A part keeps a price that
-// the user wrote, and all other lines stay. header begins a new file.
+// Store writes fetched prices into the price file of a handler, in the folder of an application. It keeps the prices
+// that the user wrote, and all other lines. A new file starts with header.
 func Store(dir, handler string, p target.Prices, now time.Time, header string) error {
 	fsys := os.DirFS(dir)
 	name := config.Path(Folder, handler)
@@ -136,7 +136,7 @@ func Store(dir, handler string, p target.Prices, now time.Time, header string) e
 	return atomicfile.Write(file, data, mode)
 }
 
-// behind returns the file that a link leads to, with its permissions.
+// resolveLink returns the file that a symbolic link points to, with its permissions.
 func behind(link string) (file string, mode fs.FileMode, err error) {
 	info, err := os.Stat(link)
 	if err != nil {
@@ -147,7 +147,7 @@ func behind(link string) (file string, mode fs.FileMode, err error) {
 	return file, info.Mode().Perm(), err
 }
 
-// into changes the text of an older table to this one.
+// updateText takes the file content of the table old, and returns it with the changes that make it the content of t.
 func (t Table) into(text string, old Table) string {
 	if t.Date != old.Date {
 		text = properties.Set(text, config.KeyDate, t.Date)

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
+// Check always succeeds, because processes need nothing but this host.
 func (p provider) Check(context.Context, platform.Check) (i18n.Text, []api.Requirement) {
 	return "processes of this host", []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}
 }

@@ -20,13 +20,13 @@ import (
 const (
 	// runFile is the file in the folder of a machine that names its process.
 	runFile = "run.json"
-	// oldLog is how many bytes of an existing log are of interest.
+	// logBacklog is how many bytes are shown from the end of an existing log.
 	oldLog = 64 << 10
-	// readEvery is how often a log is read.
+	// logPollInterval is how often a log is read.
 	readEvery = 300 * time.Millisecond
 )
 
-// FollowLog implements platform.LogReader.
+// FollowLog passes the last lines of an agent's log file to take, and then new lines until ctx is canceled.
 func (p provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
 	log := tail{file: filepath.Join(p.dir(p.Key(app, st)), "agent.log"), at: -1}
 	for {
@@ -45,18 +45,18 @@ func (p provider) FollowLog(ctx context.Context, app string, st manager.Status, 
 	}
 }
 
-// tail reads a file as it grows.
+// logTail reads a file as it grows.
 type tail struct {
 	file string
-	at   int64  // -1 before the first time
-	rest []byte // a line without its end
+	at   int64  // -1 before the first read
+	rest []byte // an incomplete last line
 }
 
-// read returns the lines that are new.
+// readNewLines returns the complete lines that were added since the last call.
 func (e *tail) read() []string {
 	info, err := os.Stat(e.file)
 	if err != nil || info.Size() == e.at {
-		return nil // it has not begun, is gone, or is silent
+		return nil // the file is missing or has not grown
 	}
 
 	f, err := os.Open(e.file)
@@ -70,7 +70,7 @@ func (e *tail) read() []string {
 	}
 
 	if info.Size() < e.at {
-		// it began anew
+		// The file was truncated or replaced.
 		e.at = 0
 		e.rest = nil
 	}
@@ -83,7 +83,7 @@ func (e *tail) read() []string {
 	return lines[:len(lines)-1]
 }
 
-// Facts implements platform.Observer.
+// Facts returns the process id and the memory use of each machine, by path.
 func (p provider) Facts(_ context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
 	facts := map[string]api.MachineFacts{}
 	used := memory()
@@ -98,8 +98,8 @@ func (p provider) Facts(_ context.Context, app string, machines []manager.Status
 	return facts
 }
 
-// memory returns what the processes of each session hold in memory, by the process that leads it. It is empty
-// where the system does not report that.
+// memoryBySession returns the memory that the processes of each session use, by the process id of the session leader.
+// The result is empty on systems that do not report it.
 func memory() map[int]int64 {
 	used := map[int]int64{}
 	processes, _ := os.ReadDir("/proc")

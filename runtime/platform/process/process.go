@@ -59,6 +59,8 @@ func (p provider) Targets() []map[string]string {
 	return []map[string]string{p.Properties(manager.Machine{}, nil)}
 }
 
+// Properties returns the properties of a machine's process. The variables of the model are only included if recipes
+// really run.
 func (p provider) Properties(m manager.Machine, agent []string) map[string]string {
 	all := map[string]string{"handler": local.Name, "dir": p.MachinesDir(), "recipes": p.Recipes, "grace": "3"}
 	all["agent"], all["agent.args"] = platform.SplitAgent(agent)
@@ -74,17 +76,17 @@ func (p provider) Properties(m manager.Machine, agent []string) map[string]strin
 	return all
 }
 
-// RemoveDamaged implements platform.Sweeper.
+// RemoveDamaged destroys the machines whose files are damaged.
 func (p provider) RemoveDamaged(ctx context.Context, progress func(i18n.Text)) error {
 	return p.machines.DestroyDamaged(ctx, progress)
 }
 
-// EndLost implements platform.Sweeper.
+// EndLost stops the processes of a machine whose files were deleted.
 func (p provider) EndLost(ctx context.Context, machineID string) error {
 	return p.machines.EndLost(ctx, machineID)
 }
 
-// dir returns the folder of a machine.
+// machineDir returns the folder of a machine.
 func (p provider) dir(key target.Key) string {
 	return p.machines.Dir(target.Spec{Key: key, Properties: map[string]string{"dir": p.MachinesDir()}})
 }

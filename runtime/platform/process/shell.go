@@ -18,15 +18,16 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// drainTimeout is how long output is awaited after the end of a program, whose children may keep it open.
+// drainTimeout is how long to wait for output after a program has exited, because its children may keep the pipe open.
 const drainTimeout = 200 * time.Millisecond
 
-// Shell runs a program in the folder of a machine.
+// Shell runs a program in the folder of a machine, and returns its exit code.
 func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	if execwire.IsHelper(command) {
 		cmd = exec.CommandContext(ctx, filepath.Join(p.dir(m.Key), "data", execwire.Link), command[1:]...)
-		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it ends its program first
+		// SIGTERM lets it stop its own child first
+		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	}
 
 	cmd.Dir = p.dir(m.Key)
@@ -54,7 +55,7 @@ func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Term
 	return 0, err
 }
 
-// runWithPipes returns at the end of the program, even if its input continues.
+// runWithPipes runs a program without a terminal. It returns when the program exits, even if there is more input.
 func runWithPipes(cmd *exec.Cmd, t platform.Terminal) error {
 	var copying sync.WaitGroup
 	defer copying.Wait()
@@ -79,14 +80,14 @@ func runWithPipes(cmd *exec.Cmd, t platform.Terminal) error {
 	}
 
 	go func() {
-		_, _ = io.Copy(in, t.In) // the program need not read all
+		_, _ = io.Copy(in, t.In) // the program need not read all of its input
 		_ = in.Close()
 	}()
 
 	return cmd.Run()
 }
 
-// drain copies a pipe until its deadline, then the rest that it holds.
+// drain copies from a pipe until its deadline, and then copies what is still buffered in it.
 func drain(to io.Writer, pipe *os.File) {
 	defer pipe.Close()
 
@@ -99,14 +100,14 @@ func drain(to io.Writer, pipe *os.File) {
 	}
 }
 
-// runInTerminal runs a program in a pseudo terminal with the size of that of the user.
+// runInTerminal runs a program in a pseudo terminal of the same size as the user's terminal.
 func runInTerminal(cmd *exec.Cmd, t platform.Terminal) error {
 	size := func() *pty.Winsize {
 		width, height := t.Size()
 		return &pty.Winsize{Cols: uint16(width), Rows: uint16(height)}
 	}
 
-	cmd.Env = append([]string{"TERM=xterm-256color"}, cmd.Env...) // unless this process has one
+	cmd.Env = append([]string{"TERM=xterm-256color"}, cmd.Env...) // a TERM in cmd.Env takes precedence
 
 	tty, err := pty.StartWithSize(cmd, size())
 	if err != nil {
@@ -121,14 +122,14 @@ func runInTerminal(cmd *exec.Cmd, t platform.Terminal) error {
 	go func() {
 		_, _ = io.Copy(t.Out, tty)
 		close(copied)
-	}() // its end is an error on Linux
+	}() // on Linux, the end of the output is an error
 
 	go func() { ended <- cmd.Wait() }()
 
 	for {
 		select {
 		case <-t.Resized:
-			_ = pty.Setsize(tty, size()) // the program may have ended
+			_ = pty.Setsize(tty, size()) // the program may have exited
 		case err := <-ended:
 			select {
 			case <-copied:

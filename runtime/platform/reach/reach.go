@@ -1,7 +1,7 @@
 // Package reach decides which machines of an environment can reach each other.
 //
-// It knows networks only from the properties of targets. What it cannot know, such as the routers of a company, it
-// assumes to work.
+// It knows networks only from the properties of targets. It assumes that everything it cannot know works, such as the
+// routers of a company.
 package reach
 
 import (
@@ -13,11 +13,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Machine is where a machine of the model will be.
+// Machine describes the network in which a machine of the model will run.
 type Machine struct {
 	Path    string
 	Network target.Network
-	Joins   bool // it connects to its manager
+	Joins   bool // the machine connects to the port of its manager
 }
 
 // Link says that something on the machine From imports what the machine To exports. Both are paths.
@@ -25,8 +25,8 @@ type Link struct{ From, To string }
 
 // Answer says how machines reach each other, for users.
 type Answer struct {
-	Ways     []i18n.Text // how they do
-	Blockers []i18n.Text // what cannot work, with what helps
+	Ways     []i18n.Text // the ways in which machines connect
+	Blockers []i18n.Text // the connections that cannot work, each with a remedy
 }
 
 const (
@@ -34,8 +34,8 @@ const (
 	fixInner i18n.Text = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
 )
 
-// Check returns an answer for the machines of an environment. manager is the address HOST:PORT by which those that
-// join reach their manager and its broker.
+// Check works out how the machines of an environment reach each other. manager is the address HOST:PORT at which
+// joining machines reach their manager and its broker.
 func Check(machines []Machine, links []Link, manager string) Answer {
 	var a Answer
 	networks := map[string]target.Network{}
@@ -75,7 +75,7 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 	return a
 }
 
-// broker says how the machines reach the broker of their manager.
+// checkBroker adds to the answer how the machines reach the broker of their manager, or why they cannot.
 func (a *Answer) broker(machines []Machine, manager string) {
 	if manager == "" {
 		return
@@ -100,7 +100,8 @@ func (a *Answer) broker(machines []Machine, manager string) {
 	}
 }
 
-// isPrivate reports whether an address HOST:PORT is certainly not reached from other networks. Names are not looked up.
+// isPrivate reports whether an address HOST:PORT is certainly unreachable from other networks. It does not look up
+// names.
 func isPrivate(address string) bool {
 	at, err := netip.ParseAddrPort(address)
 	return err == nil && target.IsPrivate(at.Addr())

@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// HostAddresses implements platform.HostAddresser.
+// HostAddresses returns the address that the host of a machine has to export, and the address of its SSH server. An
+// unknown address is "".
 func (p *Provider) HostAddresses(ctx context.Context, m manager.Machine) (exported, reached string) {
 	properties := p.Properties(m, nil)
 	if !p.resolve(properties, map[string]string{}) {
@@ -16,7 +17,7 @@ func (p *Provider) HostAddresses(ctx context.Context, m manager.Machine) (export
 	return p.machines.Addresses(ctx, properties, m.MachineID)
 }
 
-// ApplyAddress implements platform.HostAddresser.
+// ApplyAddress restarts the agent of a host with the address that it has to export.
 func (p *Provider) ApplyAddress(ctx context.Context, s target.Spec) error {
 	return p.UpgradeAgent(ctx, s)
 }

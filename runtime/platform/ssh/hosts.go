@@ -14,10 +14,11 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// Hosts implements platform.HostKeeper.
+// Hosts returns the provider itself, which knows which hosts have the data of machines.
 func (p *Provider) Hosts() platform.Hosts { return p }
 
-// AllowMoves implements platform.Hosts.
+// AllowMoves lets new machines of an application start on hosts that lack their data. It replaces the moves that were
+// allowed before.
 func (p *Provider) AllowMoves(app string, moves []platform.Move) error {
 	hosts := map[string]string{}
 	for _, m := range moves {
@@ -26,7 +27,7 @@ func (p *Provider) AllowMoves(app string, moves []platform.Move) error {
 	return p.machines.AllowMoves(app, hosts)
 }
 
-// GiveUp implements platform.Hosts.
+// GiveUp makes a machine count as terminated, unless its host answers. The machine is removed when the host is back.
 func (p *Provider) GiveUp(ctx context.Context, s target.Spec) error {
 	if err := p.machines.GiveUp(ctx, s); err != nil {
 		return i18n.Errorf("give up the host %s: %w", s.ID, err)
@@ -34,13 +35,14 @@ func (p *Provider) GiveUp(ctx context.Context, s target.Spec) error {
 	return nil
 }
 
-// HasVolumes implements platform.Hosts.
+// HasVolumes reports whether a machine of the application is known to have had volumes. It also returns true if the
+// records cannot be read.
 func (p *Provider) HasVolumes(app string) bool {
 	known, err := p.machines.KnownVolumes(app)
 	return len(known) > 0 || err != nil
 }
 
-// pools returns the targets that are hosts, because an environment may have clouds too.
+// pools returns the targets that are pools of existing hosts, because an environment may have clouds too.
 func (p *Provider) pools() (list []map[string]string) {
 	for _, properties := range target.Each(p.deployment.Target) {
 		if platform.HandlerOf(properties) == sshtarget.Name {
@@ -54,7 +56,8 @@ func (p *Provider) lists(host string) bool {
 	return slices.ContainsFunc(p.pools(), func(pool map[string]string) bool { return sshtarget.Has(pool, host) })
 }
 
-// FreeVolumes implements platform.Hosts.
+// FreeVolumes returns the volumes of an application that no machine uses, including the volumes on hosts that have left
+// the environment.
 func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform.HostVolume, err error) {
 	add := func(pool map[string]string, v sshtarget.Volume) {
 		name := v.Host + ":" + v.Folder
@@ -110,10 +113,11 @@ func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform
 	return list, err
 }
 
-// reclaimEvery is how often hosts that were given up are tried.
+// reclaimInterval is how often the hosts that were given up are tried again.
 const reclaimEvery = 15 * time.Second
 
-// reclaim ends the machines on hosts that were given up when these are back, until ctx ends.
+// reclaimLoop removes the machines on hosts that were given up as soon as these hosts are back. It runs until ctx is
+// canceled.
 func (p *Provider) reclaim(ctx context.Context) {
 	resolved := map[string]string{}
 	for retry.Sleep(ctx, reclaimEvery) == nil {

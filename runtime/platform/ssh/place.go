@@ -9,7 +9,8 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// Place implements platform.Placer.
+// Place chooses the hosts of new machines for a plan, and reports the machines that would lose their data. It changes
+// nothing.
 func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Places {
 	places := platform.Places{Hosts: map[string]string{}}
 
@@ -20,7 +21,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 		Machines: map[string]map[string]string{},
 	}
 
-	resolved := map[string]string{} // by the text with references, because each may run a command
+	resolved := map[string]string{} // a cache, because resolving a reference may run a command
 	for _, m := range q.Machines {
 		properties := p.Properties(m, nil)
 
@@ -83,8 +84,9 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 	return places
 }
 
-// resolve replaces the secrets in properties, and reports whether the hosts can be asked with them. A password of sudo
-// that the user has not given yet is left out. known has the values so far.
+// resolveSecrets replaces the secret references in properties in place, and returns true if the result is enough to
+// query the hosts. A sudo password that the user has not entered yet is left out. cache holds the values that were
+// resolved so far, and is updated.
 func (p *Provider) resolve(properties, known map[string]string) bool {
 	for key, text := range properties {
 		if _, ok := known[text]; !ok {

@@ -11,8 +11,8 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// warnWithoutSudo returns a warning if machines were created without sudo, which new ones would have. resolved is as
-// for resolve.
+// warnWithoutSudo returns a warning if existing machines were created without sudo, although new machines would use it.
+// resolved is the cache for resolveSecrets.
 func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, resolved map[string]string) []i18n.Text {
 	misses := make([]bool, len(q.Machines))
 	var work sync.WaitGroup

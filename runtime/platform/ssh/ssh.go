@@ -21,7 +21,7 @@ import (
 // Kind is the kind of machines that are hosts of an environment.
 const Kind platform.Kind = "hosts"
 
-// The only properties of hosts that a model can set.
+// These are the only properties of hosts that a model can set.
 const labelsKey, hostKey = "embedded.labels", "embedded.host"
 
 // Platform returns the platform. Its agents reach the broker through tunnels.
@@ -40,7 +40,7 @@ func Platform() platform.Platform {
 	}
 }
 
-// Provider puts agents on hosts.
+// Provider runs agents on existing hosts.
 type Provider struct {
 	deployment platform.Deployment
 	machines   *sshtarget.Handler
@@ -76,21 +76,21 @@ func Open(d platform.Deployment) *Provider {
 	return &Provider{d, sshtarget.NewWith(o)}
 }
 
-// Prepare implements platform.Provider.
+// Prepare has nothing to prepare. The broker only needs the loopback network, because agents reach it through tunnels.
 func (p *Provider) Prepare(context.Context) (platform.Network, error) {
 	return platform.Loopback(), nil
 }
 
-// Handler implements platform.Provider.
+// Handler returns the handler of hosts.
 func (p *Provider) Handler() target.Handler { return p.machines }
 
-// Remove implements platform.Provider.
+// Remove does nothing, because a deployment creates no shared resources on hosts.
 func (p *Provider) Remove(context.Context) error { return nil }
 
-// Close implements platform.Provider.
+// Close closes the SSH connections.
 func (p *Provider) Close() { p.machines.Close() }
 
-// Targets implements platform.Provider.
+// Targets returns the completed properties of each target of the environment.
 func (p *Provider) Targets() (list []map[string]string) {
 	for _, properties := range target.Each(p.deployment.Target) {
 		list = append(list, p.Complete(properties))
@@ -98,17 +98,19 @@ func (p *Provider) Targets() (list []map[string]string) {
 	return list
 }
 
-// Properties implements platform.Provider.
+// Properties returns the properties with which a machine is created. An existing machine gets the target that lists its
+// host.
 func (p *Provider) Properties(m manager.Machine, _ []string) map[string]string {
 	own := target.For(p.deployment.Target, m.Path, m.Component)
-	for _, other := range target.Each(p.deployment.Target) { // it may have changed since the machine was created
+	for _, other := range target.Each(p.deployment.Target) { // the host may have moved to another target
 		if m.MachineID != "" && !sshtarget.Has(own, m.MachineID) && sshtarget.Has(other, m.MachineID) {
 			own = other
 		}
 	}
 
 	for _, key := range []string{labelsKey, hostKey} {
-		if value := m.Properties[key]; value != "" && len(secret.References(value)) == 0 { // a model runs nothing here
+		// a model must not run anything here
+		if value := m.Properties[key]; value != "" && len(secret.References(value)) == 0 {
 			own[key] = value
 		}
 	}
@@ -117,7 +119,7 @@ func (p *Provider) Properties(m manager.Machine, _ []string) map[string]string {
 	return p.Complete(own)
 }
 
-// Complete adds to a target what does not depend on the user.
+// Complete adds the properties that do not depend on the user to a target. It modifies and returns its argument.
 func (p *Provider) Complete(own map[string]string) map[string]string {
 	own["handler"] = sshtarget.Name
 	own["embedded.recipes"] = ""
@@ -128,25 +130,25 @@ func (p *Provider) Complete(own map[string]string) map[string]string {
 	return own
 }
 
-// Shell implements platform.Provider.
+// Shell runs a command on the host of a machine in the user's terminal, and returns its exit code.
 func (p *Provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
 	return p.machines.Shell(ctx, m.Spec(), sshtarget.Terminal(t), command...)
 }
 
-// UpgradeAgent implements platform.AgentUpgrader.
+// UpgradeAgent stops the agent of a machine, and starts the executable that the properties name.
 func (p *Provider) UpgradeAgent(ctx context.Context, s target.Spec) error {
 	return p.machines.UpgradeAgent(ctx, s)
 }
 
-// Immovable implements platform.Claimer.
+// Immovable returns nil, because a manager on another host can always take over hosts.
 func (p *Provider) Immovable() error { return nil }
 
-// Claim implements platform.Claimer.
+// Claim makes a machine refuse managers with a lower term. It returns the highest term that the machine has seen.
 func (p *Provider) Claim(ctx context.Context, s target.Spec) (target.Term, error) {
 	return p.machines.Claim(ctx, s)
 }
 
-// Tunnel implements Tunneler.
+// Tunnel forwards the broker connections of a machine over SSH, until ctx is canceled or the connection is lost.
 func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	var err error
 	s.Properties, err = p.deployment.Secrets.Resolve(s.Properties)
@@ -161,7 +163,8 @@ func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 	return err
 }
 
-// Check implements platform.Provider.
+// Check probes the hosts of a target. It returns their addresses for users, and the result. If the user named the
+// environment, the hosts are inspected too.
 func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	place := cmp.Or(c.Properties["embedded.ip"], sshtarget.Name)
 	return i18n.Raw(place), []api.Requirement{c.Probe(i18n.Raw(place), func(properties map[string]string) error {
@@ -178,7 +181,8 @@ func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []ap
 	})}
 }
 
-// Inspect implements platform.Inspector.
+// Inspect checks for a plan whether the hosts of a target can run machines. It returns warnings, and the reasons why a
+// machine would not work.
 func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
 	properties := maps.Clone(q.Properties)
 	if !p.resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
@@ -207,7 +211,7 @@ func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 	return notes, blockers
 }
 
-// Facts implements platform.Observer.
+// Facts returns the host of each machine, by path.
 func (p *Provider) Facts(_ context.Context, _ string, machines []manager.Status) map[string]api.MachineFacts {
 	facts := map[string]api.MachineFacts{}
 	for _, st := range machines {

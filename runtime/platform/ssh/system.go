@@ -9,8 +9,9 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// judgeSystem compares the system of a host with the Debian packages that its new machine needs. offered returns those
-// of some packages that the host has or can get all the same, from sources of its own.
+// checkSystemPackages checks whether the operating system of a host can provide the Debian packages that its new
+// machine needs. offered filters a list down to the packages that the host already has, or can get from its own
+// sources.
 func judgeSystem(
 	on sshtarget.Choice, machine string, packages []string, offered func([]string) []string,
 ) (notes, blockers []i18n.Text) {

@@ -23,13 +23,13 @@ type Tunneler interface {
 }
 
 const (
-	// compareEvery is how often machines are compared with tunnels.
+	// syncInterval is how often the list of machines is compared with the open tunnels.
 	compareEvery = 200 * time.Millisecond
-	// longestPause is the longest pause before a lost tunnel is opened again.
+	// maxReconnectPause is the longest pause before a lost tunnel is opened again.
 	longestPause = 15 * time.Second
 )
 
-// tunnels connect agents to the broker of this process, each for as long as its machine exists.
+// tunnels connects agents to the broker of this process. Each tunnel is kept open for as long as its machine exists.
 type tunnels struct {
 	manager  platform.Manager
 	provider platform.Provider
@@ -69,14 +69,15 @@ func (c *tunnels) Close() {
 	c.work.Wait()
 }
 
-// Route gives an agent the end of the tunnel on its machine.
+// Route returns broker settings that point an agent to the end of the tunnel on its own machine.
 func (c *tunnels) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	to, err := c.manager.Route(key, to)
 	to.Addresses = []string{bus.TunnelAddress}
 	return to, err
 }
 
-// follow opens a tunnel for every machine that exists, and closes those of others.
+// syncTunnels opens a tunnel for every machine that exists, and closes the tunnels of removed machines, until ctx is
+// canceled.
 func (c *tunnels) follow(ctx context.Context) {
 	open := map[target.Key]context.CancelFunc{}
 	for {
@@ -102,12 +103,12 @@ func (c *tunnels) follow(ctx context.Context) {
 	}
 }
 
-// keep keeps one agent connected. A host may be away for hours.
+// keepConnected reopens the tunnel of one machine whenever it is lost. A host may be unreachable for hours.
 func (c *tunnels) keep(ctx context.Context, key target.Key) {
 	defer c.manager.Report(key, nil)
 
 	dial := func(ctx context.Context) (net.Conn, error) {
-		c.manager.Report(key, nil) // its agent has come through
+		c.manager.Report(key, nil) // the agent has connected, so clear the problem
 		return c.manager.Dial(ctx, key)
 	}
 

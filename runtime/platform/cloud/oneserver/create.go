@@ -23,11 +23,13 @@ var volumeScript string
 
 const (
 	bootTimeout = 10 * time.Minute
-	// retryPause keeps below the rate at which OpenSSH locks a client out (sshd_config(5), PerSourcePenalties).
+	// retryPause keeps attempts below the rate at which OpenSSH locks a client out (sshd_config(5),
+	// PerSourcePenalties).
 	retryPause = 2 * time.Second
 )
 
-// Create implements remote.Machine. Each step may be interrupted, and is then completed by the next call on any host.
+// Create creates or starts the server, and completes its setup. Each step may be interrupted, and the next call on any
+// host then completes it.
 func (s Server) Create(ctx context.Context, progress func(i18n.Text)) (m remote.RunningMachine, err error) {
 	err = s.with(ctx, environment.Read, func(c *session) error {
 		if err := c.admit(ctx); err != nil {
@@ -63,7 +65,7 @@ func (s Server) Create(ctx context.Context, progress func(i18n.Text)) (m remote.
 	return m, err
 }
 
-// admit returns an error for what a plan refuses.
+// checkAllowed returns an error if a plan would refuse the push, for example because of the budget.
 func (c *session) admit(ctx context.Context) error {
 	reasons := c.blockers(time.Now())
 	if !c.exists() {
@@ -81,10 +83,10 @@ func (c *session) admit(ctx context.Context) error {
 	return nil
 }
 
-// start makes the machine run, with its volume, its firewall and its labels.
+// startMachine brings the machine to the running state, with its volume, its firewall and its labels.
 func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 	spec, complete := c.spec, c.isComplete()
-	if !complete { // Azure creates a machine in parts, so one that exists may still need user data
+	if !complete { // Azure creates a machine in parts, so an existing one may still need user data
 		progress("creating the server")
 		first, err := c.access.Boot(&spec, c.Dir, slices.Sorted(maps.Keys(c.OwnKeys())), c.end())
 		if err == nil {
@@ -101,7 +103,7 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 	}
 
 	running, err := target.Converge(ctx, c.cloud, spec, target.Up, target.Options{})
-	if err == nil && !complete { // the labels are those of the request that has won
+	if err == nil && !complete { // of concurrent requests, the one that won has set the labels
 		err = retryTransient(ctx, target.MayRetry, func() error {
 			if err := c.findServer(ctx); err != nil || c.exists() {
 				return err
@@ -116,19 +118,21 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 
 	c.machine = running
 
-	if label, err := c.label(); err == nil && label.applied != c.settings() { // neither set holds after an interruption
+	// an interruption leaves neither the old nor the new settings
+	if label, err := c.label(); err == nil && label.applied != c.settings() {
 		label.applied = ""
 		c.spec.Origin.HostKey = label.String()
 	}
 
-	return c.relabel(ctx) // before SSH, because the firewall may keep this host out
+	return c.relabel(ctx) // before SSH, because the firewall may block this host
 }
 
 func (c *session) relabel(ctx context.Context) error {
 	return retryTransient(ctx, target.MayRetry, func() error { return c.cloud.Relabel(ctx, c.spec) })
 }
 
-// awaitLogin waits for the end of the boot. Until cloud-init is done, a new server has other keys.
+// awaitLogin waits until the server has booted and accepts a login. Until cloud-init is done, a new server has
+// different keys.
 func (c *session) awaitLogin(ctx context.Context, label keyLabel) error {
 	isRefusal := func(err error) bool { return target.ClassOf(err) == target.Credentials }
 	young := time.Since(c.spec.Origin.Began) < 2*bootTimeout || c.access.Admitted(c.spec.Key, label.first)
@@ -150,19 +154,20 @@ func (c *session) awaitLogin(ctx context.Context, label keyLabel) error {
 		"then push again or destroy it%s", err, c.machine.ID, c.console(ctx))
 }
 
-// console returns the last lines that the server has printed, each after a line break.
+// consoleTail returns the last lines of the server's console, each preceded by a line break.
 func (c *session) console(ctx context.Context) string {
 	const limit = 10
 	text := ""
 	if reader, ok := target.As[target.ConsoleReader](c.cloud, c.spec.Properties); ok {
-		text, _ = reader.Console(ctx, c.spec) // it only adds to an error
+		text, _ = reader.Console(ctx, c.spec) // the text only adds detail to another error
 	}
 
 	lines := strings.Split(strings.TrimSpace(sanitize.Plain(text)), "\n")
 	return strings.TrimRight("\n  "+strings.Join(lines[max(0, len(lines)-limit):], "\n  "), "\n ")
 }
 
-// settle replaces the host key of the user data, which others may read, sets the end and mounts the volume.
+// finishSetup replaces the host key from the user data, which others may be able to read. It also sets the power-off
+// time and mounts the volume. It stores its progress in the label, and returns the updated label.
 func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err error) {
 	if label.own == "" {
 		label.own, err = c.learnKey(ctx, label.first)
@@ -185,7 +190,8 @@ func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err e
 		}
 	}
 
-	restarts := func(err error) bool { return label.first != "" && target.MayRetry(err) } // sshd, for its new key
+	// sshd restarts to load its new key
+	restarts := func(err error) bool { return label.first != "" && target.MayRetry(err) }
 	if err := retryTransient(ctx, restarts, func() error { return run.SetEnd(c.end()) }); err != nil {
 		return label, err
 	}
@@ -201,7 +207,7 @@ func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err e
 	return label, c.relabel(ctx)
 }
 
-// learnKey returns a host key that the server has made itself.
+// learnHostKey returns a host key that the server has generated itself. It logs in with the temporary host key.
 func (c *session) learnKey(ctx context.Context, first string) (key string, err error) {
 	if key, err = c.shell(ctx, first).HostKey(); err == nil {
 		key, err = shortKey(key)
@@ -214,7 +220,8 @@ func (c *session) learnKey(ctx context.Context, first string) (key string, err e
 	return key, err
 }
 
-// mount puts the data of the engine and of the account on the volume, also for later boots.
+// mountVolume puts the data of the container engine and of the account on the volume. The mounts persist across
+// reboots.
 func (c *session) mount(ctx context.Context, run cloud.Shell) error {
 	attacher, attaches := target.As[target.VolumeAttacher](c.cloud, c.spec.Properties)
 	if !attaches {
@@ -242,11 +249,12 @@ printf %s "$1" >"$p.$$"; chmod 755 "$p.$$"; sync "$p.$$"; mv "$p.$$" "$p"; shift
 	return nil
 }
 
+// notReadyError wraps reason in a retryable error that says that the server is not ready yet.
 func notYet(reason error) error {
 	return &target.Error{Op: i18n.Key("wait for the server"), Class: target.Unavailable, Retry: true, Err: reason}
 }
 
-// retryTransient calls do until it succeeds, at most for bootTimeout and while its errors are passing ones.
+// retryTransient calls do until it succeeds. It gives up after bootTimeout, or when isTransient rejects an error.
 func retryTransient(ctx context.Context, passing func(error) bool, do func() error) error {
 	for deadline := time.Now().Add(bootTimeout); ; {
 		if err := do(); err == nil || !passing(err) || time.Now().After(deadline) {

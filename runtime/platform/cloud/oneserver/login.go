@@ -14,18 +14,19 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// keyLabel is the value of target.LabelHostKey. A server has only first while it boots, both until first is replaced,
-// and only own when it is complete. Both fit into the 255 characters of a label.
+// hostKeyLabel is the value of the label target.LabelHostKey. A booting server has only the temporary key. It has both
+// keys until the temporary one is replaced, and only the permanent key when its setup is complete. Both keys fit into
+// the 255 characters of a label.
 type keyLabel struct {
 	first string // the host key in the user data
-	own   string // a host key that the server has made, or its fingerprint
-	// applied is the digest of the settings that a complete server has got, see session.settings.
+	own   string // a host key that the server has generated, or its fingerprint
+	// appliedSettings is the digest of the settings that were applied to a complete server. See session.settingsDigest.
 	applied string
 }
 
 const labelVersion = "1"
 
-// String uses only characters that the tags of all clouds may have.
+// String encodes the label, using only characters that all clouds allow in tags.
 func (l keyLabel) String() string {
 	return strings.Join([]string{labelVersion, l.applied, l.first, l.own}, "_")
 }
@@ -47,8 +48,9 @@ func (c *session) label() (keyLabel, error) {
 	return l, nil
 }
 
+// isComplete reports whether the server exists and has finished its first setup.
 func (c *session) isComplete() bool {
-	l, _ := c.label() // a server with a damaged label may have data
+	l, _ := c.label() // a damaged label counts as complete, because the server may have data
 	return c.exists() && l.first == ""
 }
 
@@ -65,7 +67,8 @@ func shortKey(printed string) (string, error) {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key))), nil
 }
 
-// host returns the server as a host that must have a key. A host that has not created it uses the keys of its user.
+// sshHost returns the SSH login for the server, which must present hostKey. If this host did not create the server, the
+// login uses the user's own keys.
 func (c *session) host(hostKey string) (environment.Host, error) {
 	h, err := environment.ParseHost("ssh://" + cloud.Account + "@" + net.JoinHostPort(c.machine.Address, "22"))
 	h.Login.HostKey = hostKey
@@ -77,6 +80,7 @@ func (c *session) host(hostKey string) (environment.Host, error) {
 	return h, err
 }
 
+// shell returns a function that runs scripts on the server, which must present hostKey.
 func (c *session) shell(ctx context.Context, hostKey string) cloud.Shell {
 	return func(script string, arguments ...string) (string, error) {
 		host, err := c.host(hostKey)
@@ -87,7 +91,7 @@ func (c *session) shell(ctx context.Context, hostKey string) cloud.Shell {
 	}
 }
 
-// lockedOut adds the ways in to a failed login.
+// explainLockout adds to a login error how the user can get access to the server.
 func (c *session) lockedOut(err error) error {
 	err = i18n.Errorf("%w\nThe server admits the SSH keys of the user who created it. That user can add yours: "+
 		"ssh-copy-id -f -i KEY.pub %s@%s", err, cloud.Account, c.machine.Address)

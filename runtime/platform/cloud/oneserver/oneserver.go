@@ -1,6 +1,6 @@
-// Package oneserver maintains the machine of a cloud that is the one server of an environment.
+// Package oneserver maintains the cloud machine that is the only server of an environment.
 //
-// The labels of the machine are its only record, so every host with the login of the cloud finds the same one.
+// The labels of the machine are its only record, so every host with credentials for the cloud finds the same machine.
 package oneserver
 
 import (
@@ -24,7 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Server implements remote.Machine.
+// Server creates, finds and removes the cloud machine of an environment. It implements remote.Machine.
 type Server struct {
 	Dir         string // the folder of the application
 	App         string
@@ -40,7 +40,8 @@ type Server struct {
 
 var _ remote.Machine = Server{}
 
-// session is one operation, with the files and the cloud as they were at its begin.
+// session is one operation on a server. It holds the environment and the state of the cloud as they were when the
+// operation started.
 type session struct {
 	Server
 	env     environment.Environment
@@ -48,10 +49,10 @@ type session struct {
 	access  cloud.Access
 	spec    target.Spec
 	machine target.Machine   // Absent if there is none
-	others  []target.Machine // of the same environment, from before it had one server
+	others  []target.Machine // machines of this environment from before it had one server
 }
 
-// with reads the files, looks for the server and calls do.
+// withSession loads the environment with read, looks up the server in its cloud, and calls do.
 func (s Server) with(
 	ctx context.Context, read func(dir, name string) (environment.Environment, error), do func(*session) error,
 ) error {
@@ -86,7 +87,7 @@ func (s Server) with(
 	return do(c)
 }
 
-// openPorts returns the ports that the firewall lets in besides SSH.
+// openPorts returns the ports that the firewall opens in addition to SSH.
 func openPorts(e environment.Environment) []string {
 	ports := append([]string{"80", "443"}, targetkeys.Items(target.ServerSettings(e.Target)[targetkeys.Publish])...)
 	host, port, err := net.SplitHostPort(e.Web.Listen)
@@ -97,7 +98,7 @@ func openPorts(e environment.Environment) []string {
 	return ports
 }
 
-// findServer finds the server by its labels.
+// findServer looks up the server by its labels, and stores the result in the session.
 func (c *session) findServer(ctx context.Context) error {
 	all, err := c.cloud.List(ctx, c.spec.Properties, "")
 	if err != nil {
@@ -121,7 +122,8 @@ func (c *session) findServer(ctx context.Context) error {
 
 	o := target.Origin{Environment: c.Environment, HostKey: c.machine.Origin.HostKey}
 	o.Began = cmp.Or(c.machine.Origin.Began, c.spec.Origin.Began, time.Now().UTC().Truncate(time.Minute))
-	if life, err := target.Lifetime(c.env.Server[target.Expires]); err == nil { // environment.Read refuses a wrong one
+	// environment.Read refuses an invalid value
+	if life, err := target.Lifetime(c.env.Server[target.Expires]); err == nil {
 		o.Expires = o.Began.Add(life)
 	}
 
@@ -134,7 +136,7 @@ func (c *session) findServer(ctx context.Context) error {
 
 func (c *session) exists() bool { return c.machine.Phase != target.Absent }
 
-// end returns when the server powers off; zero for never.
+// powerOffTime returns when the server powers off, or zero for never.
 func (c *session) end() time.Time {
 	if c.env.Server[target.Expired] != target.ExpiredRemove {
 		return time.Time{}
@@ -142,14 +144,15 @@ func (c *session) end() time.Time {
 	return c.spec.Origin.Expires
 }
 
-// settings returns a digest of what Create changes on a server that exists.
+// settingsDigest returns a digest of the settings that Create applies to an existing server.
 func (c *session) settings() string {
 	p := c.spec.Properties
 	all := fmt.Appendln(nil, p[target.PortsKey], p[target.AllowKey], c.spec.Origin.Expires.Unix(), c.end().Unix())
 	return fmt.Sprintf("%.4x", sha256.Sum256(all))
 }
 
-// Find implements remote.Machine.
+// Find returns the login and the expiry of the running server. It returns the zero value if the server does not exist
+// or its setup is incomplete, and remote.ErrMachineOff if it does not run.
 func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 	err = s.with(ctx, environment.Open, func(c *session) error {
 		if !c.exists() {
@@ -161,7 +164,7 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 			return err
 		}
 
-		m.Expires = c.machine.Origin.Expires // the files may have an end that is not pushed
+		m.Expires = c.machine.Origin.Expires // the files may have an expiry that is not pushed yet
 
 		c.machine, err = c.cloud.Observe(ctx, c.spec)
 		if err != nil { // a list may lack state and address
@@ -193,7 +196,8 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 	return m, err
 }
 
-// Remove implements remote.Machine.
+// Remove destroys the server and its other resources. The volume with the data is only removed if volume is true.
+// Without that flag, it refuses to remove a server whose data are on its own disk.
 func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text)) error {
 	return s.with(ctx, environment.Open, func(c *session) error {
 		if len(c.others) > 0 && !c.exists() {
@@ -229,7 +233,8 @@ func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text
 	})
 }
 
-// flush writes pending data to a volume that stays, because some clouds remove a machine without a shutdown.
+// syncVolume writes pending data to a volume that is kept, because some clouds remove a machine without shutting it
+// down. It does nothing if the volume is removed too.
 func (c *session) flush(ctx context.Context, removed bool) {
 	if removed || !c.isComplete() || c.machine.Phase != target.Running {
 		return
@@ -242,7 +247,8 @@ func (c *session) flush(ctx context.Context, removed bool) {
 	_, _ = c.shell(ctx, label.own)("sync") // a server that does not answer must be removable
 }
 
-// Left returns all that the server has in its cloud: the machine, or what it has left.
+// Left returns everything that the server still has in its cloud: the id of the machine, and the resources that it left
+// behind.
 func (s Server) Left(ctx context.Context) (machine string, left []target.Leftover, err error) {
 	err = s.with(ctx, environment.Open, func(c *session) error {
 		machine = c.machine.ID
@@ -257,7 +263,7 @@ func (c *session) leftovers(ctx context.Context) ([]target.Leftover, error) {
 	return slices.DeleteFunc(left, func(l target.Leftover) bool { return l.Key.Domain != c.spec.Key.Domain }), err
 }
 
-// cleaner implements target.Cleaner for the target of a session. With volume, nothing counts as kept.
+// cleaner implements target.Cleaner for the target of a session. If removeVolume is set, no leftover counts as kept.
 type cleaner struct {
 	of     *session
 	volume bool
@@ -275,7 +281,7 @@ func (c cleaner) Remove(ctx context.Context, _ map[string]string, l target.Lefto
 	return c.of.cloud.Remove(ctx, c.of.spec.Properties, l)
 }
 
-// hasVolume reports whether the cloud has volumes. Otherwise the data are on the disk of the machine.
+// hasVolume reports whether the cloud supports volumes. Otherwise the data are on the disk of the machine.
 func (c *session) hasVolume() bool {
 	_, ok := target.As[target.VolumeAttacher](c.cloud, c.spec.Properties)
 	return ok

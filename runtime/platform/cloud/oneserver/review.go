@@ -21,7 +21,7 @@ import (
 	cloudtarget "github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// review collects what a plan says.
+// review collects the lines of a plan about the server.
 type review struct {
 	*session
 	remote.MachineReview
@@ -29,7 +29,7 @@ type review struct {
 
 func (r *review) add(l planline.Line) { r.Lines = append(r.Lines, l) }
 
-// Review implements remote.Machine.
+// Review describes for a plan what Create would do, what the server costs, and what would block it. It changes nothing.
 func (s Server) Review(ctx context.Context) (remote.MachineReview, error) {
 	var r review
 	err := s.with(ctx, environment.Read, func(c *session) (err error) {
@@ -66,10 +66,10 @@ func (c *session) description() target.Description {
 	return c.cloud[platform.HandlerOf(c.spec.Properties)].Describe()
 }
 
-// shortestNotice is the least time between a push and an end that it causes.
+// shortestNotice is the minimum time between a push and a power-off that the push causes.
 const shortestNotice = 10 * time.Minute
 
-// blockers returns the reasons against a push that need no request.
+// findBlockers returns the reasons to refuse a push that can be found without another request to the cloud.
 func (c *session) blockers(now time.Time) (reasons []i18n.Text) {
 	if len(c.others) > 0 && !c.exists() {
 		reasons = append(reasons,
@@ -96,7 +96,7 @@ func (c *session) blockers(now time.Time) (reasons []i18n.Text) {
 
 func formatTime(t time.Time) string { return t.Local().Format("2006-01-02 15:04") }
 
-// describeNew says what is created. It returns why that would fail.
+// describeNew adds lines about the server that would be created. It returns an error if the creation would fail.
 func (r *review) describeNew(ctx context.Context) error {
 	p, keys := r.spec.Properties, r.OwnKeys()
 	text, err := cloud.SampleBoot(r.Dir, p)
@@ -138,9 +138,9 @@ func (r *review) describeNew(ctx context.Context) error {
 	return err
 }
 
-// describeExisting says what the server needs, and where it differs from its target.
+// describeExisting adds lines about what the existing server needs, and how it differs from its target.
 func (r *review) describeExisting(ctx context.Context) {
-	switch label, _ := r.label(); { // blockers has the error
+	switch label, _ := r.label(); { // findBlockers reports the error
 	case !r.isComplete():
 		r.add(planline.Preparationf("complete the server %s", r.machine.ID))
 		return
@@ -148,7 +148,7 @@ func (r *review) describeExisting(ctx context.Context) {
 		r.add(planline.Preparationf("start the server %s", r.machine.ID))
 	case label.applied != r.settings():
 		r.add(planline.Preparationf("update the firewall and the end of the server"))
-		return // the differences would include those that this step ends
+		return // the differences would include the ones that this step fixes
 	}
 
 	differences, err := r.cloud.Compare(ctx, r.spec)
@@ -162,11 +162,11 @@ func (r *review) describeExisting(ctx context.Context) {
 	}
 }
 
-// describeNetwork says what the server has of network and firewall.
+// describeNetwork adds lines about the network and the firewall of the server.
 func (r *review) describeNetwork(ctx context.Context) {
 	reviewer, reviews := target.As[target.Reviewer](r.cloud, r.spec.Properties)
 	firewall, err := cloudtarget.FirewallOf(r.spec.Properties)
-	if !reviews || err != nil { // blockers has the error
+	if !reviews || err != nil { // findBlockers reports the error
 		return
 	}
 
@@ -196,7 +196,7 @@ func (r *review) describeNetwork(ctx context.Context) {
 	r.Blockers = slices.Concat(r.Blockers, found.Refusals, i18n.RawAll(found.Blockers))
 }
 
-// describeExpenses says what the server costs, and which limits it comes near or exceeds.
+// describeExpenses adds lines about the cost of the server, and about the limits that it approaches or exceeds.
 func (r *review) describeExpenses() {
 	e := r.Expenses
 	life := time.Duration(0)
@@ -215,7 +215,7 @@ func (r *review) describeExpenses() {
 	}
 }
 
-// describeEnd says when the server expires. The line does not change while a user reads the plan.
+// describeExpiry adds a line about when the server expires. The line does not change while a user reads the plan.
 func (r *review) describeEnd() {
 	if r.spec.Origin.Expires.IsZero() {
 		return
