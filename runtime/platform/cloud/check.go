@@ -21,7 +21,7 @@ import (
 // Check probes whether a target can provide machines. It returns the name of the location for users, and the
 // requirements with their results. If the user named the environment, quotas and the agent are checked too.
 func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []api.Requirement) {
-	if other := c.other(q.Properties); other != nil {
+	if other := c.delegateFor(q.Properties); other != nil {
 		return other.Check(ctx, q)
 	}
 
@@ -77,7 +77,7 @@ func (c *provider) reachability(app *model.Application) reach.Answer {
 		machines = append(machines, reach.Machine{
 			Path:    m.Path,
 			Network: target.NetworkOf(c.machines, p),
-			Joins:   c.joins(p),
+			Joins:   c.usesJoinPort(p),
 		})
 	}
 
@@ -106,7 +106,7 @@ func linksOf(app *model.Application) (links []reach.Link) {
 
 // warnForeignAddress returns a warning if the address of the manager does not belong to this host. It is only a
 // warning, because a router may forward the address.
-func foreignAddress(ctx context.Context, address string) []i18n.Text {
+func warnForeignAddress(ctx context.Context, address string) []i18n.Text {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil

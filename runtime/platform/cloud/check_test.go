@@ -49,7 +49,7 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 			}
 		}
 
-		where := open(f, Handlers{
+		where := newProvider(f, Handlers{
 			ec2.Name:   func() target.Handler { return ec2.New(nil) },
 			azure.Name: func() target.Handler { return azure.New(nil) },
 		})

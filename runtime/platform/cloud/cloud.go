@@ -44,7 +44,7 @@ func Platform(clouds Handlers) platform.Platform {
 		Format:        3,
 		BootTimeout:   10 * time.Minute,
 		CreateTimeout: target.DefaultLimits().Unknown,
-		Open:          func(d platform.Deployment) platform.Provider { return open(d, clouds) },
+		Open:          func(d platform.Deployment) platform.Provider { return newProvider(d, clouds) },
 		Connect:       connect,
 	}
 }
@@ -53,7 +53,7 @@ func Platform(clouds Handlers) platform.Platform {
 type provider struct {
 	platform.Deployment
 	clouds     Handlers
-	machines   *machines
+	machines   *machineHandler
 	hosts      *ssh.Provider       // also serves the cloud machines with connect = ssh
 	containers *container.Provider // nil if no machine is a container
 }
@@ -73,15 +73,15 @@ var _ interface {
 } = (*provider)(nil)
 
 // newProvider returns the provider of a deployment, with a handler for each of its targets.
-func open(d platform.Deployment, clouds Handlers) *provider {
+func newProvider(d platform.Deployment, clouds Handlers) *provider {
 	c := &provider{Deployment: d, clouds: clouds, hosts: ssh.Open(d)}
 	all := target.Mux{sshtarget.Name: c.hosts.Handler()}
-	c.machines = &machines{
-		Mux:   all,
-		hosts: c.hosts.Handler().(hostHandler),
-		keys:  &keyStore{dir: filepath.Join(d.Dir, "ssh")},
-		end:   d.EndOf,
-		seen:  map[target.Key]sighting{},
+	c.machines = &machineHandler{
+		Mux:          all,
+		hosts:        c.hosts.Handler().(hostHandler),
+		keys:         &keyStore{dir: filepath.Join(d.Dir, "ssh")},
+		expiryOf:     d.EndOf,
+		observations: map[target.Key]observation{},
 	}
 
 	for _, p := range target.Each(d.Target) {
@@ -103,7 +103,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 }
 
 // delegateFor returns the provider of hosts or of containers that serves a target. It returns nil for a cloud.
-func (c *provider) other(properties map[string]string) platform.Provider {
+func (c *provider) delegateFor(properties map[string]string) platform.Provider {
 	switch name := platform.HandlerOf(properties); {
 	case name == sshtarget.Name:
 		return c.hosts
@@ -114,8 +114,8 @@ func (c *provider) other(properties map[string]string) platform.Provider {
 }
 
 // delegateForInstance is like delegateFor, for the target of the instance at path.
-func (c *provider) otherOf(path, component string) platform.Provider {
-	return c.other(target.For(c.Target, path, component))
+func (c *provider) delegateForInstance(path, component string) platform.Provider {
+	return c.delegateFor(target.For(c.Target, path, component))
 }
 
 // Boots reports whether the machines of a target boot from user data, which is true for all clouds.
@@ -151,20 +151,20 @@ func (c *provider) Close() {
 // Targets returns the completed properties of each target of the environment.
 func (c *provider) Targets() (list []map[string]string) {
 	for _, p := range target.Each(c.Target) {
-		list = append(list, c.complete(p, manager.Machine{}, nil))
+		list = append(list, c.completeProperties(p, manager.Machine{}, nil))
 	}
 	return list
 }
 
 // Properties returns the properties with which a machine is created. agent is the command that starts its agent.
 func (c *provider) Properties(m manager.Machine, agent []string) map[string]string {
-	return c.complete(target.For(c.Target, m.Path, m.Component), m, agent)
+	return c.completeProperties(target.For(c.Target, m.Path, m.Component), m, agent)
 }
 
 // completeProperties returns the properties of the target p, completed with the keys that the model may set for the
 // machine and with the keys that do not depend on the user. It may modify p.
-func (c *provider) complete(p map[string]string, m manager.Machine, agent []string) map[string]string {
-	if c.other(p) == c.containers {
+func (c *provider) completeProperties(p map[string]string, m manager.Machine, agent []string) map[string]string {
+	if c.delegateFor(p) == c.containers {
 		return c.containers.Properties(m, agent)
 	}
 
@@ -175,12 +175,12 @@ func (c *provider) complete(p map[string]string, m manager.Machine, agent []stri
 		}
 	}
 
-	if c.other(p) == c.hosts {
+	if c.delegateFor(p) == c.hosts {
 		platform.AddDescription(p, m.Properties)
 		return c.hosts.Complete(p)
 	}
 
-	c.addModel(p, m)
+	c.addModelProperties(p, m)
 
 	if target.OverSSH(p) && agent != nil {
 		for key, value := range c.hosts.Complete(map[string]string{}) {
@@ -198,7 +198,7 @@ func (c *provider) MissingImages(ctx context.Context, t *template.Template) ([]i
 	if c.containers == nil {
 		return nil, nil
 	}
-	isContainer := func(m manager.Machine) bool { return c.otherOf(m.Path, m.Component) == c.containers }
+	isContainer := func(m manager.Machine) bool { return c.delegateForInstance(m.Path, m.Component) == c.containers }
 	return c.containers.MissingFor(ctx, t, isContainer)
 }
 

@@ -11,7 +11,7 @@ import (
 func TestFactsOfMixedMachines(t *testing.T) {
 	t.Parallel()
 
-	c := open(platform.Deployment{Target: map[string]string{"handler": "sky", "/db handler": "embedded"}}, nil)
+	c := newProvider(platform.Deployment{Target: map[string]string{"handler": "sky", "/db handler": "embedded"}}, nil)
 	defer c.Close()
 
 	facts := c.Facts(t.Context(), "shop", []manager.Status{

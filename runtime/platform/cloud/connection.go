@@ -24,16 +24,16 @@ type connection struct {
 	provider *provider
 	manager  platform.Manager
 	tunnels  platform.Connection
-	port     platform.Connection // nil if no machine joins
+	joinPort platform.Connection // nil if no machine joins
 }
 
 // connect starts the SSH tunnels of a manager, and opens its join port if a target needs it. It also gives the provider
 // access to the settings of agents.
 func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ platform.Connection, err error) {
 	c := &connection{provider: p.(*provider), manager: m}
-	c.provider.machines.settings = c.settings
-	if slices.ContainsFunc(c.provider.Targets(), c.provider.joins) {
-		c.port, err = join.Connect(ctx, p, m)
+	c.provider.machines.agentSettings = c.agentSettings
+	if slices.ContainsFunc(c.provider.Targets(), c.provider.usesJoinPort) {
+		c.joinPort, err = join.Connect(ctx, p, m)
 		if err != nil {
 			return nil, err
 		}
@@ -41,13 +41,15 @@ func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ pl
 
 	m.Machines = func() map[target.Key]manager.Machine {
 		all := c.manager.Machines()
-		maps.DeleteFunc(all, func(_ target.Key, m manager.Machine) bool { return c.provider.joins(c.targetOf(m)) })
+		maps.DeleteFunc(all, func(_ target.Key, m manager.Machine) bool {
+			return c.provider.usesJoinPort(c.targetOf(m))
+		})
 		return all
 	}
 
 	c.tunnels, err = ssh.Connect(ctx, p, m)
-	if err != nil && c.port != nil {
-		c.port.Close()
+	if err != nil && c.joinPort != nil {
+		c.joinPort.Close()
 	}
 
 	return c, err
@@ -55,7 +57,7 @@ func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ pl
 
 // usesJoinPort reports whether the machines of a target connect to the join port of their manager. Existing hosts do so
 // if the manager has an address.
-func (c *provider) joins(properties map[string]string) bool {
+func (c *provider) usesJoinPort(properties map[string]string) bool {
 	if platform.HandlerOf(properties) == sshtarget.Name {
 		return c.Target[target.ManagerAddress] != ""
 	}
@@ -68,15 +70,15 @@ func (c *connection) targetOf(m manager.Machine) map[string]string {
 
 func (c *connection) Close() {
 	c.tunnels.Close()
-	if c.port != nil {
-		c.port.Close()
+	if c.joinPort != nil {
+		c.joinPort.Close()
 	}
 }
 
 // Route returns the broker settings for the agent of a machine, which point to its tunnel or to the join port.
 func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
-	if c.port != nil && c.provider.joins(c.targetOf(c.manager.Machines()[key])) {
-		return c.port.Route(key, to)
+	if c.joinPort != nil && c.provider.usesJoinPort(c.targetOf(c.manager.Machines()[key])) {
+		return c.joinPort.Route(key, to)
 	}
 	return c.tunnels.Route(key, to)
 }
@@ -86,23 +88,23 @@ func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error
 func (c *connection) Invite(key target.Key) (string, error) {
 	p := c.targetOf(c.manager.Machines()[key])
 	switch {
-	case c.port != nil && c.provider.joins(p):
-		return c.port.(platform.Inviter).Invite(key)
+	case c.joinPort != nil && c.provider.usesJoinPort(p):
+		return c.joinPort.(platform.Inviter).Invite(key)
 	case !c.provider.Boots(p):
 		return c.manager.Settings(context.Background(), key)
 	}
 
-	keys, err := c.provider.machines.keys.of(key)
+	keys, err := c.provider.machines.keys.keysFor(key)
 	if err != nil {
 		return "", err
 	}
 
-	return firstBoot(c.manager.Source(key.App), p, keys, c.provider.machines.end(p))
+	return firstBootUserData(c.manager.Source(key.App), p, keys, c.provider.machines.expiryOf(p))
 }
 
 // agentSettings returns the settings of an agent that the manager starts over SSH.
-func (c *connection) settings(ctx context.Context, s target.Spec) (string, error) {
-	more, err := c.provider.agentSettings(ctx, s)
+func (c *connection) agentSettings(ctx context.Context, s target.Spec) (string, error) {
+	more, err := c.provider.volumeSettings(ctx, s)
 	if err != nil {
 		return "", err
 	}
@@ -119,13 +121,13 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 	}
 
 	// never connected, so there is no need to ask the cloud
-	if key, err := c.machines.keys.host(s.Key, s.ID); err == nil && key == "" {
+	if key, err := c.machines.keys.readHostKey(s.Key, s.ID); err == nil && key == "" {
 		return sshtarget.ErrNoMachine
 	}
 
-	host, err := c.hostOf(ctx, s)
+	host, err := c.resolveHost(ctx, s)
 	if err == nil {
-		err = c.machines.settle(ctx, s, host)
+		err = c.machines.finishFirstBoot(ctx, s, host)
 	}
 
 	if err != nil {
@@ -146,7 +148,7 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 // Immovable returns an error if no manager on another host can take over, because some machines connect to the address
 // of this manager.
 func (c *provider) Immovable() error {
-	if slices.ContainsFunc(c.Targets(), c.joins) {
+	if slices.ContainsFunc(c.Targets(), c.usesJoinPort) {
 		return i18n.Errorf("it has machines that connect to the " +
 			target.ManagerAddress + " of the manager that made them")
 	}
@@ -156,7 +158,7 @@ func (c *provider) Immovable() error {
 // Claim makes a machine refuse managers with a lower term. It returns the highest term that the machine has seen.
 func (c *provider) Claim(ctx context.Context, s target.Spec) (_ target.Term, err error) {
 	if c.Boots(s.Properties) {
-		if s, err = c.machines.locate(ctx, s); err != nil {
+		if s, err = c.machines.locateHost(ctx, s); err != nil {
 			return 0, err
 		}
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // warningThreshold is the fraction of the budget or of a quota at which a plan starts to warn.
-const nearly = 0.8
+const warningThreshold = 0.8
 
 // Estimate computes what the machines of an application cost, whether budget and quotas allow the new ones, and how the
 // machines reach each other. source is the folder of the application, which contains the price files.
@@ -29,8 +29,8 @@ func (c *provider) Estimate(
 ) (platform.Estimate, error) {
 	app, e, partsOf := t.App, &api.Expenses{}, c.partsReader(ctx)
 	out := platform.Estimate{Expenses: e, Created: map[string]price.Bill{}, Reach: c.reachability(app)}
-	var dearest price.Bill   // the bill of the most expensive machine
-	more := map[string]int{} // new machines, by the element that has their target
+	var mostExpensive price.Bill    // the bill of the most expensive machine
+	newMachines := map[string]int{} // new machines, by the element that has their target
 	for m := range platform.ModelMachines(t) {
 		p := c.Properties(m, nil)
 		prices, err := pricesFor(e.Bill, source, p["handler"])
@@ -40,28 +40,28 @@ func (c *provider) Estimate(
 
 		var one price.Bill
 		one.Add(prices, partsOf(p))
-		if dearest.Lines == nil || one.Month > dearest.Month {
-			dearest = one
+		if mostExpensive.Lines == nil || one.Month > mostExpensive.Month {
+			mostExpensive = one
 		}
 
 		e.Bill.Add(prices, partsOf(p))
 
 		if !exists(m.Path) {
-			more[target.ElementOf(c.Target, m.Path, m.Component)]++
+			newMachines[target.ElementOf(c.Target, m.Path, m.Component)]++
 			out.Created[m.Path] = one
 		}
 	}
 
-	err := c.admit(ctx, e, app.Descriptor.Name, more)
+	err := c.addRefusals(ctx, e, app.Descriptor.Name, newMachines)
 	if err == nil && automation.RulesAddMachines(app.Scripts) {
-		e.Elastic, err = elastic(source, dearest)
+		e.Elastic, err = describeAutoscaling(source, mostExpensive)
 	}
 
 	if err != nil {
 		return platform.Estimate{}, err
 	}
 
-	return out, budget(e, c.Target[target.Budget], len(out.Created))
+	return out, checkBudget(e, c.Target[target.Budget], len(out.Created))
 }
 
 // Bill returns the total cost of the machines with the given properties.
@@ -112,7 +112,7 @@ func (c *provider) partsReader(ctx context.Context) func(properties map[string]s
 
 // addRefusals adds to e the reasons why new machines would be refused: another manager, a missing agent or an exhausted
 // quota. machines counts the new machines by the element that defines their target.
-func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machines map[string]int) error {
+func (c *provider) addRefusals(ctx context.Context, e *api.Expenses, app string, machines map[string]int) error {
 	if len(machines) == 0 {
 		return nil
 	}
@@ -136,7 +136,7 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 
 		processor, _ := c.machines.Processor(ctx, properties) // Inspect reports a size that does not exist
 		// existing hosts are checked by logging in
-		if err := c.CheckAgent(ctx, processor); err != nil && c.other(properties) != c.hosts {
+		if err := c.CheckAgent(ctx, processor); err != nil && c.delegateFor(properties) != c.hosts {
 			if text := i18n.FromError(err); !slices.Contains(e.Refused, text) {
 				e.Refused = append(e.Refused, text)
 			}
@@ -150,7 +150,7 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		all.add(element, usages, machines[element])
 	}
 
-	all.report(e)
+	all.addToExpenses(e)
 	return nil
 }
 
@@ -183,7 +183,7 @@ func (all *quotas) add(element string, usages []target.Usage, machines int) {
 }
 
 // addToExpenses compares each quota with what the new machines need, and records the result in e.
-func (all quotas) report(e *api.Expenses) {
+func (all quotas) addToExpenses(e *api.Expenses) {
 	for _, q := range all {
 		if q.Limit < 0 {
 			continue
@@ -193,7 +193,7 @@ func (all quotas) report(e *api.Expenses) {
 		if lacks := q.Used + q.needed - q.Limit; lacks > 0 && q.needed > 0 {
 			text = i18n.Textf("%s, %d too many", text, lacks)
 			e.Refused = append(e.Refused, text)
-		} else if float64(q.Used+q.needed) <= nearly*float64(q.Limit) {
+		} else if float64(q.Used+q.needed) <= warningThreshold*float64(q.Limit) {
 			e.Ample = append(e.Ample, text)
 		}
 
@@ -202,7 +202,7 @@ func (all quotas) report(e *api.Expenses) {
 }
 
 // describeAutoscaling says how many machines autonomic rules may add, and what these machines cost at most.
-func elastic(source string, dearest price.Bill) (i18n.Text, error) {
+func describeAutoscaling(source string, mostExpensive price.Bill) (i18n.Text, error) {
 	p, err := preferences.Read(source)
 	if err != nil {
 		return "", err
@@ -215,22 +215,22 @@ func elastic(source string, dearest price.Bill) (i18n.Text, error) {
 	case !limits.Limited:
 		return "rules may add machines without a limit; autonomic.maximum.vm.number in " +
 			preferences.File + " sets one", nil
-	case limits.Machines == 1 && dearest.Unknown > 0:
+	case limits.Machines == 1 && mostExpensive.Unknown > 0:
 		return "rules may add up to 1 machine, whose cost is unknown", nil
 	case limits.Machines == 1:
 		return i18n.Textf("rules may add up to 1 machine, for at most %.2f %s more a month",
-			dearest.Month, dearest.Currency), nil
-	case dearest.Unknown > 0:
+			mostExpensive.Month, mostExpensive.Currency), nil
+	case mostExpensive.Unknown > 0:
 		return i18n.Textf("rules may add up to %d machines, whose costs are unknown", limits.Machines), nil
 	}
 
 	return i18n.Textf("rules may add up to %d machines, for at most %.2f %s more a month",
-		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency), nil
+		limits.Machines, mostExpensive.Month*float64(limits.Machines), mostExpensive.Currency), nil
 }
 
 // checkBudget compares the monthly cost with the budget in text, and adds a refusal or a warning to e. An empty text
 // means no budget. A plan without new machines is never refused, because refusing it would save nothing.
-func budget(e *api.Expenses, text string, machines int) error {
+func checkBudget(e *api.Expenses, text string, newMachines int) error {
 	if text == "" {
 		return nil
 	}
@@ -248,9 +248,9 @@ func budget(e *api.Expenses, text string, machines int) error {
 	}
 
 	switch {
-	case e.Bill.Month > maximum && machines > 0:
+	case e.Bill.Month > maximum && newMachines > 0:
 		e.Refused = append(e.Refused, i18n.Textf("the machines cost %s", share))
-	case e.Bill.Month > nearly*maximum, e.Bill.Unknown > 0:
+	case e.Bill.Month > warningThreshold*maximum, e.Bill.Unknown > 0:
 		e.Warning = i18n.Textf("the machines cost %s", share)
 	}
 

@@ -44,7 +44,7 @@ func withQuotas(usages ...target.Usage) *provider {
 	d := platform.Deployment{Target: map[string]string{
 		"handler": "sky", "size": "small", "/vm handler": "sky", "/vm size": "large", target.Budget: "100",
 	}}
-	return open(d, Handlers{"sky": func() target.Handler { return account{usages: usages} }})
+	return newProvider(d, Handlers{"sky": func() target.Handler { return account{usages: usages} }})
 }
 
 func sample(t *testing.T, name string) *model.Application {
@@ -101,7 +101,7 @@ func TestQuotaOfSeveralTargets(t *testing.T) {
 	for name, refused := range map[string]int{"": 0, "one": 1} {
 		var e api.Expenses
 		c := withQuotas(target.Usage{Account: name, Name: "machines", Limit: 10, Each: 1})
-		if err := c.admit(t.Context(), &e, "shop", map[string]int{"": 6, "/vm": 6}); err != nil ||
+		if err := c.addRefusals(t.Context(), &e, "shop", map[string]int{"": 6, "/vm": 6}); err != nil ||
 			len(e.Refused) != refused {
 			t.Errorf("account %q: refused %q, %v", name, e.Refused, err)
 		}
@@ -129,7 +129,7 @@ func TestElasticCosts(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if got, err := elastic(dir, tt.bill); err != nil || !strings.Contains(got.String(), tt.want) {
+		if got, err := describeAutoscaling(dir, tt.bill); err != nil || !strings.Contains(got.String(), tt.want) {
 			t.Errorf("%q: %q, %v", tt.limit, got, err)
 		}
 	}

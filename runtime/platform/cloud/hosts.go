@@ -17,13 +17,13 @@ func isAgentKey(key string) bool {
 
 // errNoSSHAccess means that the manager cannot log in to a machine, because the machine uses the join port instead of
 // SSH.
-var errJoins = i18n.Errorf("roboconf has no key for it, because its target lacks connect = ssh")
+var errNoSSHAccess = i18n.Errorf("roboconf has no key for it, because its target lacks connect = ssh")
 
 // resolveHost returns the spec with which the SSH handler reaches a cloud machine. It resolves the references to
 // secrets in the properties.
-func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec, err error) {
+func (c *provider) resolveHost(ctx context.Context, s target.Spec) (host target.Spec, err error) {
 	if !target.OverSSH(s.Properties) {
-		return s, i18n.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
+		return s, i18n.Errorf("connect to %s: %w", s.Key.Scope, errNoSSHAccess)
 	}
 
 	s.Properties, err = c.Secrets.Resolve(s.Properties)
@@ -31,18 +31,18 @@ func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec,
 		return s, err
 	}
 
-	return c.machines.locate(ctx, s)
+	return c.machines.locateHost(ctx, s)
 }
 
 // Shell runs a command on a machine in the user's terminal, and returns its exit code. A cloud machine must have
 // connect = ssh.
 func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
-	if other := c.other(m.Properties); other != nil {
+	if other := c.delegateFor(m.Properties); other != nil {
 		return other.Shell(ctx, m, t, command)
 	}
 
-	host, err := c.hostOf(ctx, m.Spec())
-	if errors.Is(err, errJoins) {
+	host, err := c.resolveHost(ctx, m.Spec())
+	if errors.Is(err, errNoSSHAccess) {
 		err = i18n.Errorf("%w; connect with the key that the cloud gave it: ssh USER@%s", err, m.Address)
 	}
 

@@ -29,7 +29,7 @@ type inspection struct {
 // Inspect checks for a plan whether a target can provide its new machines. It returns notes for the user, and the
 // reasons why the machines would not work.
 func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
-	if other := platform.CapabilitiesOf(c.other(q.Properties)).Inspector; other != nil {
+	if other := platform.CapabilitiesOf(c.delegateFor(q.Properties)).Inspector; other != nil {
 		return other.Inspect(ctx, q)
 	}
 
@@ -48,11 +48,11 @@ func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 		i.blockers = append(i.blockers, i18n.FromError(err))
 	}
 
-	if i.probe(ctx) {
-		i.review(ctx)
+	if i.probeMachines(ctx) {
+		i.reviewNetwork(ctx)
 	}
 
-	i.describeManager(ctx)
+	i.describeManagerDowntime(ctx)
 	return i.notes, i.blockers
 }
 
@@ -67,7 +67,7 @@ func (i *inspection) checkUserData() error {
 
 	text := b.Sample(i.Target[target.ManagerAddress])
 	if target.OverSSH(p) {
-		text, err = sampleBoot(i.Source, p)
+		text, err = sampleUserData(i.Source, p)
 	}
 
 	if err == nil {
@@ -79,7 +79,7 @@ func (i *inspection) checkUserData() error {
 
 // probeMachines probes the cloud once for each kind of machine, and records the problems. It returns true if all probes
 // succeeded.
-func (i *inspection) probe(ctx context.Context) bool {
+func (i *inspection) probeMachines(ctx context.Context) bool {
 	asked := map[string]bool{}
 	for _, path := range i.paths {
 		kind := maps.Clone(i.properties[path])
@@ -111,7 +111,7 @@ func (i *inspection) probe(ctx context.Context) bool {
 }
 
 // reviewNetwork adds notes about the network and the firewall that the machines get.
-func (i *inspection) review(ctx context.Context) {
+func (i *inspection) reviewNetwork(ctx context.Context) {
 	p, err := i.Secrets.Resolve(i.Inspection.Properties)
 	reviewer, reviews := target.As[target.Reviewer](i.machines, p)
 	if err != nil || !reviews || len(i.paths) == 0 {
@@ -132,11 +132,11 @@ func (i *inspection) review(ctx context.Context) {
 	}
 
 	if r.OwnFirewall {
-		i.notes = append(i.notes, i.openPorts())
+		i.notes = append(i.notes, i.describeOpenPorts())
 		if allow := p[target.AllowKey]; allow != "" && allow != targetkeys.Anywhere {
 			i.notes = append(i.notes, "the manager only gets in if its public address is in allow")
 		}
-		i.checkOutsiders(r.PublicMembers)
+		i.checkBlockedImports(r.PublicMembers)
 	}
 
 	if created := append(r.Created, i18n.RawAll(r.Creates)...); len(created) > 0 {
@@ -152,7 +152,7 @@ func (i *inspection) review(ctx context.Context) {
 }
 
 // describeOpenPorts says which ports the firewall of the deployment opens.
-func (i *inspection) openPorts() i18n.Text {
+func (i *inspection) describeOpenPorts() i18n.Text {
 	var order []string
 	machines := map[string][]string{} // by their ports
 	for _, path := range i.paths {
@@ -171,7 +171,7 @@ func (i *inspection) openPorts() i18n.Text {
 
 	open := []i18n.Text{"SSH"}
 	for _, ports := range order {
-		open = append(open, i18n.Textf("port %s of %s", ports, some(machines[ports])))
+		open = append(open, i18n.Textf("port %s of %s", ports, abbreviatePaths(machines[ports])))
 	}
 
 	f, _ := cloud.FirewallOf(i.Inspection.Properties)
@@ -184,7 +184,7 @@ func (i *inspection) openPorts() i18n.Text {
 }
 
 // abbreviatePaths joins paths with commas. A long list is cut off, with a count of the omitted paths.
-func some(paths []string) i18n.Text {
+func abbreviatePaths(paths []string) i18n.Text {
 	const limit = 4
 	if len(paths) > limit {
 		return i18n.Textf("%s and %d more", strings.Join(paths[:limit-1], ", "), len(paths)-limit+1)
@@ -194,7 +194,7 @@ func some(paths []string) i18n.Text {
 
 // checkBlockedImports adds a blocker if the firewall of the deployment would block an import. publicMembers is the
 // field of the same name in target.Review.
-func (i *inspection) checkOutsiders(publicMembers bool) {
+func (i *inspection) checkBlockedImports(publicMembers bool) {
 	others := map[string]map[string]string{}
 	for m := range platform.Machines(i.Template.App) {
 		others[m.Path] = i.provider.Properties(m, nil)
@@ -217,11 +217,11 @@ func (i *inspection) checkOutsiders(publicMembers bool) {
 }
 
 // describeManagerDowntime adds notes about what happens to the machines while the manager is off.
-func (i *inspection) describeManager(ctx context.Context) {
+func (i *inspection) describeManagerDowntime(ctx context.Context) {
 	p := i.Inspection.Properties
 	address := i.Target[target.ManagerAddress]
 	if !target.OverSSH(p) {
-		i.notes = append(i.notes, foreignAddress(ctx, address)...)
+		i.notes = append(i.notes, warnForeignAddress(ctx, address)...)
 		if !i.EndOf(p).IsZero() {
 			i.notes = append(i.notes,
 				"if the manager is off at the end, machines go on and cost; with connect = ssh they end by themselves")

@@ -63,7 +63,7 @@ func (s *sky) provider(more map[string]string) *provider {
 
 	d.End = func(map[string]string) time.Time { return time.Now().Add(time.Hour) }
 	maps.Copy(d.Target, more)
-	return open(d, Handlers{"sky": func() target.Handler { return s }})
+	return newProvider(d, Handlers{"sky": func() target.Handler { return s }})
 }
 
 // inspect returns the notes and the blockers of a first plan of the lamp.

@@ -31,16 +31,16 @@ type keyStore struct {
 }
 
 // privateKeyFile returns the path of the private key of the manager.
-func (k *keyStore) file() string { return filepath.Join(k.dir, "key") }
+func (k *keyStore) privateKeyFile() string { return filepath.Join(k.dir, "key") }
 
 // privateKey returns the key of the manager. The first call creates it.
-func (k *keyStore) private() (ed25519.PrivateKey, error) {
+func (k *keyStore) privateKey() (ed25519.PrivateKey, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	text, err := os.ReadFile(k.file())
+	text, err := os.ReadFile(k.privateKeyFile())
 	if errors.Is(err, fs.ErrNotExist) {
-		return k.create()
+		return k.createPrivateKey()
 	}
 
 	var parsed any
@@ -54,20 +54,20 @@ func (k *keyStore) private() (ed25519.PrivateKey, error) {
 	}
 
 	if err != nil {
-		return nil, i18n.Errorf("read the SSH key of the deployment, %s: %w", k.file(), err)
+		return nil, i18n.Errorf("read the SSH key of the deployment, %s: %w", k.privateKeyFile(), err)
 	}
 
 	return *key, nil
 }
 
-func (k *keyStore) create() (ed25519.PrivateKey, error) {
+func (k *keyStore) createPrivateKey() (ed25519.PrivateKey, error) {
 	_, key, err := ed25519.GenerateKey(nil)
 	var block *pem.Block
 	if err == nil {
 		block, err = ssh.MarshalPrivateKey(key, "roboconf")
 	}
 	if err == nil {
-		err = k.write(k.file(), pem.EncodeToMemory(block))
+		err = k.writeFile(k.privateKeyFile(), pem.EncodeToMemory(block))
 	}
 
 	if err != nil {
@@ -77,7 +77,7 @@ func (k *keyStore) create() (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-func (k *keyStore) write(file string, text []byte) error {
+func (k *keyStore) writeFile(file string, text []byte) error {
 	if err := os.MkdirAll(k.dir, 0o700); err != nil {
 		return err
 	}
@@ -86,13 +86,13 @@ func (k *keyStore) write(file string, text []byte) error {
 
 // machineKeys are the keys in the user data of one machine. Public keys are lines of authorized_keys.
 type machineKeys struct {
-	manager                 string
+	managerPublic           string
 	hostPublic, hostPrivate string // for the first connection only
 }
 
 // keysFor returns the keys for a new machine. It creates the key of the manager if necessary.
-func (k *keyStore) of(machine target.Key) (machineKeys, error) {
-	key, err := k.private()
+func (k *keyStore) keysFor(machine target.Key) (machineKeys, error) {
+	key, err := k.privateKey()
 	if err != nil {
 		return machineKeys{}, err
 	}
@@ -122,23 +122,27 @@ func deriveKeys(manager ed25519.PrivateKey, machine target.Key) (machineKeys, er
 	}
 
 	private := pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})
-	return machineKeys{manager: keyLine(own), hostPublic: keyLine(public), hostPrivate: string(private)}, nil
+	return machineKeys{
+		managerPublic: authorizedKeyLine(own),
+		hostPublic:    authorizedKeyLine(public),
+		hostPrivate:   string(private),
+	}, nil
 }
 
 // authorizedKeyLine formats a public key as a line of authorized_keys.
-func keyLine(key ssh.PublicKey) string {
+func authorizedKeyLine(key ssh.PublicKey) string {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))
 }
 
 // hostKeyFile returns the path of the file with the host key of a machine. The path includes the id, because a cloud
 // may have created several machines for one target.Key, one after another.
-func (k *keyStore) hostFile(machine target.Key, id string) string {
+func (k *keyStore) hostKeyFile(machine target.Key, id string) string {
 	return filepath.Join(k.dir, fmt.Sprintf("%s-%.8x.pub", machine.Token(), sha256.Sum256([]byte(id))))
 }
 
 // readHostKey returns the stored host key of a machine, or "" before the first connection.
-func (k *keyStore) host(machine target.Key, id string) (string, error) {
-	text, err := os.ReadFile(k.hostFile(machine, id))
+func (k *keyStore) readHostKey(machine target.Key, id string) (string, error) {
+	text, err := os.ReadFile(k.hostKeyFile(machine, id))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
@@ -146,10 +150,10 @@ func (k *keyStore) host(machine target.Key, id string) (string, error) {
 }
 
 // storeHostKey stores the host key that a machine printed.
-func (k *keyStore) keepHost(machine target.Key, id, printed string) error {
+func (k *keyStore) storeHostKey(machine target.Key, id, printed string) error {
 	key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(printed))
 	if err == nil {
-		err = k.write(k.hostFile(machine, id), ssh.MarshalAuthorizedKey(key))
+		err = k.writeFile(k.hostKeyFile(machine, id), ssh.MarshalAuthorizedKey(key))
 	}
 
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // findRivalMachines returns the machines of another deployment of the same application and environment, if that
 // deployment has precedence over this one (TG-121). The deployment that has machines has precedence. If both have
 // machines, because neither saw the other, the older deployment has precedence.
-func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Machine {
+func findRivalMachines(all []target.Machine, own target.Key, o target.Origin) []target.Machine {
 	var mine bool
 	others := map[string][]target.Machine{} // by the name of the deployment
 	for _, m := range all {
@@ -53,7 +53,7 @@ var errLeased = i18n.Errorf("another manager has the machines of this environmen
 // checkRivals returns errLeased if another manager has precedence. The error names that manager, and says what the user
 // can do. ok reports whether this deployment has machines of the application.
 func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err error) {
-	all, err := c.inClouds(ctx)
+	all, err := c.listCloudMachines(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -65,7 +65,7 @@ func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err er
 
 	ok = slices.ContainsFunc(all, func(m target.Machine) bool { return m.Key.Domain == c.Domain && m.Key.App == app })
 
-	other := rivals(all, target.Key{Domain: c.Domain, App: app}, o)
+	other := findRivalMachines(all, target.Key{Domain: c.Domain, App: app}, o)
 	if other == nil {
 		return ok, nil
 	}
@@ -89,7 +89,7 @@ func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err er
 }
 
 // listCloudMachines returns the machines of all deployments in the clouds of the environment.
-func (c *provider) inClouds(ctx context.Context) ([]target.Machine, error) {
+func (c *provider) listCloudMachines(ctx context.Context) ([]target.Machine, error) {
 	var all []target.Machine
 	for _, p := range c.Targets() {
 		if !c.Boots(p) { // an existing host already serves only one manager at a time
@@ -117,32 +117,32 @@ const leaseTime = time.Minute
 
 // leasingHandler is a handler that creates no machine while another manager owns the environment. None of the clouds
 // offers a lock that two managers could take, so each manager checks before and after it creates its first machine.
-type leased struct {
+type leasingHandler struct {
 	target.Handler
-	check func(ctx context.Context, app string) (ok bool, err error)
+	checkRivals func(ctx context.Context, app string) (ok bool, err error)
 
-	mu    sync.Mutex
-	until map[string]time.Time // the expiry of the lease, by application
+	mu          sync.Mutex
+	leaseExpiry map[string]time.Time // the expiry of the lease, by application
 }
 
 // Leased returns a handler that creates no machine while another manager owns the environment.
 func (c *provider) Leased() target.Handler {
-	return &leased{Handler: c.machines, until: map[string]time.Time{}, check: c.checkRivals}
+	return &leasingHandler{Handler: c.machines, leaseExpiry: map[string]time.Time{}, checkRivals: c.checkRivals}
 }
 
 // renewLease checks for other managers, unless the lease of the application is still valid. It extends the lease if
 // this deployment has machines and no rival.
-func (l *leased) renew(ctx context.Context, app string) error {
+func (l *leasingHandler) renewLease(ctx context.Context, app string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if time.Now().Before(l.until[app]) {
+	if time.Now().Before(l.leaseExpiry[app]) {
 		return nil
 	}
 
-	has, err := l.check(ctx, app)
+	has, err := l.checkRivals(ctx, app)
 	if has && err == nil {
-		l.until[app] = time.Now().Add(leaseTime)
+		l.leaseExpiry[app] = time.Now().Add(leaseTime)
 	}
 	if errors.Is(err, errLeased) {
 		err = &target.Error{Op: i18n.Key("create the machine"), Class: target.Conflict, Err: err}
@@ -153,8 +153,8 @@ func (l *leased) renew(ctx context.Context, app string) error {
 
 // Create creates a machine unless another manager owns the environment. If a rival turns up during the creation, it
 // destroys the new machine again.
-func (l *leased) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
-	if err := l.renew(ctx, s.Key.App); err != nil {
+func (l *leasingHandler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+	if err := l.renewLease(ctx, s.Key.App); err != nil {
 		return target.Machine{Key: s.Key}, err
 	}
 
@@ -163,7 +163,7 @@ func (l *leased) Create(ctx context.Context, s target.Spec) (target.Machine, err
 		return m, err
 	}
 
-	if err := l.renew(ctx, s.Key.App); errors.Is(err, errLeased) {
+	if err := l.renewLease(ctx, s.Key.App); errors.Is(err, errLeased) {
 		s.ID = m.ID
 		return target.Machine{Key: s.Key}, errors.Join(err, l.Destroy(ctx, s))
 	}

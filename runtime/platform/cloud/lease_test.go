@@ -45,7 +45,7 @@ func TestRivals(t *testing.T) {
 		{"another environment", []target.Machine{elsewhere, unmarked}, early, ""},
 		{"its machines are being removed", []target.Machine{ends}, late, ""},
 	} {
-		found := rivals(tt.all, tt.own.Key, tt.own.Origin)
+		found := findRivalMachines(tt.all, tt.own.Key, tt.own.Origin)
 		got := ""
 		if found != nil {
 			got = found[0].Key.Domain
@@ -65,15 +65,15 @@ func TestSecondCreationIsGivenBack(t *testing.T) {
 	other := labelledAs("early", "staging", morning)
 	own := labelledAs("late", "staging", morning.Add(time.Hour))
 	looks := 0
-	l := &leased{Handler: infra.Handler(), until: map[string]time.Time{}}
-	l.check = func(ctx context.Context, app string) (bool, error) {
+	l := &leasingHandler{Handler: infra.Handler(), leaseExpiry: map[string]time.Time{}}
+	l.checkRivals = func(ctx context.Context, app string) (bool, error) {
 		looks++
 		all, err := l.List(ctx, nil, "")
 		if looks > 1 {
 			all = append(all, other)
 		}
 
-		if rivals(all, own.Key, own.Origin) != nil {
+		if findRivalMachines(all, own.Key, own.Origin) != nil {
 			return true, errLeased
 		}
 

@@ -22,75 +22,75 @@ type hostHandler interface {
 
 // machineHandler combines the handlers of clouds with the handler of hosts. For a target with connect = ssh, the cloud
 // provides a machine, which is then treated as a host. Calls for other targets are passed on unchanged.
-type machines struct {
+type machineHandler struct {
 	target.Mux
 	hosts hostHandler
 	keys  *keyStore
 	// expiryOf returns when the machines of a target power off automatically, or zero for never.
-	end func(properties map[string]string) time.Time
+	expiryOf func(properties map[string]string) time.Time
 	// agentSettings returns the settings of the agent of a machine. It is only set in the manager. Other processes do
 	// not ask machines for the state of their agents.
-	settings func(context.Context, target.Spec) (string, error)
+	agentSettings func(context.Context, target.Spec) (string, error)
 
-	mu   sync.Mutex
-	seen map[target.Key]sighting
+	mu           sync.Mutex
+	observations map[target.Key]observation
 }
 
 // observation is what the latest calls have found out about a machine.
-type sighting struct {
+type observation struct {
 	target.Machine           // as its cloud reported it
-	waiting        i18n.Text // why the last attempt to connect failed
-	stopped        time.Time // when its cloud last reported it as stopped
+	waitReason     i18n.Text // why the last attempt to connect failed
+	stoppedAt      time.Time // when its cloud last reported it as stopped
 }
 
 // connectPause is the time between two attempts to connect to a machine that boots. A server of OpenSSH 9.8 or later
 // locks out a client that hangs up more than once a second (sshd_config(5), PerSourcePenalties).
 const connectPause = 2 * time.Second
 
-func (h *machines) last(key target.Key) sighting {
+func (h *machineHandler) lastObservation(key target.Key) observation {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.seen[key]
+	return h.observations[key]
 }
 
 // updateObservation applies change to the observation of a machine. An observation that becomes empty is deleted.
-func (h *machines) note(key target.Key, change func(*sighting)) {
+func (h *machineHandler) updateObservation(key target.Key, change func(*observation)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	s := h.seen[key]
+	s := h.observations[key]
 	change(&s)
-	if s == (sighting{}) {
-		delete(h.seen, key)
+	if s == (observation{}) {
+		delete(h.observations, key)
 	} else {
-		h.seen[key] = s
+		h.observations[key] = s
 	}
 }
 
 // Create creates a machine. For a target with connect = ssh, it adds the public key of the manager to the spec, and
 // expects the user data from firstBootUserData.
-func (h *machines) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+func (h *machineHandler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	if target.OverSSH(s.Properties) {
-		keys, err := h.keys.of(s.Key)
+		keys, err := h.keys.keysFor(s.Key)
 		if err != nil {
 			return target.Machine{Key: s.Key}, err
 		}
-		s.PublicKey, s.EndsItself = keys.manager, !h.end(s.Properties).IsZero()
+		s.PublicKey, s.EndsItself = keys.managerPublic, !h.expiryOf(s.Properties).IsZero()
 	}
 
 	return h.Mux.Create(ctx, s)
 }
 
 // observeInCloud returns a machine as its cloud reports it, and records the observation.
-func (h *machines) inCloud(ctx context.Context, s target.Spec) (target.Machine, error) {
+func (h *machineHandler) observeInCloud(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m, err := h.Mux.Observe(ctx, s)
 	if err == nil {
-		h.note(s.Key, func(seen *sighting) {
+		h.updateObservation(s.Key, func(seen *observation) {
 			seen.Machine = m
 			if m.Phase == target.Absent {
-				*seen = sighting{}
+				*seen = observation{}
 			} else if m.Phase == target.Stopped {
-				seen.stopped = time.Now()
+				seen.stoppedAt = time.Now()
 			}
 		})
 	}
@@ -100,19 +100,19 @@ func (h *machines) inCloud(ctx context.Context, s target.Spec) (target.Machine, 
 
 // Observe returns the state of a machine. In the manager, a machine with connect = ssh only counts as running when its
 // agent runs.
-func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
-	if !target.OverSSH(s.Properties) || h.settings == nil {
+func (h *machineHandler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
+	if !target.OverSSH(s.Properties) || h.agentSettings == nil {
 		return h.Mux.Observe(ctx, s)
 	}
 
-	m, err := h.inCloud(ctx, s)
+	m, err := h.observeInCloud(ctx, s)
 	if err != nil || m.Phase != target.Running {
 		return m, err
 	}
 
-	host, err := h.host(s, m)
+	host, err := h.knownHostSpec(s, m)
 	if errors.Is(err, errNotConnected) {
-		m.Waiting = h.last(s.Key).waiting
+		m.Waiting = h.lastObservation(s.Key).waitReason
 		m.Phase = target.Creating
 		return m, nil
 	}
@@ -139,19 +139,19 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 // Advance takes the next step in setting up a machine. With connect = ssh, the steps of the cloud are followed by
 // learning the host key and starting the agent. It returns whether the setup is complete, and otherwise how long to
 // wait before the next call.
-func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
-	if !target.OverSSH(s.Properties) || h.settings == nil {
+func (h *machineHandler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	if !target.OverSSH(s.Properties) || h.agentSettings == nil {
 		return h.Mux.Advance(ctx, s, seen)
 	}
 
-	m, end := h.last(s.Key).Machine, h.end(s.Properties)
+	m, end := h.lastObservation(s.Key).Machine, h.expiryOf(s.Properties)
 	s.EndsItself = !end.IsZero()
 	if s.EndsItself && m.Phase == target.Stopped && !time.Now().Before(end) {
 		return false, 0, &target.Error{
 			Op:    i18n.Key("start the machine"),
 			Scope: s.Key.Scope,
 			Class: target.Invalid,
-			Err:   errEnded,
+			Err:   errEnvironmentExpired,
 		}
 	}
 
@@ -159,17 +159,19 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 		return false, again, err
 	}
 
-	host, err := h.host(s, m)
+	host, err := h.knownHostSpec(s, m)
 	if errors.Is(err, errNotConnected) {
-		err = h.connect(ctx, s, m)
+		err = h.learnHostKey(ctx, s, m)
 		if class := target.ClassOf(err); class == target.Credentials ||
 			class == target.Unavailable || class == target.Timeout {
-			h.note(s.Key, func(seen *sighting) { seen.waiting = waitingForSSH(s.Properties, m.Address, err) })
+			h.updateObservation(s.Key, func(seen *observation) {
+				seen.waitReason = waitingForSSH(s.Properties, m.Address, err)
+			})
 			return false, connectPause, nil
 		}
 
 		if err == nil {
-			host, err = h.host(s, m)
+			host, err = h.knownHostSpec(s, m)
 		}
 	}
 
@@ -178,7 +180,8 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 	}
 
 	done, again, err := h.startAgent(ctx, s, host)
-	if target.MayRetry(err) && time.Since(h.last(s.Key).stopped) < sshDelay { // the machine is still booting
+	// the machine is still booting
+	if target.MayRetry(err) && time.Since(h.lastObservation(s.Key).stoppedAt) < sshDelay {
 		return false, connectPause, nil
 	}
 
@@ -188,7 +191,7 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 // sshDelay is how long a machine may need from its start until its SSH server answers.
 const sshDelay = 2 * time.Minute
 
-var errEnded = i18n.Errorf("the time of its environment is over")
+var errEnvironmentExpired = i18n.Errorf("the time of its environment is over")
 
 // waitingForSSH says what a machine waits for after a failed attempt to connect.
 func waitingForSSH(properties map[string]string, address string, err error) i18n.Text {
@@ -202,11 +205,13 @@ func waitingForSSH(properties map[string]string, address string, err error) i18n
 }
 
 // startAgent takes the next step toward a running agent, on a machine whose host key the manager knows.
-func (h *machines) startAgent(ctx context.Context, s, host target.Spec) (done bool, again time.Duration, err error) {
+func (h *machineHandler) startAgent(
+	ctx context.Context, s, host target.Spec,
+) (done bool, again time.Duration, err error) {
 	on, err := h.hosts.Observe(ctx, host)
 	if err == nil && on.Phase == target.Absent {
-		if err = h.settle(ctx, s, host); err == nil {
-			host.UserData, err = h.settings(ctx, s)
+		if err = h.finishFirstBoot(ctx, s, host); err == nil {
+			host.UserData, err = h.agentSettings(ctx, s)
 		}
 
 		if err == nil {
@@ -223,8 +228,8 @@ func (h *machines) startAgent(ctx context.Context, s, host target.Spec) (done bo
 
 // learnHostKey logs in with the temporary host key from the user data, and stores the host key that the machine has
 // generated.
-func (h *machines) connect(ctx context.Context, s target.Spec, m target.Machine) error {
-	keys, err := h.keys.of(s.Key)
+func (h *machineHandler) learnHostKey(ctx context.Context, s target.Spec, m target.Machine) error {
+	keys, err := h.keys.keysFor(s.Key)
 	if err != nil {
 		return err
 	}
@@ -238,33 +243,33 @@ func (h *machines) connect(ctx context.Context, s target.Spec, m target.Machine)
 		return err
 	}
 
-	return h.keys.keepHost(s.Key, m.ID, printed)
+	return h.keys.storeHostKey(s.Key, m.ID, printed)
 }
 
 // finishFirstBoot replaces the temporary host key from the user data, and sets the power-off timer. It may be called
 // repeatedly and concurrently.
-func (h *machines) settle(ctx context.Context, s, host target.Spec) error {
-	keys, err := h.keys.of(s.Key)
+func (h *machineHandler) finishFirstBoot(ctx context.Context, s, host target.Spec) error {
+	keys, err := h.keys.keysFor(s.Key)
 	if err == nil {
 		const both = `flock -o /etc/ssh sh -c "$1" sh replace "$2" && flock -o /etc/ssh sh -c "$3" sh "$4"`
 		_, err = h.hosts.Run(ctx, host.Properties, both,
-			accessScript, keys.hostPublic, timerScript, timerArgument(h.end(s.Properties)))
+			accessScript, keys.hostPublic, timerScript, timerArgument(h.expiryOf(s.Properties)))
 	}
 	return err
 }
 
 // Relabel updates the labels and the firewall of a machine. It also resets the power-off timer.
-func (h *machines) Relabel(ctx context.Context, s target.Spec) error {
+func (h *machineHandler) Relabel(ctx context.Context, s target.Spec) error {
 	if !target.OverSSH(s.Properties) {
 		return h.Mux.Relabel(ctx, s)
 	}
 
-	s.EndsItself = !h.end(s.Properties).IsZero()
+	s.EndsItself = !h.expiryOf(s.Properties).IsZero()
 	inCloud := h.Mux.Relabel(ctx, s) // first, because the firewall may keep this host out
 
-	host, err := h.locate(ctx, s)
+	host, err := h.locateHost(ctx, s)
 	if err == nil {
-		err = h.settle(ctx, s, host)
+		err = h.finishFirstBoot(ctx, s, host)
 	}
 	if errors.Is(err, errNotConnected) || errors.Is(err, errNotRunning) { // the next connection sets the timer
 		err = nil
@@ -281,8 +286,8 @@ var (
 
 // locateHost asks the cloud for the current address of a machine, and returns the spec with which the SSH handler
 // reaches it.
-func (h *machines) locate(ctx context.Context, s target.Spec) (target.Spec, error) {
-	m, err := h.inCloud(ctx, s)
+func (h *machineHandler) locateHost(ctx context.Context, s target.Spec) (target.Spec, error) {
+	m, err := h.observeInCloud(ctx, s)
 	if err != nil {
 		return s, err
 	}
@@ -290,13 +295,13 @@ func (h *machines) locate(ctx context.Context, s target.Spec) (target.Spec, erro
 		return s, i18n.Errorf("%w: it is %s", errNotRunning, m.Phase)
 	}
 
-	return h.host(s, m)
+	return h.knownHostSpec(s, m)
 }
 
 // knownHostSpec returns the SSH spec of a machine with its stored host key. It returns errNotConnected if no key is
 // stored yet.
-func (h *machines) host(s target.Spec, m target.Machine) (target.Spec, error) {
-	key, err := h.keys.host(s.Key, m.ID)
+func (h *machineHandler) knownHostSpec(s target.Spec, m target.Machine) (target.Spec, error) {
+	key, err := h.keys.readHostKey(s.Key, m.ID)
 	if err == nil && key == "" {
 		err = errNotConnected
 	}
@@ -304,15 +309,15 @@ func (h *machines) host(s target.Spec, m target.Machine) (target.Spec, error) {
 }
 
 // hostSpec returns the spec with which the SSH handler reaches a machine that must present hostKey.
-func (h *machines) hostSpec(s target.Spec, m target.Machine, hostKey string) target.Spec {
+func (h *machineHandler) hostSpec(s target.Spec, m target.Machine, hostKey string) target.Spec {
 	p := maps.Clone(s.Properties)
 	maps.DeleteFunc(p, func(key, _ string) bool { return !isAgentKey(key) })
 
 	// These settings override ~/.ssh/config.
 	p["handler"] = "embedded"
 
-	p["embedded.ip"] = login + "@" + m.Address + ":22"
-	p["scp.keyfile"] = h.keys.file()
+	p["embedded.ip"] = managerAccount + "@" + m.Address + ":22"
+	p["scp.keyfile"] = h.keys.privateKeyFile()
 	p["hostkey."+m.Address] = hostKey
 	p[target.PortsKey] = ssh.AllPorts
 	if s.Properties[target.AddressKey] == target.AddressPublic {

@@ -117,13 +117,13 @@ func newPromotion(t *testing.T) *promotion {
 	p.guest = &guest{
 		infra:     infra,
 		reachable: infra.Now().Add(30 * time.Second),
-		own:       keyLine(own),
+		own:       authorizedKeyLine(own),
 		agent:     target.Absent,
 		left:      -1,
 	}
 
 	p.booted = func() string {
-		keys, _ := (&keyStore{dir: p.dir}).of(p.spec.Key) // without a key, no login succeeds
+		keys, _ := (&keyStore{dir: p.dir}).keysFor(p.spec.Key) // without a key, no login succeeds
 		return keys.hostPublic
 	}
 
@@ -131,11 +131,11 @@ func newPromotion(t *testing.T) *promotion {
 }
 
 // manager returns the handler of a new process.
-func (p *promotion) manager() *machines {
-	return &machines{
+func (p *promotion) manager() *machineHandler {
+	return &machineHandler{
 		Mux: target.Mux{fake.Name: p.infra.Handler()}, hosts: p.guest, keys: &keyStore{dir: p.dir},
-		end: func(map[string]string) time.Time { return p.end }, seen: map[target.Key]sighting{},
-		settings: func(context.Context, target.Spec) (string, error) { return "settings", nil },
+		expiryOf: func(map[string]string) time.Time { return p.end }, observations: map[target.Key]observation{},
+		agentSettings: func(context.Context, target.Spec) (string, error) { return "settings", nil },
 	}
 }
 
@@ -237,7 +237,7 @@ func TestAMachineThatPoweredOffAtItsEnd(t *testing.T) {
 	p.end = time.Now().Add(-time.Hour)
 	p.agent = target.Stopped
 
-	if _, err := p.up(t); !errors.Is(err, errEnded) || p.infra.Machines()[0].Phase != target.Stopped {
+	if _, err := p.up(t); !errors.Is(err, errEnvironmentExpired) || p.infra.Machines()[0].Phase != target.Stopped {
 		t.Errorf("it is %s: %v", p.infra.Machines()[0].Phase, err)
 	}
 
@@ -252,7 +252,7 @@ func TestAMachineThatPoweredOffAtItsEnd(t *testing.T) {
 func TestUserDataAreTheSameForEachRequest(t *testing.T) {
 	dir := t.TempDir()
 	text := func(gen int) string {
-		keys, err := (&keyStore{dir: dir}).of(target.Key{App: "shop", Scope: "/vm", Gen: gen})
+		keys, err := (&keyStore{dir: dir}).keysFor(target.Key{App: "shop", Scope: "/vm", Gen: gen})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -261,7 +261,7 @@ func TestUserDataAreTheSameForEachRequest(t *testing.T) {
 			t.Error(err)
 		}
 
-		data, err := firstBoot("", nil, keys, time.Unix(4e9, 0))
+		data, err := firstBootUserData("", nil, keys, time.Unix(4e9, 0))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,7 +28,7 @@ func (c *provider) SharedProperties(own map[string]string) map[string]string {
 }
 
 // addModelProperties adds the model's description of a machine to p, the properties of a cloud target.
-func (c *provider) addModel(p map[string]string, m manager.Machine) {
+func (c *provider) addModelProperties(p map[string]string, m manager.Machine) {
 	platform.AddDescription(p, m.Properties)
 
 	attacher, attaches := target.As[target.VolumeAttacher](c.machines, p)
@@ -57,12 +57,12 @@ func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, er
 		return "", err
 	}
 
-	return c.agentSettings(ctx, s)
+	return c.volumeSettings(ctx, s)
 }
 
 // volumeSettings returns the settings, in properties format, that the agent of a running cloud machine needs for the
 // volumes of the model. A retryable error means that they are not known yet.
-func (c *provider) agentSettings(ctx context.Context, s target.Spec) (string, error) {
+func (c *provider) volumeSettings(ctx context.Context, s target.Spec) (string, error) {
 	attacher, attaches := target.As[target.VolumeAttacher](c.machines, s.Properties)
 	wanted := targetkeys.VolumesOf(s.Properties)
 	if !attaches || len(wanted) == 0 {

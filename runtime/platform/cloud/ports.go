@@ -14,7 +14,7 @@ func (c *provider) PlanPorts(ctx context.Context, q platform.PortQuery) (platfor
 		return platform.PortPlan{}, nil
 	}
 
-	elsewhere := func(m manager.Machine) bool { return c.otherOf(m.Path, m.Component) != c.containers }
+	elsewhere := func(m manager.Machine) bool { return c.delegateForInstance(m.Path, m.Component) != c.containers }
 	q.Machines = slices.DeleteFunc(slices.Clone(q.Machines), elsewhere)
 	return c.containers.PlanPorts(ctx, q)
 }

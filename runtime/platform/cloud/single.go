@@ -12,7 +12,7 @@ import (
 )
 
 // Account is the account that the user data create on a machine. It may use sudo.
-const Account = login
+const Account = managerAccount
 
 // Access is the SSH access to machines that have no manager yet. Dir is the folder with the key of this host.
 type Access struct{ Dir string }
@@ -20,7 +20,7 @@ type Access struct{ Dir string }
 func (a Access) keys() *keyStore { return &keyStore{dir: a.Dir} }
 
 // KeyFile returns the path of the private key. Boot creates it.
-func (a Access) KeyFile() string { return a.keys().file() }
+func (a Access) KeyFile() string { return a.keys().privateKeyFile() }
 
 // Boot sets the user data and the public key in s, the spec of a new machine. The machine also accepts the public keys
 // in others. Boot returns the temporary host key for the first connection. source is the folder of the application, and
@@ -29,26 +29,26 @@ func (a Access) Boot(s *target.Spec, source string, others []string, end time.Ti
 	unique := s.Key
 	unique.Gen = int(s.Origin.Began.Unix()) // the user data of an earlier machine must not have this host key
 
-	keys, err := a.keys().of(unique)
+	keys, err := a.keys().keysFor(unique)
 	if err != nil {
 		return "", err
 	}
 
-	s.PublicKey = keys.manager
-	keys.manager = strings.Join(append([]string{keys.manager}, others...), "\n")
-	s.UserData, err = firstBoot(source, s.Properties, keys, end)
+	s.PublicKey = keys.managerPublic
+	keys.managerPublic = strings.Join(append([]string{keys.managerPublic}, others...), "\n")
+	s.UserData, err = firstBootUserData(source, s.Properties, keys, end)
 
 	return keys.hostPublic, err
 }
 
 // Remember records that the machine with this host key accepts the key in KeyFile.
 func (a Access) Remember(machine target.Key, hostKey string) error {
-	return a.keys().write(a.keys().hostFile(machine, hostKey), []byte(hostKey+"\n"))
+	return a.keys().writeFile(a.keys().hostKeyFile(machine, hostKey), []byte(hostKey+"\n"))
 }
 
 // Admitted reports whether Remember was called for this machine and host key.
 func (a Access) Admitted(machine target.Key, hostKey string) bool {
-	known, _ := a.keys().host(machine, hostKey) // after an error, the user's keys are tried
+	known, _ := a.keys().readHostKey(machine, hostKey) // after an error, the user's keys are tried
 	return known != ""
 }
 
@@ -59,23 +59,23 @@ type Shell func(script string, arguments ...string) (string, error)
 func (run Shell) HostKey() (string, error) { return run(accessScript, "show") }
 
 // ReplaceHostKey replaces the temporary host key from the user data, if the machine still has it.
-func (run Shell) ReplaceHostKey(first string) error {
-	_, err := run(locked, accessScript, "sh", "replace", first)
+func (run Shell) ReplaceHostKey(temporaryKey string) error {
+	_, err := run(lockedCommand, accessScript, "sh", "replace", temporaryKey)
 	return err
 }
 
 // SetEnd sets the time at which the machine powers off. The zero time means never.
 func (run Shell) SetEnd(end time.Time) error {
-	_, err := run(locked, timerScript, "sh", timerArgument(end))
+	_, err := run(lockedCommand, timerScript, "sh", timerArgument(end))
 	return err
 }
 
 // lockedCommand runs its arguments as a shell script while it holds a lock on /etc/ssh.
-const locked = `flock -o /etc/ssh sh -c "$@"`
+const lockedCommand = `flock -o /etc/ssh sh -c "$@"`
 
 // SampleBoot returns user data like those of Access.Boot without other keys. It creates no key.
 func SampleBoot(source string, properties map[string]string) (string, error) {
-	return sampleBoot(source, properties)
+	return sampleUserData(source, properties)
 }
 
 // ExpensesOfOne returns what one machine costs. limit is the budget, or "" for none. Only a new machine can be refused.
@@ -99,7 +99,7 @@ func ExpensesOfOne(
 	e.Bill.Add(prices, parts)
 
 	if !isNew {
-		return e, budget(e, limit, 0)
+		return e, checkBudget(e, limit, 0)
 	}
 
 	usages, err := h.Usages(ctx, properties)
@@ -109,7 +109,7 @@ func ExpensesOfOne(
 
 	var all quotas
 	all.add("", usages, 1)
-	all.report(e)
+	all.addToExpenses(e)
 
-	return e, budget(e, limit, 1)
+	return e, checkBudget(e, limit, 1)
 }

@@ -30,7 +30,7 @@ type agentStore struct {
 }
 
 // openAgentStore writes the current agent executables into dir, and returns the store.
-func openAgents(dir string, programs map[string][]byte) (agentStore, error) {
+func openAgentStore(dir string, programs map[string][]byte) (agentStore, error) {
 	s := agentStore{dir, map[string]string{}}
 	err := os.MkdirAll(dir, 0o700)
 	for processor, program := range programs {
@@ -58,7 +58,7 @@ func (s agentStore) String() string {
 }
 
 // retain marks the current agents as needed by a machine, so that prune keeps them while the machine exists.
-func (s agentStore) hold(key target.Key) (err error) {
+func (s agentStore) retain(key target.Key) (err error) {
 	for _, digest := range s.digests {
 		err = errors.Join(err, os.WriteFile(filepath.Join(s.dir, digest+"."+key.Token()), nil, 0o600))
 	}
@@ -96,9 +96,9 @@ func (s agentStore) prune(machines []target.Key) error {
 // connection links agents to the broker through the join port of the manager. It does not implement platform.Inviter,
 // because a token is bound to its first user, so the second container of a machine would be refused.
 type connection struct {
-	port   platform.Connection
-	agents agentStore
-	stop   func()
+	joinPort platform.Connection
+	agents   agentStore
+	stop     func()
 }
 
 // connect stores the agent executables, and opens the join port through which containers reach the manager.
@@ -110,7 +110,7 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 		return nil, err
 	}
 
-	p.agents, err = openAgents(filepath.Join(m.Dir, "agents"), programs())
+	p.agents, err = openAgentStore(filepath.Join(m.Dir, "agents"), programs())
 	if err != nil {
 		return nil, err
 	}
@@ -142,13 +142,13 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 
 // Route returns the broker settings for the agent of a machine. It also retains the current agents for that machine.
 func (c connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
-	if err := c.agents.hold(key); err != nil {
+	if err := c.agents.retain(key); err != nil {
 		return to, i18n.Errorf("keep the agent of %s: %w", key.Scope, err)
 	}
-	return c.port.Route(key, to)
+	return c.joinPort.Route(key, to)
 }
 
 func (c connection) Close() {
 	c.stop()
-	c.port.Close()
+	c.joinPort.Close()
 }

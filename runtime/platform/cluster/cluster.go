@@ -131,16 +131,16 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 	}
 
 	platform.AddDescription(all, m.Properties)
-	limitPorts(all)
-	addNames(all, plain, m.Path)
+	removeDisallowedPorts(all)
+	addHostNames(all, plain, m.Path)
 
 	if runsImage(plain) {
 		addProgram(all, plain)
 	} else {
-		addImage(all, plain)
+		addRecipeImage(all, plain)
 	}
 
-	setAll(all, map[string]string{
+	copyNonEmpty(all, map[string]string{
 		cluster.MemoryKey:     cmp.Or(all[cluster.MemoryKey], plain[modelMemory]),
 		cluster.AgentsKey:     p.agents.String(),
 		target.ManagerAddress: p.managerAddress(),
@@ -150,7 +150,7 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 }
 
 // addRecipeImage adds to all the image of a machine that runs recipes. described holds the properties from the model.
-func addImage(all, described map[string]string) {
+func addRecipeImage(all, described map[string]string) {
 	pushed, _ := pushedImage(all, described)
 	if all[cluster.ImageKey]+pushed == "" && cmp.Or(described[modelImage], cluster.StockImage) == cluster.StockImage {
 		// Recipes find the same programs as in the containers of a lab.
@@ -163,7 +163,7 @@ func addImage(all, described map[string]string) {
 		named = cmp.Or(named, stock)
 	}
 
-	setAll(all, map[string]string{cluster.ImageKey: cmp.Or(all[cluster.ImageKey], pushed, named)})
+	copyNonEmpty(all, map[string]string{cluster.ImageKey: cmp.Or(all[cluster.ImageKey], pushed, named)})
 }
 
 // managerAddress returns the address at which machines reach their manager, or "" until the manager is installed in the

@@ -149,9 +149,9 @@ func TestEndpointsFollowTheMachineAndOutlastTheEngine(t *testing.T) {
 func TestAnAgentStaysWhileAMachineNamesIt(t *testing.T) {
 	dir := t.TempDir()
 	key := target.Key{App: "shop", Scope: "/web", Gen: 1}
-	old, err := openAgents(dir, map[string][]byte{"amd64": []byte("old")})
-	next, failed := openAgents(dir, map[string][]byte{"amd64": []byte("next")})
-	if err := errors.Join(err, failed, old.hold(key), next.prune([]target.Key{key})); err != nil {
+	old, err := openAgentStore(dir, map[string][]byte{"amd64": []byte("old")})
+	next, failed := openAgentStore(dir, map[string][]byte{"amd64": []byte("next")})
+	if err := errors.Join(err, failed, old.retain(key), next.prune([]target.Key{key})); err != nil {
 		t.Fatal(err)
 	}
 

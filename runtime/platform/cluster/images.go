@@ -32,8 +32,8 @@ func Images(environment map[string]string, t *template.Template) map[string]dock
 
 // pushedImage returns the image that a machine has in a lab, and the name of that image in the registry of a target.
 // The name is "" if the target uses no registry, or if nothing has to be built.
-func pushedImage(own, described map[string]string) (name string, image docker.Image) {
-	if own[registryKey] == "" || own[cluster.ImageKey] != "" || runsImage(described) {
+func pushedImage(targetProperties, described map[string]string) (name string, image docker.Image) {
+	if targetProperties[registryKey] == "" || targetProperties[cluster.ImageKey] != "" || runsImage(described) {
 		return "", image
 	}
 
@@ -42,13 +42,13 @@ func pushedImage(own, described map[string]string) (name string, image docker.Im
 		return "", image
 	}
 
-	return inRegistry(own, image.Tag), image
+	return nameInRegistry(targetProperties, image.Tag), image
 }
 
 // nameInRegistry returns the name of an image in the registry of a target. Some registries allow only one path element
 // below an account.
-func inRegistry(own map[string]string, tag string) string {
-	return strings.TrimSuffix(own[registryKey], "/") + "/" + strings.ReplaceAll(tag, "/", "-")
+func nameInRegistry(targetProperties map[string]string, tag string) string {
+	return strings.TrimSuffix(targetProperties[registryKey], "/") + "/" + strings.ReplaceAll(tag, "/", "-")
 }
 
 // Processors returns the CPU architectures of the nodes that the targets of an environment may use, or nil if they are

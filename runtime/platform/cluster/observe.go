@@ -19,7 +19,7 @@ import (
 const factsTimeout = 3 * time.Second
 
 // specOf returns the spec of an existing machine, with the properties that are needed to find it.
-func (p *provider) spec(app string, st manager.Status) (target.Spec, error) {
+func (p *provider) specOf(app string, st manager.Status) (target.Spec, error) {
 	properties, err := p.Secrets.Resolve(target.For(p.Target, st.Path, st.Component))
 	return target.Spec{Key: p.Key(app, st), ID: st.MachineID, Component: st.Component, Properties: properties}, err
 }
@@ -33,7 +33,7 @@ func (p *provider) Facts(ctx context.Context, app string, machines []manager.Sta
 
 // factsOf returns the zero value if the machine cannot be seen, which the manager reports.
 func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (facts api.MachineFacts) {
-	s, err := p.spec(app, st)
+	s, err := p.specOf(app, st)
 	if err != nil || st.MachineID == "" {
 		return facts
 	}
@@ -55,13 +55,13 @@ func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (
 }
 
 // locationMaxAge is how long the endpoints of a machine that has not moved are cached.
-const locationAge = 10 * time.Second
+const locationMaxAge = 10 * time.Second
 
 // locationCache holds the engine's last answer for each machine.
 type locationCache struct {
-	mu    sync.Mutex
-	known map[target.Key]location // the keys have no generation
-	away  time.Time               // when the engine last did not answer in time
+	mu          sync.Mutex
+	byMachine   map[target.Key]location // the keys have no generation
+	lastTimeout time.Time               // when the engine last did not answer in time
 }
 
 // location says on which node a machine runs, and how users reach its ports.
@@ -70,7 +70,7 @@ type location struct {
 	access    i18n.Text
 	node      string
 	address   string // the address of the machine
-	read      time.Time
+	readAt    time.Time
 }
 
 // Locate returns the node of a machine, the endpoints of its ports, and a text that tells users how to reach them.
@@ -82,34 +82,35 @@ func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string,
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	last := c.known[key]
+	last := c.byMachine[key]
 	if last.address != st.Address {
 		last = location{address: st.Address}
 	}
 
-	settled := !hasPorts && last.node != "" && st.Unreachable == nil && last.read.After(st.Since)
-	if st.Address == "" || settled || time.Since(last.read) < locationAge || time.Since(c.away) < locationAge {
+	settled := !hasPorts && last.node != "" && st.Unreachable == nil && last.readAt.After(st.Since)
+	if st.Address == "" || settled || time.Since(last.readAt) < locationMaxAge ||
+		time.Since(c.lastTimeout) < locationMaxAge {
 		return last.node, slices.Clone(last.endpoints), last.access
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
 	defer cancel()
 
-	if facts := p.placedFacts(ctx, app, st, hasPorts); facts.Kind != "" {
+	if facts := p.awaitPlacedFacts(ctx, app, st, hasPorts); facts.Kind != "" {
 		last.node = facts.Node
 		last.endpoints = facts.Endpoints
 		last.access = facts.Access
 	} else if ctx.Err() != nil {
-		c.away = time.Now()
+		c.lastTimeout = time.Now()
 	}
 
-	last.read = time.Now()
+	last.readAt = time.Now()
 
-	if c.known == nil {
-		c.known = map[target.Key]location{}
+	if c.byMachine == nil {
+		c.byMachine = map[target.Key]location{}
 	}
 
-	c.known[key] = last
+	c.byMachine[key] = last
 	return last.node, slices.Clone(last.endpoints), last.access
 }
 
@@ -118,7 +119,9 @@ const reportLag = 2 * time.Second
 
 // awaitPlacedFacts is like factsOf, but if a machine with ports has just started, it waits until the engine knows its
 // node.
-func (p *provider) placedFacts(ctx context.Context, app string, st manager.Status, hasPorts bool) api.MachineFacts {
+func (p *provider) awaitPlacedFacts(
+	ctx context.Context, app string, st manager.Status, hasPorts bool,
+) api.MachineFacts {
 	for {
 		facts := p.factsOf(ctx, app, st)
 		if !hasPorts || facts.Kind == "" || facts.Node != "" || time.Since(st.Since).Abs() > reportLag ||
@@ -145,7 +148,7 @@ func (p *provider) Console(ctx context.Context, s target.Spec) (string, error) {
 // FollowLog streams the log of a machine to take until ctx is canceled. When the container exits, it continues with the
 // log of the next container.
 func (p *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
-	s, err := p.spec(app, st)
+	s, err := p.specOf(app, st)
 	for last := (time.Time{}); err == nil; err = retry.Sleep(ctx, time.Second) {
 		_ = p.engine.FollowLog(ctx, s, last, func(at time.Time, line string) { // without a container there is no log
 			last = at

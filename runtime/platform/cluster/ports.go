@@ -23,15 +23,15 @@ func portName(p model.PublishedPort) string {
 
 // isWebPort reports whether the external or the internal number of a port is usual for web servers, and the internal
 // number is not a database port.
-func isWeb(p model.PublishedPort) bool {
+func isWebPort(p model.PublishedPort) bool {
 	usual := func(port uint16) bool { return strings.HasPrefix(api.EndpointAt("", 0, int(port), "tcp"), "http") }
 	hasVisitors := len(program.HeldPortsFor([]uint16{p.Machine})) > 0
 	return p.Protocol == "tcp" && (usual(p.Machine) || (usual(p.Host) && hasVisitors))
 }
 
 // allowedPorts parses targetkeys.ClusterPorts. With an error it returns the valid items.
-func allowedPorts(own map[string]string) (names []string, err error) {
-	for _, item := range targetkeys.Items(strings.ToLower(own[targetkeys.ClusterPorts])) {
+func allowedPorts(targetProperties map[string]string) (names []string, err error) {
+	for _, item := range targetkeys.Items(strings.ToLower(targetProperties[targetkeys.ClusterPorts])) {
 		switch p, invalid := model.ParsePublishedPort(item); {
 		case item == targetkeys.WebPorts:
 			names = append(names, item)
@@ -47,7 +47,7 @@ func allowedPorts(own map[string]string) (names []string, err error) {
 
 // removeDisallowedPorts removes the ports that the target does not allow from the properties of a machine, and returns
 // their names. Other machines can still reach those ports.
-func limitPorts(all map[string]string) (closed []string) {
+func removeDisallowedPorts(all map[string]string) (closed []string) {
 	if all[targetkeys.ClusterPorts] == "" {
 		return nil
 	}
@@ -56,7 +56,7 @@ func limitPorts(all map[string]string) (closed []string) {
 	var open []string
 	for _, item := range targetkeys.Items(all[target.PortsKey]) {
 		p, _ := model.ParsePublishedPort(item) // platform.Description keeps only valid ports
-		if slices.Contains(allowed, portName(p)) || (slices.Contains(allowed, targetkeys.WebPorts) && isWeb(p)) {
+		if slices.Contains(allowed, portName(p)) || (slices.Contains(allowed, targetkeys.WebPorts) && isWebPort(p)) {
 			open = append(open, item)
 		} else {
 			closed = append(closed, portName(p))
@@ -78,10 +78,10 @@ func (p *provider) portRefusals() (blockers []i18n.Text) {
 }
 
 // closedPorts returns the names of the ports of a machine that its target does not allow.
-func closedPorts(path string, own, described map[string]string) (names []string) {
-	all := map[string]string{targetkeys.ClusterPorts: own[targetkeys.ClusterPorts]}
+func closedPorts(path string, targetProperties, described map[string]string) (names []string) {
+	all := map[string]string{targetkeys.ClusterPorts: targetProperties[targetkeys.ClusterPorts]}
 	platform.AddDescription(all, described)
-	for _, port := range limitPorts(all) {
+	for _, port := range removeDisallowedPorts(all) {
 		names = append(names, path+":"+port)
 	}
 

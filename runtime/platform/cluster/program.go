@@ -49,7 +49,7 @@ func BuiltImages(environment map[string]string, t *template.Template) map[string
 	for m := range platform.Machines(t.App) {
 		described, _ := platform.Described(t.App.Graph, m, t.Targets)
 		if own := target.For(environment, m.Path, m.Component); IsBuilt(described) && own[registryKey] != "" {
-			all[inRegistry(own, described[model.DockerImage])] = described[model.DockerImage]
+			all[nameInRegistry(own, described[model.DockerImage])] = described[model.DockerImage]
 		}
 	}
 
@@ -58,7 +58,7 @@ func BuiltImages(environment map[string]string, t *template.Template) map[string
 
 // addHostNames adds to all the name and the aliases by which the other machines of an application with images reach a
 // machine.
-func addNames(all, described map[string]string, machine string) {
+func addHostNames(all, described map[string]string, machine string) {
 	names := targetkeys.Items(described[model.DockerAliases])
 	if _, ok := described[modelPeers]; ok || runsImage(described) {
 		names = append(names, path.Base(machine))
@@ -75,7 +75,7 @@ func addNames(all, described map[string]string, machine string) {
 func addProgram(all, described map[string]string) {
 	all[cluster.ProgramImageKey] = described[model.DockerImage]
 	if IsBuilt(described) && all[registryKey] != "" {
-		all[cluster.ProgramImageKey] = inRegistry(all, described[model.DockerImage])
+		all[cluster.ProgramImageKey] = nameInRegistry(all, described[model.DockerImage])
 		all[cluster.ProgramBuiltKey] = "true"
 	}
 
@@ -86,7 +86,7 @@ func addProgram(all, described map[string]string) {
 		}
 	}
 
-	setAll(all, map[string]string{
+	copyNonEmpty(all, map[string]string{
 		target.VolumesKey:          strings.Join(volumes, ", "),
 		cluster.CPUsKey:            cmp.Or(all[cluster.CPUsKey], cpusOf(described)),
 		cluster.ProgramAliasesKey:  described[model.DockerAliases],
@@ -110,7 +110,7 @@ func cpusOf(described map[string]string) string {
 }
 
 // copyNonEmpty copies the properties that have a value into all.
-func setAll(all, properties map[string]string) {
+func copyNonEmpty(all, properties map[string]string) {
 	for key, value := range properties {
 		if value != "" {
 			all[key] = value
@@ -144,11 +144,12 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 		own := target.For(p.Target, m.Path, m.Component)
 		for _, r := range slices.Concat(volumeRefusals(described, users),
 			settingRefusals(path.Base(m.Path), own, described)) {
-			if r.key == image.KeyBuild && lineOf(t, m.Path, r.key) == "" { // a pulled image with copies of its mounts
+			// a pulled image with copies of its mounts
+			if r.key == image.KeyBuild && positionOfKey(t, m.Path, r.key) == "" {
 				r.key = image.KeyVolumes
 			}
 
-			place := cmp.Or(lineOf(t, m.Path, r.key), where(model.DockerImageID), m.Path)
+			place := cmp.Or(positionOfKey(t, m.Path, r.key), where(model.DockerImageID), m.Path)
 			if text := i18n.Textf("%s: the key %s %s", place, r.key, r.reason); !slices.Contains(blockers, text) {
 				blockers = append(blockers, text)
 			}
@@ -159,7 +160,7 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 }
 
 // positionOfKey returns the file and the line at which an image on a machine sets a key, or "" if no image sets it.
-func lineOf(t *template.Template, machine, key string) string {
+func positionOfKey(t *template.Template, machine, key string) string {
 	for _, i := range model.Walk(model.Find(t.App.Instances, machine).Children) {
 		if s := t.Images[i.Component]; s != nil && s.Lines[key] > 0 {
 			return fmt.Sprintf("%s:%d", s.File, s.Lines[key])
@@ -205,8 +206,8 @@ func volumeRefusals(described map[string]string, users map[string][]string) (lis
 
 // settingRefusals returns what a cluster cannot honour of the image, the options and the labels of a machine.
 // targetProperties are the properties of its target.
-func settingRefusals(machine string, own, described map[string]string) (list []refusal) {
-	if IsBuilt(described) && own[registryKey] == "" {
+func settingRefusals(machine string, targetProperties, described map[string]string) (list []refusal) {
+	if IsBuilt(described) && targetProperties[registryKey] == "" {
 		list = append(list, refusal{image.KeyBuild, "needs a registry from which the nodes get the image; set " +
 			registryKey + " = REGISTRY/team in the target of the environment"})
 	}

@@ -89,15 +89,15 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 		blockers = append(blockers, i18n.FromError(err))
 	}
 
-	lines, refused := p.askEngine(ctx, specs)
+	lines, refused := p.reviewWithEngine(ctx, specs)
 
 	notes := slices.Concat(
-		warn("not published, because engine.ports of the target lacks them: %s", closed),
-		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders",
+		warnAbout("not published, because engine.ports of the target lacks them: %s", closed),
+		warnAbout("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders",
 			volatile),
-		warn("packages that the image lacks are installed again after each move: %s", installing),
-		warn("the registry must have %s; roboconf image push sends it", leftToUser(q, pushed)),
-		warn("a cluster does not use %s", slices.Compact(slices.Sorted(slices.Values(unused)))),
+		warnAbout("packages that the image lacks are installed again after each move: %s", installing),
+		warnAbout("the registry must have %s; roboconf image push sends it", imagesToPushManually(q, pushed)),
+		warnAbout("a cluster does not use %s", slices.Compact(slices.Sorted(slices.Values(unused)))),
 	)
 
 	return append(lines, planline.Notes(notes)...), append(blockers, refused...)
@@ -105,7 +105,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 
 // imagesToPushManually returns the images of machines that "roboconf push" does not send to the registry. If the push
 // needs a container engine anyway, it sends all of them.
-func leftToUser(q platform.Review, images []string) []string {
+func imagesToPushManually(q platform.Review, images []string) []string {
 	if len(q.Template.UsedImages()) > 0 {
 		return nil
 	}
@@ -113,7 +113,9 @@ func leftToUser(q platform.Review, images []string) []string {
 }
 
 // reviewWithEngine asks the engine to review the new machines, and returns its lines and blockers.
-func (p *provider) askEngine(ctx context.Context, specs []target.Spec) (lines []planline.Line, blockers []i18n.Text) {
+func (p *provider) reviewWithEngine(
+	ctx context.Context, specs []target.Spec,
+) (lines []planline.Line, blockers []i18n.Text) {
 	r, err := p.engine.Review(ctx, specs)
 	if err != nil {
 		r.Blockers = append(r.Blockers, i18n.FromError(err))
@@ -136,7 +138,7 @@ func unusedOptions(properties map[string]string) (keys []string) {
 }
 
 // warnAbout returns one warning with names inserted into format, or nil if there are no names.
-func warn(format i18n.Text, names []string) []i18n.Text {
+func warnAbout(format i18n.Text, names []string) []i18n.Text {
 	if len(names) == 0 {
 		return nil
 	}

@@ -24,10 +24,10 @@ const (
 	authorityFile = "authority.pem" // the certificate, then the key
 	// authorityLifetime is how long the authority is valid. It is long, because existing machines cannot learn a new
 	// authority.
-	lasting = 20 * 365 * 24 * time.Hour
+	authorityLifetime = 20 * 365 * 24 * time.Hour
 	// machineDomain is the DNS domain of the server names with which machines identify themselves. It only exists in
 	// certificates.
-	machines = ".machine.roboconf"
+	machineDomain = ".machine.roboconf"
 )
 
 // authority is the certificate authority that signs the certificate of the server. Machines get its certificate with
@@ -43,7 +43,7 @@ func openAuthority(dir string) (*authority, error) {
 	file := filepath.Join(dir, authorityFile)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		if text, err = newAuthority(); err == nil {
+		if text, err = generateAuthority(); err == nil {
 			err = atomicfile.Write(file, text, 0o600)
 		}
 	}
@@ -73,13 +73,13 @@ func openAuthority(dir string) (*authority, error) {
 }
 
 // generateAuthority returns the certificate and the key of a new authority, in PEM format.
-func newAuthority() ([]byte, error) {
+func generateAuthority() ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
 
-	about := certificate("Roboconf manager", lasting)
+	about := certificateTemplate("Roboconf manager", authorityLifetime)
 	about.IsCA = true
 	about.BasicConstraintsValid = true
 	about.KeyUsage = x509.KeyUsageCertSign
@@ -99,30 +99,30 @@ func newAuthority() ([]byte, error) {
 }
 
 // certificateTemplate returns an unsigned certificate with a random serial number.
-func certificate(name string, lasts time.Duration) *x509.Certificate {
+func certificateTemplate(name string, lifetime time.Duration) *x509.Certificate {
 	number, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)) // never fails
 	return &x509.Certificate{
 		SerialNumber: number,
 		Subject:      pkix.Name{CommonName: name},
 		// The clock of a new machine may be wrong.
 		NotBefore: time.Now().Add(-24 * time.Hour),
-		NotAfter:  time.Now().Add(lasts),
+		NotAfter:  time.Now().Add(lifetime),
 	}
 }
 
 // issueServerCertificate returns a new certificate that is valid for the host of the server and for the names of
 // machines.
-func (a *authority) server(host string) (tls.Certificate, error) {
+func (a *authority) issueServerCertificate(host string) (tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
 
-	about := certificate(host, lasting)
+	about := certificateTemplate(host, authorityLifetime)
 	about.KeyUsage = x509.KeyUsageDigitalSignature
 	about.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 
-	about.DNSNames = []string{"*" + machines}
+	about.DNSNames = []string{"*" + machineDomain}
 	if ip := net.ParseIP(host); ip != nil {
 		about.IPAddresses = []net.IP{ip}
 	} else {

@@ -16,16 +16,16 @@ import (
 // bootScript starts the agent on a new machine.
 //
 //go:embed boot.sh
-var boot string
+var bootScript string
 
 // Processors returns the CPU architectures that machines can have, as GOARCH values.
-func Processors() []string { return slices.Sorted(maps.Keys(processors)) }
+func Processors() []string { return slices.Sorted(maps.Keys(unameByArch)) }
 
 // Uname returns what uname -m prints for one of the Processors.
-func Uname(processor string) string { return processors[processor] }
+func Uname(processor string) string { return unameByArch[processor] }
 
 // unameByArch maps GOARCH values to the output of uname -m.
-var processors = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
+var unameByArch = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
 // Boot says what a machine does when it starts for the first time.
 type Boot struct {
@@ -35,7 +35,7 @@ type Boot struct {
 
 // UserData returns user data with which cloud-init starts the agent.
 func (s *Server) UserData(j userdata.Join, b Boot) string {
-	return b.userData(j, s.offer())
+	return b.userData(j, s.publishAgents())
 }
 
 // Sample returns user data that are at least as long as the user data of a real machine, even after compression. It
@@ -48,7 +48,7 @@ func (b Boot) Sample(address string) string {
 	}
 
 	agents := map[string]string{}
-	for name := range processors {
+	for name := range unameByArch {
 		agents[name] = random(64)
 	}
 
@@ -61,7 +61,7 @@ func (b Boot) Sample(address string) string {
 func (b Boot) userData(j userdata.Join, agents map[string]string) string {
 	var digests []string
 	for _, name := range slices.Sorted(maps.Keys(agents)) {
-		digests = append(digests, processors[name]+"="+agents[name])
+		digests = append(digests, unameByArch[name]+"="+agents[name])
 	}
 
 	if b.InImage {
@@ -80,6 +80,6 @@ func (b Boot) userData(j userdata.Join, agents map[string]string) string {
 		lines = append(lines, v.name+"="+shellword.Join(v.value))
 	}
 
-	script := strings.Join(append(lines, cloud.AptWaits, boot), "\n")
+	script := strings.Join(append(lines, cloud.AptWaits, bootScript), "\n")
 	return cloud.Multipart(b.Extra, cloud.Script{Name: "zz-roboconf-agent", Text: script})
 }

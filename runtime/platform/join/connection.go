@@ -59,25 +59,25 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 			m.Origin.Environment, target.ManagerAddress)
 	}
 
-	with := Config{Plain: plain, Agents: func() map[string][]byte { return nil }}
+	config := Config{Plain: plain, Agents: func() map[string][]byte { return nil }}
 	if plain == nil {
-		with.Agents, err = Agents(m)
+		config.Agents, err = Agents(m)
 		if err != nil {
 			return nil, err
 		}
 	}
 
 	c := &connection{manager: m, provider: p}
-	with.Dir = filepath.Join(m.Dir, "join")
-	with.Listen = ":" + port
-	with.Address = address
-	with.Log = m.Log
-	with.Settings = c.settings
-	with.Dial = c.dial
-	with.Awaits = c.awaits
-	with.Report = c.report
+	config.Dir = filepath.Join(m.Dir, "join")
+	config.Listen = ":" + port
+	config.Address = address
+	config.Log = m.Log
+	config.Settings = c.agentSettings
+	config.Dial = c.dialBroker
+	config.Awaits = c.awaitsMachine
+	config.Report = c.reportProblem
 
-	c.server, err = Start(with)
+	c.server, err = Start(config)
 	if err != nil {
 		return nil, err
 	}
@@ -87,14 +87,15 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 
 // Agents returns the function that a manager uses as Config.Agents.
 func Agents(m platform.Manager) (func() map[string][]byte, error) {
-	if err := m.Programs.FindUsual(context.Background(), linuxbin.Agent); err != nil && len(agents(m.Deployment)) == 0 {
+	if err := m.Programs.FindUsual(context.Background(), linuxbin.Agent); err != nil &&
+		len(readAgents(m.Deployment)) == 0 {
 		return nil, i18n.Errorf("new machines download their agent from here: %w", err)
 	}
-	return func() map[string][]byte { return agents(m.Deployment) }, nil
+	return func() map[string][]byte { return readAgents(m.Deployment) }, nil
 }
 
 // readAgents returns the agent executables for new machines, by CPU architecture.
-func agents(d platform.Deployment) map[string][]byte {
+func readAgents(d platform.Deployment) map[string][]byte {
 	all := map[string][]byte{}
 	for _, processor := range Processors() {
 		file, _ := d.Programs.Installed().Find(context.Background(), processor, linuxbin.Agent)
@@ -132,7 +133,7 @@ func (c *connection) Invite(key target.Key) (string, error) {
 }
 
 // findMachine returns the machine whose target.Key.Token is token.
-func (c *connection) find(token string) (target.Key, manager.Machine, error) {
+func (c *connection) findMachine(token string) (target.Key, manager.Machine, error) {
 	select {
 	case <-c.manager.Ready:
 	default:
@@ -149,8 +150,8 @@ func (c *connection) find(token string) (target.Key, manager.Machine, error) {
 }
 
 // awaitsMachine reports whether the manager has the machine with this token, or is creating it.
-func (c *connection) awaits(token string) (bool, error) {
-	_, _, err := c.find(token)
+func (c *connection) awaitsMachine(token string) (bool, error) {
+	_, _, err := c.findMachine(token)
 	if errors.Is(err, errNoMachine) {
 		return false, nil
 	}
@@ -158,14 +159,14 @@ func (c *connection) awaits(token string) (bool, error) {
 }
 
 // reportProblem shows users why a machine cannot join.
-func (c *connection) report(token string, problem error) {
-	if key, _, err := c.find(token); err == nil {
+func (c *connection) reportProblem(token string, problem error) {
+	if key, _, err := c.findMachine(token); err == nil {
 		c.manager.Report(key, problem)
 	}
 }
 
-func (c *connection) dial(ctx context.Context, token string) (net.Conn, error) {
-	key, _, err := c.find(token)
+func (c *connection) dialBroker(ctx context.Context, token string) (net.Conn, error) {
+	key, _, err := c.findMachine(token)
 	if err != nil {
 		return nil, err
 	}
@@ -175,8 +176,8 @@ func (c *connection) dial(ctx context.Context, token string) (net.Conn, error) {
 // agentSettings returns the settings of an agent. They include the address by which machines of other networks reach
 // it, because the machine only knows its private address. An agent asks at each start, and asks again until the public
 // address is assigned.
-func (c *connection) settings(ctx context.Context, token string) (string, error) {
-	key, m, err := c.find(token)
+func (c *connection) agentSettings(ctx context.Context, token string) (string, error) {
+	key, m, err := c.findMachine(token)
 	if err != nil {
 		return "", err
 	}

@@ -18,12 +18,12 @@ func TestAgentsOfOtherProcessors(t *testing.T) {
 		Programs: linuxbin.Finder{Own: []string{filepath.Join(dir, "roboconf")}, Store: t.TempDir()},
 	}
 	own := elftest.Write(t, filepath.Join(dir, "roboconf-agent"), "arm64")
-	if all := agents(d); len(all) != 1 {
+	if all := readAgents(d); len(all) != 1 {
 		t.Errorf("one agent serves %d processors", len(all))
 	}
 
 	other := elftest.Write(t, d.Programs.UserFile(linuxbin.Agent, "amd64"), "amd64")
-	if all := agents(d); !bytes.Equal(all["amd64"], other) || !bytes.Equal(all["arm64"], own) {
+	if all := readAgents(d); !bytes.Equal(all["amd64"], other) || !bytes.Equal(all["arm64"], own) {
 		t.Errorf("machines get %q", all)
 	}
 }

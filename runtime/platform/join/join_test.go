@@ -112,10 +112,10 @@ func TestJoin(t *testing.T) {
 	}{
 		{j.Token, "mine", 200, want},
 		{j.Token, "mine", 200, want},
-		{j.Token, "other", 403, errTaken.Error()},
-		{j.Token + "0", "mine", 403, errWrong.Error()},
-		{"", "", 403, errWrong.Error()},
-		{s.token("other", time.Now().Add(-time.Hour)), "x", 403, errExpired.Error()},
+		{j.Token, "other", 403, errTokenUsed.Error()},
+		{j.Token + "0", "mine", 403, errInvalidToken.Error()},
+		{"", "", 403, errInvalidToken.Error()},
+		{s.issueToken("other", time.Now().Add(-time.Hour)), "x", 403, errExpired.Error()},
 	} {
 		if code, text := ask(t, j, c.token, c.secret); code != c.code || text != c.text {
 			t.Errorf("%q, %q: %d %s", c.token, c.secret, code, text)
@@ -140,24 +140,24 @@ func TestJoin(t *testing.T) {
 func TestJoinAgain(t *testing.T) {
 	s := open(t, t.TempDir())
 	now := time.Now()
-	for n, token := range []string{s.token(web.Token(), now), s.token(web.Token(), now.Add(time.Minute))} {
+	for n, token := range []string{s.issueToken(web.Token(), now), s.issueToken(web.Token(), now.Add(time.Minute))} {
 		secret := fmt.Sprint("of machine ", n)
 		if err := admit(s, token, secret, now); err != nil {
 			t.Errorf("machine %d: %v", n, err)
 		}
 
-		if err := admit(s, token, "another", now); !errors.Is(err, errTaken) {
+		if err := admit(s, token, "another", now); !errors.Is(err, errTokenUsed) {
 			t.Errorf("after machine %d: %v", n, err)
 		}
 	}
 }
 
 func admit(s *Server, token, secret string, now time.Time) error {
-	i, err := s.read(token)
+	i, err := s.verifyToken(token)
 	if err != nil {
 		return err
 	}
-	return s.admit(i, secret, now)
+	return s.redeemToken(i, secret, now)
 }
 
 func TestTokenHoldsWhileTheManagerWaits(t *testing.T) {
@@ -173,7 +173,9 @@ func TestTokenHoldsWhileTheManagerWaits(t *testing.T) {
 	})
 
 	now := time.Now()
-	issued := func(machine string, hours time.Duration) string { return s.token(machine, now.Add(-hours*time.Hour)) }
+	issued := func(machine string, hours time.Duration) string {
+		return s.issueToken(machine, now.Add(-hours*time.Hour))
+	}
 	if err := admit(s, issued(web.Token(), 3), "mine", now); !errors.Is(err, errStarting) {
 		t.Errorf("before the manager knows its machines: %v", err)
 	}
@@ -212,7 +214,7 @@ func TestRefusalsAreReported(t *testing.T) {
 	}{
 		{"mine", errors.New("no address"), 503, "its agent cannot join: no address"},
 		{"mine", nil, 200, "<nil>"},
-		{"other", nil, 403, "its agent cannot join: " + errTaken.Error()},
+		{"other", nil, 403, "its agent cannot join: " + errTokenUsed.Error()},
 	} {
 		failures <- c.settings
 		code, _ := ask(t, j, j.Token, c.secret)
@@ -227,7 +229,7 @@ func TestImpatientMachine(t *testing.T) {
 	s := open(t, t.TempDir())
 
 	now := time.Now()
-	token := s.token(web.Token(), now)
+	token := s.issueToken(web.Token(), now)
 	results := make(chan error)
 	const requests = 20
 	for range requests {
@@ -296,7 +298,7 @@ func TestSilentClients(t *testing.T) {
 	}
 
 	wait.Until(t, "the end of the silent connections", func() error {
-		if n := len(s.unknown); n > 1 { // the server waits for the next one
+		if n := len(s.unknownSlots); n > 1 { // the server waits for the next one
 			return fmt.Errorf("%d connections stay", n)
 		}
 		return nil

@@ -26,7 +26,7 @@ func TestOnlyAgentsAreServedWithoutTLS(t *testing.T) {
 		{cluster, "GET /agents/../join/authority.pem", missing},
 		{cluster, "GET /join?" + token, missing},
 		{cluster, "POST /join?" + token, ""},
-		{cluster, "GET /" + strings.Repeat("a", maxBytes), ""},
+		{cluster, "GET /" + strings.Repeat("a", maxRequestBytes), ""},
 		{cloud, "GET /agents/ab12", ""},
 	} {
 		conn, err := net.Dial("tcp", c.server.Address)

@@ -61,21 +61,21 @@ type Config struct {
 // Server is a running server.
 type Server struct {
 	Config
-	authority *authority
-	listener  net.Listener
-	secure    *tls.Config
-	web       *http.Server
-	requests  queue
-	programs  sync.Map      // agent executables, by digest
-	unknown   chan struct{} // a semaphore that enforces Config.Unknown
-	ctx       context.Context
-	stop      context.CancelFunc
-	work      sync.WaitGroup
-	admitting sync.Mutex // guards the folder joinedDir
+	authority    *authority
+	listener     net.Listener
+	tlsConfig    *tls.Config
+	httpServer   *http.Server
+	httpConns    queueListener
+	programs     sync.Map      // agent executables, by digest
+	unknownSlots chan struct{} // a semaphore that enforces Config.Unknown
+	ctx          context.Context
+	stop         context.CancelFunc
+	work         sync.WaitGroup
+	joinedMu     sync.Mutex // guards the folder joinedDir
 }
 
 // joinedDir is the folder with a file for each token that was used.
-const joined = "joined"
+const joinedDir = "joined"
 
 // Start starts a server.
 func Start(c Config) (*Server, error) {
@@ -84,26 +84,26 @@ func Start(c Config) (*Server, error) {
 		return nil, i18n.Errorf("serve machines of clouds at %q: %w", c.Address, err)
 	}
 
-	if err := os.MkdirAll(filepath.Join(c.Dir, joined), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(c.Dir, joinedDir), 0o700); err != nil {
 		return nil, i18n.Errorf("serve machines of clouds: %w", err)
 	}
 
 	c.Patience = cmp.Or(c.Patience, 10*time.Second)
 
 	c.Unknown = cmp.Or(c.Unknown, 256)
-	s := &Server{Config: c, unknown: make(chan struct{}, c.Unknown)}
+	s := &Server{Config: c, unknownSlots: make(chan struct{}, c.Unknown)}
 	s.authority, err = openAuthority(c.Dir)
 	if err != nil {
 		return nil, err
 	}
 
-	own, err := s.authority.server(host)
+	own, err := s.authority.issueServerCertificate(host)
 	if err != nil {
 		return nil, i18n.Errorf("serve machines of clouds: %w", err)
 	}
 
-	s.offer()
-	s.secure = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}
+	s.publishAgents()
+	s.tlsConfig = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}
 
 	s.listener, err = net.Listen("tcp", c.Listen)
 	if err != nil {
@@ -112,23 +112,23 @@ func Start(c Config) (*Server, error) {
 	}
 
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.requests = queue{conns: make(chan net.Conn), done: s.ctx.Done(), at: s.listener.Addr()}
+	s.httpConns = queueListener{conns: make(chan net.Conn), done: s.ctx.Done(), addr: s.listener.Addr()}
 
-	s.web = &http.Server{
+	s.httpServer = &http.Server{
 		Handler:        s.routes(),
 		ReadTimeout:    c.Patience,
 		IdleTimeout:    c.Patience,
-		MaxHeaderBytes: maxBytes,
+		MaxHeaderBytes: maxRequestBytes,
 		ErrorLog:       slog.NewLogLogger(c.Log.Handler(), slog.LevelDebug),
 	}
 
-	s.work.Go(func() { _ = s.web.Serve(&s.requests) }) // it returns when the server is closed
-	s.work.Go(s.accept)
+	s.work.Go(func() { _ = s.httpServer.Serve(&s.httpConns) }) // it returns when the server is closed
+	s.work.Go(s.acceptLoop)
 	return s, nil
 }
 
 // publishAgents makes the agents available for download, and returns their digests by CPU architecture.
-func (s *Server) offer() map[string]string {
+func (s *Server) publishAgents() map[string]string {
 	digests := map[string]string{}
 	for processor, program := range s.Agents() {
 		digests[processor] = digest(program)
@@ -146,15 +146,15 @@ func digest(program []byte) string {
 func (s *Server) Close() {
 	s.stop()
 	_ = s.listener.Close() // it was open
-	_ = s.web.Close()
+	_ = s.httpServer.Close()
 	s.work.Wait()
 }
 
 // acceptLoop accepts connections until the server is closed, and passes each to serveConn.
-func (s *Server) accept() {
+func (s *Server) acceptLoop() {
 	for {
 		select {
-		case s.unknown <- struct{}{}:
+		case s.unknownSlots <- struct{}{}:
 		case <-s.ctx.Done():
 			return
 		}
@@ -166,7 +166,7 @@ func (s *Server) accept() {
 		}
 
 		if err != nil {
-			<-s.unknown
+			<-s.unknownSlots
 			s.Log.Warn("take the connection of a machine", "error", err)
 			if retry.Sleep(s.ctx, time.Second) != nil { // too many open files, for example
 				return
@@ -174,26 +174,26 @@ func (s *Server) accept() {
 			continue
 		}
 
-		s.work.Go(func() { s.serve(c) })
+		s.work.Go(func() { s.serveConn(c) })
 	}
 }
 
 // serveConn tells the protocol of a connection from its first bytes, and passes it to the plain download, the HTTP
 // server or the broker.
-func (s *Server) serve(conn net.Conn) {
+func (s *Server) serveConn(conn net.Conn) {
 	defer context.AfterFunc(s.ctx, func() { _ = conn.Close() })()
 
 	_ = conn.SetDeadline(time.Now().Add(s.Patience)) // a broken connection is noticed next
 
-	raw := peeked{conn, bufio.NewReader(conn), sync.OnceFunc(func() { <-s.unknown })}
-	if word, _ := raw.first.Peek(4); s.Plain != nil && string(word) == "GET " {
+	raw := peekedConn{conn, bufio.NewReader(conn), sync.OnceFunc(func() { <-s.unknownSlots })}
+	if word, _ := raw.reader.Peek(4); s.Plain != nil && string(word) == "GET " {
 		s.servePlain(raw)
 		return
 	}
 
-	c := tls.Server(raw, s.secure)
+	c := tls.Server(raw, s.tlsConfig)
 	first := bufio.NewReader(c)
-	whole := peeked{c, first, raw.known}
+	whole := peekedConn{c, first, raw.releaseSlot}
 
 	word, err := first.Peek(4)
 	if err != nil {
@@ -204,13 +204,13 @@ func (s *Server) serve(conn net.Conn) {
 	_ = c.SetDeadline(time.Time{})
 
 	if string(word) != "AMQP" { // AMQP 0-9-1, 4.2.2: the protocol header
-		s.requests.add(whole)
+		s.httpConns.enqueue(whole)
 		return
 	}
 
 	defer whole.Close()
 
-	machine, ok := strings.CutSuffix(c.ConnectionState().ServerName, machines)
+	machine, ok := strings.CutSuffix(c.ConnectionState().ServerName, machineDomain)
 	if !ok {
 		return
 	}
@@ -222,7 +222,7 @@ func (s *Server) serve(conn net.Conn) {
 	}
 	defer broker.Close()
 
-	whole.known()
+	whole.releaseSlot()
 	proxy.Join(s.ctx, whole, broker)
 }
 
@@ -231,10 +231,10 @@ const downloadTimeout = time.Minute
 
 // servePlain answers one request for an agent without TLS. It is separate from the other routes, which must never be
 // served without TLS.
-func (s *Server) servePlain(c peeked) {
+func (s *Server) servePlain(c peekedConn) {
 	defer c.Close()
 
-	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(c, maxBytes)))
+	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(c, maxRequestBytes)))
 	if err != nil {
 		return
 	}
@@ -258,28 +258,28 @@ func (s *Server) servePlain(c peeked) {
 }
 
 // peekedConn is a connection whose first bytes are already in a buffer.
-type peeked struct {
+type peekedConn struct {
 	net.Conn
-	first *bufio.Reader
-	known func() // frees its slot in Config.Unknown
+	reader      *bufio.Reader
+	releaseSlot func() // frees its slot in Config.Unknown
 }
 
-func (p peeked) Read(b []byte) (int, error) { return p.first.Read(b) }
+func (p peekedConn) Read(b []byte) (int, error) { return p.reader.Read(b) }
 
-func (p peeked) Close() error {
-	p.known()
+func (p peekedConn) Close() error {
+	p.releaseSlot()
 	return p.Conn.Close()
 }
 
 // queueListener is a net.Listener that passes accepted connections to the HTTP server.
-type queue struct {
+type queueListener struct {
 	conns chan net.Conn
 	done  <-chan struct{}
-	at    net.Addr
+	addr  net.Addr
 }
 
 // enqueue passes a connection to Accept, or closes it if the server is closed.
-func (q *queue) add(c net.Conn) {
+func (q *queueListener) enqueue(c net.Conn) {
 	select {
 	case q.conns <- c:
 	case <-q.done:
@@ -288,7 +288,7 @@ func (q *queue) add(c net.Conn) {
 }
 
 // Accept returns the next queued connection.
-func (q *queue) Accept() (net.Conn, error) {
+func (q *queueListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-q.conns:
 		return c, nil
@@ -298,13 +298,13 @@ func (q *queue) Accept() (net.Conn, error) {
 }
 
 // Close does nothing, because the queue stops with the server.
-func (q *queue) Close() error { return nil }
+func (q *queueListener) Close() error { return nil }
 
 // Addr returns the address of the join port.
-func (q *queue) Addr() net.Addr { return q.at }
+func (q *queueListener) Addr() net.Addr { return q.addr }
 
 // maxRequestBytes is the maximum size of a request.
-const maxBytes = 4 << 10
+const maxRequestBytes = 4 << 10
 
 func (s *Server) routes() http.Handler {
 	mux := http.NewServeMux()
@@ -319,15 +319,15 @@ func (s *Server) routes() http.Handler {
 		_, _ = w.Write(program.([]byte)) // the machine tries again
 	})
 
-	mux.HandleFunc("POST /join", s.join)
+	mux.HandleFunc("POST /join", s.handleJoin)
 	return mux
 }
 
 // handleJoin answers a token with the settings of its machine.
-func (s *Server) join(w http.ResponseWriter, r *http.Request) {
-	r.Body = http.MaxBytesReader(w, r.Body, maxBytes)
+func (s *Server) handleJoin(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, maxRequestBytes)
 
-	i, err := s.read(r.PostFormValue("token"))
+	i, err := s.verifyToken(r.PostFormValue("token"))
 	if err != nil { // not logged, because an unknown client could fill the log
 		s.Log.Debug("a machine may not join", "from", r.RemoteAddr, "error", err)
 		http.Error(w, err.Error(), http.StatusForbidden)
@@ -335,7 +335,7 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 	}
 
 	var text string
-	if err = s.admit(i, r.PostFormValue("secret"), time.Now()); err == nil {
+	if err = s.redeemToken(i, r.PostFormValue("secret"), time.Now()); err == nil {
 		text, err = s.Settings(r.Context(), i.machine)
 	}
 
@@ -347,7 +347,7 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 
 	code := http.StatusServiceUnavailable
 	level := slog.LevelInfo
-	if errors.Is(err, errExpired) || errors.Is(err, errTaken) {
+	if errors.Is(err, errExpired) || errors.Is(err, errTokenUsed) {
 		code = http.StatusForbidden
 		level = slog.LevelWarn
 	}
@@ -362,12 +362,12 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 
 // Invite returns the invitation for the user data of a new machine: the URL of the server, its authority and a token.
 func (s *Server) Invite(key target.Key) userdata.Join {
-	return userdata.Join{URL: "https://" + s.Address, CA: s.authority.pem, Token: s.token(key.Token(), time.Now())}
+	return userdata.Join{URL: "https://" + s.Address, CA: s.authority.pem, Token: s.issueToken(key.Token(), time.Now())}
 }
 
 // Route returns the broker settings with which a machine reaches the broker through this server. The TLS server name in
 // them identifies the machine.
 func (s *Server) Route(key target.Key, to bus.Settings) bus.Settings {
-	to.Addresses, to.TLS, to.CA, to.ServerName = []string{s.Address}, true, s.authority.pem, key.Token()+machines
+	to.Addresses, to.TLS, to.CA, to.ServerName = []string{s.Address}, true, s.authority.pem, key.Token()+machineDomain
 	return to
 }

@@ -18,18 +18,18 @@ import (
 )
 
 // tokenLifetime is how long a token may be used for the first time, even if the manager is not waiting for its machine.
-const valid = 15 * time.Minute
+const tokenLifetime = 15 * time.Minute
 
 // These errors are the reasons to refuse a token. They reveal nothing about other machines.
 var (
-	errWrong   = i18n.Errorf("the token is wrong")
-	errExpired = i18n.Errorf("the token has expired")
-	errTaken   = i18n.Errorf("another machine has used the token; if that was not yours, undeploy this machine")
+	errInvalidToken = i18n.Errorf("the token is wrong")
+	errExpired      = i18n.Errorf("the token has expired")
+	errTokenUsed    = i18n.Errorf("another machine has used the token; if that was not yours, undeploy this machine")
 )
 
 // issueToken returns a token that consists of the name of a machine, the expiry of the token, and a signature of both.
-func (s *Server) token(machine string, now time.Time) string {
-	text := machine + "." + strconv.FormatInt(now.Add(valid).Unix(), 10)
+func (s *Server) issueToken(machine string, now time.Time) string {
+	text := machine + "." + strconv.FormatInt(now.Add(tokenLifetime).Unix(), 10)
 	return text + "." + s.sign(text)
 }
 
@@ -46,14 +46,14 @@ type invitation struct {
 	// removed and deployed again.
 	name    string
 	machine string
-	until   time.Time
+	expires time.Time
 }
 
 // verifyToken checks the signature of a token, and returns its content.
-func (s *Server) read(token string) (i invitation, err error) {
+func (s *Server) verifyToken(token string) (i invitation, err error) {
 	at := strings.LastIndexByte(token, '.')
 	if at < 0 || subtle.ConstantTimeCompare([]byte(s.sign(token[:at])), []byte(token[at+1:])) != 1 {
-		return i, errWrong
+		return i, errInvalidToken
 	}
 	return parseInvitation(token[:at])
 }
@@ -66,24 +66,24 @@ func parseInvitation(name string) (invitation, error) {
 
 // redeemToken binds a token to the first secret that is sent with it, and stores that on disk. Later requests only
 // succeed with the same secret.
-func (s *Server) admit(i invitation, secret string, now time.Time) error {
+func (s *Server) redeemToken(i invitation, secret string, now time.Time) error {
 	sum := sha256.Sum256([]byte(secret))
 	mark := hex.EncodeToString(sum[:])
-	file := filepath.Join(s.Dir, joined, i.name)
+	file := filepath.Join(s.Dir, joinedDir, i.name)
 
-	s.admitting.Lock()
-	defer s.admitting.Unlock()
+	s.joinedMu.Lock()
+	defer s.joinedMu.Unlock()
 
 	was, err := os.ReadFile(file)
 	switch {
 	case err == nil && subtle.ConstantTimeCompare(was, []byte(mark)) == 1:
 		return nil
 	case err == nil:
-		return errTaken
+		return errTokenUsed
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
-	case now.After(i.until):
-		if err := s.checkLate(i); err != nil {
+	case now.After(i.expires):
+		if err := s.checkStillAwaited(i); err != nil {
 			return err
 		}
 	}
@@ -98,15 +98,15 @@ func (s *Server) admit(i invitation, secret string, now time.Time) error {
 // checkStillAwaited returns errExpired unless the manager is still waiting for the machine of a token. Cloning a
 // machine or upgrading it at its first boot can take arbitrarily long. The wait is over when the machine is gone, or
 // has joined with a later token.
-func (s *Server) checkLate(i invitation) error {
-	used, err := os.ReadDir(filepath.Join(s.Dir, joined))
+func (s *Server) checkStillAwaited(i invitation) error {
+	used, err := os.ReadDir(filepath.Join(s.Dir, joinedDir))
 	if err != nil {
 		return err
 	}
 
 	for _, file := range used {
 		other, err := parseInvitation(file.Name())
-		if err == nil && other.machine == i.machine && other.until.After(i.until) {
+		if err == nil && other.machine == i.machine && other.expires.After(i.expires) {
 			return errExpired
 		}
 	}

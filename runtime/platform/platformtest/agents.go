@@ -55,7 +55,7 @@ func (m *Machines) Starts() (n int) {
 // Unplug disconnects a machine from all brokers until plug is called. The manager does not know about this fault.
 func (m *Machines) Unplug(path string) (plug func()) {
 	for _, machine := range m.Machines() {
-		if id := identity(machine.Key); id.Scope == path {
+		if id := busIdentity(machine.Key); id.Scope == path {
 			m.unplugged.Store(machine.Key, true)
 			m.options.Cut(id, true)
 			return func() {
@@ -69,7 +69,7 @@ func (m *Machines) Unplug(path string) (plug func()) {
 	return nil
 }
 
-func identity(k target.Key) bus.Identity {
+func busIdentity(k target.Key) bus.Identity {
 	return bus.Identity{Domain: k.Domain, App: k.App, Scope: k.Scope}
 }
 
@@ -77,7 +77,7 @@ func identity(k target.Key) bus.Identity {
 func (m *Machines) Folder(k target.Key) string { return filepath.Join(m.dir, k.Name(60)) }
 
 // startAgent starts the agent of a machine, unless it is already running.
-func (m *Machines) start(machine target.Machine, recipes string) error {
+func (m *Machines) startAgent(machine target.Machine, recipes string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -95,12 +95,12 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 		return nil
 	}
 
-	c := m.config(a, recipes)
+	c := m.agentConfig(a, recipes)
 	c.Dir = m.Folder(machine.Key)
 	c.Address = machine.Address
 
 	if m.options.Program != nil {
-		c.Any = programs{c.Any, m, machine.Key}
+		c.Any = programPlugin{c.Any, m, machine.Key}
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())
@@ -111,7 +111,7 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 	a.starts++
 
 	_, unplugged := m.unplugged.Load(machine.Key)
-	m.options.Cut(identity(machine.Key), unplugged)
+	m.options.Cut(busIdentity(machine.Key), unplugged)
 
 	go func() {
 		defer close(done)
@@ -128,7 +128,7 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 	return nil
 }
 
-func (m *Machines) config(a *agent, recipes string) agentd.Config {
+func (m *Machines) agentConfig(a *agent, recipes string) agentd.Config {
 	beat, _ := time.ParseDuration(a.data.Agent["heartbeat"]) // zero is the default
 	c := agentd.Config{
 		Domain:    a.data.Domain,
@@ -153,7 +153,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 
 	if recipes == platform.Run && m.options.Scripts {
 		c.Probes = m.Probes
-		c.Plugins = plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
+		c.Plugins = plugin.NewRegistry(scriptPlugin{script.New(), m}, logger.New(nil))
 		c.Any = external.New()
 	} else {
 		o := m.options.Recipes
@@ -165,7 +165,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 }
 
 // stopAgent stops the agent of a machine. If silent is true, the agent cannot say goodbye to the manager.
-func (m *Machines) stop(k target.Key, silent bool) {
+func (m *Machines) stopAgent(k target.Key, silent bool) {
 	m.mu.Lock()
 	var was agent
 	if a := m.agents[k]; a != nil {
@@ -176,7 +176,7 @@ func (m *Machines) stop(k target.Key, silent bool) {
 	m.mu.Unlock()
 
 	if was.cancel != nil {
-		m.options.Cut(identity(k), silent)
+		m.options.Cut(busIdentity(k), silent)
 		// Let the agent notice the disconnection first. Otherwise the time that it spends on its last messages would be
 		// random.
 		if silent {
@@ -188,13 +188,13 @@ func (m *Machines) stop(k target.Key, silent bool) {
 }
 
 // scriptPlugin runs the scripts of recipes, and makes them take virtual time.
-type scripts struct {
+type scriptPlugin struct {
 	plugin.Plugin
 	machines *Machines
 }
 
 // Run waits while the test holds the script, lets recipeTime pass, and then runs the script.
-func (s scripts) Run(ctx context.Context, c *plugin.Call) plugin.Result {
+func (s scriptPlugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	began := time.Now()
 
 	if released, held := s.machines.held.Load(c.Op.String() + c.View.Path); held {

@@ -47,13 +47,13 @@ func withoutContainerKeys(properties map[string]string) map[string]string {
 }
 
 // programPlugin calls Options.Program to start the image of a component. It passes all other operations on.
-type programs struct {
+type programPlugin struct {
 	plugin.Plugin
 	machines *Machines
 	machine  target.Key
 }
 
-func (p programs) Run(ctx context.Context, c *plugin.Call) plugin.Result {
+func (p programPlugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	if c.Op != lifecycle.Start || !c.View.Policy.Image {
 		return p.Plugin.Run(ctx, c)
 	}

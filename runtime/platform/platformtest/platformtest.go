@@ -74,7 +74,7 @@ func New(t testing.TB, o Options) *Machines {
 	m := &Machines{Infra: fake.New(o.Script), t: t, options: o, dir: t.TempDir(), agents: map[target.Key]*agent{}}
 	t.Cleanup(func() {
 		for key := range m.agents {
-			m.stop(key, true)
+			m.stopAgent(key, true)
 		}
 	})
 
@@ -112,7 +112,7 @@ func (h handler) Advance(ctx context.Context, s target.Spec, seen target.Machine
 	done, again, err := h.Handler.Advance(ctx, s, seen)
 	if done {
 		if seen, err = h.Observe(ctx, s); err == nil {
-			err = h.machines.start(seen, h.recipes)
+			err = h.machines.startAgent(seen, h.recipes)
 		}
 	}
 	return done, again, err
@@ -124,7 +124,7 @@ func (h handler) Destroy(ctx context.Context, s target.Spec) error {
 		return err
 	}
 
-	h.machines.stop(s.Key, true)
+	h.machines.stopAgent(s.Key, true)
 	h.machines.Services.End(s.Key.Scope)
 
 	h.machines.mu.Lock()
@@ -139,13 +139,13 @@ func (h handler) Destroy(ctx context.Context, s target.Spec) error {
 func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) error {
 	switch what {
 	case target.EndAgent, target.KillAgent, target.PowerOff:
-		h.machines.stop(s.Key, what != target.EndAgent)
+		h.machines.stopAgent(s.Key, what != target.EndAgent)
 		if what == target.PowerOff {
 			h.machines.Services.End(s.Key.Scope)
 		}
 		h.machines.Kill(s.Key, target.Stopped, "its agent has ended")
 	default:
-		h.machines.options.Cut(identity(s.Key), what == target.Suspend || what == target.Unplug)
+		h.machines.options.Cut(busIdentity(s.Key), what == target.Suspend || what == target.Unplug)
 	}
 
 	return nil

@@ -23,14 +23,14 @@ import (
 const Folder = config.Prices
 
 // hoursPerMonth is the length of a month in bills. It is a twelfth of the 8760 hours of a year.
-const hours = 730
+const hoursPerMonth = 730
 
 // Table holds the prices of a handler.
 type Table struct {
-	Date     string // the date of the prices, such as 2026-12-01
-	Currency string
-	prices   map[string]float64
-	fetched  map[string]string // the dates of the prices that Store wrote, by key
+	Date       string // the date of the prices, such as 2026-12-01
+	Currency   string
+	prices     map[string]float64
+	fetchDates map[string]string // the dates of the prices that Store wrote, by key
 }
 
 // Read reads the prices of a handler from the files of an application. Without a file, every price is unknown.
@@ -55,16 +55,16 @@ func Read(files fs.FS, handler string) (Table, error) {
 		}
 	}
 
-	t.fetched = map[string]string{}
-	for key, f := range fetchedIn(v.File) {
-		t.fetched[key] = f.date
+	t.fetchDates = map[string]string{}
+	for key, f := range findFetchedPrices(v.File) {
+		t.fetchDates[key] = f.date
 	}
 
 	return t, nil
 }
 
 // findKey returns the most specific key that has a price for a part.
-func (t Table) find(p target.Part) (key string, known bool) {
+func (t Table) findKey(p target.Part) (key string, known bool) {
 	kind := string(p.Kind)
 	for _, key := range []string{p.Place + "." + kind + "." + p.Name, kind + "." + p.Name, p.Place + "." + kind, kind} {
 		if _, known := t.prices[key]; known {
@@ -75,9 +75,9 @@ func (t Table) find(p target.Part) (key string, known bool) {
 }
 
 // monthlyCost returns what a part costs in a month, and the date of that price. The date is "" if the cost is unknown.
-func (t Table) month(p target.Part) (cost float64, date string) {
-	key, known := t.find(p)
-	amount := hours
+func (t Table) monthlyCost(p target.Part) (cost float64, date string) {
+	key, known := t.findKey(p)
+	amount := hoursPerMonth
 	if p.Kind == target.PartVolume {
 		amount = p.GB
 	}
@@ -86,7 +86,7 @@ func (t Table) month(p target.Part) (cost float64, date string) {
 		return 0, ""
 	}
 
-	return t.prices[key] * float64(amount), cmp.Or(t.fetched[key], t.Date)
+	return t.prices[key] * float64(amount), cmp.Or(t.fetchDates[key], t.Date)
 }
 
 // Bill is what an application costs in a month.
@@ -107,7 +107,7 @@ type Line struct {
 }
 
 // During returns the cost for the duration t.
-func (b Bill) During(t time.Duration) float64 { return b.Month * t.Hours() / hours }
+func (b Bill) During(t time.Duration) float64 { return b.Month * t.Hours() / hoursPerMonth }
 
 // Add adds the parts of a machine to the bill, at the prices of t.
 func (b *Bill) Add(t Table, parts []target.Part) {
@@ -119,7 +119,7 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 	for _, p := range parts {
 		what := Describe(p)
 
-		cost, date := t.month(p)
+		cost, date := t.monthlyCost(p)
 		known := date != ""
 		first := !slices.ContainsFunc(b.Lines, func(l Line) bool { return !l.Unknown })
 		if !known {
@@ -163,9 +163,9 @@ func (b Bill) String() string { return b.Until(0).String() }
 
 // Until is like String, but also says what the parts cost in the time that is left, unless that time is 0.
 func (b Bill) Until(left time.Duration) i18n.Text {
-	hour := amount(b.During(time.Hour))
+	hour := formatAmount(b.During(time.Hour))
 	month := fmt.Sprintf("%.2f", b.Month)
-	rest := amount(b.During(left))
+	rest := formatAmount(b.During(left))
 	switch { // whole sentences, because they are translated
 	case len(b.Lines) == 0:
 		return ""
@@ -183,7 +183,7 @@ func (b Bill) Until(left time.Duration) i18n.Text {
 }
 
 // formatAmount formats money. A small amount gets a third decimal, so that it does not look free.
-func amount(money float64) string {
+func formatAmount(money float64) string {
 	if money > 0 && money < 0.1 {
 		return fmt.Sprintf("%.3f", max(money, 0.001))
 	}

@@ -29,14 +29,14 @@ var fetchedComment = regexp.MustCompile(`^# fetched (\d{4}-\d\d-\d\d): (\S+)\s*$
 var plainKey = regexp.MustCompile(`^[\w.-]+$`)
 
 // fetchedPrice is a price that Store wrote, and that the user has not changed.
-type fetched struct {
+type fetchedPrice struct {
 	date  string
 	lines source.Span // the comment and the price
 }
 
 // findFetchedPrices returns the fetched prices of a file, by key.
-func fetchedIn(f *properties.File) map[string]fetched {
-	all := map[string]fetched{}
+func findFetchedPrices(f *properties.File) map[string]fetchedPrice {
+	all := map[string]fetchedPrice{}
 	for i, l := range f.Lines {
 		if l.Kind != properties.Property {
 			continue
@@ -50,7 +50,7 @@ func fetchedIn(f *properties.File) map[string]fetched {
 
 		above := f.Lines[i-1].Span
 		if m := fetchedComment.FindStringSubmatch(above.Of(f.Text())); m != nil && m[2] == l.Entry.Value {
-			all[l.Entry.Key] = fetched{m[1], source.Span{Start: above.Start, End: l.Span.End}}
+			all[l.Entry.Key] = fetchedPrice{m[1], source.Span{Start: above.Start, End: l.Span.End}}
 		}
 	}
 
@@ -74,8 +74,8 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	}
 
 	today := now.Format(time.DateOnly)
-	next := Table{Date: t.Date, Currency: t.Currency, prices: map[string]float64{}, fetched: map[string]string{}}
-	if len(t.prices) == len(t.fetched) { // otherwise the table keeps the date of the user's prices
+	next := Table{Date: t.Date, Currency: t.Currency, prices: map[string]float64{}, fetchDates: map[string]string{}}
+	if len(t.prices) == len(t.fetchDates) { // otherwise the table keeps the date of the user's prices
 		next.Date = today
 	}
 
@@ -84,12 +84,12 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	}
 
 	maps.Copy(next.prices, t.prices)
-	maps.Copy(next.fetched, t.fetched)
+	maps.Copy(next.fetchDates, t.fetchDates)
 	for part, price := range p.Of {
 		key := strings.Trim(part.Place+"."+string(part.Kind)+"."+part.Name, ".")
 		if plainKey.MatchString(key) && price >= 0 && !t.IsUsers(part) {
 			next.prices[key] = price
-			next.fetched[key] = today
+			next.fetchDates[key] = today
 		}
 	}
 
@@ -98,8 +98,8 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 
 // IsUsers reports whether the user wrote the price of a part.
 func (t Table) IsUsers(p target.Part) bool {
-	key, known := t.find(p)
-	return known && t.fetched[key] == ""
+	key, known := t.findKey(p)
+	return known && t.fetchDates[key] == ""
 }
 
 // Store writes fetched prices into the price file of a handler, in the folder of an application. It keeps the prices
@@ -125,19 +125,19 @@ func Store(dir, handler string, p target.Prices, now time.Time, header string) e
 		text = header + config.KeyDate + " =\n" + config.KeyCurrency + " =\n\n"
 		err = os.MkdirAll(filepath.Dir(file), 0o777)
 	} else if err == nil {
-		file, mode, err = behind(file)
+		file, mode, err = resolveLink(file)
 	}
 
 	if err != nil {
 		return err
 	}
 
-	data, _ := form.Encode(next.into(text, old))
+	data, _ := form.Encode(next.updateText(text, old))
 	return atomicfile.Write(file, data, mode)
 }
 
 // resolveLink returns the file that a symbolic link points to, with its permissions.
-func behind(link string) (file string, mode fs.FileMode, err error) {
+func resolveLink(link string) (file string, mode fs.FileMode, err error) {
 	info, err := os.Stat(link)
 	if err != nil {
 		return "", 0, err
@@ -148,7 +148,7 @@ func behind(link string) (file string, mode fs.FileMode, err error) {
 }
 
 // updateText takes the file content of the table old, and returns it with the changes that make it the content of t.
-func (t Table) into(text string, old Table) string {
+func (t Table) updateText(text string, old Table) string {
 	if t.Date != old.Date {
 		text = properties.Set(text, config.KeyDate, t.Date)
 	}
@@ -165,11 +165,11 @@ func (t Table) into(text string, old Table) string {
 		text += end
 	}
 
-	for _, key := range slices.Sorted(maps.Keys(t.fetched)) {
+	for _, key := range slices.Sorted(maps.Keys(t.fetchDates)) {
 		price := strconv.FormatFloat(t.prices[key], 'f', -1, 64)
-		lines := fmt.Sprintf("# fetched %s: %s\n%s = %[2]s\n", t.fetched[key], price, key)
+		lines := fmt.Sprintf("# fetched %s: %s\n%s = %[2]s\n", t.fetchDates[key], price, key)
 		at := source.Span{Start: len(text), End: len(text)}
-		if before, there := fetchedIn(properties.Parse(text))[key]; there {
+		if before, there := findFetchedPrices(properties.Parse(text))[key]; there {
 			at = before.lines
 		}
 		text = text[:at.Start] + strings.ReplaceAll(lines, "\n", end) + text[at.End:]

@@ -15,13 +15,13 @@ import (
 func TestFolderOfAMachineIsObserved(t *testing.T) {
 	t.Parallel()
 
-	p := open(platform.Deployment{Domain: "d", Dir: t.TempDir()})
+	p := newProvider(platform.Deployment{Domain: "d", Dir: t.TempDir()})
 	st := manager.Status{Path: "/vm", Gen: 1}
 	if Platform().Recognize(p.Deployment) {
 		t.Error("an empty folder has processes")
 	}
 
-	dir := p.dir(p.Key("shop", st))
+	dir := p.machineDir(p.Key("shop", st))
 	if err := errors.Join(
 		os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, runFile), []byte(`{"Pid": 4711}`), 0o600),
 		os.WriteFile(filepath.Join(dir, "agent.log"), []byte("whole\nhalf"), 0o600),

@@ -26,7 +26,7 @@ func Platform() platform.Platform {
 		Local:      true,
 		SharesHost: true,
 		HostsStay:  true,
-		Open:       func(d platform.Deployment) platform.Provider { return open(d) },
+		Open:       func(d platform.Deployment) platform.Provider { return newProvider(d) },
 		Recognize: func(d platform.Deployment) bool {
 			found, _ := fs.Glob(os.DirFS(d.MachinesDir()), "*/"+runFile) // the pattern is valid
 			return len(found) > 0
@@ -45,7 +45,7 @@ var _ interface {
 	platform.LogReader
 } = provider{}
 
-func open(d platform.Deployment) provider {
+func newProvider(d platform.Deployment) provider {
 	resolve := func(text string) (string, []string, error) { return secret.Resolve(text, d.Secrets.Value) }
 	return provider{d, local.New(local.Options{Root: d.MachinesDir(), Resolve: resolve})}
 }
@@ -87,6 +87,6 @@ func (p provider) EndLost(ctx context.Context, machineID string) error {
 }
 
 // machineDir returns the folder of a machine.
-func (p provider) dir(key target.Key) string {
+func (p provider) machineDir(key target.Key) string {
 	return p.machines.Dir(target.Spec{Key: key, Properties: map[string]string{"dir": p.MachinesDir()}})
 }

@@ -25,12 +25,12 @@ const drainTimeout = 200 * time.Millisecond
 func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	if execwire.IsHelper(command) {
-		cmd = exec.CommandContext(ctx, filepath.Join(p.dir(m.Key), "data", execwire.Link), command[1:]...)
+		cmd = exec.CommandContext(ctx, filepath.Join(p.machineDir(m.Key), "data", execwire.Link), command[1:]...)
 		// SIGTERM lets it stop its own child first
 		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	}
 
-	cmd.Dir = p.dir(m.Key)
+	cmd.Dir = p.machineDir(m.Key)
 	cmd.Env = append(os.Environ(), "ROBOCONF_MACHINE_ADDRESS="+m.Address)
 
 	run := runWithPipes

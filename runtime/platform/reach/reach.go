@@ -30,8 +30,9 @@ type Answer struct {
 }
 
 const (
-	fix      i18n.Text = "write address = public into its target, or the same network = NAME into both targets if a VPN connects them"
-	fixInner i18n.Text = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
+	adviceMakePublic i18n.Text = "write address = public into its target, or the same network = NAME into both " +
+		"targets if a VPN connects them"
+	adviceMoveMachine i18n.Text = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
 )
 
 // Check works out how the machines of an environment reach each other. manager is the address HOST:PORT at which
@@ -43,7 +44,7 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 		networks[m.Path] = m.Network
 	}
 
-	a.broker(machines, manager)
+	a.checkBroker(machines, manager)
 	said := map[i18n.Text]bool{}
 	report := func(to *[]i18n.Text, text i18n.Text) {
 		if !said[text] {
@@ -62,10 +63,10 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		case to.Inner:
 			report(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
-				l.From, l.To, i18n.FromKey(to.Name), fixInner))
+				l.From, l.To, i18n.FromKey(to.Name), adviceMoveMachine))
 		case to.Closed || from.Far:
 			report(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
-				l.From, l.To, i18n.FromKey(to.Name), fix))
+				l.From, l.To, i18n.FromKey(to.Name), adviceMakePublic))
 		default:
 			report(&a.Ways, i18n.Textf("%s reaches %s by private addresses, if your network connects them",
 				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
@@ -76,7 +77,7 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 }
 
 // checkBroker adds to the answer how the machines reach the broker of their manager, or why they cannot.
-func (a *Answer) broker(machines []Machine, manager string) {
+func (a *Answer) checkBroker(machines []Machine, manager string) {
 	if manager == "" {
 		return
 	}

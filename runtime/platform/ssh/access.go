@@ -45,18 +45,18 @@ func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted
 
 // Relocate rewrites properties in place for a manager on another host. keys is the folder with the SSH files on that
 // host. upload sends an agent executable, and returns its path there.
-func (access) Relocate(properties map[string]string, keys string, bring func(string, []byte) (string, error)) error {
+func (access) Relocate(properties map[string]string, keys string, upload func(string, []byte) (string, error)) error {
 	maps.Copy(properties, sshtarget.Routes(context.Background(), properties))
 	properties["scp.keyfile"] = path.Join(keys, "key")
 	properties["scp.known.hosts.file"] = path.Join(keys, "known_hosts")
 	for key, file := range properties {
-		if !namesAgent(key) || file == "" {
+		if !isAgentFileKey(key) || file == "" {
 			continue
 		}
 
 		content, err := sshtarget.ReadAgent(file)
 		if err == nil {
-			properties[key], err = bring(key, content)
+			properties[key], err = upload(key, content)
 		}
 
 		if err != nil {
@@ -70,10 +70,10 @@ func (access) Relocate(properties map[string]string, keys string, bring func(str
 // Relocates reports whether Relocate may change or add a property.
 func (access) Relocates(key string) bool {
 	return key == "scp.keyfile" || key == "scp.known.hosts.file" || strings.HasPrefix(key, "embedded.route.") ||
-		namesAgent(key)
+		isAgentFileKey(key)
 }
 
 // isAgentFileKey reports whether the value of a property is the path of an agent executable.
-func namesAgent(key string) bool {
+func isAgentFileKey(key string) bool {
 	return strings.HasPrefix(key, "embedded.agent") && key != "embedded.agent.args"
 }

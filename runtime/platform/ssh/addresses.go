@@ -11,7 +11,7 @@ import (
 // unknown address is "".
 func (p *Provider) HostAddresses(ctx context.Context, m manager.Machine) (exported, reached string) {
 	properties := p.Properties(m, nil)
-	if !p.resolve(properties, map[string]string{}) {
+	if !p.resolveSecrets(properties, map[string]string{}) {
 		return "", ""
 	}
 	return p.machines.Addresses(ctx, properties, m.MachineID)

@@ -52,7 +52,7 @@ func (p *Provider) pools() (list []map[string]string) {
 	return list
 }
 
-func (p *Provider) lists(host string) bool {
+func (p *Provider) listsHost(host string) bool {
 	return slices.ContainsFunc(p.pools(), func(pool map[string]string) bool { return sshtarget.Has(pool, host) })
 }
 
@@ -104,7 +104,7 @@ func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform
 
 	known, err := p.machines.KnownVolumes(app)
 	for _, v := range known {
-		if !p.lists(v.Host) {
+		if !p.listsHost(v.Host) {
 			v.Stays = "its host has left the environment"
 			add(nil, v)
 		}
@@ -114,13 +114,13 @@ func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform
 }
 
 // reclaimInterval is how often the hosts that were given up are tried again.
-const reclaimEvery = 15 * time.Second
+const reclaimInterval = 15 * time.Second
 
 // reclaimLoop removes the machines on hosts that were given up as soon as these hosts are back. It runs until ctx is
 // canceled.
-func (p *Provider) reclaim(ctx context.Context) {
+func (p *Provider) reclaimLoop(ctx context.Context) {
 	resolved := map[string]string{}
-	for retry.Sleep(ctx, reclaimEvery) == nil {
+	for retry.Sleep(ctx, reclaimInterval) == nil {
 		for _, m := range p.machines.LostMachines() {
 			properties := p.Properties(manager.Machine{
 				Path:      m.Key.Scope,
@@ -128,7 +128,7 @@ func (p *Provider) reclaim(ctx context.Context) {
 				MachineID: m.Host,
 			}, nil)
 
-			if p.resolve(properties, resolved) {
+			if p.resolveSecrets(properties, resolved) {
 				_ = p.machines.Reclaim(ctx, properties, m) // most such hosts never answer
 			}
 		}

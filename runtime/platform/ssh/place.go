@@ -26,7 +26,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 		properties := p.Properties(m, nil)
 
 		if m.MachineID == "" {
-			if p.resolve(properties, resolved) {
+			if p.resolveSecrets(properties, resolved) {
 				wanted.Machines[m.Path] = properties
 			}
 			continue
@@ -60,7 +60,9 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 			}
 
 			lists[choice.Certain] = append(lists[choice.Certain], m.Path+" = "+choice.Host)
-			notes, blockers := judgeSystem(choice, m.Path, q.Packages[m.Path], func(packages []string) []string {
+			notes, blockers := checkSystemPackages(choice, m.Path, q.Packages[m.Path], func(
+				packages []string,
+			) []string {
 				return p.machines.Offered(ctx, wanted.Machines[m.Path], choice.Host, packages)
 			})
 			places.Notes = append(places.Notes, notes...)
@@ -87,16 +89,16 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 // resolveSecrets replaces the secret references in properties in place, and returns true if the result is enough to
 // query the hosts. A sudo password that the user has not entered yet is left out. cache holds the values that were
 // resolved so far, and is updated.
-func (p *Provider) resolve(properties, known map[string]string) bool {
+func (p *Provider) resolveSecrets(properties, cache map[string]string) bool {
 	for key, text := range properties {
-		if _, ok := known[text]; !ok {
+		if _, ok := cache[text]; !ok {
 			one, err := p.deployment.Secrets.Resolve(map[string]string{key: text})
 			if err != nil && key != sshtarget.PasswordKey {
 				return false
 			}
-			known[text] = one[key]
+			cache[text] = one[key]
 		}
-		properties[key] = known[text]
+		properties[key] = cache[text]
 	}
 
 	return true

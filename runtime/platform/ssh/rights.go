@@ -20,7 +20,7 @@ func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, re
 		properties := p.Properties(m, nil)
 		hasPassword := properties[sshtarget.PasswordKey] != ""
 		delete(properties, sshtarget.PasswordKey)
-		if m.MachineID != "" && p.resolve(properties, resolved) {
+		if m.MachineID != "" && p.resolveSecrets(properties, resolved) {
 			work.Go(func() { misses[i] = p.machines.MissesSudo(ctx, properties, m.MachineID, hasPassword) })
 		}
 	}

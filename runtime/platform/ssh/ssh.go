@@ -156,7 +156,7 @@ func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 		return err
 	}
 
-	if err = p.machines.Tunnel(ctx, s, dial); p.lists(s.ID) {
+	if err = p.machines.Tunnel(ctx, s, dial); p.listsHost(s.ID) {
 		return p.machines.AdviseGiveUp(s.ID, err)
 	}
 
@@ -185,7 +185,7 @@ func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []ap
 // machine would not work.
 func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
 	properties := maps.Clone(q.Properties)
-	if !p.resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
+	if !p.resolveSecrets(properties, map[string]string{}) { // the user is asked for secrets after the plan
 		return nil, nil
 	}
 

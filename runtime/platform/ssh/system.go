@@ -12,18 +12,18 @@ import (
 // checkSystemPackages checks whether the operating system of a host can provide the Debian packages that its new
 // machine needs. offered filters a list down to the packages that the host already has, or can get from its own
 // sources.
-func judgeSystem(
-	on sshtarget.Choice, machine string, packages []string, offered func([]string) []string,
+func checkSystemPackages(
+	choice sshtarget.Choice, machine string, packages []string, offered func([]string) []string,
 ) (notes, blockers []i18n.Text) {
-	release, known := on.System.Release()
+	release, known := choice.System.Release()
 
-	if len(packages) == 0 || on.System == (debian.System{}) {
+	if len(packages) == 0 || choice.System == (debian.System{}) {
 		return nil, nil
 	}
 
 	if !known {
 		notes = append(notes, i18n.Textf("warning: %s has %s; packages and recipes for Debian 12 and 13 may fail there",
-			on.Host, on.System.String()))
+			choice.Host, choice.System.String()))
 	}
 
 	lacking := release.Lacks(packages)
@@ -40,7 +40,7 @@ func judgeSystem(
 		blockers = append(blockers,
 			i18n.Textf("%s needs %s, which apt does not know on %s (%s); run roboconf packages "+
 				"upgrade, or name a package without a version, or add a source there and run apt-get update",
-				machine, strings.Join(lacking, ", "), on.Host, on.System.String()))
+				machine, strings.Join(lacking, ", "), choice.Host, choice.System.String()))
 	}
 
 	return notes, blockers

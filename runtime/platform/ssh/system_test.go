@@ -24,7 +24,10 @@ func TestThePlanJudgesTheSystemOfAHost(t *testing.T) {
 		{ubuntu, "", "", 0, 0},
 		{debian.System{}, "postgresql-17", "", 0, 0},
 	} {
-		notes, blockers := judgeSystem(sshtarget.Choice{Host: "a", System: c.system}, "/db", strings.Fields(c.packages),
+		notes, blockers := checkSystemPackages(sshtarget.Choice{
+			Host:   "a",
+			System: c.system,
+		}, "/db", strings.Fields(c.packages),
 			func([]string) []string { return strings.Fields(c.offered) })
 		if len(notes) != c.notes || len(blockers) != c.blockers {
 			t.Errorf("%+v: %v, %v", c, notes, blockers)

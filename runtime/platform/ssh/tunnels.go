@@ -24,9 +24,9 @@ type Tunneler interface {
 
 const (
 	// syncInterval is how often the list of machines is compared with the open tunnels.
-	compareEvery = 200 * time.Millisecond
+	syncInterval = 200 * time.Millisecond
 	// maxReconnectPause is the longest pause before a lost tunnel is opened again.
-	longestPause = 15 * time.Second
+	maxReconnectPause = 15 * time.Second
 )
 
 // tunnels connects agents to the broker of this process. Each tunnel is kept open for as long as its machine exists.
@@ -50,14 +50,14 @@ func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (plat
 	c.work.Go(func() {
 		select {
 		case <-m.Ready:
-			c.follow(ctx)
+			c.syncTunnels(ctx)
 		case <-ctx.Done():
 		}
 	})
 
 	if keeper := platform.CapabilitiesOf(p).HostKeeper; keeper != nil {
 		if hosts, ok := keeper.Hosts().(*Provider); ok {
-			c.work.Go(func() { hosts.reclaim(ctx) })
+			c.work.Go(func() { hosts.reclaimLoop(ctx) })
 		}
 	}
 
@@ -78,7 +78,7 @@ func (c *tunnels) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 
 // syncTunnels opens a tunnel for every machine that exists, and closes the tunnels of removed machines, until ctx is
 // canceled.
-func (c *tunnels) follow(ctx context.Context) {
+func (c *tunnels) syncTunnels(ctx context.Context) {
 	open := map[target.Key]context.CancelFunc{}
 	for {
 		wanted := c.manager.Machines()
@@ -93,18 +93,18 @@ func (c *tunnels) follow(ctx context.Context) {
 			if open[key] == nil {
 				own, end := context.WithCancel(ctx)
 				open[key] = end
-				c.work.Go(func() { c.keep(own, key) })
+				c.work.Go(func() { c.keepConnected(own, key) })
 			}
 		}
 
-		if retry.Sleep(ctx, compareEvery) != nil {
+		if retry.Sleep(ctx, syncInterval) != nil {
 			return
 		}
 	}
 }
 
 // keepConnected reopens the tunnel of one machine whenever it is lost. A host may be unreachable for hours.
-func (c *tunnels) keep(ctx context.Context, key target.Key) {
+func (c *tunnels) keepConnected(ctx context.Context, key target.Key) {
 	defer c.manager.Report(key, nil)
 
 	dial := func(ctx context.Context) (net.Conn, error) {
@@ -112,7 +112,7 @@ func (c *tunnels) keep(ctx context.Context, key target.Key) {
 		return c.manager.Dial(ctx, key)
 	}
 
-	for pause := compareEvery; ; pause = min(2*pause, longestPause) {
+	for pause := syncInterval; ; pause = min(2*pause, maxReconnectPause) {
 		begun := time.Now()
 		m := c.manager.Machines()[key] // its host may have left the pool
 		spec := target.Spec{Key: key, ID: m.MachineID, Properties: c.provider.Properties(m, c.manager.Agent)}
@@ -123,8 +123,8 @@ func (c *tunnels) keep(ctx context.Context, key target.Key) {
 		}
 
 		creating := errors.Is(err, sshtarget.ErrNoMachine)
-		if creating || time.Since(begun) > longestPause {
-			pause = compareEvery
+		if creating || time.Since(begun) > maxReconnectPause {
+			pause = syncInterval
 		}
 
 		if !creating {

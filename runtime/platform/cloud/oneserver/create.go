@@ -31,18 +31,18 @@ const (
 // Create creates or starts the server, and completes its setup. Each step may be interrupted, and the next call on any
 // host then completes it.
 func (s Server) Create(ctx context.Context, progress func(i18n.Text)) (m remote.RunningMachine, err error) {
-	err = s.with(ctx, environment.Read, func(c *session) error {
-		if err := c.admit(ctx); err != nil {
+	err = s.withSession(ctx, environment.Read, func(c *session) error {
+		if err := c.checkAllowed(ctx); err != nil {
 			return err
 		}
 
 		boots := !c.isComplete() || c.machine.Phase != target.Running
 
-		if err := c.start(ctx, progress); err != nil {
+		if err := c.startMachine(ctx, progress); err != nil {
 			return err
 		}
 
-		label, err := c.label()
+		label, err := c.currentLabel()
 		if err != nil {
 			return err
 		}
@@ -54,9 +54,9 @@ func (s Server) Create(ctx context.Context, progress func(i18n.Text)) (m remote.
 			}
 		}
 
-		if label, err = c.settle(ctx, label); err == nil {
+		if label, err = c.finishSetup(ctx, label); err == nil {
 			m.Expires = c.spec.Origin.Expires
-			m.Host, err = c.host(label.own)
+			m.Host, err = c.sshHost(label.permanent)
 		}
 
 		return err
@@ -66,8 +66,8 @@ func (s Server) Create(ctx context.Context, progress func(i18n.Text)) (m remote.
 }
 
 // checkAllowed returns an error if a plan would refuse the push, for example because of the budget.
-func (c *session) admit(ctx context.Context) error {
-	reasons := c.blockers(time.Now())
+func (c *session) checkAllowed(ctx context.Context) error {
+	reasons := c.findBlockers(time.Now())
 	if !c.exists() {
 		e, err := c.expenses(ctx)
 		if err != nil {
@@ -84,11 +84,11 @@ func (c *session) admit(ctx context.Context) error {
 }
 
 // startMachine brings the machine to the running state, with its volume, its firewall and its labels.
-func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
+func (c *session) startMachine(ctx context.Context, progress func(i18n.Text)) error {
 	spec, complete := c.spec, c.isComplete()
 	if !complete { // Azure creates a machine in parts, so an existing one may still need user data
 		progress("creating the server")
-		first, err := c.access.Boot(&spec, c.Dir, slices.Sorted(maps.Keys(c.OwnKeys())), c.end())
+		first, err := c.access.Boot(&spec, c.Dir, slices.Sorted(maps.Keys(c.OwnKeys())), c.powerOffTime())
 		if err == nil {
 			err = c.access.Remember(spec.Key, first)
 		}
@@ -97,7 +97,7 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 			return err
 		}
 
-		spec.Origin.HostKey = keyLabel{first: first}.String()
+		spec.Origin.HostKey = hostKeyLabel{temporary: first}.String()
 	} else if c.machine.Phase == target.Stopped {
 		progress("starting the server")
 	}
@@ -108,7 +108,7 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 			if err := c.findServer(ctx); err != nil || c.exists() {
 				return err
 			}
-			return notYet(i18n.Errorf("its cloud does not list it"))
+			return notReadyError(i18n.Errorf("its cloud does not list it"))
 		})
 	}
 
@@ -119,8 +119,8 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 	c.machine = running
 
 	// an interruption leaves neither the old nor the new settings
-	if label, err := c.label(); err == nil && label.applied != c.settings() {
-		label.applied = ""
+	if label, err := c.currentLabel(); err == nil && label.appliedSettings != c.settingsDigest() {
+		label.appliedSettings = ""
 		c.spec.Origin.HostKey = label.String()
 	}
 
@@ -133,29 +133,29 @@ func (c *session) relabel(ctx context.Context) error {
 
 // awaitLogin waits until the server has booted and accepts a login. Until cloud-init is done, a new server has
 // different keys.
-func (c *session) awaitLogin(ctx context.Context, label keyLabel) error {
+func (c *session) awaitLogin(ctx context.Context, label hostKeyLabel) error {
 	isRefusal := func(err error) bool { return target.ClassOf(err) == target.Credentials }
-	young := time.Since(c.spec.Origin.Began) < 2*bootTimeout || c.access.Admitted(c.spec.Key, label.first)
+	young := time.Since(c.spec.Origin.Began) < 2*bootTimeout || c.access.Admitted(c.spec.Key, label.temporary)
 	err := retryTransient(ctx, func(err error) bool {
-		return target.MayRetry(err) || (isRefusal(err) && young && label.own == "")
+		return target.MayRetry(err) || (isRefusal(err) && young && label.permanent == "")
 	}, func() error {
-		_, err := c.shell(ctx, cmp.Or(label.own, label.first))(":")
+		_, err := c.shell(ctx, cmp.Or(label.permanent, label.temporary))(":")
 		return err
 	})
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
 
-	if isRefusal(err) && !c.access.Admitted(c.spec.Key, cmp.Or(label.own, label.first)) {
-		return c.lockedOut(err)
+	if isRefusal(err) && !c.access.Admitted(c.spec.Key, cmp.Or(label.permanent, label.temporary)) {
+		return c.explainLockout(err)
 	}
 
 	return i18n.Errorf("%w; the server %s exists: check allow and the image in its target, "+
-		"then push again or destroy it%s", err, c.machine.ID, c.console(ctx))
+		"then push again or destroy it%s", err, c.machine.ID, c.consoleTail(ctx))
 }
 
 // consoleTail returns the last lines of the server's console, each preceded by a line break.
-func (c *session) console(ctx context.Context) string {
+func (c *session) consoleTail(ctx context.Context) string {
 	const limit = 10
 	text := ""
 	if reader, ok := target.As[target.ConsoleReader](c.cloud, c.spec.Properties); ok {
@@ -168,9 +168,9 @@ func (c *session) console(ctx context.Context) string {
 
 // finishSetup replaces the host key from the user data, which others may be able to read. It also sets the power-off
 // time and mounts the volume. It stores its progress in the label, and returns the updated label.
-func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err error) {
-	if label.own == "" {
-		label.own, err = c.learnKey(ctx, label.first)
+func (c *session) finishSetup(ctx context.Context, label hostKeyLabel) (_ hostKeyLabel, err error) {
+	if label.permanent == "" {
+		label.permanent, err = c.learnHostKey(ctx, label.temporary)
 		if err != nil {
 			return label, err
 		}
@@ -182,38 +182,38 @@ func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err e
 		}
 	}
 
-	run := c.shell(ctx, label.own)
-	if label.first != "" {
+	run := c.shell(ctx, label.permanent)
+	if label.temporary != "" {
 		if err := retryTransient(ctx, target.MayRetry,
-			func() error { return run.ReplaceHostKey(label.first) }); err != nil {
+			func() error { return run.ReplaceHostKey(label.temporary) }); err != nil {
 			return label, err
 		}
 	}
 
 	// sshd restarts to load its new key
-	restarts := func(err error) bool { return label.first != "" && target.MayRetry(err) }
-	if err := retryTransient(ctx, restarts, func() error { return run.SetEnd(c.end()) }); err != nil {
+	restarts := func(err error) bool { return label.temporary != "" && target.MayRetry(err) }
+	if err := retryTransient(ctx, restarts, func() error { return run.SetEnd(c.powerOffTime()) }); err != nil {
 		return label, err
 	}
 
-	if err := c.mount(ctx, run); err != nil || label.applied == c.settings() {
+	if err := c.mountVolume(ctx, run); err != nil || label.appliedSettings == c.settingsDigest() {
 		return label, err
 	}
 
-	label.first = ""
-	label.applied = c.settings()
+	label.temporary = ""
+	label.appliedSettings = c.settingsDigest()
 	c.spec.Origin.HostKey = label.String()
 
 	return label, c.relabel(ctx)
 }
 
 // learnHostKey returns a host key that the server has generated itself. It logs in with the temporary host key.
-func (c *session) learnKey(ctx context.Context, first string) (key string, err error) {
-	if key, err = c.shell(ctx, first).HostKey(); err == nil {
+func (c *session) learnHostKey(ctx context.Context, temporaryKey string) (key string, err error) {
+	if key, err = c.shell(ctx, temporaryKey).HostKey(); err == nil {
 		key, err = shortKey(key)
 	}
 
-	if err == nil && c.access.Admitted(c.spec.Key, first) {
+	if err == nil && c.access.Admitted(c.spec.Key, temporaryKey) {
 		err = c.access.Remember(c.spec.Key, key)
 	}
 
@@ -222,7 +222,7 @@ func (c *session) learnKey(ctx context.Context, first string) (key string, err e
 
 // mountVolume puts the data of the container engine and of the account on the volume. The mounts persist across
 // reboots.
-func (c *session) mount(ctx context.Context, run cloud.Shell) error {
+func (c *session) mountVolume(ctx context.Context, run cloud.Shell) error {
 	attacher, attaches := target.As[target.VolumeAttacher](c.cloud, c.spec.Properties)
 	if !attaches {
 		return nil
@@ -231,7 +231,7 @@ func (c *session) mount(ctx context.Context, run cloud.Shell) error {
 	var devices []string
 	err := retryTransient(ctx, target.MayRetry, func() (err error) {
 		if devices, err = attacher.Devices(ctx, c.spec, target.ServerVolume); err == nil && devices == nil {
-			err = notYet(i18n.Errorf("it is not attached yet"))
+			err = notReadyError(i18n.Errorf("it is not attached yet"))
 		}
 		return err
 	})
@@ -250,14 +250,14 @@ printf %s "$1" >"$p.$$"; chmod 755 "$p.$$"; sync "$p.$$"; mv "$p.$$" "$p"; shift
 }
 
 // notReadyError wraps reason in a retryable error that says that the server is not ready yet.
-func notYet(reason error) error {
+func notReadyError(reason error) error {
 	return &target.Error{Op: i18n.Key("wait for the server"), Class: target.Unavailable, Retry: true, Err: reason}
 }
 
 // retryTransient calls do until it succeeds. It gives up after bootTimeout, or when isTransient rejects an error.
-func retryTransient(ctx context.Context, passing func(error) bool, do func() error) error {
+func retryTransient(ctx context.Context, isTransient func(error) bool, do func() error) error {
 	for deadline := time.Now().Add(bootTimeout); ; {
-		if err := do(); err == nil || !passing(err) || time.Now().After(deadline) {
+		if err := do(); err == nil || !isTransient(err) || time.Now().After(deadline) {
 			return err
 		}
 

@@ -10,7 +10,7 @@ import (
 // environment.Environment.PossibleServers.
 func (s Server) IDIn(ctx context.Context, e environment.Environment) (id string, err error) {
 	given := func(_, _ string) (environment.Environment, error) { return e, nil }
-	err = s.with(ctx, given, func(c *session) error {
+	err = s.withSession(ctx, given, func(c *session) error {
 		id = c.machine.ID
 		return nil
 	})

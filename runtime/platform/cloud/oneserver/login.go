@@ -17,29 +17,29 @@ import (
 // hostKeyLabel is the value of the label target.LabelHostKey. A booting server has only the temporary key. It has both
 // keys until the temporary one is replaced, and only the permanent key when its setup is complete. Both keys fit into
 // the 255 characters of a label.
-type keyLabel struct {
-	first string // the host key in the user data
-	own   string // a host key that the server has generated, or its fingerprint
+type hostKeyLabel struct {
+	temporary string // the host key in the user data
+	permanent string // a host key that the server has generated, or its fingerprint
 	// appliedSettings is the digest of the settings that were applied to a complete server. See session.settingsDigest.
-	applied string
+	appliedSettings string
 }
 
 const labelVersion = "1"
 
 // String encodes the label, using only characters that all clouds allow in tags.
-func (l keyLabel) String() string {
-	return strings.Join([]string{labelVersion, l.applied, l.first, l.own}, "_")
+func (l hostKeyLabel) String() string {
+	return strings.Join([]string{labelVersion, l.appliedSettings, l.temporary, l.permanent}, "_")
 }
 
-func parseLabel(text string) (keyLabel, bool) {
+func parseLabel(text string) (hostKeyLabel, bool) {
 	parts := strings.Split(text, "_")
 	if len(parts) != 4 || parts[0] != labelVersion || parts[2]+parts[3] == "" || strings.ContainsAny(text, "\r\n") {
-		return keyLabel{}, false
+		return hostKeyLabel{}, false
 	}
-	return keyLabel{applied: parts[1], first: parts[2], own: parts[3]}, true
+	return hostKeyLabel{appliedSettings: parts[1], temporary: parts[2], permanent: parts[3]}, true
 }
 
-func (c *session) label() (keyLabel, error) {
+func (c *session) currentLabel() (hostKeyLabel, error) {
 	l, valid := parseLabel(c.spec.Origin.HostKey)
 	if !valid {
 		return l, i18n.Errorf("the label %s of the server %s was changed, or is of a newer roboconf; "+
@@ -50,8 +50,8 @@ func (c *session) label() (keyLabel, error) {
 
 // isComplete reports whether the server exists and has finished its first setup.
 func (c *session) isComplete() bool {
-	l, _ := c.label() // a damaged label counts as complete, because the server may have data
-	return c.exists() && l.first == ""
+	l, _ := c.currentLabel() // a damaged label counts as complete, because the server may have data
+	return c.exists() && l.temporary == ""
 }
 
 // shortKey returns the host key that a server has printed, or its fingerprint if it is too long for a label.
@@ -69,7 +69,7 @@ func shortKey(printed string) (string, error) {
 
 // sshHost returns the SSH login for the server, which must present hostKey. If this host did not create the server, the
 // login uses the user's own keys.
-func (c *session) host(hostKey string) (environment.Host, error) {
+func (c *session) sshHost(hostKey string) (environment.Host, error) {
 	h, err := environment.ParseHost("ssh://" + cloud.Account + "@" + net.JoinHostPort(c.machine.Address, "22"))
 	h.Login.HostKey = hostKey
 
@@ -83,7 +83,7 @@ func (c *session) host(hostKey string) (environment.Host, error) {
 // shell returns a function that runs scripts on the server, which must present hostKey.
 func (c *session) shell(ctx context.Context, hostKey string) cloud.Shell {
 	return func(script string, arguments ...string) (string, error) {
-		host, err := c.host(hostKey)
+		host, err := c.sshHost(hostKey)
 		if err != nil {
 			return "", err
 		}
@@ -92,7 +92,7 @@ func (c *session) shell(ctx context.Context, hostKey string) cloud.Shell {
 }
 
 // explainLockout adds to a login error how the user can get access to the server.
-func (c *session) lockedOut(err error) error {
+func (c *session) explainLockout(err error) error {
 	err = i18n.Errorf("%w\nThe server admits the SSH keys of the user who created it. That user can add yours: "+
 		"ssh-copy-id -f -i KEY.pub %s@%s", err, cloud.Account, c.machine.Address)
 	if !c.hasVolume() {

@@ -44,16 +44,16 @@ var _ remote.Machine = Server{}
 // operation started.
 type session struct {
 	Server
-	env     environment.Environment
-	cloud   target.Mux
-	access  cloud.Access
-	spec    target.Spec
-	machine target.Machine   // Absent if there is none
-	others  []target.Machine // machines of this environment from before it had one server
+	env           environment.Environment
+	cloud         target.Mux
+	access        cloud.Access
+	spec          target.Spec
+	machine       target.Machine   // Absent if there is none
+	olderMachines []target.Machine // machines of this environment from before it had one server
 }
 
 // withSession loads the environment with read, looks up the server in its cloud, and calls do.
-func (s Server) with(
+func (s Server) withSession(
 	ctx context.Context, read func(dir, name string) (environment.Environment, error), do func(*session) error,
 ) error {
 	e, err := read(s.Dir, s.Environment)
@@ -106,7 +106,7 @@ func (c *session) findServer(ctx context.Context) error {
 	}
 
 	c.machine = target.Machine{Phase: target.Absent}
-	c.others = nil
+	c.olderMachines = nil
 	for _, m := range all {
 		switch {
 		case m.Phase == target.Deleting, m.Phase == target.Absent:
@@ -116,7 +116,7 @@ func (c *session) findServer(ctx context.Context) error {
 		case m.Key == c.spec.Key:
 			c.machine = m
 		case m.Key.App == c.App && m.Origin.Environment == c.Environment:
-			c.others = append(c.others, m)
+			c.olderMachines = append(c.olderMachines, m)
 		}
 	}
 
@@ -129,7 +129,7 @@ func (c *session) findServer(ctx context.Context) error {
 
 	c.spec.ID = c.machine.ID
 	c.spec.Origin = o
-	c.spec.EndsItself = !c.end().IsZero()
+	c.spec.EndsItself = !c.powerOffTime().IsZero()
 
 	return nil
 }
@@ -137,7 +137,7 @@ func (c *session) findServer(ctx context.Context) error {
 func (c *session) exists() bool { return c.machine.Phase != target.Absent }
 
 // powerOffTime returns when the server powers off, or zero for never.
-func (c *session) end() time.Time {
+func (c *session) powerOffTime() time.Time {
 	if c.env.Server[target.Expired] != target.ExpiredRemove {
 		return time.Time{}
 	}
@@ -145,22 +145,23 @@ func (c *session) end() time.Time {
 }
 
 // settingsDigest returns a digest of the settings that Create applies to an existing server.
-func (c *session) settings() string {
+func (c *session) settingsDigest() string {
 	p := c.spec.Properties
-	all := fmt.Appendln(nil, p[target.PortsKey], p[target.AllowKey], c.spec.Origin.Expires.Unix(), c.end().Unix())
+	all := fmt.Appendln(nil, p[target.PortsKey], p[target.AllowKey],
+		c.spec.Origin.Expires.Unix(), c.powerOffTime().Unix())
 	return fmt.Sprintf("%.4x", sha256.Sum256(all))
 }
 
 // Find returns the login and the expiry of the running server. It returns the zero value if the server does not exist
 // or its setup is incomplete, and remote.ErrMachineOff if it does not run.
 func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
-	err = s.with(ctx, environment.Open, func(c *session) error {
+	err = s.withSession(ctx, environment.Open, func(c *session) error {
 		if !c.exists() {
 			return nil
 		}
 
-		label, err := c.label()
-		if err != nil || label.first != "" {
+		label, err := c.currentLabel()
+		if err != nil || label.temporary != "" {
 			return err
 		}
 
@@ -181,13 +182,13 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 				remote.ErrMachineOff, c.spec.ID, c.machine.Phase)
 		}
 
-		m.Host, err = c.host(label.own)
+		m.Host, err = c.sshHost(label.permanent)
 		if err != nil || m.Login.KeyFile != "" {
 			return err
 		}
 
 		if _, err := c.Run(ctx, m.Host, ":"); target.ClassOf(err) == target.Credentials {
-			return c.lockedOut(err)
+			return c.explainLockout(err)
 		}
 
 		return nil // the next connection reports other errors
@@ -199,8 +200,8 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 // Remove destroys the server and its other resources. The volume with the data is only removed if volume is true.
 // Without that flag, it refuses to remove a server whose data are on its own disk.
 func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text)) error {
-	return s.with(ctx, environment.Open, func(c *session) error {
-		if len(c.others) > 0 && !c.exists() {
+	return s.withSession(ctx, environment.Open, func(c *session) error {
+		if len(c.olderMachines) > 0 && !c.exists() {
 			return i18n.Errorf("%s", environment.LineAdded(c.Environment))
 		}
 
@@ -211,7 +212,7 @@ func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text
 
 		if c.exists() {
 			progress(i18n.Textf("removing the server %s", c.machine.ID))
-			c.flush(ctx, volume)
+			c.syncVolume(ctx, volume)
 		}
 
 		if _, err := target.Converge(ctx, c.cloud, c.spec, target.Gone, target.Options{}); err != nil {
@@ -235,22 +236,22 @@ func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text
 
 // syncVolume writes pending data to a volume that is kept, because some clouds remove a machine without shutting it
 // down. It does nothing if the volume is removed too.
-func (c *session) flush(ctx context.Context, removed bool) {
-	if removed || !c.isComplete() || c.machine.Phase != target.Running {
+func (c *session) syncVolume(ctx context.Context, removeVolume bool) {
+	if removeVolume || !c.isComplete() || c.machine.Phase != target.Running {
 		return
 	}
 
-	label, _ := c.label() // isComplete has read it
+	label, _ := c.currentLabel() // isComplete has read it
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
-	_, _ = c.shell(ctx, label.own)("sync") // a server that does not answer must be removable
+	_, _ = c.shell(ctx, label.permanent)("sync") // a server that does not answer must be removable
 }
 
 // Left returns everything that the server still has in its cloud: the id of the machine, and the resources that it left
 // behind.
 func (s Server) Left(ctx context.Context) (machine string, left []target.Leftover, err error) {
-	err = s.with(ctx, environment.Open, func(c *session) error {
+	err = s.withSession(ctx, environment.Open, func(c *session) error {
 		machine = c.machine.ID
 		left, err = c.leftovers(ctx)
 		return err
@@ -265,20 +266,20 @@ func (c *session) leftovers(ctx context.Context) ([]target.Leftover, error) {
 
 // cleaner implements target.Cleaner for the target of a session. If removeVolume is set, no leftover counts as kept.
 type cleaner struct {
-	of     *session
-	volume bool
+	session      *session
+	removeVolume bool
 }
 
 func (c cleaner) Leftovers(ctx context.Context, _ map[string]string, _ string) ([]target.Leftover, error) {
-	left, err := c.of.leftovers(ctx)
+	left, err := c.session.leftovers(ctx)
 	for i := range left {
-		left[i].Kept = left[i].Kept && !c.volume
+		left[i].Kept = left[i].Kept && !c.removeVolume
 	}
 	return left, err
 }
 
 func (c cleaner) Remove(ctx context.Context, _ map[string]string, l target.Leftover) error {
-	return c.of.cloud.Remove(ctx, c.of.spec.Properties, l)
+	return c.session.cloud.Remove(ctx, c.session.spec.Properties, l)
 }
 
 // hasVolume reports whether the cloud supports volumes. Otherwise the data are on the disk of the machine.

@@ -50,7 +50,7 @@ func (a *account) Create(_ context.Context, s target.Spec) (target.Machine, erro
 	m := target.Machine{Key: s.Key, ID: "i-1", Phase: target.Running, Address: "192.0.2.1", Origin: s.Origin}
 	label, _ := parseLabel(s.Origin.HostKey)
 	a.machines = append(a.machines, m)
-	a.first = label.first
+	a.first = label.temporary
 	return m, a.changed()
 }
 
@@ -195,7 +195,7 @@ func TestOpenPorts(t *testing.T) {
 func FuzzParseLabel(f *testing.F) {
 	f.Add("1___" + ownKey)
 	f.Fuzz(func(t *testing.T, text string) {
-		if l, valid := parseLabel(text); valid && (l.String() != text || l == keyLabel{}) {
+		if l, valid := parseLabel(text); valid && (l.String() != text || l == hostKeyLabel{}) {
 			t.Errorf("%q is read as %q", text, l)
 		}
 	})

@@ -27,13 +27,13 @@ type review struct {
 	remote.MachineReview
 }
 
-func (r *review) add(l planline.Line) { r.Lines = append(r.Lines, l) }
+func (r *review) addLine(l planline.Line) { r.Lines = append(r.Lines, l) }
 
 // Review describes for a plan what Create would do, what the server costs, and what would block it. It changes nothing.
 func (s Server) Review(ctx context.Context) (remote.MachineReview, error) {
 	var r review
-	err := s.with(ctx, environment.Read, func(c *session) (err error) {
-		r.Blockers = c.blockers(time.Now())
+	err := s.withSession(ctx, environment.Read, func(c *session) (err error) {
+		r.Blockers = c.findBlockers(time.Now())
 		r.session = c
 
 		r.Expenses, err = c.expenses(ctx)
@@ -49,7 +49,7 @@ func (s Server) Review(ctx context.Context) (remote.MachineReview, error) {
 		}
 
 		r.describeNetwork(ctx)
-		r.describeEnd()
+		r.describeExpiry()
 		r.describeExpenses()
 
 		return nil
@@ -70,22 +70,22 @@ func (c *session) description() target.Description {
 const shortestNotice = 10 * time.Minute
 
 // findBlockers returns the reasons to refuse a push that can be found without another request to the cloud.
-func (c *session) blockers(now time.Time) (reasons []i18n.Text) {
-	if len(c.others) > 0 && !c.exists() {
+func (c *session) findBlockers(now time.Time) (reasons []i18n.Text) {
+	if len(c.olderMachines) > 0 && !c.exists() {
 		reasons = append(reasons,
 			i18n.Textf("%s already has machines of its own, such as %s, whose data would not move; "+
-				"add another environment for one server", c.Environment, c.others[0].Key.Scope))
+				"add another environment for one server", c.Environment, c.olderMachines[0].Key.Scope))
 	}
 
 	if _, err := cloudtarget.FirewallOf(c.spec.Properties); err != nil {
 		reasons = append(reasons, i18n.FromError(err))
 	}
 
-	if _, err := c.label(); err != nil && c.exists() {
+	if _, err := c.currentLabel(); err != nil && c.exists() {
 		reasons = append(reasons, i18n.FromError(err))
 	}
 
-	if end := c.end(); c.exists() && !end.IsZero() && end.Before(now.Add(shortestNotice)) {
+	if end := c.powerOffTime(); c.exists() && !end.IsZero() && end.Before(now.Add(shortestNotice)) {
 		reasons = append(reasons,
 			i18n.Textf("the server would power off within ten minutes, because expires counts from "+
 				"its creation, at %s: write a longer time, or use roboconf destroy", formatTime(c.spec.Origin.Began)))
@@ -112,17 +112,17 @@ func (r *review) describeNew(ctx context.Context) error {
 		return err
 	}
 
-	r.add(planline.Additionf("create the server in %s", i18n.FromKey(strings.TrimSpace(r.cloud.Network(p).Name))))
+	r.addLine(planline.Additionf("create the server in %s", i18n.FromKey(strings.TrimSpace(r.cloud.Network(p).Name))))
 
 	if len(keys) > 0 {
-		r.add(planline.Notef("the server admits your SSH keys: %s",
+		r.addLine(planline.Notef("the server admits your SSH keys: %s",
 			strings.Join(slices.Sorted(maps.Values(keys)), ", ")))
 	} else {
-		r.add(planline.Warningf("you have no SSH key, so only this host can reach the server; ssh-keygen creates one"))
+		r.addLine(planline.Warningf("you have no SSH key, so only this host can reach the server; ssh-keygen creates one"))
 	}
 
 	if !r.hasVolume() {
-		r.add(planline.Warningf("this cloud has no volumes: the data are on the disk of the server, and end with it"))
+		r.addLine(planline.Warningf("this cloud has no volumes: the data are on the disk of the server, and end with it"))
 		return nil
 	}
 
@@ -132,7 +132,7 @@ func (r *review) describeNew(ctx context.Context) error {
 		if v.Existing != nil {
 			line = planline.Notef("volume %s of the server: the one of %s", v.Name, formatTime(v.Existing.Created))
 		}
-		r.add(line.About(planline.Volume))
+		r.addLine(line.About(planline.Volume))
 	}
 
 	return err
@@ -140,24 +140,24 @@ func (r *review) describeNew(ctx context.Context) error {
 
 // describeExisting adds lines about what the existing server needs, and how it differs from its target.
 func (r *review) describeExisting(ctx context.Context) {
-	switch label, _ := r.label(); { // findBlockers reports the error
+	switch label, _ := r.currentLabel(); { // findBlockers reports the error
 	case !r.isComplete():
-		r.add(planline.Preparationf("complete the server %s", r.machine.ID))
+		r.addLine(planline.Preparationf("complete the server %s", r.machine.ID))
 		return
 	case r.machine.Phase == target.Stopped:
-		r.add(planline.Preparationf("start the server %s", r.machine.ID))
-	case label.applied != r.settings():
-		r.add(planline.Preparationf("update the firewall and the end of the server"))
+		r.addLine(planline.Preparationf("start the server %s", r.machine.ID))
+	case label.appliedSettings != r.settingsDigest():
+		r.addLine(planline.Preparationf("update the firewall and the end of the server"))
 		return // the differences would include the ones that this step fixes
 	}
 
 	differences, err := r.cloud.Compare(ctx, r.spec)
 	if err != nil {
-		r.add(planline.Warningf("the server could not be compared with its target: %s", err))
+		r.addLine(planline.Warningf("the server could not be compared with its target: %s", err))
 	}
 
 	for _, d := range differences {
-		r.add(planline.Warningf("the server differs from its target, and is not replaced: %s is %q, not %q",
+		r.addLine(planline.Warningf("the server differs from its target, and is not replaced: %s is %q, not %q",
 			i18n.FromKey(d.What), d.Has, d.Want))
 	}
 }
@@ -172,7 +172,7 @@ func (r *review) describeNetwork(ctx context.Context) {
 
 	found, err := reviewer.Review(ctx, r.spec)
 	if err != nil {
-		r.add(planline.Notef("warning: network and firewall could not be checked: %s", err))
+		r.addLine(planline.Notef("warning: network and firewall could not be checked: %s", err))
 		return
 	}
 
@@ -182,15 +182,15 @@ func (r *review) describeNetwork(ctx context.Context) {
 			to = i18n.Raw(allow)
 		}
 		ports := strings.ReplaceAll(strings.Trim(fmt.Sprint(firewall.Ports), "[]"), " ", ", ")
-		r.add(planline.Notef("the firewall of the cloud admits %s to SSH and the ports %s", to, ports))
+		r.addLine(planline.Notef("the firewall of the cloud admits %s to SSH and the ports %s", to, ports))
 	}
 
 	if created := append(found.Created, i18n.RawAll(found.Creates)...); len(created) > 0 && !r.exists() {
-		r.add(planline.Notef("also created, and removed with the machines: %s", i18n.Join(", ", created...)))
+		r.addLine(planline.Notef("also created, and removed with the machines: %s", i18n.Join(", ", created...)))
 	}
 
 	for _, text := range append(found.Cautions, i18n.RawAll(found.Warnings)...) {
-		r.add(planline.Warningf("%s", text))
+		r.addLine(planline.Warningf("%s", text))
 	}
 
 	r.Blockers = slices.Concat(r.Blockers, found.Refusals, i18n.RawAll(found.Blockers))
@@ -200,7 +200,7 @@ func (r *review) describeNetwork(ctx context.Context) {
 func (r *review) describeExpenses() {
 	e := r.Expenses
 	life := time.Duration(0)
-	if end := r.end(); !end.IsZero() && !r.exists() {
+	if end := r.powerOffTime(); !end.IsZero() && !r.exists() {
 		life = end.Sub(r.spec.Origin.Began)
 	}
 
@@ -211,12 +211,12 @@ func (r *review) describeExpenses() {
 	}
 
 	for _, reason := range e.Refused {
-		r.add(planline.Refusalf(reason))
+		r.addLine(planline.Refusalf(reason))
 	}
 }
 
 // describeExpiry adds a line about when the server expires. The line does not change while a user reads the plan.
-func (r *review) describeEnd() {
+func (r *review) describeExpiry() {
 	if r.spec.Origin.Expires.IsZero() {
 		return
 	}
@@ -226,11 +226,11 @@ func (r *review) describeEnd() {
 		when = i18n.Textf("the server expires at %s", formatTime(r.spec.Origin.Expires))
 	}
 
-	if r.end().IsZero() {
-		r.add(planline.Warningf("%s, but runs and costs until you destroy it", when))
+	if r.powerOffTime().IsZero() {
+		r.addLine(planline.Warningf("%s, but runs and costs until you destroy it", when))
 		return
 	}
 
 	after := cmp.Or(i18n.FromKey(r.description().AfterPowerOff), "power off")
-	r.add(planline.Warningf("%s; machines of this cloud then %s", when, after))
+	r.addLine(planline.Warningf("%s; machines of this cloud then %s", when, after))
 }
