@@ -6,13 +6,15 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// ArchReporter is implemented by handlers whose machines can have different processors.
+// ArchReporter is implemented by handlers whose machines can have different CPU architectures.
 type ArchReporter interface {
-	// Processor returns the processor of machines, as Go calls it; "" if it is not known. It only reads.
+	// Processor returns the CPU architecture of the machines as a GOARCH value, or "" if it is unknown. It changes
+	// nothing.
 	Processor(ctx context.Context, properties map[string]string) (string, error)
 }
 
-// MissingAgent returns an error that says how to get the agent for a processor, as Go calls it, into a file.
+// MissingAgent returns an error that tells the user how to get the agent for a CPU architecture (a GOARCH value) into a
+// file.
 //
 // Deprecated: Roboconf finds or builds agents itself, and has its own error when it cannot.
 func MissingAgent(processor, file string) error {

@@ -10,9 +10,9 @@ import (
 
 // BackupHandler is a Handler that can copy the data of its machines. A Key without a scope names an application.
 type BackupHandler interface {
-	// NamedVolumes returns the volumes of an application that exist.
+	// NamedVolumes returns the existing volumes of an application.
 	NamedVolumes(ctx context.Context, app Key) ([]NamedVolume, error)
-	// CanStage reports whether OpenStage has nothing to build first.
+	// CanStage reports whether OpenStage can start without building anything first.
 	CanStage(ctx context.Context) bool
 	// OpenStage returns an empty stage.
 	OpenStage(ctx context.Context, app Key, o StageOptions) (Stage, error)
@@ -20,28 +20,29 @@ type BackupHandler interface {
 
 // StageOptions describe a Stage.
 type StageOptions struct {
-	Folder    string // of the host, which scripts have at StageMount; "" for none
-	Exclusive bool   // it waits for the end of another such stage of the application
+	Folder    string // the host folder that scripts see at StageMount; "" for none
+	Exclusive bool   // wait until no other exclusive stage of the application is open
 }
 
-// The folders of a Stage. StageData has a folder for each BackupPart.
+// These are the folders of a Stage. StageData has a subfolder for each BackupPart.
 const (
 	StageDir   = "/stage/backup"
 	StageData  = StageDir + "/data"
 	StageMount = "/repository"
 )
 
-// Stage is a temporary place beside the machines, with restic and ssh. It ends with this process at the latest.
+// Stage is a temporary workspace next to the machines, in which restic and ssh are available. It is removed when this
+// process exits, at the latest.
 type Stage interface {
-	// Run runs a script of bash that ends at its first error. The error is a *StageError if the script has failed.
+	// Run runs a bash script that stops at its first error. If the script fails, the error is a *StageError.
 	Run(ctx context.Context, s StageScript) error
-	// Collect copies the data of the application into the stage, as they were at one moment.
+	// Collect copies a snapshot of the application's data into the stage.
 	Collect(ctx context.Context, o CollectOptions) (Collected, error)
-	// Install replaces data of the application, which must have no machines, with those in the stage.
+	// Install replaces data of the application with the data in the stage. The application must have no machines.
 	Install(ctx context.Context, parts []BackupPart) error
-	// NeedRoom returns an error unless the disk can take some more bytes, and still has a reserve.
+	// NeedRoom returns an error unless the disk can take the given number of bytes and still keep a reserve.
 	NeedRoom(ctx context.Context, bytes int64) error
-	// Close removes the stage, also if ctx has ended.
+	// Close removes the stage, even if ctx is canceled.
 	Close(ctx context.Context) error
 }
 
@@ -53,7 +54,7 @@ type StageScript struct {
 	Out       io.Writer
 }
 
-// StageError is the exit code of a script with the end of its standard error.
+// StageError holds the exit code of a failed script, and the last lines of its standard error.
 type StageError struct {
 	Code  int
 	Lines []string
@@ -66,22 +67,22 @@ func (e *StageError) Error() string {
 
 // CollectOptions say how data are copied.
 type CollectOptions struct {
-	// Pausing is called before machines are paused, and its result when they run again.
+	// Pausing is called before machines are paused. The function that it returns is called when they run again.
 	Pausing func(paths []string) (resumed func())
-	// Instances are the paths of those that are deployed. Their settings may have the password of a server.
+	// Instances are the paths of the deployed instances. Their settings may contain the password of a server.
 	Instances []string
 }
 
-// Collected is what a stage has of the data of an application.
+// Collected describes the data of an application that were copied into a stage.
 type Collected struct {
 	Parts   []BackupPart
-	Unsaved []i18n.Text // the failures of servers to write what they have in memory
+	Unsaved []i18n.Text // the failures of servers to flush their memory to disk
 	Omitted []i18n.Text // the data that the settings of the application keep out of every backup
 }
 
 // NamedVolume identifies a volume in any deployment of its application.
 type NamedVolume struct {
-	Path string `json:"path"` // of its machine; "/" if machines share it
+	Path string `json:"path"` // the path of its machine; "/" if machines share it
 	Name string `json:"name,omitempty"`
 }
 
@@ -93,10 +94,10 @@ type BackupPart struct {
 	Dir    string         `json:"dir"`    // its name in StageData
 }
 
-// BackupPartKind says what a BackupPart has.
+// BackupPartKind says what a BackupPart contains.
 type BackupPartKind string
 
-// The kinds.
+// These are the kinds of backup parts.
 const (
 	BackupVolume    BackupPartKind = "volume"
 	BackupAnonymous BackupPartKind = "anonymous" // a volume that the engine made for an image

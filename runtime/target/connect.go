@@ -2,10 +2,10 @@ package target
 
 import "strings"
 
-// The properties of a cloud that say who reaches its machines.
+// These properties of a cloud target say who can reach its machines.
 const (
-	ConnectKey = "connect" // ConnectSSH; otherwise machines join by the port of their manager
-	AllowKey   = "allow"   // the networks from which SSH and published ports are reached
+	ConnectKey = "connect" // ConnectSSH; otherwise machines join through the port of their manager
+	AllowKey   = "allow"   // the networks that may reach SSH and published ports
 	// ConnectSSH is the value of ConnectKey with which the manager connects to machines.
 	ConnectSSH = "ssh"
 )

@@ -23,11 +23,11 @@ type Progress struct {
 // Options configures a convergence. The zero value suits a manager.
 type Options struct {
 	Limits Limits // DefaultLimits when zero; the properties wait.<phase> override them
-	// Now, Pause and Chance replace the clock, the waiting and the random numbers; the real ones when nil.
+	// Now, Pause and Chance replace the clock, sleeping and random numbers. If they are nil, the real ones are used.
 	Now    func() time.Time
 	Pause  func(ctx context.Context, d time.Duration) error
 	Chance func() float64
-	// Tell is called before each step and must return quickly; may be nil.
+	// Tell is called before each step, and must return quickly. It may be nil.
 	Tell func(Progress)
 	// Made says that Create has succeeded before. An absent machine is then lost and is not created again.
 	Made bool
@@ -41,7 +41,7 @@ type Options struct {
 // it needs no stored state (TG-111). It returns the last observed state of the machine.
 func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Machine, error) {
 	o, err := o.filled(s)
-	if err != nil && goal == Up { // a wrong limit must not prevent a termination
+	if err != nil && goal == Up { // an invalid limit must not prevent a termination
 		return Machine{Key: s.Key}, err
 	}
 
@@ -94,7 +94,7 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 	}
 }
 
-// call executes one act.
+// executeAct calls the method of the handler that corresponds to an act.
 func call(ctx context.Context, h Handler, s Spec, a Act, seen Machine) Result {
 	r := Result{Act: a, Any: true}
 	switch a {
@@ -111,6 +111,8 @@ func call(ctx context.Context, h Handler, s Spec, a Act, seen Machine) Result {
 	return r
 }
 
+// withDefaults returns the options with defaults for the unset fields, and with the time limits from the properties of
+// s. The result is usable even if an invalid limit causes an error.
 func (o Options) filled(s Spec) (Options, error) {
 	if o.Limits == (Limits{}) {
 		o.Limits = DefaultLimits()
@@ -142,7 +144,7 @@ func (o Options) filled(s Spec) (Options, error) {
 	return o, nil
 }
 
-// Pause waits on the real clock. If ctx ends first, it returns the error of ctx.
+// Pause sleeps for d on the real clock. If ctx is canceled first, it returns the error of ctx.
 func Pause(ctx context.Context, d time.Duration) error {
 	return retry.Sleep(ctx, d)
 }

@@ -11,7 +11,7 @@ import (
 // Goal is the wanted state of a machine.
 type Goal uint8
 
-// The goals.
+// These are the goals for a machine.
 const (
 	Up   Goal = iota // it exists, runs and is completely set up
 	Gone             // it and its resources do not exist
@@ -23,7 +23,8 @@ func (g Goal) String() string { return [...]string{"running", "gone"}[g] }
 // Act is the next step for one machine.
 type Act uint8
 
-// The acts. Each except the last two is one call of a Handler. Its result is an input of the next Decide.
+// These are the acts. Each act except the last two is one call of a Handler, whose result is an input of the next
+// Decide.
 const (
 	ActLook    Act = iota // Observe
 	ActCreate             // Create
@@ -43,7 +44,7 @@ type Limits struct {
 	Creating time.Duration // until it runs
 	Stopped  time.Duration // until it runs again
 	Deleting time.Duration // until it is gone
-	Missing  time.Duration // until a created machine appears, where lists are updated late
+	Missing  time.Duration // until a created machine appears, in clouds whose lists lag
 	Unknown  time.Duration // while calls fail, from the first of several consecutive failures
 	Finish   time.Duration // from running to ready: addresses, volumes, names
 	First    time.Duration // the first pause between two polls; it doubles
@@ -104,27 +105,27 @@ type ConvergeState struct {
 	Since time.Time // when its phase began
 	Polls int       // consecutive observations of that phase
 	Fails int       // consecutive failed calls
-	First time.Time // time of the first of them
-	Acted bool      // one of them was not an observation; then successful observations do not reset Fails
+	First time.Time // time of the first of these failures
+	Acted bool      // a call other than Observe failed, so successful observations do not reset Fails
 }
 
 // Result is the result of the last act. The zero value means that there was none.
 type Result struct {
 	Act     Act
-	Machine Machine // of ActLook, ActCreate
-	Done    bool    // of ActAdvance
+	Machine Machine // set for ActLook and ActCreate
+	Done    bool    // set for ActAdvance
 	Again   time.Duration
 	Err     error
-	Any     bool // there was an act
+	Any     bool // false if no act was executed
 }
 
 // Decision is what to do next, after a pause.
 type Decision struct {
 	Act    Act
 	After  time.Duration
-	Why    string        // what it waits for, or why it ended, for users
-	Err    error         // of ActGiveUp
-	Course ConvergeState // for the next Decide
+	Why    string        // for users: what the machine waits for, or why the convergence stopped
+	Err    error         // set for ActGiveUp
+	Course ConvergeState // the state to pass to the next Decide
 }
 
 // Decide returns the next step for one machine. It is a pure function, so that every interruption can be tested
@@ -166,6 +167,7 @@ func Decide(now time.Time, c ConvergeState, r Result, l Limits, chance func() fl
 	return d.up()
 }
 
+// decider holds the inputs of one call of Decide.
 type decider struct {
 	now    time.Time
 	c      ConvergeState
@@ -190,7 +192,8 @@ func (d *decider) giveUp(class Class, reason i18n.Text, err error) Decision {
 	return Decision{Act: ActGiveUp, Why: reason.String(), Err: err, Course: d.c}
 }
 
-// failed handles a failed call. It never concludes that the machine is absent, but observes again (TG-112).
+// afterFailure decides what to do after a failed call: retry or give up. It never concludes that the machine is absent,
+// but observes it again (TG-112).
 func (d *decider) failed() Decision {
 	d.c.Fails++
 
@@ -225,6 +228,7 @@ func (d *decider) failed() Decision {
 	return d.next(act, after, fmt.Sprintf("try again: %v", err))
 }
 
+// recordObservation stores the observed machine in the state, and restarts the timing when its phase has changed.
 func (d *decider) observe() {
 	m := d.r.Machine
 	if m.Phase != d.c.Seen.Phase || d.c.Since.IsZero() {
@@ -241,7 +245,8 @@ func (d *decider) observe() {
 	d.c.Seen = m
 }
 
-// waits returns an act, or gives up if the phase exceeded its limit.
+// actOrTimeOut decides on the act a, or gives up if the current phase has lasted longer than limit. what names the
+// awaited event for the error.
 func (d *decider) waits(a Act, after, limit time.Duration, what i18n.Text) Decision {
 	if lasted := d.now.Sub(d.c.Since); lasted > limit {
 		if activity := d.c.Seen.ActivityWords(); activity != "" {
@@ -252,6 +257,7 @@ func (d *decider) waits(a Act, after, limit time.Duration, what i18n.Text) Decis
 	return d.next(a, after, "waits for "+what.String())
 }
 
+// stepTowardUp decides the next step for the goal Up, from the last observed phase.
 func (d *decider) up() Decision {
 	switch m := d.c.Seen; m.Phase {
 	case Unknown:
@@ -302,7 +308,7 @@ func reason(m Machine) i18n.Text {
 	return i18n.Raw(m.Reason)
 }
 
-// advanced handles a successful Advance.
+// afterAdvance decides what to do after a successful Advance.
 func (d *decider) advanced() Decision {
 	if d.r.Done && d.c.Seen.Phase == Running {
 		return d.next(ActDone, 0, "it runs")
@@ -320,13 +326,14 @@ func (d *decider) advanced() Decision {
 	return d.next(ActLook, after, "waits: "+d.c.Seen.Phase.String())
 }
 
+// stepTowardGone decides the next step for the goal Gone.
 func (d *decider) gone() Decision {
 	if d.c.Seen.Phase == Absent {
 		return d.next(ActDone, 0, "it is gone")
 	}
 
-	// Repeating a destruction is safe because it is idempotent. It helps where lists are updated late or a request
-	// was lost.
+	// Repeating Destroy is safe because it is idempotent. It helps if the lists of the cloud lag, or if a request was
+	// lost.
 	act := ActDestroy
 	if d.c.Seen.Phase == Deleting || d.c.Seen.Phase == Unknown {
 		act = ActLook
@@ -335,7 +342,8 @@ func (d *decider) gone() Decision {
 	return d.waits(act, d.backOff(d.c.Polls), d.l.Deleting, "the machine to be gone")
 }
 
-// backOff doubles the first pause up to the longest one, then applies jitter.
+// backOff returns the pause after n attempts. It doubles the first pause up to the longest one, and then applies
+// jitter.
 func (d *decider) backOff(n int) time.Duration {
 	after := d.l.First
 	for i := 1; i < n && after < d.l.Longest; i++ {
@@ -344,7 +352,7 @@ func (d *decider) backOff(n int) time.Duration {
 	return d.spread(min(after, max(d.l.Longest, d.l.First)))
 }
 
-// spread shortens a duration by up to a quarter, at random.
+// jitter shortens a duration by a random amount of up to a quarter.
 func (d *decider) spread(t time.Duration) time.Duration {
 	return t - time.Duration(d.chance()*float64(t)/4)
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// ClassOf returns the class of an error: that of the wrapped Error, Timeout for an exceeded deadline, Other for the
-// rest.
+// ClassOf returns the class of the Error that err wraps. Without one, it returns Timeout for an exceeded deadline, and
+// otherwise Other.
 func ClassOf(err error) Class {
 	var e *Error
 	switch {
@@ -20,8 +20,9 @@ func ClassOf(err error) Class {
 	return Other
 }
 
-// MayRetry reports whether the same call may succeed later (TG-114). Throttling, unavailability and timeouts may end;
-// wrong credentials, invalid properties and missing objects do not. For other classes Error.Retry decides.
+// MayRetry reports whether the same call may succeed later (TG-114). Throttling, unavailability and timeouts are
+// temporary, while wrong credentials, invalid properties and missing objects are not. For other classes, Error.Retry
+// decides.
 func MayRetry(err error) bool {
 	var e *Error
 
@@ -35,7 +36,7 @@ func MayRetry(err error) bool {
 	return errors.As(err, &e) && e.Retry
 }
 
-// pause returns how long the infrastructure asked the caller to wait; 0 when it did not.
+// retryAfter returns how long the infrastructure asked the caller to wait, or 0 if it did not ask.
 func pause(err error) time.Duration {
 	var e *Error
 	if errors.As(err, &e) {

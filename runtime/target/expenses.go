@@ -7,37 +7,38 @@ import (
 
 // Priced is implemented by handlers whose machines cost money.
 type Priced interface {
-	// Parts returns what one machine consists of. It needs no network.
+	// Parts returns the billable parts of one machine. It needs no network.
 	Parts(properties map[string]string) []Part
 }
 
-// PartsReader is implemented by handlers that have to ask for some parts, such as the size of the disk of an image.
+// PartsReader is implemented by handlers that have to ask their cloud about some parts, such as the disk size of an
+// image.
 type PartsReader interface {
-	// ReadParts returns what Parts does, with the sizes that it does not know. It only reads.
+	// ReadParts is like Parts, but also fills in the sizes that Parts does not know. It changes nothing.
 	ReadParts(ctx context.Context, properties map[string]string) ([]Part, error)
 }
 
 // PriceFetcher is implemented by handlers whose provider publishes its prices.
 type PriceFetcher interface {
-	// FetchPrices returns today's prices of some parts. With an error, it returns those that it could read.
+	// FetchPrices returns today's prices of the parts. With an error, it returns the prices that it could read.
 	FetchPrices(ctx context.Context, properties map[string]string, parts []Part) (Prices, error)
 }
 
-// Prices are what a provider charges: for a volume by GB and month, for other parts by the hour.
+// Prices are what a provider charges. Volumes are priced per GB and month, and other parts per hour.
 type Prices struct {
 	Currency string
 	Of       map[Part]float64
 }
 
-// Part is something with a price.
+// Part is a billable resource of a machine.
 type Part struct {
 	Kind  PartKind
 	Name  string // as in price lists: "t3.small", "gp3"
 	Place string // the region
-	GB    int    // of a volume; 0 if it is not known
+	GB    int    // the size of a volume; 0 if it is unknown
 }
 
-// PartKind is what a part is.
+// PartKind is the kind of resource that a Part is.
 type PartKind string
 
 // The kinds of parts.
@@ -49,30 +50,32 @@ const (
 
 // QuotaReporter is implemented by handlers of infrastructures with quotas.
 type QuotaReporter interface {
-	// Usages returns what the account may use, what it uses, and what one more machine takes. It only reads.
+	// Usages returns, for each quota, what the account may use, what it uses, and what one more machine takes. It
+	// changes nothing.
 	Usages(ctx context.Context, properties map[string]string) ([]Usage, error)
 }
 
-// Usage is how much of a resource is used, such as cores.
+// Usage describes the quota and the current use of a resource, such as CPU cores.
 type Usage struct {
-	// Account says whose quota it is, and where. Targets with the same one share it. "" is that of one target.
+	// Account identifies the owner and the region of the quota. Targets with the same Account share the quota. If it is
+	// "", the quota belongs to one target.
 	Account           string
 	Name              string
-	Limit, Used, Each int // Each is what one machine takes; a negative Limit is none
+	Limit, Used, Each int // Each is what one machine takes; a negative Limit means no limit
 }
 
-// Cleaner is implemented by handlers that create more than machines: volumes, addresses, network cards, security
-// groups, networks (TG-143). The key of what several machines share has no Scope.
+// Cleaner is implemented by handlers that create more than machines: volumes, addresses, network cards, security groups
+// or networks (TG-143). The key of a resource that several machines share has no Scope.
 type Cleaner interface {
-	// Leftovers returns what has the labels of a domain, or of any when domain is "", but belongs to no machine that
-	// exists, the last one of each kind to be removed last.
+	// Leftovers returns the resources that have the labels of a domain but belong to no existing machine, in the order
+	// in which they must be removed. If domain is "", it returns the leftovers of all domains.
 	Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error)
-	// Remove removes one of them, if it still has the labels of its key. It succeeds if it does not exist.
-	// It may only begin the removal, which is complete when Leftovers no longer returns it.
+	// Remove removes a leftover, if it still has the labels of its key. It succeeds if the leftover does not exist. It
+	// may only start the removal, which is complete when Leftovers no longer returns the resource.
 	Remove(ctx context.Context, properties map[string]string, l Leftover) error
 }
 
-// Leftover is something that a machine left.
+// Leftover is a resource that a destroyed machine left behind.
 type Leftover struct {
 	Key     Key
 	Origin  Origin
@@ -82,20 +85,20 @@ type Leftover struct {
 	Kept    bool      // it holds data that the model wants to keep for the next machine
 }
 
-// Comparer is implemented by handlers whose machines others can change (TG-150).
+// Comparer is implemented by handlers whose machines can be changed outside of Roboconf (TG-150).
 type Comparer interface {
-	// Compare returns how a machine that exists differs from what its properties say. It only reads.
+	// Compare returns how an existing machine differs from its properties. It changes nothing.
 	Compare(ctx context.Context, s Spec) ([]Difference, error)
 }
 
 // Relabeler is implemented by handlers that can change the labels of a machine.
 type Relabeler interface {
-	// Relabel gives a machine that exists the labels of its Spec: somebody removed them, or it expires at another time.
-	// It also brings its own firewall and the effect of EndsItself in line with the Spec.
+	// Relabel gives an existing machine the labels of its Spec, after they were removed or its expiry has changed. It
+	// also updates the machine's own firewall and the effect of EndsItself to match the Spec.
 	Relabel(ctx context.Context, s Spec) error
 }
 
-// Difference is one property of a machine that somebody changed.
+// Difference is one property of a machine that was changed outside of Roboconf.
 type Difference struct {
 	What      string // "size", "labels", "security group"
 	Want, Has string

@@ -16,9 +16,9 @@ type FaultInjector interface {
 	Harm(ctx context.Context, s Spec, what FaultKind) error
 }
 
-// CPUThrottler is a FaultInjector that can slow down the processor of a machine.
+// CPUThrottler is a FaultInjector that can slow down the CPU of a machine.
 type CPUThrottler interface {
-	// Slow divides the processor speed of a machine by factor; 1 restores it. It returns an error that wraps
+	// Slow divides the CPU speed of a machine by factor. A factor of 1 restores it. Slow returns an error that wraps
 	// errors.ErrUnsupported if this infrastructure cannot do that.
 	Slow(ctx context.Context, s Spec, factor float64) error
 }
@@ -29,17 +29,19 @@ type ServiceKiller interface {
 	KillService(ctx context.Context, s Spec, path string) error
 }
 
-// Evicter is a Handler whose engine starts a machine anew after its end.
+// Evicter is a Handler whose engine replaces a machine automatically after it has stopped.
 type Evicter interface {
-	// Evict asks the engine to end a machine in order. Only its volumes stay. It does not wait for the next one.
+	// Evict asks the engine to shut down a machine gracefully. Only its volumes survive. It does not wait for the
+	// replacement.
 	Evict(ctx context.Context, s Spec) error
 }
 
 // ErrNoService means that an instance has no process to kill.
 var ErrNoService = i18n.Errorf("no process of a service runs there: it is not started, has no run, or is simulated")
 
-// KillServiceCommand returns a command that kills the service of an instance, and fails if none runs. It reads the
-// records of the package service in the folder of an agent. The kill of BusyBox takes "--" for a process.
+// KillServiceCommand returns a command that kills the service of an instance, and fails if none runs. The command reads
+// the records that package service keeps in the folder of an agent. It avoids "--", which the kill of BusyBox mistakes
+// for a process.
 func KillServiceCommand(folder, path string) []string {
 	const script = `record=$(grep -shF "\"path\":$2," "$1"/services/*/service.json) || exit 1
 pid=${record##*\"pid\":} started=${record##*\"started\":\"}
@@ -56,11 +58,11 @@ type FaultKind uint8
 
 // The kinds of faults.
 const (
-	EndAgent  FaultKind = iota // asks the agent to end; it finishes its current work
+	EndAgent  FaultKind = iota // asks the agent to exit after its current work
 	KillAgent                  // kills the agent; processes that recipes started continue
-	PowerOff                   // ends all processes at once
+	PowerOff                   // kills all processes at once
 	Suspend                    // suspends all processes
-	Resume                     // ends Suspend
+	Resume                     // undoes Suspend
 	Unplug                     // disconnects the network
 	Plug                       // reconnects the network, with the same address
 )

@@ -34,7 +34,7 @@ func LabelNames() []string {
 	}
 }
 
-// hashed is the length of the hash at the end of a name (TG-115).
+// nameHashLength is the length of the hash at the end of a name (TG-115).
 const hashed = 8
 
 // Labels returns the labels that identify a machine.
@@ -48,24 +48,25 @@ func (k Key) Labels() map[string]string {
 	}
 }
 
-// KeyOf returns the key in the labels of a machine; false when a label is missing or wrong.
+// KeyOf returns the key in the labels of a machine. It returns false if a label is missing or invalid.
 func KeyOf(labels map[string]string) (Key, bool) {
 	gen, err := strconv.Atoi(labels[LabelGen])
 	k := Key{Domain: labels[LabelDomain], App: labels[LabelApp], Scope: labels[LabelScope], Gen: gen}
 	return k, err == nil && k.App != "" && k.Scope != "" && labels[LabelToken] == k.Token()
 }
 
-// Origin says which deployment a machine was made for. Its labels serve those who do not know the deployment any more.
+// Origin says which deployment a machine was created for. Its labels help users and managers that have no record of the
+// deployment.
 type Origin struct {
 	Manager     string    // the host of the manager
-	Environment string    // its name in the application
-	Began       time.Time // the begin of the deployment
-	Expires     time.Time // from then on nobody needs the machine; zero for never
+	Environment string    // the name of the environment in the application
+	Began       time.Time // when the deployment started
+	Expires     time.Time // when the machine is no longer needed; zero for never
 	// HostKey identifies the SSH server of the machine of a ServerKey; "" for other machines.
 	HostKey string `json:"-"`
 }
 
-// Labels returns the labels of a new machine and of everything that is created for it. Those without a value are left
+// Labels returns the labels of a new machine and of everything that is created for it. Labels without a value are left
 // out.
 func (s Spec) Labels() map[string]string {
 	all := s.Key.Labels()
@@ -84,7 +85,7 @@ func (s Spec) Labels() map[string]string {
 	return all
 }
 
-// OriginOf returns the origin in the labels of a machine. A time that somebody changed to something else is missing.
+// OriginOf returns the origin in the labels of a machine. A time that cannot be parsed is left zero.
 func OriginOf(labels map[string]string) Origin {
 	o := Origin{Manager: labels[LabelManager], Environment: labels[LabelEnvironment], HostKey: labels[LabelHostKey]}
 	o.Began, _ = time.Parse(time.RFC3339, labels[LabelBegan])
@@ -99,7 +100,7 @@ func formatTime(t time.Time) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-// Expired reports whether nobody needs the machine any more.
+// Expired reports whether the machine is past its expiry.
 func (o Origin) Expired(now time.Time) bool { return !o.Expires.IsZero() && !now.Before(o.Expires) }
 
 // Token returns the idempotency token of a machine: 32 characters, unique for the key.
@@ -110,7 +111,7 @@ func (k Key) String() string {
 	return k.Domain + "/" + k.App + k.Scope + "#" + strconv.Itoa(k.Gen)
 }
 
-// hash covers every field. The lengths distinguish "a"+"bc" from "ab"+"c".
+// hash returns a digest of all fields of the key. Length prefixes distinguish "a"+"bc" from "ab"+"c".
 func (k Key) hash() string {
 	h := sha256.New()
 	for _, part := range []string{k.Domain, k.App, k.Scope, strconv.Itoa(k.Gen)} {
@@ -138,7 +139,7 @@ func (k Key) Name(limit int) string {
 	return readable + "-" + end
 }
 
-// plain keeps letters and digits, and replaces everything else with single dashes.
+// slugify keeps letters and digits, and replaces each run of other characters with one dash.
 func plain(text string) string {
 	var b strings.Builder
 	dash := false

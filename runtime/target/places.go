@@ -11,15 +11,15 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 )
 
-// The properties of an environment are those of its target, and its own. Some elements may have another target: "@VM"
-// for the machines of a component, "/back" for one machine. Its properties are in the same map, with the element and a
-// space before each key.
+// The properties of an environment consist of its own properties and the properties of its default target. An element
+// may have a different target. An element is either "@VM", for the machines of a component, or "/back", for one
+// machine. The properties of its target are in the same map, with the element and a space before each key.
 
-// The properties of an environment itself.
+// These are the properties of an environment itself.
 const (
-	ManagerAddress = "manager.address" // HOST:PORT by which machines of a cloud reach the manager
-	Budget         = "budget"          // the most that its machines may cost in a month
-	Expired        = "expired"         // what its manager does with machines that have expired: ExpiredRemove, or nothing
+	ManagerAddress = "manager.address" // HOST:PORT at which cloud machines reach the manager
+	Budget         = "budget"          // the maximum monthly cost of its machines
+	Expired        = "expired"         // what the manager does with expired machines: ExpiredRemove, or nothing
 )
 
 // ManagerPort is the usual port in ManagerAddress.
@@ -31,10 +31,10 @@ const ExpiredRemove = "remove"
 // Expires is the property of a target that says how long its machines are needed, see Lifetime.
 const Expires = "expires"
 
-// The properties of a target that say how others reach its machines.
+// These properties of a target say how other machines reach its machines.
 const (
-	AddressKey = "address" // which one agents announce: AddressPublic, or the private one
-	NetworkKey = "network" // a name: targets with the same one are connected, for example by a VPN
+	AddressKey = "address" // the address that agents announce: AddressPublic, or else the private one
+	NetworkKey = "network" // a name; targets with the same name are connected, for example by a VPN
 	// AddressPublic is the value of AddressKey for machines that are reached by their public address.
 	AddressPublic = "public"
 )
@@ -52,19 +52,20 @@ type Networked interface {
 	Network(properties map[string]string) Network
 }
 
-// Network is where the machines of a target are.
+// Network describes the network of the machines of a target.
 type Network struct {
-	Name   string // for users: machines in the same one reach each other
+	Name   string // for users; machines with the same Name reach each other
 	Public bool   // its machines announce public addresses
-	Closed bool   // others certainly do not reach the private addresses in it
+	Closed bool   // other networks certainly cannot reach its private addresses
 	Inner  bool   // its machines cannot have public addresses
-	Far    bool   // its machines certainly do not reach private addresses elsewhere
+	Far    bool   // its machines certainly cannot reach private addresses elsewhere
 }
 
 // IsPrivate reports whether an address has no meaning outside of its network.
 func IsPrivate(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() }
 
-// NetworkOf returns the network of machines, as the user or their handler knows it.
+// NetworkOf returns the network of the machines of a target. What the user wrote in the properties takes precedence
+// over what the handler knows.
 func NetworkOf(h Handler, properties map[string]string) Network {
 	n := Network{Name: properties["handler"]}
 	if networked, ok := h.(Networked); ok {
@@ -81,7 +82,7 @@ func NetworkOf(h Handler, properties map[string]string) Network {
 	return n
 }
 
-// Lifetime reads the value of Expires: a duration such as 90m, 8h or 14d.
+// Lifetime parses the value of Expires, which is a duration such as 90m, 8h or 14d.
 func Lifetime(text string) (time.Duration, error) {
 	d, err := scalar.Duration(text)
 	if err != nil || d < time.Minute {
@@ -90,14 +91,15 @@ func Lifetime(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// Put adds the properties of the target of an element to those of an environment; "" is for all others.
+// Put adds the properties of an element's target to the properties of an environment. The element "" stands for the
+// default target.
 func Put(environment map[string]string, element string, properties map[string]string) {
 	for key, value := range properties {
 		environment[Join(element, key)] = value
 	}
 }
 
-// Join returns the key of an environment for a key of the target of an element.
+// Join returns the key under which an environment stores a property of an element's target.
 func Join(element, key string) string {
 	if element == "" {
 		return key
@@ -105,12 +107,12 @@ func Join(element, key string) string {
 	return element + " " + key
 }
 
-// For returns the properties for one machine of an environment.
+// For returns the properties of the target that one machine of an environment has.
 func For(environment map[string]string, path, component string) map[string]string {
 	return of(environment, ElementOf(environment, path, component))
 }
 
-// ElementOf returns the element whose target a machine has.
+// ElementOf returns the element that defines the target of a machine, or "" for the default target.
 func ElementOf(environment map[string]string, path, component string) string {
 	for _, element := range []string{path, "@" + component} {
 		if slices.Contains(Elements(environment), element) {
@@ -120,7 +122,7 @@ func ElementOf(environment map[string]string, path, component string) string {
 	return ""
 }
 
-// Elements returns those that have a target, sorted; the first one is "", for all others.
+// Elements returns the sorted elements that have a target. The first one is "", which stands for the default target.
 func Elements(environment map[string]string) []string {
 	list := []string{""} // it is sorted first
 	for key := range environment {
@@ -133,7 +135,7 @@ func Elements(environment map[string]string) []string {
 	return slices.Compact(list)
 }
 
-// Each yields the elements of an environment with the properties of their targets, the one for all others first.
+// Each yields the elements of an environment with the properties of their targets, starting with the default target.
 func Each(environment map[string]string) iter.Seq2[string, map[string]string] {
 	return func(yield func(string, map[string]string) bool) {
 		for _, element := range Elements(environment) {
@@ -144,7 +146,8 @@ func Each(environment map[string]string) iter.Seq2[string, map[string]string] {
 	}
 }
 
-// split returns the element of a key, and the key in the target of that. The name of a machine may have spaces.
+// splitKey splits a key of an environment into the element and the key within that element's target. The name of a
+// machine may contain spaces.
 func split(key string) (element, own string) {
 	if at := strings.LastIndexByte(key, ' '); at > 0 && (key[0] == '/' || key[0] == '@') {
 		return key[:at], key[at+1:]
@@ -152,6 +155,7 @@ func split(key string) (element, own string) {
 	return "", key
 }
 
+// propertiesOfElement returns a new map with the properties of an element's target.
 func of(environment map[string]string, element string) map[string]string {
 	p := map[string]string{}
 	for key, value := range environment {

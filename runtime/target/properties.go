@@ -35,7 +35,7 @@ type Reader struct {
 	missing    map[string]i18n.Text // the errors of required keys
 }
 
-// Read returns a Reader. A missing required key is reported at once.
+// Read returns a Reader. A missing required key is reported immediately.
 func Read(about Description, properties map[string]string) *Reader {
 	r := &Reader{about: about, properties: properties, missing: map[string]i18n.Text{}}
 	for _, p := range about.Properties {
@@ -97,7 +97,7 @@ func (r *Reader) Bool(key string) bool {
 	return on
 }
 
-// Int returns an integer that is not below least.
+// Int returns an integer that is at least minimum.
 func (r *Reader) Int(key string, minimum int) int {
 	text := r.Text(key)
 	n, err := strconv.Atoi(text)
@@ -147,7 +147,7 @@ func (r *Reader) List(key string) []string {
 	return items
 }
 
-// OneOf returns one of the allowed values; the first one when the value is invalid.
+// OneOf returns one of the allowed values. If the value is invalid, it records a finding and returns the first one.
 func (r *Reader) OneOf(key string, among ...string) string {
 	text := r.Text(key)
 	if i := slices.IndexFunc(among, func(s string) bool { return strings.EqualFold(s, text) }); i >= 0 {
@@ -197,7 +197,7 @@ func (r *Reader) Unknown() []Finding {
 	return all
 }
 
-// Wrong adds a finding of the handler about a key.
+// Wrong records a severe finding about a key, for a mistake that the handler itself has found.
 func (r *Reader) Wrong(key, text string) { r.reject(key, text) }
 
 func (r *Reader) reject(key, text string) {
@@ -207,7 +207,8 @@ func (r *Reader) reject(key, text string) {
 	}
 }
 
-// property returns the description of a key. It panics if there is none, which any test of the handler detects.
+// describedProperty returns the description of a key. It panics if there is none, which any test of the handler
+// detects.
 func (r *Reader) property(key string) Property {
 	for _, p := range r.about.Properties {
 		if p.Key == key {
@@ -217,7 +218,8 @@ func (r *Reader) property(key string) Property {
 	panic("the handler " + r.about.Handler + " reads the property " + key + " without describing it")
 }
 
-// value returns the first value that is not blank, of the key or its aliases; the default otherwise.
+// lookUp returns the first non-blank value of a property's key or aliases. Otherwise it returns the default, and given
+// is false.
 func (r *Reader) value(p Property) (value string, given bool) {
 	for _, key := range append([]string{p.Key}, p.Aliases...) {
 		if text := strings.TrimSpace(r.properties[key]); text != "" {
@@ -227,7 +229,7 @@ func (r *Reader) value(p Property) (value string, given bool) {
 	return p.Default, false
 }
 
-// family returns the prefix of a key such as env.<NAME>; "" for a plain key.
+// familyPrefix returns the prefix of a key such as env.<NAME>, or "" for a plain key.
 func family(key string) string {
 	if prefix, _, ok := strings.Cut(key, "<"); ok {
 		return prefix
@@ -235,6 +237,7 @@ func family(key string) string {
 	return ""
 }
 
+// findProperty returns the property that describes a key, directly or as an alias or a member of a family.
 func (d Description) find(key string) (Property, bool) {
 	for _, p := range d.Properties {
 		prefix := family(p.Key)

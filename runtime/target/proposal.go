@@ -9,16 +9,16 @@ import (
 
 // Proposer is implemented by handlers that can derive a target from the account of the user.
 type Proposer interface {
-	// Propose returns the target for some answers. The other questions get the defaults of the account. It only reads,
-	// and is called again when an answer changes. With an error, the proposal has the questions up to the one that
-	// failed, so that the user can correct them.
+	// Propose returns the target for the given answers. Unanswered questions get the defaults of the account. Propose
+	// changes nothing, and is called again when an answer changes. With an error, the proposal has the questions up to
+	// the one that failed, so that the user can correct them.
 	Propose(ctx context.Context, answers Answers) (Proposal, error)
 }
 
 // Topic is what a question asks for. It is also the name of its flag.
 type Topic string
 
-// The topics.
+// These are the topics of questions.
 const (
 	TopicProfile       Topic = "profile" // a login in the files of the provider's own tools
 	TopicEndpoint      Topic = "endpoint"
@@ -41,7 +41,8 @@ const (
 // Answers are what the user has chosen.
 type Answers map[Topic]string
 
-// TopicDebian is not asked. It has the number of a release if the application does not run on the newest one.
+// TopicDebian is never asked. Its answer is the number of a Debian release, if the application does not run on the
+// newest one.
 const TopicDebian Topic = "debian"
 
 // Debian returns the release whose image is proposed.
@@ -52,9 +53,11 @@ func (a Answers) Debian() debian.Release {
 // Proposal is a target for a user to confirm.
 type Proposal struct {
 	Questions []Question
-	// Settings are the keys of the handler, in the order for a file. They are complete if no question lacks its value.
+	// Settings are the properties of the target, in the order in which they are written to a file. They are complete if
+	// every question has a value.
 	Settings []Setting
-	// Manager is the default for where the manager runs, ManagerAddress how machines reach it; "" for the usual ones.
+	// Manager is the default for where the manager runs, and ManagerAddress for how machines reach it. They are "" if
+	// the usual values apply.
 	Manager, ManagerAddress string
 }
 
@@ -76,5 +79,5 @@ type Choice struct {
 type Setting struct {
 	Key, Value string
 	Comment    string // explains an id, such as the name of the image
-	Secret     bool   // the value is stored as a secret, and the file refers to that
+	Secret     bool   // the value is stored as a secret, and the file refers to it
 }

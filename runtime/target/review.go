@@ -15,16 +15,17 @@ type Reviewer interface {
 
 // Review has the lines of a plan about a network and a firewall.
 type Review struct {
-	// Created are the shared resources that the deployment creates and removes again: "a network", "security groups".
+	// Created lists the shared resources that the deployment creates and later removes, such as "a network" or
+	// "security groups".
 	Created []i18n.Text
 	// OwnFirewall is set if the handler opens exactly the ports of cloud.FirewallOf.
 	OwnFirewall bool
 	// PublicMembers is set if that firewall also knows the public addresses of its members.
 	PublicMembers bool
 	Cautions      []i18n.Text // such as a rule that a given group lacks, written so that users can add it
-	Refusals      []i18n.Text // why the machine would not work, such as a group that keeps the manager out
+	Refusals      []i18n.Text // why the machine would not work, such as a group that blocks the manager
 
-	// These add finished texts to Created, Cautions and Refusals, for handlers of other modules.
+	// These fields add untranslated texts to Created, Cautions and Refusals. They are for handlers in other modules.
 	Creates, Warnings, Blockers []string
 }
 
@@ -34,7 +35,8 @@ type ConsoleReader interface {
 	Console(ctx context.Context, s Spec) (string, error)
 }
 
-// As returns the handler for some properties as an optional interface. It looks into a Mux.
+// As returns the handler as the optional interface T, and reports whether it implements T. If h is a Mux, As uses the
+// handler that the properties select.
 func As[T any](h Handler, properties map[string]string) (T, bool) {
 	if mux, ok := h.(interface {
 		of(map[string]string) (Handler, error)

@@ -2,15 +2,16 @@ package target
 
 import "strings"
 
-// ServerPrefix stands before the keys of targetkeys.Server in the properties of an environment.
+// ServerPrefix is the prefix that the keys of targetkeys.Server have in the properties of an environment.
 const ServerPrefix = "server:"
 
-// OnOneServer reports whether the machines of an environment are containers beside their manager.
+// OnOneServer reports whether the machines of an environment are containers on the same host as their manager.
 func OnOneServer(environment map[string]string) bool {
 	return environment[ServerPrefix+"one-server"] == "true"
 }
 
-// ServerSettings returns the keys of targetkeys.Server that an environment has, by their names in its file.
+// ServerSettings returns the keys of targetkeys.Server that an environment sets, under the names that they have in its
+// file.
 func ServerSettings(environment map[string]string) map[string]string {
 	settings := map[string]string{}
 	for key, value := range environment {
@@ -21,7 +22,7 @@ func ServerSettings(environment map[string]string) map[string]string {
 	return settings
 }
 
-// ofEnvironment reports whether a key belongs to the environment itself, and to none of its targets.
+// isEnvironmentKey reports whether a key belongs to the environment itself, and to none of its targets.
 func ofEnvironment(key string) bool {
 	return key == ManagerAddress || key == Budget || key == Expired || strings.HasPrefix(key, ServerPrefix)
 }

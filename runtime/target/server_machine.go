@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// ServerVolume is the name of the data volume of one server in a cloud. It has ServerVolumeGB, unless its target has a
-// size for a volume of that name.
+// ServerVolume is the name of the data volume of a one-server environment in a cloud. Its size is ServerVolumeGB,
+// unless the target sets a size for a volume of that name.
 const (
 	ServerVolume   = "data"
 	ServerVolumeGB = 30
 )
 
-// ServerMachine returns the properties of the machine that is the one server of a target. handler may be a
-// VolumeAttacher.
+// ServerMachine returns the properties of the machine of a one-server environment. If handler is a VolumeAttacher, they
+// include the data volume.
 func ServerMachine(handler any, server map[string]string) map[string]string {
 	p := maps.Clone(For(server, "", ""))
 	p[ConnectKey] = ConnectSSH
@@ -27,23 +27,23 @@ func ServerMachine(handler any, server map[string]string) map[string]string {
 	return p
 }
 
-// serverDomain begins the domain of one server. That of a deployment has no underscore.
+// serverDomainPrefix starts the domain of a one-server machine. The domain of a deployment never has an underscore.
 const serverDomain = "server_"
 
-// ServerKey returns the key of the one server of an application in an environment. It is the same on all hosts.
+// ServerKey returns the key of the machine of a one-server environment. The key is the same on all hosts.
 func ServerKey(app, environment string) Key {
 	const length = 30
 	return Key{Domain: serverDomain + Key{App: app, Scope: environment}.Name(length), App: app, Scope: "/one-server"}
 }
 
-// OfServer reports whether a key is that of one server, or of its volume, its firewall or its network. No manager owns
-// these.
+// OfServer reports whether a key belongs to the machine of a one-server environment, or to its volume, firewall or
+// network. No manager owns these resources.
 func (k Key) OfServer() bool { return strings.HasPrefix(k.Domain, serverDomain) }
 
-// TopicMemory is not asked. It has the MiB that a machine needs, if the usual size may be too small.
+// TopicMemory is never asked. Its answer is the memory in MiB that a machine needs, if the usual size may be too small.
 const TopicMemory Topic = "memory"
 
-// Memory returns the least memory of the size that is proposed, in MiB.
+// Memory returns the minimum memory of the proposed size, in MiB.
 func (a Answers) Memory() int {
 	const usual = 2048
 	needed, _ := strconv.Atoi(a[TopicMemory]) // 0 without an answer

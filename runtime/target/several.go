@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Mux is a handler for machines on several infrastructures: the property "handler" says which one has a machine.
+// Mux is a handler for machines on several infrastructures. It passes each call to the handler that the property
+// "handler" selects.
 type Mux map[string]Handler
 
 var (
@@ -28,7 +29,7 @@ var (
 // SeveralName is the value of the property "handler" for the targets of a manager that uses Mux.
 const SeveralName = "several"
 
-// of returns the handler of properties.
+// handlerFor returns the handler that the properties select.
 func (s Mux) of(properties map[string]string) (Handler, error) {
 	name := strings.ToLower(properties["handler"])
 	if h := s[name]; h != nil {
@@ -42,10 +43,10 @@ func (s Mux) of(properties map[string]string) (Handler, error) {
 	}
 }
 
-// Describe implements Handler.
+// Describe returns a description that has only the name SeveralName.
 func (s Mux) Describe() Description { return Description{Handler: SeveralName} }
 
-// Check implements Handler.
+// Check validates properties with the selected handler.
 func (s Mux) Check(properties map[string]string) []Finding {
 	h, err := s.of(properties)
 	if err != nil {
@@ -54,7 +55,7 @@ func (s Mux) Check(properties map[string]string) []Finding {
 	return h.Check(properties)
 }
 
-// Probe implements Handler.
+// Probe probes the infrastructure of the selected handler.
 func (s Mux) Probe(ctx context.Context, properties map[string]string) error {
 	h, err := s.of(properties)
 	if err != nil {
@@ -63,7 +64,7 @@ func (s Mux) Probe(ctx context.Context, properties map[string]string) error {
 	return h.Probe(ctx, properties)
 }
 
-// Create implements Handler.
+// Create requests a machine from the selected handler.
 func (s Mux) Create(ctx context.Context, spec Spec) (Machine, error) {
 	h, err := s.of(spec.Properties)
 	if err != nil {
@@ -72,7 +73,7 @@ func (s Mux) Create(ctx context.Context, spec Spec) (Machine, error) {
 	return h.Create(ctx, spec)
 }
 
-// Observe implements Handler.
+// Observe returns the state of a machine from the selected handler.
 func (s Mux) Observe(ctx context.Context, spec Spec) (Machine, error) {
 	h, err := s.of(spec.Properties)
 	if err != nil {
@@ -81,7 +82,8 @@ func (s Mux) Observe(ctx context.Context, spec Spec) (Machine, error) {
 	return h.Observe(ctx, spec)
 }
 
-// Advance implements Handler.
+// Advance lets the selected handler take the next step. It returns whether the machine is ready, and otherwise when to
+// observe it again.
 func (s Mux) Advance(ctx context.Context, spec Spec, seen Machine) (bool, time.Duration, error) {
 	h, err := s.of(spec.Properties)
 	if err != nil {
@@ -90,7 +92,7 @@ func (s Mux) Advance(ctx context.Context, spec Spec, seen Machine) (bool, time.D
 	return h.Advance(ctx, spec, seen)
 }
 
-// Destroy implements Handler.
+// Destroy removes a machine with the selected handler.
 func (s Mux) Destroy(ctx context.Context, spec Spec) error {
 	h, err := s.of(spec.Properties)
 	if err != nil {
@@ -99,7 +101,7 @@ func (s Mux) Destroy(ctx context.Context, spec Spec) error {
 	return h.Destroy(ctx, spec)
 }
 
-// List implements Handler.
+// List returns the machines that the selected handler has for a domain.
 func (s Mux) List(ctx context.Context, properties map[string]string, domain string) ([]Machine, error) {
 	h, err := s.of(properties)
 	if err != nil {
@@ -108,7 +110,7 @@ func (s Mux) List(ctx context.Context, properties map[string]string, domain stri
 	return h.List(ctx, properties, domain)
 }
 
-// Parts implements Priced. Machines without a price have none.
+// Parts returns the billable parts of a machine, or nil if its handler is not Priced.
 func (s Mux) Parts(properties map[string]string) []Part {
 	if h, err := s.of(properties); err == nil {
 		if priced, ok := h.(Priced); ok {
@@ -118,7 +120,7 @@ func (s Mux) Parts(properties map[string]string) []Part {
 	return nil
 }
 
-// Usages implements Limited. Infrastructures without quotas have none.
+// Usages returns the quotas of a target, or nil if its handler is not a QuotaReporter.
 func (s Mux) Usages(ctx context.Context, properties map[string]string) ([]Usage, error) {
 	h, err := s.of(properties)
 	if limited, ok := h.(QuotaReporter); ok {
@@ -127,7 +129,7 @@ func (s Mux) Usages(ctx context.Context, properties map[string]string) ([]Usage,
 	return nil, err
 }
 
-// Leftovers implements Cleaner.
+// Leftovers returns the unused resources of a domain, or nil if the selected handler is not a Cleaner.
 func (s Mux) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error) {
 	h, err := s.of(properties)
 	if cleaner, ok := h.(Cleaner); ok {
@@ -136,7 +138,7 @@ func (s Mux) Leftovers(ctx context.Context, properties map[string]string, domain
 	return nil, err
 }
 
-// Remove implements Cleaner.
+// Remove removes a leftover with the selected handler.
 func (s Mux) Remove(ctx context.Context, properties map[string]string, l Leftover) error {
 	h, err := s.of(properties)
 	if cleaner, ok := h.(Cleaner); ok {
@@ -145,7 +147,7 @@ func (s Mux) Remove(ctx context.Context, properties map[string]string, l Leftove
 	return err
 }
 
-// Volumes implements VolumeKeeper.
+// Volumes returns the volumes that a new machine would get, if its handler is a VolumeKeeper.
 func (s Mux) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
 	h, err := s.of(spec.Properties)
 	if keeper, ok := h.(VolumeKeeper); ok {
@@ -154,7 +156,7 @@ func (s Mux) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
 	return VolumePlan{}, err
 }
 
-// Compare implements Comparer.
+// Compare returns how a machine differs from its properties, if its handler is a Comparer.
 func (s Mux) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
 	h, err := s.of(spec.Properties)
 	if comparer, ok := h.(Comparer); ok {
@@ -163,7 +165,7 @@ func (s Mux) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
 	return nil, err
 }
 
-// Network implements Networked.
+// Network returns the network of the machines of a target, see NetworkOf.
 func (s Mux) Network(properties map[string]string) Network {
 	h, _ := s.of(properties) // Check reports errors
 	if networked, ok := h.(Networked); ok {
@@ -172,7 +174,7 @@ func (s Mux) Network(properties map[string]string) Network {
 	return Network{Name: properties["handler"]}
 }
 
-// Processor implements ArchReporter.
+// Processor returns the CPU architecture of the machines of a target, or "" if its handler is not an ArchReporter.
 func (s Mux) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	h, err := s.of(properties)
 	if processed, ok := h.(ArchReporter); ok {
@@ -181,7 +183,7 @@ func (s Mux) Processor(ctx context.Context, properties map[string]string) (strin
 	return "", err
 }
 
-// Relabel implements Relabeler. Machines without labels have none to change.
+// Relabel updates the labels of a machine. It does nothing if its handler is not a Relabeler.
 func (s Mux) Relabel(ctx context.Context, spec Spec) error {
 	h, err := s.of(spec.Properties)
 	if relabeler, ok := h.(Relabeler); ok {

@@ -1,6 +1,7 @@
 // Package target defines the interface to infrastructures that provide machines.
 //
-// Subpackages: targettest tests an implementation, fake and local implement it; docker does too.
+// Package targettest tests an implementation. The subpackages such as fake and local implement the interface, and so
+// does package docker.
 package target
 
 import (
@@ -38,26 +39,28 @@ type Handler interface {
 // Key identifies a machine, also for repeated calls. Its labels are rbc.domain, rbc.app, rbc.scope, rbc.gen.
 type Key struct {
 	Domain, App, Scope string
-	Gen                int // +1 for each machine of the instance
+	Gen                int // increases by one with each new machine of the instance
 }
 
 // Spec describes a wanted or existing machine.
 type Spec struct {
 	Key        Key
-	Origin     Origin // of a new machine
+	Origin     Origin // only needed for a new machine
 	Component  string
-	Properties map[string]string // effective ones, fixed at creation (TG-116)
+	Properties map[string]string // the effective properties, fixed at creation (TG-116)
 	ID         string            // native id; "" until it is known
 	UserData   string            // settings for its agent (MS-43); contains secrets, so it must not be logged
 	// References are the properties that refer to secrets, as the user wrote them. A handler stores these instead of
 	// their values in Properties. Secrets are the values of the references.
 	References map[string]string
 	Secrets    []string
-	// PublicKey is the SSH key of the manager, for clouds that demand one; "" unless OverSSH. UserData install it too.
+	// PublicKey is the SSH key of the manager, for clouds that require one. It is "" unless OverSSH is true. The user
+	// data install the key too.
 	PublicKey string
-	// EndsItself is set if the machine powers off at its end, so the cloud should remove it then if it can.
+	// EndsItself is set if the machine powers itself off when it expires. The cloud should then remove it, if it can.
 	EndsItself bool
-	// SurgeOf is the path of the machine that this one copies for the time of a rollout; "" for other machines.
+	// SurgeOf is the path of the machine for which this one is an extra replica during a rollout. It is "" for other
+	// machines.
 	SurgeOf string
 }
 
@@ -87,7 +90,7 @@ type Machine struct {
 	Phase   Phase
 	Address string // the public one if there is one; "" when not known
 	Reason  string // why it failed, stopped or is gone, as the infrastructure reports it
-	Origin  Origin // only known of machines that List returns
+	Origin  Origin // only set on machines that List returns
 	// Published lists ports that are also open on the host of the machine, such as 127.0.0.1:8080->80, separated by
 	// spaces.
 	Published string
@@ -95,7 +98,7 @@ type Machine struct {
 	Activity string
 	// Waiting replaces Activity with a text that can be translated.
 	Waiting i18n.Text
-	// Hindered means that it waits for something that Handler.Advance may have to restore.
+	// Hindered means that the machine waits for something that Handler.Advance may have to restore.
 	Hindered bool
 }
 
@@ -108,8 +111,9 @@ type Description struct {
 	Help       string
 	Nested     bool // machines may contain machines (TG-35)
 	Properties []Property
-	UserData   int // the most bytes of user data, which may be compressed; 0 if machines do not boot from them
-	// AfterPowerOff says what becomes of a machine with Spec.EndsItself, and what still costs. It follows "machines".
+	UserData   int // the maximum size of (compressed) user data; 0 if machines do not boot from them
+	// AfterPowerOff says what happens to a machine with Spec.EndsItself, and what still costs money. The text continues
+	// a sentence whose subject is "machines".
 	AfterPowerOff string
 }
 
@@ -129,7 +133,7 @@ type Finding struct {
 // Class is the class of an error (TG-114).
 type Class uint8
 
-// The classes.
+// These are the classes of errors.
 const (
 	Other Class = iota
 	Credentials
@@ -153,7 +157,7 @@ func (c Class) String() string { return classNames[c] }
 type Error struct {
 	Op, Target, Scope string
 	Class             Class
-	Code, Request     string        // of the infrastructure
+	Code, Request     string        // the error code and the request id from the infrastructure
 	Retry             bool          // a retry may succeed
 	Wait              time.Duration // time to wait before a retry, if the infrastructure gave one (TG-113); 0 otherwise
 	Advice            string
@@ -164,7 +168,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Words().String() }
 
-// Words returns the message.
+// Words returns the error message as a translatable text.
 func (e *Error) Words() i18n.Text {
 	op := i18n.FromKey(e.Op)
 	if i18n.Key(e.Action) == e.Op {

@@ -10,12 +10,12 @@ import (
 // and refuses managers with a lower one. The first manager has the term 0.
 type Term int64
 
-// Next returns the term of a manager that is restored from a backup. Its random part orders two that are restored at
-// the same time.
+// Next returns the term of a manager that is restored from a backup. The term has a random part, which orders two
+// managers that are restored at the same time.
 func (t Term) Next() Term { return Term(t.Count()+1)<<32 | Term(rand.Uint32()) }
 
 // Count returns how often Next was called to get the term.
 func (t Term) Count() int { return int(t >> 32) }
 
-// ErrSuperseded reports that a machine has seen a higher Term.
+// ErrSuperseded means that a machine has seen a higher Term.
 var ErrSuperseded = i18n.Errorf("a manager that was restored from a backup has taken the machines over")

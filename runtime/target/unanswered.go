@@ -8,12 +8,13 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Unanswered is the error of a list that lacks hosts. It has the reason for each, by the id of a machine there.
+// Unanswered is the error of a List that is incomplete because some hosts did not answer. It has the reason for each
+// such host, keyed by the id that a machine there would have.
 type Unanswered map[string]error
 
 func (u Unanswered) Error() string { return u.Words().String() }
 
-// Words returns the message.
+// Words returns the error message as a translatable text.
 func (u Unanswered) Words() i18n.Text { return i18n.FromError(errors.Join(u.Unwrap()...)) }
 
 // Unwrap returns the reasons, sorted by host.

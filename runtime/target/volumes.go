@@ -21,7 +21,7 @@ type VolumePlan struct {
 	Wanted []WantedVolume
 	// Stored has at least the volumes of the application, and all with a wanted name.
 	Stored []Volume
-	// Writers are the containers of others that write where the machine does.
+	// Writers are foreign containers that write to the same storage as the machine.
 	Writers []Writer
 	// Refusals say why the machine cannot get its volumes.
 	Refusals, Warnings []i18n.Text
@@ -29,15 +29,15 @@ type VolumePlan struct {
 
 // Writer is a container of another program or deployment that writes a volume or a folder of a machine.
 type Writer struct {
-	ID string // of the container
+	ID string // the id of the container
 	// Source is the shared volume or the path of the host, as the properties name it; "" for a volume of the machine.
 	Source string
 	// Harmful means that it writes data, so the machine must not start beside it.
 	Harmful bool
-	// SameProgram means that a harmful writer is another copy of the machine's program, such as the same project under
+	// SameProgram means that a harmful writer runs the same program as the machine, such as the same project under
 	// Compose. Unlike a backup tool, it is not tolerated even if the two have run together before.
 	SameProgram bool
-	// Text names it, and says what to do.
+	// Text names the writer, and tells the user what to do.
 	Text i18n.Text
 }
 
@@ -51,41 +51,42 @@ type WantedVolume struct {
 	Transient bool
 	// Place says where a driver has the data; "" if they are in the volume itself.
 	Place i18n.Text
-	// Former has earlier data that the machine does not get; nil if there is none.
+	// Former is a volume with earlier data that the machine does not get, or nil if there is none.
 	Former *FormerVolume
 }
 
-// FormerVolume has the data from before a project was moved, or from when another tool ran it.
+// FormerVolume is a volume with the data from before a project was moved, or from when another tool ran it.
 type FormerVolume struct {
 	Name   string
 	Origin i18n.Text // who made it
-	// Domain and App are those of an earlier deployment; "" for a volume of another tool.
+	// Domain and App identify the earlier deployment. They are "" for a volume of another tool.
 	Domain, App string
 }
 
 // VolumeCopier is a VolumeKeeper that finds former volumes.
 type VolumeCopier interface {
-	// CopyVolume creates a wanted volume with the content of its former one, which stays as it is. After an error or a
-	// crash, the wanted volume is still new.
+	// CopyVolume creates a wanted volume with the content of its FormerVolume, which is left unchanged. After an error
+	// or a crash, the wanted volume still counts as new.
 	CopyVolume(ctx context.Context, s Spec, w WantedVolume) error
 }
 
-// Volume is block storage that exists.
+// Volume is an existing block storage volume.
 type Volume struct {
 	ID, Name string
 	Created  time.Time
-	Kept     bool // it stays when its machine ends
+	Kept     bool // the volume survives its machine
 	Labels   map[string]string
 }
 
-// Unlabelled reports whether the volume was made by the user, for any machine that names it.
+// Unlabelled reports whether the volume lacks Roboconf's labels, which means that the user created it for any machine
+// that names it.
 func (v Volume) Unlabelled() bool {
 	return v.Labels[LabelDomain] == "" && v.Labels[LabelApp] == "" && v.Labels[LabelEnvironment] == ""
 }
 
-// Owns reports whether labels are those of the application, the environment and the instance of the machine. The
-// deployment counts only for labels without an environment, because its name changes with the folder of the
-// application and the host of the manager.
+// Owns reports whether labels name the application, the environment and the instance of the machine. The deployment is
+// only compared if the labels have no environment, because its name changes with the folder of the application and the
+// host of the manager.
 func (s Spec) Owns(labels map[string]string) bool {
 	if labels[LabelApp] != s.Key.App || labels[LabelScope] != s.Key.Scope {
 		return false
@@ -98,8 +99,8 @@ func (s Spec) Owns(labels map[string]string) bool {
 	return labels[LabelDomain] == s.Key.Domain
 }
 
-// Identifies reports whether something with an id and labels is this very machine. A known id is enough when somebody
-// removed the labels, but not when they name another machine.
+// Identifies reports whether a resource with this id and these labels is exactly this machine. A known id is enough if
+// the labels were removed, but not if they name another machine.
 func (s Spec) Identifies(id string, labels map[string]string) bool {
 	if k, labelled := KeyOf(labels); labelled {
 		return k == s.Key
@@ -107,9 +108,9 @@ func (s Spec) Identifies(id string, labels map[string]string) bool {
 	return id != "" && id == s.ID
 }
 
-// ChooseVolume returns the volume that the machine gets, among those with the wanted name; nil if it needs a new one.
-// A volume that ends with its machine serves no other machine. Of kept volumes from several deployments, the one of
-// this deployment is chosen, otherwise the one of the latest.
+// ChooseVolume picks the volume that the machine gets among the volumes with the wanted name. It returns nil if the
+// machine needs a new one. A volume that is deleted with its machine serves no other machine. Among kept volumes of
+// several deployments, it prefers the volume of this deployment, and then the volume of the latest deployment.
 func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
 	usable := slices.DeleteFunc(slices.Clone(named), func(v Volume) bool {
 		return v.Labels[LabelToken] != s.Key.Token() && !(kept && v.Kept && (v.Unlabelled() || s.Owns(v.Labels)))
@@ -137,10 +138,10 @@ func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
 
 // VolumeAttacher is implemented by handlers that can provide the volumes of a model, see VolumesKey.
 type VolumeAttacher interface {
-	// AddVolume adds the keys of a kept volume to the properties of a machine, with a name and a device of its own.
-	// Keys that the properties have for a volume of that name stay. It needs no network.
+	// AddVolume adds the keys of a kept volume to the properties of a machine, with its own name and device. Existing
+	// keys for a volume of that name are not overwritten. It needs no network.
 	AddVolume(properties map[string]string, name string, gb int)
-	// Devices returns the paths at which that volume may appear in the machine, the most certain first; nil while it
-	// is not attached.
+	// Devices returns the paths at which the named volume may appear in the machine, with the most certain path first.
+	// It returns nil while the volume is not attached.
 	Devices(ctx context.Context, s Spec, name string) ([]string, error)
 }

@@ -1,8 +1,8 @@
-// Package azure provides machines of Microsoft Azure, by its Resource Manager.
+// Package azure provides machines of Microsoft Azure through its Resource Manager.
 //
 // One resource group per application holds everything. The names of resources are derived from the key of the machine,
-// and a request with the same name is about the same resource. So a call can be repeated, and any process finds a
-// machine again.
+// and a request with the same name refers to the same resource. So a call can be repeated, and any process finds a
+// machine again. "Card" is short for network interface card.
 package azure
 
 import (
@@ -47,7 +47,7 @@ var (
 	_ target.PriceFetcher   = (*Handler)(nil)
 )
 
-// New returns a handler. dial is nil for the network.
+// New returns a handler. A nil dial uses the real network.
 func New(dial cloud.Dial) *Handler {
 	return &Handler{
 		transport: cloud.Client(dial),
@@ -66,7 +66,7 @@ func NewHandler() target.Handler {
 	return New(nil)
 }
 
-// Describe implements target.Handler (TG-110).
+// Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, maxData)
 	// Only Resource Manager deallocates a machine (Azure, "States and billing status of Azure Virtual Machines").
@@ -74,7 +74,7 @@ func (h *Handler) Describe() target.Description {
 	return d
 }
 
-// Check implements target.Handler (TG-110). It needs no network.
+// Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := h.read(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// subscription is one that the user has logged in to with az.
+// subscription is a subscription that the user has logged in to with az.
 type subscription struct {
 	ID, Name, TenantID, State, CloudName string
 	IsDefault                            bool
@@ -35,7 +35,7 @@ func runCLI(ctx context.Context, result any, arguments ...string) error {
 	return json.Unmarshal(out, result)
 }
 
-// subscriptions returns those of the public cloud that az knows, first its default one.
+// listSubscriptions returns the subscriptions in the public cloud that az knows, starting with its default one.
 func subscriptions(ctx context.Context) (list []subscription, err error) {
 	err = runCLI(ctx, &list, "account", "list")
 	list = slices.DeleteFunc(list, func(s subscription) bool {
@@ -59,7 +59,7 @@ func subscriptions(ctx context.Context) (list []subscription, err error) {
 	return list, nil
 }
 
-// configuredLocation returns the default location of az; "" if it has none.
+// configuredLocation returns the default location of az, or "" if it has none.
 func configuredLocation(ctx context.Context) string {
 	var setting struct{ Value string }
 	_ = runCLI(ctx, &setting, "config", "get", "defaults.location") // it fails for a setting that is missing

@@ -29,7 +29,7 @@ type clients struct {
 	generic   *arm.Client
 }
 
-// connect returns the clients of an account. It sends nothing.
+// newClients returns the clients of an account. It sends no request.
 func (h *Handler) connect(s settings) (c clients, err error) {
 	from, err := h.account(s.login)
 	if err != nil {
@@ -53,7 +53,7 @@ func (h *Handler) connect(s settings) (c clients, err error) {
 	return c, err
 }
 
-// The versions of the API for clients.get. The first two are those of the SDK.
+// These are the API versions for clients.get. The first two match the SDK.
 const (
 	computeVersion   = "2025-04-01"
 	networkVersion   = "2025-01-01"
@@ -71,7 +71,7 @@ func (c clients) get(ctx context.Context, id, version string, resource any) erro
 	return runtime.UnmarshalAsJSON(answer, resource)
 }
 
-// fetch returns the answer to a GET. Its body is read already.
+// fetch sends a GET request, and returns the response with its body already read.
 func fetch(ctx context.Context, by runtime.Pipeline, link string) (*http.Response, error) {
 	request, err := runtime.NewRequest(ctx, http.MethodGet, link)
 	if err != nil {
@@ -86,14 +86,14 @@ func fetch(ctx context.Context, by runtime.Pipeline, link string) (*http.Respons
 	return answer, err
 }
 
-// anonymous returns a pipeline that sends no token.
+// anonymousPipeline returns a pipeline that sends no token.
 func (h *Handler) anonymous() runtime.Pipeline {
 	o := h.options()
 	return runtime.NewPipeline(Name, "v1.0.0", runtime.PipelineOptions{}, &o)
 }
 
-// patient returns a context in which requests are repeated while the service is throttled or unavailable. It is for
-// calls outside of a convergence. The SDK waits as long as Retry-After says, up to a minute.
+// withRetries returns a context in which requests are repeated while the service is throttled or unavailable. It is for
+// calls outside of target.Converge. The SDK waits as long as Retry-After says, up to a minute.
 func patient(ctx context.Context) context.Context {
 	return policy.WithRetryOptions(ctx, policy.RetryOptions{
 		MaxRetries: 3,
@@ -112,7 +112,8 @@ func (h *Handler) options() policy.ClientOptions {
 	}
 }
 
-// account returns what gets the tokens of an account. It is kept, because it reuses tokens until they expire.
+// credentialFor returns the credential of an account. Credentials are cached, because they reuse tokens until these
+// expire.
 func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -133,7 +134,7 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 		}
 		from, err = azidentity.NewManagedIdentityCredential(o)
 	default:
-		// The authority is part of the program, so that nothing has to confirm it.
+		// The authority is built into the program, so no request has to confirm it.
 		from, err = azidentity.NewClientSecretCredential(l.tenant, l.client, l.secret,
 			&azidentity.ClientSecretCredentialOptions{ClientOptions: h.options(), DisableInstanceDiscovery: true})
 	}
@@ -150,8 +151,9 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 	return from, nil
 }
 
-// provided is an account of the host. Its errors come from a program or the host, so they say nothing about the
-// service. It keeps its token, because az takes a second to print one, and the SDK runs it for each new client.
+// hostCredential is a credential that this host provides, through az or a managed identity. Its errors come from a
+// program or from the host, so they say nothing about the service. It caches its token, because az takes a second to
+// print one, and the SDK runs az for each new client.
 type provided struct {
 	from azcore.TokenCredential
 
@@ -159,9 +161,9 @@ type provided struct {
 	token azcore.AccessToken // all requests have the same scope
 }
 
-// GetToken implements azcore.TokenCredential.
+// GetToken returns the cached token, or asks the host for a new one if it is about to expire.
 func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
-	const margin = 5 * time.Minute // az renews a token from then on
+	const margin = 5 * time.Minute // az renews a token this long before it expires
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -179,8 +181,8 @@ func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (
 	return p.token, err
 }
 
-// found returns nil for a resource that certainly does not exist. An answer 404 without a known code can come from a
-// proxy, so it stays an error (TG-112).
+// nilIfAbsent converts the result of a read. It returns nil without an error if the resource certainly does not exist.
+// A 404 response without a known code can come from a proxy, so it stays an error (TG-112).
 func found[T any](one T, err error) (*T, error) {
 	if err == nil {
 		return &one, nil
@@ -209,7 +211,7 @@ func isAbsent(err error) bool {
 	return false
 }
 
-// unlessForbidden returns an error, or nil if it says that the account lacks a right.
+// unlessForbidden returns err, or nil if err says that the account lacks a permission.
 func unlessForbidden(err error) error {
 	if e, ok := errors.AsType[*azcore.ResponseError](err); ok && e.StatusCode == http.StatusForbidden {
 		return nil
@@ -217,17 +219,19 @@ func unlessForbidden(err error) error {
 	return err
 }
 
-// begun drops the poller of a long operation: Observe sees from the state of the resource how it goes on.
+// dropPoller discards the poller of a long-running operation, and returns only the error. Observe follows the progress
+// through the state of the resource.
 func begun[T any](_ T, err error) error {
 	return err
 }
 
-// is compares texts of the service, which changes their letter case.
+// equalFold reports whether an optional string is set and equals want. It ignores letter case, because the service
+// changes it.
 func is[T ~string](has *T, want string) bool {
 	return has != nil && strings.EqualFold(string(*has), want)
 }
 
-// text returns the value of an optional text.
+// stringOf returns the value of an optional string, or "" for nil.
 func text[T ~string](s *T) string {
 	if s == nil {
 		return ""

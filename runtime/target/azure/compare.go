@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Compare implements target.Comparer. An id that only differs in its letter case is the same.
+// Compare returns how a machine differs from its properties in size, image, disks, labels and security group. It
+// ignores letter case.
 func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Difference, error) {
 	const op = "compare the machine"
 	at, err := h.site(op, spec)

@@ -18,7 +18,8 @@ import (
 // consoleBytes is how much of the end of a console is returned.
 const consoleBytes = 64 << 10
 
-// Console implements target.ConsoleReader, by boot diagnostics. Machines of earlier versions have none.
+// Console returns the end of the serial log from boot diagnostics. Machines that earlier versions created have no such
+// log.
 func (h *Handler) Console(ctx context.Context, spec target.Spec) (string, error) {
 	const op = "read the console"
 	at, err := h.site(op, spec)
@@ -42,14 +43,14 @@ func (h *Handler) Console(ctx context.Context, spec target.Spec) (string, error)
 	}
 
 	if e, ok := errors.AsType[*url.Error](err); ok {
-		err = e.Err // the link is a credential
+		err = e.Err // hide the link, which is a credential
 	}
 
 	log = bytes.TrimRight(log, "\x00") // a page blob is filled with zeros
 	return string(log[max(0, len(log)-consoleBytes):]), failure(op, spec, err)
 }
 
-// consoleLink returns a signed link to the serial log; "" if the machine has none.
+// consoleLink returns a signed link to the serial log, or "" if the machine has none.
 func (at site) consoleLink(ctx context.Context) (string, error) {
 	vm, err := at.vm(ctx)
 	if vm == nil || vm.Properties == nil {

@@ -11,13 +11,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Parts implements target.Priced.
+// Parts returns the billable parts of a machine: the virtual machine, its disks and its public address.
 func (h *Handler) Parts(properties map[string]string) []target.Part {
 	s, _ := h.read(properties) // Check reports errors
 	return s.bill(usualGB(s.image))
 }
 
-// ReadParts implements target.PartsReader. If the size of the image cannot be read, it stays unknown.
+// ReadParts is like Parts, but asks Azure for the disk size of the image. If that cannot be read, it stays unknown.
 func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
 	const op = "read the size of the image"
 	spec := target.Spec{Properties: properties}
@@ -30,7 +30,8 @@ func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) (
 	return at.bill(image.gb), failure(op, spec, unlessForbidden(err))
 }
 
-// bill returns the parts of a machine whose image has a size. Disks have the size that is charged.
+// billableParts returns the parts of a machine whose image has a disk of imageGB. Each disk has the size that Azure
+// charges for.
 func (s settings) bill(imageGB int) []target.Part {
 	disk := func(kind string, gb int) target.Part {
 		if t, tiered := tierOf(kind, gb); tiered {
@@ -54,7 +55,7 @@ func (s settings) bill(imageGB int) []target.Part {
 	return list
 }
 
-// tier is a size of disks with a price of its own.
+// tier is a disk size that has its own price.
 type tier struct {
 	gb             int
 	product, meter string // in the price list

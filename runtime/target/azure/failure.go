@@ -39,7 +39,7 @@ var (
 	errLocation     = i18n.Errorf("the subscription has no such location")
 )
 
-// failure converts an error to an Error with its class (TG-114); nil stays nil.
+// classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
 func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
@@ -127,10 +127,10 @@ const register = "run az provider register --namespace Microsoft.Compute, and th
 
 const moreQuota = "ask Azure for more, remove machines, or choose another " + keySize + " or " + keyLocation
 
-// refused classifies an error of the login service.
+// classifyLoginError fills in e from an error of the login service.
 func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 	r := login.RawResponse
-	if r == nil { // there was no answer, or a program of the provider failed
+	if r == nil { // there was no response, or one of Azure's programs failed
 		e.Class = target.Unavailable
 		e.Retry = true
 		return
@@ -155,17 +155,18 @@ func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 	}
 }
 
-// quotaCode are the codes of exhausted quotas and capacity (Azure, "Resolve errors for resource quotas", "Resolve
+// quotaCode matches the codes of exhausted quotas and capacity (Azure, "Resolve errors for resource quotas", "Resolve
 // errors for SKU not available", "Troubleshoot allocation failures").
 var quotaCode = regexp.MustCompile(`(?i)quota|CountLimitReached|AllocationFailed|OverconstrainedAllocation|SkuNotAvailable`)
 
-// busyCode are the codes of answers 400 and 429 about something that changes at the moment. A network card is reserved
-// for three minutes after its machine could not be created (github.com/Azure/karpenter-provider-azure, issue 92).
+// busyCode matches the codes of 400 and 429 responses about a resource that is currently changing. A network card stays
+// reserved for three minutes after its machine could not be created (github.com/Azure/karpenter-provider-azure, issue
+// 92).
 var busyCode = regexp.MustCompile(
 	`^(NicReservedForAnotherVm|NicInUse|PublicIPAddressCannotBeDeleted|InUse.*CannotBeDeleted|` +
 		`ReferencedResourceNotProvisioned|RetryableError)$`)
 
-// answered classifies an error of Resource Manager and of the services behind it.
+// classifyResponseError fills in e from an error of Resource Manager or of the services behind it.
 func answered(e *target.Error, answer *azcore.ResponseError) {
 	message := messageOf(answer)
 	e.Err = i18n.Errorf("%s: %s", answer.ErrorCode, message)
@@ -221,7 +222,7 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	}
 }
 
-// messageOf returns the message of an answer, which the error of the SDK hides in ten lines.
+// messageOf returns the message of an error response, which the SDK's own error text buries in ten lines.
 func messageOf(answer *azcore.ResponseError) string {
 	if answer.RawResponse != nil {
 		var body struct {
@@ -236,8 +237,8 @@ func messageOf(answer *azcore.ResponseError) string {
 	return "Azure answered " + strconv.Itoa(answer.StatusCode) + " " + http.StatusText(answer.StatusCode)
 }
 
-// waitOf returns how long the service asks to wait (Azure, "Understand how Azure Resource Manager throttles requests":
-// Retry-After in seconds).
+// retryAfter returns how long the service asks to wait (Azure, "Understand how Azure Resource Manager throttles
+// requests": Retry-After in seconds).
 func waitOf(r *http.Response) time.Duration {
 	seconds, _ := strconv.Atoi(r.Header.Get("Retry-After")) // 0 if there is none
 	return time.Duration(max(seconds, 0)) * time.Second

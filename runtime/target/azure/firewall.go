@@ -15,15 +15,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// tagEnding marks the security group of a machine that Destroy is removing. No delete option removes a group, so the
-// machine exists as long as a group with this tag does. Without it, a machine that a user deleted is absent.
+// tagDestroying marks the security group of a machine that Destroy is removing. No delete option removes a group, so
+// the machine counts as existing for as long as a group with this tag exists. If the group lacks the tag, a machine
+// that a user deleted counts as absent.
 const tagEnding = "rbc.ending"
 
 // ownsFirewall reports whether each machine gets a security group of its own. Without a public address it needs none,
 // because only its network reaches it.
 func (s settings) ownsFirewall() bool { return s.firewall.SSH && s.public && s.securityGroup == "" }
 
-// securityGroupID returns the security group of the card; nil for none.
+// securityGroupID returns the id of the security group that the card gets, or nil for none.
 func (at site) securityGroupID() *string {
 	if at.ownsFirewall() {
 		return to.Ptr(at.id(typeSecurityGroup, at.name))
@@ -31,8 +32,8 @@ func (at site) securityGroupID() *string {
 	return at.refer(typeSecurityGroup, at.securityGroup)
 }
 
-// rulesFor returns the rules that open the ports of a firewall. The default rules of every group let the machines of
-// the network in, and nothing else (Azure, "Network security groups"). Rules cannot name SCTP.
+// rulesFor returns the rules that open the ports of a firewall. The default rules of every group allow the machines of
+// the network, and nothing else (Azure, "Network security groups"). Rules cannot name SCTP.
 func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 	var sources []*string
 	for _, p := range f.Allow { // overlapping sources are refused: OverlappingSubnetsNotPermittedInSecurityRule
@@ -81,7 +82,7 @@ func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 	return rules
 }
 
-// values returns the values of a field of a rule, which has a singular and a plural form.
+// fieldValues returns the values of a rule's field that has a singular and a plural form.
 func values(one *string, many []*string) (list []string) {
 	for _, v := range append([]*string{one}, many...) {
 		if text(v) != "" {
@@ -102,7 +103,7 @@ func rulesOf(group *armnetwork.SecurityGroup) []*armnetwork.SecurityRule {
 	})
 }
 
-// describeRules returns rules in one line, which is the same for the same rules.
+// describeRules formats rules in one line. Equal rules give equal lines.
 func describeRules(rules []*armnetwork.SecurityRule) string {
 	var lines []string
 	for _, r := range rules {
@@ -117,7 +118,7 @@ func describeRules(rules []*armnetwork.SecurityRule) string {
 	return strings.Join(lines, "; ")
 }
 
-// putFirewall makes the security group of the machine, or replaces all its rules. The tags of others stay.
+// putFirewall creates the security group of the machine, or replaces all its rules. It keeps foreign tags.
 func (at site) putFirewall(ctx context.Context, old *armnetwork.SecurityGroup) error {
 	tags := at.tags()
 	if old != nil {
@@ -133,14 +134,14 @@ func (at site) putFirewall(ctx context.Context, old *armnetwork.SecurityGroup) e
 	return begun(at.network.NewSecurityGroupsClient().BeginCreateOrUpdate(ctx, at.group, at.name, group, nil))
 }
 
-// withTags returns tags with some added or replaced.
+// withTags returns tags with the entries of more added or replaced.
 func withTags(tags map[string]*string, more map[string]string) map[string]*string {
 	all := labels(tags)
 	maps.Copy(all, more)
 	return texts(all)
 }
 
-// firewallState returns the state of the security group; "" if there is none.
+// firewallState returns the provisioning state of the security group, or "" if there is none.
 func (p parts) firewallState() string {
 	if p.firewall == nil || p.firewall.Properties == nil {
 		return ""
@@ -148,13 +149,13 @@ func (p parts) firewallState() string {
 	return text(p.firewall.Properties.ProvisioningState)
 }
 
-// hasStaleRules reports whether the machine has a group of its own whose rules are not those of its properties.
+// hasStaleRules reports whether the machine has its own security group, with rules that do not match its properties.
 func (at site) hasStaleRules(p parts) bool {
 	return at.ownsFirewall() && p.firewall != nil &&
 		describeRules(rulesOf(p.firewall)) != describeRules(rulesFor(at.firewall))
 }
 
-// markEnding gives the security group tagEnding, if there is one.
+// markDestroying adds tagDestroying to the security group, if there is one.
 func (at site) markEnding(ctx context.Context, group *armnetwork.SecurityGroup) error {
 	if group == nil || group.Tags[tagEnding] != nil {
 		return nil

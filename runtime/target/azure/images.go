@@ -11,16 +11,16 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// imageFacts describe an image. What Azure does not say is zero.
+// imageFacts describes an image. Fields that Azure does not report are zero.
 type imageFacts struct {
-	version    string // of an image of the marketplace; never "latest"
-	processor  string // as Go names it
+	version    string // the version of a marketplace image; never "latest"
+	processor  string // a GOARCH value
 	generation string // V1 or V2
-	gb         int    // of its disk
+	gb         int    // the size of its disk
 	plan       bool   // it has to be bought
 }
 
-// readImage describes the image of the machines. Nothing is known of an image in a gallery.
+// readImage describes the image of the machines. For an image in a gallery, all facts are unknown.
 func (at site) readImage(ctx context.Context) (imageFacts, error) {
 	var facts imageFacts
 	id := text(at.image.ID)
@@ -92,8 +92,8 @@ func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImage
 	return slices.MaxFunc(list, func(a, b version) int { return slices.Compare(numbers(a), numbers(b)) }), nil
 }
 
-// usualGB returns the size of the disk of an image of Debian or Ubuntu (Azure, "Expand virtual hard disks on a Linux
-// VM"); 0 for others.
+// usualDiskGB returns the disk size of a Debian or Ubuntu image (Azure, "Expand virtual hard disks on a Linux VM"), or
+// 0 for other images.
 func usualGB(i *armcompute.ImageReference) int {
 	if i != nil && (is(i.Publisher, "Debian") || is(i.Publisher, "Canonical")) {
 		return 30
@@ -101,7 +101,7 @@ func usualGB(i *armcompute.ImageReference) int {
 	return 0
 }
 
-// nameOfImage is the reverse of imageOf.
+// nameOfImage is the inverse of parseImage.
 func nameOfImage(i *armcompute.ImageReference) string {
 	if i.ID != nil {
 		return *i.ID

@@ -23,12 +23,12 @@ var (
 
 // inventory is what a resource group holds.
 type inventory struct {
-	left []target.Leftover // of all deployments, in the order of removal
-	busy bool              // it also holds machines, or resources of others
+	left []target.Leftover // from all deployments, in the order of removal
+	busy bool              // the group also holds machines or foreign resources
 }
 
-// Leftovers implements target.Cleaner: volumes, security groups and networks that no machine uses, then resource
-// groups without anything else. A group stands for the networks that are deleted with it.
+// Leftovers returns the volumes, security groups and networks that no machine uses, followed by the resource groups
+// that hold nothing else. The networks that are deleted with a group are not listed separately.
 func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) ([]target.Leftover, error) {
@@ -75,24 +75,27 @@ func (h *Handler) Leftovers(
 	return append(list, empty...), nil
 }
 
-// isEnding reports whether Azure is deleting a group. That takes up to minutes, in which nothing can be made in it.
+// isGroupDeleting reports whether Azure is deleting a group. That can take minutes, during which nothing can be created
+// in it.
 func isEnding(group *armresources.ResourceGroup) bool {
 	return group.Properties != nil && is(group.Properties.ProvisioningState, deleting)
 }
 
-// sharedKey returns the key in the tags of a resource that machines share; false if a user made it.
+// sharedKey returns the key in the tags of a resource that machines share. It returns false if a user created the
+// resource.
 func sharedKey(tags map[string]*string) (target.Key, bool) {
 	k := target.Key{Domain: text(tags[target.LabelDomain]), App: text(tags[target.LabelApp])}
 	return k, k.Domain != "" && tags[target.LabelScope] == nil
 }
 
-// endsWith reports whether a leftover is deleted with the resource group of a deployment.
+// isDeletedWithGroup reports whether a leftover is deleted with the resource group of a deployment.
 func endsWith(l target.Leftover, group target.Key) bool {
 	return l.Kind == kindNetwork && (l.Key.Domain == group.Domain || strings.HasSuffix(l.ID, "/"+oldNetwork))
 }
 
-// asLeftover returns the group as a leftover of a domain; false if it is still needed after the other leftovers of
-// that domain are gone. Environments share a group, so the last one removes it, also if another one made it.
+// asLeftover returns the group as a leftover of a domain. It returns false if the group is still needed after the other
+// leftovers of that domain are gone. Environments share a group, so the last environment removes it, even if another
+// one created it.
 func (in inventory) asLeftover(group *armresources.ResourceGroup, domain string) (target.Leftover, bool) {
 	k, ours := sharedKey(group.Tags)
 	whole := target.Leftover{Key: k, Origin: target.OriginOf(labels(group.Tags)), Kind: kindGroup, ID: text(group.ID)}
@@ -111,6 +114,7 @@ func (in inventory) asLeftover(group *armresources.ResourceGroup, domain string)
 		!slices.ContainsFunc(in.left, stays)
 }
 
+// takeInventory lists the leftovers in the resource group, and finds out whether it holds anything else.
 func (at site) inventory(ctx context.Context) (in inventory, err error) {
 	machines, err := at.parts(ctx)
 	if err != nil {
@@ -164,7 +168,8 @@ func (at site) inventory(ctx context.Context) (in inventory, err error) {
 	return in, err
 }
 
-// addNetworks adds the networks of the group. That of a deployment with machines is needed even without a card in it.
+// addNetworks adds the networks of the group to the inventory. The network of a deployment with machines is needed even
+// if it has no card. running says which domains have machines.
 func (at site) addNetworks(ctx context.Context, in *inventory, running map[string]bool) error {
 	networks, err := collect(ctx, at.network.NewVirtualNetworksClient().NewListPager(at.group, nil),
 		func(p armnetwork.VirtualNetworksClientListResponse) []*armnetwork.VirtualNetwork { return p.Value })
@@ -182,8 +187,8 @@ func (at site) addNetworks(ctx context.Context, in *inventory, running map[strin
 	return err
 }
 
-// holdsOtherKinds reports whether the group has a kind of resource that machines do not have. The list of all
-// resources is late (github.com/cloudfoundry/bosh-azure-cpi-release, issue 765), so it only serves for these.
+// holdsOtherKinds reports whether the group has a kind of resource that machines do not have. The list of all resources
+// lags (github.com/cloudfoundry/bosh-azure-cpi-release, issue 765), so it is only used for these kinds.
 func (at site) holdsOtherKinds(ctx context.Context) (bool, error) {
 	type resource = *armresources.GenericResourceExpanded
 	list, err := collect(ctx, at.resources.NewClient().NewListByResourceGroupPager(at.group, nil),
@@ -195,7 +200,8 @@ func (at site) holdsOtherKinds(ctx context.Context) (bool, error) {
 	}), err
 }
 
-// Remove implements target.Cleaner.
+// Remove starts to delete a leftover disk, security group, network or resource group. It succeeds if the resource is
+// already gone.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	op := i18n.Textf("remove the %s", i18n.FromKey(l.Kind))
 	spec := target.Spec{Key: l.Key, ID: l.ID, Origin: l.Origin, Properties: properties}

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// List implements target.Handler. It reads each resource group, because an account may have no right to list the whole
-// subscription.
+// List returns the machines of a domain. It reads each resource group, because an account may have no permission to
+// list the whole subscription.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
 	ctx = patient(ctx)
@@ -41,19 +41,20 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	return all, nil
 }
 
-// in returns the site in another resource group.
+// inGroup returns a copy of the session for another resource group.
 func (at site) in(group string) site {
 	at.group = group
 	return at
 }
 
-// of returns the site of another machine in the same group.
+// forMachine returns a copy of the session for another machine in the same group.
 func (at site) of(k target.Key) site {
 	at.spec.Key, at.name = k, nameOf(k)
 	return at
 }
 
-// groups returns the resource groups that can hold machines: the one of the properties, or those with our tags.
+// candidateGroups returns the resource groups that can hold machines: the group that the properties name, or else the
+// groups with Roboconf's tags.
 func (at site) groups(ctx context.Context) ([]*armresources.ResourceGroup, error) {
 	if at.settings.group != "" {
 		one, err := found(at.resources.NewResourceGroupsClient().Get(ctx, at.settings.group, nil))
@@ -74,7 +75,7 @@ func (at site) allGroups(ctx context.Context) ([]*armresources.ResourceGroup, er
 		func(p armresources.ResourceGroupsClientListResponse) []*armresources.ResourceGroup { return p.Value })
 }
 
-// machines returns the machines of the group. One that is not complete has no virtual machine yet.
+// listMachines returns the machines of the group, including incomplete ones that have no virtual machine yet.
 func (at site) machines(ctx context.Context, domain string) ([]target.Machine, error) {
 	all, err := at.parts(ctx)
 	if err != nil {
@@ -112,7 +113,7 @@ func (p parts) origin() target.Origin {
 	return target.Origin{}
 }
 
-// parts returns the resources in the group, by machine. Those of others are under the zero key.
+// resourcesByMachine returns the resources in the group, by machine. Foreign resources are under the zero key.
 func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 	all := map[target.Key]*parts{}
 	of := func(tags map[string]*string) *parts {
@@ -166,7 +167,7 @@ func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 	return all, err
 }
 
-// collect returns the items of all pages; none if their group does not exist.
+// collectPages returns the items of all pages. It returns no items if their group does not exist.
 func collect[P, T any](ctx context.Context, pages *runtime.Pager[P], items func(P) []T) ([]T, error) {
 	var all []T
 	for pages.More() {

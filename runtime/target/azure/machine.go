@@ -16,7 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// site is where a machine is. All its resources have its name.
+// session holds the settings and the clients for one call about one machine. All resources of the machine are in the
+// resource group named group, and have the same name.
 type site struct {
 	settings
 	clients
@@ -24,7 +25,7 @@ type site struct {
 	group, name string
 }
 
-// site reads the properties and connects.
+// newSession parses the properties, and creates the clients. op names the operation in errors.
 func (h *Handler) site(op i18n.Text, spec target.Spec) (site, error) {
 	s, r := h.read(spec.Properties)
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
@@ -32,7 +33,7 @@ func (h *Handler) site(op i18n.Text, spec target.Spec) (site, error) {
 	}
 
 	c, err := h.connect(s)
-	if err != nil { // nothing was sent, so a setting is wrong
+	if err != nil { // no request was sent, so a setting is wrong
 		return site{}, &target.Error{
 			Op:     i18n.Key(op),
 			Target: Name,
@@ -51,10 +52,10 @@ func (h *Handler) site(op i18n.Text, spec target.Spec) (site, error) {
 	return at, nil
 }
 
-// nameOf returns the name of the resources of a machine. The limit of host names is 64.
+// resourceName returns the name of the resources of a machine. Host names are limited to 64 characters.
 func nameOf(k target.Key) string { return k.Name(60) }
 
-// id returns the id of a resource in the group.
+// resourceID returns the id of a resource in the group.
 func (at site) id(kind, name string) string {
 	return "/subscriptions/" + at.subscription + "/resourceGroups/" + at.group + "/providers/" + kind + "/" + name
 }
@@ -69,12 +70,12 @@ const (
 	typeSecurityGroup = "Microsoft.Network/networkSecurityGroups"
 )
 
-// parts are the resources of a machine; nil for what does not exist.
+// machineResources holds the resources of a machine. A resource that does not exist is nil.
 type parts struct {
 	vm      *armcompute.VirtualMachine
 	card    *armnetwork.Interface
 	address *armnetwork.PublicIPAddress
-	// firewall is the security group that was made for the machine.
+	// firewall is the security group that was created for the machine.
 	firewall *armnetwork.SecurityGroup
 }
 
@@ -84,7 +85,7 @@ func (p *parts) exists() bool {
 		(p.vm != nil || p.card != nil || p.address != nil || (p.firewall != nil && p.firewall.Tags[tagEnding] != nil))
 }
 
-// tags returns the tags of each resource that exists, first those of the virtual machine.
+// tags returns the tags of each existing resource, starting with the virtual machine.
 func (p parts) tags() (all []map[string]*string) {
 	if p.vm != nil {
 		all = append(all, p.vm.Tags)
@@ -102,14 +103,14 @@ func (p parts) tags() (all []map[string]*string) {
 	return all
 }
 
-// The states of resources that matter.
+// These are the provisioning states that the handler acts on.
 const (
 	succeeded = "Succeeded"
 	failed    = "Failed"
 	deleting  = "Deleting"
 )
 
-// cardState returns the state of the network card; "" if there is none.
+// cardState returns the provisioning state of the network card, or "" if there is none.
 func (p parts) cardState() string {
 	if p.card == nil || p.card.Properties == nil || p.card.Properties.ProvisioningState == nil {
 		return ""
@@ -117,7 +118,7 @@ func (p parts) cardState() string {
 	return string(*p.card.Properties.ProvisioningState)
 }
 
-// addressState returns the state of the public address; "" if there is none.
+// addressState returns the provisioning state of the public address, or "" if there is none.
 func (p parts) addressState() string {
 	if p.address == nil || p.address.Properties == nil || p.address.Properties.ProvisioningState == nil {
 		return ""
@@ -158,7 +159,7 @@ func (at site) readResources(ctx context.Context) (p parts, err error) {
 	return p, err
 }
 
-// vm reads the virtual machine with the state of its power.
+// readVM reads the virtual machine with its power state.
 func (at site) vm(ctx context.Context) (*armcompute.VirtualMachine, error) {
 	vm, err := found(at.compute.NewVirtualMachinesClient().Get(ctx, at.group, at.name,
 		&armcompute.VirtualMachinesClientGetOptions{Expand: to.Ptr(armcompute.InstanceViewTypesInstanceView)}))
@@ -168,7 +169,7 @@ func (at site) vm(ctx context.Context) (*armcompute.VirtualMachine, error) {
 	return &vm.VirtualMachine, nil
 }
 
-// Create makes the resource group and the first resource of the machine. Advance makes the others.
+// Create creates the resource group and the first resource of the machine. Advance creates the others.
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	m, err := h.create(ctx, spec)
 	return m, failure("create the machine", spec, err)
@@ -199,7 +200,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 		if err = at.makeGroup(ctx); err == nil && at.public {
 			err = at.makeAddress(ctx)
 		} else if err == nil {
-			_, err = at.next(ctx) // the card, in the network of the user
+			_, err = at.next(ctx) // creates the card in the user's network
 		}
 
 		if err != nil {
@@ -212,7 +213,8 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	return at.machine(p), nil
 }
 
-// makeGroup makes the resource group if it does not exist. An account may have rights on an existing group only.
+// ensureGroup creates the resource group if it does not exist. An account may have permissions on an existing group
+// only.
 func (at site) makeGroup(ctx context.Context) error {
 	groups := at.resources.NewResourceGroupsClient()
 	if group, err := found(groups.Get(ctx, at.group, nil)); err != nil || group != nil {
@@ -227,7 +229,7 @@ func (at site) makeGroup(ctx context.Context) error {
 	return err
 }
 
-// shared returns the tags of what all machines of the application use.
+// sharedTags returns the tags for resources that all machines of the application use.
 func (at site) shared() map[string]*string {
 	own := map[string]string{target.LabelDomain: at.spec.Key.Domain, target.LabelApp: at.spec.Key.App}
 	for _, label := range []string{target.LabelManager, target.LabelEnvironment, target.LabelBegan} {
@@ -238,7 +240,7 @@ func (at site) shared() map[string]*string {
 	return texts(own)
 }
 
-// Observe implements target.Handler.
+// Observe reads the resources of a machine, and returns its state.
 func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	const op = "look at the machine"
 	unknown := target.Machine{Key: spec.Key}
@@ -256,7 +258,8 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 	return at.machine(p), nil
 }
 
-// machine converts the resources of a machine. The id is that of the virtual machine, also before it exists.
+// toMachine derives the state of a machine from its resources. The id is the id of the virtual machine, even before
+// that exists.
 func (at site) machine(p parts) target.Machine {
 	m := target.Machine{Key: at.spec.Key, Phase: target.Absent}
 
@@ -288,8 +291,8 @@ func (at site) machine(p parts) target.Machine {
 	return m
 }
 
-// phaseOf returns the phase of a virtual machine and the reason of a failure. Azure reports two states: of the last
-// operation, and of the power ("States and billing status of Azure Virtual Machines").
+// phaseOf returns the phase of a virtual machine and the reason of a failure. Azure reports both the state of the last
+// operation and the power state ("States and billing status of Azure Virtual Machines").
 func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	p := vm.Properties
 	if p == nil {
@@ -340,13 +343,14 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	return target.Unknown, ""
 }
 
-// How long to wait before the next look.
+// These are the pauses before the next observation.
 const (
 	partTime = time.Second // addresses and network cards take a few seconds
 	bootTime = 5 * time.Second
 )
 
-// Advance makes the next resource, or starts a machine that stopped.
+// Advance creates the next missing resource, or starts a stopped machine. It returns whether the machine runs, and
+// otherwise when to observe it again.
 func (h *Handler) Advance(
 	ctx context.Context, spec target.Spec, seen target.Machine,
 ) (done bool, again time.Duration, err error) {
@@ -371,8 +375,8 @@ func (h *Handler) Advance(
 	return false, again, failure(op, spec, notYet(err))
 }
 
-// notYet marks the answer that a resource or its group does not exist as one to try again, because it may have been
-// made a moment ago. Other errors stay as they are.
+// retryIfAbsent marks the error that a resource or its group does not exist as retryable, because the resource may have
+// been created a moment ago. Other errors are returned unchanged.
 func notYet(err error) error {
 	if isAbsent(err) {
 		return lateError{err}
@@ -380,11 +384,13 @@ func notYet(err error) error {
 	return err
 }
 
+// lateError says that a resource is not visible yet.
 type lateError struct{ error }
 
 func (e lateError) Unwrap() error { return e.error }
 
-// next makes the first resource that is missing, unless another one is not ready yet.
+// createNextResource creates the first missing resource, unless an earlier one is not ready yet. It returns when to
+// look again.
 func (at site) next(ctx context.Context) (again time.Duration, err error) {
 	p, err := at.readResources(ctx)
 	switch {
@@ -422,9 +428,9 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 	return bootTime, at.makeMachine(ctx, disks)
 }
 
-// Destroy removes one resource after the other: each call begins with what the others depend on. Azure removes the
-// card, the address and the disks with the machine (its delete options), unless the machine was never made. The
-// security group is last.
+// Destroy removes the resources of a machine one after the other. Each call starts to delete the resource that holds on
+// to the others. Azure removes the card, the address and the disks with the virtual machine (its delete options),
+// unless that was never created. The security group is removed last.
 func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	const op = "destroy the machine"
 	at, err := h.site(op, spec)
@@ -440,6 +446,7 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return failure(op, spec, err)
 }
 
+// deleteNextResource starts to delete the next resource of the machine. It refuses if any of the resources is foreign.
 func (at site) remove(ctx context.Context, p parts) error {
 	for _, tags := range p.tags() { // they were found by their name only
 		if !at.spec.Identifies(at.spec.ID, labels(tags)) {
@@ -469,7 +476,7 @@ func (at site) remove(ctx context.Context, p parts) error {
 	return begun(at.network.NewSecurityGroupsClient().BeginDelete(ctx, at.group, at.name, nil))
 }
 
-// Relabel implements target.Relabeler. The tags of others stay. It sends only what differs.
+// Relabel updates the tags and the firewall rules of a machine. It keeps foreign tags, and only sends what differs.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 	const op = "label the machine"
 	at, err := h.site(op, spec)

@@ -22,7 +22,7 @@ import (
 // tags returns the tags of a resource of the machine.
 func (at site) tags() map[string]*string { return texts(at.spec.Labels()) }
 
-// refer returns the id of a resource that a property names; nil for "".
+// resolveID returns the id of a resource that a property names by name or id, or nil for "".
 func (at site) refer(kind, nameOrID string) *string {
 	switch {
 	case nameOrID == "":
@@ -33,7 +33,8 @@ func (at site) refer(kind, nameOrID string) *string {
 	return to.Ptr(at.id(kind, nameOrID))
 }
 
-// makeAddress makes the public address. One of the kind Standard lets nothing in without a security group.
+// createAddress creates the public address. An address of the Standard SKU allows no connection without a security
+// group.
 func (at site) makeAddress(ctx context.Context) error {
 	return begun(at.network.NewPublicIPAddressesClient().BeginCreateOrUpdate(ctx, at.group, at.name, armnetwork.PublicIPAddress{
 		Location: &at.location,
@@ -45,7 +46,7 @@ func (at site) makeAddress(ctx context.Context) error {
 	}, nil))
 }
 
-// makeCard makes the network card.
+// createCard creates the network card.
 func (at site) makeCard(ctx context.Context, subnet string) error {
 	ip := &armnetwork.InterfaceIPConfigurationPropertiesFormat{
 		PrivateIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodDynamic),
@@ -76,10 +77,10 @@ func (at site) makeCard(ctx context.Context, subnet string) error {
 	return begun(at.network.NewInterfacesClient().BeginCreateOrUpdate(ctx, at.group, at.name, card, nil))
 }
 
-// maxData is the limit of custom data before their encoding (OSProfile.CustomData of armcompute).
+// maxCustomData is the size limit of custom data before encoding (OSProfile.CustomData of armcompute).
 const maxData = 65535
 
-// customData returns the user data in the form of the service.
+// customData returns the user data in the encoding that the service expects.
 func (at site) customData() (*string, error) {
 	data, err := cloud.UserData(at.spec.UserData, maxData)
 	if err != nil {
@@ -95,7 +96,7 @@ func (at site) customData() (*string, error) {
 	return to.Ptr(base64.StdEncoding.EncodeToString(data)), nil
 }
 
-// makeMachine makes the virtual machine, with everything that belongs to it.
+// createVM creates the virtual machine, with everything that belongs to it.
 func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) error {
 	data, err := at.customData()
 	if err != nil {
@@ -158,8 +159,8 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 	return begun(at.compute.NewVirtualMachinesClient().BeginCreateOrUpdate(ctx, at.group, at.name, vm, nil))
 }
 
-// publicKey returns the key of the user, otherwise that of the manager. Azure wants one for a machine without
-// password. Without either, it returns one whose private part does not exist.
+// publicKey returns the user's SSH key, or else the manager's. Azure requires one for a machine without a password. If
+// there is neither, it returns a random key whose private part does not exist.
 func (at site) publicKey() string {
 	if key := cmp.Or(at.sshKey, strings.TrimSpace(at.spec.PublicKey)); key != "" {
 		return key
@@ -174,7 +175,7 @@ func (at site) publicKey() string {
 	return kind + " " + base64.StdEncoding.EncodeToString(append(wire, point...)) + " nobody"
 }
 
-// keysOf returns the machines in a fixed order.
+// sortedKeys returns the keys of the machines in a fixed order.
 func keysOf(all map[target.Key]*parts) []target.Key {
 	return slices.SortedFunc(maps.Keys(all), func(a, b target.Key) int {
 		return strings.Compare(a.String(), b.String())

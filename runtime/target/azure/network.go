@@ -12,10 +12,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// oldNetwork is the name of the network that earlier versions made for all deployments in a group.
+// legacyNetwork is the name of the network that earlier versions created for all deployments in a group.
 const oldNetwork = "rbc-network"
 
-// ownAddresses are the private addresses in the network of a deployment.
+// ownAddressRange is the private address range of the network of a deployment.
 const ownAddresses = "10.80.0.0/16"
 
 // networkName returns the name of the network of the deployment in the location. Applications of one deployment share
@@ -24,18 +24,21 @@ func (at site) networkName() string {
 	return "rbc-" + regionName(at.location) + "-" + target.Key{Domain: at.spec.Key.Domain}.Token()[:8]
 }
 
+// regionName returns a location in the form that responses use. Requests may also use its display name, such as "West
+// Europe".
+
 // regionName returns a location as answers have it. Requests may also have its display name, such as "West Europe".
 func regionName(location string) string {
 	return strings.ToLower(strings.ReplaceAll(location, " ", ""))
 }
 
-// isHere reports whether a resource is in the location of the machines.
+// isInLocation reports whether a resource is in the location of the machines.
 func (at site) isHere(location *string) bool {
 	return regionName(text(location)) == regionName(at.location)
 }
 
-// subnetID returns the subnet for the card. If the network of the deployment is missing, it makes that; the result is
-// "" until it is ready.
+// ensureSubnet returns the id of the subnet for the card. If the network of the deployment is missing, it creates that
+// network, and returns "" until it is ready.
 func (at site) subnetID(ctx context.Context) (string, error) {
 	if at.vnet != "" {
 		return text(at.refer(typeNetwork, at.vnet)) + "/subnets/" + at.subnet, nil
@@ -58,7 +61,7 @@ func (at site) subnetID(ctx context.Context) (string, error) {
 	return text(subnets[max(i, 0)].ID), nil
 }
 
-// ownNetwork returns the network of the deployment; nil if it has none. A deployment that runs in the network of an
+// ownNetwork returns the network of the deployment, or nil if it has none. A deployment that runs in the network of an
 // earlier version stays there, so that its new machines reach the older ones.
 func (at site) ownNetwork(ctx context.Context) (*armnetwork.VirtualNetwork, error) {
 	old, err := at.networkNamed(ctx, oldNetwork)
@@ -83,7 +86,7 @@ func (at site) networkNamed(ctx context.Context, name string) (*armnetwork.Virtu
 	return &one.VirtualNetwork, nil
 }
 
-// runsIn reports whether the deployment has made a network since it began, or has a machine in it.
+// usesNetwork reports whether the deployment has created a network since it started, or has a machine in it.
 func (at site) runsIn(ctx context.Context, network *armnetwork.VirtualNetwork) (bool, error) {
 	tags := labels(network.Tags)
 	began := at.spec.Origin.Began
@@ -102,7 +105,7 @@ func (at site) runsIn(ctx context.Context, network *armnetwork.VirtualNetwork) (
 	return false, err
 }
 
-// subnetID returns the subnet of the card; "" if there is none.
+// subnetID returns the id of the subnet of the card, or "" if there is none.
 func (p parts) subnetID() string {
 	if p.card != nil && p.card.Properties != nil {
 		for _, ip := range p.card.Properties.IPConfigurations {
@@ -115,7 +118,7 @@ func (p parts) subnetID() string {
 	return ""
 }
 
-// makeNetwork makes the network of the deployment. Machines that do so at the same time send the same request.
+// createNetwork creates the network of the deployment. Machines that do so at the same time send the same request.
 func (at site) makeNetwork(ctx context.Context) error {
 	subnet := &armnetwork.SubnetPropertiesFormat{AddressPrefix: to.Ptr(ownAddresses)}
 	network := armnetwork.VirtualNetwork{
@@ -131,7 +134,8 @@ func (at site) makeNetwork(ctx context.Context) error {
 	return begun(networks.BeginCreateOrUpdate(ctx, at.group, at.networkName(), network, nil))
 }
 
-// Network implements target.Networked. Networks of Azure are not connected unless a user does that.
+// Network describes the network of the machines. Networks of Azure are not connected to others unless a user connects
+// them.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	return target.Network{Name: strings.TrimSpace("Azure " + s.location + " " + s.vnet), Closed: true, Far: true}

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// priceList is the address of the Azure Retail Prices API. It needs no account, and answers in US dollars.
+// priceListURL is the address of the Azure Retail Prices API. It needs no account, and answers in US dollars.
 const priceList = "https://prices.azure.com/api/retail/prices"
 
 // meter is a line of the price list.
@@ -24,7 +24,7 @@ type meter struct {
 // otherOffer matches the meters of a size that are not for Linux on demand.
 var otherOffer = regexp.MustCompile(`Windows|Cloud ?Services|Spot|Low Priority`)
 
-// FetchPrices implements target.PriceFetcher. A part that the list does not have gets no price.
+// FetchPrices looks up the parts in Azure's public price list. A part that is not in the list gets no price.
 func (h *Handler) FetchPrices(ctx context.Context, _ map[string]string, parts []target.Part) (target.Prices, error) {
 	prices := target.Prices{Currency: "USD", Of: map[target.Part]float64{}}
 	for _, p := range parts {
@@ -71,7 +71,7 @@ func priceQuery(p target.Part) (filter, unit string, divisor float64) {
 	return "", "", 0
 }
 
-// meters returns all pages of the price list for a filter.
+// fetchMeters returns the lines of the price list that match a filter, from all pages.
 func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err error) {
 	const maxPages = 20
 	next := priceList + "?$filter=" + strings.ReplaceAll(url.QueryEscape(filter), "+", "%20")

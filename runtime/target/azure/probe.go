@@ -10,8 +10,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Probe checks the account, the network, the size, the image and the quotas. It only reads. An account with rights on
-// one resource group cannot read what belongs to the subscription; its machines come up all the same.
+// Probe checks the account, the network, the size, the image and the quotas. It changes nothing. An account with
+// permissions on only one resource group cannot read what belongs to the subscription, but it can still create
+// machines.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe Azure"
 	ctx = patient(ctx)
@@ -22,7 +23,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 		_, err = at.groups(ctx)
 	}
 
-	// The quotas are last, because callers go on after an exhausted one.
+	// The quotas are checked last, because callers continue after an exhausted quota.
 	for _, check := range []func(context.Context) error{at.probeServices, at.probeNetwork, at.probeMachine} {
 		if err == nil {
 			err = unlessForbidden(check(ctx))
@@ -32,7 +33,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	return failure(op, spec, err)
 }
 
-// probeServices checks that the subscription is registered for the services, which a new one is not.
+// probeServices checks that the subscription is registered for the services. A new subscription is not.
 func (at site) probeServices(ctx context.Context) error {
 	for _, namespace := range []string{"Microsoft.Compute", "Microsoft.Network"} {
 		p, err := at.resources.NewProvidersClient().Get(ctx, namespace, nil)
@@ -59,6 +60,8 @@ func (at site) probeNetwork(ctx context.Context) error {
 	return err
 }
 
+// probeMachine checks that the size and the image exist and fit together, and that the quotas have room for one
+// machine.
 func (at site) probeMachine(ctx context.Context) error {
 	s, err := at.readSize(ctx)
 	if unlessForbidden(err) != nil {
@@ -82,7 +85,8 @@ func (at site) probeMachine(ctx context.Context) error {
 	return checkRoom(quotas, s)
 }
 
-// checkFit returns an error if Azure would refuse the virtual machine, when its address and volumes are paid for.
+// checkCompatible returns an error if Azure would refuse the virtual machine. Otherwise that would only show when its
+// address and volumes already cost money.
 func (s settings) checkFit(z size, i imageFacts) error {
 	unfit := func(format i18n.Text, a ...any) error {
 		return i18n.Errorf("%w: %s", errUnfit, i18n.Textf(format, a...))

@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	minGiB          = 2            // of a proposed size
-	defaultLocation = "westeurope" // for an account that prefers none
+	minGiB          = 2            // the minimum memory of a proposed size
+	defaultLocation = "westeurope" // for an account without a preference
 )
 
-// proposer asks one question after the other. The site has the answers so far.
+// proposer asks one question after the other. Its session holds the answers so far.
 type proposer struct {
 	site
 	handler  *Handler
@@ -25,7 +25,7 @@ type proposer struct {
 	chosen   size
 }
 
-// Propose implements target.Proposer, for the account of az login.
+// Propose derives a target from the account that the user has logged in to with "az login".
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
 	p := &proposer{handler: h, answers: answers}
 	for _, step := range []func(context.Context) error{p.askSubscription, p.askLocation, p.askSize, p.askImage} {
@@ -36,7 +36,8 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 	return p.proposal, nil
 }
 
-// ask adds a question, and returns it for its choices. Its value is the answer, if there is one.
+// addQuestion adds a question, and returns it so that the caller can add choices. Its value is the user's answer, if
+// there is one.
 func (p *proposer) ask(topic target.Topic) *target.Question {
 	q := target.Question{Topic: topic, Value: strings.TrimSpace(p.answers[topic])}
 	p.proposal.Questions = append(p.proposal.Questions, q)
@@ -120,7 +121,7 @@ func (p *proposer) askLocation(ctx context.Context) error {
 
 // usualLocation returns the location with the most resource groups.
 func (p *proposer) usualLocation(ctx context.Context) string {
-	groups, _ := p.allGroups(ctx) // without them, the default serves
+	groups, _ := p.allGroups(ctx) // after an error, the default location is used
 	usual := defaultLocation
 	count := map[string]int{}
 	for _, g := range groups {
@@ -168,8 +169,8 @@ func (p *proposer) askSize(ctx context.Context) error {
 	return nil
 }
 
-// offeredSizes returns the sizes with enough memory that the subscription can use. The usual ones are first: those
-// with room in their quota, with the most common processor, burstable, small.
+// offeredSizes returns the sizes with enough memory that the subscription can use. They are sorted to prefer room in
+// the quota, then the most common CPU architecture, then burstable sizes, then small sizes.
 func offeredSizes(sizes []size, quotas []quota) []size {
 	list := slices.DeleteFunc(slices.Clone(sizes), func(s size) bool {
 		return s.restricted || s.confidential || s.gib < minGiB

@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Usages implements target.QuotaReporter: cores of the location and of the family of sizes, machines, public
-// addresses. An account with rights on one resource group cannot read them, and gets an error.
+// Usages returns the quotas for the cores of the location and of the size's family, for machines, and for public
+// addresses. An account with permissions on only one resource group cannot read them, and gets an error.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	const op = "read the quotas"
 	ctx = patient(ctx)
@@ -36,13 +36,14 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 	return usagesOf(quotas, s), nil
 }
 
-// quota is a limit of the location, with the name that programs use for it, in lower case.
+// quota is a limit of the location. key is its name in the API, in lower case.
 type quota struct {
 	key string
 	target.Usage
 }
 
-// addressQuota is the end of a key. It has had a prefix since addresses of IPv6 are counted apart.
+// addressQuotaSuffix is the end of the key of the quota for public addresses. The key has had a prefix since Azure
+// started to count IPv6 addresses separately.
 const addressQuota = "standardskupublicipaddresses"
 
 func (at site) quotas(ctx context.Context) (list []quota, err error) {

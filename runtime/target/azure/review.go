@@ -16,13 +16,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// given is what the user has for new machines.
+// userNetwork holds the subnet and the security groups that the user provides for new machines.
 type given struct {
 	subnet *armnetwork.SubnetPropertiesFormat // nil in the network of the deployment
-	groups []*armnetwork.SecurityGroup        // of the card and of the subnet; a connection has to pass both
+	groups []*armnetwork.SecurityGroup        // the groups of the card and of the subnet; a connection must pass both
 }
 
-// readGiven reads the subnet and the security groups of the user. They must be in the location of the machines.
+// readUserNetwork reads the subnet and the security groups of the user. They must be in the location of the machines.
 func (at site) readGiven(ctx context.Context) (g given, err error) {
 	ids := values(at.refer(typeSecurityGroup, at.securityGroup), nil)
 	if at.vnet != "" {
@@ -73,12 +73,13 @@ func (at site) givenSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFor
 	return nil, i18n.Errorf("%w in the network %s: %s", errSubnet, text(network.Name), at.subnet)
 }
 
-// elsewhere returns the error for a resource that machines cannot use because of its location.
+// wrongLocationError returns the error for a resource that machines cannot use because of its location.
 func (at site) elsewhere(what i18n.Text, location *string) error {
 	return i18n.Errorf("%s is %w: %s, not %s", what, errElsewhere, text(location), at.location)
 }
 
-// Review implements target.Reviewer.
+// Review says which network and firewall a new machine would get, and what is wrong with the ones that the user
+// provides.
 func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, error) {
 	const op = "check the network"
 	at, err := h.site(op, spec)
@@ -114,7 +115,7 @@ func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, 
 	return r, err
 }
 
-// addresses returns those of the subnet.
+// addressRange returns the address range of the subnet.
 func (g given) addresses() netip.Prefix {
 	if g.subnet != nil {
 		for _, text := range values(g.subnet.AddressPrefix, g.subnet.AddressPrefixes) {
@@ -127,7 +128,7 @@ func (g given) addresses() netip.Prefix {
 	return netip.MustParsePrefix(ownAddresses)
 }
 
-// reviewRoutes adds what keeps connections from machines whatever the rules of their groups are.
+// reviewRoutes adds warnings about connections that fail regardless of the rules in security groups.
 func (at site) reviewRoutes(r *target.Review, g given) {
 	warn := func(format i18n.Text, a ...any) { r.Cautions = append(r.Cautions, i18n.Textf(format, a...)) }
 
@@ -163,7 +164,7 @@ func joinPorts(ports []cloud.Port) string {
 	return strings.Join(names, ", ")
 }
 
-// reviewGroup adds the rules that a security group of the user lacks.
+// reviewGroup adds to r the rules that one of the user's security groups lacks.
 func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, subnet netip.Prefix) {
 	anywhere := netip.MustParsePrefix(targetkeys.Anywhere)
 	members := flow{subnet: subnet, peer: subnet, inside: true, first: 1, last: 65535}
@@ -213,8 +214,8 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 	}
 }
 
-// missingRule says what a group does, and returns the command that allows a flow with some peers. The group then has
-// the priority of that rule as taken, so that the next command gets another one.
+// suggestRule returns a text that describes the problem of a group, with the command that allows the flow f for the
+// peers. It adds a placeholder rule to group, so that the next suggestion gets a different priority.
 func missingRule(group *armnetwork.SecurityGroup, v verdict, does i18n.Text, f flow, peers []string) i18n.Text {
 	priority := v.freePriority(group)
 

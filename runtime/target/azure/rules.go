@@ -15,14 +15,14 @@ import (
 // flow describes connections of new machines.
 type flow struct {
 	outbound    bool
-	subnet      netip.Prefix // of the machines
+	subnet      netip.Prefix // the subnet of the machines
 	peer        netip.Prefix // the other end
 	inside      bool         // the peer is in the network, or in one that is connected to it
 	protocol    string       // "" for all
 	first, last int          // the ports
 }
 
-// extent is how much of a flow a rule matches, or a group lets through.
+// extent is how much of a flow a rule matches, or a group allows.
 type extent int
 
 const (
@@ -34,18 +34,19 @@ const (
 // verdict is what a security group does to a flow.
 type verdict struct {
 	passes extent
-	denial *armnetwork.SecurityRule // the first rule that stops a part; nil if only a default rule does
+	denial *armnetwork.SecurityRule // the first rule that denies part of the flow; nil if only a default rule does
 }
 
-// judge evaluates the rules of a group as Azure does: by priority, the first match decides. The default rules come
-// last: they allow what is outbound or inside (Azure, "Network security groups").
+// evaluateGroup applies the rules of a group to a flow as Azure does: in priority order, where the first match decides.
+// The default rules come last, and allow outbound flows and flows inside the network (Azure, "Network security
+// groups").
 func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 	rules := rulesOf(group)
 	slices.SortFunc(rules, func(a, b *armnetwork.SecurityRule) int {
 		return cmp.Compare(*a.Properties.Priority, *b.Properties.Priority)
 	})
 
-	rest := f.outbound || f.inside // whether what is left passes
+	rest := f.outbound || f.inside // whether the default rules allow the flow
 	for _, r := range rules {
 		matched := f.match(r.Properties)
 		allows := is(r.Properties.Access, "Allow")
@@ -70,6 +71,7 @@ func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 	return v
 }
 
+// matchRule returns how much of the flow a rule matches.
 func (f flow) match(r *armnetwork.SecurityRulePropertiesFormat) extent {
 	local := values(r.DestinationAddressPrefix, r.DestinationAddressPrefixes)
 	remote := values(r.SourceAddressPrefix, r.SourceAddressPrefixes)
@@ -90,7 +92,8 @@ func (f flow) match(r *armnetwork.SecurityRulePropertiesFormat) extent {
 		matchPorts(values(r.DestinationPortRange, r.DestinationPortRanges), f.first, f.last))
 }
 
-// matchAddresses returns how much of a network the addresses of a rule match. Other tags than these are services.
+// matchAddresses returns how much of a network the addresses of a rule match. Tags that it does not know stand for
+// services.
 func matchAddresses(list []string, network netip.Prefix, inside bool) (maximum extent) {
 	for _, item := range list {
 		p, err := netip.ParsePrefix(item)
@@ -110,6 +113,7 @@ func matchAddresses(list []string, network netip.Prefix, inside bool) (maximum e
 	return maximum
 }
 
+// matchPorts returns how much of the port range from first to last the ports of a rule match.
 func matchPorts(list []string, first, last int) (maximum extent) {
 	for _, item := range list {
 		from, to, _ := strings.Cut(item, "-")

@@ -52,27 +52,27 @@ type settings struct {
 	subscription   string
 	location, size string
 	image          *armcompute.ImageReference
-	group          string // "" for the one of the application
+	group          string // "" for the default group of the application
 	vnet           string // name or id; "" for one in the group
 	subnet         string
 	securityGroup  string // name or id
 	public         bool
 	user, sshKey   string
-	systemGB       int // 0 for that of the image
+	systemGB       int // 0 for the size of the image
 	volumes        []volume
 	firewall       cloud.Firewall
 }
 
-// volume is a disk for data.
+// volume is a data disk.
 type volume struct {
 	key     string // its name in the properties
-	name    string // a pattern of the user, see cloud.VolumeName; "" for a name that is derived
+	name    string // the user's pattern, see cloud.VolumeName; "" for a derived name
 	gb      int32
 	kind    string
-	deleted bool // with the machine
+	deleted bool
 }
 
-// read parses the properties. The reader contains the errors.
+// readSettings parses the properties. The returned reader holds the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
@@ -110,8 +110,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		r.Wrong(invalid.Key, invalid.Err.Error())
 	}
 
-	// A network made for the deployment has no other way out, and the manager is outside unless the user says
-	// otherwise.
+	// A public address is the default, because a network created for the deployment has no other way out, and the
+	// manager is outside unless the user says otherwise.
 	s.public = s.public || s.vnet == "" || (s.firewall.SSH && r.Text(keyPublic) == "")
 	s.image = imageOf(r.Text(keyImage))
 	s.volumes = volumesOf(r)
@@ -119,7 +119,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	return s, r
 }
 
-// imageOf parses an id, or publisher:offer:sku:version; nil for another text.
+// parseImage parses an id, or publisher:offer:sku:version. It returns nil for any other text.
 func imageOf(text string) *armcompute.ImageReference {
 	if strings.HasPrefix(text, "/") {
 		return &armcompute.ImageReference{ID: &text}
@@ -132,7 +132,7 @@ func imageOf(text string) *armcompute.ImageReference {
 	return nil
 }
 
-// volumesOf reads the disks for data. The reader has reported invalid values.
+// readVolumes parses the data disks. The reader has already reported invalid values.
 func volumesOf(r *target.Reader) (list []volume) {
 	names := r.Family(keyVolumeName)
 	sizes := r.Family(keyVolumeSize)
@@ -165,7 +165,7 @@ func (s settings) groupOf(k target.Key) string {
 	return name[:min(len(name), 90)] // the limit of Azure
 }
 
-// texts converts labels to tags.
+// toTags converts labels to Azure tags.
 func texts(labels map[string]string) map[string]*string {
 	tags := make(map[string]*string, len(labels))
 	for key, value := range labels {

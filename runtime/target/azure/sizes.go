@@ -13,11 +13,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// size is a size of virtual machines in one location. What Azure does not say is zero.
+// size is a virtual machine size in one location. Fields that Azure does not report are zero.
 type size struct {
 	name, family string // the family has a quota of its own
-	processor    string // as Go names it
-	generations  string // of the images that it boots: "V1,V2"
+	processor    string // a GOARCH value
+	generations  string // the image generations that it boots, such as "V1,V2"
 	cores, disks int
 	gib          float64
 	noPremium    bool
@@ -56,7 +56,7 @@ func processorOf(architecture string) string {
 	return map[string]string{"x64": "amd64", "arm64": "arm64"}[strings.ToLower(architecture)]
 }
 
-// sizes returns the sizes of the location.
+// listSizes returns the sizes of the location.
 func (at site) sizes(ctx context.Context) (list []size, err error) {
 	filter := to.Ptr("location eq '" + strings.ReplaceAll(regionName(at.location), "'", "''") + "'")
 	pages := at.compute.NewResourceSKUsClient().NewListPager(&armcompute.ResourceSKUsClientListOptions{Filter: filter})
@@ -80,6 +80,7 @@ func (at site) readSize(ctx context.Context) (size, error) {
 	return at.sizeAmong(list)
 }
 
+// findSize returns the size of the machines from a list, or an error if it is missing or restricted.
 func (at site) sizeAmong(list []size) (size, error) {
 	i := slices.IndexFunc(list, func(s size) bool { return strings.EqualFold(s.name, at.size) })
 	switch {
@@ -92,7 +93,7 @@ func (at site) sizeAmong(list []size) (size, error) {
 	return list[i], nil
 }
 
-// Processor implements target.ArchReporter.
+// Processor returns the CPU architecture of the configured size.
 func (h *Handler) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	const op = "ask for the processor"
 	spec := target.Spec{Properties: properties}

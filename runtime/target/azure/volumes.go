@@ -16,14 +16,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// tagKept says whether a disk outlives its machine. Its other tags are those of the machine that it was made for.
+// tagKept says whether a disk outlives its machine. The other tags of a disk are the tags of the machine that it was
+// created for.
 const tagKept = "rbc.kept"
 
-// diskNameLimit is the limit of Azure.
+// diskNameLimit is the maximum length of a disk name in Azure.
 const diskNameLimit = 80
 
-// volumeName returns the name of a new disk. One that is kept has the same name for all machines of the instance. If
-// an earlier volume of the machine has that name, because names are shortened and simplified, it ends with a hash.
+// volumeName returns the name of a new disk. A kept disk has the same name for all machines of the instance. Names are
+// shortened and simplified, so an earlier volume of the machine may have the same name. In that case, a hash is
+// appended.
 func (at site) volumeName(v volume) string {
 	name := at.plainVolumeName(v)
 	first := slices.IndexFunc(at.volumes, func(o volume) bool { return strings.EqualFold(at.plainVolumeName(o), name) })
@@ -35,6 +37,7 @@ func (at site) volumeName(v volume) string {
 	return name[:min(len(name), diskNameLimit-len(suffix))] + suffix
 }
 
+// baseVolumeName returns the name of a disk without regard to collisions.
 func (at site) plainVolumeName(v volume) string {
 	k := at.spec.Key
 	name := v.name
@@ -49,8 +52,8 @@ func (at site) plainVolumeName(v volume) string {
 	return name[:min(len(name), diskNameLimit)]
 }
 
-// volumeNames returns the names that a disk may get. A name exists once in a group, so one that the user chose gets a
-// suffix if another environment or instance has it.
+// candidateVolumeNames returns the names that a disk may get. Names are unique in a group, so a name that the user
+// chose gets a suffix if another environment or instance has it.
 func (at site) volumeNames(v volume) []string {
 	name := at.volumeName(v)
 
@@ -74,13 +77,13 @@ func volumeOf(d *armcompute.Disk) target.Volume {
 	return v
 }
 
-// disks returns the disks of the group.
+// listDisks returns the disks of the group.
 func (at site) disks(ctx context.Context) ([]*armcompute.Disk, error) {
 	return collect(ctx, at.compute.NewDisksClient().NewListByResourceGroupPager(at.group, nil),
 		func(p armcompute.DisksClientListByResourceGroupResponse) []*armcompute.Disk { return p.Value })
 }
 
-// findDisk returns the disk of a volume with its name. Without a disk, it returns the name for a new one.
+// findDisk returns the disk of a volume and its name. If there is no disk, it returns the name for a new one.
 func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armcompute.Disk, err error) {
 	var named []*armcompute.Disk
 	for _, possible := range slices.Backward(at.volumeNames(v)) {
@@ -96,7 +99,7 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 		}
 	}
 
-	if named == nil && v.name == "" && !v.deleted { // a derived name is another one in each deployment
+	if named == nil && v.name == "" && !v.deleted { // a derived name differs in each deployment
 		if named, err = at.disks(ctx); err != nil {
 			return "", nil, err
 		}
@@ -121,8 +124,8 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 	return name, nil, nil
 }
 
-// chooseDisk returns the disk that the machine gets; nil if all belong to others. One that the previous machine of the
-// instance left counts as kept, because no second disk can have its name.
+// chooseDisk returns the disk that the machine gets, or nil if all disks are foreign. A disk that the previous machine
+// of the instance left counts as kept, because no second disk can have its name.
 func (at site) chooseDisk(named []*armcompute.Disk) *armcompute.Disk {
 	volumes := make([]target.Volume, len(named))
 	for i, d := range named {
@@ -140,8 +143,8 @@ func (at site) chooseDisk(named []*armcompute.Disk) *armcompute.Disk {
 	return nil
 }
 
-// dataDisks returns the volumes as the machine attaches them: the first one has the number 0. Until all are ready, it
-// makes one that is missing in each call.
+// ensureDataDisks returns the volumes as the machine attaches them, numbered from 0. Until all of them are ready, each
+// call creates one missing disk.
 func (at site) dataDisks(ctx context.Context) (list []*armcompute.DataDisk, ready bool, err error) {
 	for i, v := range at.volumes {
 		name, disk, err := at.findDisk(ctx, v)
@@ -157,7 +160,7 @@ func (at site) dataDisks(ctx context.Context) (list []*armcompute.DataDisk, read
 		}
 
 		after := armcompute.DiskDeleteOptionTypesDetach
-		if v.deleted && !volumeOf(disk).Kept { // never a disk of the user, or one that was made to be kept
+		if v.deleted && !volumeOf(disk).Kept { // never delete a disk of the user, or one that was created to be kept
 			after = armcompute.DiskDeleteOptionTypesDelete
 		}
 
@@ -186,7 +189,8 @@ func (at site) makeDisk(ctx context.Context, name string, v volume) error {
 	}, nil))
 }
 
-// removeVolumes removes the volumes that end with a machine that was never made. They are found by their tags.
+// removeVolumes removes the volumes that should be deleted with a virtual machine that was never created. They are
+// found by their tags.
 func (at site) removeVolumes(ctx context.Context) error {
 	if len(at.volumes) == 0 {
 		return nil
@@ -202,7 +206,7 @@ func (at site) removeVolumes(ctx context.Context) error {
 	return err
 }
 
-// Volumes implements target.VolumeKeeper.
+// Volumes returns the disks that a new machine would get, and all disks of its resource group.
 func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
 	const op = "look for the volumes"
 	ctx = patient(ctx)
@@ -234,7 +238,7 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 	return plan, failure(op, spec, err)
 }
 
-// AddVolume implements target.VolumeAttacher.
+// AddVolume adds a data disk to the properties, unless they already list it. An existing size is not overwritten.
 func (h *Handler) AddVolume(properties map[string]string, name string, gb int) {
 	r := target.Read(h.Describe(), properties)
 	more := map[string]string{}
@@ -249,8 +253,9 @@ func (h *Handler) AddVolume(properties map[string]string, name string, gb int) {
 	maps.Copy(properties, more)
 }
 
-// Devices implements target.VolumeAttacher. The rules of udev in the images name a disk by its number: under scsi1,
-// or under data/by-lun, which also serves sizes with NVMe (Azure, "Convert Linux and Windows VMs from SCSI to NVMe").
+// Devices returns the paths at which a volume may appear in the machine. The udev rules in the images name a disk by
+// its number, under scsi1 or under data/by-lun. The latter also works for sizes with NVMe (Azure, "Convert Linux and
+// Windows VMs from SCSI to NVMe").
 func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) ([]string, error) {
 	const op = "look for the device of a volume"
 	at, err := h.site(op, spec)
@@ -274,7 +279,7 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) ([
 	return []string{"/dev/disk/azure/scsi1/lun" + lun, "/dev/disk/azure/data/by-lun/" + lun}, nil
 }
 
-// attached returns the disk with an id among those of a machine; nil if it is not attached.
+// findAttachedDisk returns the disk with an id among the disks of a machine, or nil if it is not attached.
 func attached(storage *armcompute.StorageProfile, id string) *armcompute.DataDisk {
 	if storage != nil {
 		for _, d := range storage.DataDisks {

@@ -1,10 +1,10 @@
 package cloud
 
-// AgentUnitPath is the file of the service that runs the agent of a machine.
+// AgentUnitPath is the path of the systemd unit that runs the agent of a machine.
 const AgentUnitPath = "/etc/systemd/system/roboconf-agent.service"
 
-// AgentUnit returns the unit of systemd that runs the command line of an agent. It is the unit of hosts, whose script
-// explains each line (runtime/target/ssh/machine.sh).
+// AgentUnit returns the systemd unit that runs an agent with the given command line. Existing hosts get the same unit
+// from runtime/target/ssh/machine.sh, which explains each line.
 func AgentUnit(command string) string {
 	return `[Unit]
 Description=Agent of Roboconf
@@ -27,7 +27,7 @@ WantedBy=multi-user.target
 `
 }
 
-// AptWaits is a shell command after which apt-get waits ten minutes for the lock of dpkg, and does not fail at once.
-// On a new machine, the daily upgrades may take that lock just when the first recipes run (canonical/cloud-init 2908).
+// AptWaits is a shell command that makes apt-get wait ten minutes for the dpkg lock, instead of failing immediately. On
+// a new machine, the daily upgrades may take that lock just when the first recipes run (canonical/cloud-init 2908).
 const AptWaits = `[ ! -d /etc/apt/apt.conf.d ] ||
 	(umask 022 && echo 'DPkg::Lock::Timeout "600";' >/etc/apt/apt.conf.d/10roboconf)`

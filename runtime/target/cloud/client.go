@@ -1,4 +1,4 @@
-// Package cloud has what the handlers of clouds share.
+// Package cloud contains the code that the handlers of clouds share.
 package cloud
 
 import (
@@ -11,8 +11,8 @@ import (
 // Dial opens a connection, like net.Dialer.DialContext.
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Client returns the HTTP client for the SDK of a cloud. Proxies come from the environment. dial is nil for the
-// network; tests refuse there what is not on their own host.
+// Client returns the HTTP client for the SDK of a cloud. Proxies come from the environment. A nil dial uses the real
+// network. Tests pass a dial that refuses every address outside their own host.
 func Client(dial Dial) *http.Client {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: 10 * time.Second}).DialContext

@@ -5,7 +5,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Describe returns the description of a handler, from that of its keys (TG-110) and its limit for user data (TG-166).
+// Describe builds the description of a handler from the description of its keys (TG-110) and from its size limit for
+// user data (TG-166).
 func Describe(handler string, userData int) target.Description {
 	about, _ := targetkeys.Find(handler)
 	d := target.Description{
@@ -35,7 +36,7 @@ func Describe(handler string, userData int) target.Description {
 	return d
 }
 
-// Read returns a reader of properties that has the findings of the handler's rules already.
+// Read returns a reader of properties that already holds the findings of the handler's rules.
 func Read(about target.Description, properties map[string]string) *target.Reader {
 	r := target.Read(about, properties)
 	for key, text := range targetkeys.Refusals(about.Handler, properties) {

@@ -29,7 +29,7 @@ func (p Port) String() string {
 // Firewall says what may reach one machine from outside. The machines of a deployment reach each other on all ports.
 type Firewall struct {
 	SSH   bool           // SSHPort is open
-	Ports []Port         // those that the model publishes for this machine, sorted
+	Ports []Port         // the ports that the model publishes for this machine, sorted
 	Allow []netip.Prefix // the sources, sorted; never empty
 }
 

@@ -11,12 +11,12 @@ import (
 
 // Script is a program that cloud-init runs as root at the first boot of a machine.
 type Script struct {
-	Name string // of its file: letters, digits and hyphens
+	Name string // the name of its file: letters, digits and hyphens
 	Text string // it begins with #!
 }
 
-// Multipart returns user data for cloud-init with a file of the user, "" for none, and scripts. The same arguments give
-// the same text.
+// Multipart returns user data for cloud-init that contain the user's file extra, unless that is "", and the scripts.
+// The same arguments always give the same text.
 //
 // cloud-init finds the kind of the user's file by its first line (its documentation, "User-data formats", MIME
 // multi-part archive). Near the end of the boot it runs all scripts in the order of their names, also after one has
@@ -40,7 +40,7 @@ func Multipart(extra string, scripts ...Script) string {
 	return strings.Join(slices.Insert(parts, 0, head), "\n--"+boundary+"\n") + "\n--" + boundary + "--\n"
 }
 
-// mimePart returns the headers and the body of a part. It encodes what would not arrive as it is.
+// mimePart returns the headers and the body of a MIME part. It encodes a text that would not arrive unchanged.
 func mimePart(kind, headers, text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf || r == '\r' }) {
 		kind += "; charset=utf-8"

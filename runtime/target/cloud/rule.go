@@ -2,10 +2,10 @@ package cloud
 
 import "net/netip"
 
-// AllProtocols is the protocol of a Rule that opens everything. It has the value of EC2.
+// AllProtocols is the protocol of a Rule that opens everything. It has the value that EC2 uses.
 const AllProtocols = "-1"
 
-// Rule of a firewall lets one source in.
+// Rule is a firewall rule that allows connections from one source.
 type Rule struct {
 	Protocol    string
 	First, Last int32  // the ports; 0 for a protocol without them
@@ -17,7 +17,7 @@ func (p Port) From(source string) Rule {
 	return Rule{p.Protocol, int32(p.Number), int32(p.Number), source}
 }
 
-// Rules returns those that open the firewall to its sources.
+// Rules returns the rules that open the ports of the firewall to its sources.
 func (f Firewall) Rules() (all []Rule) {
 	for _, port := range f.Open() {
 		for _, from := range f.Allow {
@@ -33,13 +33,13 @@ func (r Rule) Opens(other Rule) bool {
 		(r.Protocol == other.Protocol && r.First <= other.First && other.Last <= r.Last)
 }
 
-// Covers reports whether r lets in all that another rule does.
+// Covers reports whether r allows everything that another rule allows.
 func (r Rule) Covers(other Rule) bool {
-	network, _ := netip.ParsePrefix(other.Source) // nothing admits an invalid one
+	network, _ := netip.ParsePrefix(other.Source) // no rule admits an invalid network
 	return r.Opens(other) && (r.Source == other.Source || r.Admits(network))
 }
 
-// Admits reports whether its source includes a whole network.
+// Admits reports whether the source of r includes a whole network.
 func (r Rule) Admits(network netip.Prefix) bool {
 	source, err := netip.ParsePrefix(r.Source)
 	return err == nil && Contains(source, network)

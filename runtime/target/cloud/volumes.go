@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// VolumeName returns the name of a volume: %APP% and %NAME% stand for the application and the machine. Everything that
-// is no letter or digit becomes a dash (TG-22).
+// VolumeName expands the pattern for the name of a volume. %APP% and %NAME% stand for the application and the machine.
+// Every character that is not a letter or a digit becomes a dash (TG-22).
 func VolumeName(pattern string, k target.Key) string {
 	name := strings.NewReplacer("%APP%", k.App, "%NAME%", path.Base(k.Scope)).Replace(pattern)
 	return strings.Map(func(r rune) rune {

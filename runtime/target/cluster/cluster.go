@@ -1,4 +1,4 @@
-// Package cluster has what the handlers of clusters share.
+// Package cluster contains the code that the handlers of clusters share.
 package cluster
 
 import (
@@ -10,13 +10,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// ServiceVariable is set in the environment of a manager that runs in its cluster. It has HOST:PORT, by which machines
-// reach that manager.
+// ServiceVariable is set in the environment of a manager that runs in its cluster. Its value is the HOST:PORT at which
+// machines reach that manager.
 const ServiceVariable = "ROBOCONF_MANAGER_SERVICE"
 
 // Engine is the handler of a cluster, which places and restarts machines itself. While a machine exists but has no
-// running container, its phase is Creating, and its activity has the reason. Volumes without a machine are leftovers
-// that are kept. What machines share is created with the first one, and is a leftover without a scope after the last.
+// running container, its phase is Creating, and its activity gives the reason. Volumes without a machine are leftovers
+// that are kept. Shared resources are created with the first machine, and become leftovers without a scope after the
+// last machine is gone.
 type Engine interface {
 	target.Handler
 	target.Cleaner
@@ -27,15 +28,15 @@ type Engine interface {
 
 	// Place names the cluster of a target for users. It needs no network.
 	Place(properties map[string]string) i18n.Text
-	// Review says what the engine would do with all new machines of a plan. They have no user data. One with an ID
-	// replaces the machine with that ID, which ends first. It only reads.
+	// Review says what the engine would do with all new machines of a plan. Their specs have no user data. A spec with
+	// an ID replaces the machine with that ID, which is destroyed first. Review changes nothing.
 	Review(ctx context.Context, machines []target.Spec) (Review, error)
 	// Facts describes a machine that exists.
 	Facts(ctx context.Context, s target.Spec) (Facts, error)
 	// Shell runs a program on a machine, and returns its exit code. Without a command it runs a shell.
 	Shell(ctx context.Context, s target.Spec, t Terminal, command []string) (exit int, err error)
-	// FollowLog passes on the output of a machine after a time, or its last lines for the zero time, until ctx or the
-	// container ends.
+	// FollowLog passes the output of a machine since the time after to take, until ctx is canceled or the container
+	// exits. For the zero time, it starts with the last lines.
 	FollowLog(ctx context.Context, s target.Spec, after time.Time, take func(at time.Time, line string)) error
 	// Close closes the connections.
 	Close()

@@ -16,7 +16,7 @@ const (
 	NamesKey = "engine.names"
 
 	programPrefix = "engine.program."
-	// ProgramImageKey is the image that a machine runs as it is. ImageKey is then that of its Installer.
+	// ProgramImageKey is the image that a machine runs unchanged. ImageKey is then the image of its Installer.
 	ProgramImageKey = programPrefix + "image"
 	// ProgramBuiltKey is set if that image was built, and is pushed only after the plan.
 	ProgramBuiltKey    = programPrefix + "built"
@@ -32,7 +32,7 @@ func FromPlatform(key string) bool {
 		strings.HasPrefix(key, VariablePrefix) || strings.HasPrefix(key, programPrefix)
 }
 
-// AgentFolder is where a machine with a Program and its Installer must mount one volume. No image has that folder.
+// AgentFolder is where a machine with a Program and its Installer must mount the same volume. No image has that folder.
 const AgentFolder = "/.roboconf"
 
 const (
@@ -40,13 +40,13 @@ const (
 	download  = AgentFolder + "/download"
 )
 
-// Program describes the image of a component, which a machine runs as it is. Process 1 is the agent, because the image
+// Program describes the image of a component, which a machine runs unchanged. Process 1 is the agent, because the image
 // may have no shell.
 type Program struct {
 	Built            bool     // see ProgramBuiltKey
-	Aliases          []string // those of Workload.Names that the recipe asks for
+	Aliases          []string // the entries of Workload.Names that the recipe asks for
 	Hostname         string   // "" if the recipe names none
-	OS, Architecture string   // as Go names them; "" for any
+	OS, Architecture string   // GOOS and GOARCH values; "" for any
 	Labels           map[string]string
 	Installer        Installer
 }
@@ -54,7 +54,8 @@ type Program struct {
 // Installer is a container that fetches the agent from the manager into AgentFolder.
 type Installer struct {
 	Image string
-	// Command ends with exit code 0 when the agent is there. Further arguments are a program that it becomes then.
+	// Command exits with code 0 when the agent is in place. If it gets further arguments, it then executes them as a
+	// program.
 	Command []string
 }
 
@@ -65,15 +66,15 @@ func Environ() []string {
 	}
 }
 
-// installScript returns the part of boot.sh that fetches the agent, and lines that rename it. So no machine starts
-// half of a file.
+// installScript returns the part of boot.sh that downloads the agent, followed by lines that rename the download. That
+// way no machine runs an incomplete file.
 func installScript() string {
 	_, body, _ := strings.Cut(boot, "\nhost=")
 	fetch, _, _ := strings.Cut(body, "\nvariables=(")
 	return "host=" + fetch + "\nmv -f \"$program\" \"$6\" || exit\nshift 6\ntest $# = 0 || run \"$@\"\n"
 }
 
-// runProgram makes a workload run the image of a component, if the properties name one.
+// configureProgram makes a workload run the image of a component, if the properties name one.
 func (w *Workload) runProgram(p map[string]string, host, port string) {
 	if p[ProgramImageKey] == "" {
 		return
@@ -107,8 +108,10 @@ func Shell(runsImage bool) []string {
 
 var hostName = regexp.MustCompile(`^\w[\w.-]{0,62}$`)
 
-// IsHostName reports whether a name can be looked up, and be that of a host. That of an instance may have blanks.
+// IsHostName reports whether a name is valid as a host name and in DNS lookups. The name of an instance may not be,
+// because it can contain spaces.
 func IsHostName(name string) bool { return hostName.MatchString(name) }
 
-// RunsImage reports whether the platform has given a machine an image to run as it is. No target has that key.
+// RunsImage reports whether the platform has given a machine an image to run unchanged. A target never sets that key
+// itself.
 func RunsImage(properties map[string]string) bool { return properties[ProgramImageKey] != "" }

@@ -29,9 +29,10 @@ const (
 
 // The properties that the platform adds, besides target.ManagerAddress, target.PortsKey and target.VolumesKey.
 const (
-	// AgentsKey lists the agents that the manager serves as PROCESSOR=DIGEST, with the names of uname -m.
+	// AgentsKey lists the agents that the manager serves as PROCESSOR=DIGEST, where PROCESSOR is the output of uname
+	// -m.
 	AgentsKey = "engine.agents"
-	// VariablePrefix begins the keys of environment variables, which recipes inherit.
+	// VariablePrefix is the prefix of the keys that set environment variables, which recipes inherit.
 	VariablePrefix = "engine.env."
 )
 
@@ -40,11 +41,11 @@ const (
 	StockImage = "debian:bookworm-slim"
 	// SettingsFile is where a machine must have Workload.Settings, readable by root only.
 	SettingsFile = "/etc/roboconf-agent/user-data"
-	// Grace is the time from SIGTERM to SIGKILL. It is above the setting drain of agents.
+	// Grace is the time from SIGTERM to SIGKILL. It is longer than the agents' setting "drain".
 	Grace = 70 * time.Second
 )
 
-// boot is process 1 of a machine. It has no double dollar sign, which Kubernetes would reduce to one.
+// bootScript is process 1 of a machine. It has no double dollar sign, which Kubernetes would reduce to one.
 //
 //go:embed boot.sh
 var boot string
@@ -52,17 +53,17 @@ var boot string
 // Workload is the container of one machine. It runs as root.
 type Workload struct {
 	Image string
-	// Command replaces the entry point. It names the agent of the present manager, so a difference is no drift. It
-	// keeps running while there is no manager.
+	// Command replaces the entry point. It names the agent of the current manager, so a difference does not count as
+	// drift. It keeps running while there is no manager.
 	Command  []string
-	Settings string // for a secret of the engine, at SettingsFile
+	Settings string // the engine stores them as a secret, mounted at SettingsFile
 	Ports    []model.PublishedPort
 	Volumes  []targetkeys.Volume
-	MilliCPU int64             // reserved, and the limit; 0 for none
-	Memory   int64             // the same in bytes
-	Labels   map[string]string // of the user
+	MilliCPU int64             // both the reservation and the limit; 0 for none
+	Memory   int64             // like MilliCPU, in bytes
+	Labels   map[string]string // the user's labels
 	Names    []string          // see NamesKey
-	Program  *Program          // nil unless Image is that of a component
+	Program  *Program          // nil unless Image is the image of a component
 }
 
 // WorkloadOf returns the container of a machine.
@@ -114,7 +115,8 @@ func invalid(s target.Spec, key string, err error) error {
 	}
 }
 
-// settings returns the user data. The variables are comments in them for process 1, because they may be secrets.
+// settingsText returns the user data, with the environment variables as comments that process 1 reads. The variables
+// are passed this way because they may be secrets.
 func settings(s target.Spec) string {
 	variables := family(s.Properties, VariablePrefix)
 	words := strings.NewReplacer("<application-name>", s.Key.App, "<scoped-instance-path>", s.Key.Scope)
@@ -131,7 +133,7 @@ func settings(s target.Spec) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// family returns the properties with a prefix, without it.
+// withoutPrefix returns the properties whose keys have a prefix, with that prefix removed.
 func family(properties map[string]string, prefix string) map[string]string {
 	found := map[string]string{}
 	for key, value := range properties {

@@ -16,7 +16,7 @@ import (
 // size is an instance type.
 type size struct {
 	name       string
-	processor  string // as Go and Debian call it
+	processor  string // the CPU architecture, as Go and Debian name it
 	cores, mib int
 }
 
@@ -60,8 +60,8 @@ func (c *session) describeSize(ctx context.Context) (size, error) {
 	return found[0], nil
 }
 
-// describeImage returns the image of the machine. For one that was deregistered, the answer is empty and no error (API
-// reference, DescribeImages).
+// describeImage returns the image of the machine. For a deregistered image, the service returns an empty list instead
+// of an error (API reference, DescribeImages).
 func (c *session) describeImage(ctx context.Context) (types.Image, error) {
 	out, err := c.api.DescribeImages(ctx, &ec2.DescribeImagesInput{ImageIds: []string{c.image}})
 	if err != nil || len(out.Images) == 0 {
@@ -74,7 +74,7 @@ func processorOf(image types.Image) string {
 	return strings.Replace(string(image.Architecture), "x86_64", "amd64", 1)
 }
 
-// disk is the system disk of an image. It is zero for one that does not boot from a volume.
+// systemDisk is the system disk of an image. It is zero for an image that does not boot from a volume.
 type disk struct {
 	kind string
 	gb   int
@@ -89,7 +89,7 @@ func systemDiskOf(image types.Image) disk {
 	return disk{}
 }
 
-// snapshotSize returns the GB of a snapshot; 0 if the account has no right to ask.
+// snapshotSize returns the size of a snapshot in GB, or 0 if the account has no permission to ask.
 func (c *session) snapshotSize(ctx context.Context, id string) (int, error) {
 	out, err := c.api.DescribeSnapshots(ctx, &ec2.DescribeSnapshotsInput{SnapshotIds: []string{id}})
 	if codeOf(err) == unauthorized {

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Compare implements target.Comparer (TG-150).
+// Compare returns how an instance differs from its properties, for example in size, image, groups, labels or volumes
+// (TG-150).
 func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Difference, error) {
 	c, err := h.openRetrying(ctx, "compare the machine", s)
 	if err != nil {
@@ -79,7 +80,8 @@ func list(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// Relabel implements target.Relabeler. The volumes that end with the machine get the labels, too.
+// Relabel updates the tags, the firewall and the shutdown behaviour of an instance. The volumes that are deleted with
+// the machine get the tags too.
 func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	c, err := h.openRetrying(ctx, "label the machine", s)
 	if err != nil {
@@ -124,7 +126,8 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	return c.failure(err)
 }
 
-// label writes the labels of a Spec. If the instance has an end and the Spec has none, that label becomes empty.
+// writeTags tags the resources ids with the labels of a Spec. If the instance has an expiry and the Spec has none, that
+// tag becomes empty.
 func (c *session) label(ctx context.Context, ids []string, s target.Spec, i types.Instance) error {
 	all := s.Labels()
 	if labels(i.Tags)[target.LabelExpires] != "" && s.Origin.Expires.IsZero() && !s.Origin.Began.IsZero() {
@@ -135,7 +138,7 @@ func (c *session) label(ctx context.Context, ids []string, s target.Spec, i type
 	return err
 }
 
-// setShutdown says what becomes of an instance that powers off.
+// setShutdownBehavior makes an instance terminate when it powers off if the spec has EndsItself, and otherwise stop.
 func (c *session) setShutdown(ctx context.Context, id *string) error {
 	behavior := types.ShutdownBehaviorStop
 	if c.spec.EndsItself {

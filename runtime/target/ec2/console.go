@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Console implements target.ConsoleReader. Only sizes of the Nitro system have their latest output; the others have
-// that of a moment after their start (user guide, "Instance console output").
+// Console returns the console output of an instance. Only sizes of the Nitro system report their latest output. The
+// others report the output from shortly after their start (user guide, "Instance console output").
 func (h *Handler) Console(ctx context.Context, s target.Spec) (string, error) {
 	c, err := h.openRetrying(ctx, "read the console", s)
 	if err != nil {

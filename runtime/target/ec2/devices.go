@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// AddVolume implements target.VolumeAttacher. A volume that the properties list already is left as it is, because
-// another name would be another volume.
+// AddVolume adds a kept volume to the properties. A volume that they already list is left unchanged, because a
+// different name would mean a different volume.
 func (h *Handler) AddVolume(properties map[string]string, modelName string, gb int) {
 	name := nameInKeys(modelName)
 	s, r := h.read(properties) // Check reports errors
@@ -45,7 +45,7 @@ func (h *Handler) AddVolume(properties map[string]string, modelName string, gb i
 	maps.Copy(properties, added)
 }
 
-// plainName returns a name of at most 32 letters, digits and dashes. Different names stay different.
+// sanitizeName returns a name of at most 32 letters, digits and dashes. Different names stay different.
 func plainName(name string) string {
 	plain := cloud.VolumeName(name, target.Key{})
 	if plain == name && len(name) <= 32 {
@@ -62,7 +62,7 @@ func nameInKeys(name string) string {
 	return plainName(name)
 }
 
-// freeDevice returns the first device for volumes that none has (user guide, "Device names for volumes").
+// freeDevice returns the first device name that none of the volumes uses (user guide, "Device names for volumes").
 func freeDevice(taken []volume) string {
 	letter := 'f'
 	has := func(v volume) bool { return strings.HasSuffix(v.device, "d"+string(letter)) }
@@ -73,8 +73,9 @@ func freeDevice(taken []volume) string {
 	return "/dev/sd" + string(letter)
 }
 
-// Devices implements target.VolumeAttacher. On the Nitro system, a volume is an NVMe disk whose serial number is its id
-// (EBS user guide, "Map Amazon EBS volumes to NVMe device names"). Older sizes rename sd to xvd.
+// Devices returns the paths at which a volume may appear in the machine. On the Nitro system, a volume is an NVMe disk
+// whose serial number is its id (EBS user guide, "Map Amazon EBS volumes to NVMe device names"). Older sizes rename sd
+// to xvd.
 func (h *Handler) Devices(ctx context.Context, s target.Spec, name string) ([]string, error) {
 	c, err := h.openRetrying(ctx, "look for the device of a volume", s)
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package ec2 provides machines of Amazon EC2.
 //
-// An instance has the labels of its machine from its creation on, so any other process finds it again. Its volumes have
-// them too.
+// An instance is created with the labels of its machine, so any other process can find it again. Its volumes have these
+// labels too.
 package ec2
 
 import (
@@ -58,7 +58,7 @@ const userDataLimit = 16384
 // Handler implements target.Handler. It only keeps connections and accounts between calls.
 type Handler struct {
 	http *http.Client
-	// settle is how long a new instance may be invisible (developer guide, "Eventual consistency").
+	// consistencyDelay is how long a new instance may be invisible (developer guide, "Eventual consistency").
 	settle time.Duration
 
 	mu       sync.Mutex
@@ -82,12 +82,13 @@ var (
 	_ target.PriceFetcher   = (*Handler)(nil)
 )
 
-// New returns a handler. dial is nil for the network.
+// New returns a handler. A nil dial uses the real network.
 func New(dial cloud.Dial) *Handler {
 	return &Handler{http: cloud.Client(dial), settle: 5 * time.Second, accounts: map[string]aws.Config{}}
 }
 
-// WithSettle sets how long a new instance may be invisible. It is shorter for a fake of the service.
+// WithSettle sets how long a new instance may be invisible, and returns h. Tests shorten that time for a fake of the
+// service.
 func (h *Handler) WithSettle(settle time.Duration) *Handler {
 	h.settle = settle
 	return h
@@ -96,7 +97,7 @@ func (h *Handler) WithSettle(settle time.Duration) *Handler {
 // Client returns the HTTP client of the handler. Tests interrupt its requests.
 func (h *Handler) Client() *http.Client { return h.http }
 
-// Describe implements target.Handler (TG-110).
+// Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, userDataLimit)
 	d.AfterPowerOff = i18n.Key("terminate; kept volumes still cost")
@@ -118,15 +119,15 @@ type settings struct {
 
 // volume is a logical volume of the properties.
 type volume struct {
-	name   string // of the properties
+	name   string // its name in the properties
 	source string // an id, a snapshot, or a pattern for the name
 	kind   string
 	device string
-	size   int  // in GB; 0 for that of its snapshot
-	ends   bool // with the machine
+	size   int // in GB; 0 for the size of its snapshot
+	ends   bool
 }
 
-// read parses the properties. The reader contains the errors.
+// readSettings parses the properties. The returned reader holds the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
@@ -226,7 +227,7 @@ func readVolumes(r *target.Reader) []volume {
 	return all
 }
 
-// Check implements target.Handler (TG-110). It needs no network.
+// Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := h.read(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())

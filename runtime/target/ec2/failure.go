@@ -35,12 +35,12 @@ const (
 	unauthorized  = "UnauthorizedOperation"
 )
 
-// noSpot are the errors after which a machine is requested on demand.
+// noSpotCodes are the error codes after which a machine is requested on demand instead of as a spot instance.
 var noSpot = []string{
 	"InsufficientInstanceCapacity", "MaxSpotInstanceCountExceeded", "SpotMaxPriceTooLow", "UnfulfillableCapacity",
 }
 
-// kind is what an error code means.
+// errorKind says what an error code means.
 type kind struct {
 	class  target.Class
 	retry  bool
@@ -61,8 +61,8 @@ func loginAdvice(profile string) i18n.Text {
 	return i18n.Textf("run aws configure --profile %s, or aws sso login --profile %s", profile, profile)
 }
 
-// codes are those of the developer guide, "Error codes for the Amazon EC2 API". The ends of the others tell their
-// class, see kindOf.
+// errorKinds has the codes of the developer guide, "Error codes for the Amazon EC2 API". Other codes are classified by
+// their wording, see kindOf.
 var codes = map[string]kind{
 	"AuthFailure":                {target.Credentials, false, ""},
 	"InvalidClientTokenId":       {target.Credentials, false, ""},
@@ -77,7 +77,7 @@ var codes = map[string]kind{
 	"Blocked":             {target.Credentials, false, "ask the support of Amazon"},
 	"PendingVerification": {target.Credentials, false, "wait for the mail of Amazon"},
 
-	// These are those of other services, which are asked for quotas and temporary credentials.
+	// These codes come from other services, which are asked for quotas and temporary credentials.
 	"AccessDeniedException":       {target.Credentials, false, rightsAdvice},
 	"AccessDenied":                {target.Credentials, false, rightsAdvice},
 	"ExpiredTokenException":       {target.Credentials, false, ""},
@@ -124,8 +124,8 @@ func codeOf(err error) string {
 	return ""
 }
 
-// kindOf returns what an error code means. Unknown ones are mistakes in the request, unless the service says that it is
-// its own.
+// kindOf returns what an error code means. An unknown code counts as a mistake in the request, unless the service says
+// that the fault is on its side.
 func kindOf(api smithy.APIError, status int) kind {
 	code := api.ErrorCode()
 	known, found := codes[code]
@@ -143,7 +143,7 @@ func kindOf(api smithy.APIError, status int) kind {
 	return kind{class: target.Invalid}
 }
 
-// failure converts an error to an Error with its class (TG-114); nil stays nil.
+// classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
 func (c *session) failure(err error) error {
 	if err == nil {
 		return nil
@@ -229,7 +229,7 @@ func (c *session) failure(err error) error {
 	return e
 }
 
-// short replaces the text of an error. errors.Is still finds the original one.
+// rewordedError replaces the text of an error. errors.Is still finds the original error.
 type short struct {
 	text i18n.Text
 	error

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// kindGroup is the kind of a Leftover.
+// kindGroup is the Leftover.Kind of a security group.
 const kindGroup = "security group"
 
 // ownGroup is a security group that the deployment creates. It has the labels of the deployment, because it cannot be
@@ -26,12 +26,12 @@ type ownGroup struct {
 // ownsFirewall reports whether the deployment creates the security groups of its machines.
 func (s settings) ownsFirewall() bool { return s.overSSH && len(s.groups)+len(s.groupIDs) == 0 }
 
-// deployment returns the Spec of what all machines share.
+// deploymentSpec returns the Spec for the resources that all machines share.
 func (c *session) deployment() target.Spec {
 	return target.Spec{Key: target.Key{Domain: c.spec.Key.Domain, App: c.spec.Key.App}, Origin: c.spec.Origin}
 }
 
-// deploymentOf returns the key in the labels of what all machines share.
+// deploymentKey returns the key in the labels of a resource that all machines share.
 func deploymentOf(labels map[string]string) (target.Key, bool) {
 	k := target.Key{Domain: labels[target.LabelDomain], App: labels[target.LabelApp]}
 	return k, k.App != "" && labels[target.LabelToken] == k.Token()
@@ -45,8 +45,8 @@ func (c *session) firewall() (cloud.Firewall, error) {
 	return f, err
 }
 
-// ownGroups returns the two groups of the machine. All machines are members of the first. The second has the ports of
-// one instance of the model, and serves its next machine too.
+// ownGroups returns the two security groups of the machine. All machines are members of the first group. The second
+// group has the ports of one instance of the model, and also serves the next machine of that instance.
 func (c *session) ownGroups() ([]ownGroup, error) {
 	const prefix = "roboconf-" // a name must not begin with sg-
 	f, err := c.firewall()
@@ -67,7 +67,7 @@ func (c *session) ownGroups() ([]ownGroup, error) {
 	}, err
 }
 
-// makeFirewall creates the groups of the machine in a network, or completes them. It returns their ids.
+// ensureFirewall creates or updates the security groups of the machine in a network. It returns their ids.
 func (c *session) makeFirewall(ctx context.Context, vpc string) ([]string, error) {
 	wanted, err := c.ownGroups()
 	ids := make([]string, len(wanted))
@@ -83,7 +83,8 @@ func (c *session) makeFirewall(ctx context.Context, vpc string) ([]string, error
 	return ids, err
 }
 
-// makeGroup cannot create a group twice, because names are unique in a network (API reference, CreateSecurityGroup).
+// ensureGroup creates or updates a security group, and returns its id. It cannot create a group twice, because names
+// are unique in a network (API reference, CreateSecurityGroup).
 func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (string, error) {
 	found, err := c.securityGroups(ctx, with("vpc-id", vpc), with("group-name", own.name))
 	if err != nil {
@@ -120,7 +121,8 @@ func (c *session) isOwn(g types.SecurityGroup) bool {
 	return labelled && key == c.deployment().Key
 }
 
-// setRules gives a group exactly its rules. Stale ones go first, because the number of rules is limited.
+// setRules gives a group exactly the wanted rules. It removes stale rules first, because the number of rules is
+// limited.
 func (c *session) setRules(ctx context.Context, g types.SecurityGroup, own ownGroup) (err error) {
 	has := rulesOf(g.IpPermissions)
 	want := own.rules(*g.GroupId)
@@ -141,8 +143,8 @@ func (c *session) setRules(ctx context.Context, g types.SecurityGroup, own ownGr
 	return err
 }
 
-// updateFirewall brings the rules of the groups that were created for an instance in line with its properties. It
-// returns their ids.
+// updateFirewall updates the rules of the groups that were created for an instance to match its properties. It returns
+// their ids.
 func (c *session) updateFirewall(ctx context.Context, i types.Instance) ([]string, error) {
 	wanted, err := c.ownGroups()
 
@@ -158,7 +160,7 @@ func (c *session) updateFirewall(ctx context.Context, i types.Instance) ([]strin
 	return c.makeFirewall(ctx, aws.ToString(i.VpcId))
 }
 
-// unusedGroups returns the groups of deployments that have none of some machines.
+// unusedGroups returns, as leftovers, the security groups of deployments to which none of the machines belongs.
 func (c *session) unusedGroups(
 	ctx context.Context, domain string, machines []target.Machine,
 ) ([]target.Leftover, error) {
@@ -176,6 +178,7 @@ func (c *session) unusedGroups(
 	return all, err
 }
 
+// removeGroup deletes a security group if it belongs to the deployment.
 func (c *session) removeGroup(ctx context.Context, id string) error {
 	found, err := c.securityGroups(ctx, with("group-id", id))
 	if err != nil || len(found) == 0 || !c.isOwn(found[0]) {
@@ -190,7 +193,7 @@ func (c *session) removeGroup(ctx context.Context, id string) error {
 	return err
 }
 
-// securityGroups returns the groups that fit all filters.
+// listSecurityGroups returns the groups that match all filters.
 func (c *session) securityGroups(ctx context.Context, filters ...types.Filter) ([]types.SecurityGroup, error) {
 	var all []types.SecurityGroup
 	in := &ec2.DescribeSecurityGroupsInput{Filters: filters, MaxResults: aws.Int32(1000)}

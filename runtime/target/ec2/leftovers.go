@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Leftovers implements target.Cleaner (TG-143).
+// Leftovers returns the detached volumes and the security groups that no machine uses (TG-143).
 func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) ([]target.Leftover, error) {
@@ -53,7 +53,7 @@ func (h *Handler) Leftovers(
 	return append(all, groups...), c.failure(err)
 }
 
-// Remove implements target.Cleaner. What has no labels of its key is not touched.
+// Remove deletes a leftover. It does not touch a resource that lacks the labels of the leftover's key.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
 	c, err := h.open(ctx, op, target.Spec{Key: l.Key, Properties: properties})

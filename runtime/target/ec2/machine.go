@@ -17,11 +17,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// pollInterval is a time after which the next state of an instance is likely.
+// pollInterval is the time after which an instance has probably reached its next state.
 const pollInterval = 2 * time.Second
 
-// phases maps the states of an instance (user guide, "Instance lifecycle"). A terminated one is still listed for an
-// hour.
+// phaseByState maps the states of an instance to phases (user guide, "Instance lifecycle"). A terminated instance is
+// still listed for an hour.
 var phases = map[types.InstanceStateName]target.Phase{
 	types.InstanceStateNamePending:      target.Creating,
 	types.InstanceStateNameRunning:      target.Running,
@@ -38,7 +38,7 @@ func phaseOf(i types.Instance) target.Phase {
 	return phases[i.State.Name]
 }
 
-// Create implements target.Handler.
+// Create launches the instance of a machine, or returns the instance that it already has.
 func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key}
 	c, err := h.open(ctx, "create the machine", s)
@@ -68,10 +68,10 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	return c.machine(*found), nil
 }
 
-// findInstance returns the instance of the machine, nil if there is none, and those that ended.
+// findInstance returns the live instance of the machine, or nil if there is none, and its terminated instances.
 func (c *session) findInstance(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
 	all, err := c.instances(ctx, with("tag:"+target.LabelToken, c.spec.Key.Token()))
-	if err == nil && len(all) == 0 && c.spec.ID != "" { // somebody may have removed its labels
+	if err == nil && len(all) == 0 && c.spec.ID != "" { // its labels may have been removed
 		all, err = c.instances(ctx, with("instance-id", c.spec.ID))
 	}
 
@@ -93,8 +93,8 @@ func (c *session) findInstance(ctx context.Context) (found *types.Instance, ende
 	return found, ended, err
 }
 
-// awaitInstance is look, repeated for a while if the instance is missing. A new one can be in one answer and missing in
-// the next (developer guide, "Eventual consistency").
+// awaitInstance is like findInstance, but retries for a while if the instance is missing. A new instance can be in one
+// response and missing from the next (developer guide, "Eventual consistency").
 func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
 	const repeats = 4
 	for n := 0; ; n++ {
@@ -111,8 +111,8 @@ func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, end
 }
 
 // launch requests the instance. Its client token makes sure that there is only one (developer guide, "Ensuring
-// idempotency"). A token stays used for a day, long after its instance has left the lists. So it belongs to one
-// deployment, and the next one of a fixed series is taken when its instance has ended.
+// idempotency"). A token stays used for a day, long after its instance has left the lists. So each token belongs to one
+// deployment, and when its instance has terminated, the next token of a fixed series is used.
 func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.Instance, error) {
 	in, err := c.request(ctx, false)
 	if err != nil {
@@ -140,7 +140,8 @@ func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.In
 	return nil, i18n.Errorf("too many instances of this machine ended")
 }
 
-// launchWith returns the instance of a request; nil if that of its token has ended.
+// launchWithToken sends one request, and returns its instance. It returns nil if the instance of the request's token
+// has terminated.
 func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*types.Instance, error) {
 	var out *ec2.RunInstancesOutput
 	run := func() (err error) {
@@ -167,8 +168,9 @@ func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*t
 	return &out.Instances[0], nil
 }
 
-// awaitEarlier returns the instance of an earlier request with other user data; nil if it does not appear. It is too
-// new to be listed, or has ended long ago. The wait is long, because a mistake would double the machine.
+// awaitEarlierLaunch waits for the instance of an earlier request with different user data, and returns nil if it does
+// not appear. That instance is either too new to be listed, or terminated long ago. The wait is long, because giving up
+// too early would create the machine twice.
 func (c *session) awaitEarlier(ctx context.Context) (found *types.Instance, err error) {
 	const rounds = 12
 	for n := 0; n < rounds && found == nil && err == nil; n++ {
@@ -177,8 +179,8 @@ func (c *session) awaitEarlier(ctx context.Context) (found *types.Instance, err 
 	return found, err
 }
 
-// run starts an instance, on demand if there is no spare capacity for a cheaper one. Both attempts have the same token,
-// because only a request that succeeded uses it up.
+// runInstance starts an instance. It falls back to on-demand if there is no spare capacity for a spot instance. Both
+// attempts have the same token, because only a successful request uses it up.
 func (c *session) run(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunInstancesOutput, error) {
 	if c.spot != "false" {
 		spot := *in
@@ -192,7 +194,7 @@ func (c *session) run(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunI
 	return c.api.RunInstances(ctx, in)
 }
 
-// machine returns what is seen of an instance.
+// toMachine converts an instance to the state of a machine.
 func (c *session) machine(i types.Instance) target.Machine {
 	m := target.Machine{
 		Key:     c.spec.Key,
@@ -208,7 +210,8 @@ func (c *session) machine(i types.Instance) target.Machine {
 	return m
 }
 
-// Observe implements target.Handler.
+// Observe returns the state of a machine. If its instance is gone but has left a volume that should have been deleted,
+// the machine is Failing.
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key, ID: s.ID}
 
@@ -218,7 +221,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	}
 
 	scan := c.findInstance
-	if s.ID != "" { // a manager takes an absent machine for lost
+	if s.ID != "" { // retry, because a manager treats an absent machine as lost
 		scan = c.awaitInstance
 	}
 
@@ -242,7 +245,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	none.Phase = target.Absent
 
 	for _, i := range ended {
-		if *i.InstanceId == s.ID { // otherwise it was an earlier one, and the next may be invisible yet
+		if *i.InstanceId == s.ID { // otherwise it is an earlier instance, and the next may not be visible yet
 			none.Reason = cmp.Or(c.machine(i).Reason, "it was terminated")
 		}
 	}
@@ -250,7 +253,8 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	return none, nil
 }
 
-// Advance implements target.Handler.
+// Advance starts a stopped instance, or attaches the elastic address and the volumes to a running one. It returns
+// whether the machine is ready, and otherwise when to observe it again.
 func (h *Handler) Advance(
 	ctx context.Context, s target.Spec, seen target.Machine,
 ) (done bool, again time.Duration, err error) {
@@ -262,11 +266,11 @@ func (h *Handler) Advance(
 	i, _, err := c.findInstance(ctx)
 	switch {
 	case err != nil:
-	case i == nil: // Observe decides whether it is late or gone
+	case i == nil: // Observe decides whether it is not visible yet or gone
 	case i.State != nil && i.State.Name == types.InstanceStateNameStopped:
 		_, err = c.api.StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: []string{*i.InstanceId}})
 	case phaseOf(*i) == target.Running:
-		// The caller keeps the address that it saw, so it must be the last one.
+		// The caller keeps the address that it saw, so that must be the final address.
 		done, err = c.finish(ctx, *i)
 		done = done && seen.Address == c.machine(*i).Address
 	}
@@ -274,7 +278,7 @@ func (h *Handler) Advance(
 	return done && err == nil, pollInterval, c.failure(err)
 }
 
-// finish makes the next change that a running instance needs. It returns true if there was none.
+// finishSetup makes the next change that a running instance needs. It returns true if nothing was left to do.
 func (c *session) finish(ctx context.Context, i types.Instance) (bool, error) {
 	if c.elastic != "" && aws.ToString(i.PublicIpAddress) != c.elastic {
 		return false, c.associate(ctx, *i.InstanceId)
@@ -289,7 +293,7 @@ func (c *session) finish(ctx context.Context, i types.Instance) (bool, error) {
 	return true, nil
 }
 
-// associate gives the elastic address to the instance. It does not take it from another one.
+// associateAddress gives the elastic address to the instance. It never takes the address from another instance.
 func (c *session) associate(ctx context.Context, id string) error {
 	out, err := c.api.DescribeAddresses(ctx, &ec2.DescribeAddressesInput{PublicIps: []string{c.elastic}})
 	if err != nil || len(out.Addresses) == 0 || aws.ToString(out.Addresses[0].InstanceId) == id {
@@ -305,7 +309,8 @@ func (c *session) associate(ctx context.Context, id string) error {
 	return err
 }
 
-// Destroy implements target.Handler. The elastic address stays in the account, because the user allocated it.
+// Destroy terminates the instance, and deletes the volumes that are not kept. The elastic address stays in the account,
+// because the user allocated it.
 func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	c, err := h.open(ctx, "destroy the machine", s)
 	if err != nil {
@@ -314,7 +319,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 
 	found, _, err := c.awaitInstance(ctx) // a process may have died right after its request
 	if err == nil {
-		err = c.release(ctx) // first, because the instance is the reason to come back after a failure
+		err = c.release(ctx) // first, because only a remaining instance causes a retry after a failure
 	}
 	if err == nil && found != nil && phaseOf(*found) != target.Deleting {
 		_, err = c.api.TerminateInstances(ctx, &ec2.TerminateInstancesInput{InstanceIds: []string{*found.InstanceId}})
@@ -323,7 +328,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	return c.failure(err)
 }
 
-// List implements target.Handler (TG-140).
+// List returns the machines whose instances have the labels of a domain (TG-140).
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	c, err := h.openRetrying(ctx, "list the machines", target.Spec{Properties: properties})
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// exit is how a subnet reaches what is outside its network.
+// egress says how a subnet reaches destinations outside its network.
 type exit uint8
 
 const (
@@ -22,8 +22,8 @@ const (
 	internetExit             // the default route leads to an internet gateway
 )
 
-// exitOf returns the exit of a subnet. One without a route table of its own has the main table of its network (VPC user
-// guide, "Subnet route tables").
+// egressOf returns the egress of a subnet. A subnet without its own route table uses the main table of its network (VPC
+// user guide, "Subnet route tables").
 func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 	var routes []types.Route
 	own := false
@@ -53,7 +53,7 @@ func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 	return best
 }
 
-// routeTables returns the tables that fit all filters.
+// listRouteTables returns the route tables that match all filters.
 func (c *session) routeTables(ctx context.Context, filters ...types.Filter) ([]types.RouteTable, error) {
 	var all []types.RouteTable
 	in := &ec2.DescribeRouteTablesInput{Filters: filters}
@@ -73,8 +73,8 @@ func (c *session) exit(ctx context.Context, s types.Subnet) (exit, error) {
 	return exitOf(s, tables), err
 }
 
-// findSubnet returns the subnet of the machine. Without a given one, Amazon chooses among those of the default network,
-// so one of them stands for all.
+// findSubnet returns the subnet of the machine. If the properties name none, Amazon chooses a subnet of the default
+// network, so any of these is returned.
 func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
 	in := &ec2.DescribeSubnetsInput{Filters: []types.Filter{with("default-for-az", "true")}}
 	missing := errNoDefaultNetwork
@@ -98,14 +98,14 @@ func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
 	return out.Subnets[at], nil
 }
 
-// mayAskForAddress reports whether the request may have to ask for a public address, which only default subnets give by
-// themselves. That needs a network card in the request, which the settings of a launch template can contradict.
+// mayAskForAddress reports whether the request may have to ask for a public address, which only default subnets assign
+// automatically. Asking needs a network card in the request, which can conflict with the settings of a launch template.
 func (s settings) mayAskForAddress() bool {
 	return s.template == "" && (s.overSSH || (s.announcePublic && s.subnet != ""))
 }
 
 // asksForAddress reports whether the request asks for a public address. In a subnet where that would not work, the
-// manager connects to the private one.
+// manager connects to the private address.
 func (c *session) asksForAddress(ctx context.Context, s types.Subnet) (bool, error) {
 	if !c.mayAskForAddress() || c.announcePublic || c.subnet == "" {
 		return c.mayAskForAddress(), nil
@@ -114,7 +114,8 @@ func (c *session) asksForAddress(ctx context.Context, s types.Subnet) (bool, err
 	return way == internetExit, err
 }
 
-// givenGroups returns the groups that the properties name, or else the default one, in the network of a subnet.
+// configuredGroups returns the security groups that the properties name, or else the default group, in the network of a
+// subnet.
 func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.SecurityGroup, error) {
 	filter := with("group-name", "default")
 	if c.groupIDs != nil {
@@ -134,7 +135,8 @@ func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.Secu
 	return found, err
 }
 
-// connect puts the network into a request. Unless that is a dry run, it creates the groups of the deployment.
+// addNetworkToRequest sets the subnet and the security groups in a request. Unless the request is a dry run, it also
+// creates the groups of the deployment.
 func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error {
 	if !c.overSSH && !c.mayAskForAddress() && (c.subnet == "" || c.groups == nil) {
 		in.SubnetId = optional(c.subnet)
@@ -152,7 +154,7 @@ func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error 
 	ids := c.groupIDs
 	switch {
 	case err != nil:
-	case c.groups != nil: // only the default network knows names (API reference, RunInstances, SecurityGroup)
+	case c.groups != nil: // only the default network accepts group names (API reference, RunInstances, SecurityGroup)
 		var found []types.SecurityGroup
 		if found, err = c.givenGroups(ctx, s); err == nil {
 			ids = []string{*found[0].GroupId}

@@ -12,14 +12,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Parts implements target.Priced. Only the service knows the size of an image or a snapshot, and whether a given subnet
-// assigns public addresses, so that is assumed.
+// Parts returns the billable parts of a machine, without asking the service. So the sizes of images and snapshots stay
+// unknown, and a given subnet is assumed to assign public addresses.
 func (h *Handler) Parts(properties map[string]string) []target.Part {
 	s, _ := h.read(properties) // Check reports errors
 	return s.parts(disk{kind: string(types.VolumeTypeGp3)}, true)
 }
 
-// parts returns the parts of a machine from an image with a disk. Amazon charges for every public IPv4 address.
+// billableParts returns the parts of a machine whose image has the given system disk. Amazon charges for every public
+// IPv4 address.
 func (s settings) parts(image disk, public bool) []target.Part {
 	all := []target.Part{
 		{Kind: target.PartMachine, Name: s.size, Place: s.region},
@@ -39,7 +40,7 @@ func (s settings) parts(image disk, public bool) []target.Part {
 	return slices.DeleteFunc(all, func(p target.Part) bool { return p.Kind == target.PartVolume && p.Name == "" })
 }
 
-// ReadParts implements target.PartsReader.
+// ReadParts is like Parts, but asks the service for the disk sizes and whether the machine gets a public address.
 func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
 	c, err := h.openRetrying(ctx, "ask for the disks and the address", target.Spec{Properties: properties})
 	if err != nil {
@@ -65,7 +66,8 @@ func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) (
 	return c.parts(systemDiskOf(image), public), nil
 }
 
-// measured returns a volume with the size of its snapshot, or with the size and the type of the one that it names.
+// withActualSize returns v with the size of its snapshot, or with the size and the type of the existing volume that it
+// names.
 func (c *session) measured(ctx context.Context, v volume) (_ volume, err error) {
 	if v.size == 0 {
 		v.size, err = c.snapshotSize(ctx, v.source)

@@ -23,7 +23,7 @@ type priceQuery struct {
 
 type priceFilter struct{ Type, Field, Value string }
 
-// queryFor returns the query for the price of a part. That of a machine is for Linux, on demand.
+// queryFor returns the query for the price of a part. For a machine, it asks for the on-demand price of Linux.
 func queryFor(p target.Part) priceQuery {
 	q := priceQuery{ServiceCode: "AmazonEC2", units: []string{"hrs", "hours"}}
 	fields := []string{"regionCode", p.Place}
@@ -47,7 +47,7 @@ func queryFor(p target.Part) priceQuery {
 	return q
 }
 
-// pricesIn returns the prices in one entry of the answer. Those of zero stand for what is paid in advance.
+// pricesIn returns the prices in one entry of the response. Prices of zero stand for what is paid in advance.
 func (q priceQuery) pricesIn(entry, currency string) ([]float64, error) {
 	var e struct {
 		Product struct{ Attributes struct{ UsageType string } }
@@ -79,7 +79,8 @@ func (q priceQuery) pricesIn(entry, currency string) ([]float64, error) {
 	return all, nil
 }
 
-// FetchPrices implements target.PriceFetcher. A spot machine gets the price on demand, which is the most that it costs.
+// FetchPrices looks up the parts in Amazon's Price List service. A spot machine gets the on-demand price, which is the
+// most that it can cost.
 func (h *Handler) FetchPrices(
 	ctx context.Context, properties map[string]string, parts []target.Part,
 ) (target.Prices, error) {
@@ -88,7 +89,7 @@ func (h *Handler) FetchPrices(
 		return target.Prices{}, err
 	}
 
-	// The service is in a few regions only, and has the prices of all.
+	// The service exists in only a few regions, and has the prices of all regions.
 	s := service{"Pricing", "api.pricing", "pricing", "AWSPriceListService", "us-east-1"}
 	prices := target.Prices{Currency: "USD", Of: map[target.Part]float64{}}
 	if c.inChina() {
@@ -117,7 +118,7 @@ func (h *Handler) FetchPrices(
 	return prices, c.failure(unknown)
 }
 
-// pricesOf returns the different prices that fit a query.
+// fetchMatchingPrices returns the distinct prices that match a query.
 func (c *session) pricesOf(ctx context.Context, s service, q priceQuery, currency string) ([]float64, error) {
 	var all []float64
 	for {

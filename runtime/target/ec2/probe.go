@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Probe implements target.Handler. It asks for the image, the size, the key pair and the snapshots, and for the right
-// to create a machine.
+// Probe checks that the image, the size, the key pair and the snapshots exist, and that the account has permission to
+// create a machine.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	c, err := h.openRetrying(ctx, "probe the account", target.Spec{Properties: properties})
 	if err != nil {
@@ -63,6 +63,7 @@ func dryRunError(err error) error {
 	return err
 }
 
+// checkProcessor returns an error if the image is for a different CPU architecture than the size.
 func (c *session) checkProcessor(image types.Image, processor string) error {
 	if has := processorOf(image); (has == "amd64" || has == "arm64") && has != processor {
 		return i18n.Errorf("%w: the image %s is for %s, the size %s for %s",
@@ -71,7 +72,7 @@ func (c *session) checkProcessor(image types.Image, processor string) error {
 	return nil
 }
 
-// probeFirewall asks for the right to create a group.
+// probeFirewall checks that the account has permission to create a security group.
 func (c *session) probeFirewall(ctx context.Context, vpc string) error {
 	wanted, err := c.ownGroups()
 	if err == nil {
@@ -82,7 +83,8 @@ func (c *session) probeFirewall(ctx context.Context, vpc string) error {
 	return dryRunError(err)
 }
 
-// Network implements target.Networked. A service with another address than Amazon's may be in the network of the user.
+// Network describes the network of the machines. A service whose endpoint is not Amazon's may be in the user's own
+// network.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	at, _ := url.Parse(s.endpoint)
@@ -90,7 +92,7 @@ func (h *Handler) Network(properties map[string]string) target.Network {
 	return target.Network{Name: "Amazon EC2 " + s.region, Closed: amazon, Far: amazon}
 }
 
-// Processor implements target.ArchReporter.
+// Processor returns the CPU architecture of the configured size.
 func (h *Handler) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	c, err := h.openRetrying(ctx, "ask for the processor", target.Spec{Properties: properties})
 	if err != nil {

@@ -25,10 +25,10 @@ const (
 	debianPrefix = "debian-"
 )
 
-// usualFamilies are the sizes that are listed, in this order. Amazon has about a thousand.
+// usualFamilies are the families of sizes that are offered, in this order. Amazon has about a thousand sizes.
 var usualFamilies = []string{"t3", "t3a", "t4g", "m7i-flex", "m7i", "m6i", "m7g"}
 
-// proposer asks the questions of a proposal, each after the answers to those before.
+// proposer asks the questions of a proposal in order, because each one depends on the earlier answers.
 type proposer struct {
 	*session
 	target.Proposal
@@ -36,7 +36,7 @@ type proposer struct {
 	processor string
 }
 
-// Propose implements target.Proposer.
+// Propose derives a target from the user's AWS account: profile, region, size, image and subnet.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
 	p := &proposer{session: &session{h: h, op: "read the account", retryer: h.whenThrottled()}, answers: answers}
 	if given := answers[target.TopicEndpoint]; given != "" {
@@ -53,7 +53,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 	return p.Proposal, nil
 }
 
-// ask adds a question, and returns its answer or the default.
+// addQuestion adds a question, and returns the user's answer, or else fallback.
 func (p *proposer) ask(topic target.Topic, fallback string, choices ...target.Choice) string {
 	value := cmp.Or(strings.TrimSpace(p.answers[topic]), fallback)
 	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
@@ -73,13 +73,13 @@ func choicesOf(values []string) (all []target.Choice) {
 	return all
 }
 
-// The sections that are profiles, in the two files of the aws command. The SDK cannot list them.
+// These patterns match the sections that are profiles in the two files of the aws command. The SDK cannot list them.
 var (
 	configSection = regexp.MustCompile(`(?m)^\s*\[\s*(?:profile\s+([^\]\s]+)|(default))\s*\]`)
 	keysSection   = regexp.MustCompile(`(?m)^\s*\[\s*([^\]\s]+)()\s*\]`)
 )
 
-// profiles returns the names of the profiles, sorted.
+// listProfiles returns the sorted names of the user's AWS profiles.
 func profiles() (names []string) {
 	read := func(file string, section *regexp.Regexp) {
 		text, _ := os.ReadFile(file) // a missing file has no profiles
@@ -211,7 +211,7 @@ func (s size) detail() string {
 	return text
 }
 
-// debianImages returns the latest official images for the processor, the newest first.
+// debianImages returns the latest official Debian images for the CPU architecture, with the newest first.
 func (p *proposer) debianImages(ctx context.Context) ([]target.Choice, error) {
 	const listed = 5
 	prefix := debianPrefix + p.answers.Debian().Number() + "-" + p.processor + "-"

@@ -12,11 +12,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// quotas are the codes that Service Quotas has for the virtual processors of a family of sizes.
+// quotaCodes are the codes that Service Quotas has for the vCPUs of a family of sizes.
 type quotas struct{ onDemand, spot string }
 
-// familyQuotas are by the first letters of sizes (user guide, "On-Demand Instance quotas" and "Spot Instance quotas").
-// All other sizes share standardQuotas.
+// familyQuotas is keyed by the first letters of sizes (user guide, "On-Demand Instance quotas" and "Spot Instance
+// quotas"). All other sizes share standardQuotas.
 var familyQuotas = map[string]quotas{
 	"g": {"L-DB2E81BA", "L-3819A6DF"}, "vt": {"L-DB2E81BA", "L-3819A6DF"}, "p": {"L-417A185B", "L-7212CCBC"},
 	"f": {"L-74FC7D96", "L-88CF9481"}, "x": {"L-7295265B", "L-E3A00192"}, "inf": {"L-1945791B", "L-B5D1601B"},
@@ -26,7 +26,8 @@ var familyQuotas = map[string]quotas{
 
 var standardQuotas = quotas{"L-1216C47A", "L-34B43A08"}
 
-// quotaOf returns the quota that a machine counts for; "" if there are no spot machines of its size.
+// quotaCodeOf returns the code of the quota that a machine counts against. It returns "" if the size has no spot
+// machines.
 func quotaOf(size string, spot bool) string {
 	end := strings.IndexFunc(size+".", func(r rune) bool { return r < 'a' || r > 'z' })
 	q := cmp.Or(familyQuotas[size[:end]], standardQuotas)
@@ -38,8 +39,8 @@ func quotaOf(size string, spot bool) string {
 	return q.onDemand
 }
 
-// Usages implements target.QuotaReporter: how many virtual processors may run. Machines that may be of either kind
-// have both quotas together.
+// Usages returns how many vCPUs may run and how many do. For machines that may be either spot or on-demand, both quotas
+// are added up.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	c, err := h.openRetrying(ctx, "ask for the quota", target.Spec{Properties: properties})
 	if err != nil {
@@ -83,7 +84,7 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 	return []target.Usage{u}, nil
 }
 
-// used returns the virtual processors of the instances that count for a quota.
+// usedCores returns the number of vCPUs of the instances that count against a quota.
 func used(running []types.Instance, code string) (cores int) {
 	for _, i := range running {
 		if quotaOf(string(i.InstanceType), isSpot(i)) == code && i.CpuOptions != nil {
@@ -95,7 +96,8 @@ func used(running []types.Instance, code string) (cores int) {
 
 func isSpot(i types.Instance) bool { return i.InstanceLifecycle == types.InstanceLifecycleTypeSpot }
 
-// quota returns a limit and its ARN, which contains the region and the account (API reference of Service Quotas).
+// readQuota returns the limit of a quota and its ARN, which contains the region and the account (API reference of
+// Service Quotas).
 func (c *session) quota(ctx context.Context, code string) (maximum int, name string, err error) {
 	var out struct {
 		Quota struct {

@@ -17,7 +17,8 @@ import (
 // nameLimit keeps the name of an instance short enough for a host name.
 const nameLimit = 63
 
-// request returns the request for the instance of the machine.
+// launchRequest builds the request for the instance of the machine. Unless it is a dry run, it also creates the
+// security groups of the deployment.
 func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesInput, error) {
 	data, err := cloud.UserData(c.spec.UserData, userDataLimit)
 	if err != nil {
@@ -87,8 +88,8 @@ func (c *session) resizedDisk(ctx context.Context) ([]types.BlockDeviceMapping, 
 	return []types.BlockDeviceMapping{{DeviceName: image.RootDeviceName, Ebs: ebs}}, err
 }
 
-// place returns the zone for the instance. Where the user does not care, it is the one of a volume that was kept for
-// it.
+// chooseZone returns the availability zone for the instance. If the user has not set one, it is the zone of a volume
+// that was kept for the machine.
 func (c *session) place(ctx context.Context) (string, error) {
 	if c.zone != "" || c.subnet != "" {
 		return c.zone, nil
@@ -106,7 +107,7 @@ func (c *session) place(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// optional returns nil for an empty text, because the service refuses empty parameters.
+// nilIfEmpty returns nil for an empty text, because the service refuses empty parameters.
 func optional(text string) *string {
 	if text == "" {
 		return nil

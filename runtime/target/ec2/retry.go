@@ -14,17 +14,18 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// attempts is how often a call is made at most.
+// maxAttempts is the maximum number of times that a call is made.
 const attempts = 6
 
 func noRetries() aws.Retryer { return aws.NopRetryer{} }
 
 func isThrottled(err error) bool { return codes[codeOf(err)].class == target.Throttled }
 
-// backOff returns the pause after an attempt, from 1 on. All pauses together are three times the time to settle.
+// backOff returns the pause after an attempt. Attempts count from 1. All pauses add up to three times consistencyDelay.
 func (h *Handler) backOff(attempt int) time.Duration { return h.settle / 20 << attempt }
 
-// whenThrottled returns the retryer for calls outside a convergence, which nobody else repeats.
+// throttlingRetryer returns a retryer that repeats throttled requests. It is for calls outside of target.Converge,
+// which nothing else repeats.
 func (h *Handler) whenThrottled() aws.Retryer {
 	return awsretry.NewStandard(func(o *awsretry.StandardOptions) {
 		o.MaxAttempts = attempts
@@ -38,7 +39,7 @@ func (h *Handler) whenThrottled() aws.Retryer {
 	})
 }
 
-// repeat calls do until its error is not a temporary one, or the attempts are used up.
+// retryWhile calls do until its error is not temporary, or the attempts are used up.
 func (h *Handler) repeat(ctx context.Context, temporary func(error) bool, do func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := do()
@@ -52,7 +53,8 @@ func (h *Handler) repeat(ctx context.Context, temporary func(error) bool, do fun
 	}
 }
 
-// whileSettling repeats a change of groups that failed because another call was faster, or is not visible yet.
+// retryUntilConsistent repeats a change of security groups that failed because a concurrent call was faster, or because
+// an earlier change is not visible yet.
 func (c *session) whileSettling(ctx context.Context, do func() error) error {
 	races := []string{
 		groupNotFound, "InvalidSecurityGroupID.NotFound", "InvalidGroup.Duplicate",

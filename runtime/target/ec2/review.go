@@ -29,7 +29,8 @@ func (r *review) block(format i18n.Text, args ...any) {
 	r.Refusals = append(r.Refusals, i18n.Textf(format, args...))
 }
 
-// Review implements target.Reviewer. It reads neither network ACLs nor what a launch template says.
+// Review checks the subnet, the routes and the security groups that a new machine would get. It reads neither network
+// ACLs nor launch templates.
 func (h *Handler) Review(ctx context.Context, s target.Spec) (target.Review, error) {
 	c, err := h.openRetrying(ctx, "check the network", s)
 	if err != nil || (c.template != "" && !c.overSSH && c.subnet == "") {
@@ -82,6 +83,7 @@ func (c *session) review(ctx context.Context, r *review) (err error) {
 	return nil
 }
 
+// checkOwnGroups records that the deployment creates its own security groups, and warns about their limits.
 func (r *review) checkOwnGroups() {
 	r.Created = []i18n.Text{"security groups"}
 	r.OwnFirewall = true
@@ -97,6 +99,7 @@ func (r *review) checkOwnGroups() {
 	}
 }
 
+// checkConfiguredGroups adds a warning or a refusal for each rule that the user's security groups lack.
 func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 	var has []cloud.Rule
 	leaves := false
@@ -146,6 +149,8 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 	}
 }
 
+// checkEgress adds a warning or a refusal if the routes of the subnet keep machines from the internet or from their
+// manager.
 func (r *review) checkExit(way exit) {
 	id := *r.place.SubnetId
 	const advice i18n.Text = "give it a route to an internet gateway, or set ec2.subnet to another subnet"

@@ -11,10 +11,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// sctp is named by its number. Rules for it have no ports (API reference, IpPermission).
+// sctpProtocol is the number by which EC2 names SCTP. Rules for it have no ports (API reference, IpPermission).
 const sctp = "132"
 
-// supported returns a rule as EC2 can have it.
+// toSupportedRule converts a rule to a form that EC2 supports. A rule for SCTP loses its ports.
 func supported(r cloud.Rule) cloud.Rule {
 	if r.Protocol == "sctp" {
 		return cloud.Rule{Protocol: sctp, Source: r.Source}
@@ -32,7 +32,7 @@ func outsideRules(f cloud.Firewall) (all []cloud.Rule) {
 	return all
 }
 
-// rulesOf returns one rule for each source of some permissions.
+// rulesOf returns one rule for each source in the permissions.
 func rulesOf(permissions []types.IpPermission) []cloud.Rule {
 	var all []cloud.Rule
 	for _, p := range permissions {
@@ -102,12 +102,12 @@ func permissionsOf(rules []cloud.Rule) []types.IpPermission {
 	return all
 }
 
-// without returns the rules that are not among others.
+// subtractRules returns the rules that are not in others.
 func without(rules, others []cloud.Rule) []cloud.Rule {
 	return slices.DeleteFunc(slices.Clone(rules), func(r cloud.Rule) bool { return slices.Contains(others, r) })
 }
 
-// ruleCommand returns the command of Amazon's own tool that adds the rule to a group.
+// ruleCommand returns the aws command that adds the rule to a group.
 func ruleCommand(r cloud.Rule, region, group string) string {
 	text := fmt.Sprintf("aws ec2 authorize-security-group-ingress --region %s --group-id %s --protocol ", region, group)
 	switch {

@@ -21,7 +21,8 @@ import (
 	"github.com/aws/smithy-go"
 )
 
-// service is another service of Amazon, which speaks JSON. A module of the SDK for a single question would be too much.
+// service is an Amazon service other than EC2, with a JSON API. It is called directly, because a module of the SDK
+// would be too much for a single request.
 type service struct {
 	// These are in the metadata of its model: serviceId, endpointPrefix, signingName and targetPrefix.
 	id, host, signing, prefix string
@@ -30,7 +31,7 @@ type service struct {
 
 func (c *session) inChina() bool { return strings.HasPrefix(c.region, "cn-") }
 
-// addressOf returns the address of a service. One that the user has configured wins, as in the SDK.
+// endpointOf returns the URL of a service. A URL that the user has configured takes precedence, as in the SDK.
 func (c *session) addressOf(ctx context.Context, s service) string {
 	domain := ".amazonaws.com"
 	if c.inChina() {
@@ -69,7 +70,7 @@ func isAmazon(at *url.URL) bool {
 	return strings.HasSuffix(at.Hostname(), ".amazonaws.com") || strings.HasSuffix(at.Hostname(), ".amazonaws.com.cn")
 }
 
-// ask calls an operation that only reads, again if it is throttled.
+// callService calls a read-only operation, and repeats it if it is throttled.
 func (c *session) ask(ctx context.Context, s service, operation string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {

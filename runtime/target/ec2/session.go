@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// session is one call of the handler.
+// session holds the settings and the client for one call of the handler.
 type session struct {
 	settings
 	h       *Handler
@@ -30,13 +30,14 @@ type session struct {
 	retryer aws.Retryer
 }
 
-// open reads the properties and the credentials. The SDK must not try again: that is decided in one place, which tells
-// users about it (target.Decide).
+// openSession reads the properties and the credentials. It disables the retries of the SDK, because target.Decide is
+// the only place that retries, and it tells users about it.
 func (h *Handler) open(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
 	return h.openWith(ctx, op, s, noRetries())
 }
 
-// openRetrying is open for calls outside a convergence. Those that are throttled are repeated.
+// openRetryingSession is like openSession, for calls outside of target.Converge. The session repeats throttled
+// requests.
 func (h *Handler) openRetrying(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
 	return h.openWith(ctx, op, s, h.whenThrottled())
 }
@@ -51,8 +52,8 @@ func (h *Handler) openWith(ctx context.Context, op i18n.Text, s target.Spec, ret
 	return c, c.failure(c.login(ctx))
 }
 
-// login finds the account and the address of the service. Without one in the properties, that is what the aws command
-// uses.
+// login finds the account and the endpoint of the service. If the properties name none, it uses the same ones as the
+// aws command.
 func (c *session) login(ctx context.Context) (err error) {
 	c.account = aws.Config{Region: c.region, HTTPClient: client{c.h.http}}
 	if c.profile != "" || c.endpoint == "" {
@@ -75,7 +76,7 @@ func (c *session) login(ctx context.Context) (err error) {
 	return nil
 }
 
-// account returns the configuration of a profile, which is read once.
+// cachedConfig returns the configuration of a profile, and only reads it on the first call.
 func (h *Handler) account(ctx context.Context, profile, region string) (aws.Config, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -92,7 +93,7 @@ func (h *Handler) account(ctx context.Context, profile, region string) (aws.Conf
 	return loaded, err
 }
 
-// load reads a profile of the provider's own configuration.
+// loadConfig reads a profile from the configuration files of the aws command.
 func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config, error) {
 	// The SDK adds the certificates of AWS_CA_BUNDLE to clients of its own type only.
 	base := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
@@ -108,7 +109,8 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 		config.WithRetryer(noRetries),
 	}
 
-	if profile != "default" && profile != "" { // that is the whole chain: environment, files, the role of this host
+	// the default means the whole chain: environment, files, the role of this host
+	if profile != "default" && profile != "" {
 		options = append(options, config.WithSharedConfigProfile(profile))
 	}
 
@@ -120,12 +122,12 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 	return account, err
 }
 
-// client is an HTTP client for the SDK.
+// sdkClient is an HTTP client for the SDK.
 type client struct{ *http.Client }
 
-// Do hides that the body of a request can write itself (io.WriterTo). The SDK closes the body when the answer comes. If
-// that is before the end of the request, as on this host, such a body reports an error, and the connection is closed
-// before the answer is read (aws-sdk-go-v2, issue 2737).
+// Do sends a request, but hides that its body implements io.WriterTo. The SDK closes the body when the response
+// arrives. If that happens before the request is fully sent, as with a server on this host, such a body reports an
+// error, and the connection is closed before the response is read (aws-sdk-go-v2, issue 2737).
 func (c client) Do(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		r.Body = struct {
@@ -136,19 +138,19 @@ func (c client) Do(r *http.Request) (*http.Response, error) {
 	return c.Client.Do(r)
 }
 
-// forget makes the next call read the profile again, because its keys may have changed.
+// forgetConfig makes the next call read the profile again, because its keys may have changed.
 func (c *session) forget() {
 	c.h.mu.Lock()
 	defer c.h.mu.Unlock()
 	delete(c.h.accounts, c.profile+" "+c.region)
 }
 
-// with returns a filter for what has one of some values.
+// newFilter returns a filter for resources whose attribute name has one of the values.
 func with(name string, values ...string) types.Filter {
 	return types.Filter{Name: aws.String(name), Values: values}
 }
 
-// of returns a filter for what has the labels of a domain, or of any when domain is "".
+// domainFilter returns a filter for resources with the labels of a domain, or of any domain if domain is "".
 func of(domain string) types.Filter {
 	if domain == "" {
 		return with("tag-key", target.LabelToken)
@@ -156,7 +158,7 @@ func of(domain string) types.Filter {
 	return with("tag:"+target.LabelDomain, domain)
 }
 
-// instances returns the instances that fit all filters.
+// listInstances returns the instances that match all filters.
 func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]types.Instance, error) {
 	var all []types.Instance
 
@@ -185,7 +187,7 @@ func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]typ
 	}), nil
 }
 
-// disks returns the volumes that fit all filters.
+// listVolumes returns the volumes that match all filters.
 func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
 	var all []types.Volume
 
@@ -210,8 +212,8 @@ func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.V
 	}), nil
 }
 
-// fits applies filters again to an entry of a list, so that nothing of others is used or deleted if the service
-// ignores one. facts are the values besides the tags.
+// matchesFilters applies the filters again to an entry of a list, so that no foreign resource is used or deleted if the
+// service ignores a filter. facts are the attributes of the entry other than its tags.
 func fits(filters []types.Filter, tags []types.Tag, facts map[string]string) bool {
 	for key, value := range labels(tags) {
 		facts["tag:"+key] = value
@@ -226,7 +228,7 @@ func fits(filters []types.Filter, tags []types.Tag, facts map[string]string) boo
 	})
 }
 
-// labels returns the tags of something as a map.
+// labelsOf returns the tags of a resource as a map.
 func labels(tags []types.Tag) map[string]string {
 	all := map[string]string{}
 	for _, t := range tags {
@@ -235,10 +237,10 @@ func labels(tags []types.Tag) map[string]string {
 	return all
 }
 
-// tagged returns labels as tags for the call that creates something.
+// tagSpecification converts labels to the tags for a call that creates a resource.
 func tagged(kind types.ResourceType, labels map[string]string) types.TagSpecification {
 	t := types.TagSpecification{ResourceType: kind}
-	// the same order each time: the same request has the same token
+	// The order is fixed, because the same token must come with the same request.
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		t.Tags = append(t.Tags, types.Tag{Key: aws.String(key), Value: aws.String(labels[key])})
 	}

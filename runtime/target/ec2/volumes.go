@@ -17,13 +17,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// The labels of volumes besides those of their machine.
+// Volumes have these labels in addition to the labels of their machine.
 const (
 	labelVolume = "rbc.volume" // the name in the properties
-	labelKeep   = "rbc.keep"   // whether it stays when its machine ends
+	labelKeep   = "rbc.keep"   // whether the volume outlives its machine
 )
 
-// ownName, followed by the name of a volume in the properties, is a pattern that no other volume has.
+// volumeNamePrefix, followed by the name of a volume in the properties, is a name pattern that no other volume has.
 const ownName = "roboconf-%APP%-%NAME%-"
 
 func (c *session) volumeLabels(name string, ends bool) map[string]string {
@@ -33,7 +33,8 @@ func (c *session) volumeLabels(name string, ends bool) map[string]string {
 	return own
 }
 
-// nameOf returns the name by which a volume is found again. One from a snapshot has none in the properties.
+// volumeName returns the name by which a volume is found again. A volume from a snapshot has no such name in the
+// properties.
 func (c *session) nameOf(v volume) string {
 	pattern := v.source
 	if isSnapshot(pattern) {
@@ -53,15 +54,15 @@ func volumeOf(d types.Volume) target.Volume {
 	}
 }
 
-// usable returns the volumes that fit all filters, without those that failed or are being deleted.
+// usableVolumes returns the volumes that match all filters, except for volumes that failed or are being deleted.
 func (c *session) usable(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
 	states := with("status", string(types.VolumeStateCreating),
 		string(types.VolumeStateAvailable), string(types.VolumeStateInUse))
 	return c.disks(ctx, append(filters, states)...)
 }
 
-// find returns the storage of a volume; nil if there is none yet. What ends with its machine is found by its labels.
-// What is kept is found by its name and its owner.
+// findVolume returns the EBS volume for v, or nil if there is none yet. A volume that is deleted with its machine is
+// found by its labels. A kept volume is found by its name and its owner.
 func (c *session) find(ctx context.Context, v volume) (*types.Volume, error) {
 	if strings.HasPrefix(v.source, "vol-") {
 		return c.findByID(ctx, v.source)
@@ -88,7 +89,8 @@ func (c *session) find(ctx context.Context, v volume) (*types.Volume, error) {
 	return nil, err
 }
 
-// findByID returns the volume that the user chose. It may be that of another instance, but not of another environment.
+// findVolumeByID returns the volume that the user chose. It may belong to another instance, but not to another
+// environment.
 func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error) {
 	found, err := c.usable(ctx, with("volume-id", id))
 	if err != nil || len(found) == 0 {
@@ -106,7 +108,7 @@ func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error
 	return &found[0], nil
 }
 
-// Volumes implements target.VolumeKeeper.
+// Volumes returns the volumes that a new machine would get, and the volumes that already exist.
 func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.VolumePlan, err error) {
 	c, err := h.openRetrying(ctx, "look for the volumes", s)
 	if err != nil || len(c.volumes) == 0 {
@@ -148,7 +150,8 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 	return plan, nil
 }
 
-// mount makes the next change until a volume is attached. It returns true if there was none.
+// attachVolume takes the next step toward an attached volume, which may be to create it. It returns true if nothing was
+// left to do.
 func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, error) {
 	for _, m := range i.BlockDeviceMappings {
 		if aws.ToString(m.DeviceName) != v.device || m.Ebs == nil {
@@ -188,8 +191,8 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 	return false, err
 }
 
-// setEnd makes an attached volume end with its instance, or stay. It returns true if nothing had to change. Another
-// volume that somebody attached at its device is never made to end.
+// ensureDeleteOnTermination makes an attached volume be deleted with its instance, or be kept, as v says. It returns
+// true if nothing had to change. A foreign volume that is attached at the same device is never marked for deletion.
 func (c *session) setEnd(
 	ctx context.Context, instance string, attached types.EbsInstanceBlockDevice, v volume,
 ) (bool, error) {
@@ -210,7 +213,7 @@ func (c *session) setEnd(
 	return false, c.endWith(ctx, instance, v.device, v.ends)
 }
 
-// checkNewVolume returns why the service would refuse to create a volume, before a machine is paid for.
+// checkNewVolume returns an error if the service would refuse to create a volume. It runs before a machine costs money.
 func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 	snapshot := 0
 	if isSnapshot(v.source) {
@@ -233,7 +236,7 @@ func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 	return nil
 }
 
-// make creates the storage of a volume.
+// createVolume creates the EBS volume for v.
 func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 	own := c.volumeLabels(v.name, v.ends)
 	own["Name"] = c.nameOf(v)
@@ -251,14 +254,14 @@ func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 		in.SnapshotId = aws.String(v.source)
 	}
 	if v.kind == "io1" || v.kind == "io2" {
-		in.Iops = aws.Int32(100) // required for these kinds; more cost more
+		in.Iops = aws.Int32(100) // required for these types; more IOPS cost more
 	}
 
 	_, err := c.api.CreateVolume(ctx, in)
 	return err
 }
 
-// endWith says whether the service deletes an attached volume with its instance.
+// setDeleteOnTermination sets whether the service deletes an attached volume with its instance.
 func (c *session) endWith(ctx context.Context, instance, device string, ends bool) error {
 	_, err := c.api.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{
 		InstanceId: &instance,
@@ -271,14 +274,14 @@ func (c *session) endWith(ctx context.Context, instance, device string, ends boo
 	return err
 }
 
-// own returns the volumes that end with the machine.
+// ephemeralVolumes returns the volumes that are deleted with the machine.
 func (c *session) own(ctx context.Context) ([]types.Volume, error) {
 	all, err := c.disks(ctx, with("tag:"+target.LabelToken, c.spec.Key.Token()), with("tag:"+labelKeep, "false"))
 	return slices.DeleteFunc(all, func(d types.Volume) bool { return d.State == types.VolumeStateDeleted }), err
 }
 
-// release makes sure that no volume outlives the machine that should not: the service deletes only those that it was
-// told to.
+// releaseVolumes deletes the detached ephemeral volumes of the machine, and marks the attached ones for deletion. The
+// service only deletes the volumes that are marked.
 func (c *session) release(ctx context.Context) error {
 	all, err := c.own(ctx)
 	for _, d := range all {
@@ -304,8 +307,8 @@ func (c *session) remove(ctx context.Context, id string) error {
 	return err
 }
 
-// remains returns a volume that a terminated instance left, because a process died before it was attached; "" if there
-// is none.
+// findOrphanedVolume returns the id of a volume that a terminated instance left, because a process died before
+// attaching it. It returns "" if there is none.
 func (c *session) remains(ctx context.Context) (string, error) {
 	if !slices.ContainsFunc(c.volumes, func(v volume) bool { return v.ends }) {
 		return "", nil

@@ -1,8 +1,8 @@
 // Package azuretest is a fake of one subscription of Microsoft Azure.
 //
-// It answers for Resource Manager, the login service, the price list and the storage of boot diagnostics. Names,
-// states, references and refusals are those of the documentation. A handler reaches it in the same process by
-// [Cloud.Do], a program by [Cloud.Serve].
+// It serves Resource Manager, the login service, the price list and the storage of boot diagnostics. Names, states,
+// references and refusals follow Azure's documentation. A handler in the same process reaches it through [Cloud.Do],
+// and another program through [Cloud.Serve].
 package azuretest
 
 import (
@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// The account.
+// These constants identify the only account.
 const (
 	Subscription = "00000000-0000-0000-0000-000000000001"
 	Tenant       = "tenant"
@@ -40,16 +40,16 @@ const (
 type Cloud struct {
 	// Hypervisor runs the virtual machines; with nil they are only records.
 	Hypervisor cloudtest.Hypervisor
-	// OnlyGroup limits the rights of the account to one resource group.
+	// OnlyGroup limits the permissions of the account to one resource group.
 	OnlyGroup string
 	// Unregistered is the namespace of a service that the subscription may not use yet.
 	Unregistered string
-	// Cores is the quota of each location.
+	// Cores is the CPU quota of each location.
 	Cores int
 
 	mu       sync.Mutex
 	now      time.Time
-	realTime time.Time            // of the last request, if the clock moves by itself
+	realTime time.Time            // time of the last request, if the clock advances automatically
 	all      map[string]*resource // by id in lower case
 	removed  []*resource
 	serial   int
@@ -57,13 +57,13 @@ type Cloud struct {
 	changes  []string
 	actions  map[string]bool
 	booting  sync.WaitGroup
-	failures []error // of the hypervisor
+	failures []error // errors from the hypervisor
 }
 
-// Interceptor answers in place of the service. With two nils it lets the request through.
+// Interceptor answers a request instead of the service. If it returns two nils, the request goes through.
 type Interceptor func(*http.Request) (*http.Response, error)
 
-// New returns an empty subscription. Its clock only moves by [Cloud.Wait].
+// New returns an empty subscription. Its clock only advances through [Cloud.Wait].
 func New() *Cloud {
 	return &Cloud{
 		Cores:   20,
@@ -73,7 +73,7 @@ func New() *Cloud {
 	}
 }
 
-// Do implements policy.Transporter of the SDK. No request leaves the process.
+// Do answers a request of the SDK, as its policy.Transporter. No request leaves the process.
 func (c *Cloud) Do(r *http.Request) (*http.Response, error) {
 	if err := r.Context().Err(); err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func (c *Cloud) Intercept(with Interceptor) (undo func()) {
 	return func() { c.Intercept(nil) }
 }
 
-// Wait moves the clock.
+// Wait advances the clock.
 func (c *Cloud) Wait(d time.Duration) {
 	c.booting.Wait()
 	c.mu.Lock()
@@ -121,7 +121,7 @@ func (c *Cloud) Wait(d time.Duration) {
 	c.settle()
 }
 
-// Options returns options of a convergence that move the clock instead of waiting.
+// Options returns options for target.Converge that advance the clock instead of sleeping.
 func (c *Cloud) Options() target.Options {
 	return target.Options{
 		Now: func() time.Time {
@@ -137,14 +137,14 @@ func (c *Cloud) Options() target.Options {
 	}
 }
 
-// Changes returns method and path of the requests so far that do not only read.
+// Changes returns the method and the path of each modifying request so far.
 func (c *Cloud) Changes() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.changes)
 }
 
-// Actions returns the rights that the requests so far needed, sorted, as a role names them.
+// Actions returns the sorted permissions that the requests so far needed, with the names that roles use.
 func (c *Cloud) Actions() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -163,7 +163,7 @@ func Refusal(r *http.Request, status int, code, message string, headers ...strin
 // object is a JSON object.
 type object = map[string]any
 
-// respond returns an answer. Bytes are sent as they are, other bodies as JSON.
+// respond builds a response. A []byte body is sent unchanged, and any other body as JSON.
 func respond(r *http.Request, status int, body any) *http.Response {
 	w := httptest.NewRecorder()
 	w.Header().Set("X-Ms-Request-Id", "request-1")
@@ -188,7 +188,7 @@ func marshal(v any) []byte {
 	return data
 }
 
-// login answers for Microsoft Entra. It accepts every secret.
+// serveLogin answers requests to Microsoft Entra. It accepts every secret.
 func login(r *http.Request) *http.Response {
 	if strings.HasSuffix(r.URL.Path, "/token") {
 		return respond(r, http.StatusOK, object{"token_type": "Bearer", "expires_in": 3600, "access_token": token})

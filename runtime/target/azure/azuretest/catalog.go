@@ -17,7 +17,7 @@ type size struct {
 	premium, restricted                     bool
 }
 
-// noQuota is a family of which a new subscription may use nothing.
+// familyWithoutQuota is a family of sizes whose quota is zero in a new subscription.
 const noQuota = "standardBasv2Family"
 
 func sizes() []size {
@@ -50,7 +50,7 @@ type image struct {
 	plan                     bool // it has to be bought
 }
 
-// images returns those of the marketplace, by publisher:offer:sku in lower case.
+// marketplaceImages returns the images of the marketplace, by publisher:offer:sku in lower case.
 func images() map[string]image {
 	return map[string]image{
 		"debian:debian-12:12":       {"x64", "V1", 30, false},
@@ -64,7 +64,8 @@ func images() map[string]image {
 	}
 }
 
-// versions are those of each image. The service sorts them as texts, so the latest is not the last.
+// imageVersions returns the versions that each image has. The service sorts them as strings, so the latest is not the
+// last.
 func versions() []string { return []string{"0.20251112.2294", "0.20260101.10", "0.20260101.9"} }
 
 func (c *Cloud) imageOf(reference object, in string) (image, bool) {
@@ -82,7 +83,8 @@ func (c *Cloud) imageOf(reference object, in string) (image, bool) {
 	return i, known && slices.Contains(append(versions(), "latest"), field[string](reference, "version"))
 }
 
-// catalog answers for what belongs to the subscription. path follows its id.
+// serveCatalog answers requests about the subscription itself: locations, groups, providers, sizes, quotas and images.
+// path is the part after the subscription id.
 func (c *Cloud) catalog(r *http.Request, path []string) (any, *refusal) {
 	list := []any{}
 	switch n := len(path); {
@@ -120,6 +122,7 @@ func (c *Cloud) catalog(r *http.Request, path []string) (any, *refusal) {
 	return marketplace(path[3], path[5]+":"+path[9]+":"+path[11], r.URL.Path, path[13:])
 }
 
+// listSKUs returns the sizes in the location that filter names.
 func skus(filter string) []any {
 	list := []any{}
 
@@ -149,6 +152,7 @@ func skus(filter string) []any {
 	return append(list, object{"resourceType": "disks", "name": "Premium_LRS"})
 }
 
+// listUsages returns the quotas of a service in a location, with their current use.
 func (c *Cloud) usages(namespace, in string) []any {
 	one := func(value, name string, limit, used int) any {
 		return object{"name": object{"value": value, "localizedValue": name}, "limit": limit, "currentValue": used}
@@ -178,7 +182,7 @@ func (c *Cloud) usages(namespace, in string) []any {
 	}
 }
 
-// marketplace returns the versions of an image, or one of them.
+// serveMarketplace returns the versions of an image, or one of them.
 func marketplace(in, name, path string, version []string) (any, *refusal) {
 	i, known := images()[strings.ToLower(name)]
 	if !known || (len(version) > 0 && !slices.Contains(versions(), version[0])) {
@@ -186,7 +190,7 @@ func marketplace(in, name, path string, version []string) (any, *refusal) {
 	}
 
 	if len(version) == 0 {
-		var list []object // not in pages
+		var list []object // this list is not paginated
 		for _, v := range versions() {
 			list = append(list, object{"name": v, "location": in, "id": path + "/" + v})
 		}

@@ -95,7 +95,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 	return nil
 }
 
-// boot makes the disk of the system, and starts the guest.
+// bootMachine creates the system disk, and starts the guest.
 func (c *Cloud) boot(vm *resource) {
 	system := field[object](vm.body, "properties.storageProfile.osDisk")
 	name := field[string](system, "name")
@@ -136,15 +136,15 @@ func (c *Cloud) boot(vm *resource) {
 	})
 }
 
-// check notes a failure of the hypervisor.
+// recordFailure records an error from the hypervisor, unless err is nil.
 func (c *Cloud) check(err error) {
 	if err != nil {
 		c.failures = append(c.failures, err)
 	}
 }
 
-// instanceView returns the state of the power. A guest that powered off is stopped, not deallocated (Azure, "States
-// and billing status of Azure Virtual Machines").
+// instanceView returns the power state of a machine. A guest that powered off is stopped, not deallocated (Azure,
+// "States and billing status of Azure Virtual Machines").
 func (c *Cloud) instanceView(vm *resource) object {
 	if vm.power == "running" && vm.guest != nil && !vm.guest.Running() {
 		vm.power = "stopped"
@@ -158,7 +158,7 @@ func (c *Cloud) instanceView(vm *resource) object {
 	return object{"statuses": statuses}
 }
 
-// operate executes an action of a virtual machine.
+// runAction executes an action on a virtual machine.
 func (c *Cloud) operate(vm *resource, action string) (status int, body any, no *refusal) {
 	switch {
 	case vm.state == deleting:
@@ -181,7 +181,8 @@ func (c *Cloud) operate(vm *resource, action string) (status int, body any, no *
 	return http.StatusOK, object{"serialConsoleLogBlobUri": link.String()}, nil
 }
 
-// serialLog answers for the storage of boot diagnostics. The log is a page blob, so zeros fill its last page.
+// serveSerialLog answers requests to the storage of boot diagnostics. The log is a page blob, so zeros fill its last
+// page.
 func (c *Cloud) serialLog(r *http.Request) *http.Response {
 	const pageSize = 512
 	vm := c.get(r.URL.Path)

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// refusal is an error answer.
+// refusal is an error response.
 type refusal struct {
 	status        int
 	code, message string
@@ -21,7 +21,7 @@ func refuse(status int, code, format string, a ...any) *refusal {
 	return &refusal{status, code, fmt.Sprintf(format, a...)}
 }
 
-// address is a parsed path of Resource Manager.
+// resourcePath is a parsed URL path of Resource Manager.
 type address struct {
 	group, kind, name string   // kind is Group for a group itself
 	rest              []string // what follows the name, or the subscription
@@ -55,7 +55,7 @@ func parse(path string) (a address, subscription string) {
 	return a, subscription
 }
 
-// action returns the right that a request needs (Azure, "Azure permissions").
+// requiredAction returns the permission that a request needs (Azure, "Azure permissions").
 func (a address) action(method string) string {
 	verb := map[string]string{"GET": "read", "PUT": "write", "PATCH": "write", "DELETE": "delete", "POST": "action"}
 	what := a.kind
@@ -78,7 +78,8 @@ func (a address) action(method string) string {
 	return what + "/" + verb[method]
 }
 
-// manage answers for Resource Manager. One request at a time is in the state, as if the service were linearizable.
+// serveResourceManager answers requests to Resource Manager. It handles one request at a time, as if the service were
+// linearizable.
 func (c *Cloud) manage(r *http.Request) *http.Response {
 	a, subscription := parse(r.URL.Path)
 	status := http.StatusOK
@@ -104,6 +105,8 @@ func (c *Cloud) manage(r *http.Request) *http.Response {
 	return answer
 }
 
+// authorize checks the token, the subscription and the permissions of a request. It records the permission that the
+// request needs.
 func (c *Cloud) authorize(r *http.Request, a address, subscription string) *refusal {
 	switch {
 	case r.Header.Get("Authorization") != "Bearer "+token:
@@ -127,7 +130,7 @@ func (c *Cloud) authorize(r *http.Request, a address, subscription string) *refu
 	return nil
 }
 
-// page returns one page of a list. Pages are short, so that a client has to follow their links.
+// paginate returns one page of a list. Pages are short, so that a client has to follow their links.
 func page(r *http.Request, list []any) object {
 	const size = 2
 	query := r.URL.Query()
@@ -188,7 +191,7 @@ func (c *Cloud) route(r *http.Request, a address) (status int, body any, no *ref
 	return http.StatusOK, c.show(one, r.URL.Query().Get("$expand") == "instanceView"), no
 }
 
-// list returns the resources of a group. The list of all kinds is late, also for removed resources
+// listResources returns the resources of a group. The list of all kinds lags, both for new and for removed resources
 // (github.com/cloudfoundry/bosh-azure-cpi-release, issue 765).
 func (c *Cloud) list(a address) ([]any, *refusal) {
 	if _, no := c.find(address{group: a.group, kind: Group}); no != nil {

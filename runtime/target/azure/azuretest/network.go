@@ -19,7 +19,7 @@ func ipConfiguration(properties object) object {
 	return nil
 }
 
-// subnetOf returns the network of a card, and its subnet; nil if that does not exist.
+// subnetOf returns the network of a card and its subnet. The subnet is nil if it does not exist.
 func (c *Cloud) subnetOf(card *resource) (network string, subnet any) {
 	id := field[string](ipConfiguration(field[object](card.body, "properties")), "subnet.id")
 	network, name, _ := strings.Cut(id, "/subnets/")
@@ -54,7 +54,7 @@ func (c *Cloud) validateCard(r *resource) *refusal {
 	return nil
 }
 
-// showNetwork adds what the service of networks knows to the properties of a resource.
+// addNetworkProperties adds to p what the network service knows about a resource.
 func (c *Cloud) showNetwork(r *resource, p object) {
 	switch r.kind {
 	case Card:
@@ -115,7 +115,7 @@ type securityRule struct {
 	ports    [][2]int
 }
 
-// values returns the values of a field that has a singular and a plural form.
+// fieldValues returns the values of a field that has a singular and a plural form.
 func values(p object, one, many string) (list []string) {
 	for _, v := range append(field[[]any](p, many), p[one]) {
 		if text, _ := v.(string); text != "" {
@@ -125,8 +125,8 @@ func values(p object, one, many string) (list []string) {
 	return list
 }
 
-// inboundRules returns the rules of a group in their order, then the default one that lets members in. The
-// destinations of rules are not looked at.
+// inboundRules returns the rules of a group in priority order, followed by the default rule that allows members of the
+// network. The destinations of rules are ignored.
 func inboundRules(group *resource) (list []securityRule) {
 	for _, rule := range field[[]any](group.body, "properties.securityRules") {
 		p := field[object](rule, "properties")
@@ -190,7 +190,8 @@ func validateRules(group *resource) *refusal {
 	return nil
 }
 
-// passes reports whether all groups let all addresses of a source in. The first rule that matches decides.
+// allowedByAll reports whether every group allows all addresses of a source. In each group, the first rule that matches
+// decides.
 func passes(groups [][]securityRule, from netip.Prefix, member bool, protocol string, port int) bool {
 	for _, rules := range groups {
 		i := slices.IndexFunc(rules, func(r securityRule) bool {
@@ -207,8 +208,9 @@ func passes(groups [][]securityRule, from netip.Prefix, member bool, protocol st
 	return true
 }
 
-// rulesOf translates the security groups of a machine. Those of the subnet and of the card must both allow a
-// connection. Without any, only the network reaches it (Azure, "How network security groups filter network traffic").
+// guestRules translates the security groups of a machine into rules for its guest. The groups of the subnet and of the
+// card must both allow a connection. Without any group, only its own network reaches the machine (Azure, "How network
+// security groups filter network traffic").
 func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 	card := c.used(vm, Card)
 	network, subnet := c.subnetOf(card)
@@ -224,7 +226,7 @@ func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 		members = append(members, netip.PrefixFrom(other.ip, 32))
 	}
 
-	bounds := []int{1, 65536} // between two of them, all ports have the same rules
+	bounds := []int{1, 65536} // between two bounds, all ports have the same rules
 	for _, r := range slices.Concat(groups...) {
 		if c.used(card, Address) != nil {
 			outside = append(outside, r.sources...)
@@ -253,7 +255,7 @@ func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 	return list
 }
 
-// admit gives all guests their rules.
+// applyGuestRules sends the current firewall rules to all guests.
 func (c *Cloud) admit() {
 	for _, vm := range c.sorted(Machine) {
 		if vm.guest != nil && vm.state != deleting {
@@ -262,7 +264,7 @@ func (c *Cloud) admit() {
 	}
 }
 
-// Reaches reports whether a machine reaches a TCP port of another one by its private address.
+// Reaches reports whether a machine reaches a TCP port of another machine at its private address.
 func (c *Cloud) Reaches(from, to string, port uint16) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -293,7 +295,7 @@ func (c *Cloud) Open(id string) (list []string) {
 	return list
 }
 
-// PublicAddress returns that of a machine.
+// PublicAddress returns the public address of a machine.
 func (c *Cloud) PublicAddress(id string) netip.Addr {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// meters returns the price list of a location. As in the real one, a size has prices for other systems and contracts
-// too, and a disk has some for other products and units.
+// meters returns the price list of a location. As in the real list, a size also has prices for other systems and
+// contracts, and a disk has prices for other products and units.
 func meters(in string) (list []object) {
 	add := func(service, product, sku, meter, unit, contract, size string, price float64) {
 		list = append(list, object{
@@ -40,7 +40,8 @@ func meters(in string) (list []object) {
 	return list
 }
 
-// prices answers for the Azure Retail Prices API. It knows filters of the form NAME eq 'VALUE', joined by "and".
+// servePrices answers requests to the Azure Retail Prices API. It understands filters of the form NAME eq 'VALUE',
+// joined by "and".
 func prices(r *http.Request) *http.Response {
 	var all []any
 	for _, in := range locations() {

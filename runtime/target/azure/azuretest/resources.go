@@ -35,10 +35,10 @@ const (
 
 const (
 	listDelay = time.Minute
-	speed     = 40 // of a clock that moves by itself
+	speed     = 40 // how much faster than real time an automatic clock runs
 )
 
-// duration returns how long the creation of a resource lasts. Other operations take half of that.
+// creationTime returns how long the creation of a resource takes. Other operations take half as long.
 func duration(kind string) time.Duration {
 	switch kind {
 	case Machine, Group:
@@ -49,24 +49,24 @@ func duration(kind string) time.Duration {
 	return 2 * time.Second
 }
 
-// resource is anything with an id. A group is one too.
+// resource is anything with an id, including a resource group.
 type resource struct {
 	id, group, kind, name string
 	body                  object
 	state                 string
-	created, until        time.Time // until is when the state ends
+	created, until        time.Time // busyUntil is when the current state is over
 	uses                  []use
-	ip                    netip.Addr // of a card or an address
+	ip                    netip.Addr // set for a card or an address
 
 	power   string
 	guest   cloudtest.Guest
 	booting bool
 }
 
-// use is a reference to another resource.
+// reference is a link from one resource to another.
 type use struct {
 	id     string
-	ends   bool // it is removed with this one
+	ends   bool // the other resource is deleted with this one
 	shared bool
 }
 
@@ -79,7 +79,7 @@ func ID(group, kind, name string) string {
 	return id
 }
 
-// field returns the value at a path of names, separated by dots; the zero value if there is none.
+// field returns the value at a dot-separated path in a JSON value, or the zero value if there is none.
 func field[T any](v any, path string) T {
 	for name := range strings.SplitSeq(path, ".") {
 		o, _ := v.(object)
@@ -95,7 +95,7 @@ func location(body object) string {
 
 func (c *Cloud) get(id string) *resource { return c.all[strings.ToLower(id)] }
 
-// sorted returns the resources of a kind; all for "".
+// resourcesOfKind returns the sorted resources of a kind, or all resources for "".
 func (c *Cloud) sorted(kind string) (list []*resource) {
 	for _, id := range slices.Sorted(maps.Keys(c.all)) {
 		if r := c.all[id]; kind == "" || r.kind == kind {
@@ -105,14 +105,14 @@ func (c *Cloud) sorted(kind string) (list []*resource) {
 	return list
 }
 
-// users returns the resources that refer to one.
+// referrers returns the resources that refer to r.
 func (c *Cloud) users(r *resource) []*resource {
 	return slices.DeleteFunc(c.sorted(""), func(other *resource) bool {
 		return !slices.ContainsFunc(other.uses, func(u use) bool { return strings.EqualFold(u.id, r.id) })
 	})
 }
 
-// used returns the first resource of a kind that one refers to; nil if there is none.
+// firstReferenced returns the first resource of a kind that r refers to, or nil if there is none.
 func (c *Cloud) used(r *resource, kind string) *resource {
 	for _, u := range r.uses {
 		if other := c.get(u.id); other != nil && other.kind == kind {
@@ -173,6 +173,7 @@ func (c *Cloud) put(a address, sent []byte) (*resource, *refusal) {
 	return r, nil
 }
 
+// beginCreate registers a new resource, and assigns an IP address if it needs one.
 func (c *Cloud) add(r *resource) {
 	r.state = creating
 	r.until = c.now.Add(duration(r.kind))
@@ -191,6 +192,7 @@ func (c *Cloud) add(r *resource) {
 	c.all[strings.ToLower(r.id)] = r
 }
 
+// beginUpdate gives an existing resource the body of r, unless Azure would refuse that change.
 func (c *Cloud) replace(old, r *resource) *refusal {
 	const profile = "properties.osProfile"
 	switch {
@@ -213,8 +215,8 @@ func (c *Cloud) replace(old, r *resource) *refusal {
 	return nil
 }
 
-// checkReferences refuses a resource unless all that it uses exists in its location, is ready and is free. Azure
-// reports a resource of another location as missing (github.com/Azure/azure-cli, issue 984).
+// checkReferences refuses a resource unless everything that it refers to exists in its location, is ready and is free.
+// Azure reports a resource in another location as missing (github.com/Azure/azure-cli, issue 984).
 func (c *Cloud) checkReferences(r *resource) *refusal {
 	for _, u := range r.uses {
 		other := c.get(u.id)
@@ -278,7 +280,7 @@ func (c *Cloud) end(r *resource) {
 	}
 }
 
-// settle ends the operations whose time is over.
+// finishDueOperations advances an automatic clock, and completes the operations whose time is over.
 func (c *Cloud) settle() {
 	if !c.realTime.IsZero() {
 		now := time.Now()
@@ -297,7 +299,7 @@ func (c *Cloud) settle() {
 	}
 }
 
-// drop forgets a resource, and begins to delete what ends with it.
+// finishDelete removes a resource, and starts to delete the resources that are deleted with it.
 func (c *Cloud) drop(r *resource) {
 	if c.get(r.id) != r {
 		return
@@ -327,7 +329,7 @@ func (c *Cloud) drop(r *resource) {
 	}
 }
 
-// show returns a resource in the form of an answer.
+// render returns a resource as it appears in a response.
 func (c *Cloud) show(r *resource, instanceView bool) object {
 	var body object
 	_ = json.Unmarshal(marshal(r.body), &body) // a copy
@@ -357,7 +359,7 @@ func (c *Cloud) show(r *resource, instanceView bool) object {
 	return body
 }
 
-// IDs returns the ids of the resources of a kind, sorted; of all for "".
+// IDs returns the sorted ids of the resources of a kind, or of all resources for "".
 func (c *Cloud) IDs(kind string) (ids []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -371,7 +373,8 @@ func (c *Cloud) IDs(kind string) (ids []string) {
 	return ids
 }
 
-// Put creates or replaces a resource as a user of the portal does. It is ready at once. body is marshalled to JSON.
+// Put creates or replaces a resource as a user of the portal does. The resource is ready immediately. body is
+// marshalled to JSON.
 func (c *Cloud) Put(t testing.TB, id string, body any) {
 	t.Helper()
 
@@ -422,7 +425,7 @@ func Sent[T any](t testing.TB, c *Cloud, id string) (body T) {
 	return body
 }
 
-// validate refuses what the service of a resource refuses, and notes what the resource refers to.
+// validate refuses what the service of a resource would refuse. It also records the references of the resource.
 func (c *Cloud) validate(r *resource) *refusal {
 	if len(r.name) > 80 || (r.kind == Machine && len(r.name) > 64) || (r.kind == Network && len(r.name) > 64) {
 		return refuse(http.StatusBadRequest, "InvalidResourceName", "The name %q is too long.", r.name)

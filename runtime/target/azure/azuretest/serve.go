@@ -22,8 +22,9 @@ import (
 
 func hosts() []string { return []string{LoginHost, managerHost, priceHost, blobHost} }
 
-// Serve lets programs reach the fake until the test ends, and makes its clock move by itself. It returns their
-// variables, as NAME=value: a proxy on this host that leads nowhere else, its certificate, and a PATH with [CLI].
+// Serve lets other programs reach the fake until the test is over, and makes its clock advance automatically. It
+// returns the environment variables for those programs, as NAME=value. They set a local proxy that leads only to the
+// fake, its certificate, and a PATH with [CLI].
 func (c *Cloud) Serve(t testing.TB) []string {
 	t.Helper()
 
@@ -72,7 +73,7 @@ func (c *Cloud) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(w, answer.Body) // the client may be gone
 }
 
-// tunnel returns a proxy that connects the hosts of Azure to one address, and refuses all others.
+// proxyTo returns a proxy that connects the hosts of Azure to one address, and refuses all other hosts.
 func tunnel(to string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodConnect || !slices.Contains(hosts(), r.URL.Hostname()) {
@@ -104,7 +105,7 @@ func tunnel(to string) http.HandlerFunc {
 	}
 }
 
-// certificate returns a self-signed certificate for the hosts, and writes it to a file.
+// writeCertificate returns a self-signed certificate for the hosts, and writes it to a file.
 func certificate(t testing.TB, file string) tls.Certificate {
 	t.Helper()
 
@@ -131,7 +132,7 @@ func certificate(t testing.TB, file string) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// cli stands in for the commands of az that the SDK and the handler run.
+// cliScript stands in for the az commands that the SDK and the handler run.
 const cli = `#!/bin/sh
 here=${0%/*}
 echo "$*" >>"$here/calls"

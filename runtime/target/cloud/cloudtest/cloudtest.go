@@ -1,34 +1,35 @@
-// Package cloudtest defines the real machines behind the fake of a cloud.
+// Package cloudtest defines the interface to the real machines behind a fake cloud.
 package cloudtest
 
 import "net/netip"
 
 // Hypervisor runs machines. The package hosttest implements it with containers.
 type Hypervisor interface {
-	// Boot starts a machine with its user data, as the cloud received them. Nothing reaches it before Admit.
+	// Boot starts a machine with its user data, as the cloud received them. No connection reaches it before Admit is
+	// called.
 	Boot(userData []byte) (Guest, error)
 }
 
 // Guest is one machine. Its methods may be called concurrently.
 type Guest interface {
-	// Addresses returns the address that the machine sees, and the one that is translated to it.
+	// Addresses returns the address that the machine sees, and the public address that is translated to it.
 	Addresses() (private, public netip.Addr)
-	// Admit replaces the rules for incoming connections. The same rules again cost nothing.
+	// Admit replaces the rules for incoming connections. Setting the same rules again is cheap.
 	Admit(rules []Rule) error
 	// Running is false after Stop, and after the machine has powered off by itself.
 	Running() bool
-	// Stop powers it off. Its disk stays.
+	// Stop powers the machine off, and keeps its disk.
 	Stop() error
-	// Start boots it again, with another public address if move is set.
+	// Start boots the machine again. If move is set, it gets a different public address.
 	Start(move bool) error
-	// Console returns what it has printed.
+	// Console returns the console output of the machine.
 	Console() string
-	// Remove removes it with its disk. It may be repeated.
+	// Remove removes the machine with its disk. It may be called again.
 	Remove() error
 }
 
-// Rule lets connections in. A rule of a cloud that names a group becomes one Rule for the private address of each
-// member.
+// Rule allows incoming connections. A cloud's rule that names a security group becomes one Rule for the private address
+// of each member.
 type Rule struct {
 	From        netip.Prefix
 	Protocol    string // tcp, udp, sctp or icmp; "" for all
