@@ -40,7 +40,7 @@ type Options struct {
 // reached, Decide gives up, or ctx ends. It can be interrupted at any point and repeated by another process, because
 // it needs no stored state (TG-111). It returns the last observed state of the machine.
 func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Machine, error) {
-	o, err := o.filled(s)
+	o, err := o.withDefaults(s)
 	if err != nil && goal == Up { // an invalid limit must not prevent a termination
 		return Machine{Key: s.Key}, err
 	}
@@ -75,7 +75,7 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 			return c.Seen, i18n.Errorf("%s the machine of %s: %w", d.Act, s.Key.Scope, err)
 		}
 
-		r = call(ctx, h, s, d.Act, c.Seen)
+		r = executeAct(ctx, h, s, d.Act, c.Seen)
 
 		// a handler may return the id of a machine that does not exist yet
 		there := r.Err == nil && r.Machine.Phase != Absent
@@ -95,7 +95,7 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 }
 
 // executeAct calls the method of the handler that corresponds to an act.
-func call(ctx context.Context, h Handler, s Spec, a Act, seen Machine) Result {
+func executeAct(ctx context.Context, h Handler, s Spec, a Act, seen Machine) Result {
 	r := Result{Act: a, Any: true}
 	switch a {
 	case ActLook:
@@ -113,7 +113,7 @@ func call(ctx context.Context, h Handler, s Spec, a Act, seen Machine) Result {
 
 // withDefaults returns the options with defaults for the unset fields, and with the time limits from the properties of
 // s. The result is usable even if an invalid limit causes an error.
-func (o Options) filled(s Spec) (Options, error) {
+func (o Options) withDefaults(s Spec) (Options, error) {
 	if o.Limits == (Limits{}) {
 		o.Limits = DefaultLimits()
 	}

@@ -86,7 +86,7 @@ func LimitsOf(properties map[string]string, from Limits) (Limits, []Finding) {
 			continue
 		}
 
-		if d, err := seconds(text); err == nil {
+		if d, err := parseSeconds(text); err == nil {
 			*w.limit = d
 		} else {
 			problems = append(problems, Finding{Key: "wait." + w.name, Text: err.Error(), Severe: true})
@@ -135,173 +135,173 @@ func Decide(now time.Time, c ConvergeState, r Result, l Limits, chance func() fl
 	d := decider{now, c, r, l, chance}
 	switch {
 	case !r.Any && c.Goal == Gone:
-		return d.next(ActDestroy, 0, "it is not wanted any more")
+		return d.decideOn(ActDestroy, 0, "it is not wanted any more")
 	case !r.Any:
-		return d.next(ActLook, 0, "see what is there")
+		return d.decideOn(ActLook, 0, "see what is there")
 	case r.Err != nil:
-		return d.failed()
+		return d.afterFailure()
 	}
 
-	if r.Act != ActLook || !d.c.Acted {
-		d.c.Fails = 0
-		d.c.First = time.Time{}
-		d.c.Acted = false
+	if r.Act != ActLook || !d.state.Acted {
+		d.state.Fails = 0
+		d.state.First = time.Time{}
+		d.state.Acted = false
 	}
 
 	switch {
 	case r.Act == ActDestroy:
-		return d.next(ActLook, 0, "see whether it is gone")
+		return d.decideOn(ActLook, 0, "see whether it is gone")
 	case r.Act == ActCreate:
-		d.c.Made = true
-		return d.next(ActLook, 0, "see how it comes up")
+		d.state.Made = true
+		return d.decideOn(ActLook, 0, "see how it comes up")
 	case r.Act == ActAdvance:
-		return d.advanced()
+		return d.afterAdvance()
 	}
 
-	d.observe()
+	d.recordObservation()
 
 	if c.Goal == Gone {
-		return d.gone()
+		return d.stepTowardGone()
 	}
 
-	return d.up()
+	return d.stepTowardUp()
 }
 
 // decider holds the inputs of one call of Decide.
 type decider struct {
 	now    time.Time
-	c      ConvergeState
-	r      Result
-	l      Limits
-	chance func() float64
+	state  ConvergeState
+	result Result
+	limits Limits
+	random func() float64
 }
 
-func (d *decider) next(a Act, after time.Duration, reason string) Decision {
-	return Decision{Act: a, After: after, Why: reason, Course: d.c}
+func (d *decider) decideOn(a Act, after time.Duration, reason string) Decision {
+	return Decision{Act: a, After: after, Why: reason, Course: d.state}
 }
 
 func (d *decider) giveUp(class Class, reason i18n.Text, err error) Decision {
 	if err == nil {
 		op := i18n.Key("create the machine")
-		if d.c.Goal == Gone {
+		if d.state.Goal == Gone {
 			op = i18n.Key("destroy the machine")
 		}
-		err = &Error{Op: op, Scope: d.c.Seen.Key.Scope, Class: class, Err: i18n.Errorf(reason)}
+		err = &Error{Op: op, Scope: d.state.Seen.Key.Scope, Class: class, Err: i18n.Errorf(reason)}
 	}
 
-	return Decision{Act: ActGiveUp, Why: reason.String(), Err: err, Course: d.c}
+	return Decision{Act: ActGiveUp, Why: reason.String(), Err: err, Course: d.state}
 }
 
 // afterFailure decides what to do after a failed call: retry or give up. It never concludes that the machine is absent,
 // but observes it again (TG-112).
-func (d *decider) failed() Decision {
-	d.c.Fails++
+func (d *decider) afterFailure() Decision {
+	d.state.Fails++
 
-	if d.c.First.IsZero() {
-		d.c.First = d.now
+	if d.state.First.IsZero() {
+		d.state.First = d.now
 	}
 
-	d.c.Acted = d.c.Acted || d.r.Act != ActLook
+	d.state.Acted = d.state.Acted || d.result.Act != ActLook
 
-	err := d.r.Err
+	err := d.result.Err
 	if !MayRetry(err) {
 		return d.giveUp(ClassOf(err), i18n.FromError(err), err)
 	}
 
-	after := max(d.backOff(d.c.Fails), pause(err))
+	after := max(d.backOff(d.state.Fails), retryAfter(err))
 	if ClassOf(err) == Throttled {
-		after = max(after, d.spread(2*d.l.First))
+		after = max(after, d.jitter(2*d.limits.First))
 	}
 
-	if passed := d.now.Add(after).Sub(d.c.First); passed > d.l.Unknown {
-		tries := i18n.Plural(d.c.Fails, "%d try", "%d tries")
-		reason := i18n.Textf("gave up after %s, %s", short(d.now.Sub(d.c.First)), tries)
+	if passed := d.now.Add(after).Sub(d.state.First); passed > d.limits.Unknown {
+		tries := i18n.Plural(d.state.Fails, "%d try", "%d tries")
+		reason := i18n.Textf("gave up after %s, %s", formatDuration(d.now.Sub(d.state.First)), tries)
 		return d.giveUp(ClassOf(err), reason, i18n.Errorf("%s%w",
 			i18n.Aside(i18n.Textf("gave up after %s: ", tries)), err))
 	}
 
 	act := ActLook
-	if d.c.Goal == Gone && d.r.Act == ActDestroy {
+	if d.state.Goal == Gone && d.result.Act == ActDestroy {
 		act = ActDestroy
 	}
 
-	return d.next(act, after, fmt.Sprintf("try again: %v", err))
+	return d.decideOn(act, after, fmt.Sprintf("try again: %v", err))
 }
 
 // recordObservation stores the observed machine in the state, and restarts the timing when its phase has changed.
-func (d *decider) observe() {
-	m := d.r.Machine
-	if m.Phase != d.c.Seen.Phase || d.c.Since.IsZero() {
-		d.c.Since = d.now
-		d.c.Polls = 0
+func (d *decider) recordObservation() {
+	m := d.result.Machine
+	if m.Phase != d.state.Seen.Phase || d.state.Since.IsZero() {
+		d.state.Since = d.now
+		d.state.Polls = 0
 	}
 
-	d.c.Polls++
+	d.state.Polls++
 
 	if m.Phase != Absent && m.Phase != Unknown {
-		d.c.Made = true
+		d.state.Made = true
 	}
 
-	d.c.Seen = m
+	d.state.Seen = m
 }
 
 // actOrTimeOut decides on the act a, or gives up if the current phase has lasted longer than limit. what names the
 // awaited event for the error.
-func (d *decider) waits(a Act, after, limit time.Duration, what i18n.Text) Decision {
-	if lasted := d.now.Sub(d.c.Since); lasted > limit {
-		if activity := d.c.Seen.ActivityWords(); activity != "" {
+func (d *decider) actOrTimeOut(a Act, after, limit time.Duration, what i18n.Text) Decision {
+	if lasted := d.now.Sub(d.state.Since); lasted > limit {
+		if activity := d.state.Seen.ActivityWords(); activity != "" {
 			what = i18n.Textf("%s; it was still %s", what, activity)
 		}
-		return d.giveUp(Timeout, i18n.Textf("waited %s, the limit, for %s", short(limit), what), nil)
+		return d.giveUp(Timeout, i18n.Textf("waited %s, the limit, for %s", formatDuration(limit), what), nil)
 	}
-	return d.next(a, after, "waits for "+what.String())
+	return d.decideOn(a, after, "waits for "+what.String())
 }
 
 // stepTowardUp decides the next step for the goal Up, from the last observed phase.
-func (d *decider) up() Decision {
-	switch m := d.c.Seen; m.Phase {
+func (d *decider) stepTowardUp() Decision {
+	switch m := d.state.Seen; m.Phase {
 	case Unknown:
-		return d.waits(ActLook, d.backOff(d.c.Polls), d.l.Unknown, "a certain answer")
+		return d.actOrTimeOut(ActLook, d.backOff(d.state.Polls), d.limits.Unknown, "a certain answer")
 
 	case Absent:
-		if !d.c.Made {
-			return d.next(ActCreate, 0, "it does not exist yet")
+		if !d.state.Made {
+			return d.decideOn(ActCreate, 0, "it does not exist yet")
 		}
 		if m.Reason != "" {
 			return d.giveUp(NotFound, i18n.Textf("the machine is gone: %s", m.Reason), nil)
 		}
-		if d.now.Sub(d.c.Since) > d.l.Missing {
+		if d.now.Sub(d.state.Since) > d.limits.Missing {
 			return d.giveUp(NotFound, "the machine was created, but is gone", nil)
 		}
 
-		return d.next(ActLook, d.backOff(d.c.Polls), "waits for the machine to appear")
+		return d.decideOn(ActLook, d.backOff(d.state.Polls), "waits for the machine to appear")
 
 	case Creating:
-		return d.waits(ActAdvance, 0, d.l.Creating, "the machine to run")
+		return d.actOrTimeOut(ActAdvance, 0, d.limits.Creating, "the machine to run")
 
 	case Stopped:
 		what := i18n.Text("the machine to run again")
 		if m.Reason != "" {
 			what = i18n.Textf("%s (%s)", what, m.Reason)
 		}
-		return d.waits(ActAdvance, 0, d.l.Stopped, what)
+		return d.actOrTimeOut(ActAdvance, 0, d.limits.Stopped, what)
 
 	case Running:
 		what := i18n.Text("the machine to be ready")
 		if m.ActivityWords() != "" {
 			what = i18n.Textf("%s (%s)", what, m.ActivityWords())
 		}
-		return d.waits(ActAdvance, 0, d.l.Finish, what)
+		return d.actOrTimeOut(ActAdvance, 0, d.limits.Finish, what)
 
 	case Failing:
-		return d.giveUp(Other, i18n.Textf("the machine cannot run: %s", reason(m)), nil)
+		return d.giveUp(Other, i18n.Textf("the machine cannot run: %s", failureReason(m)), nil)
 
 	default: // Deleting
 		return d.giveUp(Conflict, "the machine is being destroyed", nil)
 	}
 }
 
-func reason(m Machine) i18n.Text {
+func failureReason(m Machine) i18n.Text {
 	if m.Reason == "" {
 		return "no reason was given"
 	}
@@ -309,55 +309,55 @@ func reason(m Machine) i18n.Text {
 }
 
 // afterAdvance decides what to do after a successful Advance.
-func (d *decider) advanced() Decision {
-	if d.r.Done && d.c.Seen.Phase == Running {
-		return d.next(ActDone, 0, "it runs")
+func (d *decider) afterAdvance() Decision {
+	if d.result.Done && d.state.Seen.Phase == Running {
+		return d.decideOn(ActDone, 0, "it runs")
 	}
 
-	after := d.backOff(d.c.Polls)
-	if d.r.Again > 0 {
-		after = d.spread(min(d.r.Again, max(d.l.Longest, d.l.First)))
+	after := d.backOff(d.state.Polls)
+	if d.result.Again > 0 {
+		after = d.jitter(min(d.result.Again, max(d.limits.Longest, d.limits.First)))
 	}
 
-	if d.r.Done {
+	if d.result.Done {
 		after = 0
 	}
 
-	return d.next(ActLook, after, "waits: "+d.c.Seen.Phase.String())
+	return d.decideOn(ActLook, after, "waits: "+d.state.Seen.Phase.String())
 }
 
 // stepTowardGone decides the next step for the goal Gone.
-func (d *decider) gone() Decision {
-	if d.c.Seen.Phase == Absent {
-		return d.next(ActDone, 0, "it is gone")
+func (d *decider) stepTowardGone() Decision {
+	if d.state.Seen.Phase == Absent {
+		return d.decideOn(ActDone, 0, "it is gone")
 	}
 
 	// Repeating Destroy is safe because it is idempotent. It helps if the lists of the cloud lag, or if a request was
 	// lost.
 	act := ActDestroy
-	if d.c.Seen.Phase == Deleting || d.c.Seen.Phase == Unknown {
+	if d.state.Seen.Phase == Deleting || d.state.Seen.Phase == Unknown {
 		act = ActLook
 	}
 
-	return d.waits(act, d.backOff(d.c.Polls), d.l.Deleting, "the machine to be gone")
+	return d.actOrTimeOut(act, d.backOff(d.state.Polls), d.limits.Deleting, "the machine to be gone")
 }
 
 // backOff returns the pause after n attempts. It doubles the first pause up to the longest one, and then applies
 // jitter.
 func (d *decider) backOff(n int) time.Duration {
-	after := d.l.First
-	for i := 1; i < n && after < d.l.Longest; i++ {
+	after := d.limits.First
+	for i := 1; i < n && after < d.limits.Longest; i++ {
 		after *= 2
 	}
-	return d.spread(min(after, max(d.l.Longest, d.l.First)))
+	return d.jitter(min(after, max(d.limits.Longest, d.limits.First)))
 }
 
 // jitter shortens a duration by a random amount of up to a quarter.
-func (d *decider) spread(t time.Duration) time.Duration {
-	return t - time.Duration(d.chance()*float64(t)/4)
+func (d *decider) jitter(t time.Duration) time.Duration {
+	return t - time.Duration(d.random()*float64(t)/4)
 }
 
-func short(t time.Duration) string { return t.Round(time.Millisecond).String() }
+func formatDuration(t time.Duration) string { return t.Round(time.Millisecond).String() }
 
 // Course is the old name of ConvergeState.
 //

@@ -37,7 +37,7 @@ func MayRetry(err error) bool {
 }
 
 // retryAfter returns how long the infrastructure asked the caller to wait, or 0 if it did not ask.
-func pause(err error) time.Duration {
+func retryAfter(err error) time.Duration {
 	var e *Error
 	if errors.As(err, &e) {
 		return e.Wait

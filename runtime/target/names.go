@@ -35,7 +35,7 @@ func LabelNames() []string {
 }
 
 // nameHashLength is the length of the hash at the end of a name (TG-115).
-const hashed = 8
+const nameHashLength = 8
 
 // Labels returns the labels that identify a machine.
 func (k Key) Labels() map[string]string {
@@ -124,23 +124,23 @@ func (k Key) hash() string {
 // shortened names stay unique (TG-115). It has at most limit characters (at least 9 are needed), contains only a-z,
 // 0-9 and "-", begins with a letter and does not end with "-". So it is valid for hosts, containers and folders.
 func (k Key) Name(limit int) string {
-	end := k.hash()[:hashed]
-	readable := plain(k.App + "-" + strings.TrimPrefix(k.Scope, "/"))
+	end := k.hash()[:nameHashLength]
+	readable := slugify(k.App + "-" + strings.TrimPrefix(k.Scope, "/"))
 	if readable == "" || readable[0] < 'a' || readable[0] > 'z' {
 		readable = "m" + readable
 	}
 
-	readable = strings.TrimRight(readable[:min(len(readable), max(1, limit-hashed-1))], "-")
+	readable = strings.TrimRight(readable[:min(len(readable), max(1, limit-nameHashLength-1))], "-")
 
-	if limit < hashed+2 {
-		return "m" + end[:max(0, min(hashed, limit-1))]
+	if limit < nameHashLength+2 {
+		return "m" + end[:max(0, min(nameHashLength, limit-1))]
 	}
 
 	return readable + "-" + end
 }
 
 // slugify keeps letters and digits, and replaces each run of other characters with one dash.
-func plain(text string) string {
+func slugify(text string) string {
 	var b strings.Builder
 	dash := false
 	for _, r := range strings.ToLower(text) {

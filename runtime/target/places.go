@@ -109,7 +109,7 @@ func Join(element, key string) string {
 
 // For returns the properties of the target that one machine of an environment has.
 func For(environment map[string]string, path, component string) map[string]string {
-	return of(environment, ElementOf(environment, path, component))
+	return propertiesOfElement(environment, ElementOf(environment, path, component))
 }
 
 // ElementOf returns the element that defines the target of a machine, or "" for the default target.
@@ -126,7 +126,7 @@ func ElementOf(environment map[string]string, path, component string) string {
 func Elements(environment map[string]string) []string {
 	list := []string{""} // it is sorted first
 	for key := range environment {
-		if element, _ := split(key); element != "" {
+		if element, _ := splitKey(key); element != "" {
 			list = append(list, element)
 		}
 	}
@@ -139,7 +139,7 @@ func Elements(environment map[string]string) []string {
 func Each(environment map[string]string) iter.Seq2[string, map[string]string] {
 	return func(yield func(string, map[string]string) bool) {
 		for _, element := range Elements(environment) {
-			if !yield(element, of(environment, element)) {
+			if !yield(element, propertiesOfElement(environment, element)) {
 				return
 			}
 		}
@@ -148,7 +148,7 @@ func Each(environment map[string]string) iter.Seq2[string, map[string]string] {
 
 // splitKey splits a key of an environment into the element and the key within that element's target. The name of a
 // machine may contain spaces.
-func split(key string) (element, own string) {
+func splitKey(key string) (element, targetKey string) {
 	if at := strings.LastIndexByte(key, ' '); at > 0 && (key[0] == '/' || key[0] == '@') {
 		return key[:at], key[at+1:]
 	}
@@ -156,10 +156,10 @@ func split(key string) (element, own string) {
 }
 
 // propertiesOfElement returns a new map with the properties of an element's target.
-func of(environment map[string]string, element string) map[string]string {
+func propertiesOfElement(environment map[string]string, element string) map[string]string {
 	p := map[string]string{}
 	for key, value := range environment {
-		if at, own := split(key); at == element && !ofEnvironment(key) {
+		if at, own := splitKey(key); at == element && !isEnvironmentKey(key) {
 			p[own] = value
 		}
 	}

@@ -29,21 +29,21 @@ const Masked = "••••"
 // Reader reads the effective properties of a target according to the handler's description. It panics for a key that
 // is not described, so that Describe is complete. It collects all findings, to report them together.
 type Reader struct {
-	about      Description
-	properties map[string]string
-	findings   []Finding
-	missing    map[string]i18n.Text // the errors of required keys
+	description Description
+	properties  map[string]string
+	findings    []Finding
+	missing     map[string]i18n.Text // the errors of required keys
 }
 
 // Read returns a Reader. A missing required key is reported immediately.
 func Read(about Description, properties map[string]string) *Reader {
-	r := &Reader{about: about, properties: properties, missing: map[string]i18n.Text{}}
+	r := &Reader{description: about, properties: properties, missing: map[string]i18n.Text{}}
 	for _, p := range about.Properties {
-		if !p.Required || family(p.Key) != "" {
+		if !p.Required || familyPrefix(p.Key) != "" {
 			continue
 		}
 
-		if _, given := r.value(p); !given {
+		if _, given := r.lookUp(p); !given {
 			r.reject(p.Key, "is required: "+p.Help)
 			r.missing[p.Key] = i18n.Textf("the property %s is required: %s", p.Key, i18n.FromKey(p.Help))
 		}
@@ -82,7 +82,7 @@ func (r *Reader) Err(op, scope string) error {
 
 // Text returns the value of a key without surrounding spaces, or its default.
 func (r *Reader) Text(key string) string {
-	value, _ := r.value(r.property(key))
+	value, _ := r.lookUp(r.describedProperty(key))
 	return value
 }
 
@@ -115,7 +115,7 @@ func (r *Reader) Seconds(key string) time.Duration {
 		return 0
 	}
 
-	d, err := seconds(text)
+	d, err := parseSeconds(text)
 	if err != nil {
 		r.reject(key, err.Error())
 	}
@@ -126,7 +126,7 @@ func (r *Reader) Seconds(key string) time.Duration {
 // maxDuration limits durations to one year, so that sums do not overflow.
 const maxDuration = 366 * 24 * time.Hour
 
-func seconds(text string) (time.Duration, error) {
+func parseSeconds(text string) (time.Duration, error) {
 	d, err := scalar.Seconds(text)
 	if err != nil {
 		return 0, i18n.Errorf("must be a number of seconds, or a duration such as 2m or 500ms, not %q", text)
@@ -163,7 +163,7 @@ func (r *Reader) OneOf(key string, among ...string) string {
 
 // Family returns the values of a described family such as env.<NAME>, by the part that replaces the angle brackets.
 func (r *Reader) Family(key string) map[string]string {
-	prefix := family(r.property(key).Key)
+	prefix := familyPrefix(r.describedProperty(key).Key)
 	values := map[string]string{}
 	for k, v := range r.properties {
 		if name, ours := strings.CutPrefix(k, prefix); ours && prefix != "" && name != "" {
@@ -185,12 +185,12 @@ func (r *Reader) Unknown() []Finding {
 			"id", "handler", "name", "description", "machine.id", "ip.address",
 			"target.acquired", "running.from", "last.problem", Expires, AddressKey, NetworkKey,
 		}, key):
-		case r.about.UserData > 0 &&
+		case r.description.UserData > 0 &&
 			slices.Contains([]string{UserDataFormat, UserDataExtra, AgentInstall, ConnectKey, AllowKey}, key):
 		case strings.HasPrefix(key, "wait."),
 			strings.HasPrefix(key, "application."), strings.HasPrefix(key, "machine."):
-		case !r.about.knows(key):
-			all = append(all, Finding{Key: key, Text: "is not read by " + r.about.Handler})
+		case !r.description.describesKey(key):
+			all = append(all, Finding{Key: key, Text: "is not read by " + r.description.Handler})
 		}
 	}
 
@@ -209,18 +209,18 @@ func (r *Reader) reject(key, text string) {
 
 // describedProperty returns the description of a key. It panics if there is none, which any test of the handler
 // detects.
-func (r *Reader) property(key string) Property {
-	for _, p := range r.about.Properties {
+func (r *Reader) describedProperty(key string) Property {
+	for _, p := range r.description.Properties {
 		if p.Key == key {
 			return p
 		}
 	}
-	panic("the handler " + r.about.Handler + " reads the property " + key + " without describing it")
+	panic("the handler " + r.description.Handler + " reads the property " + key + " without describing it")
 }
 
 // lookUp returns the first non-blank value of a property's key or aliases. Otherwise it returns the default, and given
 // is false.
-func (r *Reader) value(p Property) (value string, given bool) {
+func (r *Reader) lookUp(p Property) (value string, given bool) {
 	for _, key := range append([]string{p.Key}, p.Aliases...) {
 		if text := strings.TrimSpace(r.properties[key]); text != "" {
 			return text, true
@@ -230,7 +230,7 @@ func (r *Reader) value(p Property) (value string, given bool) {
 }
 
 // familyPrefix returns the prefix of a key such as env.<NAME>, or "" for a plain key.
-func family(key string) string {
+func familyPrefix(key string) string {
 	if prefix, _, ok := strings.Cut(key, "<"); ok {
 		return prefix
 	}
@@ -238,9 +238,9 @@ func family(key string) string {
 }
 
 // findProperty returns the property that describes a key, directly or as an alias or a member of a family.
-func (d Description) find(key string) (Property, bool) {
+func (d Description) findProperty(key string) (Property, bool) {
 	for _, p := range d.Properties {
-		prefix := family(p.Key)
+		prefix := familyPrefix(p.Key)
 		if p.Key == key || slices.Contains(p.Aliases, key) ||
 			(prefix != "" && strings.HasPrefix(key, prefix) && len(key) > len(prefix)) {
 			return p, true
@@ -250,8 +250,8 @@ func (d Description) find(key string) (Property, bool) {
 	return Property{}, false
 }
 
-func (d Description) knows(key string) bool {
-	_, known := d.find(key)
+func (d Description) describesKey(key string) bool {
+	_, known := d.findProperty(key)
 	return known
 }
 
@@ -263,7 +263,7 @@ var secretWords = []string{"password", "secret", "token", "credential", "private
 func (d Description) Public(properties map[string]string) map[string]string {
 	shown := make(map[string]string, len(properties))
 	for key, value := range properties {
-		p, known := d.find(key)
+		p, known := d.findProperty(key)
 		secret := p.Secret
 		if !known {
 			secret = slices.ContainsFunc(secretWords, func(w string) bool {

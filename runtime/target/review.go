@@ -39,9 +39,9 @@ type ConsoleReader interface {
 // handler that the properties select.
 func As[T any](h Handler, properties map[string]string) (T, bool) {
 	if mux, ok := h.(interface {
-		of(map[string]string) (Handler, error)
+		handlerFor(map[string]string) (Handler, error)
 	}); ok {
-		h, _ = mux.of(properties) // an unknown handler has no interface
+		h, _ = mux.handlerFor(properties) // an unknown handler has no interface
 	}
 	optional, ok := h.(T)
 	return optional, ok

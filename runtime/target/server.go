@@ -23,6 +23,6 @@ func ServerSettings(environment map[string]string) map[string]string {
 }
 
 // isEnvironmentKey reports whether a key belongs to the environment itself, and to none of its targets.
-func ofEnvironment(key string) bool {
+func isEnvironmentKey(key string) bool {
 	return key == ManagerAddress || key == Budget || key == Expired || strings.HasPrefix(key, ServerPrefix)
 }

@@ -28,17 +28,21 @@ func ServerMachine(handler any, server map[string]string) map[string]string {
 }
 
 // serverDomainPrefix starts the domain of a one-server machine. The domain of a deployment never has an underscore.
-const serverDomain = "server_"
+const serverDomainPrefix = "server_"
 
 // ServerKey returns the key of the machine of a one-server environment. The key is the same on all hosts.
 func ServerKey(app, environment string) Key {
 	const length = 30
-	return Key{Domain: serverDomain + Key{App: app, Scope: environment}.Name(length), App: app, Scope: "/one-server"}
+	return Key{
+		Domain: serverDomainPrefix + Key{App: app, Scope: environment}.Name(length),
+		App:    app,
+		Scope:  "/one-server",
+	}
 }
 
 // OfServer reports whether a key belongs to the machine of a one-server environment, or to its volume, firewall or
 // network. No manager owns these resources.
-func (k Key) OfServer() bool { return strings.HasPrefix(k.Domain, serverDomain) }
+func (k Key) OfServer() bool { return strings.HasPrefix(k.Domain, serverDomainPrefix) }
 
 // TopicMemory is never asked. Its answer is the memory in MiB that a machine needs, if the usual size may be too small.
 const TopicMemory Topic = "memory"

@@ -30,7 +30,7 @@ var (
 const SeveralName = "several"
 
 // handlerFor returns the handler that the properties select.
-func (s Mux) of(properties map[string]string) (Handler, error) {
+func (s Mux) handlerFor(properties map[string]string) (Handler, error) {
 	name := strings.ToLower(properties["handler"])
 	if h := s[name]; h != nil {
 		return h, nil
@@ -48,7 +48,7 @@ func (s Mux) Describe() Description { return Description{Handler: SeveralName} }
 
 // Check validates properties with the selected handler.
 func (s Mux) Check(properties map[string]string) []Finding {
-	h, err := s.of(properties)
+	h, err := s.handlerFor(properties)
 	if err != nil {
 		return []Finding{{Key: "handler", Text: err.Error(), Severe: true}}
 	}
@@ -57,7 +57,7 @@ func (s Mux) Check(properties map[string]string) []Finding {
 
 // Probe probes the infrastructure of the selected handler.
 func (s Mux) Probe(ctx context.Context, properties map[string]string) error {
-	h, err := s.of(properties)
+	h, err := s.handlerFor(properties)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (s Mux) Probe(ctx context.Context, properties map[string]string) error {
 
 // Create requests a machine from the selected handler.
 func (s Mux) Create(ctx context.Context, spec Spec) (Machine, error) {
-	h, err := s.of(spec.Properties)
+	h, err := s.handlerFor(spec.Properties)
 	if err != nil {
 		return Machine{Key: spec.Key}, err
 	}
@@ -75,7 +75,7 @@ func (s Mux) Create(ctx context.Context, spec Spec) (Machine, error) {
 
 // Observe returns the state of a machine from the selected handler.
 func (s Mux) Observe(ctx context.Context, spec Spec) (Machine, error) {
-	h, err := s.of(spec.Properties)
+	h, err := s.handlerFor(spec.Properties)
 	if err != nil {
 		return Machine{Key: spec.Key}, err
 	}
@@ -85,7 +85,7 @@ func (s Mux) Observe(ctx context.Context, spec Spec) (Machine, error) {
 // Advance lets the selected handler take the next step. It returns whether the machine is ready, and otherwise when to
 // observe it again.
 func (s Mux) Advance(ctx context.Context, spec Spec, seen Machine) (bool, time.Duration, error) {
-	h, err := s.of(spec.Properties)
+	h, err := s.handlerFor(spec.Properties)
 	if err != nil {
 		return false, 0, err
 	}
@@ -94,7 +94,7 @@ func (s Mux) Advance(ctx context.Context, spec Spec, seen Machine) (bool, time.D
 
 // Destroy removes a machine with the selected handler.
 func (s Mux) Destroy(ctx context.Context, spec Spec) error {
-	h, err := s.of(spec.Properties)
+	h, err := s.handlerFor(spec.Properties)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (s Mux) Destroy(ctx context.Context, spec Spec) error {
 
 // List returns the machines that the selected handler has for a domain.
 func (s Mux) List(ctx context.Context, properties map[string]string, domain string) ([]Machine, error) {
-	h, err := s.of(properties)
+	h, err := s.handlerFor(properties)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (s Mux) List(ctx context.Context, properties map[string]string, domain stri
 
 // Parts returns the billable parts of a machine, or nil if its handler is not Priced.
 func (s Mux) Parts(properties map[string]string) []Part {
-	if h, err := s.of(properties); err == nil {
+	if h, err := s.handlerFor(properties); err == nil {
 		if priced, ok := h.(Priced); ok {
 			return priced.Parts(properties)
 		}
@@ -122,7 +122,7 @@ func (s Mux) Parts(properties map[string]string) []Part {
 
 // Usages returns the quotas of a target, or nil if its handler is not a QuotaReporter.
 func (s Mux) Usages(ctx context.Context, properties map[string]string) ([]Usage, error) {
-	h, err := s.of(properties)
+	h, err := s.handlerFor(properties)
 	if limited, ok := h.(QuotaReporter); ok {
 		return limited.Usages(ctx, properties)
 	}
@@ -131,7 +131,7 @@ func (s Mux) Usages(ctx context.Context, properties map[string]string) ([]Usage,
 
 // Leftovers returns the unused resources of a domain, or nil if the selected handler is not a Cleaner.
 func (s Mux) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error) {
-	h, err := s.of(properties)
+	h, err := s.handlerFor(properties)
 	if cleaner, ok := h.(Cleaner); ok {
 		return cleaner.Leftovers(ctx, properties, domain)
 	}
@@ -140,7 +140,7 @@ func (s Mux) Leftovers(ctx context.Context, properties map[string]string, domain
 
 // Remove removes a leftover with the selected handler.
 func (s Mux) Remove(ctx context.Context, properties map[string]string, l Leftover) error {
-	h, err := s.of(properties)
+	h, err := s.handlerFor(properties)
 	if cleaner, ok := h.(Cleaner); ok {
 		return cleaner.Remove(ctx, properties, l)
 	}
@@ -149,7 +149,7 @@ func (s Mux) Remove(ctx context.Context, properties map[string]string, l Leftove
 
 // Volumes returns the volumes that a new machine would get, if its handler is a VolumeKeeper.
 func (s Mux) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
-	h, err := s.of(spec.Properties)
+	h, err := s.handlerFor(spec.Properties)
 	if keeper, ok := h.(VolumeKeeper); ok {
 		return keeper.Volumes(ctx, spec)
 	}
@@ -158,7 +158,7 @@ func (s Mux) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
 
 // Compare returns how a machine differs from its properties, if its handler is a Comparer.
 func (s Mux) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
-	h, err := s.of(spec.Properties)
+	h, err := s.handlerFor(spec.Properties)
 	if comparer, ok := h.(Comparer); ok {
 		return comparer.Compare(ctx, spec)
 	}
@@ -167,7 +167,7 @@ func (s Mux) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
 
 // Network returns the network of the machines of a target, see NetworkOf.
 func (s Mux) Network(properties map[string]string) Network {
-	h, _ := s.of(properties) // Check reports errors
+	h, _ := s.handlerFor(properties) // Check reports errors
 	if networked, ok := h.(Networked); ok {
 		return networked.Network(properties)
 	}
@@ -176,7 +176,7 @@ func (s Mux) Network(properties map[string]string) Network {
 
 // Processor returns the CPU architecture of the machines of a target, or "" if its handler is not an ArchReporter.
 func (s Mux) Processor(ctx context.Context, properties map[string]string) (string, error) {
-	h, err := s.of(properties)
+	h, err := s.handlerFor(properties)
 	if processed, ok := h.(ArchReporter); ok {
 		return processed.Processor(ctx, properties)
 	}
@@ -185,7 +185,7 @@ func (s Mux) Processor(ctx context.Context, properties map[string]string) (strin
 
 // Relabel updates the labels of a machine. It does nothing if its handler is not a Relabeler.
 func (s Mux) Relabel(ctx context.Context, spec Spec) error {
-	h, err := s.of(spec.Properties)
+	h, err := s.handlerFor(spec.Properties)
 	if relabeler, ok := h.(Relabeler); ok {
 		return relabeler.Relabel(ctx, spec)
 	}

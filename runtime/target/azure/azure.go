@@ -68,7 +68,7 @@ func NewHandler() target.Handler {
 
 // Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
-	d := cloud.Describe(Name, maxData)
+	d := cloud.Describe(Name, maxCustomData)
 	// Only Resource Manager deallocates a machine (Azure, "States and billing status of Azure Virtual Machines").
 	d.AfterPowerOff = i18n.Key("power off, but stay allocated and cost the full price until they are removed")
 	return d
@@ -76,7 +76,7 @@ func (h *Handler) Describe() target.Description {
 
 // Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.readSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	all := append(r.Findings(), waits...)
 	for _, f := range r.Unknown() {

@@ -85,7 +85,7 @@ func fixture(connect string) targettest.Fixture {
 			return dying(t, w, n, func(h *Handler) error { return targettest.Do(t.Context(), h, op, s) })
 		},
 		Stop: func(t *testing.T, s target.Spec) {
-			w.Deallocate(t, azuretest.ID("rbc-lamp", typeMachine, nameOf(s.Key)))
+			w.Deallocate(t, azuretest.ID("rbc-lamp", typeMachine, resourceName(s.Key)))
 		},
 	}
 

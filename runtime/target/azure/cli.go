@@ -36,7 +36,7 @@ func runCLI(ctx context.Context, result any, arguments ...string) error {
 }
 
 // listSubscriptions returns the subscriptions in the public cloud that az knows, starting with its default one.
-func subscriptions(ctx context.Context) (list []subscription, err error) {
+func listSubscriptions(ctx context.Context) (list []subscription, err error) {
 	err = runCLI(ctx, &list, "account", "list")
 	list = slices.DeleteFunc(list, func(s subscription) bool {
 		return s.CloudName != "AzureCloud" || s.State == "Disabled"

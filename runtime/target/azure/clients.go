@@ -30,15 +30,15 @@ type clients struct {
 }
 
 // newClients returns the clients of an account. It sends no request.
-func (h *Handler) connect(s settings) (c clients, err error) {
-	from, err := h.account(s.login)
+func (h *Handler) newClients(s settings) (c clients, err error) {
+	from, err := h.credentialFor(s.login)
 	if err != nil {
 		return c, err
 	}
 
 	// Converge repeats failed calls, so that its limits count. Registering a provider takes minutes, which a call must
 	// not wait for.
-	o := &arm.ClientOptions{ClientOptions: h.options(), DisableRPRegistration: true}
+	o := &arm.ClientOptions{ClientOptions: h.clientOptions(), DisableRPRegistration: true}
 	c.compute, err = armcompute.NewClientFactory(s.subscription, from, o)
 	if err == nil {
 		c.network, err = armnetwork.NewClientFactory(s.subscription, from, o)
@@ -72,13 +72,13 @@ func (c clients) get(ctx context.Context, id, version string, resource any) erro
 }
 
 // fetch sends a GET request, and returns the response with its body already read.
-func fetch(ctx context.Context, by runtime.Pipeline, link string) (*http.Response, error) {
+func fetch(ctx context.Context, pipeline runtime.Pipeline, link string) (*http.Response, error) {
 	request, err := runtime.NewRequest(ctx, http.MethodGet, link)
 	if err != nil {
 		return nil, err
 	}
 
-	answer, err := by.Do(request)
+	answer, err := pipeline.Do(request)
 	if err == nil && answer.StatusCode != http.StatusOK {
 		return nil, runtime.NewResponseError(answer)
 	}
@@ -87,14 +87,14 @@ func fetch(ctx context.Context, by runtime.Pipeline, link string) (*http.Respons
 }
 
 // anonymousPipeline returns a pipeline that sends no token.
-func (h *Handler) anonymous() runtime.Pipeline {
-	o := h.options()
+func (h *Handler) anonymousPipeline() runtime.Pipeline {
+	o := h.clientOptions()
 	return runtime.NewPipeline(Name, "v1.0.0", runtime.PipelineOptions{}, &o)
 }
 
 // withRetries returns a context in which requests are repeated while the service is throttled or unavailable. It is for
 // calls outside of target.Converge. The SDK waits as long as Retry-After says, up to a minute.
-func patient(ctx context.Context) context.Context {
+func withRetries(ctx context.Context) context.Context {
 	return policy.WithRetryOptions(ctx, policy.RetryOptions{
 		MaxRetries: 3,
 		ShouldRetry: func(r *http.Response, _ error) bool {
@@ -103,7 +103,7 @@ func patient(ctx context.Context) context.Context {
 	})
 }
 
-func (h *Handler) options() policy.ClientOptions {
+func (h *Handler) clientOptions() policy.ClientOptions {
 	return policy.ClientOptions{
 		Cloud:     h.cloud,
 		Transport: h.transport,
@@ -114,7 +114,7 @@ func (h *Handler) options() policy.ClientOptions {
 
 // credentialFor returns the credential of an account. Credentials are cached, because they reuse tokens until these
 // expire.
-func (h *Handler) account(l login) (azcore.TokenCredential, error) {
+func (h *Handler) credentialFor(l login) (azcore.TokenCredential, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -124,11 +124,11 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 
 	var from azcore.TokenCredential
 	var err error
-	switch l.from {
+	switch l.source {
 	case "cli":
 		from, err = azidentity.NewAzureCLICredential(&azidentity.AzureCLICredentialOptions{TenantID: l.tenant})
 	case "managed":
-		o := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: h.options()}
+		o := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: h.clientOptions()}
 		if l.client != "" {
 			o.ID = azidentity.ClientID(l.client)
 		}
@@ -136,15 +136,15 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 	default:
 		// The authority is built into the program, so no request has to confirm it.
 		from, err = azidentity.NewClientSecretCredential(l.tenant, l.client, l.secret,
-			&azidentity.ClientSecretCredentialOptions{ClientOptions: h.options(), DisableInstanceDiscovery: true})
+			&azidentity.ClientSecretCredentialOptions{ClientOptions: h.clientOptions(), DisableInstanceDiscovery: true})
 	}
 
 	if err != nil {
 		return nil, err
 	}
 
-	if l.from != "" {
-		from = &provided{from: from}
+	if l.source != "" {
+		from = &hostCredential{source: from}
 	}
 
 	h.accounts[l] = from
@@ -154,15 +154,15 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 // hostCredential is a credential that this host provides, through az or a managed identity. Its errors come from a
 // program or from the host, so they say nothing about the service. It caches its token, because az takes a second to
 // print one, and the SDK runs az for each new client.
-type provided struct {
-	from azcore.TokenCredential
+type hostCredential struct {
+	source azcore.TokenCredential
 
 	mu    sync.Mutex
 	token azcore.AccessToken // all requests have the same scope
 }
 
 // GetToken returns the cached token, or asks the host for a new one if it is about to expire.
-func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
+func (p *hostCredential) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
 	const margin = 5 * time.Minute // az renews a token this long before it expires
 
 	p.mu.Lock()
@@ -173,7 +173,7 @@ func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (
 	}
 
 	var err error
-	p.token, err = p.from.GetToken(ctx, o)
+	p.token, err = p.source.GetToken(ctx, o)
 	if err != nil && ctx.Err() == nil {
 		err = i18n.Errorf("%w: %w", errLogin, err)
 	}
@@ -183,7 +183,7 @@ func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (
 
 // nilIfAbsent converts the result of a read. It returns nil without an error if the resource certainly does not exist.
 // A 404 response without a known code can come from a proxy, so it stays an error (TG-112).
-func found[T any](one T, err error) (*T, error) {
+func nilIfAbsent[T any](one T, err error) (*T, error) {
 	if err == nil {
 		return &one, nil
 	}
@@ -221,18 +221,18 @@ func unlessForbidden(err error) error {
 
 // dropPoller discards the poller of a long-running operation, and returns only the error. Observe follows the progress
 // through the state of the resource.
-func begun[T any](_ T, err error) error {
+func dropPoller[T any](_ T, err error) error {
 	return err
 }
 
 // equalFold reports whether an optional string is set and equals want. It ignores letter case, because the service
 // changes it.
-func is[T ~string](has *T, want string) bool {
+func equalFold[T ~string](has *T, want string) bool {
 	return has != nil && strings.EqualFold(string(*has), want)
 }
 
 // stringOf returns the value of an optional string, or "" for nil.
-func text[T ~string](s *T) string {
+func stringOf[T ~string](s *T) string {
 	if s == nil {
 		return ""
 	}

@@ -11,14 +11,14 @@ import (
 // ignores letter case.
 func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Difference, error) {
 	const op = "compare the machine"
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
-	p, err := at.readResources(ctx)
+	p, err := az.readResources(ctx)
 	if err != nil || p.vm == nil || p.vm.Properties == nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
 	var list []target.Difference
@@ -29,20 +29,20 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Diffe
 	}
 
 	if hardware := p.vm.Properties.HardwareProfile; hardware != nil && hardware.VMSize != nil {
-		differ("size", at.size, string(*hardware.VMSize))
+		differ("size", az.size, string(*hardware.VMSize))
 	}
 
 	if storage := p.vm.Properties.StorageProfile; storage != nil && storage.ImageReference != nil {
-		differ("image", nameOfImage(at.image), nameOfImage(storage.ImageReference))
+		differ("image", nameOfImage(az.image), nameOfImage(storage.ImageReference))
 	}
 
-	for _, v := range at.volumes {
-		name, _, err := at.findDisk(ctx, v)
+	for _, v := range az.volumes {
+		name, _, err := az.findDisk(ctx, v)
 		if err != nil {
-			return nil, failure(op, spec, err)
+			return nil, classifyError(op, spec, err)
 		}
 
-		if attached(p.vm.Properties.StorageProfile, at.id(typeDisk, name)) == nil {
+		if findAttachedDisk(p.vm.Properties.StorageProfile, az.resourceID(typeDisk, name)) == nil {
 			differ("disk "+name, "attached", "detached")
 		}
 	}
@@ -54,13 +54,13 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Diffe
 	if p.card != nil && p.card.Properties != nil {
 		has := ""
 		if group := p.card.Properties.NetworkSecurityGroup; group != nil {
-			has = text(group.ID)
+			has = stringOf(group.ID)
 		}
-		differ("security group", text(at.securityGroupID()), has)
+		differ("security group", stringOf(az.securityGroupID()), has)
 	}
 
-	if at.hasStaleRules(p) {
-		differ("rules of the security group", describeRules(rulesFor(at.firewall)), describeRules(rulesOf(p.firewall)))
+	if az.hasStaleRules(p) {
+		differ("rules of the security group", describeRules(rulesFor(az.firewall)), describeRules(rulesOf(p.firewall)))
 	}
 
 	return list, nil

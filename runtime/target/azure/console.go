@@ -22,17 +22,17 @@ const consoleBytes = 64 << 10
 // log.
 func (h *Handler) Console(ctx context.Context, spec target.Spec) (string, error) {
 	const op = "read the console"
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return "", failure(op, spec, err)
+		return "", classifyError(op, spec, err)
 	}
 
-	link, err := at.consoleLink(ctx)
+	link, err := az.consoleLink(ctx)
 	if link == "" {
-		return "", failure(op, spec, err)
+		return "", classifyError(op, spec, err)
 	}
 
-	answer, err := fetch(ctx, h.anonymous(), link)
+	answer, err := fetch(ctx, h.anonymousPipeline(), link)
 	var log []byte
 	if err == nil {
 		log, err = runtime.Payload(answer)
@@ -47,12 +47,12 @@ func (h *Handler) Console(ctx context.Context, spec target.Spec) (string, error)
 	}
 
 	log = bytes.TrimRight(log, "\x00") // a page blob is filled with zeros
-	return string(log[max(0, len(log)-consoleBytes):]), failure(op, spec, err)
+	return string(log[max(0, len(log)-consoleBytes):]), classifyError(op, spec, err)
 }
 
 // consoleLink returns a signed link to the serial log, or "" if the machine has none.
-func (at site) consoleLink(ctx context.Context) (string, error) {
-	vm, err := at.vm(ctx)
+func (az session) consoleLink(ctx context.Context) (string, error) {
+	vm, err := az.readVM(ctx)
 	if vm == nil || vm.Properties == nil {
 		return "", err
 	}
@@ -64,7 +64,7 @@ func (at site) consoleLink(ctx context.Context) (string, error) {
 
 	o := &armcompute.VirtualMachinesClientRetrieveBootDiagnosticsDataOptions{}
 	o.SasURIExpirationTimeInMinutes = to.Ptr[int32](5)
-	links, err := at.compute.NewVirtualMachinesClient().RetrieveBootDiagnosticsData(ctx, at.group, at.name, o)
+	links, err := az.compute.NewVirtualMachinesClient().RetrieveBootDiagnosticsData(ctx, az.group, az.name, o)
 
-	return text(links.SerialConsoleLogBlobURI), err
+	return stringOf(links.SerialConsoleLogBlobURI), err
 }

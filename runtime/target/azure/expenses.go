@@ -13,26 +13,26 @@ import (
 
 // Parts returns the billable parts of a machine: the virtual machine, its disks and its public address.
 func (h *Handler) Parts(properties map[string]string) []target.Part {
-	s, _ := h.read(properties) // Check reports errors
-	return s.bill(usualGB(s.image))
+	s, _ := h.readSettings(properties) // Check reports errors
+	return s.billableParts(usualDiskGB(s.image))
 }
 
 // ReadParts is like Parts, but asks Azure for the disk size of the image. If that cannot be read, it stays unknown.
 func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
 	const op = "read the size of the image"
 	spec := target.Spec{Properties: properties}
-	at, err := h.site(op, spec)
-	if err != nil || at.systemGB > 0 || usualGB(at.image) > 0 {
-		return h.Parts(properties), failure(op, spec, err)
+	az, err := h.newSession(op, spec)
+	if err != nil || az.systemGB > 0 || usualDiskGB(az.image) > 0 {
+		return h.Parts(properties), classifyError(op, spec, err)
 	}
 
-	image, err := at.readImage(patient(ctx))
-	return at.bill(image.gb), failure(op, spec, unlessForbidden(err))
+	image, err := az.readImage(withRetries(ctx))
+	return az.billableParts(image.gb), classifyError(op, spec, unlessForbidden(err))
 }
 
 // billableParts returns the parts of a machine whose image has a disk of imageGB. Each disk has the size that Azure
 // charges for.
-func (s settings) bill(imageGB int) []target.Part {
+func (s settings) billableParts(imageGB int) []target.Part {
 	disk := func(kind string, gb int) target.Part {
 		if t, tiered := tierOf(kind, gb); tiered {
 			gb = t.gb

@@ -20,27 +20,27 @@ import (
 )
 
 var (
-	errNested  = i18n.Errorf("a machine of Azure cannot hold another one")
-	errTaken   = i18n.Errorf("another machine uses the volume")
-	errOthers  = i18n.Errorf("a disk with the name of the volume belongs to something else")
-	errForeign = i18n.Errorf("a resource with the name of the machine does not have its tags")
-	errNoCLI   = i18n.Errorf("az, the command of Azure, is not installed")
-	errLogin   = i18n.Errorf("this host has no account of Azure")
-	errUsed    = i18n.Errorf("it is not empty any more")
-	errQuota   = i18n.Errorf("the quota is exhausted")
-	errSize    = i18n.Errorf("the size is not available")
-	errImage   = i18n.Errorf("the image does not exist")
-	errSubnet  = i18n.Errorf("the subnet does not exist")
+	errNested      = i18n.Errorf("a machine of Azure cannot hold another one")
+	errVolumeInUse = i18n.Errorf("another machine uses the volume")
+	errForeignDisk = i18n.Errorf("a disk with the name of the volume belongs to something else")
+	errForeign     = i18n.Errorf("a resource with the name of the machine does not have its tags")
+	errNoCLI       = i18n.Errorf("az, the command of Azure, is not installed")
+	errLogin       = i18n.Errorf("this host has no account of Azure")
+	errNotEmpty    = i18n.Errorf("it is not empty any more")
+	errQuota       = i18n.Errorf("the quota is exhausted")
+	errSize        = i18n.Errorf("the size is not available")
+	errImage       = i18n.Errorf("the image does not exist")
+	errSubnet      = i18n.Errorf("the subnet does not exist")
 
-	errElsewhere    = i18n.Errorf("in another location")
-	errUnfit        = i18n.Errorf("the machine would be refused")
-	errUnregistered = i18n.Errorf("the subscription is not registered for")
-	errSubscription = i18n.Errorf("az does not know the subscription")
-	errLocation     = i18n.Errorf("the subscription has no such location")
+	errWrongLocation = i18n.Errorf("in another location")
+	errIncompatible  = i18n.Errorf("the machine would be refused")
+	errUnregistered  = i18n.Errorf("the subscription is not registered for")
+	errSubscription  = i18n.Errorf("az does not know the subscription")
+	errLocation      = i18n.Errorf("the subscription has no such location")
 )
 
 // classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
-func failure(op i18n.Text, s target.Spec, err error) error {
+func classifyError(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -58,7 +58,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Class = target.Invalid
 		e.Fix = "use another target for it"
 
-	case errors.Is(err, errOthers):
+	case errors.Is(err, errForeignDisk):
 		e.Class = target.Invalid
 		e.Fix = "choose another " + keyVolumeName
 
@@ -66,7 +66,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Class = target.Conflict
 		e.Fix = "remove it yourself if it is not needed"
 
-	case errors.Is(err, errTaken), errors.Is(err, errUsed):
+	case errors.Is(err, errVolumeInUse), errors.Is(err, errNotEmpty):
 		e.Class = target.Conflict
 		e.Retry = true
 
@@ -74,13 +74,13 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Class = target.NotFound
 		e.Fix = "choose another " + keySize + " or " + keyLocation
 
-	case errors.Is(err, errElsewhere), errors.Is(err, errUnfit):
+	case errors.Is(err, errWrongLocation), errors.Is(err, errIncompatible):
 		e.Class = target.Invalid
 		e.Fix = "correct the target's properties"
 
 	case errors.Is(err, errUnregistered):
 		e.Class = target.Invalid
-		e.Fix = register
+		e.Fix = registerAdvice
 
 	case errors.Is(err, errImage), errors.Is(err, errSubnet), errors.Is(err, errSubscription),
 		errors.Is(err, errLocation):
@@ -88,7 +88,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 
 	case errors.Is(err, errQuota):
 		e.Class = target.Quota
-		e.Fix = moreQuota
+		e.Fix = quotaAdvice
 
 	case errors.Is(err, errNoCLI):
 		e.Class = target.Credentials
@@ -103,10 +103,10 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Retry = true
 
 	case errors.As(err, &login):
-		refused(e, login)
+		classifyLoginError(e, login)
 
 	case errors.As(err, &answer):
-		answered(e, answer)
+		classifyResponseError(e, answer)
 		if errors.As(err, new(lateError)) {
 			e.Class = target.Conflict
 			e.Retry = true
@@ -123,12 +123,12 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	return e
 }
 
-const register = "run az provider register --namespace Microsoft.Compute, and the same for Microsoft.Network"
+const registerAdvice = "run az provider register --namespace Microsoft.Compute, and the same for Microsoft.Network"
 
-const moreQuota = "ask Azure for more, remove machines, or choose another " + keySize + " or " + keyLocation
+const quotaAdvice = "ask Azure for more, remove machines, or choose another " + keySize + " or " + keyLocation
 
 // classifyLoginError fills in e from an error of the login service.
-func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
+func classifyLoginError(e *target.Error, login *azidentity.AuthenticationFailedError) {
 	r := login.RawResponse
 	if r == nil { // there was no response, or one of Azure's programs failed
 		e.Class = target.Unavailable
@@ -139,7 +139,7 @@ func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 	if r.StatusCode == http.StatusTooManyRequests || r.StatusCode >= http.StatusInternalServerError {
 		e.Class = target.Unavailable
 		e.Retry = true
-		e.Wait = waitOf(r)
+		e.Wait = retryAfter(r)
 		return
 	}
 
@@ -167,7 +167,7 @@ var busyCode = regexp.MustCompile(
 		`ReferencedResourceNotProvisioned|RetryableError)$`)
 
 // classifyResponseError fills in e from an error of Resource Manager or of the services behind it.
-func answered(e *target.Error, answer *azcore.ResponseError) {
+func classifyResponseError(e *target.Error, answer *azcore.ResponseError) {
 	message := messageOf(answer)
 	e.Err = i18n.Errorf("%s: %s", answer.ErrorCode, message)
 	if answer.ErrorCode == "" {
@@ -178,7 +178,7 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 
 	if r := answer.RawResponse; r != nil {
 		e.Request = r.Header.Get("x-ms-request-id")
-		e.Wait = waitOf(r)
+		e.Wait = retryAfter(r)
 	}
 
 	status := answer.StatusCode
@@ -186,13 +186,13 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	case quotaCode.MatchString(e.Code),
 		e.Code == "OperationNotAllowed" && strings.Contains(strings.ToLower(message), "quota"):
 		e.Class = target.Quota
-		e.Fix = moreQuota
+		e.Fix = quotaAdvice
 	case busyCode.MatchString(e.Code):
 		e.Class = target.Conflict
 		e.Retry = true
 	case e.Code == "MissingSubscriptionRegistration":
 		e.Class = target.Invalid
-		e.Fix = register
+		e.Fix = registerAdvice
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		e.Class = target.Credentials
 		e.Fix = "check the account and its rights: docs/targets/azure.md"
@@ -239,7 +239,7 @@ func messageOf(answer *azcore.ResponseError) string {
 
 // retryAfter returns how long the service asks to wait (Azure, "Understand how Azure Resource Manager throttles
 // requests": Retry-After in seconds).
-func waitOf(r *http.Response) time.Duration {
+func retryAfter(r *http.Response) time.Duration {
 	seconds, _ := strconv.Atoi(r.Header.Get("Retry-After")) // 0 if there is none
 	return time.Duration(max(seconds, 0)) * time.Second
 }

@@ -18,18 +18,18 @@ import (
 // tagDestroying marks the security group of a machine that Destroy is removing. No delete option removes a group, so
 // the machine counts as existing for as long as a group with this tag exists. If the group lacks the tag, a machine
 // that a user deleted counts as absent.
-const tagEnding = "rbc.ending"
+const tagDestroying = "rbc.ending"
 
 // ownsFirewall reports whether each machine gets a security group of its own. Without a public address it needs none,
 // because only its network reaches it.
 func (s settings) ownsFirewall() bool { return s.firewall.SSH && s.public && s.securityGroup == "" }
 
 // securityGroupID returns the id of the security group that the card gets, or nil for none.
-func (at site) securityGroupID() *string {
-	if at.ownsFirewall() {
-		return to.Ptr(at.id(typeSecurityGroup, at.name))
+func (az session) securityGroupID() *string {
+	if az.ownsFirewall() {
+		return to.Ptr(az.resourceID(typeSecurityGroup, az.name))
 	}
-	return at.refer(typeSecurityGroup, at.securityGroup)
+	return az.resolveID(typeSecurityGroup, az.securityGroup)
 }
 
 // rulesFor returns the rules that open the ports of a firewall. The default rules of every group allow the machines of
@@ -55,7 +55,7 @@ func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 	for i, protocol := range protocols {
 		var ports []*string
 		for _, p := range f.Open() {
-			if is(&protocol, p.Protocol) {
+			if equalFold(&protocol, p.Protocol) {
 				ports = append(ports, to.Ptr(strconv.Itoa(int(p.Number))))
 			}
 		}
@@ -83,9 +83,9 @@ func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 }
 
 // fieldValues returns the values of a rule's field that has a singular and a plural form.
-func values(one *string, many []*string) (list []string) {
+func fieldValues(one *string, many []*string) (list []string) {
 	for _, v := range append([]*string{one}, many...) {
-		if text(v) != "" {
+		if stringOf(v) != "" {
 			list = append(list, *v)
 		}
 	}
@@ -109,9 +109,9 @@ func describeRules(rules []*armnetwork.SecurityRule) string {
 	for _, r := range rules {
 		p := r.Properties
 		lines = append(lines, strings.ToLower(fmt.Sprintf("%s %s %s %s from %s",
-			text(p.Access), text(p.Direction), text(p.Protocol),
-			strings.Join(values(p.DestinationPortRange, p.DestinationPortRanges), ","),
-			strings.Join(values(p.SourceAddressPrefix, p.SourceAddressPrefixes), ","))))
+			stringOf(p.Access), stringOf(p.Direction), stringOf(p.Protocol),
+			strings.Join(fieldValues(p.DestinationPortRange, p.DestinationPortRanges), ","),
+			strings.Join(fieldValues(p.SourceAddressPrefix, p.SourceAddressPrefixes), ","))))
 	}
 
 	slices.Sort(lines)
@@ -119,49 +119,49 @@ func describeRules(rules []*armnetwork.SecurityRule) string {
 }
 
 // putFirewall creates the security group of the machine, or replaces all its rules. It keeps foreign tags.
-func (at site) putFirewall(ctx context.Context, old *armnetwork.SecurityGroup) error {
-	tags := at.tags()
+func (az session) putFirewall(ctx context.Context, old *armnetwork.SecurityGroup) error {
+	tags := az.tags()
 	if old != nil {
-		tags = withTags(old.Tags, at.spec.Labels())
+		tags = withTags(old.Tags, az.spec.Labels())
 	}
 
 	group := armnetwork.SecurityGroup{
-		Location:   &at.location,
+		Location:   &az.location,
 		Tags:       tags,
-		Properties: &armnetwork.SecurityGroupPropertiesFormat{SecurityRules: rulesFor(at.firewall)},
+		Properties: &armnetwork.SecurityGroupPropertiesFormat{SecurityRules: rulesFor(az.firewall)},
 	}
 
-	return begun(at.network.NewSecurityGroupsClient().BeginCreateOrUpdate(ctx, at.group, at.name, group, nil))
+	return dropPoller(az.network.NewSecurityGroupsClient().BeginCreateOrUpdate(ctx, az.group, az.name, group, nil))
 }
 
 // withTags returns tags with the entries of more added or replaced.
 func withTags(tags map[string]*string, more map[string]string) map[string]*string {
-	all := labels(tags)
+	all := toLabels(tags)
 	maps.Copy(all, more)
-	return texts(all)
+	return toTags(all)
 }
 
 // firewallState returns the provisioning state of the security group, or "" if there is none.
-func (p parts) firewallState() string {
+func (p machineResources) firewallState() string {
 	if p.firewall == nil || p.firewall.Properties == nil {
 		return ""
 	}
-	return text(p.firewall.Properties.ProvisioningState)
+	return stringOf(p.firewall.Properties.ProvisioningState)
 }
 
 // hasStaleRules reports whether the machine has its own security group, with rules that do not match its properties.
-func (at site) hasStaleRules(p parts) bool {
-	return at.ownsFirewall() && p.firewall != nil &&
-		describeRules(rulesOf(p.firewall)) != describeRules(rulesFor(at.firewall))
+func (az session) hasStaleRules(p machineResources) bool {
+	return az.ownsFirewall() && p.firewall != nil &&
+		describeRules(rulesOf(p.firewall)) != describeRules(rulesFor(az.firewall))
 }
 
 // markDestroying adds tagDestroying to the security group, if there is one.
-func (at site) markEnding(ctx context.Context, group *armnetwork.SecurityGroup) error {
-	if group == nil || group.Tags[tagEnding] != nil {
+func (az session) markDestroying(ctx context.Context, group *armnetwork.SecurityGroup) error {
+	if group == nil || group.Tags[tagDestroying] != nil {
 		return nil
 	}
 
-	tags := armnetwork.TagsObject{Tags: withTags(group.Tags, map[string]string{tagEnding: "true"})}
-	_, err := at.network.NewSecurityGroupsClient().UpdateTags(ctx, at.group, at.name, tags, nil)
+	tags := armnetwork.TagsObject{Tags: withTags(group.Tags, map[string]string{tagDestroying: "true"})}
+	_, err := az.network.NewSecurityGroupsClient().UpdateTags(ctx, az.group, az.name, tags, nil)
 	return err
 }

@@ -13,25 +13,25 @@ import (
 
 // imageFacts describes an image. Fields that Azure does not report are zero.
 type imageFacts struct {
-	version    string // the version of a marketplace image; never "latest"
-	processor  string // a GOARCH value
-	generation string // V1 or V2
-	gb         int    // the size of its disk
-	plan       bool   // it has to be bought
+	version       string // the version of a marketplace image; never "latest"
+	processor     string // a GOARCH value
+	generation    string // V1 or V2
+	gb            int    // the size of its disk
+	needsPurchase bool   // it has to be bought
 }
 
 // readImage describes the image of the machines. For an image in a gallery, all facts are unknown.
-func (at site) readImage(ctx context.Context) (imageFacts, error) {
+func (az session) readImage(ctx context.Context) (imageFacts, error) {
 	var facts imageFacts
-	id := text(at.image.ID)
+	id := stringOf(az.image.ID)
 	switch {
 	case id == "":
-		version, err := at.findVersion(ctx)
+		version, err := az.findVersion(ctx)
 		if err != nil {
 			return facts, err
 		}
-		facts.version = text(version.Name)
-		id = text(version.ID)
+		facts.version = stringOf(version.Name)
+		id = stringOf(version.ID)
 	case !strings.Contains(strings.ToLower(id), "/providers/microsoft.compute/images/"):
 		return facts, nil
 	}
@@ -46,43 +46,43 @@ func (at site) readImage(ctx context.Context) (imageFacts, error) {
 		}
 	}
 
-	if err := at.get(ctx, id, computeVersion, &image); err != nil {
+	if err := az.get(ctx, id, computeVersion, &image); err != nil {
 		return facts, err
 	}
 
-	if at.image.ID != nil && !at.isHere(image.Location) {
-		return facts, at.elsewhere("the image", image.Location)
+	if az.image.ID != nil && !az.isInLocation(image.Location) {
+		return facts, az.wrongLocationError("the image", image.Location)
 	}
 
 	p := image.Properties
 	facts.processor = processorOf(p.Architecture)
 	facts.generation = p.HyperVGeneration
-	facts.plan = p.Plan != nil
-	facts.gb = max(p.OSDiskImage.SizeInGB, p.StorageProfile.OSDisk.DiskSizeGB, usualGB(at.image))
+	facts.needsPurchase = p.Plan != nil
+	facts.gb = max(p.OSDiskImage.SizeInGB, p.StorageProfile.OSDisk.DiskSizeGB, usualDiskGB(az.image))
 
 	return facts, nil
 }
 
 // findVersion returns the version of an image of the marketplace.
-func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImageResource, error) {
+func (az session) findVersion(ctx context.Context) (*armcompute.VirtualMachineImageResource, error) {
 	type version = *armcompute.VirtualMachineImageResource
 
-	i := at.image
-	images := at.compute.NewVirtualMachineImagesClient()
-	answer, err := images.List(ctx, regionName(at.location), *i.Publisher, *i.Offer, *i.SKU, nil)
+	i := az.image
+	images := az.compute.NewVirtualMachineImagesClient()
+	answer, err := images.List(ctx, regionName(az.location), *i.Publisher, *i.Offer, *i.SKU, nil)
 	if err != nil && !isAbsent(err) {
 		return nil, err
 	}
 
 	list := slices.DeleteFunc(answer.VirtualMachineImageResourceArray, func(v version) bool {
-		return !is(i.Version, "latest") && !is(v.Name, *i.Version)
+		return !equalFold(i.Version, "latest") && !equalFold(v.Name, *i.Version)
 	})
 	if len(list) == 0 {
-		return nil, i18n.Errorf("%w in %s: %s", errImage, at.location, nameOfImage(i))
+		return nil, i18n.Errorf("%w in %s: %s", errImage, az.location, nameOfImage(i))
 	}
 
 	numbers := func(v version) (parts []int) {
-		for part := range strings.SplitSeq(text(v.Name), ".") {
+		for part := range strings.SplitSeq(stringOf(v.Name), ".") {
 			n, _ := strconv.Atoi(part) // a version is three numbers (ImageReference.Version of armcompute)
 			parts = append(parts, n)
 		}
@@ -94,8 +94,8 @@ func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImage
 
 // usualDiskGB returns the disk size of a Debian or Ubuntu image (Azure, "Expand virtual hard disks on a Linux VM"), or
 // 0 for other images.
-func usualGB(i *armcompute.ImageReference) int {
-	if i != nil && (is(i.Publisher, "Debian") || is(i.Publisher, "Canonical")) {
+func usualDiskGB(i *armcompute.ImageReference) int {
+	if i != nil && (equalFold(i.Publisher, "Debian") || equalFold(i.Publisher, "Canonical")) {
 		return 30
 	}
 	return 0
@@ -106,5 +106,5 @@ func nameOfImage(i *armcompute.ImageReference) string {
 	if i.ID != nil {
 		return *i.ID
 	}
-	return strings.Join([]string{text(i.Publisher), text(i.Offer), text(i.SKU), text(i.Version)}, ":")
+	return strings.Join([]string{stringOf(i.Publisher), stringOf(i.Offer), stringOf(i.SKU), stringOf(i.Version)}, ":")
 }

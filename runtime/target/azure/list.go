@@ -16,24 +16,24 @@ import (
 // list the whole subscription.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
-	ctx = patient(ctx)
+	ctx = withRetries(ctx)
 
 	spec := target.Spec{Properties: properties}
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
-	groups, err := at.groups(ctx)
+	groups, err := az.candidateGroups(ctx)
 	if err != nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
 	var all []target.Machine
 	for _, group := range groups {
-		found, err := at.in(*group.Name).machines(ctx, domain)
+		found, err := az.inGroup(*group.Name).listMachines(ctx, domain)
 		if err != nil {
-			return nil, failure(op, spec, err)
+			return nil, classifyError(op, spec, err)
 		}
 		all = append(all, found...)
 	}
@@ -42,61 +42,61 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 }
 
 // inGroup returns a copy of the session for another resource group.
-func (at site) in(group string) site {
-	at.group = group
-	return at
+func (az session) inGroup(group string) session {
+	az.group = group
+	return az
 }
 
 // forMachine returns a copy of the session for another machine in the same group.
-func (at site) of(k target.Key) site {
-	at.spec.Key, at.name = k, nameOf(k)
-	return at
+func (az session) forMachine(k target.Key) session {
+	az.spec.Key, az.name = k, resourceName(k)
+	return az
 }
 
 // candidateGroups returns the resource groups that can hold machines: the group that the properties name, or else the
 // groups with Roboconf's tags.
-func (at site) groups(ctx context.Context) ([]*armresources.ResourceGroup, error) {
-	if at.settings.group != "" {
-		one, err := found(at.resources.NewResourceGroupsClient().Get(ctx, at.settings.group, nil))
+func (az session) candidateGroups(ctx context.Context) ([]*armresources.ResourceGroup, error) {
+	if az.settings.group != "" {
+		one, err := nilIfAbsent(az.resources.NewResourceGroupsClient().Get(ctx, az.settings.group, nil))
 		if one == nil {
 			return nil, err
 		}
 		return []*armresources.ResourceGroup{&one.ResourceGroup}, nil
 	}
 
-	list, err := at.allGroups(ctx)
+	list, err := az.allGroups(ctx)
 	return slices.DeleteFunc(list, func(g *armresources.ResourceGroup) bool {
 		return g.Name == nil || g.Tags[target.LabelDomain] == nil
 	}), err
 }
 
-func (at site) allGroups(ctx context.Context) ([]*armresources.ResourceGroup, error) {
-	return collect(ctx, at.resources.NewResourceGroupsClient().NewListPager(nil),
+func (az session) allGroups(ctx context.Context) ([]*armresources.ResourceGroup, error) {
+	return collectPages(ctx, az.resources.NewResourceGroupsClient().NewListPager(nil),
 		func(p armresources.ResourceGroupsClientListResponse) []*armresources.ResourceGroup { return p.Value })
 }
 
 // listMachines returns the machines of the group, including incomplete ones that have no virtual machine yet.
-func (at site) machines(ctx context.Context, domain string) ([]target.Machine, error) {
-	all, err := at.parts(ctx)
+func (az session) listMachines(ctx context.Context, domain string) ([]target.Machine, error) {
+	all, err := az.resourcesByMachine(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	var list []target.Machine
-	for _, k := range keysOf(all) {
+	for _, k := range sortedKeys(all) {
 		if k == (target.Key{}) || (domain != "" && k.Domain != domain) {
 			continue
 		}
 
 		p := all[k]
 		if p.vm != nil { // a list does not say whether a machine runs
-			p.vm, err = at.of(k).vm(ctx)
+			p.vm, err = az.forMachine(k).readVM(ctx)
 			if err != nil {
 				return nil, err
 			}
 		}
 
-		if m := at.of(k).machine(*p); m.Phase != target.Absent {
+		if m := az.forMachine(k).toMachine(*p); m.Phase != target.Absent {
 			m.Origin = p.origin()
 			list = append(list, m)
 		}
@@ -106,29 +106,29 @@ func (at site) machines(ctx context.Context, domain string) ([]target.Machine, e
 }
 
 // origin returns the origin in the tags of the first resource that exists.
-func (p parts) origin() target.Origin {
+func (p machineResources) origin() target.Origin {
 	if all := p.tags(); all != nil {
-		return target.OriginOf(labels(all[0]))
+		return target.OriginOf(toLabels(all[0]))
 	}
 	return target.Origin{}
 }
 
 // resourcesByMachine returns the resources in the group, by machine. Foreign resources are under the zero key.
-func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
-	all := map[target.Key]*parts{}
-	of := func(tags map[string]*string) *parts {
+func (az session) resourcesByMachine(ctx context.Context) (map[target.Key]*machineResources, error) {
+	all := map[target.Key]*machineResources{}
+	of := func(tags map[string]*string) *machineResources {
 		k, ours := keyOf(tags)
 		if !ours {
 			k = target.Key{}
 		}
 		if all[k] == nil {
-			all[k] = &parts{}
+			all[k] = &machineResources{}
 		}
 
 		return all[k]
 	}
 
-	vms, err := collect(ctx, at.compute.NewVirtualMachinesClient().NewListPager(at.group, nil),
+	vms, err := collectPages(ctx, az.compute.NewVirtualMachinesClient().NewListPager(az.group, nil),
 		func(p armcompute.VirtualMachinesClientListResponse) []*armcompute.VirtualMachine { return p.Value })
 	if err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 		of(vm.Tags).vm = vm
 	}
 
-	cards, err := collect(ctx, at.network.NewInterfacesClient().NewListPager(at.group, nil),
+	cards, err := collectPages(ctx, az.network.NewInterfacesClient().NewListPager(az.group, nil),
 		func(p armnetwork.InterfacesClientListResponse) []*armnetwork.Interface { return p.Value })
 	if err != nil {
 		return nil, err
@@ -148,7 +148,7 @@ func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 		of(card.Tags).card = card
 	}
 
-	addresses, err := collect(ctx, at.network.NewPublicIPAddressesClient().NewListPager(at.group, nil),
+	addresses, err := collectPages(ctx, az.network.NewPublicIPAddressesClient().NewListPager(az.group, nil),
 		func(p armnetwork.PublicIPAddressesClientListResponse) []*armnetwork.PublicIPAddress { return p.Value })
 	if err != nil {
 		return nil, err
@@ -158,7 +158,7 @@ func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 		of(address.Tags).address = address
 	}
 
-	groups, err := collect(ctx, at.network.NewSecurityGroupsClient().NewListPager(at.group, nil),
+	groups, err := collectPages(ctx, az.network.NewSecurityGroupsClient().NewListPager(az.group, nil),
 		func(p armnetwork.SecurityGroupsClientListResponse) []*armnetwork.SecurityGroup { return p.Value })
 	for _, group := range groups {
 		of(group.Tags).firewall = group
@@ -168,7 +168,7 @@ func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 }
 
 // collectPages returns the items of all pages. It returns no items if their group does not exist.
-func collect[P, T any](ctx context.Context, pages *runtime.Pager[P], items func(P) []T) ([]T, error) {
+func collectPages[P, T any](ctx context.Context, pages *runtime.Pager[P], items func(P) []T) ([]T, error) {
 	var all []T
 	for pages.More() {
 		page, err := pages.NextPage(ctx)

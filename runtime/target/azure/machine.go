@@ -18,7 +18,7 @@ import (
 
 // session holds the settings and the clients for one call about one machine. All resources of the machine are in the
 // resource group named group, and have the same name.
-type site struct {
+type session struct {
 	settings
 	clients
 	spec        target.Spec
@@ -26,15 +26,15 @@ type site struct {
 }
 
 // newSession parses the properties, and creates the clients. op names the operation in errors.
-func (h *Handler) site(op i18n.Text, spec target.Spec) (site, error) {
-	s, r := h.read(spec.Properties)
+func (h *Handler) newSession(op i18n.Text, spec target.Spec) (session, error) {
+	s, r := h.readSettings(spec.Properties)
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
-		return site{}, err
+		return session{}, err
 	}
 
-	c, err := h.connect(s)
+	c, err := h.newClients(s)
 	if err != nil { // no request was sent, so a setting is wrong
-		return site{}, &target.Error{
+		return session{}, &target.Error{
 			Op:     i18n.Key(op),
 			Target: Name,
 			Scope:  spec.Key.Scope,
@@ -44,20 +44,20 @@ func (h *Handler) site(op i18n.Text, spec target.Spec) (site, error) {
 		}
 	}
 
-	at := site{settings: s, clients: c, spec: spec, group: s.groupOf(spec.Key), name: nameOf(spec.Key)}
+	az := session{settings: s, clients: c, spec: spec, group: s.groupOf(spec.Key), name: resourceName(spec.Key)}
 	if id, problem := arm.ParseResourceID(spec.ID); problem == nil {
-		at.group = id.ResourceGroupName
+		az.group = id.ResourceGroupName
 	}
 
-	return at, nil
+	return az, nil
 }
 
 // resourceName returns the name of the resources of a machine. Host names are limited to 64 characters.
-func nameOf(k target.Key) string { return k.Name(60) }
+func resourceName(k target.Key) string { return k.Name(60) }
 
 // resourceID returns the id of a resource in the group.
-func (at site) id(kind, name string) string {
-	return "/subscriptions/" + at.subscription + "/resourceGroups/" + at.group + "/providers/" + kind + "/" + name
+func (az session) resourceID(kind, name string) string {
+	return "/subscriptions/" + az.subscription + "/resourceGroups/" + az.group + "/providers/" + kind + "/" + name
 }
 
 // The types of resources.
@@ -71,7 +71,7 @@ const (
 )
 
 // machineResources holds the resources of a machine. A resource that does not exist is nil.
-type parts struct {
+type machineResources struct {
 	vm      *armcompute.VirtualMachine
 	card    *armnetwork.Interface
 	address *armnetwork.PublicIPAddress
@@ -80,13 +80,14 @@ type parts struct {
 }
 
 // exists reports whether there is a machine, complete or not. p may be nil.
-func (p *parts) exists() bool {
+func (p *machineResources) exists() bool {
 	return p != nil &&
-		(p.vm != nil || p.card != nil || p.address != nil || (p.firewall != nil && p.firewall.Tags[tagEnding] != nil))
+		(p.vm != nil || p.card != nil || p.address != nil ||
+			(p.firewall != nil && p.firewall.Tags[tagDestroying] != nil))
 }
 
 // tags returns the tags of each existing resource, starting with the virtual machine.
-func (p parts) tags() (all []map[string]*string) {
+func (p machineResources) tags() (all []map[string]*string) {
 	if p.vm != nil {
 		all = append(all, p.vm.Tags)
 	}
@@ -105,13 +106,13 @@ func (p parts) tags() (all []map[string]*string) {
 
 // These are the provisioning states that the handler acts on.
 const (
-	succeeded = "Succeeded"
-	failed    = "Failed"
-	deleting  = "Deleting"
+	stateSucceeded = "Succeeded"
+	stateFailed    = "Failed"
+	stateDeleting  = "Deleting"
 )
 
 // cardState returns the provisioning state of the network card, or "" if there is none.
-func (p parts) cardState() string {
+func (p machineResources) cardState() string {
 	if p.card == nil || p.card.Properties == nil || p.card.Properties.ProvisioningState == nil {
 		return ""
 	}
@@ -119,7 +120,7 @@ func (p parts) cardState() string {
 }
 
 // addressState returns the provisioning state of the public address, or "" if there is none.
-func (p parts) addressState() string {
+func (p machineResources) addressState() string {
 	if p.address == nil || p.address.Properties == nil || p.address.Properties.ProvisioningState == nil {
 		return ""
 	}
@@ -127,13 +128,13 @@ func (p parts) addressState() string {
 }
 
 // readResources reads the resources of the machine.
-func (at site) readResources(ctx context.Context) (p parts, err error) {
-	p.vm, err = at.vm(ctx)
+func (az session) readResources(ctx context.Context) (p machineResources, err error) {
+	p.vm, err = az.readVM(ctx)
 	if err != nil {
 		return p, err
 	}
 
-	card, err := found(at.network.NewInterfacesClient().Get(ctx, at.group, at.name, nil))
+	card, err := nilIfAbsent(az.network.NewInterfacesClient().Get(ctx, az.group, az.name, nil))
 	if err != nil {
 		return p, err
 	}
@@ -142,7 +143,7 @@ func (at site) readResources(ctx context.Context) (p parts, err error) {
 		p.card = &card.Interface
 	}
 
-	address, err := found(at.network.NewPublicIPAddressesClient().Get(ctx, at.group, at.name, nil))
+	address, err := nilIfAbsent(az.network.NewPublicIPAddressesClient().Get(ctx, az.group, az.name, nil))
 	if address != nil {
 		p.address = &address.PublicIPAddress
 	}
@@ -151,7 +152,7 @@ func (at site) readResources(ctx context.Context) (p parts, err error) {
 		return p, err
 	}
 
-	group, err := found(at.network.NewSecurityGroupsClient().Get(ctx, at.group, at.name, nil))
+	group, err := nilIfAbsent(az.network.NewSecurityGroupsClient().Get(ctx, az.group, az.name, nil))
 	if group != nil {
 		p.firewall = &group.SecurityGroup
 	}
@@ -160,8 +161,8 @@ func (at site) readResources(ctx context.Context) (p parts, err error) {
 }
 
 // readVM reads the virtual machine with its power state.
-func (at site) vm(ctx context.Context) (*armcompute.VirtualMachine, error) {
-	vm, err := found(at.compute.NewVirtualMachinesClient().Get(ctx, at.group, at.name,
+func (az session) readVM(ctx context.Context) (*armcompute.VirtualMachine, error) {
+	vm, err := nilIfAbsent(az.compute.NewVirtualMachinesClient().Get(ctx, az.group, az.name,
 		&armcompute.VirtualMachinesClientGetOptions{Expand: to.Ptr(armcompute.InstanceViewTypesInstanceView)}))
 	if vm == nil {
 		return nil, err
@@ -172,13 +173,13 @@ func (at site) vm(ctx context.Context) (*armcompute.VirtualMachine, error) {
 // Create creates the resource group and the first resource of the machine. Advance creates the others.
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	m, err := h.create(ctx, spec)
-	return m, failure("create the machine", spec, err)
+	return m, classifyError("create the machine", spec, err)
 }
 
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
 
-	at, err := h.site("create the machine", spec)
+	az, err := h.newSession("create the machine", spec)
 	if err != nil {
 		return none, err
 	}
@@ -187,57 +188,57 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 		return none, errNested
 	}
 
-	if _, err := at.customData(); err != nil {
+	if _, err := az.customData(); err != nil {
 		return none, err
 	}
 
-	p, err := at.readResources(ctx)
+	p, err := az.readResources(ctx)
 	if err != nil {
 		return none, err
 	}
 
 	if !p.exists() {
-		if err = at.makeGroup(ctx); err == nil && at.public {
-			err = at.makeAddress(ctx)
+		if err = az.ensureGroup(ctx); err == nil && az.public {
+			err = az.createAddress(ctx)
 		} else if err == nil {
-			_, err = at.next(ctx) // creates the card in the user's network
+			_, err = az.createNextResource(ctx) // creates the card in the user's network
 		}
 
 		if err != nil {
-			return none, notYet(err)
+			return none, retryIfAbsent(err)
 		}
 
-		return target.Machine{Key: spec.Key, ID: at.id(typeMachine, at.name), Phase: target.Creating}, nil
+		return target.Machine{Key: spec.Key, ID: az.resourceID(typeMachine, az.name), Phase: target.Creating}, nil
 	}
 
-	return at.machine(p), nil
+	return az.toMachine(p), nil
 }
 
 // ensureGroup creates the resource group if it does not exist. An account may have permissions on an existing group
 // only.
-func (at site) makeGroup(ctx context.Context) error {
-	groups := at.resources.NewResourceGroupsClient()
-	if group, err := found(groups.Get(ctx, at.group, nil)); err != nil || group != nil {
+func (az session) ensureGroup(ctx context.Context) error {
+	groups := az.resources.NewResourceGroupsClient()
+	if group, err := nilIfAbsent(groups.Get(ctx, az.group, nil)); err != nil || group != nil {
 		return err
 	}
 
-	_, err := groups.CreateOrUpdate(ctx, at.group, armresources.ResourceGroup{
-		Location: &at.location,
-		Tags:     at.shared(),
+	_, err := groups.CreateOrUpdate(ctx, az.group, armresources.ResourceGroup{
+		Location: &az.location,
+		Tags:     az.sharedTags(),
 	}, nil)
 
 	return err
 }
 
 // sharedTags returns the tags for resources that all machines of the application use.
-func (at site) shared() map[string]*string {
-	own := map[string]string{target.LabelDomain: at.spec.Key.Domain, target.LabelApp: at.spec.Key.App}
+func (az session) sharedTags() map[string]*string {
+	own := map[string]string{target.LabelDomain: az.spec.Key.Domain, target.LabelApp: az.spec.Key.App}
 	for _, label := range []string{target.LabelManager, target.LabelEnvironment, target.LabelBegan} {
-		if value := at.spec.Labels()[label]; value != "" {
+		if value := az.spec.Labels()[label]; value != "" {
 			own[label] = value
 		}
 	}
-	return texts(own)
+	return toTags(own)
 }
 
 // Observe reads the resources of a machine, and returns its state.
@@ -245,29 +246,29 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 	const op = "look at the machine"
 	unknown := target.Machine{Key: spec.Key}
 
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return unknown, failure(op, spec, err)
+		return unknown, classifyError(op, spec, err)
 	}
 
-	p, err := at.readResources(ctx)
+	p, err := az.readResources(ctx)
 	if err != nil {
-		return unknown, failure(op, spec, err)
+		return unknown, classifyError(op, spec, err)
 	}
 
-	return at.machine(p), nil
+	return az.toMachine(p), nil
 }
 
 // toMachine derives the state of a machine from its resources. The id is the id of the virtual machine, even before
 // that exists.
-func (at site) machine(p parts) target.Machine {
-	m := target.Machine{Key: at.spec.Key, Phase: target.Absent}
+func (az session) toMachine(p machineResources) target.Machine {
+	m := target.Machine{Key: az.spec.Key, Phase: target.Absent}
 
 	if !p.exists() {
 		return m
 	}
 
-	m.ID = at.id(typeMachine, at.name)
+	m.ID = az.resourceID(typeMachine, az.name)
 	m.Phase = target.Creating
 
 	if p.card != nil && p.card.Properties != nil {
@@ -281,7 +282,7 @@ func (at site) machine(p parts) target.Machine {
 	if p.address != nil && p.address.Properties != nil && p.address.Properties.IPAddress != nil {
 		m.Address = *p.address.Properties.IPAddress
 	}
-	if p.cardState() == deleting || p.addressState() == deleting || p.firewallState() == deleting {
+	if p.cardState() == stateDeleting || p.addressState() == stateDeleting || p.firewallState() == stateDeleting {
 		m.Phase = target.Deleting
 	}
 	if p.vm != nil {
@@ -323,11 +324,11 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	}
 
 	switch {
-	case is(p.ProvisioningState, deleting):
+	case equalFold(p.ProvisioningState, stateDeleting):
 		return target.Deleting, ""
-	case is(p.ProvisioningState, "Creating"):
+	case equalFold(p.ProvisioningState, "Creating"):
 		return target.Creating, ""
-	case is(p.ProvisioningState, failed) && (power == "" || inside):
+	case equalFold(p.ProvisioningState, stateFailed) && (power == "" || inside):
 		return target.Failing, reason // it never ran, or its system did not finish its first start
 	}
 
@@ -345,8 +346,8 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 
 // These are the pauses before the next observation.
 const (
-	partTime = time.Second // addresses and network cards take a few seconds
-	bootTime = 5 * time.Second
+	resourcePause = time.Second // addresses and network cards take a few seconds
+	bootPause     = 5 * time.Second
 )
 
 // Advance creates the next missing resource, or starts a stopped machine. It returns whether the machine runs, and
@@ -360,24 +361,24 @@ func (h *Handler) Advance(
 		return true, 0, nil
 	}
 
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return false, 0, failure(op, spec, err)
+		return false, 0, classifyError(op, spec, err)
 	}
 
 	if seen.Phase == target.Stopped {
-		again = bootTime
-		err = begun(at.compute.NewVirtualMachinesClient().BeginStart(ctx, at.group, at.name, nil))
+		again = bootPause
+		err = dropPoller(az.compute.NewVirtualMachinesClient().BeginStart(ctx, az.group, az.name, nil))
 	} else {
-		again, err = at.next(ctx)
+		again, err = az.createNextResource(ctx)
 	}
 
-	return false, again, failure(op, spec, notYet(err))
+	return false, again, classifyError(op, spec, retryIfAbsent(err))
 }
 
 // retryIfAbsent marks the error that a resource or its group does not exist as retryable, because the resource may have
 // been created a moment ago. Other errors are returned unchanged.
-func notYet(err error) error {
+func retryIfAbsent(err error) error {
 	if isAbsent(err) {
 		return lateError{err}
 	}
@@ -391,41 +392,41 @@ func (e lateError) Unwrap() error { return e.error }
 
 // createNextResource creates the first missing resource, unless an earlier one is not ready yet. It returns when to
 // look again.
-func (at site) next(ctx context.Context) (again time.Duration, err error) {
-	p, err := at.readResources(ctx)
+func (az session) createNextResource(ctx context.Context) (again time.Duration, err error) {
+	p, err := az.readResources(ctx)
 	switch {
 	case err != nil:
 		return 0, err
 	case p.vm != nil:
-		return bootTime, nil
-	case at.public && (p.address == nil || p.addressState() == failed):
-		return partTime, at.makeAddress(ctx)
-	case at.public && p.addressState() != succeeded:
-		return partTime, nil
-	case at.ownsFirewall() && (p.firewall == nil || p.firewallState() == failed):
-		return partTime, at.putFirewall(ctx, p.firewall)
-	case at.ownsFirewall() && p.firewallState() != succeeded:
-		return partTime, nil
-	case at.ownsFirewall() && !at.spec.Identifies(at.spec.ID, labels(p.firewall.Tags)):
-		return 0, i18n.Errorf("%w: %s", errForeign, at.name)
-	case at.hasStaleRules(p):
-		return partTime, at.putFirewall(ctx, p.firewall)
-	case p.card == nil || p.cardState() == failed:
-		subnet, err := at.subnetID(ctx)
+		return bootPause, nil
+	case az.public && (p.address == nil || p.addressState() == stateFailed):
+		return resourcePause, az.createAddress(ctx)
+	case az.public && p.addressState() != stateSucceeded:
+		return resourcePause, nil
+	case az.ownsFirewall() && (p.firewall == nil || p.firewallState() == stateFailed):
+		return resourcePause, az.putFirewall(ctx, p.firewall)
+	case az.ownsFirewall() && p.firewallState() != stateSucceeded:
+		return resourcePause, nil
+	case az.ownsFirewall() && !az.spec.Identifies(az.spec.ID, toLabels(p.firewall.Tags)):
+		return 0, i18n.Errorf("%w: %s", errForeign, az.name)
+	case az.hasStaleRules(p):
+		return resourcePause, az.putFirewall(ctx, p.firewall)
+	case p.card == nil || p.cardState() == stateFailed:
+		subnet, err := az.ensureSubnet(ctx)
 		if subnet == "" {
-			return partTime, err
+			return resourcePause, err
 		}
-		return partTime, at.makeCard(ctx, subnet)
-	case p.cardState() != succeeded:
-		return partTime, nil
+		return resourcePause, az.createCard(ctx, subnet)
+	case p.cardState() != stateSucceeded:
+		return resourcePause, nil
 	}
 
-	disks, ready, err := at.dataDisks(ctx)
+	disks, ready, err := az.ensureDataDisks(ctx)
 	if !ready {
-		return partTime, err
+		return resourcePause, err
 	}
 
-	return bootTime, at.makeMachine(ctx, disks)
+	return bootPause, az.createVM(ctx, disks)
 }
 
 // Destroy removes the resources of a machine one after the other. Each call starts to delete the resource that holds on
@@ -433,71 +434,71 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 // unless that was never created. The security group is removed last.
 func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	const op = "destroy the machine"
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return failure(op, spec, err)
+		return classifyError(op, spec, err)
 	}
 
-	p, err := at.readResources(ctx)
-	if err == nil && p != (parts{}) && at.machine(p).Phase != target.Deleting {
-		err = at.remove(ctx, p)
+	p, err := az.readResources(ctx)
+	if err == nil && p != (machineResources{}) && az.toMachine(p).Phase != target.Deleting {
+		err = az.deleteNextResource(ctx, p)
 	}
 
-	return failure(op, spec, err)
+	return classifyError(op, spec, err)
 }
 
 // deleteNextResource starts to delete the next resource of the machine. It refuses if any of the resources is foreign.
-func (at site) remove(ctx context.Context, p parts) error {
+func (az session) deleteNextResource(ctx context.Context, p machineResources) error {
 	for _, tags := range p.tags() { // they were found by their name only
-		if !at.spec.Identifies(at.spec.ID, labels(tags)) {
-			return i18n.Errorf("%w: %s", errForeign, at.name)
+		if !az.spec.Identifies(az.spec.ID, toLabels(tags)) {
+			return i18n.Errorf("%w: %s", errForeign, az.name)
 		}
 	}
 
-	if err := at.markEnding(ctx, p.firewall); err != nil {
+	if err := az.markDestroying(ctx, p.firewall); err != nil {
 		return err
 	}
 
 	if p.vm != nil {
-		return begun(at.compute.NewVirtualMachinesClient().BeginDelete(ctx, at.group, at.name, nil))
+		return dropPoller(az.compute.NewVirtualMachinesClient().BeginDelete(ctx, az.group, az.name, nil))
 	}
 
-	if err := at.removeVolumes(ctx); err != nil {
+	if err := az.removeVolumes(ctx); err != nil {
 		return err
 	}
 
 	if p.card != nil {
-		return begun(at.network.NewInterfacesClient().BeginDelete(ctx, at.group, at.name, nil))
+		return dropPoller(az.network.NewInterfacesClient().BeginDelete(ctx, az.group, az.name, nil))
 	}
 	if p.address != nil {
-		return begun(at.network.NewPublicIPAddressesClient().BeginDelete(ctx, at.group, at.name, nil))
+		return dropPoller(az.network.NewPublicIPAddressesClient().BeginDelete(ctx, az.group, az.name, nil))
 	}
 
-	return begun(at.network.NewSecurityGroupsClient().BeginDelete(ctx, at.group, at.name, nil))
+	return dropPoller(az.network.NewSecurityGroupsClient().BeginDelete(ctx, az.group, az.name, nil))
 }
 
 // Relabel updates the tags and the firewall rules of a machine. It keeps foreign tags, and only sends what differs.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 	const op = "label the machine"
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return failure(op, spec, err)
+		return classifyError(op, spec, err)
 	}
 
-	ctx = patient(ctx)
-	p, err := at.readResources(ctx)
-	if err == nil && at.hasStaleRules(p) && at.spec.Identifies(at.spec.ID, labels(p.firewall.Tags)) {
-		err = at.putFirewall(ctx, p.firewall)
+	ctx = withRetries(ctx)
+	p, err := az.readResources(ctx)
+	if err == nil && az.hasStaleRules(p) && az.spec.Identifies(az.spec.ID, toLabels(p.firewall.Tags)) {
+		err = az.putFirewall(ctx, p.firewall)
 	}
 
 	if err != nil || p.vm == nil {
-		return failure(op, spec, err)
+		return classifyError(op, spec, err)
 	}
 
-	if tags := withTags(p.vm.Tags, spec.Labels()); !maps.Equal(labels(tags), labels(p.vm.Tags)) {
+	if tags := withTags(p.vm.Tags, spec.Labels()); !maps.Equal(toLabels(tags), toLabels(p.vm.Tags)) {
 		change := armcompute.VirtualMachineUpdate{Tags: tags}
-		err = begun(at.compute.NewVirtualMachinesClient().BeginUpdate(ctx, at.group, at.name, change, nil))
+		err = dropPoller(az.compute.NewVirtualMachinesClient().BeginUpdate(ctx, az.group, az.name, change, nil))
 	}
 
-	return failure(op, spec, err)
+	return classifyError(op, spec, err)
 }

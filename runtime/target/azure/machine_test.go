@@ -52,7 +52,7 @@ func TestRequests(t *testing.T) {
 
 	converge(t, w, s, target.Gone)
 
-	name := nameOf(s.Key)
+	name := resourceName(s.Key)
 	disk := name[:strings.LastIndex(name, "-")+1]
 	var got []string
 	for _, call := range w.Changes() {
@@ -365,7 +365,7 @@ func TestResourcesWithoutTagsStay(t *testing.T) {
 	w.Put(t, azuretest.ID("rbc-lamp", typeDisk, "mine"), here)
 	converge(t, w, s, target.Up)
 	converge(t, w, s, target.Gone)
-	w.Put(t, azuretest.ID("rbc-lamp", typeAddress, nameOf(s.Key)), here)
+	w.Put(t, azuretest.ID("rbc-lamp", typeAddress, resourceName(s.Key)), here)
 	if err := handler(t, w).Destroy(t.Context(), s); !errors.Is(err, errForeign) {
 		t.Errorf("destroy: %v", err)
 	}

@@ -20,25 +20,25 @@ import (
 )
 
 // tags returns the tags of a resource of the machine.
-func (at site) tags() map[string]*string { return texts(at.spec.Labels()) }
+func (az session) tags() map[string]*string { return toTags(az.spec.Labels()) }
 
 // resolveID returns the id of a resource that a property names by name or id, or nil for "".
-func (at site) refer(kind, nameOrID string) *string {
+func (az session) resolveID(kind, nameOrID string) *string {
 	switch {
 	case nameOrID == "":
 		return nil
 	case strings.HasPrefix(nameOrID, "/"):
 		return &nameOrID
 	}
-	return to.Ptr(at.id(kind, nameOrID))
+	return to.Ptr(az.resourceID(kind, nameOrID))
 }
 
 // createAddress creates the public address. An address of the Standard SKU allows no connection without a security
 // group.
-func (at site) makeAddress(ctx context.Context) error {
-	return begun(at.network.NewPublicIPAddressesClient().BeginCreateOrUpdate(ctx, at.group, at.name, armnetwork.PublicIPAddress{
-		Location: &at.location,
-		Tags:     at.tags(),
+func (az session) createAddress(ctx context.Context) error {
+	return dropPoller(az.network.NewPublicIPAddressesClient().BeginCreateOrUpdate(ctx, az.group, az.name, armnetwork.PublicIPAddress{
+		Location: &az.location,
+		Tags:     az.tags(),
 		SKU:      &armnetwork.PublicIPAddressSKU{Name: to.Ptr(armnetwork.PublicIPAddressSKUNameStandard)},
 		Properties: &armnetwork.PublicIPAddressPropertiesFormat{
 			PublicIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodStatic),
@@ -47,15 +47,15 @@ func (at site) makeAddress(ctx context.Context) error {
 }
 
 // createCard creates the network card.
-func (at site) makeCard(ctx context.Context, subnet string) error {
+func (az session) createCard(ctx context.Context, subnet string) error {
 	ip := &armnetwork.InterfaceIPConfigurationPropertiesFormat{
 		PrivateIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodDynamic),
 		Subnet:                    &armnetwork.Subnet{ID: &subnet},
 	}
 
-	if at.public {
+	if az.public {
 		ip.PublicIPAddress = &armnetwork.PublicIPAddress{
-			ID: to.Ptr(at.id(typeAddress, at.name)),
+			ID: to.Ptr(az.resourceID(typeAddress, az.name)),
 			Properties: &armnetwork.PublicIPAddressPropertiesFormat{
 				DeleteOption: to.Ptr(armnetwork.DeleteOptionsDelete),
 			},
@@ -63,31 +63,31 @@ func (at site) makeCard(ctx context.Context, subnet string) error {
 	}
 
 	card := armnetwork.Interface{
-		Location: &at.location,
-		Tags:     at.tags(),
+		Location: &az.location,
+		Tags:     az.tags(),
 		Properties: &armnetwork.InterfacePropertiesFormat{
 			IPConfigurations: []*armnetwork.InterfaceIPConfiguration{{Name: to.Ptr("main"), Properties: ip}},
 		},
 	}
 
-	if id := at.securityGroupID(); id != nil {
+	if id := az.securityGroupID(); id != nil {
 		card.Properties.NetworkSecurityGroup = &armnetwork.SecurityGroup{ID: id}
 	}
 
-	return begun(at.network.NewInterfacesClient().BeginCreateOrUpdate(ctx, at.group, at.name, card, nil))
+	return dropPoller(az.network.NewInterfacesClient().BeginCreateOrUpdate(ctx, az.group, az.name, card, nil))
 }
 
 // maxCustomData is the size limit of custom data before encoding (OSProfile.CustomData of armcompute).
-const maxData = 65535
+const maxCustomData = 65535
 
 // customData returns the user data in the encoding that the service expects.
-func (at site) customData() (*string, error) {
-	data, err := cloud.UserData(at.spec.UserData, maxData)
+func (az session) customData() (*string, error) {
+	data, err := cloud.UserData(az.spec.UserData, maxCustomData)
 	if err != nil {
 		return nil, &target.Error{
 			Op:     i18n.Key("create the machine"),
 			Target: Name,
-			Scope:  at.spec.Key.Scope,
+			Scope:  az.spec.Key.Scope,
 			Class:  target.Invalid,
 			Err:    err,
 		}
@@ -97,29 +97,29 @@ func (at site) customData() (*string, error) {
 }
 
 // createVM creates the virtual machine, with everything that belongs to it.
-func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) error {
-	data, err := at.customData()
+func (az session) createVM(ctx context.Context, disks []*armcompute.DataDisk) error {
+	data, err := az.customData()
 	if err != nil {
 		return err
 	}
 
 	var forAgent *string // the metadata service has user data, but no custom data
-	if cloud.ForAgent(at.spec.UserData) {
+	if cloud.ForAgent(az.spec.UserData) {
 		forAgent = data
 	}
 
 	ends := to.Ptr(armcompute.DiskDeleteOptionTypesDelete)
 	vm := armcompute.VirtualMachine{
-		Location: &at.location,
-		Tags:     at.tags(),
+		Location: &az.location,
+		Tags:     az.tags(),
 		Properties: &armcompute.VirtualMachineProperties{
 			UserData:        forAgent,
-			HardwareProfile: &armcompute.HardwareProfile{VMSize: to.Ptr(armcompute.VirtualMachineSizeTypes(at.size))},
+			HardwareProfile: &armcompute.HardwareProfile{VMSize: to.Ptr(armcompute.VirtualMachineSizeTypes(az.size))},
 			StorageProfile: &armcompute.StorageProfile{
-				ImageReference: at.image,
+				ImageReference: az.image,
 				DataDisks:      disks,
 				OSDisk: &armcompute.OSDisk{
-					Name:         &at.name,
+					Name:         &az.name,
 					CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesFromImage),
 					DeleteOption: ends,
 					ManagedDisk: &armcompute.ManagedDiskParameters{
@@ -128,19 +128,19 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 				},
 			},
 			OSProfile: &armcompute.OSProfile{
-				ComputerName:  &at.name,
-				AdminUsername: &at.user,
+				ComputerName:  &az.name,
+				AdminUsername: &az.user,
 				CustomData:    data,
 				LinuxConfiguration: &armcompute.LinuxConfiguration{
 					DisablePasswordAuthentication: to.Ptr(true),
 					SSH: &armcompute.SSHConfiguration{PublicKeys: []*armcompute.SSHPublicKey{{
-						Path:    to.Ptr("/home/" + at.user + "/.ssh/authorized_keys"),
-						KeyData: to.Ptr(at.publicKey()),
+						Path:    to.Ptr("/home/" + az.user + "/.ssh/authorized_keys"),
+						KeyData: to.Ptr(az.publicKey()),
 					}}},
 				},
 			},
 			NetworkProfile: &armcompute.NetworkProfile{NetworkInterfaces: []*armcompute.NetworkInterfaceReference{{
-				ID: to.Ptr(at.id(typeCard, at.name)),
+				ID: to.Ptr(az.resourceID(typeCard, az.name)),
 				Properties: &armcompute.NetworkInterfaceReferenceProperties{
 					DeleteOption: to.Ptr(armcompute.DeleteOptionsDelete),
 					Primary:      to.Ptr(true),
@@ -152,17 +152,17 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 	console := &armcompute.BootDiagnostics{Enabled: to.Ptr(true)} // without a storage account, Azure uses its own
 	vm.Properties.DiagnosticsProfile = &armcompute.DiagnosticsProfile{BootDiagnostics: console}
 
-	if at.systemGB > 0 {
-		vm.Properties.StorageProfile.OSDisk.DiskSizeGB = to.Ptr(int32(at.systemGB))
+	if az.systemGB > 0 {
+		vm.Properties.StorageProfile.OSDisk.DiskSizeGB = to.Ptr(int32(az.systemGB))
 	}
 
-	return begun(at.compute.NewVirtualMachinesClient().BeginCreateOrUpdate(ctx, at.group, at.name, vm, nil))
+	return dropPoller(az.compute.NewVirtualMachinesClient().BeginCreateOrUpdate(ctx, az.group, az.name, vm, nil))
 }
 
 // publicKey returns the user's SSH key, or else the manager's. Azure requires one for a machine without a password. If
 // there is neither, it returns a random key whose private part does not exist.
-func (at site) publicKey() string {
-	if key := cmp.Or(at.sshKey, strings.TrimSpace(at.spec.PublicKey)); key != "" {
+func (az session) publicKey() string {
+	if key := cmp.Or(az.sshKey, strings.TrimSpace(az.spec.PublicKey)); key != "" {
 		return key
 	}
 
@@ -176,16 +176,16 @@ func (at site) publicKey() string {
 }
 
 // sortedKeys returns the keys of the machines in a fixed order.
-func keysOf(all map[target.Key]*parts) []target.Key {
+func sortedKeys(all map[target.Key]*machineResources) []target.Key {
 	return slices.SortedFunc(maps.Keys(all), func(a, b target.Key) int {
 		return strings.Compare(a.String(), b.String())
 	})
 }
 
 // keyOf returns the key in the tags of a resource.
-func keyOf(tags map[string]*string) (target.Key, bool) { return target.KeyOf(labels(tags)) }
+func keyOf(tags map[string]*string) (target.Key, bool) { return target.KeyOf(toLabels(tags)) }
 
-func labels(tags map[string]*string) map[string]string {
+func toLabels(tags map[string]*string) map[string]string {
 	labels := make(map[string]string, len(tags))
 	for key, value := range tags {
 		if value != nil {

@@ -114,20 +114,20 @@ func TestNetworkForEachEnvironmentAndLocation(t *testing.T) {
 func oldMachine(t *testing.T, w *azuretest.Cloud, s target.Spec) string {
 	t.Helper()
 
-	at, err := handler(t, w).site("", s)
+	az, err := handler(t, w).newSession("", s)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	if w.IDs(typeNetwork) == nil {
 		network := networkWith("default", nil)
-		network["tags"] = at.shared()
-		w.Put(t, azuretest.ID(at.group, azuretest.Group, ""), object{"location": "westeurope", "tags": at.shared()})
-		w.Put(t, at.id(typeNetwork, "rbc-network"), network)
+		network["tags"] = az.sharedTags()
+		w.Put(t, azuretest.ID(az.group, azuretest.Group, ""), object{"location": "westeurope", "tags": az.sharedTags()})
+		w.Put(t, az.resourceID(typeNetwork, "rbc-network"), network)
 	}
 
-	w.Put(t, at.id(typeAddress, at.name), object{"location": "westeurope", "tags": at.tags()})
-	if err := at.makeCard(t.Context(), at.id(typeNetwork, "rbc-network")+"/subnets/default"); err != nil {
+	w.Put(t, az.resourceID(typeAddress, az.name), object{"location": "westeurope", "tags": az.tags()})
+	if err := az.createCard(t.Context(), az.resourceID(typeNetwork, "rbc-network")+"/subnets/default"); err != nil {
 		t.Fatal(err)
 	}
 

@@ -13,7 +13,7 @@ import (
 )
 
 // priceListURL is the address of the Azure Retail Prices API. It needs no account, and answers in US dollars.
-const priceList = "https://prices.azure.com/api/retail/prices"
+const priceListURL = "https://prices.azure.com/api/retail/prices"
 
 // meter is a line of the price list.
 type meter struct {
@@ -33,9 +33,9 @@ func (h *Handler) FetchPrices(ctx context.Context, _ map[string]string, parts []
 			continue
 		}
 
-		meters, err := h.meters(patient(ctx), filter)
+		meters, err := h.fetchMeters(withRetries(ctx), filter)
 		if err != nil {
-			return prices, failure("fetch the prices", target.Spec{}, err)
+			return prices, classifyError("fetch the prices", target.Spec{}, err)
 		}
 
 		for _, m := range meters {
@@ -72,16 +72,16 @@ func priceQuery(p target.Part) (filter, unit string, divisor float64) {
 }
 
 // fetchMeters returns the lines of the price list that match a filter, from all pages.
-func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err error) {
+func (h *Handler) fetchMeters(ctx context.Context, filter string) (list []meter, err error) {
 	const maxPages = 20
-	next := priceList + "?$filter=" + strings.ReplaceAll(url.QueryEscape(filter), "+", "%20")
+	next := priceListURL + "?$filter=" + strings.ReplaceAll(url.QueryEscape(filter), "+", "%20")
 	for range maxPages {
 		var page struct {
 			Items        []meter
 			NextPageLink string
 		}
 
-		answer, err := fetch(ctx, h.anonymous(), next)
+		answer, err := fetch(ctx, h.anonymousPipeline(), next)
 		if err == nil {
 			err = runtime.UnmarshalAsJSON(answer, &page)
 		}

@@ -15,32 +15,32 @@ import (
 // machines.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe Azure"
-	ctx = patient(ctx)
+	ctx = withRetries(ctx)
 
 	spec := target.Spec{Properties: properties}
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err == nil {
-		_, err = at.groups(ctx)
+		_, err = az.candidateGroups(ctx)
 	}
 
 	// The quotas are checked last, because callers continue after an exhausted quota.
-	for _, check := range []func(context.Context) error{at.probeServices, at.probeNetwork, at.probeMachine} {
+	for _, check := range []func(context.Context) error{az.probeServices, az.probeNetwork, az.probeMachine} {
 		if err == nil {
 			err = unlessForbidden(check(ctx))
 		}
 	}
 
-	return failure(op, spec, err)
+	return classifyError(op, spec, err)
 }
 
 // probeServices checks that the subscription is registered for the services. A new subscription is not.
-func (at site) probeServices(ctx context.Context) error {
+func (az session) probeServices(ctx context.Context) error {
 	for _, namespace := range []string{"Microsoft.Compute", "Microsoft.Network"} {
-		p, err := at.resources.NewProvidersClient().Get(ctx, namespace, nil)
+		p, err := az.resources.NewProvidersClient().Get(ctx, namespace, nil)
 		if err != nil {
 			return err
 		}
-		if is(p.RegistrationState, "NotRegistered") || is(p.RegistrationState, "Unregistered") {
+		if equalFold(p.RegistrationState, "NotRegistered") || equalFold(p.RegistrationState, "Unregistered") {
 			return i18n.Errorf("%w %s", errUnregistered, namespace)
 		}
 	}
@@ -50,34 +50,34 @@ func (at site) probeServices(ctx context.Context) error {
 
 // probeNetwork checks the network and the security group of the user. Names in the group of an application are left
 // to Review, which knows the application.
-func (at site) probeNetwork(ctx context.Context) error {
-	for _, name := range []*string{&at.vnet, &at.securityGroup} {
-		if at.settings.group == "" && !strings.HasPrefix(*name, "/") {
+func (az session) probeNetwork(ctx context.Context) error {
+	for _, name := range []*string{&az.vnet, &az.securityGroup} {
+		if az.settings.group == "" && !strings.HasPrefix(*name, "/") {
 			*name = ""
 		}
 	}
-	_, err := at.readGiven(ctx)
+	_, err := az.readUserNetwork(ctx)
 	return err
 }
 
 // probeMachine checks that the size and the image exist and fit together, and that the quotas have room for one
 // machine.
-func (at site) probeMachine(ctx context.Context) error {
-	s, err := at.readSize(ctx)
+func (az session) probeMachine(ctx context.Context) error {
+	s, err := az.readSize(ctx)
 	if unlessForbidden(err) != nil {
 		return err
 	}
 
-	image, err := at.readImage(ctx)
+	image, err := az.readImage(ctx)
 	if unlessForbidden(err) != nil {
 		return err
 	}
 
-	if err := at.checkFit(s, image); err != nil {
+	if err := az.checkCompatible(s, image); err != nil {
 		return err
 	}
 
-	quotas, err := at.quotas(ctx)
+	quotas, err := az.listQuotas(ctx)
 	if err != nil {
 		return err
 	}
@@ -87,9 +87,9 @@ func (at site) probeMachine(ctx context.Context) error {
 
 // checkCompatible returns an error if Azure would refuse the virtual machine. Otherwise that would only show when its
 // address and volumes already cost money.
-func (s settings) checkFit(z size, i imageFacts) error {
+func (s settings) checkCompatible(z size, i imageFacts) error {
 	unfit := func(format i18n.Text, a ...any) error {
-		return i18n.Errorf("%w: %s", errUnfit, i18n.Textf(format, a...))
+		return i18n.Errorf("%w: %s", errIncompatible, i18n.Textf(format, a...))
 	}
 	switch {
 	case z.processor != "" && i.processor != "" && z.processor != i.processor:
@@ -97,7 +97,7 @@ func (s settings) checkFit(z size, i imageFacts) error {
 	case z.generations != "" && !strings.Contains(z.generations, i.generation):
 		return unfit("%s boots images of the generation %s, and %s is of %s", s.size, z.generations, keyImage,
 			i.generation)
-	case i.plan:
+	case i.needsPurchase:
 		return unfit("%s needs a purchase plan, which is not supported", keyImage)
 	case s.systemGB > 0 && s.systemGB < i.gb:
 		return unfit("%s is %d, and the image needs %d GB", keySystemSize, s.systemGB, i.gb)

@@ -18,19 +18,19 @@ const (
 
 // proposer asks one question after the other. Its session holds the answers so far.
 type proposer struct {
-	site
-	handler  *Handler
-	answers  target.Answers
-	proposal target.Proposal
-	chosen   size
+	session
+	handler    *Handler
+	answers    target.Answers
+	proposal   target.Proposal
+	chosenSize size
 }
 
 // Propose derives a target from the account that the user has logged in to with "az login".
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
 	p := &proposer{handler: h, answers: answers}
 	for _, step := range []func(context.Context) error{p.askSubscription, p.askLocation, p.askSize, p.askImage} {
-		if err := step(patient(ctx)); err != nil {
-			return p.proposal, failure("read the account of Azure", target.Spec{}, err)
+		if err := step(withRetries(ctx)); err != nil {
+			return p.proposal, classifyError("read the account of Azure", target.Spec{}, err)
 		}
 	}
 	return p.proposal, nil
@@ -38,20 +38,20 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 
 // addQuestion adds a question, and returns it so that the caller can add choices. Its value is the user's answer, if
 // there is one.
-func (p *proposer) ask(topic target.Topic) *target.Question {
+func (p *proposer) addQuestion(topic target.Topic) *target.Question {
 	q := target.Question{Topic: topic, Value: strings.TrimSpace(p.answers[topic])}
 	p.proposal.Questions = append(p.proposal.Questions, q)
 	return &p.proposal.Questions[len(p.proposal.Questions)-1]
 }
 
-func (p *proposer) set(key, value, comment string) {
+func (p *proposer) addSetting(key, value, comment string) {
 	p.proposal.Settings = append(p.proposal.Settings, target.Setting{Key: key, Value: value, Comment: comment})
 }
 
 func (p *proposer) askSubscription(ctx context.Context) error {
-	q := p.ask(target.TopicSubscription)
+	q := p.addQuestion(target.TopicSubscription)
 
-	list, err := subscriptions(ctx)
+	list, err := listSubscriptions(ctx)
 	if err != nil {
 		return err
 	}
@@ -70,18 +70,18 @@ func (p *proposer) askSubscription(ctx context.Context) error {
 	s := list[i]
 	q.Value = s.ID
 	p.subscription = s.ID
-	p.login = login{from: "cli", tenant: s.TenantID}
+	p.login = login{source: "cli", tenant: s.TenantID}
 	p.public = true
-	p.set(keyCredentials, p.login.from, "")
-	p.set(keyTenant, s.TenantID, "")
-	p.set(keySubscription, s.ID, s.Name)
-	p.clients, err = p.handler.connect(p.settings)
+	p.addSetting(keyCredentials, p.login.source, "")
+	p.addSetting(keyTenant, s.TenantID, "")
+	p.addSetting(keySubscription, s.ID, s.Name)
+	p.clients, err = p.handler.newClients(p.settings)
 
 	return err
 }
 
 func (p *proposer) askLocation(ctx context.Context) error {
-	q := p.ask(target.TopicRegion)
+	q := p.addQuestion(target.TopicRegion)
 
 	type location struct {
 		Name, DisplayName string
@@ -115,7 +115,7 @@ func (p *proposer) askLocation(ctx context.Context) error {
 	}
 
 	p.location = q.Value
-	p.set(keyLocation, p.location, "")
+	p.addSetting(keyLocation, p.location, "")
 	return nil
 }
 
@@ -125,7 +125,7 @@ func (p *proposer) usualLocation(ctx context.Context) string {
 	usual := defaultLocation
 	count := map[string]int{}
 	for _, g := range groups {
-		location := text(g.Location)
+		location := stringOf(g.Location)
 		count[location]++
 		if count[location] > count[usual] {
 			usual = location
@@ -136,14 +136,14 @@ func (p *proposer) usualLocation(ctx context.Context) string {
 }
 
 func (p *proposer) askSize(ctx context.Context) error {
-	q := p.ask(target.TopicSize)
+	q := p.addQuestion(target.TopicSize)
 
-	sizes, err := p.sizes(ctx)
+	sizes, err := p.listSizes(ctx)
 	if err != nil {
 		return err
 	}
 
-	quotas, _ := p.quotas(ctx) // without them, no size is preferred for its quota
+	quotas, _ := p.listQuotas(ctx) // without them, no size is preferred for its quota
 	for _, s := range offeredSizes(sizes, quotas) {
 		detail := fmt.Sprintf("%d vCPU, %g GiB", s.cores, s.gib)
 		if s.processor == "arm64" {
@@ -159,13 +159,13 @@ func (p *proposer) askSize(ctx context.Context) error {
 
 	p.size = cmp.Or(q.Value, "any")
 
-	p.chosen, err = p.sizeAmong(sizes)
+	p.chosenSize, err = p.findSize(sizes)
 	if err != nil {
 		return err
 	}
 
-	q.Value = p.chosen.name
-	p.set(keySize, q.Value, "")
+	q.Value = p.chosenSize.name
+	p.addSetting(keySize, q.Value, "")
 	return nil
 }
 
@@ -198,18 +198,18 @@ func offeredSizes(sizes []size, quotas []quota) []size {
 // askImage proposes the image of Debian for the size (Debian Wiki, "Cloud/MicrosoftAzure"). Its version is written
 // out, so that all machines get the same one.
 func (p *proposer) askImage(ctx context.Context) error {
-	q := p.ask(target.TopicImage)
+	q := p.addQuestion(target.TopicImage)
 	release := p.answers.Debian()
 
 	sku := "-gen2"
-	if p.chosen.processor == "arm64" {
+	if p.chosenSize.processor == "arm64" {
 		sku = "-arm64"
-	} else if p.chosen.generations == "V1" {
+	} else if p.chosenSize.generations == "V1" {
 		sku = ""
 	}
 
 	name := cmp.Or(q.Value, fmt.Sprintf("Debian:debian-%s:%[1]s%s:latest", release.Number(), sku))
-	p.image = imageOf(name)
+	p.image = parseImage(name)
 	if p.image == nil {
 		return i18n.Errorf("%w: %q is neither an id nor publisher:offer:sku:version", errImage, name)
 	}
@@ -225,10 +225,10 @@ func (p *proposer) askImage(ctx context.Context) error {
 		q.Choices = []target.Choice{{Value: q.Value, Detail: release.String()}}
 	}
 
-	if err := p.checkFit(p.chosen, facts); err != nil {
+	if err := p.checkCompatible(p.chosenSize, facts); err != nil {
 		return err
 	}
 
-	p.set(keyImage, q.Value, "")
+	p.addSetting(keyImage, q.Value, "")
 	return nil
 }

@@ -177,7 +177,7 @@ func TestRightsOfThePage(t *testing.T) {
 
 	for _, last := range []string{typeAddress, typeCard} { // machines that are removed before they are complete
 		_, err := h.Create(ctx, s)
-		for ; err == nil && w.IDs(last) == nil; w.Wait(partTime) {
+		for ; err == nil && w.IDs(last) == nil; w.Wait(resourcePause) {
 			_, _, err = h.Advance(ctx, s, target.Machine{})
 		}
 		down(t, w, s)

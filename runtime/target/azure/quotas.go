@@ -15,22 +15,22 @@ import (
 // addresses. An account with permissions on only one resource group cannot read them, and gets an error.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	const op = "read the quotas"
-	ctx = patient(ctx)
+	ctx = withRetries(ctx)
 
 	spec := target.Spec{Properties: properties}
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
-	s, err := at.readSize(ctx)
+	s, err := az.readSize(ctx)
 	if err != nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
-	quotas, err := at.quotas(ctx)
+	quotas, err := az.listQuotas(ctx)
 	if err != nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
 	return usagesOf(quotas, s), nil
@@ -44,16 +44,16 @@ type quota struct {
 
 // addressQuotaSuffix is the end of the key of the quota for public addresses. The key has had a prefix since Azure
 // started to count IPv6 addresses separately.
-const addressQuota = "standardskupublicipaddresses"
+const addressQuotaSuffix = "standardskupublicipaddresses"
 
-func (at site) quotas(ctx context.Context) (list []quota, err error) {
+func (az session) listQuotas(ctx context.Context) (list []quota, err error) {
 	add := func(key, name *string, limit, used int64) {
-		account := strings.ToLower(at.subscription + " " + regionName(at.location))
-		u := target.Usage{Account: account, Name: text(name), Limit: int(limit), Used: int(used)}
-		list = append(list, quota{strings.ToLower(text(key)), u})
+		account := strings.ToLower(az.subscription + " " + regionName(az.location))
+		u := target.Usage{Account: account, Name: stringOf(name), Limit: int(limit), Used: int(used)}
+		list = append(list, quota{strings.ToLower(stringOf(key)), u})
 	}
 
-	compute, err := collect(ctx, at.compute.NewUsageClient().NewListPager(regionName(at.location), nil),
+	compute, err := collectPages(ctx, az.compute.NewUsageClient().NewListPager(regionName(az.location), nil),
 		func(p armcompute.UsageClientListResponse) []*armcompute.Usage { return p.Value })
 	for _, u := range compute {
 		if u.Name != nil && u.Limit != nil && u.CurrentValue != nil {
@@ -61,11 +61,11 @@ func (at site) quotas(ctx context.Context) (list []quota, err error) {
 		}
 	}
 
-	if err != nil || !at.public {
+	if err != nil || !az.public {
 		return list, err
 	}
 
-	network, err := collect(ctx, at.network.NewUsagesClient().NewListPager(regionName(at.location), nil),
+	network, err := collectPages(ctx, az.network.NewUsagesClient().NewListPager(regionName(az.location), nil),
 		func(p armnetwork.UsagesClientListResponse) []*armnetwork.Usage { return p.Value })
 	for _, u := range network {
 		if u.Name != nil && u.Limit != nil && u.CurrentValue != nil {
@@ -82,7 +82,7 @@ func usagesOf(quotas []quota, s size) (list []target.Usage) {
 		switch {
 		case q.key == "cores", strings.EqualFold(q.key, s.family):
 			q.Each = s.cores
-		case q.key == "virtualmachines", strings.HasSuffix(q.key, addressQuota):
+		case q.key == "virtualmachines", strings.HasSuffix(q.key, addressQuotaSuffix):
 			q.Each = 1
 		}
 

@@ -33,14 +33,14 @@ const (
 
 // verdict is what a security group does to a flow.
 type verdict struct {
-	passes extent
-	denial *armnetwork.SecurityRule // the first rule that denies part of the flow; nil if only a default rule does
+	allowed extent
+	denial  *armnetwork.SecurityRule // the first rule that denies part of the flow; nil if only a default rule does
 }
 
 // evaluateGroup applies the rules of a group to a flow as Azure does: in priority order, where the first match decides.
 // The default rules come last, and allow outbound flows and flows inside the network (Azure, "Network security
 // groups").
-func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
+func evaluateGroup(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 	rules := rulesOf(group)
 	slices.SortFunc(rules, func(a, b *armnetwork.SecurityRule) int {
 		return cmp.Compare(*a.Properties.Priority, *b.Properties.Priority)
@@ -48,10 +48,10 @@ func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 
 	rest := f.outbound || f.inside // whether the default rules allow the flow
 	for _, r := range rules {
-		matched := f.match(r.Properties)
-		allows := is(r.Properties.Access, "Allow")
+		matched := f.matchRule(r.Properties)
+		allows := equalFold(r.Properties.Access, "Allow")
 		if matched != extentNone && allows {
-			v.passes = extentSome
+			v.allowed = extentSome
 		} else if matched != extentNone {
 			v.denial = cmp.Or(v.denial, r)
 		}
@@ -63,33 +63,33 @@ func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 	}
 
 	if rest && v.denial == nil {
-		v.passes = extentAll
+		v.allowed = extentAll
 	} else if rest {
-		v.passes = extentSome
+		v.allowed = extentSome
 	}
 
 	return v
 }
 
 // matchRule returns how much of the flow a rule matches.
-func (f flow) match(r *armnetwork.SecurityRulePropertiesFormat) extent {
-	local := values(r.DestinationAddressPrefix, r.DestinationAddressPrefixes)
-	remote := values(r.SourceAddressPrefix, r.SourceAddressPrefixes)
+func (f flow) matchRule(r *armnetwork.SecurityRulePropertiesFormat) extent {
+	local := fieldValues(r.DestinationAddressPrefix, r.DestinationAddressPrefixes)
+	remote := fieldValues(r.SourceAddressPrefix, r.SourceAddressPrefixes)
 	if f.outbound {
 		local, remote = remote, local
 	}
 
 	protocol := extentNone
 	switch {
-	case is(r.Direction, "Outbound") != f.outbound:
-	case is(r.Protocol, "*"), is(r.Protocol, f.protocol):
+	case equalFold(r.Direction, "Outbound") != f.outbound:
+	case equalFold(r.Protocol, "*"), equalFold(r.Protocol, f.protocol):
 		protocol = extentAll
-	case f.protocol == "" && (is(r.Protocol, "tcp") || is(r.Protocol, "udp")):
+	case f.protocol == "" && (equalFold(r.Protocol, "tcp") || equalFold(r.Protocol, "udp")):
 		protocol = extentSome
 	}
 
 	return min(protocol, matchAddresses(local, f.subnet, true), matchAddresses(remote, f.peer, f.inside),
-		matchPorts(values(r.DestinationPortRange, r.DestinationPortRanges), f.first, f.last))
+		matchPorts(fieldValues(r.DestinationPortRange, r.DestinationPortRanges), f.first, f.last))
 }
 
 // matchAddresses returns how much of a network the addresses of a rule match. Tags that it does not know stand for
@@ -102,8 +102,8 @@ func matchAddresses(list []string, network netip.Prefix, inside bool) (maximum e
 		}
 
 		switch {
-		case item == "*", is(&item, "VirtualNetwork") && inside,
-			is(&item, "Internet") && !inside, cloud.Contains(p, network):
+		case item == "*", equalFold(&item, "VirtualNetwork") && inside,
+			equalFold(&item, "Internet") && !inside, cloud.Contains(p, network):
 			return extentAll
 		case p.Overlaps(network) && (inside || network.Bits() > 0 || !p.Addr().IsPrivate()):
 			maximum = extentSome

@@ -42,7 +42,7 @@ const (
 
 // login is an account that asks for tokens.
 type login struct {
-	from                   string // "cli" or "managed"; "" for a secret
+	source                 string // "cli" or "managed"; "" for a secret
 	tenant, client, secret string
 }
 
@@ -65,19 +65,19 @@ type settings struct {
 
 // volume is a data disk.
 type volume struct {
-	key     string // its name in the properties
-	name    string // the user's pattern, see cloud.VolumeName; "" for a derived name
-	gb      int32
-	kind    string
-	deleted bool
+	key               string // its name in the properties
+	name              string // the user's pattern, see cloud.VolumeName; "" for a derived name
+	gb                int32
+	kind              string
+	deleteWithMachine bool
 }
 
 // readSettings parses the properties. The returned reader holds the errors.
-func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *Handler) readSettings(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
 		login: login{
-			from:   r.Text(keyCredentials),
+			source: r.Text(keyCredentials),
 			tenant: r.Text(keyTenant),
 			client: r.Text(keyClient),
 			secret: r.Text(keySecret),
@@ -97,8 +97,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	if s.group == defaultGroup {
 		s.group = ""
 	}
-	if s.login.from != "" {
-		s.login.from = r.OneOf(keyCredentials, "cli", "managed")
+	if s.login.source != "" {
+		s.login.source = r.OneOf(keyCredentials, "cli", "managed")
 	}
 	if r.Text(keySystemSize) != "" {
 		s.systemGB = r.Int(keySystemSize, 1)
@@ -113,14 +113,14 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	// A public address is the default, because a network created for the deployment has no other way out, and the
 	// manager is outside unless the user says otherwise.
 	s.public = s.public || s.vnet == "" || (s.firewall.SSH && r.Text(keyPublic) == "")
-	s.image = imageOf(r.Text(keyImage))
-	s.volumes = volumesOf(r)
+	s.image = parseImage(r.Text(keyImage))
+	s.volumes = readVolumes(r)
 
 	return s, r
 }
 
 // parseImage parses an id, or publisher:offer:sku:version. It returns nil for any other text.
-func imageOf(text string) *armcompute.ImageReference {
+func parseImage(text string) *armcompute.ImageReference {
 	if strings.HasPrefix(text, "/") {
 		return &armcompute.ImageReference{ID: &text}
 	}
@@ -133,7 +133,7 @@ func imageOf(text string) *armcompute.ImageReference {
 }
 
 // readVolumes parses the data disks. The reader has already reported invalid values.
-func volumesOf(r *target.Reader) (list []volume) {
+func readVolumes(r *target.Reader) (list []volume) {
 	names := r.Family(keyVolumeName)
 	sizes := r.Family(keyVolumeSize)
 	kinds := r.Family(keyVolumeType)
@@ -142,11 +142,11 @@ func volumesOf(r *target.Reader) (list []volume) {
 		gb, _ := strconv.Atoi(strings.TrimSpace(sizes[v]))
 		deleted, _ := scalar.Bool(ends[v])
 		list = append(list, volume{
-			key:     v,
-			name:    names[v],
-			gb:      int32(cmp.Or(gb, defaultGB)),
-			kind:    cmp.Or(kinds[v], defaultKind),
-			deleted: deleted,
+			key:               v,
+			name:              names[v],
+			gb:                int32(cmp.Or(gb, defaultGB)),
+			kind:              cmp.Or(kinds[v], defaultKind),
+			deleteWithMachine: deleted,
 		})
 	}
 
@@ -166,7 +166,7 @@ func (s settings) groupOf(k target.Key) string {
 }
 
 // toTags converts labels to Azure tags.
-func texts(labels map[string]string) map[string]*string {
+func toTags(labels map[string]string) map[string]*string {
 	tags := make(map[string]*string, len(labels))
 	for key, value := range labels {
 		tags[key] = to.Ptr(value)

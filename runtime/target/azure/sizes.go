@@ -29,19 +29,19 @@ func sizeOf(sku *armcompute.ResourceSKU) size {
 	has := map[string]string{}
 	for _, c := range sku.Capabilities {
 		if c != nil {
-			has[strings.ToLower(text(c.Name))] = text(c.Value)
+			has[strings.ToLower(stringOf(c.Name))] = stringOf(c.Value)
 		}
 	}
 
 	s := size{
-		name:         text(sku.Name),
-		family:       text(sku.Family),
+		name:         stringOf(sku.Name),
+		family:       stringOf(sku.Family),
 		processor:    processorOf(has["cpuarchitecturetype"]),
 		generations:  has["hypervgenerations"],
 		noPremium:    strings.EqualFold(has["premiumio"], "false"),
 		confidential: has["confidentialcomputingtype"] != "",
 		restricted: slices.ContainsFunc(sku.Restrictions, func(r *armcompute.ResourceSKURestrictions) bool {
-			return r != nil && is(r.Type, string(armcompute.ResourceSKURestrictionsTypeLocation))
+			return r != nil && equalFold(r.Type, string(armcompute.ResourceSKURestrictionsTypeLocation))
 		}),
 	}
 
@@ -57,13 +57,13 @@ func processorOf(architecture string) string {
 }
 
 // listSizes returns the sizes of the location.
-func (at site) sizes(ctx context.Context) (list []size, err error) {
-	filter := to.Ptr("location eq '" + strings.ReplaceAll(regionName(at.location), "'", "''") + "'")
-	pages := at.compute.NewResourceSKUsClient().NewListPager(&armcompute.ResourceSKUsClientListOptions{Filter: filter})
-	skus, err := collect(ctx, pages,
+func (az session) listSizes(ctx context.Context) (list []size, err error) {
+	filter := to.Ptr("location eq '" + strings.ReplaceAll(regionName(az.location), "'", "''") + "'")
+	pages := az.compute.NewResourceSKUsClient().NewListPager(&armcompute.ResourceSKUsClientListOptions{Filter: filter})
+	skus, err := collectPages(ctx, pages,
 		func(p armcompute.ResourceSKUsClientListResponse) []*armcompute.ResourceSKU { return p.Value })
 	for _, sku := range skus {
-		if is(sku.ResourceType, "virtualMachines") {
+		if equalFold(sku.ResourceType, "virtualMachines") {
 			list = append(list, sizeOf(sku))
 		}
 	}
@@ -72,22 +72,22 @@ func (at site) sizes(ctx context.Context) (list []size, err error) {
 }
 
 // readSize returns the size of the machines.
-func (at site) readSize(ctx context.Context) (size, error) {
-	list, err := at.sizes(ctx)
+func (az session) readSize(ctx context.Context) (size, error) {
+	list, err := az.listSizes(ctx)
 	if err != nil {
 		return size{}, err
 	}
-	return at.sizeAmong(list)
+	return az.findSize(list)
 }
 
 // findSize returns the size of the machines from a list, or an error if it is missing or restricted.
-func (at site) sizeAmong(list []size) (size, error) {
-	i := slices.IndexFunc(list, func(s size) bool { return strings.EqualFold(s.name, at.size) })
+func (az session) findSize(list []size) (size, error) {
+	i := slices.IndexFunc(list, func(s size) bool { return strings.EqualFold(s.name, az.size) })
 	switch {
 	case i < 0:
-		return size{}, i18n.Errorf("%w in %s: %s", errSize, at.location, at.size)
+		return size{}, i18n.Errorf("%w in %s: %s", errSize, az.location, az.size)
 	case list[i].restricted:
-		return size{}, i18n.Errorf("%w in %s for this subscription: %s", errSize, at.location, at.size)
+		return size{}, i18n.Errorf("%w in %s for this subscription: %s", errSize, az.location, az.size)
 	}
 
 	return list[i], nil
@@ -97,11 +97,11 @@ func (at site) sizeAmong(list []size) (size, error) {
 func (h *Handler) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	const op = "ask for the processor"
 	spec := target.Spec{Properties: properties}
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return "", failure(op, spec, err)
+		return "", classifyError(op, spec, err)
 	}
 
-	s, err := at.readSize(patient(ctx))
-	return s.processor, failure(op, spec, unlessForbidden(err))
+	s, err := az.readSize(withRetries(ctx))
+	return s.processor, classifyError(op, spec, unlessForbidden(err))
 }

@@ -26,10 +26,10 @@ const diskNameLimit = 80
 // volumeName returns the name of a new disk. A kept disk has the same name for all machines of the instance. Names are
 // shortened and simplified, so an earlier volume of the machine may have the same name. In that case, a hash is
 // appended.
-func (at site) volumeName(v volume) string {
-	name := at.plainVolumeName(v)
-	first := slices.IndexFunc(at.volumes, func(o volume) bool { return strings.EqualFold(at.plainVolumeName(o), name) })
-	if first < 0 || at.volumes[first].key == v.key {
+func (az session) volumeName(v volume) string {
+	name := az.baseVolumeName(v)
+	first := slices.IndexFunc(az.volumes, func(o volume) bool { return strings.EqualFold(az.baseVolumeName(o), name) })
+	if first < 0 || az.volumes[first].key == v.key {
 		return name
 	}
 
@@ -38,14 +38,14 @@ func (at site) volumeName(v volume) string {
 }
 
 // baseVolumeName returns the name of a disk without regard to collisions.
-func (at site) plainVolumeName(v volume) string {
-	k := at.spec.Key
+func (az session) baseVolumeName(v volume) string {
+	k := az.spec.Key
 	name := v.name
 	if name == "" {
-		if !v.deleted {
+		if !v.deleteWithMachine {
 			k.Gen = 0
 		}
-		name = nameOf(k) + "-" + v.key
+		name = resourceName(k) + "-" + v.key
 	}
 
 	name = cloud.VolumeName(name, k)
@@ -54,20 +54,20 @@ func (at site) plainVolumeName(v volume) string {
 
 // candidateVolumeNames returns the names that a disk may get. Names are unique in a group, so a name that the user
 // chose gets a suffix if another environment or instance has it.
-func (at site) volumeNames(v volume) []string {
-	name := at.volumeName(v)
+func (az session) candidateVolumeNames(v volume) []string {
+	name := az.volumeName(v)
 
 	if v.name == "" {
 		return []string{name}
 	}
 
-	owner := target.Key{Domain: at.spec.Origin.Environment, App: at.spec.Key.App, Scope: at.spec.Key.Scope}
+	owner := target.Key{Domain: az.spec.Origin.Environment, App: az.spec.Key.App, Scope: az.spec.Key.Scope}
 	suffix := "-" + owner.Token()[:8]
 	return []string{name, name[:min(len(name), diskNameLimit-len(suffix))] + suffix}
 }
 
 func volumeOf(d *armcompute.Disk) target.Volume {
-	v := target.Volume{ID: text(d.ID), Name: text(d.Name), Labels: labels(d.Tags)}
+	v := target.Volume{ID: stringOf(d.ID), Name: stringOf(d.Name), Labels: toLabels(d.Tags)}
 	v.Kept = v.Labels[tagKept] == "true" || v.Unlabelled()
 
 	if d.Properties != nil && d.Properties.TimeCreated != nil {
@@ -78,16 +78,16 @@ func volumeOf(d *armcompute.Disk) target.Volume {
 }
 
 // listDisks returns the disks of the group.
-func (at site) disks(ctx context.Context) ([]*armcompute.Disk, error) {
-	return collect(ctx, at.compute.NewDisksClient().NewListByResourceGroupPager(at.group, nil),
+func (az session) listDisks(ctx context.Context) ([]*armcompute.Disk, error) {
+	return collectPages(ctx, az.compute.NewDisksClient().NewListByResourceGroupPager(az.group, nil),
 		func(p armcompute.DisksClientListByResourceGroupResponse) []*armcompute.Disk { return p.Value })
 }
 
 // findDisk returns the disk of a volume and its name. If there is no disk, it returns the name for a new one.
-func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armcompute.Disk, err error) {
+func (az session) findDisk(ctx context.Context, v volume) (name string, disk *armcompute.Disk, err error) {
 	var named []*armcompute.Disk
-	for _, possible := range slices.Backward(at.volumeNames(v)) {
-		one, err := found(at.compute.NewDisksClient().Get(ctx, at.group, possible, nil))
+	for _, possible := range slices.Backward(az.candidateVolumeNames(v)) {
+		one, err := nilIfAbsent(az.compute.NewDisksClient().Get(ctx, az.group, possible, nil))
 		if err != nil {
 			return "", nil, err
 		}
@@ -99,26 +99,26 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 		}
 	}
 
-	if named == nil && v.name == "" && !v.deleted { // a derived name differs in each deployment
-		if named, err = at.disks(ctx); err != nil {
+	if named == nil && v.name == "" && !v.deleteWithMachine { // a derived name differs in each deployment
+		if named, err = az.listDisks(ctx); err != nil {
 			return "", nil, err
 		}
 
 		named = slices.DeleteFunc(named, func(d *armcompute.Disk) bool {
 			k, ours := keyOf(d.Tags)
-			return !ours || !is(d.Name, at.of(k).volumeName(v))
+			return !ours || !equalFold(d.Name, az.forMachine(k).volumeName(v))
 		})
 	}
 
-	disk = at.chooseDisk(named)
-	if disk != nil && !at.isHere(disk.Location) {
-		return "", nil, at.elsewhere(i18n.Textf("the volume %s", text(disk.Name)), disk.Location)
+	disk = az.chooseDisk(named)
+	if disk != nil && !az.isInLocation(disk.Location) {
+		return "", nil, az.wrongLocationError(i18n.Textf("the volume %s", stringOf(disk.Name)), disk.Location)
 	} else if disk != nil {
-		return text(disk.Name), disk, nil
+		return stringOf(disk.Name), disk, nil
 	}
 
 	if name == "" {
-		return "", nil, i18n.Errorf("%w: %s", errOthers, at.volumeName(v))
+		return "", nil, i18n.Errorf("%w: %s", errForeignDisk, az.volumeName(v))
 	}
 
 	return name, nil, nil
@@ -126,16 +126,16 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 
 // chooseDisk returns the disk that the machine gets, or nil if all disks are foreign. A disk that the previous machine
 // of the instance left counts as kept, because no second disk can have its name.
-func (at site) chooseDisk(named []*armcompute.Disk) *armcompute.Disk {
+func (az session) chooseDisk(named []*armcompute.Disk) *armcompute.Disk {
 	volumes := make([]target.Volume, len(named))
 	for i, d := range named {
 		volumes[i] = volumeOf(d)
 		volumes[i].Kept = true
 	}
 
-	chosen := at.spec.ChooseVolume(volumes, true)
+	chosen := az.spec.ChooseVolume(volumes, true)
 	for _, d := range named {
-		if chosen != nil && text(d.ID) == chosen.ID {
+		if chosen != nil && stringOf(d.ID) == chosen.ID {
 			return d
 		}
 	}
@@ -145,22 +145,23 @@ func (at site) chooseDisk(named []*armcompute.Disk) *armcompute.Disk {
 
 // ensureDataDisks returns the volumes as the machine attaches them, numbered from 0. Until all of them are ready, each
 // call creates one missing disk.
-func (at site) dataDisks(ctx context.Context) (list []*armcompute.DataDisk, ready bool, err error) {
-	for i, v := range at.volumes {
-		name, disk, err := at.findDisk(ctx, v)
+func (az session) ensureDataDisks(ctx context.Context) (list []*armcompute.DataDisk, ready bool, err error) {
+	for i, v := range az.volumes {
+		name, disk, err := az.findDisk(ctx, v)
 		switch {
 		case err != nil:
 			return nil, false, err
 		case disk == nil:
-			return nil, false, at.makeDisk(ctx, name, v)
-		case text(disk.ManagedBy) != "":
-			return nil, false, i18n.Errorf("%w: %s", errTaken, name)
-		case disk.Properties == nil || !is(disk.Properties.ProvisioningState, succeeded):
+			return nil, false, az.createDisk(ctx, name, v)
+		case stringOf(disk.ManagedBy) != "":
+			return nil, false, i18n.Errorf("%w: %s", errVolumeInUse, name)
+		case disk.Properties == nil || !equalFold(disk.Properties.ProvisioningState, stateSucceeded):
 			return nil, false, nil
 		}
 
 		after := armcompute.DiskDeleteOptionTypesDetach
-		if v.deleted && !volumeOf(disk).Kept { // never delete a disk of the user, or one that was created to be kept
+		// never delete a disk of the user, or one that was created to be kept
+		if v.deleteWithMachine && !volumeOf(disk).Kept {
 			after = armcompute.DiskDeleteOptionTypesDelete
 		}
 
@@ -168,18 +169,18 @@ func (at site) dataDisks(ctx context.Context) (list []*armcompute.DataDisk, read
 			Lun:          to.Ptr(int32(i)),
 			CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesAttach),
 			DeleteOption: &after,
-			ManagedDisk:  &armcompute.ManagedDiskParameters{ID: to.Ptr(at.id(typeDisk, name))},
+			ManagedDisk:  &armcompute.ManagedDiskParameters{ID: to.Ptr(az.resourceID(typeDisk, name))},
 		})
 	}
 
 	return list, true, nil
 }
 
-func (at site) makeDisk(ctx context.Context, name string, v volume) error {
-	tags := at.tags()
-	tags[tagKept] = to.Ptr(fmt.Sprint(!v.deleted))
-	return begun(at.compute.NewDisksClient().BeginCreateOrUpdate(ctx, at.group, name, armcompute.Disk{
-		Location: &at.location,
+func (az session) createDisk(ctx context.Context, name string, v volume) error {
+	tags := az.tags()
+	tags[tagKept] = to.Ptr(fmt.Sprint(!v.deleteWithMachine))
+	return dropPoller(az.compute.NewDisksClient().BeginCreateOrUpdate(ctx, az.group, name, armcompute.Disk{
+		Location: &az.location,
 		Tags:     tags,
 		SKU:      &armcompute.DiskSKU{Name: to.Ptr(armcompute.DiskStorageAccountTypes(v.kind))},
 		Properties: &armcompute.DiskProperties{
@@ -191,15 +192,15 @@ func (at site) makeDisk(ctx context.Context, name string, v volume) error {
 
 // removeVolumes removes the volumes that should be deleted with a virtual machine that was never created. They are
 // found by their tags.
-func (at site) removeVolumes(ctx context.Context) error {
-	if len(at.volumes) == 0 {
+func (az session) removeVolumes(ctx context.Context) error {
+	if len(az.volumes) == 0 {
 		return nil
 	}
 
-	all, err := at.disks(ctx)
+	all, err := az.listDisks(ctx)
 	for _, d := range all {
-		if k, ours := keyOf(d.Tags); err == nil && ours && k == at.spec.Key && !volumeOf(d).Kept {
-			err = begun(at.compute.NewDisksClient().BeginDelete(ctx, at.group, text(d.Name), nil))
+		if k, ours := keyOf(d.Tags); err == nil && ours && k == az.spec.Key && !volumeOf(d).Kept {
+			err = dropPoller(az.compute.NewDisksClient().BeginDelete(ctx, az.group, stringOf(d.Name), nil))
 		}
 	}
 
@@ -209,17 +210,17 @@ func (at site) removeVolumes(ctx context.Context) error {
 // Volumes returns the disks that a new machine would get, and all disks of its resource group.
 func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
 	const op = "look for the volumes"
-	ctx = patient(ctx)
+	ctx = withRetries(ctx)
 
-	at, err := h.site(op, spec)
-	if err != nil || len(at.volumes) == 0 {
-		return plan, failure(op, spec, err)
+	az, err := h.newSession(op, spec)
+	if err != nil || len(az.volumes) == 0 {
+		return plan, classifyError(op, spec, err)
 	}
 
-	for _, v := range at.volumes {
-		name, disk, err := at.findDisk(ctx, v)
+	for _, v := range az.volumes {
+		name, disk, err := az.findDisk(ctx, v)
 		if err != nil {
-			return plan, failure(op, spec, err)
+			return plan, classifyError(op, spec, err)
 		}
 
 		wanted := target.WantedVolume{Name: name}
@@ -230,12 +231,12 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 		plan.Wanted = append(plan.Wanted, wanted)
 	}
 
-	all, err := at.disks(ctx)
+	all, err := az.listDisks(ctx)
 	for _, d := range all {
 		plan.Stored = append(plan.Stored, volumeOf(d))
 	}
 
-	return plan, failure(op, spec, err)
+	return plan, classifyError(op, spec, err)
 }
 
 // AddVolume adds a data disk to the properties, unless they already list it. An existing size is not overwritten.
@@ -258,21 +259,21 @@ func (h *Handler) AddVolume(properties map[string]string, name string, gb int) {
 // Windows VMs from SCSI to NVMe").
 func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) ([]string, error) {
 	const op = "look for the device of a volume"
-	at, err := h.site(op, spec)
+	az, err := h.newSession(op, spec)
 	if err != nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
-	i := slices.IndexFunc(at.volumes, func(v volume) bool { return v.key == name })
-	vm, err := at.vm(ctx)
+	i := slices.IndexFunc(az.volumes, func(v volume) bool { return v.key == name })
+	vm, err := az.readVM(ctx)
 	if i < 0 || vm == nil || vm.Properties == nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
-	diskName, _, err := at.findDisk(ctx, at.volumes[i])
-	disk := attached(vm.Properties.StorageProfile, at.id(typeDisk, diskName))
+	diskName, _, err := az.findDisk(ctx, az.volumes[i])
+	disk := findAttachedDisk(vm.Properties.StorageProfile, az.resourceID(typeDisk, diskName))
 	if err != nil || disk == nil || disk.Lun == nil {
-		return nil, failure(op, spec, err)
+		return nil, classifyError(op, spec, err)
 	}
 
 	lun := strconv.Itoa(int(*disk.Lun))
@@ -280,10 +281,10 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) ([
 }
 
 // findAttachedDisk returns the disk with an id among the disks of a machine, or nil if it is not attached.
-func attached(storage *armcompute.StorageProfile, id string) *armcompute.DataDisk {
+func findAttachedDisk(storage *armcompute.StorageProfile, id string) *armcompute.DataDisk {
 	if storage != nil {
 		for _, d := range storage.DataDisks {
-			if d.ManagedDisk != nil && is(d.ManagedDisk.ID, id) {
+			if d.ManagedDisk != nil && equalFold(d.ManagedDisk.ID, id) {
 				return d
 			}
 		}

@@ -7,11 +7,11 @@ import (
 
 // Describe builds the description of a handler from the description of its keys (TG-110) and from its size limit for
 // user data (TG-166).
-func Describe(handler string, userData int) target.Description {
+func Describe(handler string, userDataLimit int) target.Description {
 	about, _ := targetkeys.Find(handler)
 	d := target.Description{
 		Handler:    handler,
-		UserData:   userData,
+		UserData:   userDataLimit,
 		Help:       about.Does.String(),
 		Properties: []target.Property{target.Waits()},
 	}

@@ -36,8 +36,8 @@ func FromPlatform(key string) bool {
 const AgentFolder = "/.roboconf"
 
 const (
-	agentFile = AgentFolder + "/roboconf-agent"
-	download  = AgentFolder + "/download"
+	agentFile    = AgentFolder + "/roboconf-agent"
+	downloadFile = AgentFolder + "/download"
 )
 
 // Program describes the image of a component, which a machine runs unchanged. Process 1 is the agent, because the image
@@ -69,13 +69,13 @@ func Environ() []string {
 // installScript returns the part of boot.sh that downloads the agent, followed by lines that rename the download. That
 // way no machine runs an incomplete file.
 func installScript() string {
-	_, body, _ := strings.Cut(boot, "\nhost=")
+	_, body, _ := strings.Cut(bootScript, "\nhost=")
 	fetch, _, _ := strings.Cut(body, "\nvariables=(")
 	return "host=" + fetch + "\nmv -f \"$program\" \"$6\" || exit\nshift 6\ntest $# = 0 || run \"$@\"\n"
 }
 
 // configureProgram makes a workload run the image of a component, if the properties name one.
-func (w *Workload) runProgram(p map[string]string, host, port string) {
+func (w *Workload) configureProgram(p map[string]string, host, port string) {
 	if p[ProgramImageKey] == "" {
 		return
 	}
@@ -88,9 +88,9 @@ func (w *Workload) runProgram(p map[string]string, host, port string) {
 		Hostname:     p[ProgramHostnameKey],
 		OS:           system,
 		Architecture: cmp.Or(map[string]string{"x86_64": "amd64", "aarch64": "arm64"}[processor], processor),
-		Labels:       family(p, ProgramLabelPrefix),
+		Labels:       withoutPrefix(p, ProgramLabelPrefix),
 		Installer: Installer{w.Image, []string{
-			"bash", "--norc", "-c", installScript(), "roboconf", host, port, p[AgentsKey], "", download, agentFile,
+			"bash", "--norc", "-c", installScript(), "roboconf", host, port, p[AgentsKey], "", downloadFile, agentFile,
 		}},
 	}
 
@@ -106,11 +106,11 @@ func Shell(runsImage bool) []string {
 	return []string{"bash"}
 }
 
-var hostName = regexp.MustCompile(`^\w[\w.-]{0,62}$`)
+var hostNamePattern = regexp.MustCompile(`^\w[\w.-]{0,62}$`)
 
 // IsHostName reports whether a name is valid as a host name and in DNS lookups. The name of an instance may not be,
 // because it can contain spaces.
-func IsHostName(name string) bool { return hostName.MatchString(name) }
+func IsHostName(name string) bool { return hostNamePattern.MatchString(name) }
 
 // RunsImage reports whether the platform has given a machine an image to run unchanged. A target never sets that key
 // itself.

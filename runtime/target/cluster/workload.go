@@ -48,7 +48,7 @@ const (
 // bootScript is process 1 of a machine. It has no double dollar sign, which Kubernetes would reduce to one.
 //
 //go:embed boot.sh
-var boot string
+var bootScript string
 
 // Workload is the container of one machine. It runs as root.
 type Workload struct {
@@ -72,14 +72,14 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 	host, port, _ := net.SplitHostPort(p[target.ManagerAddress]) // a plan may not know it yet
 	w = Workload{
 		Image:    cmp.Or(p[ImageKey], StockImage),
-		Command:  []string{"bash", "--norc", "-c", boot, "roboconf", host, port, p[AgentsKey], SettingsFile},
-		Settings: settings(s),
+		Command:  []string{"bash", "--norc", "-c", bootScript, "roboconf", host, port, p[AgentsKey], SettingsFile},
+		Settings: settingsText(s),
 		Volumes:  targetkeys.VolumesOf(p),
-		Labels:   family(p, LabelPrefix),
+		Labels:   withoutPrefix(p, LabelPrefix),
 		Names:    targetkeys.Items(p[NamesKey]),
 	}
 
-	w.runProgram(p, host, port)
+	w.configureProgram(p, host, port)
 
 	for _, item := range targetkeys.Items(p[target.PortsKey]) {
 		published, err := model.ParsePublishedPort(item)
@@ -117,8 +117,8 @@ func invalid(s target.Spec, key string, err error) error {
 
 // settingsText returns the user data, with the environment variables as comments that process 1 reads. The variables
 // are passed this way because they may be secrets.
-func settings(s target.Spec) string {
-	variables := family(s.Properties, VariablePrefix)
+func settingsText(s target.Spec) string {
+	variables := withoutPrefix(s.Properties, VariablePrefix)
 	words := strings.NewReplacer("<application-name>", s.Key.App, "<scoped-instance-path>", s.Key.Scope)
 	for name, value := range variables {
 		variables[name] = words.Replace(value)
@@ -134,7 +134,7 @@ func settings(s target.Spec) string {
 }
 
 // withoutPrefix returns the properties whose keys have a prefix, with that prefix removed.
-func family(properties map[string]string, prefix string) map[string]string {
+func withoutPrefix(properties map[string]string, prefix string) map[string]string {
 	found := map[string]string{}
 	for key, value := range properties {
 		if name, ok := strings.CutPrefix(key, prefix); ok && name != "" {

@@ -20,7 +20,7 @@ type size struct {
 	cores, mib int
 }
 
-func (c *session) sizes(ctx context.Context, in *ec2.DescribeInstanceTypesInput) ([]size, error) {
+func (c *session) listSizes(ctx context.Context, in *ec2.DescribeInstanceTypesInput) ([]size, error) {
 	var all []size
 	for pages := ec2.NewDescribeInstanceTypesPaginator(c.api, in); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
@@ -52,7 +52,7 @@ func (c *session) sizes(ctx context.Context, in *ec2.DescribeInstanceTypesInput)
 // describeSize returns the size of the machine.
 func (c *session) describeSize(ctx context.Context) (size, error) {
 	names := []types.InstanceType{types.InstanceType(c.size)}
-	found, err := c.sizes(ctx, &ec2.DescribeInstanceTypesInput{InstanceTypes: names})
+	found, err := c.listSizes(ctx, &ec2.DescribeInstanceTypesInput{InstanceTypes: names})
 	if len(found) == 0 {
 		return size{}, cmp.Or(err, i18n.Errorf("%w size %s in %s", errMissing, c.size, c.region))
 	}
@@ -75,18 +75,18 @@ func processorOf(image types.Image) string {
 }
 
 // systemDisk is the system disk of an image. It is zero for an image that does not boot from a volume.
-type disk struct {
+type systemDisk struct {
 	kind string
 	gb   int
 }
 
-func systemDiskOf(image types.Image) disk {
+func systemDiskOf(image types.Image) systemDisk {
 	for _, m := range image.BlockDeviceMappings {
 		if m.Ebs != nil && aws.ToString(m.DeviceName) == aws.ToString(image.RootDeviceName) {
-			return disk{string(m.Ebs.VolumeType), int(aws.ToInt32(m.Ebs.VolumeSize))}
+			return systemDisk{string(m.Ebs.VolumeType), int(aws.ToInt32(m.Ebs.VolumeSize))}
 		}
 	}
-	return disk{}
+	return systemDisk{}
 }
 
 // snapshotSize returns the size of a snapshot in GB, or 0 if the account has no permission to ask.

@@ -15,7 +15,7 @@ import (
 // Compare returns how an instance differs from its properties, for example in size, image, groups, labels or volumes
 // (TG-150).
 func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Difference, error) {
-	c, err := h.openRetrying(ctx, "compare the machine", s)
+	c, err := h.openRetryingSession(ctx, "compare the machine", s)
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	}
 
 	if err != nil {
-		return nil, c.failure(err)
+		return nil, c.classifyError(err)
 	}
 
 	var all []target.Difference
@@ -38,10 +38,10 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 
 	differs("size", c.size, string(i.InstanceType))
 	differs("image", c.image, aws.ToString(i.ImageId))
-	differs("public address", c.elastic, aws.ToString(i.PublicIpAddress))
+	differs("public address", c.elasticIP, aws.ToString(i.PublicIpAddress))
 
 	if i.MetadataOptions != nil {
-		differs("tokens of the metadata service", c.tokens, string(i.MetadataOptions.HttpTokens))
+		differs("tokens of the metadata service", c.metadataTokens, string(i.MetadataOptions.HttpTokens))
 	}
 
 	var names, ids []string
@@ -50,10 +50,10 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 		ids = append(ids, aws.ToString(g.GroupId))
 	}
 
-	differs("security group", list(c.groups), list(names))
-	differs("security group", list(c.groupIDs), list(ids))
+	differs("security group", joinSorted(c.groups), joinSorted(names))
+	differs("security group", joinSorted(c.groupIDs), joinSorted(ids))
 
-	has := labels(i.Tags)
+	has := labelsOf(i.Tags)
 	want := s.Key.Labels()
 	for _, key := range []string{
 		target.LabelDomain, target.LabelApp, target.LabelScope, target.LabelGen, target.LabelToken,
@@ -74,7 +74,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	return all, nil
 }
 
-func list(names []string) string {
+func joinSorted(names []string) string {
 	names = slices.Clone(names)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
@@ -83,7 +83,7 @@ func list(names []string) string {
 // Relabel updates the tags, the firewall and the shutdown behaviour of an instance. The volumes that are deleted with
 // the machine get the tags too.
 func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
-	c, err := h.openRetrying(ctx, "label the machine", s)
+	c, err := h.openRetryingSession(ctx, "label the machine", s)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	}
 
 	if err != nil {
-		return c.failure(err)
+		return c.classifyError(err)
 	}
 
 	var groups []string
@@ -103,43 +103,43 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	}
 
 	if err == nil && (c.overSSH || s.EndsItself) && !isSpot(*i) { // a spot machine always terminates
-		err = c.setShutdown(ctx, i.InstanceId)
+		err = c.setShutdownBehavior(ctx, i.InstanceId)
 	}
 	if err == nil && groups != nil {
-		err = c.label(ctx, groups, c.deployment(), *i)
+		err = c.writeTags(ctx, groups, c.deploymentSpec(), *i)
 	}
 
 	if err != nil {
-		return c.failure(err)
+		return c.classifyError(err)
 	}
 
 	ids := []string{*i.InstanceId}
-	disks, err := c.own(ctx)
+	disks, err := c.ephemeralVolumes(ctx)
 	for _, d := range disks {
 		ids = append(ids, aws.ToString(d.VolumeId))
 	}
 
 	if err == nil {
-		err = c.label(ctx, ids, s, *i)
+		err = c.writeTags(ctx, ids, s, *i)
 	}
 
-	return c.failure(err)
+	return c.classifyError(err)
 }
 
 // writeTags tags the resources ids with the labels of a Spec. If the instance has an expiry and the Spec has none, that
 // tag becomes empty.
-func (c *session) label(ctx context.Context, ids []string, s target.Spec, i types.Instance) error {
+func (c *session) writeTags(ctx context.Context, ids []string, s target.Spec, i types.Instance) error {
 	all := s.Labels()
-	if labels(i.Tags)[target.LabelExpires] != "" && s.Origin.Expires.IsZero() && !s.Origin.Began.IsZero() {
+	if labelsOf(i.Tags)[target.LabelExpires] != "" && s.Origin.Expires.IsZero() && !s.Origin.Began.IsZero() {
 		all[target.LabelExpires] = ""
 	}
 
-	_, err := c.api.CreateTags(ctx, &ec2.CreateTagsInput{Resources: ids, Tags: tagged("", all).Tags})
+	_, err := c.api.CreateTags(ctx, &ec2.CreateTagsInput{Resources: ids, Tags: tagSpecification("", all).Tags})
 	return err
 }
 
 // setShutdownBehavior makes an instance terminate when it powers off if the spec has EndsItself, and otherwise stop.
-func (c *session) setShutdown(ctx context.Context, id *string) error {
+func (c *session) setShutdownBehavior(ctx context.Context, id *string) error {
 	behavior := types.ShutdownBehaviorStop
 	if c.spec.EndsItself {
 		behavior = types.ShutdownBehaviorTerminate

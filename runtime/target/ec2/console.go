@@ -13,14 +13,14 @@ import (
 // Console returns the console output of an instance. Only sizes of the Nitro system report their latest output. The
 // others report the output from shortly after their start (user guide, "Instance console output").
 func (h *Handler) Console(ctx context.Context, s target.Spec) (string, error) {
-	c, err := h.openRetrying(ctx, "read the console", s)
+	c, err := h.openRetryingSession(ctx, "read the console", s)
 	if err != nil {
 		return "", err
 	}
 
 	i, _, err := c.findInstance(ctx)
 	if err != nil || i == nil {
-		return "", c.failure(err)
+		return "", c.classifyError(err)
 	}
 
 	in := &ec2.GetConsoleOutputInput{InstanceId: i.InstanceId, Latest: aws.Bool(true)}
@@ -31,9 +31,9 @@ func (h *Handler) Console(ctx context.Context, s target.Spec) (string, error) {
 	}
 
 	if err != nil {
-		return "", c.failure(err)
+		return "", c.classifyError(err)
 	}
 
 	text, err := base64.StdEncoding.DecodeString(aws.ToString(out.Output))
-	return string(text), c.failure(err)
+	return string(text), c.classifyError(err)
 }

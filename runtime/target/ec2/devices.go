@@ -20,7 +20,7 @@ import (
 // different name would mean a different volume.
 func (h *Handler) AddVolume(properties map[string]string, modelName string, gb int) {
 	name := nameInKeys(modelName)
-	s, r := h.read(properties) // Check reports errors
+	s, r := h.readSettings(properties) // Check reports errors
 	if slices.ContainsFunc(s.volumes, func(v volume) bool { return v.name == name }) {
 		return
 	}
@@ -28,7 +28,7 @@ func (h *Handler) AddVolume(properties map[string]string, modelName string, gb i
 	added := map[string]string{keyVolumes: strings.Join(append(r.List(keyVolumes), name), ", ")}
 
 	defaults := map[string]string{
-		keyVolume: ownName + plainName(modelName), keyVolumeType: string(types.VolumeTypeGp3),
+		keyVolume: volumeNamePrefix + sanitizeName(modelName), keyVolumeType: string(types.VolumeTypeGp3),
 		keyDevice: freeDevice(s.volumes),
 	}
 
@@ -46,7 +46,7 @@ func (h *Handler) AddVolume(properties map[string]string, modelName string, gb i
 }
 
 // sanitizeName returns a name of at most 32 letters, digits and dashes. Different names stay different.
-func plainName(name string) string {
+func sanitizeName(name string) string {
 	plain := cloud.VolumeName(name, target.Key{})
 	if plain == name && len(name) <= 32 {
 		return name
@@ -59,7 +59,7 @@ func nameInKeys(name string) string {
 	if len(name) <= 32 && !strings.Contains(name, ".") {
 		return name
 	}
-	return plainName(name)
+	return sanitizeName(name)
 }
 
 // freeDevice returns the first device name that none of the volumes uses (user guide, "Device names for volumes").
@@ -77,7 +77,7 @@ func freeDevice(taken []volume) string {
 // whose serial number is its id (EBS user guide, "Map Amazon EBS volumes to NVMe device names"). Older sizes rename sd
 // to xvd.
 func (h *Handler) Devices(ctx context.Context, s target.Spec, name string) ([]string, error) {
-	c, err := h.openRetrying(ctx, "look for the device of a volume", s)
+	c, err := h.openRetryingSession(ctx, "look for the device of a volume", s)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func (h *Handler) Devices(ctx context.Context, s target.Spec, name string) ([]st
 	i, _, err := c.findInstance(ctx)
 	at := slices.IndexFunc(c.volumes, func(v volume) bool { return v.name == nameInKeys(name) })
 	if err != nil || i == nil || at < 0 {
-		return nil, c.failure(err)
+		return nil, c.classifyError(err)
 	}
 
 	device := c.volumes[at].device

@@ -26,30 +26,30 @@ const Name = "iaas-ec2"
 
 // The properties of the target.
 const (
-	keyEndpoint   = "ec2.endpoint"
-	keyRegion     = "ec2.region"
-	keyAccess     = "ec2.access.key"
-	keySecret     = "ec2.secret.key"
-	keyProfile    = "ec2.profile"
-	keyImage      = "ec2.ami"
-	keySize       = "ec2.instance.type"
-	keyPair       = "ec2.ssh.key"
-	keyGroup      = "ec2.security.group"
-	keyGroupID    = "ec2.security.group.id"
-	keySubnet     = "ec2.subnet"
-	keyZone       = "ec2.availability-zone"
-	keyRole       = "ec2.instance.profile"
-	keyElastic    = "ec2.elastic.ip"
-	keyTokens     = "ec2.metadata.tokens"
-	keySpot       = "ec2.spot"
-	keyTemplate   = "ec2.launch.template"
-	keySystemDisk = "ec2.system-disk-size"
-	keyVolumes    = "ec2.use-block-storage"
-	keyVolume     = "ec2.ebs-snapshot-id.<volume>"
-	keyVolumeSize = "ec2.ebs-size.<volume>"
-	keyVolumeType = "ec2.ebs-type.<volume>"
-	keyDevice     = "ec2.ebs-mount-point.<volume>"
-	keyEnds       = "ec2.ebs-delete-on-termination.<volume>"
+	keyEndpoint            = "ec2.endpoint"
+	keyRegion              = "ec2.region"
+	keyAccess              = "ec2.access.key"
+	keySecret              = "ec2.secret.key"
+	keyProfile             = "ec2.profile"
+	keyImage               = "ec2.ami"
+	keySize                = "ec2.instance.type"
+	keyPair                = "ec2.ssh.key"
+	keyGroup               = "ec2.security.group"
+	keyGroupID             = "ec2.security.group.id"
+	keySubnet              = "ec2.subnet"
+	keyZone                = "ec2.availability-zone"
+	keyRole                = "ec2.instance.profile"
+	keyElastic             = "ec2.elastic.ip"
+	keyTokens              = "ec2.metadata.tokens"
+	keySpot                = "ec2.spot"
+	keyTemplate            = "ec2.launch.template"
+	keySystemDisk          = "ec2.system-disk-size"
+	keyVolumes             = "ec2.use-block-storage"
+	keyVolume              = "ec2.ebs-snapshot-id.<volume>"
+	keyVolumeSize          = "ec2.ebs-size.<volume>"
+	keyVolumeType          = "ec2.ebs-type.<volume>"
+	keyDevice              = "ec2.ebs-mount-point.<volume>"
+	keyDeleteOnTermination = "ec2.ebs-delete-on-termination.<volume>"
 )
 
 // userDataLimit is in bytes, before they are encoded (API reference, RunInstances, UserData).
@@ -59,7 +59,7 @@ const userDataLimit = 16384
 type Handler struct {
 	http *http.Client
 	// consistencyDelay is how long a new instance may be invisible (developer guide, "Eventual consistency").
-	settle time.Duration
+	consistencyDelay time.Duration
 
 	mu       sync.Mutex
 	accounts map[string]aws.Config // by profile and region
@@ -84,13 +84,13 @@ var (
 
 // New returns a handler. A nil dial uses the real network.
 func New(dial cloud.Dial) *Handler {
-	return &Handler{http: cloud.Client(dial), settle: 5 * time.Second, accounts: map[string]aws.Config{}}
+	return &Handler{http: cloud.Client(dial), consistencyDelay: 5 * time.Second, accounts: map[string]aws.Config{}}
 }
 
 // WithSettle sets how long a new instance may be invisible, and returns h. Tests shorten that time for a fake of the
 // service.
 func (h *Handler) WithSettle(settle time.Duration) *Handler {
-	h.settle = settle
+	h.consistencyDelay = settle
 	return h
 }
 
@@ -106,46 +106,46 @@ func (h *Handler) Describe() target.Description {
 
 // settings are the parsed properties.
 type settings struct {
-	endpoint, region            string
-	access, secret, profile     string
-	image, size, pair, template string
-	groups, groupIDs            []string
-	subnet, zone, role, elastic string
-	tokens, spot                string
-	volumes                     []volume
-	systemDisk                  int // in GB; 0 for the size of the image
-	overSSH, announcePublic     bool
+	endpoint, region               string
+	accessKey, secretKey, profile  string
+	image, size, keyPair, template string
+	groups, groupIDs               []string
+	subnet, zone, role, elasticIP  string
+	metadataTokens, spot           string
+	volumes                        []volume
+	systemDisk                     int // in GB; 0 for the size of the image
+	overSSH, announcePublic        bool
 }
 
 // volume is a logical volume of the properties.
 type volume struct {
-	name   string // its name in the properties
-	source string // an id, a snapshot, or a pattern for the name
-	kind   string
-	device string
-	size   int // in GB; 0 for the size of its snapshot
-	ends   bool
+	name                string // its name in the properties
+	source              string // an id, a snapshot, or a pattern for the name
+	kind                string
+	device              string
+	size                int // in GB; 0 for the size of its snapshot
+	deleteOnTermination bool
 }
 
 // readSettings parses the properties. The returned reader holds the errors.
-func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *Handler) readSettings(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
 		endpoint:       withScheme(r.Text(keyEndpoint)),
 		region:         r.Text(keyRegion),
-		access:         r.Text(keyAccess),
-		secret:         r.Text(keySecret),
+		accessKey:      r.Text(keyAccess),
+		secretKey:      r.Text(keySecret),
 		profile:        r.Text(keyProfile),
 		image:          r.Text(keyImage),
 		size:           r.Text(keySize),
-		pair:           r.Text(keyPair),
+		keyPair:        r.Text(keyPair),
 		template:       r.Text(keyTemplate),
 		groupIDs:       r.List(keyGroupID),
 		subnet:         r.Text(keySubnet),
 		zone:           r.Text(keyZone),
 		role:           r.Text(keyRole),
-		elastic:        r.Text(keyElastic),
-		tokens:         r.OneOf(keyTokens, "required", "optional"),
+		elasticIP:      r.Text(keyElastic),
+		metadataTokens: r.OneOf(keyTokens, "required", "optional"),
 		spot:           r.OneOf(keySpot, "false", "true", "only"),
 		overSSH:        target.OverSSH(properties),
 		announcePublic: target.AnnouncesPublic(properties),
@@ -184,7 +184,7 @@ func readVolumes(r *target.Reader) []volume {
 	sizes := r.Family(keyVolumeSize)
 	kinds := r.Family(keyVolumeType)
 	devices := r.Family(keyDevice)
-	ends := r.Family(keyEnds)
+	ends := r.Family(keyDeleteOnTermination)
 
 	given := func(values map[string]string, key, name string) string {
 		if value := strings.TrimSpace(values[name]); value != "" {
@@ -195,7 +195,7 @@ func readVolumes(r *target.Reader) []volume {
 
 	for name, text := range ends {
 		if _, err := scalar.Bool(text); err != nil && strings.TrimSpace(text) != "" {
-			r.Wrong(keyFor(keyEnds, name), "must be true or false")
+			r.Wrong(keyFor(keyDeleteOnTermination, name), "must be true or false")
 		}
 	}
 
@@ -220,7 +220,8 @@ func readVolumes(r *target.Reader) []volume {
 			}
 		}
 
-		v.ends, _ = scalar.Bool(given(ends, keyEnds, name)) // an invalid value is reported above
+		// an invalid value is reported above
+		v.deleteOnTermination, _ = scalar.Bool(given(ends, keyDeleteOnTermination, name))
 		all = append(all, v)
 	}
 
@@ -229,7 +230,7 @@ func readVolumes(r *target.Reader) []volume {
 
 // Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.readSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	return slices.Concat(r.Findings(), waits, r.Unknown())
 }

@@ -36,12 +36,12 @@ const (
 )
 
 // noSpotCodes are the error codes after which a machine is requested on demand instead of as a spot instance.
-var noSpot = []string{
+var noSpotCodes = []string{
 	"InsufficientInstanceCapacity", "MaxSpotInstanceCountExceeded", "SpotMaxPriceTooLow", "UnfulfillableCapacity",
 }
 
 // errorKind says what an error code means.
-type kind struct {
+type errorKind struct {
 	class  target.Class
 	retry  bool
 	advice i18n.Text
@@ -63,7 +63,7 @@ func loginAdvice(profile string) i18n.Text {
 
 // errorKinds has the codes of the developer guide, "Error codes for the Amazon EC2 API". Other codes are classified by
 // their wording, see kindOf.
-var codes = map[string]kind{
+var errorKinds = map[string]errorKind{
 	"AuthFailure":                {target.Credentials, false, ""},
 	"InvalidClientTokenId":       {target.Credentials, false, ""},
 	"MissingAuthenticationToken": {target.Credentials, false, ""},
@@ -126,25 +126,25 @@ func codeOf(err error) string {
 
 // kindOf returns what an error code means. An unknown code counts as a mistake in the request, unless the service says
 // that the fault is on its side.
-func kindOf(api smithy.APIError, status int) kind {
+func kindOf(api smithy.APIError, status int) errorKind {
 	code := api.ErrorCode()
-	known, found := codes[code]
+	known, found := errorKinds[code]
 	switch {
 	case found:
 		return known
 	case strings.HasSuffix(code, "LimitExceeded"):
-		return kind{target.Quota, false, quotaAdvice}
+		return errorKind{target.Quota, false, quotaAdvice}
 	case strings.Contains(code, "NotFound"):
-		return kind{class: target.NotFound}
+		return errorKind{class: target.NotFound}
 	case status >= 500 || api.ErrorFault() == smithy.FaultServer:
-		return kind{target.Unavailable, true, ""}
+		return errorKind{target.Unavailable, true, ""}
 	}
 
-	return kind{class: target.Invalid}
+	return errorKind{class: target.Invalid}
 }
 
 // classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
-func (c *session) failure(err error) error {
+func (c *session) classifyError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -181,7 +181,7 @@ func (c *session) failure(err error) error {
 			e.Fix = i18n.Textf("the account needs more rights for ec2:%s, see docs/targets/ec2.md", op.OperationName)
 		}
 
-		e.Err = short{i18n.Textf("%s (%s)", said, e.Code), err}
+		e.Err = rewordedError{i18n.Textf("%s (%s)", said, e.Code), err}
 
 	case errors.Is(err, errNested):
 		e.Class = target.Invalid
@@ -209,7 +209,7 @@ func (c *session) failure(err error) error {
 		errors.As(err, &network) && network.Timeout():
 		e.Class = target.Timeout
 		e.Retry = true
-		e.Err = short{"the service did not answer in time", err}
+		e.Err = rewordedError{"the service did not answer in time", err}
 
 	case errors.Is(err, errAccount), strings.Contains(err.Error(), "get credentials"): // the SDK has no type for it
 		e.Class = target.Credentials
@@ -220,7 +220,7 @@ func (c *session) failure(err error) error {
 	}
 
 	if e.Class == target.Credentials && c.profile != "" {
-		c.forget()
+		c.forgetConfig()
 		e.Fix = cmp.Or(e.Fix, i18n.Textf("check %s; %s", keyProfile, loginAdvice(c.profile)))
 	} else if e.Class == target.Credentials {
 		e.Fix = cmp.Or(e.Fix, keysAdvice)
@@ -230,11 +230,11 @@ func (c *session) failure(err error) error {
 }
 
 // rewordedError replaces the text of an error. errors.Is still finds the original error.
-type short struct {
+type rewordedError struct {
 	text i18n.Text
 	error
 }
 
-func (s short) Error() string    { return s.text.String() }
-func (s short) Words() i18n.Text { return s.text }
-func (s short) Unwrap() error    { return s.error }
+func (s rewordedError) Error() string    { return s.text.String() }
+func (s rewordedError) Words() i18n.Text { return s.text }
+func (s rewordedError) Unwrap() error    { return s.error }

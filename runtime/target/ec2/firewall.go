@@ -27,12 +27,12 @@ type ownGroup struct {
 func (s settings) ownsFirewall() bool { return s.overSSH && len(s.groups)+len(s.groupIDs) == 0 }
 
 // deploymentSpec returns the Spec for the resources that all machines share.
-func (c *session) deployment() target.Spec {
+func (c *session) deploymentSpec() target.Spec {
 	return target.Spec{Key: target.Key{Domain: c.spec.Key.Domain, App: c.spec.Key.App}, Origin: c.spec.Origin}
 }
 
 // deploymentKey returns the key in the labels of a resource that all machines share.
-func deploymentOf(labels map[string]string) (target.Key, bool) {
+func deploymentKey(labels map[string]string) (target.Key, bool) {
 	k := target.Key{Domain: labels[target.LabelDomain], App: labels[target.LabelApp]}
 	return k, k.App != "" && labels[target.LabelToken] == k.Token()
 }
@@ -50,7 +50,7 @@ func (c *session) firewall() (cloud.Firewall, error) {
 func (c *session) ownGroups() ([]ownGroup, error) {
 	const prefix = "roboconf-" // a name must not begin with sg-
 	f, err := c.firewall()
-	shared := c.deployment().Key
+	shared := c.deploymentSpec().Key
 
 	instance := shared
 	instance.Scope = c.spec.Key.Scope
@@ -68,13 +68,13 @@ func (c *session) ownGroups() ([]ownGroup, error) {
 }
 
 // ensureFirewall creates or updates the security groups of the machine in a network. It returns their ids.
-func (c *session) makeFirewall(ctx context.Context, vpc string) ([]string, error) {
+func (c *session) ensureFirewall(ctx context.Context, vpc string) ([]string, error) {
 	wanted, err := c.ownGroups()
 	ids := make([]string, len(wanted))
 	for n, own := range wanted {
 		if err == nil {
-			err = c.whileSettling(ctx, func() (err error) {
-				ids[n], err = c.makeGroup(ctx, vpc, own)
+			err = c.retryUntilConsistent(ctx, func() (err error) {
+				ids[n], err = c.ensureGroup(ctx, vpc, own)
 				return err
 			})
 		}
@@ -85,8 +85,8 @@ func (c *session) makeFirewall(ctx context.Context, vpc string) ([]string, error
 
 // ensureGroup creates or updates a security group, and returns its id. It cannot create a group twice, because names
 // are unique in a network (API reference, CreateSecurityGroup).
-func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (string, error) {
-	found, err := c.securityGroups(ctx, with("vpc-id", vpc), with("group-name", own.name))
+func (c *session) ensureGroup(ctx context.Context, vpc string, own ownGroup) (string, error) {
+	found, err := c.listSecurityGroups(ctx, newFilter("vpc-id", vpc), newFilter("group-name", own.name))
 	if err != nil {
 		return "", err
 	}
@@ -99,7 +99,7 @@ func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (stri
 		return *out.GroupId, c.setRules(ctx, types.SecurityGroup{GroupId: out.GroupId}, own)
 	}
 
-	if !c.isOwn(found[0]) {
+	if !c.isOwnGroup(found[0]) {
 		return "", i18n.Errorf("%w: the security group %s lacks the labels of this deployment; delete it",
 			errInvalid, own.name)
 	}
@@ -109,16 +109,18 @@ func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (stri
 
 func (c *session) groupRequest(vpc string, own ownGroup) *ec2.CreateSecurityGroupInput {
 	return &ec2.CreateSecurityGroupInput{
-		GroupName:         &own.name,
-		Description:       &own.description,
-		VpcId:             &vpc,
-		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeSecurityGroup, c.deployment().Labels())},
+		GroupName:   &own.name,
+		Description: &own.description,
+		VpcId:       &vpc,
+		TagSpecifications: []types.TagSpecification{
+			tagSpecification(types.ResourceTypeSecurityGroup, c.deploymentSpec().Labels()),
+		},
 	}
 }
 
-func (c *session) isOwn(g types.SecurityGroup) bool {
-	key, labelled := deploymentOf(labels(g.Tags))
-	return labelled && key == c.deployment().Key
+func (c *session) isOwnGroup(g types.SecurityGroup) bool {
+	key, labelled := deploymentKey(labelsOf(g.Tags))
+	return labelled && key == c.deploymentSpec().Key
 }
 
 // setRules gives a group exactly the wanted rules. It removes stale rules first, because the number of rules is
@@ -126,14 +128,14 @@ func (c *session) isOwn(g types.SecurityGroup) bool {
 func (c *session) setRules(ctx context.Context, g types.SecurityGroup, own ownGroup) (err error) {
 	has := rulesOf(g.IpPermissions)
 	want := own.rules(*g.GroupId)
-	if stale := without(has, want); len(stale) > 0 {
+	if stale := subtractRules(has, want); len(stale) > 0 {
 		_, err = c.api.RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{
 			GroupId:       g.GroupId,
 			IpPermissions: permissionsOf(stale),
 		})
 	}
 
-	if missing := without(want, has); len(missing) > 0 && err == nil {
+	if missing := subtractRules(want, has); len(missing) > 0 && err == nil {
 		_, err = c.api.AuthorizeSecurityGroupIngress(ctx, &ec2.AuthorizeSecurityGroupIngressInput{
 			GroupId:       g.GroupId,
 			IpPermissions: permissionsOf(missing),
@@ -157,18 +159,18 @@ func (c *session) updateFirewall(ctx context.Context, i types.Instance) ([]strin
 		return nil, err
 	}
 
-	return c.makeFirewall(ctx, aws.ToString(i.VpcId))
+	return c.ensureFirewall(ctx, aws.ToString(i.VpcId))
 }
 
 // unusedGroups returns, as leftovers, the security groups of deployments to which none of the machines belongs.
 func (c *session) unusedGroups(
 	ctx context.Context, domain string, machines []target.Machine,
 ) ([]target.Leftover, error) {
-	found, err := c.securityGroups(ctx, of(domain))
+	found, err := c.listSecurityGroups(ctx, domainFilter(domain))
 	var all []target.Leftover
 	for _, g := range found {
-		own := labels(g.Tags)
-		key, ours := deploymentOf(own)
+		own := labelsOf(g.Tags)
+		key, ours := deploymentKey(own)
 		uses := func(m target.Machine) bool { return m.Key.Domain == key.Domain && m.Key.App == key.App }
 		if ours && !slices.ContainsFunc(machines, uses) {
 			all = append(all, target.Leftover{Key: key, Origin: target.OriginOf(own), Kind: kindGroup, ID: *g.GroupId})
@@ -180,8 +182,8 @@ func (c *session) unusedGroups(
 
 // removeGroup deletes a security group if it belongs to the deployment.
 func (c *session) removeGroup(ctx context.Context, id string) error {
-	found, err := c.securityGroups(ctx, with("group-id", id))
-	if err != nil || len(found) == 0 || !c.isOwn(found[0]) {
+	found, err := c.listSecurityGroups(ctx, newFilter("group-id", id))
+	if err != nil || len(found) == 0 || !c.isOwnGroup(found[0]) {
 		return err
 	}
 
@@ -194,7 +196,7 @@ func (c *session) removeGroup(ctx context.Context, id string) error {
 }
 
 // listSecurityGroups returns the groups that match all filters.
-func (c *session) securityGroups(ctx context.Context, filters ...types.Filter) ([]types.SecurityGroup, error) {
+func (c *session) listSecurityGroups(ctx context.Context, filters ...types.Filter) ([]types.SecurityGroup, error) {
 	var all []types.SecurityGroup
 	in := &ec2.DescribeSecurityGroupsInput{Filters: filters, MaxResults: aws.Int32(1000)}
 	for pages := ec2.NewDescribeSecurityGroupsPaginator(c.api, in); pages.HasMorePages(); {
@@ -206,7 +208,7 @@ func (c *session) securityGroups(ctx context.Context, filters ...types.Filter) (
 	}
 
 	return slices.DeleteFunc(all, func(g types.SecurityGroup) bool {
-		return !fits(filters, g.Tags, map[string]string{
+		return !matchesFilters(filters, g.Tags, map[string]string{
 			"group-id": aws.ToString(g.GroupId), "group-name": aws.ToString(g.GroupName),
 			"vpc-id": aws.ToString(g.VpcId),
 		})

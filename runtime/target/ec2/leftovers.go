@@ -14,14 +14,14 @@ import (
 func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) ([]target.Leftover, error) {
-	c, err := h.openRetrying(ctx, "look for leftovers", target.Spec{Properties: properties})
+	c, err := h.openRetryingSession(ctx, "look for leftovers", target.Spec{Properties: properties})
 	if err != nil {
 		return nil, err
 	}
 
-	disks, err := c.disks(ctx, of(domain), with("status", string(types.VolumeStateAvailable)))
+	disks, err := c.listVolumes(ctx, domainFilter(domain), newFilter("status", string(types.VolumeStateAvailable)))
 	if err != nil {
-		return nil, c.failure(err)
+		return nil, c.classifyError(err)
 	}
 
 	machines, err := h.List(ctx, properties, domain)
@@ -36,7 +36,7 @@ func (h *Handler) Leftovers(
 
 	var all []target.Leftover
 	for _, d := range disks {
-		own := labels(d.Tags)
+		own := labelsOf(d.Tags)
 		if key, ours := target.KeyOf(own); ours && !used[key] {
 			all = append(all, target.Leftover{
 				Key:     key,
@@ -50,25 +50,25 @@ func (h *Handler) Leftovers(
 	}
 
 	groups, err := c.unusedGroups(ctx, domain, machines)
-	return append(all, groups...), c.failure(err)
+	return append(all, groups...), c.classifyError(err)
 }
 
 // Remove deletes a leftover. It does not touch a resource that lacks the labels of the leftover's key.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
-	c, err := h.open(ctx, op, target.Spec{Key: l.Key, Properties: properties})
+	c, err := h.openSession(ctx, op, target.Spec{Key: l.Key, Properties: properties})
 	if err != nil {
 		return err
 	}
 
 	if l.Kind == kindGroup {
-		return c.failure(c.removeGroup(ctx, l.ID))
+		return c.classifyError(c.removeGroup(ctx, l.ID))
 	}
 
-	found, err := c.disks(ctx, with("volume-id", l.ID), with("tag:"+target.LabelToken, l.Key.Token()))
+	found, err := c.listVolumes(ctx, newFilter("volume-id", l.ID), newFilter("tag:"+target.LabelToken, l.Key.Token()))
 	if err == nil && len(found) > 0 {
-		err = c.remove(ctx, l.ID)
+		err = c.deleteVolume(ctx, l.ID)
 	}
 
-	return c.failure(err)
+	return c.classifyError(err)
 }

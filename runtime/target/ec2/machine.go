@@ -22,7 +22,7 @@ const pollInterval = 2 * time.Second
 
 // phaseByState maps the states of an instance to phases (user guide, "Instance lifecycle"). A terminated instance is
 // still listed for an hour.
-var phases = map[types.InstanceStateName]target.Phase{
+var phaseByState = map[types.InstanceStateName]target.Phase{
 	types.InstanceStateNamePending:      target.Creating,
 	types.InstanceStateNameRunning:      target.Running,
 	types.InstanceStateNameStopping:     target.Stopped,
@@ -35,53 +35,53 @@ func phaseOf(i types.Instance) target.Phase {
 	if i.State == nil {
 		return target.Unknown
 	}
-	return phases[i.State.Name]
+	return phaseByState[i.State.Name]
 }
 
 // Create launches the instance of a machine, or returns the instance that it already has.
 func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key}
-	c, err := h.open(ctx, "create the machine", s)
+	c, err := h.openSession(ctx, "create the machine", s)
 	if err == nil && strings.Count(s.Key.Scope, "/") > 1 {
 		err = errNested
 	}
 
 	if err != nil {
-		return none, c.failure(err)
+		return none, c.classifyError(err)
 	}
 
-	found, ended, err := c.findInstance(ctx)
+	found, terminated, err := c.findInstance(ctx)
 	if err != nil {
-		return none, c.failure(err)
+		return none, c.classifyError(err)
 	}
 
 	if found == nil {
-		if found, err = c.launch(ctx, ended); err != nil {
-			return none, c.failure(err)
+		if found, err = c.launch(ctx, terminated); err != nil {
+			return none, c.classifyError(err)
 		}
 	}
 
 	if phaseOf(*found) == target.Deleting {
-		return none, c.failure(errDeleting)
+		return none, c.classifyError(errDeleting)
 	}
 
-	return c.machine(*found), nil
+	return c.toMachine(*found), nil
 }
 
 // findInstance returns the live instance of the machine, or nil if there is none, and its terminated instances.
-func (c *session) findInstance(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
-	all, err := c.instances(ctx, with("tag:"+target.LabelToken, c.spec.Key.Token()))
+func (c *session) findInstance(ctx context.Context) (found *types.Instance, terminated []types.Instance, err error) {
+	all, err := c.listInstances(ctx, newFilter("tag:"+target.LabelToken, c.spec.Key.Token()))
 	if err == nil && len(all) == 0 && c.spec.ID != "" { // its labels may have been removed
-		all, err = c.instances(ctx, with("instance-id", c.spec.ID))
+		all, err = c.listInstances(ctx, newFilter("instance-id", c.spec.ID))
 	}
 
 	for _, i := range all {
-		if k, labelled := target.KeyOf(labels(i.Tags)); labelled && k != c.spec.Key {
+		if k, labelled := target.KeyOf(labelsOf(i.Tags)); labelled && k != c.spec.Key {
 			continue
 		}
 
 		if phaseOf(i) == target.Absent {
-			ended = append(ended, i)
+			terminated = append(terminated, i)
 			continue
 		}
 
@@ -90,21 +90,21 @@ func (c *session) findInstance(ctx context.Context) (found *types.Instance, ende
 		}
 	}
 
-	return found, ended, err
+	return found, terminated, err
 }
 
 // awaitInstance is like findInstance, but retries for a while if the instance is missing. A new instance can be in one
 // response and missing from the next (developer guide, "Eventual consistency").
-func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
+func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, terminated []types.Instance, err error) {
 	const repeats = 4
 	for n := 0; ; n++ {
-		found, ended, err = c.findInstance(ctx)
-		known := slices.ContainsFunc(ended, func(i types.Instance) bool { return *i.InstanceId == c.spec.ID })
+		found, terminated, err = c.findInstance(ctx)
+		known := slices.ContainsFunc(terminated, func(i types.Instance) bool { return *i.InstanceId == c.spec.ID })
 		if err != nil || found != nil || known || n == repeats {
-			return found, ended, err
+			return found, terminated, err
 		}
 
-		if err := retry.Sleep(ctx, c.h.settle/repeats); err != nil {
+		if err := retry.Sleep(ctx, c.handler.consistencyDelay/repeats); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -113,8 +113,8 @@ func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, end
 // launch requests the instance. Its client token makes sure that there is only one (developer guide, "Ensuring
 // idempotency"). A token stays used for a day, long after its instance has left the lists. So each token belongs to one
 // deployment, and when its instance has terminated, the next token of a fixed series is used.
-func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.Instance, error) {
-	in, err := c.request(ctx, false)
+func (c *session) launch(ctx context.Context, terminated []types.Instance) (*types.Instance, error) {
+	in, err := c.launchRequest(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -126,13 +126,14 @@ func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.In
 
 	for n := range 100 {
 		token := fmt.Sprintf("%s-%d", series, n)
-		if slices.ContainsFunc(ended, func(i types.Instance) bool { return aws.ToString(i.ClientToken) == token }) {
+		if slices.ContainsFunc(terminated,
+			func(i types.Instance) bool { return aws.ToString(i.ClientToken) == token }) {
 			continue
 		}
 
 		in.ClientToken = aws.String(token)
 
-		if found, err := c.launchWith(ctx, in); err != nil || found != nil {
+		if found, err := c.launchWithToken(ctx, in); err != nil || found != nil {
 			return found, err
 		}
 	}
@@ -142,23 +143,23 @@ func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.In
 
 // launchWithToken sends one request, and returns its instance. It returns nil if the instance of the request's token
 // has terminated.
-func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*types.Instance, error) {
+func (c *session) launchWithToken(ctx context.Context, in *ec2.RunInstancesInput) (*types.Instance, error) {
 	var out *ec2.RunInstancesOutput
 	run := func() (err error) {
-		out, err = c.run(ctx, in)
+		out, err = c.runInstance(ctx, in)
 		return err
 	}
 
 	var err error
 	if c.ownsFirewall() {
-		err = c.whileSettling(ctx, run)
+		err = c.retryUntilConsistent(ctx, run)
 	} else {
 		err = run()
 	}
 
 	switch {
 	case codeOf(err) == tokenMismatch:
-		return c.awaitEarlier(ctx)
+		return c.awaitEarlierLaunch(ctx)
 	case codeOf(err) == "IdempotentInstanceTerminated":
 		return nil, nil
 	case err != nil || len(out.Instances) != 1 || phaseOf(out.Instances[0]) == target.Absent:
@@ -171,7 +172,7 @@ func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*t
 // awaitEarlierLaunch waits for the instance of an earlier request with different user data, and returns nil if it does
 // not appear. That instance is either too new to be listed, or terminated long ago. The wait is long, because giving up
 // too early would create the machine twice.
-func (c *session) awaitEarlier(ctx context.Context) (found *types.Instance, err error) {
+func (c *session) awaitEarlierLaunch(ctx context.Context) (found *types.Instance, err error) {
 	const rounds = 12
 	for n := 0; n < rounds && found == nil && err == nil; n++ {
 		found, _, err = c.awaitInstance(ctx)
@@ -181,12 +182,12 @@ func (c *session) awaitEarlier(ctx context.Context) (found *types.Instance, err 
 
 // runInstance starts an instance. It falls back to on-demand if there is no spare capacity for a spot instance. Both
 // attempts have the same token, because only a successful request uses it up.
-func (c *session) run(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunInstancesOutput, error) {
+func (c *session) runInstance(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunInstancesOutput, error) {
 	if c.spot != "false" {
 		spot := *in
 		spot.InstanceMarketOptions = &types.InstanceMarketOptionsRequest{MarketType: types.MarketTypeSpot}
 		out, err := c.api.RunInstances(ctx, &spot)
-		if c.spot == "only" || !slices.Contains(noSpot, codeOf(err)) {
+		if c.spot == "only" || !slices.Contains(noSpotCodes, codeOf(err)) {
 			return out, err
 		}
 	}
@@ -195,7 +196,7 @@ func (c *session) run(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunI
 }
 
 // toMachine converts an instance to the state of a machine.
-func (c *session) machine(i types.Instance) target.Machine {
+func (c *session) toMachine(i types.Instance) target.Machine {
 	m := target.Machine{
 		Key:     c.spec.Key,
 		ID:      aws.ToString(i.InstanceId),
@@ -215,7 +216,7 @@ func (c *session) machine(i types.Instance) target.Machine {
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key, ID: s.ID}
 
-	c, err := h.open(ctx, "look at the machine", s)
+	c, err := h.openSession(ctx, "look at the machine", s)
 	if err != nil {
 		return none, err
 	}
@@ -225,17 +226,17 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		scan = c.awaitInstance
 	}
 
-	found, ended, err := scan(ctx)
+	found, terminated, err := scan(ctx)
 	left := ""
-	if err == nil && found == nil && len(ended) > 0 {
-		left, err = c.remains(ctx)
+	if err == nil && found == nil && len(terminated) > 0 {
+		left, err = c.findOrphanedVolume(ctx)
 	}
 
 	switch {
 	case err != nil:
-		return none, c.failure(err)
+		return none, c.classifyError(err)
 	case found != nil:
-		return c.machine(*found), nil
+		return c.toMachine(*found), nil
 	case left != "":
 		none.Phase = target.Failing
 		none.Reason = "its instance is gone, its volume " + left + " is not"
@@ -244,9 +245,9 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 
 	none.Phase = target.Absent
 
-	for _, i := range ended {
+	for _, i := range terminated {
 		if *i.InstanceId == s.ID { // otherwise it is an earlier instance, and the next may not be visible yet
-			none.Reason = cmp.Or(c.machine(i).Reason, "it was terminated")
+			none.Reason = cmp.Or(c.toMachine(i).Reason, "it was terminated")
 		}
 	}
 
@@ -258,7 +259,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 func (h *Handler) Advance(
 	ctx context.Context, s target.Spec, seen target.Machine,
 ) (done bool, again time.Duration, err error) {
-	c, err := h.open(ctx, "set up the machine", s)
+	c, err := h.openSession(ctx, "set up the machine", s)
 	if err != nil {
 		return false, 0, err
 	}
@@ -271,21 +272,21 @@ func (h *Handler) Advance(
 		_, err = c.api.StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: []string{*i.InstanceId}})
 	case phaseOf(*i) == target.Running:
 		// The caller keeps the address that it saw, so that must be the final address.
-		done, err = c.finish(ctx, *i)
-		done = done && seen.Address == c.machine(*i).Address
+		done, err = c.finishSetup(ctx, *i)
+		done = done && seen.Address == c.toMachine(*i).Address
 	}
 
-	return done && err == nil, pollInterval, c.failure(err)
+	return done && err == nil, pollInterval, c.classifyError(err)
 }
 
 // finishSetup makes the next change that a running instance needs. It returns true if nothing was left to do.
-func (c *session) finish(ctx context.Context, i types.Instance) (bool, error) {
-	if c.elastic != "" && aws.ToString(i.PublicIpAddress) != c.elastic {
-		return false, c.associate(ctx, *i.InstanceId)
+func (c *session) finishSetup(ctx context.Context, i types.Instance) (bool, error) {
+	if c.elasticIP != "" && aws.ToString(i.PublicIpAddress) != c.elasticIP {
+		return false, c.associateAddress(ctx, *i.InstanceId)
 	}
 
 	for _, v := range c.volumes {
-		if done, err := c.mount(ctx, i, v); !done || err != nil {
+		if done, err := c.attachVolume(ctx, i, v); !done || err != nil {
 			return false, err
 		}
 	}
@@ -294,8 +295,8 @@ func (c *session) finish(ctx context.Context, i types.Instance) (bool, error) {
 }
 
 // associateAddress gives the elastic address to the instance. It never takes the address from another instance.
-func (c *session) associate(ctx context.Context, id string) error {
-	out, err := c.api.DescribeAddresses(ctx, &ec2.DescribeAddressesInput{PublicIps: []string{c.elastic}})
+func (c *session) associateAddress(ctx context.Context, id string) error {
+	out, err := c.api.DescribeAddresses(ctx, &ec2.DescribeAddressesInput{PublicIps: []string{c.elasticIP}})
 	if err != nil || len(out.Addresses) == 0 || aws.ToString(out.Addresses[0].InstanceId) == id {
 		return err
 	}
@@ -312,40 +313,40 @@ func (c *session) associate(ctx context.Context, id string) error {
 // Destroy terminates the instance, and deletes the volumes that are not kept. The elastic address stays in the account,
 // because the user allocated it.
 func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
-	c, err := h.open(ctx, "destroy the machine", s)
+	c, err := h.openSession(ctx, "destroy the machine", s)
 	if err != nil {
 		return err
 	}
 
 	found, _, err := c.awaitInstance(ctx) // a process may have died right after its request
 	if err == nil {
-		err = c.release(ctx) // first, because only a remaining instance causes a retry after a failure
+		err = c.releaseVolumes(ctx) // first, because only a remaining instance causes a retry after a failure
 	}
 	if err == nil && found != nil && phaseOf(*found) != target.Deleting {
 		_, err = c.api.TerminateInstances(ctx, &ec2.TerminateInstancesInput{InstanceIds: []string{*found.InstanceId}})
 	}
 
-	return c.failure(err)
+	return c.classifyError(err)
 }
 
 // List returns the machines whose instances have the labels of a domain (TG-140).
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
-	c, err := h.openRetrying(ctx, "list the machines", target.Spec{Properties: properties})
+	c, err := h.openRetryingSession(ctx, "list the machines", target.Spec{Properties: properties})
 	if err != nil {
 		return nil, err
 	}
 
-	found, err := c.instances(ctx, of(domain))
+	found, err := c.listInstances(ctx, domainFilter(domain))
 	if err != nil {
-		return nil, c.failure(err)
+		return nil, c.classifyError(err)
 	}
 
 	var all []target.Machine
 	for _, i := range found {
-		own := labels(i.Tags)
+		own := labelsOf(i.Tags)
 		key, ours := target.KeyOf(own)
 		if ours && phaseOf(i) != target.Absent {
-			m := c.machine(i)
+			m := c.toMachine(i)
 			m.Key = key
 			m.Origin = target.OriginOf(own)
 			all = append(all, m)

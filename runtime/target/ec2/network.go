@@ -13,18 +13,18 @@ import (
 )
 
 // egress says how a subnet reaches destinations outside its network.
-type exit uint8
+type egress uint8
 
 const (
-	noExit       exit = iota // it has only local routes
-	privateExit              // it has routes to other networks, but no default route
-	indirectExit             // the default route leads to a NAT gateway or the like, so public addresses do not work
-	internetExit             // the default route leads to an internet gateway
+	noEgress       egress = iota // it has only local routes
+	privateEgress                // it has routes to other networks, but no default route
+	indirectEgress               // the default route leads to a NAT gateway or the like, so public addresses do not work
+	internetEgress               // the default route leads to an internet gateway
 )
 
 // egressOf returns the egress of a subnet. A subnet without its own route table uses the main table of its network (VPC
 // user guide, "Subnet route tables").
-func exitOf(s types.Subnet, tables []types.RouteTable) exit {
+func egressOf(s types.Subnet, tables []types.RouteTable) egress {
 	var routes []types.Route
 	own := false
 	for _, t := range tables {
@@ -37,16 +37,16 @@ func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 		}
 	}
 
-	best := noExit
+	best := noEgress
 	for _, r := range routes {
 		switch gateway := aws.ToString(r.GatewayId); {
 		case gateway == "local" || r.State == types.RouteStateBlackhole:
 		case aws.ToString(r.DestinationCidrBlock) != "0.0.0.0/0":
-			best = max(best, privateExit)
+			best = max(best, privateEgress)
 		case strings.HasPrefix(gateway, "igw-"):
-			best = internetExit
+			best = internetEgress
 		default:
-			best = max(best, indirectExit)
+			best = max(best, indirectEgress)
 		}
 	}
 
@@ -54,7 +54,7 @@ func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 }
 
 // listRouteTables returns the route tables that match all filters.
-func (c *session) routeTables(ctx context.Context, filters ...types.Filter) ([]types.RouteTable, error) {
+func (c *session) listRouteTables(ctx context.Context, filters ...types.Filter) ([]types.RouteTable, error) {
 	var all []types.RouteTable
 	in := &ec2.DescribeRouteTablesInput{Filters: filters}
 	for pages := ec2.NewDescribeRouteTablesPaginator(c.api, in); pages.HasMorePages(); {
@@ -68,15 +68,15 @@ func (c *session) routeTables(ctx context.Context, filters ...types.Filter) ([]t
 	return all, nil
 }
 
-func (c *session) exit(ctx context.Context, s types.Subnet) (exit, error) {
-	tables, err := c.routeTables(ctx, with("vpc-id", aws.ToString(s.VpcId)))
-	return exitOf(s, tables), err
+func (c *session) readEgress(ctx context.Context, s types.Subnet) (egress, error) {
+	tables, err := c.listRouteTables(ctx, newFilter("vpc-id", aws.ToString(s.VpcId)))
+	return egressOf(s, tables), err
 }
 
 // findSubnet returns the subnet of the machine. If the properties name none, Amazon chooses a subnet of the default
 // network, so any of these is returned.
 func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
-	in := &ec2.DescribeSubnetsInput{Filters: []types.Filter{with("default-for-az", "true")}}
+	in := &ec2.DescribeSubnetsInput{Filters: []types.Filter{newFilter("default-for-az", "true")}}
 	missing := errNoDefaultNetwork
 	if c.subnet != "" {
 		in = &ec2.DescribeSubnetsInput{SubnetIds: []string{c.subnet}}
@@ -110,21 +110,21 @@ func (c *session) asksForAddress(ctx context.Context, s types.Subnet) (bool, err
 	if !c.mayAskForAddress() || c.announcePublic || c.subnet == "" {
 		return c.mayAskForAddress(), nil
 	}
-	way, err := c.exit(ctx, s)
-	return way == internetExit, err
+	way, err := c.readEgress(ctx, s)
+	return way == internetEgress, err
 }
 
 // configuredGroups returns the security groups that the properties name, or else the default group, in the network of a
 // subnet.
-func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.SecurityGroup, error) {
-	filter := with("group-name", "default")
+func (c *session) configuredGroups(ctx context.Context, s types.Subnet) ([]types.SecurityGroup, error) {
+	filter := newFilter("group-name", "default")
 	if c.groupIDs != nil {
-		filter = with("group-id", c.groupIDs...)
+		filter = newFilter("group-id", c.groupIDs...)
 	} else if c.groups != nil {
-		filter = with("group-name", c.groups...)
+		filter = newFilter("group-name", c.groups...)
 	}
 
-	found, err := c.securityGroups(ctx, with("vpc-id", aws.ToString(s.VpcId)), filter)
+	found, err := c.listSecurityGroups(ctx, newFilter("vpc-id", aws.ToString(s.VpcId)), filter)
 	for _, name := range filter.Values {
 		is := func(g types.SecurityGroup) bool { return *g.GroupId == name || aws.ToString(g.GroupName) == name }
 		if err == nil && !slices.ContainsFunc(found, is) {
@@ -137,9 +137,9 @@ func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.Secu
 
 // addNetworkToRequest sets the subnet and the security groups in a request. Unless the request is a dry run, it also
 // creates the groups of the deployment.
-func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error {
+func (c *session) addNetworkToRequest(ctx context.Context, in *ec2.RunInstancesInput) error {
 	if !c.overSSH && !c.mayAskForAddress() && (c.subnet == "" || c.groups == nil) {
-		in.SubnetId = optional(c.subnet)
+		in.SubnetId = nilIfEmpty(c.subnet)
 		in.SecurityGroups = c.groups
 		in.SecurityGroupIds = c.groupIDs
 		return nil
@@ -156,24 +156,24 @@ func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error 
 	case err != nil:
 	case c.groups != nil: // only the default network accepts group names (API reference, RunInstances, SecurityGroup)
 		var found []types.SecurityGroup
-		if found, err = c.givenGroups(ctx, s); err == nil {
+		if found, err = c.configuredGroups(ctx, s); err == nil {
 			ids = []string{*found[0].GroupId}
 		}
 	case c.ownsFirewall() && aws.ToBool(in.DryRun):
 		err = c.probeFirewall(ctx, *s.VpcId)
 	case c.ownsFirewall():
-		ids, err = c.makeFirewall(ctx, *s.VpcId)
+		ids, err = c.ensureFirewall(ctx, *s.VpcId)
 	}
 
 	if !public {
-		in.SubnetId = optional(c.subnet)
+		in.SubnetId = nilIfEmpty(c.subnet)
 		in.SecurityGroupIds = ids
 		return err
 	}
 
 	in.NetworkInterfaces = []types.InstanceNetworkInterfaceSpecification{{
 		DeviceIndex:              aws.Int32(0),
-		SubnetId:                 optional(c.subnet),
+		SubnetId:                 nilIfEmpty(c.subnet),
 		Groups:                   ids,
 		AssociatePublicIpAddress: aws.Bool(true),
 		DeleteOnTermination:      aws.Bool(true),

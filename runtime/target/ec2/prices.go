@@ -84,7 +84,7 @@ func (q priceQuery) pricesIn(entry, currency string) ([]float64, error) {
 func (h *Handler) FetchPrices(
 	ctx context.Context, properties map[string]string, parts []target.Part,
 ) (target.Prices, error) {
-	c, err := h.openRetrying(ctx, "ask for the prices", target.Spec{Properties: properties})
+	c, err := h.openRetryingSession(ctx, "ask for the prices", target.Spec{Properties: properties})
 	if err != nil {
 		return target.Prices{}, err
 	}
@@ -103,10 +103,10 @@ func (h *Handler) FetchPrices(
 			continue
 		}
 
-		found, err := c.pricesOf(ctx, s, queryFor(p), prices.Currency)
+		found, err := c.fetchMatchingPrices(ctx, s, queryFor(p), prices.Currency)
 		switch {
 		case err != nil:
-			return prices, c.failure(err)
+			return prices, c.classifyError(err)
 		case len(found) == 1:
 			prices.Of[p] = found[0]
 		default:
@@ -115,11 +115,13 @@ func (h *Handler) FetchPrices(
 		}
 	}
 
-	return prices, c.failure(unknown)
+	return prices, c.classifyError(unknown)
 }
 
 // fetchMatchingPrices returns the distinct prices that match a query.
-func (c *session) pricesOf(ctx context.Context, s service, q priceQuery, currency string) ([]float64, error) {
+func (c *session) fetchMatchingPrices(
+	ctx context.Context, s service, q priceQuery, currency string,
+) ([]float64, error) {
 	var all []float64
 	for {
 		var out struct {
@@ -127,7 +129,7 @@ func (c *session) pricesOf(ctx context.Context, s service, q priceQuery, currenc
 			NextToken string
 		}
 
-		if err := c.ask(ctx, s, "GetProducts", q, &out); err != nil {
+		if err := c.callService(ctx, s, "GetProducts", q, &out); err != nil {
 			return nil, err
 		}
 

@@ -16,11 +16,11 @@ import (
 // Probe checks that the image, the size, the key pair and the snapshots exist, and that the account has permission to
 // create a machine.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
-	c, err := h.openRetrying(ctx, "probe the account", target.Spec{Properties: properties})
+	c, err := h.openRetryingSession(ctx, "probe the account", target.Spec{Properties: properties})
 	if err != nil {
 		return err
 	}
-	return c.failure(c.probe(ctx))
+	return c.classifyError(c.probe(ctx))
 }
 
 func (c *session) probe(ctx context.Context) error {
@@ -33,8 +33,8 @@ func (c *session) probe(ctx context.Context) error {
 	if err == nil {
 		err = c.checkProcessor(image, size.processor)
 	}
-	if err == nil && c.pair != "" {
-		_, err = c.api.DescribeKeyPairs(ctx, &ec2.DescribeKeyPairsInput{KeyNames: []string{c.pair}})
+	if err == nil && c.keyPair != "" {
+		_, err = c.api.DescribeKeyPairs(ctx, &ec2.DescribeKeyPairsInput{KeyNames: []string{c.keyPair}})
 	}
 
 	for _, v := range c.volumes {
@@ -47,7 +47,7 @@ func (c *session) probe(ctx context.Context) error {
 		return err
 	}
 
-	in, err := c.request(ctx, true)
+	in, err := c.launchRequest(ctx, true)
 	if err == nil {
 		_, err = c.api.RunInstances(ctx, in)
 	}
@@ -86,7 +86,7 @@ func (c *session) probeFirewall(ctx context.Context, vpc string) error {
 // Network describes the network of the machines. A service whose endpoint is not Amazon's may be in the user's own
 // network.
 func (h *Handler) Network(properties map[string]string) target.Network {
-	s, _ := h.read(properties) // Check reports errors
+	s, _ := h.readSettings(properties) // Check reports errors
 	at, _ := url.Parse(s.endpoint)
 	amazon := s.endpoint == "" || (at != nil && isAmazon(at))
 	return target.Network{Name: "Amazon EC2 " + s.region, Closed: amazon, Far: amazon}
@@ -94,11 +94,11 @@ func (h *Handler) Network(properties map[string]string) target.Network {
 
 // Processor returns the CPU architecture of the configured size.
 func (h *Handler) Processor(ctx context.Context, properties map[string]string) (string, error) {
-	c, err := h.openRetrying(ctx, "ask for the processor", target.Spec{Properties: properties})
+	c, err := h.openRetryingSession(ctx, "ask for the processor", target.Spec{Properties: properties})
 	if err != nil {
 		return "", err
 	}
 
 	size, err := c.describeSize(ctx)
-	return size.processor, c.failure(err)
+	return size.processor, c.classifyError(err)
 }

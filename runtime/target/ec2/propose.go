@@ -38,15 +38,18 @@ type proposer struct {
 
 // Propose derives a target from the user's AWS account: profile, region, size, image and subnet.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
-	p := &proposer{session: &session{h: h, op: "read the account", retryer: h.whenThrottled()}, answers: answers}
+	p := &proposer{
+		session: &session{handler: h, op: "read the account", retryer: h.throttlingRetryer()},
+		answers: answers,
+	}
 	if given := answers[target.TopicEndpoint]; given != "" {
-		p.endpoint = withScheme(p.ask(target.TopicEndpoint, given))
-		p.set(keyEndpoint, given, "")
+		p.endpoint = withScheme(p.addQuestion(target.TopicEndpoint, given))
+		p.addSetting(keyEndpoint, given, "")
 	}
 
 	for _, step := range []func(context.Context) error{p.askProfile, p.askRegion, p.askSize, p.askImage, p.askSubnet} {
-		if err := step(ctx); err != nil || p.last().Value == "" {
-			return p.Proposal, p.failure(err)
+		if err := step(ctx); err != nil || p.lastQuestion().Value == "" {
+			return p.Proposal, p.classifyError(err)
 		}
 	}
 
@@ -54,15 +57,15 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 }
 
 // addQuestion adds a question, and returns the user's answer, or else fallback.
-func (p *proposer) ask(topic target.Topic, fallback string, choices ...target.Choice) string {
+func (p *proposer) addQuestion(topic target.Topic, fallback string, choices ...target.Choice) string {
 	value := cmp.Or(strings.TrimSpace(p.answers[topic]), fallback)
 	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
 	return value
 }
 
-func (p *proposer) last() target.Question { return p.Questions[len(p.Questions)-1] }
+func (p *proposer) lastQuestion() target.Question { return p.Questions[len(p.Questions)-1] }
 
-func (p *proposer) set(key, value, comment string) {
+func (p *proposer) addSetting(key, value, comment string) {
 	p.Settings = append(p.Settings, target.Setting{Key: key, Value: value, Comment: comment})
 }
 
@@ -80,7 +83,7 @@ var (
 )
 
 // listProfiles returns the sorted names of the user's AWS profiles.
-func profiles() (names []string) {
+func listProfiles() (names []string) {
 	read := func(file string, section *regexp.Regexp) {
 		text, _ := os.ReadFile(file) // a missing file has no profiles
 		for _, match := range section.FindAllStringSubmatch(string(text), -1) {
@@ -96,7 +99,7 @@ func profiles() (names []string) {
 }
 
 func (p *proposer) askProfile(ctx context.Context) error {
-	names := profiles()
+	names := listProfiles()
 	fallback := "default"
 	if len(names) > 0 && !slices.Contains(names, fallback) && os.Getenv("AWS_ACCESS_KEY_ID") == "" {
 		fallback = "" // the user chooses the account that pays, unless there is only one
@@ -105,13 +108,13 @@ func (p *proposer) askProfile(ctx context.Context) error {
 		}
 	}
 
-	p.profile = p.ask(target.TopicProfile, cmp.Or(os.Getenv("AWS_PROFILE"), fallback), choicesOf(names)...)
+	p.profile = p.addQuestion(target.TopicProfile, cmp.Or(os.Getenv("AWS_PROFILE"), fallback), choicesOf(names)...)
 	if p.profile == "" {
 		return nil
 	}
 
-	p.set(keyProfile, p.profile, "")
-	p.forget() // the user may have logged in since the last proposal
+	p.addSetting(keyProfile, p.profile, "")
+	p.forgetConfig() // the user may have logged in since the last proposal
 
 	err := p.login(ctx)
 	if err == nil {
@@ -122,7 +125,7 @@ func (p *proposer) askProfile(ctx context.Context) error {
 		return nil
 	}
 
-	reason := short{i18n.Textf("there is no valid login for the profile %s", p.profile), err}
+	reason := rewordedError{i18n.Textf("there is no valid login for the profile %s", p.profile), err}
 	if slices.Contains(names, p.profile) {
 		reason.text = i18n.Textf("%s: %s", reason.text, err)
 	}
@@ -149,7 +152,7 @@ func (p *proposer) askRegion(ctx context.Context) error {
 	}
 
 	slices.Sort(names)
-	p.region = p.ask(target.TopicRegion, home, choicesOf(names)...)
+	p.region = p.addQuestion(target.TopicRegion, home, choicesOf(names)...)
 	switch {
 	case err != nil && codeOf(err) != unauthorized:
 		return err
@@ -159,8 +162,8 @@ func (p *proposer) askRegion(ctx context.Context) error {
 		return i18n.Errorf("%w region %s in this account; it has %s", errMissing, p.region, strings.Join(names, ", "))
 	}
 
-	p.set(keyRegion, p.region, "")
-	p.forget()
+	p.addSetting(keyRegion, p.region, "")
+	p.forgetConfig()
 	return p.login(ctx)
 }
 
@@ -170,8 +173,8 @@ func (p *proposer) askSize(ctx context.Context) error {
 		patterns = append(patterns, family+".*")
 	}
 
-	filters := []types.Filter{with("instance-type", patterns...)}
-	usual, err := p.sizes(ctx, &ec2.DescribeInstanceTypesInput{Filters: filters})
+	filters := []types.Filter{newFilter("instance-type", patterns...)}
+	usual, err := p.listSizes(ctx, &ec2.DescribeInstanceTypesInput{Filters: filters})
 
 	rank := func(s size) int {
 		family, _, _ := strings.Cut(s.name, ".")
@@ -191,14 +194,14 @@ func (p *proposer) askSize(ctx context.Context) error {
 		choices = append(choices, target.Choice{Value: s.name, Detail: s.detail()})
 	}
 
-	p.size = p.ask(target.TopicSize, fallback, choices...)
+	p.size = p.addQuestion(target.TopicSize, fallback, choices...)
 	if err != nil || p.size == "" {
 		return err
 	}
 
 	chosen, err := p.describeSize(ctx)
 	p.processor = chosen.processor
-	p.set(keySize, p.size, "")
+	p.addSetting(keySize, p.size, "")
 
 	return err
 }
@@ -217,7 +220,7 @@ func (p *proposer) debianImages(ctx context.Context) ([]target.Choice, error) {
 	prefix := debianPrefix + p.answers.Debian().Number() + "-" + p.processor + "-"
 	out, err := p.api.DescribeImages(ctx, &ec2.DescribeImagesInput{
 		Owners:  []string{debianOwner},
-		Filters: []types.Filter{with("name", prefix+"*"), with("state", "available")},
+		Filters: []types.Filter{newFilter("name", prefix+"*"), newFilter("state", "available")},
 	})
 	if err != nil {
 		return nil, err
@@ -237,7 +240,7 @@ func (p *proposer) debianImages(ctx context.Context) ([]target.Choice, error) {
 	return all[:min(listed, len(all))], nil
 }
 
-func first(choices []target.Choice) string {
+func firstChoice(choices []target.Choice) string {
 	if len(choices) == 0 {
 		return ""
 	}
@@ -246,7 +249,7 @@ func first(choices []target.Choice) string {
 
 func (p *proposer) askImage(ctx context.Context) error {
 	choices, err := p.debianImages(ctx)
-	p.image = p.ask(target.TopicImage, first(choices), choices...)
+	p.image = p.addQuestion(target.TopicImage, firstChoice(choices), choices...)
 	if err != nil || p.image == "" {
 		return err
 	}
@@ -256,7 +259,7 @@ func (p *proposer) askImage(ctx context.Context) error {
 		return err
 	}
 
-	p.set(keyImage, p.image, aws.ToString(image.Name))
+	p.addSetting(keyImage, p.image, aws.ToString(image.Name))
 	return p.checkProcessor(image, p.processor)
 }
 
@@ -269,19 +272,19 @@ func (p *proposer) askSubnet(ctx context.Context) error {
 	}
 
 	choices, err := p.publicSubnets(ctx)
-	p.subnet = p.ask(target.TopicPublicNetwork, first(choices), choices...)
+	p.subnet = p.addQuestion(target.TopicPublicNetwork, firstChoice(choices), choices...)
 	if err != nil || p.subnet == "" {
 		return cmp.Or(err, errNoDefaultNetwork)
 	}
 
-	p.set(keySubnet, p.subnet, "")
+	p.addSetting(keySubnet, p.subnet, "")
 	_, err = p.findSubnet(ctx)
 	return err
 }
 
 // publicSubnets returns the subnets with a route to an internet gateway.
 func (p *proposer) publicSubnets(ctx context.Context) ([]target.Choice, error) {
-	tables, err := p.routeTables(ctx)
+	tables, err := p.listRouteTables(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -293,8 +296,8 @@ func (p *proposer) publicSubnets(ctx context.Context) ([]target.Choice, error) {
 
 	var all []target.Choice
 	for _, s := range out.Subnets {
-		if exitOf(s, tables) == internetExit {
-			name := cmp.Or(labels(s.Tags)["Name"], *s.VpcId)
+		if egressOf(s, tables) == internetEgress {
+			name := cmp.Or(labelsOf(s.Tags)["Name"], *s.VpcId)
 			facts := []string{name, aws.ToString(s.AvailabilityZone), aws.ToString(s.CidrBlock)}
 			all = append(all, target.Choice{Value: *s.SubnetId, Detail: strings.Join(facts, ", ")})
 		}

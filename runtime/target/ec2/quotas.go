@@ -13,22 +13,22 @@ import (
 )
 
 // quotaCodes are the codes that Service Quotas has for the vCPUs of a family of sizes.
-type quotas struct{ onDemand, spot string }
+type quotaCodes struct{ onDemand, spot string }
 
 // familyQuotas is keyed by the first letters of sizes (user guide, "On-Demand Instance quotas" and "Spot Instance
 // quotas"). All other sizes share standardQuotas.
-var familyQuotas = map[string]quotas{
+var familyQuotas = map[string]quotaCodes{
 	"g": {"L-DB2E81BA", "L-3819A6DF"}, "vt": {"L-DB2E81BA", "L-3819A6DF"}, "p": {"L-417A185B", "L-7212CCBC"},
 	"f": {"L-74FC7D96", "L-88CF9481"}, "x": {"L-7295265B", "L-E3A00192"}, "inf": {"L-1945791B", "L-B5D1601B"},
 	"trn": {"L-2C3B7624", "L-6B0D517C"}, "dl": {"L-6E869C2A", "L-85EED4F7"},
 	"u": {"L-43DA4232", ""}, "hpc": {"L-F7808C92", ""},
 }
 
-var standardQuotas = quotas{"L-1216C47A", "L-34B43A08"}
+var standardQuotas = quotaCodes{"L-1216C47A", "L-34B43A08"}
 
 // quotaCodeOf returns the code of the quota that a machine counts against. It returns "" if the size has no spot
 // machines.
-func quotaOf(size string, spot bool) string {
+func quotaCodeOf(size string, spot bool) string {
 	end := strings.IndexFunc(size+".", func(r rune) bool { return r < 'a' || r > 'z' })
 	q := cmp.Or(familyQuotas[size[:end]], standardQuotas)
 
@@ -42,19 +42,19 @@ func quotaOf(size string, spot bool) string {
 // Usages returns how many vCPUs may run and how many do. For machines that may be either spot or on-demand, both quotas
 // are added up.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
-	c, err := h.openRetrying(ctx, "ask for the quota", target.Spec{Properties: properties})
+	c, err := h.openRetryingSession(ctx, "ask for the quota", target.Spec{Properties: properties})
 	if err != nil {
 		return nil, err
 	}
 
 	size, err := c.describeSize(ctx)
 	if err != nil {
-		return nil, c.failure(err)
+		return nil, c.classifyError(err)
 	}
 
-	running, err := c.instances(ctx, with("instance-state-name", "pending", "running"))
+	running, err := c.listInstances(ctx, newFilter("instance-state-name", "pending", "running"))
 	if err != nil {
-		return nil, c.failure(err)
+		return nil, c.classifyError(err)
 	}
 
 	names := map[string]string{
@@ -65,18 +65,18 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 	u := target.Usage{Name: cmp.Or(names[c.spot], i18n.Key("virtual processors")), Each: size.cores}
 	var accounts []string
 	for _, spot := range map[string][]bool{"false": {false}, "true": {false, true}, "only": {true}}[c.spot] {
-		code := quotaOf(c.size, spot)
+		code := quotaCodeOf(c.size, spot)
 		if code == "" {
 			continue
 		}
 
-		limit, account, err := c.quota(ctx, code)
+		limit, account, err := c.readQuota(ctx, code)
 		if err != nil {
-			return nil, c.failure(err)
+			return nil, c.classifyError(err)
 		}
 
 		u.Limit += limit
-		u.Used += used(running, code)
+		u.Used += usedCores(running, code)
 		accounts = append(accounts, account)
 	}
 
@@ -85,9 +85,9 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 }
 
 // usedCores returns the number of vCPUs of the instances that count against a quota.
-func used(running []types.Instance, code string) (cores int) {
+func usedCores(running []types.Instance, code string) (cores int) {
 	for _, i := range running {
-		if quotaOf(string(i.InstanceType), isSpot(i)) == code && i.CpuOptions != nil {
+		if quotaCodeOf(string(i.InstanceType), isSpot(i)) == code && i.CpuOptions != nil {
 			cores += int(aws.ToInt32(i.CpuOptions.CoreCount) * aws.ToInt32(i.CpuOptions.ThreadsPerCore))
 		}
 	}
@@ -98,7 +98,7 @@ func isSpot(i types.Instance) bool { return i.InstanceLifecycle == types.Instanc
 
 // readQuota returns the limit of a quota and its ARN, which contains the region and the account (API reference of
 // Service Quotas).
-func (c *session) quota(ctx context.Context, code string) (maximum int, name string, err error) {
+func (c *session) readQuota(ctx context.Context, code string) (maximum int, name string, err error) {
 	var out struct {
 		Quota struct {
 			Value       *float64 // missing after an error (API reference, ServiceQuota)
@@ -108,7 +108,7 @@ func (c *session) quota(ctx context.Context, code string) (maximum int, name str
 	}
 
 	s := service{"Service Quotas", "servicequotas", "servicequotas", "ServiceQuotasV20190624", c.region}
-	err = c.ask(ctx, s, "GetServiceQuota", map[string]string{"ServiceCode": "ec2", "QuotaCode": code}, &out)
+	err = c.callService(ctx, s, "GetServiceQuota", map[string]string{"ServiceCode": "ec2", "QuotaCode": code}, &out)
 	if err != nil {
 		return 0, "", err
 	}

@@ -19,7 +19,7 @@ const nameLimit = 63
 
 // launchRequest builds the request for the instance of the machine. Unless it is a dry run, it also creates the
 // security groups of the deployment.
-func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesInput, error) {
+func (c *session) launchRequest(ctx context.Context, dryRun bool) (*ec2.RunInstancesInput, error) {
 	data, err := cloud.UserData(c.spec.UserData, userDataLimit)
 	if err != nil {
 		return nil, i18n.Errorf("%w: %w", errInvalid, err)
@@ -30,14 +30,14 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 	in := &ec2.RunInstancesInput{
 		MinCount:        aws.Int32(1),
 		MaxCount:        aws.Int32(1),
-		ImageId:         optional(c.image),
+		ImageId:         nilIfEmpty(c.image),
 		InstanceType:    types.InstanceType(c.size),
-		KeyName:         optional(c.pair),
-		UserData:        optional(base64.StdEncoding.EncodeToString(data)),
-		MetadataOptions: &types.InstanceMetadataOptionsRequest{HttpTokens: types.HttpTokensState(c.tokens)},
+		KeyName:         nilIfEmpty(c.keyPair),
+		UserData:        nilIfEmpty(base64.StdEncoding.EncodeToString(data)),
+		MetadataOptions: &types.InstanceMetadataOptionsRequest{HttpTokens: types.HttpTokensState(c.metadataTokens)},
 		TagSpecifications: []types.TagSpecification{
-			tagged(types.ResourceTypeInstance, own),
-			tagged(types.ResourceTypeVolume, c.volumeLabels("", true)),
+			tagSpecification(types.ResourceTypeInstance, own),
+			tagSpecification(types.ResourceTypeVolume, c.volumeLabels("", true)),
 		},
 	}
 
@@ -55,14 +55,14 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 	}
 
 	if name, version, _ := strings.Cut(c.template, ":"); name != "" {
-		in.LaunchTemplate = &types.LaunchTemplateSpecification{LaunchTemplateName: &name, Version: optional(version)}
+		in.LaunchTemplate = &types.LaunchTemplateSpecification{LaunchTemplateName: &name, Version: nilIfEmpty(version)}
 		if strings.HasPrefix(name, "lt-") {
 			in.LaunchTemplate.LaunchTemplateName = nil
 			in.LaunchTemplate.LaunchTemplateId = &name
 		}
 	}
 
-	zone, err := c.place(ctx)
+	zone, err := c.chooseZone(ctx)
 	if err == nil && zone != "" {
 		in.Placement = &types.Placement{AvailabilityZone: &zone}
 	}
@@ -70,7 +70,7 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 		in.BlockDeviceMappings, err = c.resizedDisk(ctx)
 	}
 	if err == nil {
-		err = c.connect(ctx, in)
+		err = c.addNetworkToRequest(ctx, in)
 	}
 
 	return in, err
@@ -90,13 +90,13 @@ func (c *session) resizedDisk(ctx context.Context) ([]types.BlockDeviceMapping, 
 
 // chooseZone returns the availability zone for the instance. If the user has not set one, it is the zone of a volume
 // that was kept for the machine.
-func (c *session) place(ctx context.Context) (string, error) {
+func (c *session) chooseZone(ctx context.Context) (string, error) {
 	if c.zone != "" || c.subnet != "" {
 		return c.zone, nil
 	}
 
 	for _, v := range c.volumes {
-		if found, err := c.find(ctx, v); err != nil || found != nil {
+		if found, err := c.findVolume(ctx, v); err != nil || found != nil {
 			if err != nil {
 				return "", err
 			}
@@ -108,7 +108,7 @@ func (c *session) place(ctx context.Context) (string, error) {
 }
 
 // nilIfEmpty returns nil for an empty text, because the service refuses empty parameters.
-func optional(text string) *string {
+func nilIfEmpty(text string) *string {
 	if text == "" {
 		return nil
 	}

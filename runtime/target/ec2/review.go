@@ -17,8 +17,8 @@ import (
 type review struct {
 	target.Review
 	settings
-	firewall cloud.Firewall
-	place    types.Subnet
+	firewall      cloud.Firewall
+	machineSubnet types.Subnet
 }
 
 func (r *review) warn(format i18n.Text, args ...any) {
@@ -32,22 +32,22 @@ func (r *review) block(format i18n.Text, args ...any) {
 // Review checks the subnet, the routes and the security groups that a new machine would get. It reads neither network
 // ACLs nor launch templates.
 func (h *Handler) Review(ctx context.Context, s target.Spec) (target.Review, error) {
-	c, err := h.openRetrying(ctx, "check the network", s)
+	c, err := h.openRetryingSession(ctx, "check the network", s)
 	if err != nil || (c.template != "" && !c.overSSH && c.subnet == "") {
 		return target.Review{}, err
 	}
 
 	r := &review{settings: c.settings}
-	err = c.review(ctx, r)
-	if failed := (*target.Error)(nil); errors.As(c.failure(err), &failed) && failed.Class == target.NotFound {
+	err = c.reviewNetwork(ctx, r)
+	if failed := (*target.Error)(nil); errors.As(c.classifyError(err), &failed) && failed.Class == target.NotFound {
 		r.block("%s", failed.Reason())
 		return r.Review, nil
 	}
 
-	return r.Review, c.failure(err)
+	return r.Review, c.classifyError(err)
 }
 
-func (c *session) review(ctx context.Context, r *review) (err error) {
+func (c *session) reviewNetwork(ctx context.Context, r *review) (err error) {
 	r.firewall, err = c.firewall()
 	if err != nil {
 		return err
@@ -57,27 +57,28 @@ func (c *session) review(ctx context.Context, r *review) (err error) {
 		r.checkOwnGroups()
 	}
 
-	r.place, err = c.findSubnet(ctx)
+	r.machineSubnet, err = c.findSubnet(ctx)
 	if err != nil {
 		return err
 	}
 
 	if !c.ownsFirewall() && (c.template == "" || len(c.groups)+len(c.groupIDs) > 0) {
-		groups, err := c.givenGroups(ctx, r.place)
+		groups, err := c.configuredGroups(ctx, r.machineSubnet)
 		if err != nil {
 			return err
 		}
-		r.checkGivenGroups(groups)
+		r.checkConfiguredGroups(groups)
 	}
 
-	way, err := c.exit(ctx, r.place)
+	way, err := c.readEgress(ctx, r.machineSubnet)
 	switch {
 	case codeOf(err) == unauthorized:
-		r.warn("the routes of the subnet %s are unknown without the right ec2:DescribeRouteTables", *r.place.SubnetId)
+		r.warn("the routes of the subnet %s are unknown without the right ec2:DescribeRouteTables",
+			*r.machineSubnet.SubnetId)
 	case err != nil:
 		return err
 	default:
-		r.checkExit(way)
+		r.checkEgress(way)
 	}
 
 	return nil
@@ -100,7 +101,7 @@ func (r *review) checkOwnGroups() {
 }
 
 // checkConfiguredGroups adds a warning or a refusal for each rule that the user's security groups lack.
-func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
+func (r *review) checkConfiguredGroups(groups []types.SecurityGroup) {
 	var has []cloud.Rule
 	leaves := false
 	for _, g := range groups {
@@ -118,7 +119,7 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 		return covered(cloud.Rule{Protocol: "tcp", First: 1, Last: 65535, Source: aws.ToString(source)})
 	}
 	members := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return allTCP(g.GroupId) })
-	if !members && !allTCP(r.place.CidrBlock) {
+	if !members && !allTCP(r.machineSubnet.CidrBlock) {
 		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
 			name, ruleCommand(cloud.Rule{Protocol: cloud.AllProtocols, Source: id}, r.region, id))
 	}
@@ -131,11 +132,11 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 		// A rule for a group of other machines counts, because a load balancer or the manager may be among them.
 		open := slices.ContainsFunc(has, func(h cloud.Rule) bool {
 			own := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return *g.GroupId == h.Source })
-			return !own && h.Opens(supported(port.From("")))
+			return !own && h.Opens(toSupportedRule(port.From("")))
 		})
 
 		for _, from := range r.firewall.Allow {
-			want := supported(port.From(from.String()))
+			want := toSupportedRule(port.From(from.String()))
 			switch {
 			case covered(want), open && from.Bits() == 0: // the user has chosen the sources in the group
 			case !open && r.overSSH && port == cloud.SSHPort:
@@ -151,24 +152,24 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 
 // checkEgress adds a warning or a refusal if the routes of the subnet keep machines from the internet or from their
 // manager.
-func (r *review) checkExit(way exit) {
-	id := *r.place.SubnetId
+func (r *review) checkEgress(way egress) {
+	id := *r.machineSubnet.SubnetId
 	const advice i18n.Text = "give it a route to an internet gateway, or set ec2.subnet to another subnet"
-	hasPublic := r.mayAskForAddress() || r.elastic != "" || aws.ToBool(r.place.MapPublicIpOnLaunch)
+	hasPublic := r.mayAskForAddress() || r.elasticIP != "" || aws.ToBool(r.machineSubnet.MapPublicIpOnLaunch)
 	switch {
-	case way == noExit && r.overSSH:
+	case way == noEgress && r.overSSH:
 		r.block("the subnet %s has no route out of its network, so the manager cannot reach its machines; %s",
 			id, advice)
-	case way <= privateExit:
+	case way <= privateEgress:
 		r.warn("the subnet %s has no route to the internet, so machines cannot install packages from there; %s",
 			id, advice)
-	case way == internetExit && !hasPublic:
+	case way == internetEgress && !hasPublic:
 		r.warn("the subnet %s gives no public addresses, so machines do not reach the internet; let it assign them", id)
 	}
 
 	switch {
-	case way == internetExit || way == noExit:
-	case r.announcePublic || r.elastic != "":
+	case way == internetEgress || way == noEgress:
+	case r.announcePublic || r.elasticIP != "":
 		r.warn("public addresses do not work in the subnet %s; %s", id, advice)
 	case r.overSSH:
 		r.warn("the subnet %s has no route to an internet gateway, so the manager needs a VPN to its private addresses",

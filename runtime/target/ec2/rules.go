@@ -12,12 +12,12 @@ import (
 )
 
 // sctpProtocol is the number by which EC2 names SCTP. Rules for it have no ports (API reference, IpPermission).
-const sctp = "132"
+const sctpProtocol = "132"
 
 // toSupportedRule converts a rule to a form that EC2 supports. A rule for SCTP loses its ports.
-func supported(r cloud.Rule) cloud.Rule {
+func toSupportedRule(r cloud.Rule) cloud.Rule {
 	if r.Protocol == "sctp" {
-		return cloud.Rule{Protocol: sctp, Source: r.Source}
+		return cloud.Rule{Protocol: sctpProtocol, Source: r.Source}
 	}
 	return r
 }
@@ -25,8 +25,8 @@ func supported(r cloud.Rule) cloud.Rule {
 // outsideRules returns the rules that open a firewall to its sources.
 func outsideRules(f cloud.Firewall) (all []cloud.Rule) {
 	for _, r := range f.Rules() {
-		if !slices.Contains(all, supported(r)) {
-			all = append(all, supported(r))
+		if !slices.Contains(all, toSupportedRule(r)) {
+			all = append(all, toSupportedRule(r))
 		}
 	}
 	return all
@@ -103,7 +103,7 @@ func permissionsOf(rules []cloud.Rule) []types.IpPermission {
 }
 
 // subtractRules returns the rules that are not in others.
-func without(rules, others []cloud.Rule) []cloud.Rule {
+func subtractRules(rules, others []cloud.Rule) []cloud.Rule {
 	return slices.DeleteFunc(slices.Clone(rules), func(r cloud.Rule) bool { return slices.Contains(others, r) })
 }
 

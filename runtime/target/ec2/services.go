@@ -32,7 +32,7 @@ type service struct {
 func (c *session) inChina() bool { return strings.HasPrefix(c.region, "cn-") }
 
 // endpointOf returns the URL of a service. A URL that the user has configured takes precedence, as in the SDK.
-func (c *session) addressOf(ctx context.Context, s service) string {
+func (c *session) endpointOf(ctx context.Context, s service) string {
 	domain := ".amazonaws.com"
 	if c.inChina() {
 		domain += ".cn"
@@ -71,16 +71,18 @@ func isAmazon(at *url.URL) bool {
 }
 
 // callService calls a read-only operation, and repeats it if it is throttled.
-func (c *session) ask(ctx context.Context, s service, operation string, in, out any) error {
+func (c *session) callService(ctx context.Context, s service, operation string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	return c.h.repeat(ctx, isThrottled, func() error { return c.askOnce(ctx, s, operation, body, out) })
+	return c.handler.retryWhile(ctx, isThrottled, func() error {
+		return c.callServiceOnce(ctx, s, operation, body, out)
+	})
 }
 
-func (c *session) askOnce(ctx context.Context, s service, operation string, body []byte, out any) error {
-	address := strings.TrimSuffix(c.addressOf(ctx, s), "/") + "/"
+func (c *session) callServiceOnce(ctx context.Context, s service, operation string, body []byte, out any) error {
+	address := strings.TrimSuffix(c.endpointOf(ctx, s), "/") + "/"
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
 		return err

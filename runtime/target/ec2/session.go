@@ -22,7 +22,7 @@ import (
 // session holds the settings and the client for one call of the handler.
 type session struct {
 	settings
-	h       *Handler
+	handler *Handler
 	op      i18n.Text
 	spec    target.Spec
 	account aws.Config
@@ -32,52 +32,54 @@ type session struct {
 
 // openSession reads the properties and the credentials. It disables the retries of the SDK, because target.Decide is
 // the only place that retries, and it tells users about it.
-func (h *Handler) open(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
-	return h.openWith(ctx, op, s, noRetries())
+func (h *Handler) openSession(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
+	return h.openSessionWith(ctx, op, s, noRetries())
 }
 
 // openRetryingSession is like openSession, for calls outside of target.Converge. The session repeats throttled
 // requests.
-func (h *Handler) openRetrying(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
-	return h.openWith(ctx, op, s, h.whenThrottled())
+func (h *Handler) openRetryingSession(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
+	return h.openSessionWith(ctx, op, s, h.throttlingRetryer())
 }
 
-func (h *Handler) openWith(ctx context.Context, op i18n.Text, s target.Spec, retryer aws.Retryer) (*session, error) {
-	read, r := h.read(s.Properties)
-	c := &session{settings: read, h: h, op: op, spec: s, retryer: retryer}
+func (h *Handler) openSessionWith(
+	ctx context.Context, op i18n.Text, s target.Spec, retryer aws.Retryer,
+) (*session, error) {
+	read, r := h.readSettings(s.Properties)
+	c := &session{settings: read, handler: h, op: op, spec: s, retryer: retryer}
 	if err := r.Err(i18n.Key(op), s.Key.Scope); err != nil {
 		return c, err
 	}
 
-	return c, c.failure(c.login(ctx))
+	return c, c.classifyError(c.login(ctx))
 }
 
 // login finds the account and the endpoint of the service. If the properties name none, it uses the same ones as the
 // aws command.
 func (c *session) login(ctx context.Context) (err error) {
-	c.account = aws.Config{Region: c.region, HTTPClient: client{c.h.http}}
+	c.account = aws.Config{Region: c.region, HTTPClient: sdkClient{c.handler.http}}
 	if c.profile != "" || c.endpoint == "" {
-		c.account, err = c.h.account(ctx, c.profile, c.region)
+		c.account, err = c.handler.cachedConfig(ctx, c.profile, c.region)
 		if err != nil {
 			return i18n.Errorf("%w: %w", errAccount, err)
 		}
 	}
 
 	if c.profile == "" {
-		c.account.Credentials = credentials.NewStaticCredentialsProvider(c.access, c.secret, "")
+		c.account.Credentials = credentials.NewStaticCredentialsProvider(c.accessKey, c.secretKey, "")
 	}
 
 	c.api = ec2.NewFromConfig(c.account, func(o *ec2.Options) {
 		o.Retryer = c.retryer
 		o.RetryMaxAttempts = 0
-		o.BaseEndpoint = cmp.Or(optional(c.endpoint), o.BaseEndpoint)
+		o.BaseEndpoint = cmp.Or(nilIfEmpty(c.endpoint), o.BaseEndpoint)
 	})
 
 	return nil
 }
 
 // cachedConfig returns the configuration of a profile, and only reads it on the first call.
-func (h *Handler) account(ctx context.Context, profile, region string) (aws.Config, error) {
+func (h *Handler) cachedConfig(ctx context.Context, profile, region string) (aws.Config, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -85,7 +87,7 @@ func (h *Handler) account(ctx context.Context, profile, region string) (aws.Conf
 		return known, nil
 	}
 
-	loaded, err := h.load(ctx, profile, region)
+	loaded, err := h.loadConfig(ctx, profile, region)
 	if err == nil {
 		h.accounts[profile+" "+region] = loaded
 	}
@@ -94,7 +96,7 @@ func (h *Handler) account(ctx context.Context, profile, region string) (aws.Conf
 }
 
 // loadConfig reads a profile from the configuration files of the aws command.
-func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config, error) {
+func (h *Handler) loadConfig(ctx context.Context, profile, region string) (aws.Config, error) {
 	// The SDK adds the certificates of AWS_CA_BUNDLE to clients of its own type only.
 	base := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
 		if own, ok := h.http.Transport.(*http.Transport); ok {
@@ -116,19 +118,19 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 
 	account, err := config.LoadDefaultConfig(ctx, options...)
 	if shared, ok := account.HTTPClient.(*awshttp.BuildableClient); ok {
-		account.HTTPClient = client{&http.Client{Transport: shared.GetTransport()}}
+		account.HTTPClient = sdkClient{&http.Client{Transport: shared.GetTransport()}}
 	}
 
 	return account, err
 }
 
 // sdkClient is an HTTP client for the SDK.
-type client struct{ *http.Client }
+type sdkClient struct{ *http.Client }
 
 // Do sends a request, but hides that its body implements io.WriterTo. The SDK closes the body when the response
 // arrives. If that happens before the request is fully sent, as with a server on this host, such a body reports an
 // error, and the connection is closed before the response is read (aws-sdk-go-v2, issue 2737).
-func (c client) Do(r *http.Request) (*http.Response, error) {
+func (c sdkClient) Do(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		r.Body = struct {
 			io.Reader
@@ -139,27 +141,27 @@ func (c client) Do(r *http.Request) (*http.Response, error) {
 }
 
 // forgetConfig makes the next call read the profile again, because its keys may have changed.
-func (c *session) forget() {
-	c.h.mu.Lock()
-	defer c.h.mu.Unlock()
-	delete(c.h.accounts, c.profile+" "+c.region)
+func (c *session) forgetConfig() {
+	c.handler.mu.Lock()
+	defer c.handler.mu.Unlock()
+	delete(c.handler.accounts, c.profile+" "+c.region)
 }
 
 // newFilter returns a filter for resources whose attribute name has one of the values.
-func with(name string, values ...string) types.Filter {
+func newFilter(name string, values ...string) types.Filter {
 	return types.Filter{Name: aws.String(name), Values: values}
 }
 
 // domainFilter returns a filter for resources with the labels of a domain, or of any domain if domain is "".
-func of(domain string) types.Filter {
+func domainFilter(domain string) types.Filter {
 	if domain == "" {
-		return with("tag-key", target.LabelToken)
+		return newFilter("tag-key", target.LabelToken)
 	}
-	return with("tag:"+target.LabelDomain, domain)
+	return newFilter("tag:"+target.LabelDomain, domain)
 }
 
 // listInstances returns the instances that match all filters.
-func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]types.Instance, error) {
+func (c *session) listInstances(ctx context.Context, filters ...types.Filter) ([]types.Instance, error) {
 	var all []types.Instance
 
 	pages := ec2.NewDescribeInstancesPaginator(c.api, &ec2.DescribeInstancesInput{
@@ -183,12 +185,12 @@ func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]typ
 		if i.State != nil {
 			facts["instance-state-name"] = string(i.State.Name)
 		}
-		return !fits(filters, i.Tags, facts)
+		return !matchesFilters(filters, i.Tags, facts)
 	}), nil
 }
 
 // listVolumes returns the volumes that match all filters.
-func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
+func (c *session) listVolumes(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
 	var all []types.Volume
 
 	pages := ec2.NewDescribeVolumesPaginator(c.api, &ec2.DescribeVolumesInput{
@@ -205,7 +207,7 @@ func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.V
 	}
 
 	return slices.DeleteFunc(all, func(d types.Volume) bool {
-		return !fits(filters, d.Tags, map[string]string{
+		return !matchesFilters(filters, d.Tags, map[string]string{
 			"volume-id": aws.ToString(d.VolumeId),
 			"status":    string(d.State),
 		})
@@ -214,8 +216,8 @@ func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.V
 
 // matchesFilters applies the filters again to an entry of a list, so that no foreign resource is used or deleted if the
 // service ignores a filter. facts are the attributes of the entry other than its tags.
-func fits(filters []types.Filter, tags []types.Tag, facts map[string]string) bool {
-	for key, value := range labels(tags) {
+func matchesFilters(filters []types.Filter, tags []types.Tag, facts map[string]string) bool {
+	for key, value := range labelsOf(tags) {
 		facts["tag:"+key] = value
 	}
 
@@ -229,7 +231,7 @@ func fits(filters []types.Filter, tags []types.Tag, facts map[string]string) boo
 }
 
 // labelsOf returns the tags of a resource as a map.
-func labels(tags []types.Tag) map[string]string {
+func labelsOf(tags []types.Tag) map[string]string {
 	all := map[string]string{}
 	for _, t := range tags {
 		all[aws.ToString(t.Key)] = aws.ToString(t.Value)
@@ -238,7 +240,7 @@ func labels(tags []types.Tag) map[string]string {
 }
 
 // tagSpecification converts labels to the tags for a call that creates a resource.
-func tagged(kind types.ResourceType, labels map[string]string) types.TagSpecification {
+func tagSpecification(kind types.ResourceType, labels map[string]string) types.TagSpecification {
 	t := types.TagSpecification{ResourceType: kind}
 	// The order is fixed, because the same token must come with the same request.
 	for _, key := range slices.Sorted(maps.Keys(labels)) {

@@ -73,7 +73,7 @@ func TestQuotaOfASize(t *testing.T) {
 		"x2idn.16xlarge": "L-7295265B", "inf2.xlarge": "L-1945791B", "vt1.3xlarge": "L-DB2E81BA",
 		"f1.2xlarge": "L-74FC7D96", "": standardQuotas.onDemand,
 	} {
-		if got := quotaOf(size, false); got != want {
+		if got := quotaCodeOf(size, false); got != want {
 			t.Errorf("%s counts for %s, want %s", size, got, want)
 		}
 	}

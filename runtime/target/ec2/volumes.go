@@ -24,27 +24,27 @@ const (
 )
 
 // volumeNamePrefix, followed by the name of a volume in the properties, is a name pattern that no other volume has.
-const ownName = "roboconf-%APP%-%NAME%-"
+const volumeNamePrefix = "roboconf-%APP%-%NAME%-"
 
-func (c *session) volumeLabels(name string, ends bool) map[string]string {
+func (c *session) volumeLabels(name string, deleteOnTermination bool) map[string]string {
 	own := c.spec.Labels()
 	own[labelVolume] = name
-	own[labelKeep] = fmt.Sprint(!ends)
+	own[labelKeep] = fmt.Sprint(!deleteOnTermination)
 	return own
 }
 
 // volumeName returns the name by which a volume is found again. A volume from a snapshot has no such name in the
 // properties.
-func (c *session) nameOf(v volume) string {
+func (c *session) volumeName(v volume) string {
 	pattern := v.source
 	if isSnapshot(pattern) {
-		pattern = ownName + v.name
+		pattern = volumeNamePrefix + v.name
 	}
 	return cloud.VolumeName(pattern, c.spec.Key)
 }
 
 func volumeOf(d types.Volume) target.Volume {
-	own := labels(d.Tags)
+	own := labelsOf(d.Tags)
 	return target.Volume{
 		ID:      aws.ToString(d.VolumeId),
 		Name:    own["Name"],
@@ -55,31 +55,34 @@ func volumeOf(d types.Volume) target.Volume {
 }
 
 // usableVolumes returns the volumes that match all filters, except for volumes that failed or are being deleted.
-func (c *session) usable(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
-	states := with("status", string(types.VolumeStateCreating),
+func (c *session) usableVolumes(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
+	states := newFilter("status", string(types.VolumeStateCreating),
 		string(types.VolumeStateAvailable), string(types.VolumeStateInUse))
-	return c.disks(ctx, append(filters, states)...)
+	return c.listVolumes(ctx, append(filters, states)...)
 }
 
 // findVolume returns the EBS volume for v, or nil if there is none yet. A volume that is deleted with its machine is
 // found by its labels. A kept volume is found by its name and its owner.
-func (c *session) find(ctx context.Context, v volume) (*types.Volume, error) {
+func (c *session) findVolume(ctx context.Context, v volume) (*types.Volume, error) {
 	if strings.HasPrefix(v.source, "vol-") {
-		return c.findByID(ctx, v.source)
+		return c.findVolumeByID(ctx, v.source)
 	}
 
-	filters := []types.Filter{with("tag:Name", c.nameOf(v))}
-	if v.ends {
-		filters = []types.Filter{with("tag:"+target.LabelToken, c.spec.Key.Token()), with("tag:"+labelVolume, v.name)}
+	filters := []types.Filter{newFilter("tag:Name", c.volumeName(v))}
+	if v.deleteOnTermination {
+		filters = []types.Filter{
+			newFilter("tag:"+target.LabelToken, c.spec.Key.Token()),
+			newFilter("tag:"+labelVolume, v.name),
+		}
 	}
 
-	found, err := c.usable(ctx, filters...)
+	found, err := c.usableVolumes(ctx, filters...)
 	var named []target.Volume
 	for _, d := range found {
 		named = append(named, volumeOf(d))
 	}
 
-	chosen := c.spec.ChooseVolume(named, !v.ends)
+	chosen := c.spec.ChooseVolume(named, !v.deleteOnTermination)
 	for _, d := range found {
 		if chosen != nil && *d.VolumeId == chosen.ID {
 			return &d, nil
@@ -91,8 +94,8 @@ func (c *session) find(ctx context.Context, v volume) (*types.Volume, error) {
 
 // findVolumeByID returns the volume that the user chose. It may belong to another instance, but not to another
 // environment.
-func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error) {
-	found, err := c.usable(ctx, with("volume-id", id))
+func (c *session) findVolumeByID(ctx context.Context, id string) (*types.Volume, error) {
+	found, err := c.usableVolumes(ctx, newFilter("volume-id", id))
 	if err != nil || len(found) == 0 {
 		return nil, cmp.Or(err, i18n.Errorf("%w volume %s", errMissing, id))
 	}
@@ -110,23 +113,23 @@ func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error
 
 // Volumes returns the volumes that a new machine would get, and the volumes that already exist.
 func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.VolumePlan, err error) {
-	c, err := h.openRetrying(ctx, "look for the volumes", s)
+	c, err := h.openRetryingSession(ctx, "look for the volumes", s)
 	if err != nil || len(c.volumes) == 0 {
 		return plan, err
 	}
 
 	var names []string
 	for _, v := range c.volumes {
-		found, err := c.find(ctx, v)
+		found, err := c.findVolume(ctx, v)
 		if err == nil && found == nil {
 			err = c.checkNewVolume(ctx, v)
 		}
 
 		if err != nil {
-			return plan, c.failure(err)
+			return plan, c.classifyError(err)
 		}
 
-		wanted := target.WantedVolume{Name: c.nameOf(v)}
+		wanted := target.WantedVolume{Name: c.volumeName(v)}
 		if found != nil {
 			existing := volumeOf(*found)
 			wanted.Existing = &existing
@@ -136,10 +139,13 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 		names = append(names, wanted.Name)
 	}
 
-	for _, filter := range []types.Filter{with("tag:"+target.LabelApp, s.Key.App), with("tag:Name", names...)} {
-		found, err := c.usable(ctx, filter)
+	for _, filter := range []types.Filter{
+		newFilter("tag:"+target.LabelApp, s.Key.App),
+		newFilter("tag:Name", names...),
+	} {
+		found, err := c.usableVolumes(ctx, filter)
 		if err != nil {
-			return plan, c.failure(err)
+			return plan, c.classifyError(err)
 		}
 
 		for _, d := range found {
@@ -152,7 +158,7 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 
 // attachVolume takes the next step toward an attached volume, which may be to create it. It returns true if nothing was
 // left to do.
-func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, error) {
+func (c *session) attachVolume(ctx context.Context, i types.Instance, v volume) (bool, error) {
 	for _, m := range i.BlockDeviceMappings {
 		if aws.ToString(m.DeviceName) != v.device || m.Ebs == nil {
 			continue
@@ -160,15 +166,15 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 		if m.Ebs.Status != types.AttachmentStatusAttached {
 			return false, nil
 		}
-		return c.setEnd(ctx, *i.InstanceId, *m.Ebs, v)
+		return c.ensureDeleteOnTermination(ctx, *i.InstanceId, *m.Ebs, v)
 	}
 
-	found, err := c.find(ctx, v)
+	found, err := c.findVolume(ctx, v)
 	if err != nil {
 		return false, err
 	}
 	if found == nil {
-		return false, c.make(ctx, i, v)
+		return false, c.createVolume(ctx, i, v)
 	}
 
 	id := aws.ToString(found.VolumeId)
@@ -193,24 +199,24 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 
 // ensureDeleteOnTermination makes an attached volume be deleted with its instance, or be kept, as v says. It returns
 // true if nothing had to change. A foreign volume that is attached at the same device is never marked for deletion.
-func (c *session) setEnd(
+func (c *session) ensureDeleteOnTermination(
 	ctx context.Context, instance string, attached types.EbsInstanceBlockDevice, v volume,
 ) (bool, error) {
-	if aws.ToBool(attached.DeleteOnTermination) == v.ends {
+	if aws.ToBool(attached.DeleteOnTermination) == v.deleteOnTermination {
 		return true, nil
 	}
 
-	if id := aws.ToString(attached.VolumeId); v.ends && id != v.source {
-		found, err := c.disks(ctx, with("volume-id", id))
+	if id := aws.ToString(attached.VolumeId); v.deleteOnTermination && id != v.source {
+		found, err := c.listVolumes(ctx, newFilter("volume-id", id))
 		if err != nil || len(found) == 0 {
 			return false, err
 		}
-		if labels(found[0].Tags)[target.LabelToken] != c.spec.Key.Token() {
+		if labelsOf(found[0].Tags)[target.LabelToken] != c.spec.Key.Token() {
 			return true, nil
 		}
 	}
 
-	return false, c.endWith(ctx, instance, v.device, v.ends)
+	return false, c.setDeleteOnTermination(ctx, instance, v.device, v.deleteOnTermination)
 }
 
 // checkNewVolume returns an error if the service would refuse to create a volume. It runs before a machine costs money.
@@ -237,14 +243,14 @@ func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 }
 
 // createVolume creates the EBS volume for v.
-func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
-	own := c.volumeLabels(v.name, v.ends)
-	own["Name"] = c.nameOf(v)
+func (c *session) createVolume(ctx context.Context, i types.Instance, v volume) error {
+	own := c.volumeLabels(v.name, v.deleteOnTermination)
+	own["Name"] = c.volumeName(v)
 	in := &ec2.CreateVolumeInput{
 		AvailabilityZone:  i.Placement.AvailabilityZone,
 		VolumeType:        types.VolumeType(v.kind),
 		ClientToken:       aws.String(*i.InstanceId + "-" + v.name),
-		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeVolume, own)},
+		TagSpecifications: []types.TagSpecification{tagSpecification(types.ResourceTypeVolume, own)},
 	}
 
 	if v.size > 0 {
@@ -262,12 +268,12 @@ func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 }
 
 // setDeleteOnTermination sets whether the service deletes an attached volume with its instance.
-func (c *session) endWith(ctx context.Context, instance, device string, ends bool) error {
+func (c *session) setDeleteOnTermination(ctx context.Context, instance, device string, deleteOnTermination bool) error {
 	_, err := c.api.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{
 		InstanceId: &instance,
 		BlockDeviceMappings: []types.InstanceBlockDeviceMappingSpecification{{
 			DeviceName: &device,
-			Ebs:        &types.EbsInstanceBlockDeviceSpecification{DeleteOnTermination: &ends},
+			Ebs:        &types.EbsInstanceBlockDeviceSpecification{DeleteOnTermination: &deleteOnTermination},
 		}},
 	})
 
@@ -275,31 +281,33 @@ func (c *session) endWith(ctx context.Context, instance, device string, ends boo
 }
 
 // ephemeralVolumes returns the volumes that are deleted with the machine.
-func (c *session) own(ctx context.Context) ([]types.Volume, error) {
-	all, err := c.disks(ctx, with("tag:"+target.LabelToken, c.spec.Key.Token()), with("tag:"+labelKeep, "false"))
+func (c *session) ephemeralVolumes(ctx context.Context) ([]types.Volume, error) {
+	all, err := c.listVolumes(ctx, newFilter("tag:"+target.LabelToken, c.spec.Key.Token()),
+		newFilter("tag:"+labelKeep, "false"))
 	return slices.DeleteFunc(all, func(d types.Volume) bool { return d.State == types.VolumeStateDeleted }), err
 }
 
 // releaseVolumes deletes the detached ephemeral volumes of the machine, and marks the attached ones for deletion. The
 // service only deletes the volumes that are marked.
-func (c *session) release(ctx context.Context) error {
-	all, err := c.own(ctx)
+func (c *session) releaseVolumes(ctx context.Context) error {
+	all, err := c.ephemeralVolumes(ctx)
 	for _, d := range all {
 		switch {
 		case err != nil:
 		case d.State == types.VolumeStateCreating:
 			err = i18n.Errorf("%w: the volume %s is being created", errBusy, *d.VolumeId)
 		case d.State == types.VolumeStateAvailable:
-			err = c.remove(ctx, *d.VolumeId)
+			err = c.deleteVolume(ctx, *d.VolumeId)
 		case len(d.Attachments) > 0 && !aws.ToBool(d.Attachments[0].DeleteOnTermination):
-			err = c.endWith(ctx, aws.ToString(d.Attachments[0].InstanceId), aws.ToString(d.Attachments[0].Device), true)
+			err = c.setDeleteOnTermination(ctx, aws.ToString(d.Attachments[0].InstanceId),
+				aws.ToString(d.Attachments[0].Device), true)
 		}
 	}
 
 	return err
 }
 
-func (c *session) remove(ctx context.Context, id string) error {
+func (c *session) deleteVolume(ctx context.Context, id string) error {
 	_, err := c.api.DeleteVolume(ctx, &ec2.DeleteVolumeInput{VolumeId: &id})
 	if codeOf(err) == "InvalidVolume.NotFound" {
 		return nil
@@ -309,12 +317,12 @@ func (c *session) remove(ctx context.Context, id string) error {
 
 // findOrphanedVolume returns the id of a volume that a terminated instance left, because a process died before
 // attaching it. It returns "" if there is none.
-func (c *session) remains(ctx context.Context) (string, error) {
-	if !slices.ContainsFunc(c.volumes, func(v volume) bool { return v.ends }) {
+func (c *session) findOrphanedVolume(ctx context.Context) (string, error) {
+	if !slices.ContainsFunc(c.volumes, func(v volume) bool { return v.deleteOnTermination }) {
 		return "", nil
 	}
 
-	all, err := c.own(ctx)
+	all, err := c.ephemeralVolumes(ctx)
 	for _, d := range all {
 		if d.State == types.VolumeStateAvailable || d.State == types.VolumeStateCreating {
 			return aws.ToString(d.VolumeId), err

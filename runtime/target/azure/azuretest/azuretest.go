@@ -25,7 +25,7 @@ import (
 const (
 	Subscription = "00000000-0000-0000-0000-000000000001"
 	Tenant       = "tenant"
-	token        = "token"
+	accessToken  = "token"
 )
 
 // The hosts of the services.
@@ -47,17 +47,17 @@ type Cloud struct {
 	// Cores is the CPU quota of each location.
 	Cores int
 
-	mu       sync.Mutex
-	now      time.Time
-	realTime time.Time            // time of the last request, if the clock advances automatically
-	all      map[string]*resource // by id in lower case
-	removed  []*resource
-	serial   int
-	refuse   Interceptor
-	changes  []string
-	actions  map[string]bool
-	booting  sync.WaitGroup
-	failures []error // errors from the hypervisor
+	mu          sync.Mutex
+	now         time.Time
+	realTime    time.Time            // time of the last request, if the clock advances automatically
+	resources   map[string]*resource // by id in lower case
+	removed     []*resource
+	serial      int
+	interceptor Interceptor
+	changes     []string
+	actions     map[string]bool
+	booting     sync.WaitGroup
+	failures    []error // errors from the hypervisor
 }
 
 // Interceptor answers a request instead of the service. If it returns two nils, the request goes through.
@@ -66,10 +66,10 @@ type Interceptor func(*http.Request) (*http.Response, error)
 // New returns an empty subscription. Its clock only advances through [Cloud.Wait].
 func New() *Cloud {
 	return &Cloud{
-		Cores:   20,
-		now:     time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
-		all:     map[string]*resource{},
-		actions: map[string]bool{},
+		Cores:     20,
+		now:       time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+		resources: map[string]*resource{},
+		actions:   map[string]bool{},
 	}
 }
 
@@ -82,33 +82,33 @@ func (c *Cloud) Do(r *http.Request) (*http.Response, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.settle()
+	c.finishDueOperations()
 
-	if c.refuse != nil {
-		if answer, err := c.refuse(r); answer != nil || err != nil {
+	if c.interceptor != nil {
+		if answer, err := c.interceptor(r); answer != nil || err != nil {
 			return answer, err
 		}
 	}
 
 	switch r.URL.Hostname() {
 	case LoginHost:
-		return login(r), nil
+		return serveLogin(r), nil
 	case managerHost:
-		return c.manage(r), nil
+		return c.serveResourceManager(r), nil
 	case priceHost:
-		return prices(r), nil
+		return servePrices(r), nil
 	case blobHost:
-		return c.serialLog(r), nil
+		return c.serveSerialLog(r), nil
 	}
 
 	return nil, fmt.Errorf("%s is no service of the fake", r.URL.Host)
 }
 
 // Intercept installs an interceptor until undo is called.
-func (c *Cloud) Intercept(with Interceptor) (undo func()) {
+func (c *Cloud) Intercept(interceptor Interceptor) (undo func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.refuse = with
+	c.interceptor = interceptor
 	return func() { c.Intercept(nil) }
 }
 
@@ -118,7 +118,7 @@ func (c *Cloud) Wait(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.now = c.now.Add(d)
-	c.settle()
+	c.finishDueOperations()
 }
 
 // Options returns options for target.Converge that advance the clock instead of sleeping.
@@ -189,9 +189,13 @@ func marshal(v any) []byte {
 }
 
 // serveLogin answers requests to Microsoft Entra. It accepts every secret.
-func login(r *http.Request) *http.Response {
+func serveLogin(r *http.Request) *http.Response {
 	if strings.HasSuffix(r.URL.Path, "/token") {
-		return respond(r, http.StatusOK, object{"token_type": "Bearer", "expires_in": 3600, "access_token": token})
+		return respond(r, http.StatusOK, object{
+			"token_type":   "Bearer",
+			"expires_in":   3600,
+			"access_token": accessToken,
+		})
 	}
 
 	base := "https://" + LoginHost + "/" + Tenant

@@ -18,7 +18,7 @@ type size struct {
 }
 
 // familyWithoutQuota is a family of sizes whose quota is zero in a new subscription.
-const noQuota = "standardBasv2Family"
+const familyWithoutQuota = "standardBasv2Family"
 
 func sizes() []size {
 	const b = "standardBSFamily"
@@ -26,7 +26,7 @@ func sizes() []size {
 		{"Standard_A2_v2", "standardAv2Family", "x64", "V1", 2, 4, 4, 0.087, false, false},
 		{"Standard_B1ms", b, "x64", "V1,V2", 1, 2, 2, 0.024, true, true},
 		{"Standard_B1s", b, "x64", "V1,V2", 1, 2, 1, 0.012, true, false},
-		{"Standard_B2als_v2", noQuota, "x64", "V1,V2", 2, 4, 4, 0.0432, true, false},
+		{"Standard_B2als_v2", familyWithoutQuota, "x64", "V1,V2", 2, 4, 4, 0.0432, true, false},
 		{"Standard_B2pls_v2", "standardBpsv2Family", "Arm64", "V2", 2, 4, 4, 0.0384, true, false},
 		{"Standard_B2s", b, "x64", "V1,V2", 2, 4, 4, 0.048, true, false},
 		{"Standard_B4ms", b, "x64", "V1,V2", 4, 8, 16, 0.192, true, false},
@@ -47,11 +47,11 @@ func findSize(name string) (size, bool) {
 type image struct {
 	architecture, generation string
 	gb                       int
-	plan                     bool // it has to be bought
+	needsPurchase            bool // it has to be bought
 }
 
 // marketplaceImages returns the images of the marketplace, by publisher:offer:sku in lower case.
-func images() map[string]image {
+func marketplaceImages() map[string]image {
 	return map[string]image{
 		"debian:debian-12:12":       {"x64", "V1", 30, false},
 		"debian:debian-13:13":       {"x64", "V1", 30, false},
@@ -66,12 +66,12 @@ func images() map[string]image {
 
 // imageVersions returns the versions that each image has. The service sorts them as strings, so the latest is not the
 // last.
-func versions() []string { return []string{"0.20251112.2294", "0.20260101.10", "0.20260101.9"} }
+func imageVersions() []string { return []string{"0.20251112.2294", "0.20260101.10", "0.20260101.9"} }
 
-func (c *Cloud) imageOf(reference object, in string) (image, bool) {
+func (c *Cloud) imageOf(reference object, region string) (image, bool) {
 	if id := field[string](reference, "id"); id != "" {
 		r := c.get(id)
-		if r == nil || location(r.body) != in {
+		if r == nil || locationOf(r.body) != region {
 			return image{}, false
 		}
 		gb := field[float64](r.body, "properties.storageProfile.osDisk.diskSizeGB")
@@ -79,13 +79,13 @@ func (c *Cloud) imageOf(reference object, in string) (image, bool) {
 	}
 
 	name := fmt.Sprint(reference["publisher"], ":", reference["offer"], ":", reference["sku"])
-	i, known := images()[strings.ToLower(name)]
-	return i, known && slices.Contains(append(versions(), "latest"), field[string](reference, "version"))
+	i, known := marketplaceImages()[strings.ToLower(name)]
+	return i, known && slices.Contains(append(imageVersions(), "latest"), field[string](reference, "version"))
 }
 
 // serveCatalog answers requests about the subscription itself: locations, groups, providers, sizes, quotas and images.
 // path is the part after the subscription id.
-func (c *Cloud) catalog(r *http.Request, path []string) (any, *refusal) {
+func (c *Cloud) serveCatalog(r *http.Request, path []string) (any, *refusal) {
 	list := []any{}
 	switch n := len(path); {
 	case n == 1 && path[0] == "locations":
@@ -98,8 +98,8 @@ func (c *Cloud) catalog(r *http.Request, path []string) (any, *refusal) {
 		return object{"value": list}, nil
 
 	case n == 1:
-		for _, group := range c.sorted(Group) {
-			list = append(list, c.show(group, false))
+		for _, group := range c.resourcesOfKind(Group) {
+			list = append(list, c.render(group, false))
 		}
 		return list, nil
 
@@ -110,20 +110,20 @@ func (c *Cloud) catalog(r *http.Request, path []string) (any, *refusal) {
 		return object{"namespace": path[1], "registrationState": "Registered"}, nil
 
 	case n == 3:
-		return skus(r.URL.Query().Get("$filter")), nil
+		return listSKUs(r.URL.Query().Get("$filter")), nil
 
 	case !slices.Contains(locations(), strings.ToLower(path[3])):
 		return nil, refuse(http.StatusBadRequest, "NoRegisteredProviderFound", "There is no location %q.", path[3])
 
 	case n == 5:
-		return c.usages(path[1], strings.ToLower(path[3])), nil
+		return c.listUsages(path[1], strings.ToLower(path[3])), nil
 	}
 
-	return marketplace(path[3], path[5]+":"+path[9]+":"+path[11], r.URL.Path, path[13:])
+	return serveMarketplace(path[3], path[5]+":"+path[9]+":"+path[11], r.URL.Path, path[13:])
 }
 
 // listSKUs returns the sizes in the location that filter names.
-func skus(filter string) []any {
+func listSKUs(filter string) []any {
 	list := []any{}
 
 	if !slices.Contains(locations(), strings.ToLower(strings.Trim(strings.TrimPrefix(filter, "location eq "), "'"))) {
@@ -153,12 +153,14 @@ func skus(filter string) []any {
 }
 
 // listUsages returns the quotas of a service in a location, with their current use.
-func (c *Cloud) usages(namespace, in string) []any {
+func (c *Cloud) listUsages(namespace, region string) []any {
 	one := func(value, name string, limit, used int) any {
 		return object{"name": object{"value": value, "localizedValue": name}, "limit": limit, "currentValue": used}
 	}
 	here := func(kind string) []*resource {
-		return slices.DeleteFunc(c.sorted(kind), func(r *resource) bool { return location(r.body) != in })
+		return slices.DeleteFunc(c.resourcesOfKind(kind), func(r *resource) bool {
+			return locationOf(r.body) != region
+		})
 	}
 
 	if namespace == "Microsoft.Network" {
@@ -178,21 +180,21 @@ func (c *Cloud) usages(namespace, in string) []any {
 		one("cores", "Total Regional vCPUs", c.Cores, cores[""]),
 		one("virtualMachines", "Virtual Machines", 25000, len(here(Machine))),
 		one("standardBSFamily", "Standard BS Family vCPUs", 10, cores["standardBSFamily"]),
-		one(noQuota, "Standard Basv2 Family vCPUs", 0, cores[noQuota]),
+		one(familyWithoutQuota, "Standard Basv2 Family vCPUs", 0, cores[familyWithoutQuota]),
 	}
 }
 
 // serveMarketplace returns the versions of an image, or one of them.
-func marketplace(in, name, path string, version []string) (any, *refusal) {
-	i, known := images()[strings.ToLower(name)]
-	if !known || (len(version) > 0 && !slices.Contains(versions(), version[0])) {
+func serveMarketplace(region, name, path string, version []string) (any, *refusal) {
+	i, known := marketplaceImages()[strings.ToLower(name)]
+	if !known || (len(version) > 0 && !slices.Contains(imageVersions(), version[0])) {
 		return nil, refuse(http.StatusNotFound, "NotFound", "Artifact: VMImage was not found.")
 	}
 
 	if len(version) == 0 {
 		var list []object // this list is not paginated
-		for _, v := range versions() {
-			list = append(list, object{"name": v, "location": in, "id": path + "/" + v})
+		for _, v := range imageVersions() {
+			list = append(list, object{"name": v, "location": region, "id": path + "/" + v})
 		}
 		return list, nil
 	}
@@ -205,9 +207,9 @@ func marketplace(in, name, path string, version []string) (any, *refusal) {
 	if i.gb == 30 { // the service leaves the size out for some images
 		delete(field[object](p, "osDiskImage"), "sizeInGb")
 	}
-	if i.plan {
+	if i.needsPurchase {
 		p["plan"] = object{"name": "paid"}
 	}
 
-	return object{"name": version[0], "location": in, "properties": p}, nil
+	return object{"name": version[0], "location": region, "properties": p}, nil
 }

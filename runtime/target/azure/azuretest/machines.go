@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-func invalid(format string, a ...any) *refusal {
+func invalidParameter(format string, a ...any) *refusal {
 	return refuse(http.StatusBadRequest, "InvalidParameter", format, a...)
 }
 
@@ -23,37 +23,41 @@ func (c *Cloud) validateMachine(r *resource) *refusal {
 	p := field[object](r.body, "properties")
 
 	if data, err := customData(r); err != nil || len(data) > 65535 {
-		return invalid("customData must be Base64 of at most 65535 bytes.")
+		return invalidParameter("customData must be Base64 of at most 65535 bytes.")
 	} else if c.Hypervisor == nil && cloudtest.IsDialed(data) {
-		return invalid("%s", cloudtest.NoHypervisor)
+		return invalidParameter("%s", cloudtest.NoHypervisor)
 	}
 
 	if slices.Contains([]string{"", "root", "admin", "user", "test"}, field[string](p, "osProfile.adminUsername")) {
-		return invalid("The adminUsername is not allowed.")
+		return invalidParameter("The adminUsername is not allowed.")
 	}
 
 	keys := field[[]any](p, "osProfile.linuxConfiguration.ssh.publicKeys")
-	if len(keys) == 0 || slices.ContainsFunc(keys, func(k any) bool { return !isKey(field[string](k, "keyData")) }) {
-		return invalid("The value of linuxConfiguration.ssh.publicKeys.keyData is invalid.")
+	if len(keys) == 0 ||
+		slices.ContainsFunc(keys, func(k any) bool { return !isPublicKey(field[string](k, "keyData")) }) {
+		return invalidParameter("The value of linuxConfiguration.ssh.publicKeys.keyData is invalid.")
 	}
 
 	for _, card := range field[[]any](p, "networkProfile.networkInterfaces") {
 		ends := field[string](card, "properties.deleteOption") == "Delete"
-		r.uses = append(r.uses, use{id: field[string](card, "id"), ends: ends})
+		r.references = append(r.references, reference{id: field[string](card, "id"), cascades: ends})
 	}
 
 	for _, disk := range field[[]any](p, "storageProfile.dataDisks") {
-		u := use{id: field[string](disk, "managedDisk.id"), ends: field[string](disk, "deleteOption") == "Delete"}
-		if slices.Contains(r.uses, u) {
-			return invalid("The disk %s is attached twice.", u.id)
+		u := reference{
+			id:       field[string](disk, "managedDisk.id"),
+			cascades: field[string](disk, "deleteOption") == "Delete",
 		}
-		r.uses = append(r.uses, u)
+		if slices.Contains(r.references, u) {
+			return invalidParameter("The disk %s is attached twice.", u.id)
+		}
+		r.references = append(r.references, u)
 	}
 
 	return c.validateHardware(r, p)
 }
 
-func isKey(line string) bool {
+func isPublicKey(line string) bool {
 	kind, rest, _ := strings.Cut(line, " ")
 	text, _, _ := strings.Cut(rest, " ")
 	key, err := base64.StdEncoding.DecodeString(text)
@@ -67,7 +71,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 		return refuse(http.StatusConflict, "SkuNotAvailable", "The size is not available in this location.")
 	}
 
-	i, known := c.imageOf(field[object](p, "storageProfile.imageReference"), location(r.body))
+	i, known := c.imageOf(field[object](p, "storageProfile.imageReference"), locationOf(r.body))
 	gb := field[float64](p, "storageProfile.osDisk.diskSizeGB")
 	disks := field[[]any](p, "storageProfile.dataDisks")
 	switch {
@@ -75,7 +79,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 		return refuse(http.StatusNotFound, "PlatformImageNotFound", "The image is not available.")
 	case i.architecture != s.architecture || !strings.Contains(s.generations, i.generation):
 		return refuse(http.StatusBadRequest, "BadRequest", "The size %s cannot boot this image.", s.name)
-	case i.plan:
+	case i.needsPurchase:
 		return refuse(http.StatusBadRequest, "VMMarketplaceInvalidInput", "The request needs plan information.")
 	case gb != 0 && int(gb) < i.gb:
 		return refuse(http.StatusConflict, "OperationNotAllowed", "The disk is smaller than that of the image.")
@@ -87,7 +91,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 		if disk := c.get(field[string](d, "managedDisk.id")); disk != nil {
 			kind := field[string](disk.body, "sku.name")
 			if kind == "UltraSSD_LRS" || (strings.HasPrefix(kind, "Premium") && !s.premium) {
-				return invalid("The machine does not support disks of the type %s.", kind)
+				return invalidParameter("The machine does not support disks of the type %s.", kind)
 			}
 		}
 	}
@@ -96,7 +100,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 }
 
 // bootMachine creates the system disk, and starts the guest.
-func (c *Cloud) boot(vm *resource) {
+func (c *Cloud) bootMachine(vm *resource) {
 	system := field[object](vm.body, "properties.storageProfile.osDisk")
 	name := field[string](system, "name")
 	disk := &resource{
@@ -108,8 +112,11 @@ func (c *Cloud) boot(vm *resource) {
 		body:    object{"location": vm.body["location"]},
 	}
 
-	c.add(disk)
-	vm.uses = append(vm.uses, use{id: disk.id, ends: field[string](system, "deleteOption") == "Delete"})
+	c.beginCreate(disk)
+	vm.references = append(vm.references, reference{
+		id:       disk.id,
+		cascades: field[string](system, "deleteOption") == "Delete",
+	})
 
 	if c.Hypervisor == nil {
 		return
@@ -126,18 +133,18 @@ func (c *Cloud) boot(vm *resource) {
 		vm.booting = false
 
 		if err != nil {
-			c.check(err)
+			c.recordFailure(err)
 			return
 		}
 
 		vm.guest = guest
 		c.adoptAddresses(vm)
-		c.admit()
+		c.applyGuestRules()
 	})
 }
 
 // recordFailure records an error from the hypervisor, unless err is nil.
-func (c *Cloud) check(err error) {
+func (c *Cloud) recordFailure(err error) {
 	if err != nil {
 		c.failures = append(c.failures, err)
 	}
@@ -159,16 +166,16 @@ func (c *Cloud) instanceView(vm *resource) object {
 }
 
 // runAction executes an action on a virtual machine.
-func (c *Cloud) operate(vm *resource, action string) (status int, body any, no *refusal) {
+func (c *Cloud) runAction(vm *resource, action string) (status int, body any, refused *refusal) {
 	switch {
-	case vm.state == deleting:
+	case vm.state == stateDeleting:
 		return 0, nil, refuse(http.StatusConflict, "OperationNotAllowed", "%s is being deleted.", vm.id)
 	case action == "start":
-		vm.state = updating
+		vm.state = stateUpdating
 		vm.power = "starting"
-		vm.until = c.now.Add(duration(Machine) / 2)
+		vm.busyUntil = c.now.Add(creationTime(Machine) / 2)
 		if vm.guest != nil && !vm.guest.Running() {
-			c.check(vm.guest.Start(false)) // the address is static
+			c.recordFailure(vm.guest.Start(false)) // the address is static
 		}
 		return http.StatusAccepted, nil, nil
 	case action != "retrieveBootDiagnosticsData":
@@ -183,7 +190,7 @@ func (c *Cloud) operate(vm *resource, action string) (status int, body any, no *
 
 // serveSerialLog answers requests to the storage of boot diagnostics. The log is a page blob, so zeros fill its last
 // page.
-func (c *Cloud) serialLog(r *http.Request) *http.Response {
+func (c *Cloud) serveSerialLog(r *http.Request) *http.Response {
 	const pageSize = 512
 	vm := c.get(r.URL.Path)
 	switch {

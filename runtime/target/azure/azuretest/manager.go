@@ -22,12 +22,12 @@ func refuse(status int, code, format string, a ...any) *refusal {
 }
 
 // resourcePath is a parsed URL path of Resource Manager.
-type address struct {
+type resourcePath struct {
 	group, kind, name string   // kind is Group for a group itself
 	rest              []string // what follows the name, or the subscription
 }
 
-func parse(path string) (a address, subscription string) {
+func parseResourcePath(path string) (a resourcePath, subscription string) {
 	p := strings.Split(strings.Trim(path, "/"), "/")
 	if len(p) < 3 {
 		return a, ""
@@ -56,7 +56,7 @@ func parse(path string) (a address, subscription string) {
 }
 
 // requiredAction returns the permission that a request needs (Azure, "Azure permissions").
-func (a address) action(method string) string {
+func (a resourcePath) requiredAction(method string) string {
 	verb := map[string]string{"GET": "read", "PUT": "write", "PATCH": "write", "DELETE": "delete", "POST": "action"}
 	what := a.kind
 	switch n := len(a.rest); {
@@ -80,21 +80,21 @@ func (a address) action(method string) string {
 
 // serveResourceManager answers requests to Resource Manager. It handles one request at a time, as if the service were
 // linearizable.
-func (c *Cloud) manage(r *http.Request) *http.Response {
-	a, subscription := parse(r.URL.Path)
+func (c *Cloud) serveResourceManager(r *http.Request) *http.Response {
+	a, subscription := parseResourcePath(r.URL.Path)
 	status := http.StatusOK
 	body := any(nil)
-	no := c.authorize(r, a, subscription)
-	if no == nil {
-		status, body, no = c.route(r, a)
+	refused := c.authorize(r, a, subscription)
+	if refused == nil {
+		status, body, refused = c.route(r, a)
 	}
 
-	if no != nil {
-		return Refusal(r, no.status, no.code, no.message)
+	if refused != nil {
+		return Refusal(r, refused.status, refused.code, refused.message)
 	}
 
 	if list, ok := body.([]any); ok {
-		body = page(r, list)
+		body = paginate(r, list)
 	}
 
 	answer := respond(r, status, body)
@@ -107,9 +107,9 @@ func (c *Cloud) manage(r *http.Request) *http.Response {
 
 // authorize checks the token, the subscription and the permissions of a request. It records the permission that the
 // request needs.
-func (c *Cloud) authorize(r *http.Request, a address, subscription string) *refusal {
+func (c *Cloud) authorize(r *http.Request, a resourcePath, subscription string) *refusal {
 	switch {
-	case r.Header.Get("Authorization") != "Bearer "+token:
+	case r.Header.Get("Authorization") != "Bearer "+accessToken:
 		return refuse(http.StatusUnauthorized, "InvalidAuthenticationToken", "The access token is invalid.")
 	case r.URL.Query().Get("api-version") == "":
 		return refuse(http.StatusBadRequest, "MissingApiVersionParameter", "The parameter api-version is required.")
@@ -117,7 +117,7 @@ func (c *Cloud) authorize(r *http.Request, a address, subscription string) *refu
 		return refuse(http.StatusNotFound, "SubscriptionNotFound", "There is no subscription %q.", subscription)
 	}
 
-	action := a.action(r.Method)
+	action := a.requiredAction(r.Method)
 	c.actions[action] = true
 
 	if c.OnlyGroup != "" && !strings.EqualFold(a.group, c.OnlyGroup) {
@@ -131,7 +131,7 @@ func (c *Cloud) authorize(r *http.Request, a address, subscription string) *refu
 }
 
 // paginate returns one page of a list. Pages are short, so that a client has to follow their links.
-func page(r *http.Request, list []any) object {
+func paginate(r *http.Request, list []any) object {
 	const size = 2
 	query := r.URL.Query()
 	from, _ := strconv.Atoi(query.Get("skip")) // 0 without one
@@ -148,10 +148,10 @@ func page(r *http.Request, list []any) object {
 }
 
 // route returns the answer to a request. A body of type []any is sent in pages.
-func (c *Cloud) route(r *http.Request, a address) (status int, body any, no *refusal) {
+func (c *Cloud) route(r *http.Request, a resourcePath) (status int, body any, refused *refusal) {
 	if a.kind == "" {
-		body, no = c.catalog(r, a.rest)
-		return http.StatusOK, body, no
+		body, refused = c.serveCatalog(r, a.rest)
+		return http.StatusOK, body, refused
 	}
 
 	var sent []byte
@@ -161,50 +161,50 @@ func (c *Cloud) route(r *http.Request, a address) (status int, body any, no *ref
 
 	if r.Method != http.MethodGet && !slices.Contains(a.rest, "retrieveBootDiagnosticsData") {
 		c.changes = append(c.changes, r.Method+" "+r.URL.Path)
-		defer c.admit()
+		defer c.applyGuestRules()
 	}
 
 	switch {
 	case r.Method == http.MethodPut:
-		made, no := c.put(a, sent)
-		if no != nil {
-			return 0, nil, no
+		made, refused := c.put(a, sent)
+		if refused != nil {
+			return 0, nil, refused
 		}
-		return http.StatusOK, c.show(made, false), nil
+		return http.StatusOK, c.render(made, false), nil
 	case r.Method == http.MethodDelete:
-		return c.remove(a)
+		return c.handleDelete(a)
 	case a.kind == Group && len(a.rest) > 0, a.kind != Group && a.name == "":
-		body, no = c.list(a)
-		return http.StatusOK, body, no
+		body, refused = c.listResources(a)
+		return http.StatusOK, body, refused
 	}
 
-	one, no := c.find(a)
+	one, refused := c.findResource(a)
 	switch {
-	case no != nil:
-		return 0, nil, no
+	case refused != nil:
+		return 0, nil, refused
 	case r.Method == http.MethodPost:
-		return c.operate(one, a.rest[0])
+		return c.runAction(one, a.rest[0])
 	case r.Method == http.MethodPatch:
-		no = c.retag(one, sent)
+		refused = c.retag(one, sent)
 	}
 
-	return http.StatusOK, c.show(one, r.URL.Query().Get("$expand") == "instanceView"), no
+	return http.StatusOK, c.render(one, r.URL.Query().Get("$expand") == "instanceView"), refused
 }
 
 // listResources returns the resources of a group. The list of all kinds lags, both for new and for removed resources
 // (github.com/cloudfoundry/bosh-azure-cpi-release, issue 765).
-func (c *Cloud) list(a address) ([]any, *refusal) {
-	if _, no := c.find(address{group: a.group, kind: Group}); no != nil {
-		return nil, no
+func (c *Cloud) listResources(a resourcePath) ([]any, *refusal) {
+	if _, refused := c.findResource(resourcePath{group: a.group, kind: Group}); refused != nil {
+		return nil, refused
 	}
 
 	list := []any{}
-	for _, r := range slices.Concat(c.sorted(""), c.removed) {
+	for _, r := range slices.Concat(c.resourcesOfKind(""), c.removed) {
 		switch live := c.get(r.id) == r; {
 		case r.kind == Group || !strings.EqualFold(r.group, a.group):
 		case a.kind == r.kind && live:
-			list = append(list, c.show(r, false))
-		case a.kind == Group && (live || c.now.Sub(r.until) < listDelay):
+			list = append(list, c.render(r, false))
+		case a.kind == Group && (live || c.now.Sub(r.busyUntil) < listDelay):
 			list = append(list, object{"id": r.id, "name": r.name, "type": r.kind, "tags": r.body["tags"]})
 		}
 	}

@@ -40,34 +40,34 @@ func (c *Cloud) validateCard(r *resource) *refusal {
 		return refuse(http.StatusBadRequest, "InvalidResourceReference", "The subnet is not in %s.", network)
 	}
 
-	r.uses = []use{{id: network, shared: true}}
+	r.references = []reference{{id: network, shared: true}}
 	p := field[object](r.body, "properties")
 	if public := field[object](ipConfiguration(p), "publicIPAddress"); public != nil {
 		ends := field[string](public, "properties.deleteOption") == "Delete"
-		r.uses = append(r.uses, use{id: field[string](public, "id"), ends: ends})
+		r.references = append(r.references, reference{id: field[string](public, "id"), cascades: ends})
 	}
 
 	if id := field[string](p, "networkSecurityGroup.id"); id != "" {
-		r.uses = append(r.uses, use{id: id, shared: true})
+		r.references = append(r.references, reference{id: id, shared: true})
 	}
 
 	return nil
 }
 
 // addNetworkProperties adds to p what the network service knows about a resource.
-func (c *Cloud) showNetwork(r *resource, p object) {
+func (c *Cloud) addNetworkProperties(r *resource, p object) {
 	switch r.kind {
 	case Card:
 		ipConfiguration(p)["privateIPAddress"] = r.ip
 
 	case Address:
-		if r.state != creating && (c.Hypervisor == nil || c.hasGuest(r)) { // a hypervisor chooses the address
+		if r.state != stateCreating && (c.Hypervisor == nil || c.hasGuest(r)) { // a hypervisor chooses the address
 			p["ipAddress"] = r.ip
 		}
 
 	case SecurityGroup:
 		var cards []any
-		for _, card := range c.users(r) {
+		for _, card := range c.referrers(r) {
 			cards = append(cards, object{"id": card.id})
 		}
 		p["networkInterfaces"] = cards
@@ -75,7 +75,7 @@ func (c *Cloud) showNetwork(r *resource, p object) {
 	case Network:
 		for _, s := range field[[]any](p, "subnets") {
 			var used []any
-			for _, card := range c.users(r) {
+			for _, card := range c.referrers(r) {
 				if _, subnet := c.subnetOf(card); field[string](subnet, "name") == field[string](s, "name") {
 					used = append(used, object{"id": card.id + "/ipConfigurations/main"})
 				}
@@ -92,15 +92,15 @@ func (c *Cloud) showNetwork(r *resource, p object) {
 
 // hasGuest reports whether a resource belongs to a machine that has booted.
 func (c *Cloud) hasGuest(r *resource) bool {
-	return r.guest != nil || slices.ContainsFunc(c.users(r), c.hasGuest)
+	return r.guest != nil || slices.ContainsFunc(c.referrers(r), c.hasGuest)
 }
 
 // adoptAddresses gives the card and the public address of a machine the addresses of its guest.
 func (c *Cloud) adoptAddresses(vm *resource) {
 	private, public := vm.guest.Addresses()
-	card := c.used(vm, Card)
+	card := c.firstReferenced(vm, Card)
 	card.ip = private
-	if r := c.used(card, Address); r != nil {
+	if r := c.firstReferenced(card, Address); r != nil {
 		r.ip = public
 	}
 }
@@ -116,7 +116,7 @@ type securityRule struct {
 }
 
 // fieldValues returns the values of a field that has a singular and a plural form.
-func values(p object, one, many string) (list []string) {
+func fieldValues(p object, one, many string) (list []string) {
 	for _, v := range append(field[[]any](p, many), p[one]) {
 		if text, _ := v.(string); text != "" {
 			list = append(list, text)
@@ -140,7 +140,7 @@ func inboundRules(group *resource) (list []securityRule) {
 			protocol: strings.ToLower(field[string](p, "protocol")),
 		}
 
-		for _, text := range values(p, "sourceAddressPrefix", "sourceAddressPrefixes") {
+		for _, text := range fieldValues(p, "sourceAddressPrefix", "sourceAddressPrefixes") {
 			r.members = r.members || text == "VirtualNetwork"
 			text = strings.NewReplacer("*", "0.0.0.0/0", "Internet", "0.0.0.0/0").Replace(text)
 			if !strings.Contains(text, "/") {
@@ -152,7 +152,7 @@ func inboundRules(group *resource) (list []securityRule) {
 			}
 		}
 
-		for _, text := range values(p, "destinationPortRange", "destinationPortRanges") {
+		for _, text := range fieldValues(p, "destinationPortRange", "destinationPortRanges") {
 			from, to, _ := strings.Cut(strings.Replace(text, "*", "0-65535", 1), "-")
 			first, _ := strconv.Atoi(from)
 			last, _ := strconv.Atoi(cmp.Or(to, from))
@@ -192,7 +192,7 @@ func validateRules(group *resource) *refusal {
 
 // allowedByAll reports whether every group allows all addresses of a source. In each group, the first rule that matches
 // decides.
-func passes(groups [][]securityRule, from netip.Prefix, member bool, protocol string, port int) bool {
+func allowedByAll(groups [][]securityRule, from netip.Prefix, member bool, protocol string, port int) bool {
 	for _, rules := range groups {
 		i := slices.IndexFunc(rules, func(r securityRule) bool {
 			matches := func(p netip.Prefix) bool { return p.Overlaps(from) && (!r.allows || p.Bits() <= from.Bits()) }
@@ -211,8 +211,8 @@ func passes(groups [][]securityRule, from netip.Prefix, member bool, protocol st
 // guestRules translates the security groups of a machine into rules for its guest. The groups of the subnet and of the
 // card must both allow a connection. Without any group, only its own network reaches the machine (Azure, "How network
 // security groups filter network traffic").
-func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
-	card := c.used(vm, Card)
+func (c *Cloud) guestRules(vm *resource) (list []cloudtest.Rule) {
+	card := c.firstReferenced(vm, Card)
 	network, subnet := c.subnetOf(card)
 	var groups [][]securityRule
 	for _, owner := range []any{subnet, card.body} {
@@ -222,13 +222,13 @@ func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 	}
 
 	var members, outside []netip.Prefix
-	for _, other := range c.users(c.get(network)) {
+	for _, other := range c.referrers(c.get(network)) {
 		members = append(members, netip.PrefixFrom(other.ip, 32))
 	}
 
 	bounds := []int{1, 65536} // between two bounds, all ports have the same rules
 	for _, r := range slices.Concat(groups...) {
-		if c.used(card, Address) != nil {
+		if c.firstReferenced(card, Address) != nil {
 			outside = append(outside, r.sources...)
 		}
 
@@ -243,7 +243,7 @@ func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 	for n, from := range slices.Concat(members, slices.Compact(outside)) {
 		for _, protocol := range []string{"tcp", "udp"} {
 			for i, first := range bounds[:len(bounds)-1] {
-				if passes(groups, from, n < len(members), protocol, first) {
+				if allowedByAll(groups, from, n < len(members), protocol, first) {
 					last := uint16(bounds[i+1] - 1)
 					list = append(list,
 						cloudtest.Rule{From: from, Protocol: protocol, First: uint16(first), Last: last})
@@ -256,10 +256,10 @@ func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 }
 
 // applyGuestRules sends the current firewall rules to all guests.
-func (c *Cloud) admit() {
-	for _, vm := range c.sorted(Machine) {
-		if vm.guest != nil && vm.state != deleting {
-			c.check(vm.guest.Admit(c.rulesOf(vm)))
+func (c *Cloud) applyGuestRules() {
+	for _, vm := range c.resourcesOfKind(Machine) {
+		if vm.guest != nil && vm.state != stateDeleting {
+			c.recordFailure(vm.guest.Admit(c.guestRules(vm)))
 		}
 	}
 }
@@ -269,8 +269,8 @@ func (c *Cloud) Reaches(from, to string, port uint16) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	source := netip.PrefixFrom(c.used(c.get(from), Card).ip, 32)
-	return slices.ContainsFunc(c.rulesOf(c.get(to)), func(r cloudtest.Rule) bool {
+	source := netip.PrefixFrom(c.firstReferenced(c.get(from), Card).ip, 32)
+	return slices.ContainsFunc(c.guestRules(c.get(to)), func(r cloudtest.Rule) bool {
 		return r.From == source && r.Protocol == "tcp" && r.First <= port && port <= r.Last
 	})
 }
@@ -280,13 +280,14 @@ func (c *Cloud) Open(id string) (list []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	for _, r := range c.rulesOf(c.get(id)) {
+	for _, r := range c.guestRules(c.get(id)) {
 		ports := strconv.Itoa(int(r.First))
 		if r.Last != r.First {
 			ports += "-" + strconv.Itoa(int(r.Last))
 		}
 
-		if !slices.ContainsFunc(c.sorted(Card), func(card *resource) bool { return card.ip == r.From.Addr() }) {
+		if !slices.ContainsFunc(c.resourcesOfKind(Card),
+			func(card *resource) bool { return card.ip == r.From.Addr() }) {
 			list = append(list, strings.TrimSuffix(ports+"/"+r.Protocol, "/tcp")+" from "+r.From.String())
 		}
 	}
@@ -299,5 +300,5 @@ func (c *Cloud) Open(id string) (list []string) {
 func (c *Cloud) PublicAddress(id string) netip.Addr {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.used(c.used(c.get(id), Card), Address).ip
+	return c.firstReferenced(c.firstReferenced(c.get(id), Card), Address).ip
 }

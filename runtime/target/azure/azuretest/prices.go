@@ -8,11 +8,19 @@ import (
 
 // meters returns the price list of a location. As in the real list, a size also has prices for other systems and
 // contracts, and a disk has prices for other products and units.
-func meters(in string) (list []object) {
+func meters(region string) (list []object) {
 	add := func(service, product, sku, meter, unit, contract, size string, price float64) {
 		list = append(list, object{
-			"currencyCode": "USD", "armRegionName": in, "serviceName": service, "productName": product, "skuName": sku,
-			"meterName": meter, "unitOfMeasure": unit, "type": contract, "armSkuName": size, "retailPrice": price,
+			"currencyCode":  "USD",
+			"armRegionName": region,
+			"serviceName":   service,
+			"productName":   product,
+			"skuName":       sku,
+			"meterName":     meter,
+			"unitOfMeasure": unit,
+			"type":          contract,
+			"armSkuName":    size,
+			"retailPrice":   price,
 		})
 	}
 
@@ -42,7 +50,7 @@ func meters(in string) (list []object) {
 
 // servePrices answers requests to the Azure Retail Prices API. It understands filters of the form NAME eq 'VALUE',
 // joined by "and".
-func prices(r *http.Request) *http.Response {
+func servePrices(r *http.Request) *http.Response {
 	var all []any
 	for _, in := range locations() {
 		for _, m := range meters(in) {
@@ -58,7 +66,7 @@ func prices(r *http.Request) *http.Response {
 		all = slices.DeleteFunc(all, func(m any) bool { return "'"+field[string](m, name)+"'" != value })
 	}
 
-	p := page(r, all)
+	p := paginate(r, all)
 	return respond(r, http.StatusOK,
 		object{"BillingCurrency": "USD", "Items": p["value"], "NextPageLink": p["nextLink"]})
 }

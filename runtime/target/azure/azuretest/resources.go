@@ -27,19 +27,19 @@ const (
 
 // The states of resources.
 const (
-	creating  = "Creating"
-	updating  = "Updating"
-	succeeded = "Succeeded"
-	deleting  = "Deleting"
+	stateCreating  = "Creating"
+	stateUpdating  = "Updating"
+	stateSucceeded = "Succeeded"
+	stateDeleting  = "Deleting"
 )
 
 const (
-	listDelay = time.Minute
-	speed     = 40 // how much faster than real time an automatic clock runs
+	listDelay  = time.Minute
+	clockSpeed = 40 // how much faster than real time an automatic clock runs
 )
 
 // creationTime returns how long the creation of a resource takes. Other operations take half as long.
-func duration(kind string) time.Duration {
+func creationTime(kind string) time.Duration {
 	switch kind {
 	case Machine, Group:
 		return 40 * time.Second
@@ -54,8 +54,8 @@ type resource struct {
 	id, group, kind, name string
 	body                  object
 	state                 string
-	created, until        time.Time // busyUntil is when the current state is over
-	uses                  []use
+	created, busyUntil    time.Time // busyUntil is when the current state is over
+	references            []reference
 	ip                    netip.Addr // set for a card or an address
 
 	power   string
@@ -64,10 +64,10 @@ type resource struct {
 }
 
 // reference is a link from one resource to another.
-type use struct {
-	id     string
-	ends   bool // the other resource is deleted with this one
-	shared bool
+type reference struct {
+	id       string
+	cascades bool // the other resource is deleted with this one
+	shared   bool
 }
 
 // ID returns the id of a resource. The name of a Group is ignored.
@@ -89,16 +89,16 @@ func field[T any](v any, path string) T {
 	return value
 }
 
-func location(body object) string {
+func locationOf(body object) string {
 	return strings.ToLower(strings.ReplaceAll(field[string](body, "location"), " ", ""))
 }
 
-func (c *Cloud) get(id string) *resource { return c.all[strings.ToLower(id)] }
+func (c *Cloud) get(id string) *resource { return c.resources[strings.ToLower(id)] }
 
 // resourcesOfKind returns the sorted resources of a kind, or all resources for "".
-func (c *Cloud) sorted(kind string) (list []*resource) {
-	for _, id := range slices.Sorted(maps.Keys(c.all)) {
-		if r := c.all[id]; kind == "" || r.kind == kind {
+func (c *Cloud) resourcesOfKind(kind string) (list []*resource) {
+	for _, id := range slices.Sorted(maps.Keys(c.resources)) {
+		if r := c.resources[id]; kind == "" || r.kind == kind {
 			list = append(list, r)
 		}
 	}
@@ -106,15 +106,15 @@ func (c *Cloud) sorted(kind string) (list []*resource) {
 }
 
 // referrers returns the resources that refer to r.
-func (c *Cloud) users(r *resource) []*resource {
-	return slices.DeleteFunc(c.sorted(""), func(other *resource) bool {
-		return !slices.ContainsFunc(other.uses, func(u use) bool { return strings.EqualFold(u.id, r.id) })
+func (c *Cloud) referrers(r *resource) []*resource {
+	return slices.DeleteFunc(c.resourcesOfKind(""), func(other *resource) bool {
+		return !slices.ContainsFunc(other.references, func(u reference) bool { return strings.EqualFold(u.id, r.id) })
 	})
 }
 
 // firstReferenced returns the first resource of a kind that r refers to, or nil if there is none.
-func (c *Cloud) used(r *resource, kind string) *resource {
-	for _, u := range r.uses {
+func (c *Cloud) firstReferenced(r *resource, kind string) *resource {
+	for _, u := range r.references {
 		if other := c.get(u.id); other != nil && other.kind == kind {
 			return other
 		}
@@ -122,7 +122,7 @@ func (c *Cloud) used(r *resource, kind string) *resource {
 	return nil
 }
 
-func (c *Cloud) find(a address) (*resource, *refusal) {
+func (c *Cloud) findResource(a resourcePath) (*resource, *refusal) {
 	if c.get(ID(a.group, Group, "")) == nil {
 		return nil, refuse(http.StatusNotFound, "ResourceGroupNotFound", "There is no resource group %q.", a.group)
 	}
@@ -135,70 +135,70 @@ func (c *Cloud) find(a address) (*resource, *refusal) {
 }
 
 // put creates or replaces a resource.
-func (c *Cloud) put(a address, sent []byte) (*resource, *refusal) {
+func (c *Cloud) put(a resourcePath, sent []byte) (*resource, *refusal) {
 	r := &resource{id: ID(a.group, a.kind, a.name), group: a.group, kind: a.kind, name: a.name, created: c.now}
 	if err := json.Unmarshal(sent, &r.body); err != nil {
 		return nil, refuse(http.StatusBadRequest, "InvalidRequestContent", "%v", err)
 	}
 
-	in, no := c.find(address{group: a.group, kind: Group})
+	in, refused := c.findResource(resourcePath{group: a.group, kind: Group})
 	switch {
-	case no != nil && a.kind != Group:
-		return nil, no
-	case no == nil && in.state == deleting:
+	case refused != nil && a.kind != Group:
+		return nil, refused
+	case refused == nil && in.state == stateDeleting:
 		return nil, refuse(http.StatusConflict, "ResourceGroupBeingDeleted", "The group %q is being deleted.", a.group)
-	case !slices.Contains(locations(), location(r.body)):
+	case !slices.Contains(locations(), locationOf(r.body)):
 		return nil, refuse(http.StatusBadRequest, "LocationNotAvailableForResourceType", "The location is not known.")
 	}
 
-	no = c.validate(r)
-	if no == nil {
-		no = c.checkReferences(r)
+	refused = c.validate(r)
+	if refused == nil {
+		refused = c.checkReferences(r)
 	}
 
-	if no != nil {
-		return nil, no
+	if refused != nil {
+		return nil, refused
 	}
 
 	if old := c.get(r.id); old != nil {
-		return old, c.replace(old, r)
+		return old, c.beginUpdate(old, r)
 	}
 
-	c.add(r)
+	c.beginCreate(r)
 
 	if r.kind == Machine {
-		c.boot(r)
+		c.bootMachine(r)
 	}
 
 	return r, nil
 }
 
 // beginCreate registers a new resource, and assigns an IP address if it needs one.
-func (c *Cloud) add(r *resource) {
-	r.state = creating
-	r.until = c.now.Add(duration(r.kind))
+func (c *Cloud) beginCreate(r *resource) {
+	r.state = stateCreating
+	r.busyUntil = c.now.Add(creationTime(r.kind))
 
 	c.serial++
 	switch r.kind {
 	case Group:
 		r.name = r.group
-		r.state = succeeded
+		r.state = stateSucceeded
 	case Card:
 		r.ip = netip.AddrFrom4([4]byte{10, 80, byte(c.serial / 250), byte(4 + c.serial%250)})
 	case Address:
 		r.ip = netip.AddrFrom4([4]byte{192, 0, 2, byte(1 + c.serial%250)})
 	}
 
-	c.all[strings.ToLower(r.id)] = r
+	c.resources[strings.ToLower(r.id)] = r
 }
 
 // beginUpdate gives an existing resource the body of r, unless Azure would refuse that change.
-func (c *Cloud) replace(old, r *resource) *refusal {
+func (c *Cloud) beginUpdate(old, r *resource) *refusal {
 	const profile = "properties.osProfile"
 	switch {
-	case location(old.body) != location(r.body):
-		return refuse(http.StatusConflict, "InvalidResourceLocation", "%s exists in %s.", r.id, location(old.body))
-	case old.state != succeeded:
+	case locationOf(old.body) != locationOf(r.body):
+		return refuse(http.StatusConflict, "InvalidResourceLocation", "%s exists in %s.", r.id, locationOf(old.body))
+	case old.state != stateSucceeded:
 		return refuse(http.StatusConflict, "AnotherOperationInProgress", "%s is being changed.", r.id)
 	case string(marshal(field[any](old.body, profile))) != string(marshal(field[any](r.body, profile))):
 		return refuse(http.StatusConflict, "PropertyChangeNotAllowed", "osProfile cannot be changed.")
@@ -207,9 +207,9 @@ func (c *Cloud) replace(old, r *resource) *refusal {
 	old.body = r.body
 
 	if r.kind != Machine && r.kind != Group {
-		old.uses = r.uses
-		old.state = updating
-		old.until = c.now.Add(duration(r.kind) / 2)
+		old.references = r.references
+		old.state = stateUpdating
+		old.busyUntil = c.now.Add(creationTime(r.kind) / 2)
 	}
 
 	return nil
@@ -218,14 +218,14 @@ func (c *Cloud) replace(old, r *resource) *refusal {
 // checkReferences refuses a resource unless everything that it refers to exists in its location, is ready and is free.
 // Azure reports a resource in another location as missing (github.com/Azure/azure-cli, issue 984).
 func (c *Cloud) checkReferences(r *resource) *refusal {
-	for _, u := range r.uses {
+	for _, u := range r.references {
 		other := c.get(u.id)
 		switch {
-		case other == nil || location(other.body) != location(r.body):
+		case other == nil || locationOf(other.body) != locationOf(r.body):
 			return refuse(http.StatusBadRequest, "InvalidResourceReference", "%s is not in this region.", u.id)
-		case other.state != succeeded:
+		case other.state != stateSucceeded:
 			return refuse(http.StatusTooManyRequests, "ReferencedResourceNotProvisioned", "%s is not ready.", u.id)
-		case !u.shared && slices.ContainsFunc(c.users(other), func(by *resource) bool { return by != c.get(r.id) }):
+		case !u.shared && slices.ContainsFunc(c.referrers(other), func(by *resource) bool { return by != c.get(r.id) }):
 			return refuse(http.StatusBadRequest, "NicInUse", "%s is in use.", u.id)
 		}
 
@@ -247,7 +247,7 @@ func (c *Cloud) retag(r *resource, sent []byte) *refusal {
 		return refuse(http.StatusBadRequest, "InvalidRequestContent", "%v", err)
 	}
 
-	if r.state == deleting {
+	if r.state == stateDeleting {
 		return refuse(http.StatusConflict, "OperationNotAllowed", "%s is being deleted.", r.id)
 	}
 
@@ -255,82 +255,82 @@ func (c *Cloud) retag(r *resource, sent []byte) *refusal {
 	return nil
 }
 
-func (c *Cloud) remove(a address) (status int, body any, no *refusal) {
-	r, no := c.find(a)
+func (c *Cloud) handleDelete(a resourcePath) (status int, body any, refused *refusal) {
+	r, refused := c.findResource(a)
 	switch {
-	case no != nil && no.code == "ResourceNotFound":
+	case refused != nil && refused.code == "ResourceNotFound":
 		return http.StatusNoContent, nil, nil
-	case no != nil:
-		return 0, nil, no
-	case len(c.users(r)) > 0:
+	case refused != nil:
+		return 0, nil, refused
+	case len(c.referrers(r)) > 0:
 		return 0, nil, refuse(http.StatusBadRequest, map[string]string{
 			Card: "NicInUse", Address: "PublicIPAddressCannotBeDeleted", Network: "InUseSubnetCannotBeDeleted",
 			SecurityGroup: "InUseNetworkSecurityGroupCannotBeDeleted", Disk: "OperationNotAllowed",
 		}[r.kind], "%s is in use.", r.id)
 	}
 
-	c.end(r)
+	c.beginDelete(r)
 	return http.StatusAccepted, nil, nil
 }
 
-func (c *Cloud) end(r *resource) {
-	if r != nil && r.state != deleting {
-		r.state = deleting
-		r.until = c.now.Add(duration(r.kind) / 2)
+func (c *Cloud) beginDelete(r *resource) {
+	if r != nil && r.state != stateDeleting {
+		r.state = stateDeleting
+		r.busyUntil = c.now.Add(creationTime(r.kind) / 2)
 	}
 }
 
 // finishDueOperations advances an automatic clock, and completes the operations whose time is over.
-func (c *Cloud) settle() {
+func (c *Cloud) finishDueOperations() {
 	if !c.realTime.IsZero() {
 		now := time.Now()
-		c.now, c.realTime = c.now.Add(now.Sub(c.realTime)*speed), now
+		c.now, c.realTime = c.now.Add(now.Sub(c.realTime)*clockSpeed), now
 	}
 
-	for _, r := range c.sorted("") {
+	for _, r := range c.resourcesOfKind("") {
 		switch {
-		case r.state == succeeded || r.booting || c.now.Before(r.until):
-		case r.state == deleting:
-			c.drop(r)
+		case r.state == stateSucceeded || r.booting || c.now.Before(r.busyUntil):
+		case r.state == stateDeleting:
+			c.finishDelete(r)
 		default:
-			r.state = succeeded
+			r.state = stateSucceeded
 			r.power = "running"
 		}
 	}
 }
 
 // finishDelete removes a resource, and starts to delete the resources that are deleted with it.
-func (c *Cloud) drop(r *resource) {
+func (c *Cloud) finishDelete(r *resource) {
 	if c.get(r.id) != r {
 		return
 	}
 
-	delete(c.all, strings.ToLower(r.id))
-	r.until = c.now
+	delete(c.resources, strings.ToLower(r.id))
+	r.busyUntil = c.now
 	c.removed = append(c.removed, r)
 
 	if r.guest != nil {
-		c.check(r.guest.Remove())
-		c.admit()
+		c.recordFailure(r.guest.Remove())
+		c.applyGuestRules()
 	}
 
-	for _, u := range r.uses {
-		if u.ends {
-			c.end(c.get(u.id))
+	for _, u := range r.references {
+		if u.cascades {
+			c.beginDelete(c.get(u.id))
 		}
 	}
 
 	if r.kind == Group {
-		for _, in := range c.sorted("") {
+		for _, in := range c.resourcesOfKind("") {
 			if strings.EqualFold(in.group, r.group) {
-				c.drop(in)
+				c.finishDelete(in)
 			}
 		}
 	}
 }
 
 // render returns a resource as it appears in a response.
-func (c *Cloud) show(r *resource, instanceView bool) object {
+func (c *Cloud) render(r *resource, instanceView bool) object {
 	var body object
 	_ = json.Unmarshal(marshal(r.body), &body) // a copy
 
@@ -339,7 +339,7 @@ func (c *Cloud) show(r *resource, instanceView bool) object {
 		p = object{}
 	}
 
-	body["id"], body["name"], body["location"], body["properties"] = r.id, r.name, location(r.body), p
+	body["id"], body["name"], body["location"], body["properties"] = r.id, r.name, locationOf(r.body), p
 	p["provisioningState"] = r.state
 	switch r.kind {
 	case Machine:
@@ -349,11 +349,11 @@ func (c *Cloud) show(r *resource, instanceView bool) object {
 		}
 	case Disk:
 		p["timeCreated"] = r.created
-		for _, vm := range c.users(r) {
+		for _, vm := range c.referrers(r) {
 			body["managedBy"] = vm.id
 		}
 	default:
-		c.showNetwork(r, p)
+		c.addNetworkProperties(r, p)
 	}
 
 	return body
@@ -364,9 +364,9 @@ func (c *Cloud) IDs(kind string) (ids []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.settle()
+	c.finishDueOperations()
 
-	for _, r := range c.sorted(kind) {
+	for _, r := range c.resourcesOfKind(kind) {
 		ids = append(ids, r.id)
 	}
 
@@ -381,15 +381,15 @@ func (c *Cloud) Put(t testing.TB, id string, body any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	a, _ := parse(id)
-	r, no := c.put(a, marshal(body))
-	if no != nil {
-		t.Fatalf("put %s: %v", id, no)
+	a, _ := parseResourcePath(id)
+	r, refused := c.put(a, marshal(body))
+	if refused != nil {
+		t.Fatalf("put %s: %v", id, refused)
 	}
 
-	r.until = c.now
-	c.settle()
-	c.admit()
+	r.busyUntil = c.now
+	c.finishDueOperations()
+	c.applyGuestRules()
 }
 
 // Delete begins to delete a resource, as a user of the portal does.
@@ -399,9 +399,9 @@ func (c *Cloud) Delete(t testing.TB, id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	a, _ := parse(id)
-	if _, _, no := c.remove(a); no != nil {
-		t.Fatalf("delete %s: %v", id, no)
+	a, _ := parseResourcePath(id)
+	if _, _, refused := c.handleDelete(a); refused != nil {
+		t.Fatalf("delete %s: %v", id, refused)
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-func hosts() []string { return []string{LoginHost, managerHost, priceHost, blobHost} }
+func serviceHosts() []string { return []string{LoginHost, managerHost, priceHost, blobHost} }
 
 // Serve lets other programs reach the fake until the test is over, and makes its clock advance automatically. It
 // returns the environment variables for those programs, as NAME=value. They set a local proxy that leads only to the
@@ -34,10 +34,10 @@ func (c *Cloud) Serve(t testing.TB) []string {
 
 	file := filepath.Join(t.TempDir(), "azure.pem")
 	services := httptest.NewUnstartedServer(http.HandlerFunc(c.serveHTTP))
-	services.TLS = &tls.Config{Certificates: []tls.Certificate{certificate(t, file)}, MinVersion: tls.VersionTLS12}
+	services.TLS = &tls.Config{Certificates: []tls.Certificate{writeCertificate(t, file)}, MinVersion: tls.VersionTLS12}
 	services.StartTLS()
 
-	proxy := httptest.NewServer(tunnel(services.Listener.Addr().String()))
+	proxy := httptest.NewServer(proxyTo(services.Listener.Addr().String()))
 	t.Cleanup(func() {
 		proxy.Close()
 		services.Close()
@@ -74,9 +74,9 @@ func (c *Cloud) serveHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // proxyTo returns a proxy that connects the hosts of Azure to one address, and refuses all other hosts.
-func tunnel(to string) http.HandlerFunc {
+func proxyTo(to string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodConnect || !slices.Contains(hosts(), r.URL.Hostname()) {
+		if r.Method != http.MethodConnect || !slices.Contains(serviceHosts(), r.URL.Hostname()) {
 			http.Error(w, "only the fake of Azure is behind this proxy", http.StatusForbidden)
 			return
 		}
@@ -106,7 +106,7 @@ func tunnel(to string) http.HandlerFunc {
 }
 
 // writeCertificate returns a self-signed certificate for the hosts, and writes it to a file.
-func certificate(t testing.TB, file string) tls.Certificate {
+func writeCertificate(t testing.TB, file string) tls.Certificate {
 	t.Helper()
 
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -115,7 +115,7 @@ func certificate(t testing.TB, file string) tls.Certificate {
 	}
 
 	about := &x509.Certificate{
-		DNSNames:  hosts(),
+		DNSNames:  serviceHosts(),
 		NotBefore: time.Now().Add(-time.Hour),
 		NotAfter:  time.Now().AddDate(0, 0, 1),
 	}
@@ -133,7 +133,7 @@ func certificate(t testing.TB, file string) tls.Certificate {
 }
 
 // cliScript stands in for the az commands that the SDK and the handler run.
-const cli = `#!/bin/sh
+const cliScript = `#!/bin/sh
 here=${0%/*}
 echo "$*" >>"$here/calls"
 if [ -e "$here/logged-out" ]; then
@@ -143,7 +143,7 @@ if [ -e "$here/logged-out" ]; then
 	exit
 fi
 case "$1 $2 $3" in
-"account get-access-token "*) echo '{"accessToken": "` + token + `", "expires_on": 4102444800}' ;;
+"account get-access-token "*) echo '{"accessToken": "` + accessToken + `", "expires_on": 4102444800}' ;;
 "account list "*) echo '[
 	{"cloudName": "AzureCloud", "id": "00000000-0000-0000-0000-000000000002", "name": "Archive",
 		"state": "Enabled", "tenantId": "other", "isDefault": false},
@@ -162,7 +162,7 @@ esac
 func CLI(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "az"), []byte(cli), 0o700); err != nil { //nolint:gosec // a program
+	if err := os.WriteFile(filepath.Join(dir, "az"), []byte(cliScript), 0o700); err != nil { //nolint:gosec // a program
 		t.Fatal(err)
 	}
 	return dir
