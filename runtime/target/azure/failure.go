@@ -205,9 +205,8 @@ func classifyResponseError(e *target.Error, answer *azcore.ResponseError) {
 	case status == http.StatusNotFound:
 		e.Class = target.NotFound
 	case status == http.StatusConflict:
-		// Another operation on the resource or on its group is under way, or another manager made the machine at the
-		// same time.
-		// which an administrator did
+		// Another operation on the resource or on its group is in progress, or another manager created the machine at
+		// the same time. Only ScopeLocked is permanent, because an administrator has set that lock.
 		e.Class = target.Conflict
 		e.Retry = e.Code != "ScopeLocked"
 	case status == http.StatusRequestTimeout:

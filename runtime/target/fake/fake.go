@@ -20,7 +20,7 @@ import (
 // Name is the value of the property "handler", unless the script has another one.
 const Name = "fake"
 
-// Script configures the infrastructure. The zero value creates machines at once and never fails.
+// Script configures the infrastructure. The zero value creates machines immediately and never fails.
 type Script struct {
 	Handler string // Name when empty
 	Seed    uint64
@@ -29,7 +29,7 @@ type Script struct {
 	Boot     time.Duration // from creation, or a start, to running
 	Shutdown time.Duration // from destruction to absent
 	Lag      time.Duration // delay until a created machine is visible (eventual consistency)
-	Jitter   float64       // each of those lasts up to this fraction longer; 0.5 means up to 50 % longer
+	Jitter   float64       // the delays above last up to this fraction longer; 0.5 means up to 50 %
 	Parts    int           // how many resources Advance creates for a machine, one at a time; Destroy removes them
 	Quota    int           // maximum number of machines; 0 for no limit
 	Rate     int           // maximum number of calls in one second, further ones are throttled; 0 for no limit
@@ -40,17 +40,17 @@ type Script struct {
 	Failures []Failure
 	Deaths   []Death
 
-	// Now is the clock. When nil, the infrastructure has its own, which only Pass and Tick advance.
+	// Now is the clock. If it is nil, the infrastructure has an internal clock, which only Pass and Tick advance.
 	Now func() time.Time
-	// Tick is how far each call advances the own clock; 100 ms when zero. So time also passes for a caller that only
-	// polls.
+	// Tick is how far each call advances the internal clock, so that time also passes for a caller that only polls.
+	// Zero means 100 ms.
 	Tick time.Duration
 }
 
 // Failure makes calls fail.
 type Failure struct {
-	Op    string // create, observe, advance, destroy, list, probe; "" for each
-	Scope string // of the machine; "" for each
+	Op    string // create, observe, advance, destroy, list or probe; "" for all
+	Scope string // the scope of the machine; "" for all
 	Class target.Class
 	Retry bool
 	Wait  time.Duration // wait time that the error contains
@@ -59,9 +59,9 @@ type Failure struct {
 	Late  bool          // the call is executed, but its answer is lost
 }
 
-// Death ends a machine without a request, once.
+// Death makes a machine stop, fail or disappear once, without a request.
 type Death struct {
-	Scope  string        // "" for each
+	Scope  string        // the scope of the machine; "" for all
 	After  time.Duration // since it first ran
 	Phase  target.Phase  // Stopped, Failing, or Absent
 	Reason string
@@ -89,7 +89,7 @@ type Infra struct {
 	machines map[target.Key]*machine
 	made     map[target.Key]int // number of machines created for a key
 	counts   []int              // matching calls of each failure
-	second   time.Time          // the second that inSecond counts
+	second   time.Time          // the second whose calls callsInSecond counts
 	inSecond int
 	blind    bool
 	calls    []Call
@@ -103,10 +103,10 @@ type machine struct {
 	userData string
 	phase    target.Phase
 	reason   string
-	visible  time.Time // visible from then on
-	boots    time.Time // when it runs
+	visible  time.Time
+	boots    time.Time // when it starts to run
 	ran      time.Time // when it first ran
-	ends     time.Time // when a deleted one disappears
+	ends     time.Time // when a deleted machine disappears
 	parts    int
 	died     bool
 	chance   *rand.Rand
@@ -133,7 +133,7 @@ func New(s Script) *Infra {
 // Handler returns a handler for the infrastructure. All handlers see the same machines.
 func (i *Infra) Handler() target.Handler { return &handler{Infra: i, left: -1} }
 
-// Died is the value with which the handlers of Mortal panic.
+// Died is the value with which a handler from Mortal panics.
 type Died struct{}
 
 // Mortal returns a handler that panics with Died before its n-th external step, like a process that is killed there.
@@ -146,7 +146,7 @@ func (i *Infra) Now() time.Time {
 	return i.now()
 }
 
-// Pass advances the own clock. It can be used as target.Options.Pause.
+// Pass advances the internal clock. It can be used as target.Options.Pause.
 func (i *Infra) Pass(ctx context.Context, d time.Duration) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -165,7 +165,7 @@ func (i *Infra) Options() target.Options {
 	}}
 }
 
-// Blind(true) makes every call fail as if the network were down; Blind(false) ends that.
+// Blind makes every call fail as if the network were down, or restores the network if its argument is false.
 func (i *Infra) Blind(is bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -187,7 +187,7 @@ func (i *Infra) Fail(f Failure) (undo func()) {
 	}
 }
 
-// Kill stops, breaks or removes (Absent) a machine without a request. It reports whether the machine existed.
+// Kill stops, breaks or removes (Absent) a machine without a request. It returns true if the machine existed.
 func (i *Infra) Kill(k target.Key, into target.Phase, reason string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -215,7 +215,7 @@ func (i *Infra) Machines() []target.Machine {
 	return all
 }
 
-// UserData returns the user data of a machine; "" when it does not exist.
+// UserData returns the user data of a machine, or "" if the machine does not exist.
 func (i *Infra) UserData(k target.Key) string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -227,7 +227,7 @@ func (i *Infra) UserData(k target.Key) string {
 	return ""
 }
 
-// Left names everything that exists: machines and their resources.
+// Left returns the names of all machines and resources that still exist.
 func (i *Infra) Left() []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -267,7 +267,7 @@ func (i *Infra) sorted() []*machine {
 	})
 }
 
-// settle applies the changes that are due: machines boot, die or disappear.
+// applyDueChanges lets machines boot, die or disappear when their time has come.
 func (i *Infra) settle() {
 	now := i.now()
 	for _, m := range i.sorted() {
@@ -295,7 +295,7 @@ func (i *Infra) settle() {
 	}
 }
 
-// die changes the phase of a machine. One that disappears loses its resources too.
+// applyDeath changes the phase of a machine. A machine that disappears loses its resources too.
 func (i *Infra) die(m *machine, into target.Phase, reason string) {
 	m.phase = into
 	m.reason = reason
@@ -312,7 +312,7 @@ func (m *machine) seen() target.Machine {
 	return seen
 }
 
-// longer returns a duration with the jitter of a machine.
+// withJitter returns d, lengthened by the random jitter of a machine.
 func (i *Infra) longer(m *machine, d time.Duration) time.Duration {
 	return d + time.Duration(m.chance.Float64()*i.script.Jitter*float64(d))
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// handler implements target.Handler. left counts the steps until it panics; it never does when negative.
+// handler implements target.Handler. stepsLeft counts the steps until it panics. If that is negative, it never panics.
 type handler struct {
 	*Infra
 	left int
@@ -135,13 +135,14 @@ func (h *handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		return got.Phase.String(), nil
 	})
 	if err != nil {
-		return target.Machine{Key: s.Key, ID: s.ID}, err // unknown, whatever was read before (TG-112)
+		return target.Machine{Key: s.Key, ID: s.ID}, err // the phase is Unknown, whatever was read before (TG-112)
 	}
 
 	return got, nil
 }
 
-// find returns a machine if it is visible. A machine that is gone but still has resources is being deleted.
+// findVisible returns a machine if it is already visible, and otherwise nil. A machine that is gone but still has
+// resources counts as being deleted.
 func (h *handler) find(k target.Key) *machine {
 	m := h.machines[k]
 	if m == nil || h.now().Before(m.visible) {
@@ -150,6 +151,8 @@ func (h *handler) find(k target.Key) *machine {
 	return m
 }
 
+// Advance restarts a stopped machine, or creates the next resource of a running one. It returns whether the machine is
+// ready, and otherwise when to observe it again.
 func (h *handler) Advance(
 	ctx context.Context, s target.Spec, _ target.Machine,
 ) (done bool, again time.Duration, err error) {
@@ -177,6 +180,7 @@ func (h *handler) Advance(
 	return done && err == nil, again, err
 }
 
+// Destroy removes the resources of a machine with one simulated call each, and then starts its shutdown.
 func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 	for {
 		more := false
@@ -185,7 +189,7 @@ func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 			switch {
 			case m == nil:
 				return target.Absent.String(), nil
-			case m.parts > 0: // its resources first, because they are found by the machine
+			case m.parts > 0: // resources first, because they are found through the machine
 				m.parts--
 				more = true
 			case m.phase != target.Deleting:
@@ -222,7 +226,7 @@ func (h *handler) List(ctx context.Context, _ map[string]string, domain string) 
 	return all, nil
 }
 
-// Relabel implements target.Relabeler.
+// Relabel replaces the origin of a machine.
 func (h *handler) Relabel(ctx context.Context, s target.Spec) error {
 	return h.call(ctx, "relabel", s.Key, func() (string, error) {
 		m := h.find(s.Key)
@@ -235,7 +239,7 @@ func (h *handler) Relabel(ctx context.Context, s target.Spec) error {
 	})
 }
 
-// admit checks the properties as a real infrastructure would.
+// checkProperties checks the properties as a real infrastructure would.
 func (h *handler) admit(properties map[string]string) error {
 	want, r := h.read(properties)
 	if err := r.Err("read the properties", ""); err != nil {
@@ -254,7 +258,8 @@ func (h *handler) admit(properties map[string]string) error {
 
 func failed(c target.Class, err error) *target.Error { return &target.Error{Class: c, Err: err} }
 
-// step is called under the lock before each external step.
+// countStep panics with Died if the handler has no steps left. It is called with the lock held, before each external
+// step.
 func (h *handler) step() {
 	if h.left == 0 {
 		panic(Died{})
@@ -262,7 +267,7 @@ func (h *handler) step() {
 	h.left--
 }
 
-// call simulates one request: network, rate limit, scripted failures, the work, the answer.
+// simulateCall simulates one request: the network, the rate limit, scripted failures, the work and the answer.
 func (h *handler) call(ctx context.Context, op string, k target.Key, work func() (string, error)) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -318,7 +323,8 @@ func (h *handler) withDetails(op string, k target.Key, err error) error {
 	return &full
 }
 
-// scripted returns the failure of a call. late is a failure that is returned after the work was done.
+// scriptedFailure counts a call, and returns the error that the script has for it. now is returned instead of doing the
+// work, and late is returned after the work was done.
 func (h *handler) scripted(op string, k target.Key) (now, late error) {
 	if h.blind {
 		return failed(target.Unavailable, i18n.Errorf("the network is gone")), nil

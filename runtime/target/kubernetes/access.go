@@ -14,10 +14,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// logTail is how many lines of the past a log begins with.
+// logTail is the number of past lines with which a log starts.
 const logTail = 200
 
-// Facts implements cluster.Engine.
+// Facts returns the pod, the node, the image, the memory limit and the endpoints of a machine.
 func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, err error) {
 	err = h.existing(ctx, "describe the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		pod, waiting, err := c.PodOf(ctx, set)
@@ -56,14 +56,15 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 	return f, err
 }
 
-// podOf returns the pod that the controller makes for a StatefulSet.
+// expectedPod returns the pod that the controller would create for a StatefulSet.
 func podOf(set *kubeapi.StatefulSet) *kubeapi.Pod {
 	pod := &kubeapi.Pod{Meta: set.Spec.Template.Meta, Spec: set.Spec.Template.Spec}
 	pod.Name = kubeapi.PodName(set.Name)
 	return pod
 }
 
-// endpoints returns the most public address of each port. A load balancer without an address yet has node ports.
+// publicEndpoints returns the most public address of each port. A load balancer that has no address yet is reached
+// through its node ports.
 func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
 	for _, p := range s.Spec.Ports {
 		e := cluster.Endpoint{
@@ -88,8 +89,8 @@ func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
 	return all
 }
 
-// accessAdvice says how to reach a Service whose endpoints a laptop may not reach; "" for any other. kubectl forwards
-// only TCP, and chooses a free local port for ":PORT" (kubectl port-forward --help).
+// accessAdvice says how to reach a Service whose endpoints may be unreachable from a laptop. It returns "" for any
+// other Service. kubectl forwards only TCP, and chooses a free local port for ":PORT" (kubectl port-forward --help).
 func accessAdvice(s *kubeapi.Service, node, namespace string) i18n.Text {
 	tcp := slices.IndexFunc(s.Spec.Ports, func(p kubeapi.ServicePort) bool { return p.Protocol == "TCP" })
 	address, _ := netip.ParseAddr(node) // the pod may have no node yet
@@ -111,7 +112,7 @@ func accessAdvice(s *kubeapi.Service, node, namespace string) i18n.Text {
 		reason, namespace, s.Name, s.Spec.Ports[tcp].Port)
 }
 
-// Shell implements cluster.Engine.
+// Shell runs a command in the pod of a machine, and returns its exit code.
 func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, command []string) (int, error) {
 	exit := 0
 	err := h.running(ctx, "run a command on", s, func(c *kubeapi.Client, pod *kubeapi.Pod) (err error) {
@@ -125,7 +126,7 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, 
 	return exit, err
 }
 
-// FollowLog implements cluster.Engine.
+// FollowLog passes the output of a machine since the time after to take, until ctx is canceled or the container exits.
 func (h *Handler) FollowLog(ctx context.Context, s target.Spec, after time.Time, take func(time.Time, string)) error {
 	return h.call("read the log of", s, func(c *kubeapi.Client) error {
 		o := kubeapi.LogOptions{Container: containerName, After: after, Tail: logTail, Follow: true}

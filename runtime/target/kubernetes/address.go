@@ -8,12 +8,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// A load balancer and a chosen node port last as long as their Service. So a machine that ends leaves such a Service
-// behind, without an owner, and each later machine of its path takes it over under its first name.
+// A load balancer and a chosen node port last as long as their Service. So a machine that is destroyed leaves such a
+// Service behind without an owner, which is called a kept Service. Each later machine with the same instance path takes
+// it over, under its original name.
 
-// labelPath marks a Service that is kept. Its value is the same for all machines of a path.
+// labelPath marks a kept Service. Its value is the same for all machines of an instance path.
 const labelPath = "rbc.path"
 
+// pathToken returns a token that is the same for all generations of a machine.
 func pathToken(k target.Key) string {
 	k.Gen = 0
 	return k.Token()
@@ -24,19 +26,20 @@ func isKept(o kubeapi.Object) bool {
 	return ok && s.Labels[labelPath] != ""
 }
 
-// hasChosenAddress reports whether another Service would get another public address than a stored one.
+// hasChosenAddress reports whether a stored Service has a public address that a new Service would not get again.
 func hasChosenAddress(s *kubeapi.Service) bool {
 	isChosen := func(p kubeapi.ServicePort) bool { return p.NodePort != p.Port }
 	return s.Spec.Type == loadBalancer || (s.Spec.Type == nodePort && slices.ContainsFunc(s.Spec.Ports, isChosen))
 }
 
-// passesTo reports whether a Service is that of a machine, or of an earlier one of its path.
+// isInheritedBy reports whether a Service belongs to the machine k, or to an earlier machine with the same path.
 func passesTo(s *kubeapi.Service, k target.Key) bool {
 	last, ours := keyIn(k.Domain, s)
 	return ours && pathToken(last) == pathToken(k) && last.Gen <= k.Gen && !s.Deleted()
 }
 
-// serviceToKeep returns the Service with a name if the path of a machine has to keep it; otherwise nil.
+// serviceToKeep returns the named Service if it has to be kept for later machines with the same path, and otherwise
+// nil.
 func serviceToKeep(ctx context.Context, c *kubeapi.Client, s target.Spec, name string) (*kubeapi.Service, error) {
 	if s.SurgeOf != "" || readOptions(target.Read(description(), s.Properties)).serviceType == clusterIP {
 		return nil, nil
@@ -50,7 +53,7 @@ func serviceToKeep(ctx context.Context, c *kubeapi.Client, s target.Spec, name s
 	return service, nil
 }
 
-// keepAddress lets the public Service of a machine outlast its StatefulSet.
+// keepAddress makes the public Service of a machine outlive its StatefulSet.
 func keepAddress(ctx context.Context, c *kubeapi.Client, s target.Spec) error {
 	service, err := serviceToKeep(ctx, c, s, nameOf(s.Key))
 	if service == nil || (isKept(service) && len(service.OwnerReferences) == 0) {
@@ -61,7 +64,7 @@ func keepAddress(ctx context.Context, c *kubeapi.Client, s target.Spec) error {
 	return c.Patch(ctx, service, kubeapi.Change{Labels: labels, Disown: true})
 }
 
-// keptService returns the Service that an earlier machine has left to one; nil if there is none.
+// keptService returns the Service that an earlier machine has left to the machine k, or nil if there is none.
 func keptService(ctx context.Context, c *kubeapi.Client, k target.Key) (*kubeapi.Service, error) {
 	if k.Gen <= 1 {
 		return nil, nil
@@ -75,13 +78,13 @@ func keptService(ctx context.Context, c *kubeapi.Client, k target.Key) (*kubeapi
 	return nil, err
 }
 
-// findKept sets b.kept.
+// loadKeptService looks up the Service that an earlier machine has left, and stores it in b.keptService.
 func (b *blueprint) findKept(ctx context.Context, c *kubeapi.Client) (err error) {
 	b.kept, err = keptService(ctx, c, b.spec.Key)
 	return err
 }
 
-// foreseeKept is findKept for a plan, in which the former machine may still exist.
+// predictKeptService is like loadKeptService, for a plan in which the previous machine may still exist.
 func (b *blueprint) foreseeKept(ctx context.Context, c *kubeapi.Client) error {
 	err := b.findKept(ctx, c)
 	if err == nil && b.kept == nil && b.spec.ID != "" {
@@ -90,8 +93,9 @@ func (b *blueprint) foreseeKept(ctx context.Context, c *kubeapi.Client) error {
 	return err
 }
 
-// takeAddress points the kept Service to the machine, or removes it if that has no ports. An apply leaves the fields
-// that it has never set, such as chosen node ports (Kubernetes documentation, "Server-Side Apply").
+// takeOverKeptService points the kept Service to the machine, or removes it if the machine has no ports. An apply
+// preserves the fields that it has never set, such as chosen node ports (Kubernetes documentation, "Server-Side
+// Apply").
 func (b *blueprint) takeAddress(ctx context.Context, c *kubeapi.Client) error {
 	if err := b.findKept(ctx, c); err != nil || b.kept == nil || belongs(b.kept, b.spec) {
 		return err

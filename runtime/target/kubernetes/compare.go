@@ -20,7 +20,8 @@ func (d *differences) add(what, want, has string) {
 	}
 }
 
-// Compare implements target.Comparer. It reads the template, because admission may change pods.
+// Compare returns how the objects of a machine differ from its properties. It reads the pod template instead of the
+// pod, because admission controllers may change pods.
 func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Difference, error) {
 	var d differences
 	err := h.existing(ctx, "compare the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
@@ -61,7 +62,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	return d, err
 }
 
-// parts returns the objects of a machine besides its StatefulSet.
+// auxiliaryObjects returns the objects of a machine other than its StatefulSet.
 func (b *blueprint) parts() []kubeapi.Object {
 	all := b.dependents()
 	for _, k := range b.nameKeys() {
@@ -106,7 +107,7 @@ func compareSets(want, has *kubeapi.StatefulSet) (d differences) {
 	return d
 }
 
-// containerOf returns the container of the machine, among those that admission may have added.
+// containerOf returns the container of the machine, ignoring containers that admission controllers may have added.
 func containerOf(p kubeapi.PodSpec) kubeapi.Container {
 	for _, c := range p.Containers {
 		if c.Name == containerName {
@@ -148,7 +149,8 @@ func describePorts(s *kubeapi.Service) string {
 	return s.Spec.Type + " " + strings.Join(all, " ")
 }
 
-// Relabel implements target.Relabeler. It also sets the type of the Service. The pod does not restart.
+// Relabel updates the labels and annotations on the objects of a machine, and the type of its Service. The pod does not
+// restart.
 func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	return h.existing(ctx, "label the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		b, err := design(s)
@@ -190,7 +192,7 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	})
 }
 
-// publish gives a stored object the type that the target names, if it is a Service.
+// updateServiceType gives a stored Service the type that the target names. It ignores other objects.
 func (b *blueprint) publish(ctx context.Context, c *kubeapi.Client, stored kubeapi.Object) error {
 	has, ok := stored.(*kubeapi.Service)
 	if !ok || has.Spec.Type == b.serviceType {

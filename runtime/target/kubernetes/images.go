@@ -8,10 +8,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// labelProcessor is set by the kubelet, with the names of Go.
+// labelProcessor is the node label in which the kubelet reports the CPU architecture, as a GOARCH value.
 const labelProcessor = "kubernetes.io/arch"
 
-// fullName returns the name of an image with the registry that Docker means (splitDockerDomain of
+// fullImageName returns the name of an image with the registry that Docker implies (splitDockerDomain of
 // distribution/reference). CRI-O 1.34 refuses a short name if it searches several registries.
 func fullName(image string) string {
 	switch first, _, nested := strings.Cut(image, "/"); {
@@ -23,13 +23,13 @@ func fullName(image string) string {
 	return "docker.io/" + image
 }
 
-// shortName is the inverse of fullName.
+// shortImageName is the inverse of fullImageName.
 func shortName(image string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(image, "docker.io/"), "library/")
 }
 
-// SystemImage returns the name for a pod of the image that a target chooses. Only Debian gets its full name, because
-// the registries that the nodes search may have any other.
+// SystemImage returns the name that a pod uses for the image that a target chooses. Only Debian gets its full name,
+// because any other image may come from the registries that the nodes search.
 func SystemImage(image string) string {
 	if strings.HasPrefix(image, "debian:") {
 		return fullName(image)
@@ -37,7 +37,7 @@ func SystemImage(image string) string {
 	return image
 }
 
-// Processors returns those of the nodes that a target may use; none if the user may not read nodes.
+// Processors returns the CPU architectures of the nodes that a target may use, or nil if the user may not read nodes.
 func (h *Handler) Processors(ctx context.Context, properties map[string]string) (all []string, err error) {
 	s := target.Spec{Properties: properties}
 	err = h.call("check the cluster", s, func(c *kubeapi.Client) error {

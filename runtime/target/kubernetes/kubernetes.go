@@ -19,7 +19,7 @@ import (
 // Name is the value of the property handler.
 const Name = "kubernetes"
 
-// The properties besides those of kubeapi and cluster.
+// These properties are read in addition to the properties of the packages kubeapi and cluster.
 const (
 	ServiceKey      = "kubernetes.service"
 	StorageClassKey = "kubernetes.storage-class"
@@ -50,10 +50,10 @@ func New() *Handler { return &Handler{} }
 
 var description = sync.OnceValue(func() target.Description { return cloud.Describe(Name, 0) })
 
-// Describe implements target.Handler.
+// Describe returns the name of the handler and the properties that it reads.
 func (*Handler) Describe() target.Description { return description() }
 
-// Check implements target.Handler.
+// Check validates the properties. It needs no network.
 func (*Handler) Check(properties map[string]string) []target.Finding {
 	r := cloud.Read(description(), properties)
 	readOptions(r)
@@ -73,7 +73,7 @@ func locationOf(properties map[string]string) location {
 	}
 }
 
-// Place implements cluster.Engine.
+// Place names the context and the namespace of a target for users.
 func (*Handler) Place(properties map[string]string) i18n.Text {
 	l := locationOf(properties)
 	place := cmp.Or(i18n.Raw(l.context), i18n.Raw(l.server), "the current context")
@@ -84,6 +84,7 @@ func (*Handler) Place(properties map[string]string) i18n.Text {
 	return i18n.Textf("Kubernetes (%s)", place)
 }
 
+// clientFor returns the client for the namespace of a target. Clients are cached.
 func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) {
 	l := locationOf(properties)
 
@@ -107,7 +108,7 @@ func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) 
 	return c, nil
 }
 
-// renew reads the kubeconfig again, because the user may have logged in since. It keeps to the same namespace, even if
+// reconnect reads the kubeconfig again, because the user may have logged in since. It keeps the same namespace, even if
 // the current context has changed.
 func (h *Handler) renew(l location, old *kubeapi.Client) (*kubeapi.Client, error) {
 	c, err := h.Network.Connect(map[string]string{
@@ -124,7 +125,7 @@ func (h *Handler) renew(l location, old *kubeapi.Client) (*kubeapi.Client, error
 	return c, err
 }
 
-// Close implements cluster.Engine.
+// Close closes the connections of the cached clients.
 func (h *Handler) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -133,8 +134,8 @@ func (h *Handler) Close() {
 	}
 }
 
-// call runs an operation with the client of a machine, and names both in its error. If the credentials are refused, the
-// operation runs once more with new ones.
+// withClient runs an operation with the client of a machine, and adds the operation and the machine to its error. If
+// the credentials are refused, the operation runs once more with new credentials.
 func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) error) error {
 	c, err := h.client(s.Properties)
 	if err == nil {
@@ -164,7 +165,8 @@ func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) er
 	return &named
 }
 
-// Probe implements target.Handler.
+// Probe checks that the properties are valid, that the namespace exists, and that the user has the necessary
+// permissions.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	s := target.Spec{Properties: properties}
 	return h.call("check the cluster", s, func(c *kubeapi.Client) error {
@@ -180,16 +182,17 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	})
 }
 
-// checkNamespace uses a dry run, because a Role cannot be expected to allow reading the namespace itself.
+// checkNamespace returns an error if the namespace does not exist or cannot be reached. It uses a dry run, because a
+// Role cannot be expected to allow reading the namespace itself.
 func checkNamespace(ctx context.Context, c *kubeapi.Client) error {
 	err := c.DryRun(ctx, &kubeapi.Secret{Meta: kubeapi.Meta{Name: "roboconf-dry-run"}})
 	if refusal(err) && kubeapi.ReasonOf(err) != kubeapi.NoNamespace {
-		return nil // rights, quota and policies have checks of their own
+		return nil // permissions, quota and policies have their own checks
 	}
 	return err
 }
 
-// refusal reports whether the API server knows the user, and would give the same error again.
+// isRefusal reports whether the API server knows the user, and would return the same error again.
 func refusal(err error) bool {
 	e, ok := errors.AsType[*target.Error](err)
 	return ok && !e.Retry && (e.Class == target.Invalid || (e.Code != "" && e.Code != string(kubeapi.Unauthorized)))
@@ -214,7 +217,7 @@ func checkRights(ctx context.Context, c *kubeapi.Client) error {
 	}
 }
 
-// few lists the first of some names.
+// abbreviateNames joins names with commas. A long list is cut off, with a count of the omitted names.
 func few(names []string) i18n.Text {
 	const limit = 6
 	if len(names) > limit+1 {

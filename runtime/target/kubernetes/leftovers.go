@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// leftoverKind is a kind of objects that a machine can leave.
+// leftoverKind is a kind of object that a machine can leave behind.
 type leftoverKind struct {
 	name  string
 	blank func() kubeapi.Object
@@ -41,7 +41,7 @@ func leftoverKinds() []leftoverKind {
 	}
 }
 
-// holder returns the StatefulSet that needs an object; nil if that is a leftover.
+// holderOf returns the StatefulSet that needs the object l, or nil if that object really is a leftover.
 func (w workloads) holder(l target.Leftover) kubeapi.Object {
 	if users := (workloads{sets: w.sets}).users(l.ID); l.Kind == kindVolume && len(users) > 0 {
 		return users[0]
@@ -57,8 +57,9 @@ func (w workloads) holder(l target.Leftover) kubeapi.Object {
 	return nil
 }
 
-// Leftovers implements target.Cleaner. An object counts until its finalizers have run: a deleted Service stays for as
-// long as its load balancer exists (KEP-980, "Finalizer Protection for Service LoadBalancers").
+// Leftovers returns the objects of a domain that no machine needs. An object counts until its finalizers have run, so a
+// deleted Service stays for as long as its load balancer exists (KEP-980, "Finalizer Protection for Service
+// LoadBalancers").
 func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) (all []target.Leftover, err error) {
@@ -84,7 +85,7 @@ func (h *Handler) Leftovers(
 			}
 		}
 
-		// They are read last and without a selector, so that new ones and those without labels count too.
+		// The workloads are read last and without a selector, so that new and unlabelled ones count too.
 		sets, err := kubeapi.List[kubeapi.StatefulSet](ctx, c, kubeapi.Selector{})
 		if err == nil {
 			all = slices.DeleteFunc(found, func(l target.Leftover) bool {
@@ -98,7 +99,7 @@ func (h *Handler) Leftovers(
 	return all, err
 }
 
-// Remove implements target.Cleaner. It refuses what is in use again.
+// Remove deletes a leftover. It refuses an object that is in use again.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
 	return h.call(op, target.Spec{Properties: properties}, func(c *kubeapi.Client) error {

@@ -10,10 +10,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// startingPoll is the pause between two looks at a pod that starts. Its agent connects without waiting for them.
+// startingPoll is the pause between two observations of a starting pod. Its agent connects without waiting for them.
 const startingPoll = 2 * time.Second
 
-// find returns the StatefulSet of a machine; nil if there is none.
+// findStatefulSet returns the StatefulSet of a machine, or nil if there is none.
 func find(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.StatefulSet, error) {
 	set := &kubeapi.StatefulSet{}
 	if found, err := c.Get(ctx, nameOf(s.Key), set); !found || !belongs(set, s) {
@@ -22,7 +22,7 @@ func find(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.State
 	return set, nil
 }
 
-// existing is call for a machine that must exist.
+// withStatefulSet is like withClient, and also passes the StatefulSet of the machine to run. It fails if there is none.
 func (h *Handler) existing(
 	ctx context.Context, op i18n.Text, s target.Spec, run func(*kubeapi.Client, *kubeapi.StatefulSet) error,
 ) error {
@@ -39,7 +39,7 @@ func (h *Handler) existing(
 	})
 }
 
-// running is call for a machine whose pod must run.
+// withRunningPod is like withClient, and also passes the pod of the machine to run. It fails unless the pod runs.
 func (h *Handler) running(
 	ctx context.Context, op i18n.Text, s target.Spec, run func(*kubeapi.Client, *kubeapi.Pod) error,
 ) error {
@@ -60,7 +60,8 @@ func busy(format i18n.Text, args ...any) error {
 	return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf(format, args...)}
 }
 
-// Create implements target.Handler. Names follow from the key, so a repeated request cannot double anything.
+// Create creates the objects of a machine. Their names follow from the key, so a repeated request cannot duplicate
+// anything.
 func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
 	err := h.call("create the machine", s, func(c *kubeapi.Client) error {
@@ -93,8 +94,8 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	return m, err
 }
 
-// ensure creates an object unless the machine has it, and replaces it by the stored one. It reads first, because a
-// full quota refuses a creation before the name is looked at.
+// ensureObject creates an object unless the machine already has it, and overwrites o with the stored object. It reads
+// first, because a full quota refuses a creation before the name is checked.
 func (b *blueprint) ensure(ctx context.Context, c *kubeapi.Client, o kubeapi.Object) error {
 	switch found, err := c.Get(ctx, o.Metadata().Name, o); {
 	case err != nil:
@@ -110,7 +111,7 @@ func (b *blueprint) ensure(ctx context.Context, c *kubeapi.Client, o kubeapi.Obj
 	return nil
 }
 
-// complete creates the Secret and the Services of a StatefulSet, if they are missing.
+// ensureDependents creates the Secret and the Services of a StatefulSet, if they are missing.
 func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 	if err := b.takeAddress(ctx, c); err != nil {
 		return err
@@ -154,7 +155,7 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 	return nil
 }
 
-// Observe implements target.Handler.
+// Observe returns the state of a machine, which follows from its StatefulSet and its pod.
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
 	err := h.call("look at the machine", s, func(c *kubeapi.Client) error {
@@ -181,7 +182,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	return m, err
 }
 
-// remains returns the state of a machine without a StatefulSet. Its pod may still run.
+// observeWithoutStatefulSet returns the state of a machine that has no StatefulSet. Its pod may still run.
 func remains(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
 	pod := &kubeapi.Pod{}
@@ -215,7 +216,8 @@ func machineOf(k target.Key, set *kubeapi.StatefulSet, pod *kubeapi.Pod) target.
 	return m
 }
 
-// Advance implements target.Handler. It finishes a Create that was cut, and scales a stopped machine up.
+// Advance finishes an interrupted Create, and scales a stopped machine up. It returns whether the machine runs, and
+// otherwise when to observe it again.
 func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	if seen.Phase == target.Creating {
 		// A missing Secret or claim soon shows as a reason. Until then, the API server is spared the requests.
@@ -244,8 +246,8 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 	return err == nil && seen.Phase == target.Running, startingPoll, err
 }
 
-// Destroy implements target.Handler. Claims and public addresses stay. A pod is never deleted by force, because its
-// node may still run it.
+// Destroy deletes the objects of a machine, except for its claims and public addresses. A pod is never deleted by
+// force, because its node may still run it.
 func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	return h.call("destroy the machine", s, func(c *kubeapi.Client) error {
 		if err := keepAddress(ctx, c, s); err != nil {
@@ -280,7 +282,7 @@ func (h *Handler) Evict(ctx context.Context, s target.Spec) error {
 	})
 }
 
-// List implements target.Handler.
+// List returns the machines of a domain in the namespace of a target.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	var all []target.Machine
 	err := h.call("list the machines", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {

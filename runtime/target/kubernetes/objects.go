@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// Values of labels are short and take no slash. So labels have hashes, and annotations have target.Spec.Labels.
+// Label values are short and cannot contain a slash. So labels hold hashes, and annotations hold target.Spec.Labels.
 const (
 	labelRole   = "rbc.role"
 	roleMachine = "machine"
@@ -39,7 +39,7 @@ func nameOf(k target.Key) string { return k.Name(nameLimit) }
 
 func domainLabel(domain string) string { return target.Key{Domain: domain}.Token() }
 
-// inDomain selects the objects of the machines of a domain, or of all for "".
+// domainSelector selects the objects of the machines of a domain, or of all domains for "".
 func inDomain(domain string) kubeapi.Selector {
 	s := kubeapi.Selector{Labels: labelRole + "=" + roleMachine}
 	if domain != "" {
@@ -48,13 +48,14 @@ func inDomain(domain string) kubeapi.Selector {
 	return s
 }
 
-// keyIn returns the key of an object of a machine of a domain, or of any for "".
+// machineKeyOf returns the key of the machine that an object belongs to. It returns false unless that machine is in the
+// domain. The domain "" matches all.
 func keyIn(domain string, o kubeapi.Object) (target.Key, bool) {
 	k, labelled := target.KeyOf(o.Metadata().Annotations)
 	return k, labelled && o.Metadata().Labels[labelRole] == roleMachine && (domain == "" || k.Domain == domain)
 }
 
-// belongs reports whether an object was made for a machine, also after its labels were removed.
+// belongsTo reports whether an object was created for a machine, even if its labels were removed.
 func belongs(o kubeapi.Object, s target.Spec) bool {
 	switch o := o.(type) {
 	case *kubeapi.StatefulSet:
@@ -117,9 +118,10 @@ type blueprint struct {
 	options
 	cluster.Workload
 	spec target.Spec
-	kept *kubeapi.Service // that an earlier machine has left; nil for none
+	kept *kubeapi.Service // left by an earlier machine; nil for none
 }
 
+// newBlueprint parses the properties of a machine, and returns the blueprint of its objects.
 func design(s target.Spec) (*blueprint, error) {
 	if strings.Count(s.Key.Scope, "/") > 1 {
 		return nil, &target.Error{Class: target.Invalid, Err: i18n.Errorf("a pod cannot run inside another machine")}
@@ -210,7 +212,7 @@ func (b *blueprint) pod() kubeapi.PodSpec {
 		name := "volume-" + strconv.Itoa(i+1)
 		p.Volumes = append(p.Volumes, kubeapi.Volume{Name: name, Claim: kubeapi.ClaimSource{ClaimName: claim.Name}})
 
-		// Databases refuse a folder with the lost+found of a new file system.
+		// A subfolder is used, because databases refuse a folder that contains the lost+found of a new file system.
 		c.VolumeMounts = append(c.VolumeMounts, kubeapi.Mount{
 			Name:      name,
 			MountPath: b.Volumes[i].Folder,
@@ -227,7 +229,8 @@ func (b *blueprint) secret() *kubeapi.Secret {
 	return &kubeapi.Secret{Meta: b.meta(), Data: map[string][]byte{path.Base(cluster.SettingsFile): []byte(b.Settings)}}
 }
 
-// service returns nil for a machine without ports. A port that the model binds to loopback is never made public.
+// service returns the Service of the machine, or nil if it has no ports. A port that the model binds to loopback is
+// never made public.
 func (b *blueprint) service() *kubeapi.Service {
 	var ports []kubeapi.ServicePort
 	for _, p := range b.Ports {
@@ -275,7 +278,7 @@ func (b *blueprint) dependents() []kubeapi.Object {
 	return []kubeapi.Object{b.secret()}
 }
 
-// dataKey is the same for all machines that own the same volumes, see target.Spec.Owns.
+// dataKey returns a key that is the same for all machines that own the same volumes, see target.Spec.Owns.
 func (b *blueprint) dataKey() target.Key {
 	k := b.spec.Key
 	k.Gen = 0

@@ -12,28 +12,28 @@ import (
 )
 
 const (
-	// noProvisioner is the provisioner of a class whose volumes an administrator makes.
+	// noProvisioner is the provisioner of a class whose volumes an administrator creates.
 	noProvisioner = "kubernetes.io/no-provisioner"
 	// selectedNode is the annotation with the node for which the volume of a claim was provisioned.
 	selectedNode = "volume.kubernetes.io/selected-node"
 )
 
-// storage is what the cluster has for claims. A list is nil if the user may not read it.
+// storage holds the storage classes, volumes and drivers of the cluster. A list is nil if the user may not read it.
 type storage struct {
 	classes []kubeapi.StorageClass
 	volumes []kubeapi.PersistentVolume // the smallest first
 	drivers []kubeapi.CSIDriver
 }
 
-// migrated has the drivers without which the provisioners that were once built in do nothing (the plugins of
-// kubernetes/csi-translation-lib). A new EKS has the first class, but not its driver.
+// migratedDrivers maps the provisioners that used to be built in to the CSI drivers that they now need (the plugins of
+// kubernetes/csi-translation-lib). A new EKS cluster has the first class, but not its driver.
 var migrated = map[string]string{
 	"kubernetes.io/aws-ebs": "ebs.csi.aws.com", "kubernetes.io/gce-pd": "pd.csi.storage.gke.io",
 	"kubernetes.io/azure-disk": "disk.csi.azure.com", "kubernetes.io/azure-file": "file.csi.azure.com",
 	"kubernetes.io/cinder": "cinder.csi.openstack.org", "kubernetes.io/vsphere-volume": "csi.vsphere.vmware.com",
 }
 
-// lacks reports whether a driver is known to be missing.
+// lacksDriver reports whether a driver is known to be missing.
 func (s *storage) lacks(driver string) bool {
 	is := func(d kubeapi.CSIDriver) bool { return d.Name == driver }
 	return driver != "" && s.drivers != nil && !slices.ContainsFunc(s.drivers, is)
@@ -58,6 +58,7 @@ func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error)
 	return s, err
 }
 
+// checkVolumes adds findings about each claim that the plan needs.
 func (r *review) checkVolumes(ctx context.Context) (err error) {
 	var s *storage
 	for _, it := range r.items {
@@ -86,7 +87,8 @@ func (r *review) checkVolumes(ctx context.Context) (err error) {
 	return nil
 }
 
-// checkKept checks a claim that exists.
+// checkKeptClaim checks that no other deployment uses an existing claim, and warns if it keeps a different size or
+// class.
 func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
 	for _, user := range r.running.users(claim.Name) {
 		if user.Metadata().Annotations[target.LabelDomain] != it.machine.spec.Key.Domain {
@@ -105,7 +107,7 @@ func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
 	}
 }
 
-// checkSupply checks that a claim will get a volume. A dry run accepts any class.
+// checkProvisioning checks that a claim will get a volume. A dry run accepts any storage class.
 func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s *storage) {
 	name := claim.Spec.StorageClassName
 	size := claim.Spec.Resources.Requests["storage"]
@@ -126,7 +128,7 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 		if provisioner := s.classes[class].Provisioner; strings.Contains(provisioner, "local") ||
 			strings.Contains(provisioner, "hostpath") {
 			r.warn(who, "volumes of %s probably stay on one node, so %s", provisioner, whileAway(who))
-		} else if strings.Contains(provisioner, "csi") && s.lacks(provisioner) { // a driver need not have that object
+		} else if strings.Contains(provisioner, "csi") && s.lacks(provisioner) { // a driver need not have a CSIDriver object
 			r.warn(who, "the cluster does not list the driver %s; without it, the pod waits for ever", provisioner)
 		}
 		return
@@ -152,7 +154,7 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 	}
 }
 
-// whileAway returns the risk of a volume that only one node reaches.
+// singleNodeRisk describes the risk of a volume that only one node reaches.
 func whileAway(who string) i18n.Text {
 	if who == theManager {
 		return "nothing heals while that node is drained or away; see kubernetes.manager.storage-class"
@@ -160,7 +162,7 @@ func whileAway(who string) i18n.Text {
 	return "the pod waits while that node is drained or away"
 }
 
-// hostOf returns the only node that reaches a volume; "" if there may be more.
+// onlyNodeOf returns the only node that reaches a volume, or "" if there may be more.
 func hostOf(v kubeapi.PersistentVolume) string {
 	if terms := v.Spec.NodeAffinity.Required.NodeSelectorTerms; len(terms) == 1 {
 		for _, e := range terms[0].MatchExpressions {
@@ -173,7 +175,7 @@ func hostOf(v kubeapi.PersistentVolume) string {
 	return ""
 }
 
-// checkBound checks that a machine can run where its kept volume is.
+// checkBoundClaim checks that a machine can run where its kept volume is.
 func (r *review) checkBound(it *item, claim *kubeapi.PersistentVolumeClaim, s *storage) {
 	at := slices.IndexFunc(s.volumes, func(v kubeapi.PersistentVolume) bool { return v.Name == claim.Spec.VolumeName })
 	switch node := claim.Annotations[selectedNode]; {
@@ -196,7 +198,7 @@ func (r *review) checkBound(it *item, claim *kubeapi.PersistentVolumeClaim, s *s
 	}
 }
 
-// eligible returns the nodes that have some labels and are not cordoned.
+// eligibleNodes returns the nodes that have the labels and are not cordoned.
 func (r *review) eligible(labels map[string]string) []kubeapi.Node {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(n kubeapi.Node) bool {
 		for name, value := range labels {
@@ -208,7 +210,7 @@ func (r *review) eligible(labels map[string]string) []kubeapi.Node {
 	})
 }
 
-// checkPods checks what a dry run does not: nodes, images and their secrets.
+// checkPods checks what a dry run does not check: nodes, images and pull secrets.
 func (r *review) checkPods(ctx context.Context) error {
 	var secrets []string
 	for _, it := range r.items {
@@ -234,7 +236,8 @@ func (r *review) checkPods(ctx context.Context) error {
 	return nil
 }
 
-// checkNodes only warns, because an autoscaler may add nodes, and nodes may pull images.
+// checkNodes checks whether a node can take a pod. It only warns, because an autoscaler may add nodes, and nodes may
+// pull images.
 func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
 	nodes := r.eligible(pod.Spec.NodeSelector)
 	if r.nodes != nil && len(nodes) == 0 {
@@ -256,6 +259,7 @@ func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
 	}
 }
 
+// checkImage warns if a node has failed to pull an image, or does not list it.
 func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 	for _, pod := range r.running.pods {
 		if shortName(pod.Obstacle().Image) == image {
@@ -282,7 +286,7 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 	}
 }
 
-// hasImage compares with the full names that a node reports, by default for its 50 largest images.
+// hasImage reports whether a node lists an image. A node reports full names, by default for its 50 largest images.
 func hasImage(n kubeapi.Node, image string) bool {
 	_, digest, pinned := strings.Cut(image, "@")
 

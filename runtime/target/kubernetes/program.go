@@ -15,11 +15,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// fillFolder has the claims in the container that fills them.
+// fillFolder is where the claims are mounted in the init container that fills them.
 const fillFolder = "/.roboconf-volumes"
 
-// adaptToProgram changes the pod of a machine that runs an image. Init containers run in their order, each to its
-// end, and an emptyDir lasts as long as the pod (Kubernetes documentation, "Init Containers" and "Volumes").
+// adaptToProgram changes the pod template t for a machine that runs an image. Init containers run in order, each to
+// completion, and an emptyDir lasts as long as the pod (Kubernetes documentation, "Init Containers" and "Volumes").
 func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 	pod := &t.Spec
 	p := b.Program
@@ -34,7 +34,8 @@ func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 	agent := kubeapi.Mount{Name: "agent", MountPath: cluster.AgentFolder}
 	pod.Volumes = append(pod.Volumes, kubeapi.Volume{Name: agent.Name, EmptyDir: &struct{}{}})
 
-	// A pod needs the maximum of its init containers and its others, not their sum, but a quota wants amounts of each.
+	// A pod needs the maximum of its init containers and its other containers, not their sum. But a quota requires
+	// amounts for each container.
 	pod.InitContainers = []kubeapi.Container{{
 		Name:         "agent",
 		Image:        SystemImage(p.Installer.Image),
@@ -59,7 +60,7 @@ func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 		maps.Copy(pod.NodeSelector, b.nodes)
 	}
 
-	own := t.Meta.Annotations // the values of labels are too restricted for those of containers
+	own := t.Meta.Annotations // label values in Kubernetes are too restricted for the labels of containers
 	t.Meta.Annotations = map[string]string{}
 	maps.Copy(t.Meta.Annotations, p.Labels)
 	maps.Copy(t.Meta.Annotations, own)
@@ -70,8 +71,9 @@ func runsImage(pod *kubeapi.Pod) bool {
 	return slices.ContainsFunc(containerOf(pod.Spec).VolumeMounts, isAgent)
 }
 
-// filler returns the container that fills new volumes from the image, which Kubernetes does not do. The kubelet makes
-// a missing subPath only when the container that mounts it starts (makeMounts in pkg/kubelet/kubelet_pods.go).
+// fillContainer returns the init container that fills new volumes from the image, which Kubernetes does not do itself.
+// The kubelet creates a missing subPath only when the container that mounts it starts (makeMounts in
+// pkg/kubelet/kubelet_pods.go).
 func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
 	mounts := []kubeapi.Mount{agent}
 	volumes := []pid1.Volume{}
@@ -97,23 +99,24 @@ func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
 	}
 }
 
-// Each name of a machine is a headless Service. That resolves to the addresses of its pods, for all ports, and the
-// search list of a pod has its namespace (Kubernetes documentation, "DNS for Services and Pods"). Machines of one
-// application may share a name, so the Service has no owner, and is a leftover after the last of them.
+// Each name of a machine is a headless Service. Such a Service resolves to the addresses of its pods, for all ports,
+// and the DNS search list of a pod includes its namespace (Kubernetes documentation, "DNS for Services and Pods").
+// Machines of one application may share a name, so the Service has no owner, and becomes a leftover when the last of
+// them is gone.
 
 const (
-	// nameScope begins the scope in the key of such a Service. That of a machine begins with a slash.
+	// nameScopePrefix starts the scope in the key of such a Service. The scope of a machine starts with a slash.
 	nameScope = "name:"
-	// labelName begins the labels by which they select pods.
+	// nameLabelPrefix starts the labels by which such Services select pods.
 	labelName = "rbc.name-"
 )
 
-// serviceName matches an RFC 1035 label (ValidateServiceName in pkg/apis/core/validation).
+// serviceNamePattern matches an RFC 1035 label (ValidateServiceName in pkg/apis/core/validation).
 var serviceName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
 
 func isServiceName(name string) bool { return serviceName.MatchString(strings.ToLower(name)) }
 
-// nameKeys returns the keys of the names that a Service can have.
+// nameKeys returns a key for each name of the machine that is valid for a Service.
 func (b *blueprint) nameKeys() (keys []target.Key) {
 	for _, name := range b.Names {
 		k := target.Key{Domain: b.spec.Key.Domain, App: b.spec.Key.App, Scope: nameScope + strings.ToLower(name)}
@@ -136,7 +139,8 @@ func (b *blueprint) nameService(k target.Key) *kubeapi.Service {
 	}}
 }
 
-// owner returns the machine, or the name if an object is the Service of one, or the last machine of a kept Service.
+// expectedOwner returns the spec that a stored object must belong to. That is the machine itself, except for the
+// Service of a name, which has the key of that name, and for a kept Service, which has the key of its last machine.
 func (b *blueprint) owner(o kubeapi.Object) target.Spec {
 	kept := b.kept != nil && b.kept.UID == o.Metadata().UID
 	if k, _ := target.KeyOf(o.Metadata().Annotations); kept || slices.Contains(b.nameKeys(), k) {

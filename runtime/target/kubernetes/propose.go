@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// Propose implements target.Proposer. It accepts a user without rights, who needs the environment to print the Role.
+// Propose derives a target from the user's kubeconfig. It accepts a user without permissions, who needs the environment
+// in order to print the Role.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target.Proposal, err error) {
 	ask := func(topic target.Topic, usual string, choices ...target.Choice) string {
 		q := target.Question{Topic: topic, Value: cmp.Or(answers[topic], usual), Choices: choices}
@@ -68,12 +69,12 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	return p, err
 }
 
-// serviceFor returns the type of services for an answer to TopicPublish.
+// serviceTypeFor returns the type of Services for an answer to TopicPublish.
 func serviceFor(answer string) (string, error) {
 	switch strings.ToLower(answer) {
 	case "none", "clusterip":
 		return clusterIP, nil
-	case "nodeport", "host": // the second is the word of Swarm
+	case "nodeport", "host": // "host" is Swarm's word for it
 		return nodePort, nil
 	case "loadbalancer":
 		return loadBalancer, nil

@@ -10,10 +10,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// one is the usage of one object, in thousandths like all amounts here.
+// oneUnit is the usage of one object. All amounts in this file are in thousandths.
 const one = 1000
 
-// checkQuotas sums the new objects, because dry runs do not add up.
+// checkQuotas compares the sum of the new objects with the quotas, because each dry run only checks one object.
 func (r *review) checkQuotas(ctx context.Context) error {
 	quotas, err := kubeapi.List[kubeapi.ResourceQuota](ctx, r.client, kubeapi.Selector{})
 	exceeded := false
@@ -44,7 +44,7 @@ func (r *review) checkQuotas(ctx context.Context) error {
 	return err
 }
 
-// keyFor names the key that sets the usage of a resource, if there is one.
+// keyForResource names the property that sets the usage of a resource, if there is one.
 func keyFor(name string) i18n.Text {
 	return map[string]i18n.Text{
 		"storage": " with machine.volume-size.NAME", "memory": " with engine.memory", "cpu": " with engine.cpus",
@@ -58,7 +58,7 @@ func amount(name string, milli int64) kubeapi.Quantity {
 	return kubeapi.Milli(milli)
 }
 
-// addUsage adds what an object takes, by the names of pkg/quota/v1/evaluator/core in Kubernetes.
+// addUsage adds the usage of an object to sum, under the names of pkg/quota/v1/evaluator/core in Kubernetes.
 func addUsage(sum map[string]int64, o kubeapi.Object) {
 	kind := o.Resource()
 	sum[kind.Plural] += one
@@ -96,7 +96,7 @@ func addUsage(sum map[string]int64, o kubeapi.Object) {
 	}
 }
 
-// covers reports whether an object counts for a quota.
+// countsAgainst reports whether an object counts against a quota.
 func covers(q kubeapi.QuotaSpec, o kubeapi.Object) bool {
 	scopes := slices.Clone(q.ScopeSelector.MatchExpressions)
 	for _, name := range q.Scopes {
@@ -123,7 +123,7 @@ func inScope(s kubeapi.Scope, pod *kubeapi.Pod) bool {
 	return s.ScopeName == "NotTerminating"
 }
 
-// satisfies evaluates a requirement of a selector. Other operators than these count as satisfied.
+// satisfies evaluates a requirement of a selector. An unknown operator counts as satisfied.
 func satisfies(value string, exists bool, operator string, values []string) bool {
 	switch operator {
 	case "In", "NotIn":

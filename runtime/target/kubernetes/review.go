@@ -14,16 +14,17 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// dryRunsAtOnce is how many objects the API server is asked about at one time.
+// maxConcurrentDryRuns is how many objects are checked with the API server at the same time.
 const dryRunsAtOnce = 8
 
-// Review implements cluster.Engine.
+// Review checks with dry runs what the cluster would do with the new machines of a plan. It changes nothing.
 func (h *Handler) Review(ctx context.Context, machines []target.Spec) (cluster.Review, error) {
 	return h.ReviewWith(ctx, machines)
 }
 
-// ReviewWith is Review with the objects of the manager, which are in the namespace of the first machine. Those that do
-// not exist are checked like those of machines, count for the quota, and get the defaults of the cluster.
+// ReviewWith is like Review, and also checks the objects of the manager, which are in the namespace of the first
+// machine. Objects that do not exist yet are checked like the objects of machines, count against the quota, and are
+// updated with the defaults of the cluster.
 func (h *Handler) ReviewWith(
 	ctx context.Context, machines []target.Spec, manager ...kubeapi.Object,
 ) (all cluster.Review, err error) {
@@ -54,7 +55,7 @@ func (h *Handler) ReviewWith(
 	return all, err
 }
 
-// findings are sentences, each with the machines that it is about.
+// findings collects the sentences of a review, each with the machines that it is about.
 type findings struct {
 	all   []finding
 	about map[finding][]string
@@ -67,6 +68,7 @@ type finding struct {
 
 func (f *findings) add(who string, text i18n.Text) { f.put(who, finding{text: text}) }
 
+// addFinding records that a finding applies to subject. Duplicates are merged.
 func (f *findings) put(who string, one finding) {
 	if f.about == nil {
 		f.about = map[finding][]string{}
@@ -107,7 +109,7 @@ type review struct {
 	notes, blockers findings
 }
 
-// item is an object that the plan needs.
+// plannedObject is an object that the plan needs.
 type item struct {
 	who     string
 	machine *blueprint     // nil for the manager
@@ -116,7 +118,7 @@ type item struct {
 	err     error
 }
 
-// replaces reports whether the machine of an item replaces another one.
+// isReplacement reports whether the machine of the object replaces another machine.
 func (it *item) replaces() bool { return it.machine != nil && it.machine.spec.ID != "" }
 
 func (r *review) warn(who string, format i18n.Text, args ...any) {
@@ -127,7 +129,7 @@ func (r *review) block(who string, format i18n.Text, args ...any) {
 	r.blockers.add(who, i18n.Textf(format, args...))
 }
 
-// reason returns an error without its operation.
+// reasonOf returns the text of an error without its operation.
 func reason(err error) i18n.Text {
 	if e, ok := errors.AsType[*target.Error](err); ok {
 		return e.ReasonWords()
@@ -135,6 +137,7 @@ func reason(err error) i18n.Text {
 	return i18n.FromError(err)
 }
 
+// run performs all checks of the review, and collects their findings in r.
 func (r *review) run(ctx context.Context, machines []target.Spec, manager []kubeapi.Object) (err error) {
 	if err = checkNamespace(ctx, r.client); err == nil {
 		err = checkRights(ctx, r.client)
@@ -166,7 +169,8 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 	return err
 }
 
-// include adds objects. A StatefulSet passes although quota or Pod Security refuse its pod, so that is added too.
+// addObjects adds objects to the review. For a StatefulSet it also adds the pod, because a StatefulSet is accepted even
+// if a quota or Pod Security would refuse its pod.
 func (r *review) include(who string, machine *blueprint, objects []kubeapi.Object) {
 	for _, o := range objects {
 		r.items = append(r.items, &item{who: who, machine: machine, object: o})
@@ -178,7 +182,8 @@ func (r *review) include(who string, machine *blueprint, objects []kubeapi.Objec
 	}
 }
 
-// visible lists objects outside of the namespace, for which the Role gives no right. Without it, the list is nil.
+// listIfAllowed lists objects outside of the namespace, for which the Role gives no permission. Without permission, it
+// returns nil.
 func visible[T interface{ Resource() kubeapi.Resource }](ctx context.Context, c *kubeapi.Client) ([]T, error) {
 	all, err := kubeapi.List[T](ctx, c, kubeapi.Selector{})
 	if refusal(err) {
@@ -195,6 +200,8 @@ func (r *review) read(ctx context.Context) (err error) {
 	return err
 }
 
+// dryRun checks each new object with a dry run, and records what the cluster refuses. Afterwards it drops the objects
+// of replacement machines from the review.
 func (r *review) dryRun(ctx context.Context) error {
 	var work sync.WaitGroup
 	slots := make(chan struct{}, dryRunsAtOnce)
@@ -221,7 +228,7 @@ func (r *review) dryRun(ctx context.Context) error {
 		case it.err == nil, cause == kubeapi.OverQuota: // checkQuotas has the sum
 		case cause == kubeapi.NotFound: // a binding to a Role that is new too
 		case it.replaces() && strings.Contains(it.err.Error(), "already allocated"):
-			// the node port of the former machine
+			// The previous machine still has that node port.
 		case refusal(it.err):
 			r.block(it.who, "the cluster refuses the %s: %s", it.object.Resource().Kind, reason(it.err))
 		default:
@@ -231,12 +238,13 @@ func (r *review) dryRun(ctx context.Context) error {
 
 	r.listObjects()
 	r.checkPorts()
-	r.items = slices.DeleteFunc(r.items, (*item).replaces) // they take the quota and the volumes of the former machines
+	// they reuse the quota and the volumes of the previous machines
+	r.items = slices.DeleteFunc(r.items, (*item).replaces)
 
 	return nil
 }
 
-// listObjects names what is created for machines, in one line for each kind.
+// noteCreatedObjects adds notes that name the objects created for machines, with one line for each kind.
 func (r *review) listObjects() {
 	var kinds findings
 	for _, it := range r.items {
@@ -251,12 +259,13 @@ func (r *review) listObjects() {
 	}
 }
 
-// checkPorts says who reaches the ports. It reads the blueprints, because a dry run invents node ports.
+// checkPorts adds findings about who can reach the ports. It reads the blueprints, because a dry run invents node
+// ports.
 func (r *review) checkPorts() {
 	fixed := map[int]string{}
 	for _, it := range r.items {
 		service, ok := it.object.(*kubeapi.Service)
-		if !ok || it.machine == nil || service.Name != it.machine.serviceName() { // the others are for names
+		if !ok || it.machine == nil || service.Name != it.machine.serviceName() { // the other Services are for names
 			continue
 		}
 

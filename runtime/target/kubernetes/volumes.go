@@ -8,13 +8,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// workloads are what runs in a namespace.
+// workloads are the StatefulSets and the pods of a namespace.
 type workloads struct {
 	sets []kubeapi.StatefulSet
 	pods []kubeapi.Pod
 }
 
-// listWorkloads reads the pods last, because they outlive their StatefulSets.
+// listWorkloads returns the selected StatefulSets and pods. It reads the pods last, because they outlive their
+// StatefulSets.
 func listWorkloads(ctx context.Context, c *kubeapi.Client, s kubeapi.Selector) (w workloads, err error) {
 	w.sets, err = kubeapi.List[kubeapi.StatefulSet](ctx, c, s)
 	if err == nil {
@@ -28,7 +29,7 @@ func listWorkloads(ctx context.Context, c *kubeapi.Client, s kubeapi.Selector) (
 	return w, nil
 }
 
-// users returns the StatefulSets and the pods that mount a claim.
+// usersOfClaim returns the StatefulSets and the pods that mount a claim.
 func (w workloads) users(claim string) (all []kubeapi.Object) {
 	mounts := func(v kubeapi.Volume) bool { return v.Claim.ClaimName == claim }
 	for i, set := range w.sets {
@@ -71,7 +72,7 @@ func (b *blueprint) checkWriters(ctx context.Context, c *kubeapi.Client) error {
 	return err
 }
 
-// claim creates the claims that a machine lacks, and checks that it would be their only writer.
+// ensureClaims creates the claims that a machine lacks, and checks that it would be their only writer.
 func (b *blueprint) claim(ctx context.Context, c *kubeapi.Client) error {
 	for _, claim := range b.claims() {
 		if err := b.ensure(ctx, c, claim); err != nil {
@@ -81,7 +82,8 @@ func (b *blueprint) claim(ctx context.Context, c *kubeapi.Client) error {
 	return b.checkWriters(ctx, c)
 }
 
-// Volumes implements target.VolumeKeeper. For a machine without volumes, the cluster is not asked.
+// Volumes returns the claims that a new machine would get, and the existing claims of machines. For a machine without
+// volumes, the cluster is not asked.
 func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.VolumePlan, err error) {
 	err = h.call("list the volumes of", s, func(c *kubeapi.Client) error {
 		b, err := design(s)

@@ -104,8 +104,8 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	return h.readState(f, rec)
 }
 
-// mine reads the record of a machine and checks that it belongs to the key. The 8 hash characters in the folder name
-// could collide.
+// ownRecord reads the record of a machine and checks that it belongs to the key, because the 8 hash characters in the
+// folder name could collide.
 func (f folder) mine(k target.Key) (record, error) {
 	rec, err := f.record()
 	if err == nil && rec.Key != k {
@@ -122,7 +122,7 @@ func (f folder) mine(k target.Key) (record, error) {
 	return rec, err
 }
 
-// write creates the folder of a machine atomically. Another process may have created it meanwhile.
+// createFolder creates the folder of a machine atomically. Another process may have created it meanwhile.
 func (h *Handler) write(ctx context.Context, with settings, s target.Spec, f folder) error {
 	h.step("make the root")
 
@@ -156,6 +156,7 @@ func (h *Handler) write(ctx context.Context, with settings, s target.Spec, f fol
 	return os.Rename(string(draft), string(f))
 }
 
+// fillDraft writes the files of a new machine into draft, which later becomes the folder f.
 func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) error {
 	for _, dir := range []string{"", "data", "tmp"} {
 		if err := os.Mkdir(draft.path(dir), 0o700); err != nil {
@@ -203,14 +204,15 @@ func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) err
 	return os.WriteFile(draft.path("machine.json"), text, 0o600)
 }
 
-// text is the content of machine.json.
+// marshal returns the content of machine.json.
 func (r record) text() ([]byte, error) {
 	text, err := json.MarshalIndent(r, "", "  ")
 	return append(text, '\n'), err
 }
 
-// address returns an address that no other machine of the root has. The caller must hold the lock of the root. The
-// address is reserved before the machine exists; an address whose owner does not exist is free again.
+// reserveAddress reserves an address that no other machine of the root has, and returns it. The caller must hold the
+// lock of the root. The address is reserved before the machine exists. An address whose owner does not exist is free
+// again.
 func (h *Handler) address(with settings, k target.Key, f folder) (string, error) {
 	if with.address != auto {
 		return with.address, nil
@@ -253,7 +255,8 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 	}
 }
 
-// loopback maps numbers to addresses in 127.64.0.0/10, which other services rarely use. No address ends in 0 or 255.
+// loopbackAddress maps numbers to addresses in 127.64.0.0/10, which other services rarely use. No address ends in 0 or
+// 255.
 func loopback(n uint32) string {
 	const hosts = 254
 	last := n % hosts

@@ -14,9 +14,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Destroy ends the agent, which has the time of "grace" to finish, then all processes of the machine, then removes
-// the folder. It first marks the folder, so that the next call continues after a crash. It succeeds if the machine
-// does not exist.
+// Destroy stops the agent, which has the time in the property "grace" to finish. It then kills all processes of the
+// machine, and removes the folder. It first marks the folder, so that the next call continues after a crash. It
+// succeeds if the machine does not exist.
 func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	return failure("destroy the machine", s, h.destroy(ctx, s))
 }
@@ -81,7 +81,7 @@ func (h *Handler) DestroyDamaged(ctx context.Context, progress func(i18n.Text)) 
 	return err
 }
 
-// EndLost ends the processes of a machine whose folder was deleted. id is its target.Machine.ID.
+// EndLost stops the processes of a machine whose folder was deleted. id is its target.Machine.ID.
 func (h *Handler) EndLost(ctx context.Context, id string) error {
 	rec := record{ID: id}
 	known, err := h.members(rec, run{}, process{}, nil)
@@ -104,14 +104,15 @@ func (h *Handler) EndLost(ctx context.Context, id string) error {
 	return h.kill(ctx, "", rec, run{}, process{}, known)
 }
 
-// graceWithoutRecord is how long an agent may take to end if the settings of its machine are not known.
+// graceWithoutRecord is how long an agent may take to exit if the settings of its machine are unknown.
 const graceWithoutRecord = 3 * time.Second
 
-// anySuffix ends an id that matches every machine of a folder, because an id is the name of its folder, a dot and
-// random digits.
+// anySuffix is appended to the name of a folder to get an id that matches every machine of that folder. A real id is
+// the name of the folder, a dot and random digits.
 const anySuffix = "."
 
-// damaged reports whether a folder has a machine without a usable record, other than one of a later version.
+// isDamaged reports whether a folder has a machine without a usable record. A record from a later version does not
+// count as damaged.
 func (f folder) damaged() bool {
 	rec, err := f.record()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -121,7 +122,7 @@ func (f folder) damaged() bool {
 	return err != nil && rec.Format <= format
 }
 
-// sweep removes what an interrupted creation or destruction left beside the folder of a machine.
+// removeInterrupted removes what an interrupted creation or destruction left next to the folder of a machine.
 func (h *Handler) sweep(ctx context.Context, root string, f folder) error {
 	unlock, err := lock(ctx, root)
 	if errors.Is(err, errGone) {
@@ -173,11 +174,13 @@ func releaseAddress(root, ip string, f folder) error {
 	return err
 }
 
+// garbagePath returns the path to which the folder of a machine is renamed before it is removed.
 func garbage(f folder) string {
 	return filepath.Join(filepath.Dir(string(f)), goneHead+filepath.Base(string(f)))
 }
 
-// end ends all processes of a machine. The caller must hold its lock.
+// stopProcesses marks a machine as being destroyed, asks its agent to exit, and then kills all its processes. The
+// caller must hold the lock of the machine.
 func (h *Handler) end(ctx context.Context, f folder, rec record) error {
 	h.step("write that it is being destroyed")
 
@@ -215,7 +218,7 @@ func (h *Handler) end(ctx context.Context, f folder, rec record) error {
 	return h.kill(ctx, f, rec, last, agent, known)
 }
 
-// members returns the processes of a machine, including known ones that no longer have the marker.
+// machineProcesses returns the processes of a machine, including known ones that no longer have the marker.
 func (h *Handler) members(rec record, last run, agent process, known []process) ([]process, error) {
 	all, err := table(rec.ID, last.oldest())
 	if err != nil {
@@ -224,7 +227,7 @@ func (h *Handler) members(rec record, last run, agent process, known []process) 
 	return belonging(all, agent, known, os.Getpid()), nil
 }
 
-// drain waits for the agent to end, at most for the grace time.
+// awaitExit waits for the agent to exit, at most for the grace time.
 func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, grace, errGrace)
 	defer cancel()
@@ -244,16 +247,16 @@ func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration)
 
 var errGrace = i18n.Errorf("the grace time of the agent is over")
 
-// killPoll is the interval for checking a killed process, which ends quickly.
+// killPoll is the interval for checking a killed process, which exits quickly.
 const killPoll = time.Millisecond
 
-// alive reports whether a process still runs. Zombies do not count.
+// isAlive reports whether a process still runs. Zombies do not count.
 func alive(p process) bool {
 	now, there := inspect(p.pid)
 	return there && now.start == p.start && !now.dead()
 }
 
-// kill kills the remaining processes. It repeats this because a process may fork while it is killed.
+// killRemaining kills the remaining processes. It repeats this because a process may fork while it is killed.
 func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agent process, known []process) error {
 	for {
 		left, err := h.members(rec, last, agent, known)
@@ -286,7 +289,7 @@ func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agen
 	}
 }
 
-// release hides the folder in one step, after releasing the address.
+// moveToGarbage releases the address of a machine, and then hides its folder with one rename.
 func (h *Handler) release(ctx context.Context, root string, f folder) error {
 	rec, err := f.record()
 	if err != nil {

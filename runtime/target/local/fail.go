@@ -16,7 +16,7 @@ import (
 // errNoProgram is returned when the program of the agent cannot be started.
 var errNoProgram = i18n.Errorf("the agent's program cannot be run")
 
-// program returns the absolute path of the agent's program. A name without a slash is searched for in PATH.
+// resolveProgram returns the absolute path of the agent's program. A name without a slash is searched for in PATH.
 func program(name string) (string, error) {
 	path, err := exec.LookPath(name)
 	if err != nil {
@@ -25,10 +25,10 @@ func program(name string) (string, error) {
 	return filepath.Abs(path)
 }
 
-// full reports whether the disk or the quota of the account is full.
+// isDiskFull reports whether err says that the disk or the quota of the account is full.
 func full(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// failure converts a system error to an Error with its class (TG-114); nil stays nil.
+// classifyError converts a system error to a target.Error with its class (TG-114). It returns nil for nil.
 func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil

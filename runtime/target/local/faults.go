@@ -14,7 +14,7 @@ import (
 
 var _ target.FaultInjector = (*Handler)(nil)
 
-// Harm implements target.FaultInjector by sending signals to processes.
+// Harm injects a fault by sending signals to the processes of a machine.
 func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind) error {
 	switch what {
 	case target.EndAgent:
@@ -58,7 +58,7 @@ func (h *Handler) Kill(ctx context.Context, s target.Spec) error {
 	return h.fault(ctx, "kill the machine", s, os.Kill, false)
 }
 
-// KillService implements target.ServiceKiller.
+// KillService kills the processes of the service of the instance at path.
 func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) error {
 	with, _ := h.read(s.Properties) // only the folder is needed
 	command := target.KillServiceCommand(with.folder(s.Key).path("data"), path)
@@ -79,8 +79,8 @@ func tookEffect(p process, sig os.Signal) bool {
 	return sig != os.Kill && (now.state == stopped) == (sig == sigStop)
 }
 
-// fault sends a signal to the agent or to all processes of a machine, then waits for the effect. It succeeds if the
-// machine has no processes.
+// signalAndWait sends a signal to the agent or to all processes of a machine, then waits for the effect. It succeeds if
+// the machine has no processes.
 func (h *Handler) fault(ctx context.Context, op i18n.Text, s target.Spec, sig os.Signal, agentOnly bool) error {
 	with, _ := h.read(s.Properties) // only the folder is needed
 	f := with.folder(s.Key)

@@ -31,7 +31,7 @@ import (
 // the host loses its memory, the processes have ended too, and a missing folder means a machine that does not exist.
 type folder string
 
-// record is machine.json.
+// record is the content of machine.json.
 type record struct {
 	Format  int               `json:"format"`
 	Labels  map[string]string `json:"labels"`
@@ -52,12 +52,12 @@ type record struct {
 
 const format = 1
 
-// run is run.json.
+// runState is the content of run.json.
 type run struct {
-	Pid    int         `json:"pid"` // 0: a start was about to happen
+	Pid    int         `json:"pid"` // 0 if a start was about to happen
 	Start  string      `json:"start"`
 	Boot   string      `json:"boot"`   // "" where Start contains the date
-	Starts []time.Time `json:"starts"` // of the last ten minutes, including the last one
+	Starts []time.Time `json:"starts"` // the starts in the last ten minutes, including the latest
 	// First is the start time of the machine's first process since Boot, if known. Older processes do not belong to
 	// the machine.
 	First string `json:"first,omitempty"`
@@ -65,14 +65,14 @@ type run struct {
 	Cuts int `json:"cuts,omitempty"`
 }
 
-// exit is the file exit. It says how a process ended.
+// exitRecord is the content of the file "exit". It says how a process exited.
 type exit struct {
 	Pid    int    `json:"pid"`
 	Start  string `json:"start"`
 	Status string `json:"status"`
 }
 
-// oldest returns the start time of the oldest process that can belong to the machine; "" when unknown.
+// oldestStart returns the start time of the oldest process that can belong to the machine, or "" if that is unknown.
 func (r run) oldest() string {
 	if r.Boot == boot.ID() {
 		return r.First
@@ -92,7 +92,8 @@ func (f folder) destroying() bool {
 	return err == nil
 }
 
-// record reads the labels and settings of the machine. Invalid labels are an error, because the folder was modified.
+// readRecord reads the labels and settings of the machine. Invalid labels are an error, because the folder was
+// modified.
 func (f folder) record() (record, error) {
 	var r record
 	if err := load(f.path("machine.json"), &r); err != nil {
@@ -112,8 +113,8 @@ func (f folder) record() (record, error) {
 	return r, nil
 }
 
-// run reads run.json; the zero value means that no process was started. If a power failure damaged the file, it
-// returns a run without a process, because a start was at least intended. The marker then finds the process if it
+// readRunState reads run.json. The zero value means that no process was started. If a power failure damaged the file,
+// it returns a state without a process, because a start was at least intended. The marker then finds the process if it
 // exists.
 func (f folder) run() (run, error) {
 	var r run
@@ -142,7 +143,7 @@ func load(path string, into any) error {
 	return nil
 }
 
-// save replaces a file atomically. Only its owner can read it.
+// writeJSON replaces a file atomically. Only its owner can read it.
 func save(path string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -154,8 +155,8 @@ func save(path string, value any) error {
 // errGone says that a folder was removed before it could be locked.
 var errGone = i18n.Errorf("the machine is gone")
 
-// lock locks a folder against other processes and goroutines until unlock is called. The system releases the locks of
-// a process that dies. It returns errGone if the folder was removed meanwhile.
+// lockFolder locks a folder against other processes and goroutines until unlock is called. The system releases the
+// locks of a process that dies. It returns errGone if the folder was removed meanwhile.
 func lock(ctx context.Context, path string) (unlock func(), err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -188,8 +189,8 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil // closing releases the lock
 }
 
-// writable returns why no file can be created in a folder. If the folder does not exist, it checks the nearest
-// parent. It writes nothing.
+// checkWritable returns an error if no file can be created in a folder. If the folder does not exist, it checks the
+// nearest parent. It writes nothing.
 func writable(path string) error {
 	for {
 		info, err := os.Stat(path)

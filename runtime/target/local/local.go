@@ -45,7 +45,7 @@ const (
 	really  = "run"
 )
 
-// auto selects an address that no other machine of the folder has.
+// autoAddress selects an address that no other machine of the folder has.
 const auto = "auto"
 
 // Options configures the handler. The zero value is usable.
@@ -55,8 +55,8 @@ type Options struct {
 	Root string
 	// Now is the clock; time.Now when nil.
 	Now func() time.Time
-	// Resolve replaces the references in a text by their values, and returns these too. It is needed to start an agent
-	// again for a caller whose target.Spec lacks them; it may be nil.
+	// Resolve replaces the references in a text by their values, and also returns these values. It is needed to restart
+	// an agent for a caller whose target.Spec lacks them. It may be nil.
 	Resolve func(text string) (resolved string, secrets []string, err error)
 }
 
@@ -65,8 +65,8 @@ type Options struct {
 type Handler struct {
 	root string
 	now  func() time.Time
-	gap  time.Duration // before the first restart
-	// step is called before each external step. Tests end the process there (TG-111, TG-120).
+	gap  time.Duration // the pause before the first restart
+	// beforeStep is called before each external step. Tests kill the process there (TG-111, TG-120).
 	step    func(what string)
 	resolve func(text string) (string, []string, error) // see Options
 }
@@ -82,7 +82,7 @@ func New(o Options) *Handler {
 	return h
 }
 
-// Describe implements target.Handler (TG-110).
+// Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
 	return target.Description{
 		Handler: Name,
@@ -145,7 +145,7 @@ type settings struct {
 	env      map[string]string
 }
 
-// read parses the properties. The reader contains the errors.
+// readSettings parses the properties. The returned reader holds the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
 	s := settings{
@@ -192,7 +192,7 @@ func userRoot() string {
 	return filepath.Join(state, "roboconf", "machines")
 }
 
-// Check implements target.Handler (TG-110). It does not access the disk.
+// Check validates the properties (TG-110). It does not access the disk.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := h.read(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
@@ -265,5 +265,5 @@ func (h *Handler) Dir(s target.Spec) string {
 	return string(with.folder(s.Key))
 }
 
-// loopbacks reports whether all addresses in 127.0.0.0/8 work without configuration.
+// hasLoopbackRange reports whether all addresses in 127.0.0.0/8 work without configuration.
 func loopbacks() bool { return runtime.GOOS == "linux" }

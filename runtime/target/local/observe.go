@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Observe implements target.Handler (TG-110). A machine that cannot be read is Unknown with an error, never Absent
-// (TG-112).
+// Observe returns the state of a machine from its folder and its process (TG-110). A machine that cannot be read is
+// Unknown with an error, never Absent (TG-112).
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	unknown := target.Machine{Key: s.Key, ID: s.ID}
 
@@ -75,7 +75,7 @@ func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 		}
 	case !f.exists(): // destroyed meanwhile
 		return target.Machine{Key: rec.Key, Phase: target.Absent}, nil
-	case last.Pid == 0: // the first start has not completed, so the agent has not ended
+	case last.Pid == 0: // the first start has not completed, so the agent has not exited
 		m.Phase = target.Creating
 	default:
 		m.Reason = h.ended(f, last)
@@ -90,7 +90,7 @@ func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 	return m, nil
 }
 
-// ended says how an agent ended, as far as known.
+// describeExit says how an agent exited, as far as that is known.
 func (h *Handler) ended(f folder, last run) string {
 	text := "the agent ended"
 	var e exit
@@ -109,16 +109,16 @@ func (h *Handler) ended(f folder, last run) string {
 	return text
 }
 
-// recordExit removes an ended agent from the process table if it is a child of this process, and stores how it ended.
+// recordExit reaps an agent that has exited if it is a child of this process, and stores how it exited.
 func (f folder) recordExit(p process) {
 	if status := reap(p); status != "" {
 		_ = save(f.path("exit"), exit{p.pid, p.start, status}) // without it the reason contains less detail
 	}
 }
 
-// agent returns the process of the agent; the zero process means that none runs. It is the recorded process, if that
-// still exists. If the manager died between a start and its record, it is the process with the marker, and adopted is
-// true.
+// findAgentProcess returns the process of the agent, or the zero process if none runs. It is the recorded process, if
+// that still exists. If the manager died between a start and its record, it is the process with the marker, and adopted
+// is true.
 func (h *Handler) agent(f folder, rec record, last run) (p process, adopted bool, err error) {
 	if last.Starts == nil {
 		return process{}, false, nil

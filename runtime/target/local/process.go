@@ -25,19 +25,19 @@ const (
 
 func (p process) dead() bool { return p.state == zombie || p.state == dying }
 
-// leads reports whether it leads a session, or a process group where sessions are unknown.
+// isLeader reports whether the process leads a session, or a process group where sessions are unknown.
 func (p process) leads() bool { return p.pid == p.session || (p.session == 0 && p.pid == p.group) }
 
-// runs reports whether the command line ends with a command. A script has its interpreter before it.
+// runsCommand reports whether the command line ends with a command. A script has its interpreter before it.
 func (p process) runs(command []string) bool {
 	return len(p.words) >= len(command) && slices.Equal(p.words[len(p.words)-len(command):], command)
 }
 
 func (p process) is(q process) bool { return p.pid == q.pid && p.start == q.start }
 
-// belonging returns the processes of a machine: those with its marker, those in the session of its agent, the known
-// ones, and all their descendants. This process and pid 1 never belong to it; their descendants only if they match
-// themselves.
+// selectMachineProcesses returns the processes of a machine: the marked processes, the processes in the session of its
+// agent, the known processes, and all their descendants. This process and pid 1 never belong to a machine, and their
+// descendants only belong to it if they match themselves.
 func belonging(all []process, agent process, known []process, self int) []process {
 	ours := map[int]bool{}
 	for _, p := range all {
@@ -68,8 +68,8 @@ func belonging(all []process, agent process, known []process, self int) []proces
 	return found
 }
 
-// fromPS parses the output of `ps -o pid=,ppid=,pgid=,state=,lstart=,command=`, for systems without /proc. It does
-// not contain environments, so a process is marked if its command line contains the marker.
+// parsePS parses the output of `ps -o pid=,ppid=,pgid=,state=,lstart=,command=`, for systems without /proc. The output
+// does not contain environments, so a process is marked if its command line contains the marker.
 func fromPS(text, marker string) []process {
 	var all []process
 	for _, line := range strings.Split(text, "\n") {
@@ -98,7 +98,7 @@ func fromPS(text, marker string) []process {
 	return all
 }
 
-// number parses a positive number; 0 for anything else.
+// parsePositive parses a positive number, and returns 0 for anything else.
 func number(text string) int {
 	n := 0
 	for _, r := range text {

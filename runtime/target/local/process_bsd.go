@@ -11,7 +11,7 @@ import (
 
 const columns = "pid=,ppid=,pgid=,state=,lstart=,command="
 
-// inspect returns one process.
+// inspectProcess returns the process with a pid, or false if there is none.
 func inspect(pid int) (process, bool) {
 	out, err := exec.Command("ps", "-p", strconv.Itoa(pid), "-o", columns).Output()
 	if err != nil {
@@ -26,8 +26,8 @@ func inspect(pid int) (process, bool) {
 	return found[0], true
 }
 
-// table returns all processes of the host. These systems do not show environments, so processes of a machine are
-// found by the process group of the agent and by their parents.
+// listProcesses returns all processes of the host. These systems do not show environments, so processes of a machine
+// are found by the process group of the agent and by their parents.
 func table(id, _ string) ([]process, error) {
 	out, err := exec.Command("ps", "-axww", "-o", columns).Output()
 	if err != nil {
@@ -36,6 +36,6 @@ func table(id, _ string) ([]process, error) {
 	return fromPS(string(out), Marker+"="+id), nil
 }
 
-// carries reports whether a process with the recorded pid and start time belongs to a machine. It compares the
+// belongsToMachine reports whether a process with the recorded pid and start time belongs to a machine. It compares the
 // command line.
 func carries(p process, rec record) bool { return p.dead() || p.runs(rec.Agent) }

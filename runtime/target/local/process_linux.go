@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/procstat"
 )
 
-// inspect returns one process without its environment.
+// inspectProcess returns the process with a pid, or false if there is none. It does not read the environment.
 func inspect(pid int) (process, bool) {
 	stat, err := procstat.Read(pid)
 	return processFromStat(stat), err == nil
@@ -58,9 +58,9 @@ func readFile(path string, into []byte) ([]byte, error) {
 	}
 }
 
-// table returns all processes of the host. Those with the marker in their environment are marked and include their
-// command line. It does not read the environment of processes that started before oldest, which saves half of the
-// time. Environments of other accounts are not readable.
+// listProcesses returns all processes of the host. Processes with the marker in their environment are marked and
+// include their command line. It does not read the environment of processes that started before oldest, which saves
+// half of the time. Environments of other accounts are not readable.
 func table(id, oldest string) ([]process, error) {
 	dir, err := os.Open("/proc")
 	if err != nil {
@@ -113,7 +113,7 @@ func table(id, oldest string) ([]process, error) {
 	return all, nil
 }
 
-// before compares start times, which are counts of ticks since the boot.
+// startedBefore reports whether start time a is before b. Start times are counts of ticks since the boot.
 func before(a, b string) bool { return len(a) < len(b) || (len(a) == len(b) && a < b) }
 
 // markerOf returns what the environment of each process of a machine contains.
@@ -128,14 +128,15 @@ func hasMarker(env, marker []byte) bool {
 	return bytes.HasPrefix(env, marker[1:]) || bytes.Contains(env, marker)
 }
 
-// carries reports whether a process with the recorded pid and start time belongs to a machine, because the record may
-// have been copied or changed. An unreadable environment proves nothing; an empty one is that of an ended process.
+// belongsToMachine reports whether a process with the recorded pid and start time belongs to a machine. It checks that
+// because the record may have been copied or changed. An unreadable environment proves nothing, and an empty one means
+// that the process has exited.
 func carries(p process, rec record) bool {
 	env, err := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/environ")
 	return err != nil || len(env) == 0 || hasMarker(env, markerOf(rec.ID))
 }
 
-// gone reports whether a process ended while it was read.
+// isProcessGone reports whether err says that a process exited while it was read.
 func gone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) }
 
 func words(pid int) []string {

@@ -19,7 +19,8 @@ var errUnsupported = i18n.Errorf("local machines need processes in sessions, whi
 
 var tryLock = filelock.TryLock
 
-// mayWrite asks the system whether a folder is writable, so that access lists and read-only disks are considered.
+// checkWriteAccess asks the system whether a folder is writable, so that access lists and read-only disks are
+// considered.
 func mayWrite(dir string) error {
 	const write, enter = 2, 1
 	if err := syscall.Access(dir, write|enter); err != nil {
@@ -28,11 +29,11 @@ func mayWrite(dir string) error {
 	return nil
 }
 
-// ownSession lets a process outlive this process and its terminal.
+// newSessionAttr returns the attributes that let a child outlive this process and its terminal.
 func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-// send sends a signal to a process if it is still the same one. It opens the handle first and compares afterwards, so
-// that a new process with the same pid gets no signal.
+// sendSignal sends a signal to a process if it is still the same one. It opens the handle first and compares
+// afterwards, so that a new process with the same pid gets no signal.
 func send(p process, s os.Signal) error {
 	handle, err := os.FindProcess(p.pid)
 	if err != nil {
@@ -51,8 +52,8 @@ func send(p process, s os.Signal) error {
 	return nil
 }
 
-// reap removes an ended child process from the process table and returns how it ended; "" if it is not a child of
-// this process.
+// reap removes a child that has exited from the process table, and returns how it exited. It returns "" if p is not a
+// child of this process.
 func reap(p process) string {
 	if p.parent != os.Getpid() {
 		return ""
@@ -61,7 +62,8 @@ func reap(p process) string {
 	var status syscall.WaitStatus
 	pid, err := syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)
 
-	// Linux shows the first thread as a zombie while the others still end; wait4(2) only succeeds after the last one.
+	// Linux shows the first thread as a zombie while the others are still exiting. wait4(2) only succeeds after the
+	// last one.
 	for try := 0; err == nil && pid == 0 && try < 100; try++ {
 		time.Sleep(2 * time.Millisecond)
 		pid, err = syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)

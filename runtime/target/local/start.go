@@ -27,9 +27,9 @@ const (
 	maxLog   = 8 << 20 // bytes of agent.log, checked when the agent starts
 )
 
-// Advance implements target.Handler (TG-110). It starts an agent that has not run yet, restarts a crashed one with
-// growing pauses and a limit, or reports that the machine is ready. It reads the current state and ignores the state
-// that the caller observed.
+// Advance starts an agent that has not run yet, or restarts a crashed one with growing pauses and a limit (TG-110). It
+// returns whether the machine is ready, and otherwise when to observe it again. It reads the current state and ignores
+// the state that the caller observed.
 func (h *Handler) Advance(
 	ctx context.Context, s target.Spec, _ target.Machine,
 ) (done bool, again time.Duration, err error) {
@@ -120,9 +120,9 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 	return false, max(time.Millisecond, rec.Settle), h.start(f, rec, last, s)
 }
 
-// findAgent returns the record with a program that is there. The recorded one is gone when another version of it was
-// installed elsewhere; the target names that one. When neither is there, the record stays as it is, and the start
-// fails with its name.
+// relocateAgent returns the record with an agent program that exists. The recorded program is gone if another version
+// was installed elsewhere, and the target then names the new one. If neither exists, the record is returned unchanged,
+// and the start fails with the recorded name.
 func (f folder) findAgent(rec record, with settings) (record, error) {
 	if _, err := program(rec.Agent[0]); !errors.Is(err, fs.ErrNotExist) {
 		return rec, nil
@@ -150,7 +150,8 @@ func since(starts []time.Time, from time.Time) []time.Time {
 	return starts[i:]
 }
 
-// due returns how long to wait before the next start: not at all before the first one, or if the clock was set back.
+// restartDelay returns how long to wait before the next start. There is no wait before the first start, or if the clock
+// was set back.
 func due(starts []time.Time, now time.Time, gap time.Duration) time.Duration {
 	if len(starts) == 0 || starts[len(starts)-1].After(now) {
 		return 0
@@ -163,8 +164,8 @@ func due(starts []time.Time, now time.Time, gap time.Duration) time.Duration {
 	return starts[len(starts)-1].Add(gap).Sub(now)
 }
 
-// start starts the agent. The caller must hold the lock. It stores the intent first: if this process dies before it
-// stores the pid, the agent is found by its marker.
+// startAgent starts the agent. The caller must hold the lock. It stores the intent first, so that the agent is found by
+// its marker if this process dies before it stores the pid.
 func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
 	rec, err := h.revealSecrets(rec, s)
 	if err != nil {
@@ -234,8 +235,8 @@ func openLog(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 }
 
-// environment returns the complete environment of the agent. From the manager it inherits only PATH, HOME, the user
-// and LANG.
+// agentEnvironment returns the complete environment of the agent. From the manager it inherits only PATH, HOME, the
+// user and LANG.
 func environment(f folder, rec record) []string {
 	env := map[string]string{
 		"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -246,7 +247,7 @@ func environment(f folder, rec record) []string {
 		}
 	}
 
-	env["ROBOCONF_SHARED_HOST"] = "true" // no setting of the agent, because earlier ones refuse unknown settings
+	env["ROBOCONF_SHARED_HOST"] = "true" // not an agent setting, because older agents refuse unknown settings
 	env["TMPDIR"] = f.path("tmp")
 
 	env["ROBOCONF_AGENT_PARAMETERS"] = fileURL(f.path("user-data"))

@@ -46,7 +46,7 @@ type Client struct {
 	HTTP      *http.Client
 }
 
-// silence keeps client-go from writing to the terminal.
+// silenceKlog keeps client-go from writing to the terminal.
 var silence = sync.OnceFunc(func() { klog.SetLogger(klog.Logger{}) })
 
 // InCluster reports whether this process is a manager in a pod, which uses its service account.
@@ -61,7 +61,7 @@ type Network struct {
 	Wrap func(http.RoundTripper) http.RoundTripper // it gets requests with their credentials
 }
 
-// Connect is [Connect] in this network.
+// Connect is like the function [Connect], but uses this network.
 func (n Network) Connect(properties map[string]string) (*Client, error) {
 	silence()
 
@@ -104,7 +104,7 @@ func (n Network) Connect(properties map[string]string) (*Client, error) {
 // Close closes the connections that are not in use.
 func (c *Client) Close() { utilnet.CloseIdleConnectionsFor(c.HTTP.Transport) }
 
-// configure sets context and namespace, and returns the server with its credentials.
+// configure sets the context and the namespace of c, and returns the configuration of the server with its credentials.
 func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 	if InCluster() {
 		if c.Namespace == "" {
@@ -138,7 +138,7 @@ func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 	return clientcmd.NewNonInteractiveClientConfig(*file, c.Context, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
 }
 
-// load reads a kubeconfig, or those of kubectl for "".
+// loadKubeconfig reads a kubeconfig. If path is "", it reads the files that kubectl reads.
 func load(path string) (*clientcmdapi.Config, error) {
 	home, _ := os.UserHomeDir() // without one, the file is reported as missing
 	if below, ok := strings.CutPrefix(path, "~/"); ok {
@@ -173,6 +173,7 @@ func Contexts() (all []target.Choice, current string, err error) {
 	return all, file.CurrentContext, nil
 }
 
+// configError wraps err as a mistake in the settings of the connection.
 func unusable(err error) error {
 	return &target.Error{Op: i18n.Key("connect to Kubernetes"), Target: handler, Class: target.Invalid, Err: err}
 }

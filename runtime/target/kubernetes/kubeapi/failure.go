@@ -21,7 +21,7 @@ import (
 // Reason is why the API server refused a request. It is the Code of the error.
 type Reason string
 
-// The reasons that callers tell apart. The first five are those of the API.
+// These are the reasons that callers tell apart. The first five come from the API.
 const (
 	NotFound      Reason = "NotFound"
 	AlreadyExists Reason = "AlreadyExists"
@@ -33,10 +33,10 @@ const (
 	OverQuota     Reason = "OverQuota"
 )
 
-// RoleAdvice says what to do about missing rights.
+// RoleAdvice says what to do about missing permissions.
 const RoleAdvice = "roboconf env role ENV prints the Role for an administrator"
 
-// ReasonOf returns the reason in an error of a Client; "" if the API server gave none.
+// ReasonOf returns the reason in an error of a Client, or "" if the API server gave none.
 func ReasonOf(err error) Reason {
 	if e, ok := errors.AsType[*target.Error](err); ok {
 		return Reason(e.Code)
@@ -44,7 +44,7 @@ func ReasonOf(err error) Reason {
 	return ""
 }
 
-// status is the answer to a request that failed, and the end of an exec.
+// status is the body of the response to a failed request, and also the last message of an exec.
 type status struct {
 	Kind, Status, Message string
 	Reason                Reason
@@ -54,12 +54,13 @@ type status struct {
 	}
 }
 
+// newError returns an error that names the request. The caller adds the class and the cause.
 func (r request) failure() *target.Error {
 	what := strings.TrimSuffix(r.resource.Plural+"/"+r.part, "/")
 	return &target.Error{Op: strings.TrimSpace(r.verb + " " + what + " " + r.name), Target: handler}
 }
 
-// unanswered describes a request without a usable answer. The server may have executed it.
+// transportError returns the error for a request that got no usable response. The server may still have executed it.
 func (c *Client) unanswered(r request, err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
@@ -87,7 +88,7 @@ func (c *Client) unanswered(r request, err error) error {
 	return e
 }
 
-// refused describes an answer that is no success.
+// responseError converts an unsuccessful response to an error with its class.
 func (c *Client) refused(r request, answer *http.Response) error {
 	var s status
 	if json.NewDecoder(io.LimitReader(answer.Body, 1<<20)).Decode(&s) != nil || s.Kind != "Status" {
@@ -148,7 +149,8 @@ func (c *Client) refused(r request, answer *http.Response) error {
 	return e
 }
 
-// forbidden tells authorization, quota and Pod Security apart. Only their messages differ.
+// classifyForbidden updates e to say whether authorization, a quota or Pod Security refused the request. Only their
+// messages differ.
 func (c *Client) forbidden(e *target.Error) {
 	message := e.Err.Error()
 	if _, cause, found := strings.Cut(message, " is forbidden: "); found {

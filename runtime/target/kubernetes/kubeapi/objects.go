@@ -16,7 +16,7 @@ type Object interface {
 	Metadata() *Meta
 }
 
-// Resource is a kind of objects, in version 1 of its group.
+// Resource is a kind of object, in version 1 of its API group.
 type Resource struct {
 	Group, Kind, Plural string
 	Global              bool // its objects are in no namespace
@@ -36,21 +36,21 @@ type Meta struct {
 	DeletionTimestamp time.Time         `json:"deletionTimestamp,omitzero"`
 }
 
-// Metadata implements Object.
+// Metadata returns m, so that every type that embeds Meta has this method of Object.
 func (m *Meta) Metadata() *Meta { return m }
 
 // Deleted reports whether the object is being removed.
 func (m *Meta) Deleted() bool { return !m.DeletionTimestamp.IsZero() }
 
-// OwnedBy reports whether the object is removed with another one.
+// OwnedBy reports whether o is an owner of the object, which is then removed together with o.
 func (m *Meta) OwnedBy(o Object) bool { return slices.Contains(m.OwnerReferences, AsOwner(o)) }
 
-// AsOwner returns the reference to a stored object.
+// AsOwner returns the owner reference that points to a stored object.
 func AsOwner(o Object) Owner {
 	return Owner{o.Resource().version(), o.Resource().Kind, o.Metadata().Name, o.Metadata().UID}
 }
 
-// Owner refers to an object with which another one is removed.
+// Owner is an owner reference. The object that has it is removed together with the owner.
 type Owner struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
@@ -58,14 +58,14 @@ type Owner struct {
 	UID        string `json:"uid"`
 }
 
-// StatefulSet keeps pods running, and never two of one name.
+// StatefulSet keeps pods running, and never runs two pods with the same name.
 type StatefulSet struct {
 	Meta   `json:"metadata"`
 	Spec   StatefulSetSpec   `json:"spec"`
 	Status StatefulSetStatus `json:"status,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of StatefulSets.
 func (StatefulSet) Resource() Resource { return Resource{"apps", "StatefulSet", "statefulsets", false} }
 
 // StatefulSetSpec describes the pods of a StatefulSet.
@@ -105,7 +105,7 @@ type Service struct {
 	Status ServiceStatus `json:"status,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of Services.
 func (Service) Resource() Resource { return Resource{"", "Service", "services", false} }
 
 // ServiceSpec describes a Service.
@@ -144,7 +144,7 @@ type Secret struct {
 	Data      map[string][]byte `json:"data,omitempty"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of Secrets.
 func (Secret) Resource() Resource { return Resource{"", "Secret", "secrets", false} }
 
 // PersistentVolumeClaim requests storage that outlives pods.
@@ -154,7 +154,7 @@ type PersistentVolumeClaim struct {
 	Status struct{ Phase string } `json:"status,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of claims.
 func (PersistentVolumeClaim) Resource() Resource {
 	return Resource{"", "PersistentVolumeClaim", "persistentvolumeclaims", false}
 }
@@ -174,7 +174,7 @@ type PersistentVolume struct {
 	Status struct{ Phase string } `json:"status,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of persistent volumes.
 func (PersistentVolume) Resource() Resource {
 	return Resource{"", "PersistentVolume", "persistentvolumes", true}
 }
@@ -198,13 +198,13 @@ type Requirement struct {
 	Values   []string `json:"values,omitempty"`
 }
 
-// StorageClass is a kind of volumes.
+// StorageClass describes a kind of volume.
 type StorageClass struct {
 	Meta        `json:"metadata"`
 	Provisioner string `json:"provisioner,omitempty"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of storage classes.
 func (StorageClass) Resource() Resource {
 	return Resource{"storage.k8s.io", "StorageClass", "storageclasses", true}
 }
@@ -214,7 +214,7 @@ type CSIDriver struct {
 	Meta `json:"metadata"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of CSI drivers.
 func (CSIDriver) Resource() Resource {
 	return Resource{"storage.k8s.io", "CSIDriver", "csidrivers", true}
 }
@@ -226,10 +226,10 @@ type Node struct {
 	Status NodeStatus                   `json:"status,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of nodes.
 func (Node) Resource() Resource { return Resource{"", "Node", "nodes", true} }
 
-// NodeStatus has the room and the largest images of a node.
+// NodeStatus has the allocatable resources and the largest images of a node.
 type NodeStatus struct {
 	Allocatable Quantities                 `json:"allocatable,omitempty"`
 	Images      []struct{ Names []string } `json:"images,omitempty"`
@@ -243,7 +243,7 @@ type Event struct {
 	LastTimestamp time.Time `json:"lastTimestamp,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of events.
 func (Event) Resource() Resource { return Resource{"", "Event", "events", false} }
 
 // ResourceQuota limits the sum of what a namespace uses.
@@ -253,7 +253,7 @@ type ResourceQuota struct {
 	Status struct{ Used Quantities } `json:"status,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of quotas.
 func (ResourceQuota) Resource() Resource {
 	return Resource{"", "ResourceQuota", "resourcequotas", false}
 }
@@ -277,18 +277,18 @@ type ServiceAccount struct {
 	Meta `json:"metadata"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of service accounts.
 func (ServiceAccount) Resource() Resource {
 	return Resource{"", "ServiceAccount", "serviceaccounts", false}
 }
 
-// Role is a set of rights in a namespace.
+// Role is a set of permissions in a namespace.
 type Role struct {
 	Meta  `json:"metadata"`
 	Rules []Rule `json:"rules"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of Roles.
 func (Role) Resource() Resource { return Resource{RBACGroup, "Role", "roles", false} }
 
 // Rule allows verbs on kinds of objects.
@@ -306,7 +306,7 @@ type RoleBinding struct {
 	Subjects []Subject `json:"subjects"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of RoleBindings.
 func (RoleBinding) Resource() Resource {
 	return Resource{RBACGroup, "RoleBinding", "rolebindings", false}
 }
@@ -322,7 +322,7 @@ type Subject struct {
 // PortNumber is a port of a container. It is 0 where an object gives the name of a port.
 type PortNumber int
 
-// UnmarshalJSON implements json.Unmarshaler.
+// UnmarshalJSON accepts both a port number and a port name, which it reads as 0.
 func (p *PortNumber) UnmarshalJSON(data []byte) error {
 	n, _ := strconv.Atoi(string(data))
 	*p = PortNumber(n)

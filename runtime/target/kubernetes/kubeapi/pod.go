@@ -7,7 +7,7 @@ type Pod struct {
 	Status PodStatus `json:"status,omitzero"`
 }
 
-// Resource implements Object.
+// Resource returns the API resource of pods.
 func (Pod) Resource() Resource { return Resource{"", "Pod", "pods", false} }
 
 // PodTemplate describes the pods of a StatefulSet.
@@ -70,13 +70,14 @@ type Variable struct {
 	Value string `json:"value,omitempty"`
 }
 
-// Resources are what is reserved, and the limits.
+// Resources are the requests and the limits of a container or a claim.
 type Resources struct {
 	Requests Quantities `json:"requests,omitempty"`
 	Limits   Quantities `json:"limits,omitempty"`
 }
 
-// SecurityContext has the privileges of a pod or container. FSGroup is only for pods, the last three for containers.
+// SecurityContext has the privileges of a pod or container. FSGroup is only for pods, and the last three fields are
+// only for containers.
 type SecurityContext struct {
 	RunAsUser                *int         `json:"runAsUser,omitempty"`
 	RunAsGroup               *int         `json:"runAsGroup,omitempty"`
@@ -89,7 +90,7 @@ type SecurityContext struct {
 	Capabilities             Capabilities `json:"capabilities,omitzero"`
 }
 
-// Capabilities are those of Linux.
+// Capabilities are the Linux capabilities of a container.
 type Capabilities struct {
 	Drop []string `json:"drop,omitempty"`
 }
@@ -140,7 +141,7 @@ type Condition struct {
 	Message string `json:"message,omitempty"`
 }
 
-// ContainerStatus is the state of a container, and that before its last restart.
+// ContainerStatus is the current state of a container, and its state before the last restart.
 type ContainerStatus struct {
 	Name      string         `json:"name,omitempty"`
 	Image     string         `json:"image,omitempty"`
@@ -148,7 +149,7 @@ type ContainerStatus struct {
 	LastState ContainerState `json:"lastState,omitzero"`
 }
 
-// ContainerState has at most one of its fields.
+// ContainerState is the state of a container. At most one of its fields is set.
 type ContainerState struct {
 	Running    *struct{} `json:"running,omitempty"`
 	Waiting    *Cause    `json:"waiting,omitempty"`

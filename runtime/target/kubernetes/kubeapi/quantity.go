@@ -15,7 +15,7 @@ type Quantities map[string]Quantity
 // Bytes returns the quantity for a number of bytes.
 func Bytes(n int64) Quantity { return Quantity(resource.NewQuantity(n, resource.BinarySI).String()) }
 
-// Milli returns the quantity for thousandths, as of a CPU.
+// Milli returns the quantity for n thousandths of a unit, such as a CPU.
 func Milli(n int64) Quantity {
 	if n%1000 == 0 {
 		return Quantity(strconv.FormatInt(n/1000, 10))
@@ -23,7 +23,8 @@ func Milli(n int64) Quantity {
 	return Quantity(strconv.FormatInt(n, 10) + "m")
 }
 
-// Milli returns the amount in thousandths, at most those of 1Pi so that sums do not overflow; 0 if it is no quantity.
+// Milli returns the amount in thousandths, or 0 if q is not a valid quantity. The amount is capped at 1Pi, so that sums
+// do not overflow.
 func (q Quantity) Milli() int64 {
 	const limit = 1 << 50
 	parsed, _ := resource.ParseQuantity(string(q))

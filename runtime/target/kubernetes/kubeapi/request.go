@@ -16,16 +16,16 @@ import (
 const (
 	handler      = "kubernetes"
 	fieldManager = "roboconf"
-	// requestTimeout limits each request that is no stream.
+	// requestTimeout limits each request that is not a stream.
 	requestTimeout = 30 * time.Second
 	pageSize       = "250"
 )
 
 // request is one call of the API.
 type request struct {
-	method, verb string // verb is that of a Role
+	method, verb string // verb is the verb that a Role must allow
 	resource     Resource
-	name, part   string // part is a subresource
+	name, part   string
 	query        url.Values
 	contentType  string
 	body         []byte
@@ -49,7 +49,7 @@ func (c *Client) url(r request) string {
 	return strings.TrimSuffix(c.Server+path+"?"+r.query.Encode(), "?")
 }
 
-// open sends a request, and returns the body of a successful answer.
+// send sends a request, and returns the body of a successful response.
 func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
 	q, err := http.NewRequestWithContext(ctx, r.method, c.url(r), bytes.NewReader(r.body))
 	if err != nil {
@@ -75,7 +75,7 @@ func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
 	return answer.Body, nil
 }
 
-// do sends a request, and replaces the value of a pointer by the answer.
+// sendAndDecode sends a request, and replaces the value that into points to with the response.
 func (c *Client) do(ctx context.Context, r request, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -88,7 +88,8 @@ func (c *Client) do(ctx context.Context, r request, into any) error {
 
 	data, err := io.ReadAll(body)
 	if err == nil {
-		reflect.ValueOf(into).Elem().SetZero() // or the answer would be merged into maps that the caller shares
+		// otherwise the response would be merged into maps that the caller shares
+		reflect.ValueOf(into).Elem().SetZero()
 		err = json.Unmarshal(data, into)
 	}
 
@@ -99,7 +100,7 @@ func (c *Client) do(ctx context.Context, r request, into any) error {
 	return nil
 }
 
-// Get reads the object with a name. It is no error that there is none.
+// Get reads the named object. If there is none, found is false and there is no error.
 func (c *Client) Get(ctx context.Context, name string, into Object) (found bool, err error) {
 	err = c.do(ctx, request{method: http.MethodGet, verb: "get", resource: into.Resource(), name: name}, into)
 	if ReasonOf(err) == NotFound {
@@ -145,6 +146,7 @@ func List[T interface{ Resource() Resource }](ctx context.Context, c *Client, s 
 	return all, err
 }
 
+// listAllPages follows the continuation tokens of a list request, and returns the items of all pages.
 func (c *Client) pages(ctx context.Context, r request) (items []json.RawMessage, err error) {
 	for {
 		var page struct {
@@ -194,14 +196,14 @@ func application(o Object) request {
 	return r
 }
 
-// Create creates an object and replaces it by the stored one. If its name is taken, the reason is AlreadyExists.
+// Create creates an object, and overwrites o with the stored object. If its name is taken, the reason is AlreadyExists.
 func (c *Client) Create(ctx context.Context, o Object) error { return c.do(ctx, creation(o), o) }
 
-// Apply creates or changes an object by server-side apply, and replaces it by the stored one. It takes over any object
-// of that name, so callers check the owner first.
+// Apply creates or changes an object by server-side apply, and overwrites o with the stored object. It takes over any
+// object of that name, so callers check the owner first.
 func (c *Client) Apply(ctx context.Context, o Object) error { return c.do(ctx, application(o), o) }
 
-// DryRun is Apply without storing anything. For a pod it is Create, because the Role does not allow patching pods.
+// DryRun is like Apply, but stores nothing. For a pod it is like Create, because the Role does not allow patching pods.
 func (c *Client) DryRun(ctx context.Context, o Object) error {
 	r := application(o)
 	if _, ok := o.(*Pod); ok {
@@ -219,7 +221,7 @@ type Change struct {
 	Disown              bool // removes all owners
 }
 
-// Patch changes an object that was read, but no later one of the same name.
+// Patch changes an object that was read earlier. It never changes a newer object of the same name.
 func (c *Client) Patch(ctx context.Context, o Object, change Change) error {
 	var patch struct {
 		Metadata struct {
@@ -254,8 +256,8 @@ func (c *Client) Patch(ctx context.Context, o Object, change Change) error {
 	}, o)
 }
 
-// Delete requests the removal of an object and of those that it owns. It succeeds if there is none. If the object has
-// a UID, a later one of the same name is left alone.
+// Delete requests the removal of an object and of the objects that it owns. It succeeds if the object does not exist.
+// If o has a UID, a newer object of the same name is left alone.
 func (c *Client) Delete(ctx context.Context, o Object) error {
 	options := `{"propagationPolicy":"Background"`
 	if uid := o.Metadata().UID; uid != "" {
@@ -282,7 +284,7 @@ func (c *Client) Delete(ctx context.Context, o Object) error {
 	return err
 }
 
-// Stored returns the object with the kind and the name of another one; nil if there is none.
+// Stored returns the stored object that has the same kind and name as like, or nil if there is none.
 func (c *Client) Stored(ctx context.Context, like Object) (Object, error) {
 	stored := reflect.New(reflect.TypeOf(like).Elem()).Interface().(Object)
 	if found, err := c.Get(ctx, like.Metadata().Name, stored); !found {

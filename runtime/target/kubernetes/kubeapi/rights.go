@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// Rules returns the rights that the handler needs in its namespace.
+// Rules returns the permissions that the handler needs in its namespace.
 func Rules() []Rule {
 	rule := func(group, resources, verbs string) Rule {
 		return Rule{APIGroups: []string{group}, Resources: strings.Fields(resources), Verbs: strings.Fields(verbs)}
@@ -22,7 +22,7 @@ func Rules() []Rule {
 	}
 }
 
-// access is a verb on a kind of objects.
+// access is a verb on a kind of object.
 type access struct {
 	Namespace   string `json:"namespace"`
 	Verb        string `json:"verb"`
@@ -43,7 +43,8 @@ func (accessReview) Resource() Resource {
 	return Resource{"authorization.k8s.io", "SelfSubjectAccessReview", "selfsubjectaccessreviews", true}
 }
 
-// Denied returns what the user may not do of some rules, such as "create pods/exec". Every user may ask that.
+// Denied returns the actions in rules that the user may not perform, such as "create pods/exec". Every user may ask for
+// that.
 func (c *Client) Denied(ctx context.Context, rules []Rule) (denied []string, err error) {
 	var wanted []access
 	for _, rule := range rules {
@@ -64,7 +65,7 @@ func (c *Client) Denied(ctx context.Context, rules []Rule) (denied []string, err
 		reviews[i].Spec.Access = a
 		work.Go(func() { failures[i] = c.Create(ctx, &reviews[i]) })
 
-		if i == 0 { // the others share its connection and its login
+		if i == 0 { // the other requests reuse its connection and its login
 			work.Wait()
 			if failures[0] != nil {
 				break

@@ -37,8 +37,8 @@ const (
 	chunkSize  = 64 << 10
 )
 
-// Exec runs a command in a container, and returns its exit code. Streams may be nil. The end of In is passed on. A read
-// of In may outlast the call.
+// Exec runs a command in a container, and returns its exit code. The streams of t may be nil. EOF on In is passed on. A
+// read of In may still be pending when Exec returns.
 func (c *Client) Exec(ctx context.Context, pod, container string, command []string, t cluster.Terminal) (int, error) {
 	r := request{verb: "open", resource: Pod{}.Resource(), name: pod, part: "exec", query: url.Values{
 		"container": {container}, "command": command, "stdin": {strconv.FormatBool(t.In != nil)}, "stdout": {"true"},
@@ -109,7 +109,7 @@ func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
 	return nil, err
 }
 
-// receive copies the output of a command until its status arrives.
+// receiveOutput copies the output of a command until its status arrives.
 func receive(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) (end status, err error) {
 	for err == nil {
 		var message []byte
@@ -128,7 +128,8 @@ func receive(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) (end s
 	return end, err
 }
 
-// sendInput returns only errors of the reader, because receive reports those of the connection.
+// sendInput copies in to the standard input of the command. It only returns errors of the reader, because receiveOutput
+// reports the errors of the connection.
 func sendInput(ctx context.Context, ws *websocket.Conn, in io.Reader) error {
 	message := make([]byte, 1+chunkSize)
 	message[0] = streamIn
@@ -153,11 +154,11 @@ func sendSize(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) {
 	if t.Size != nil {
 		width, height := t.Size()
 		message := fmt.Appendf([]byte{streamResize}, `{"Width":%d,"Height":%d}`, width, height)
-		_ = ws.Write(ctx, websocket.MessageBinary, message) // receive reports a broken connection
+		_ = ws.Write(ctx, websocket.MessageBinary, message) // receiveOutput reports a broken connection
 	}
 }
 
-// accompany sends pings and new sizes until ctx ends.
+// sendPingsAndResizes sends pings and new terminal sizes until ctx is canceled.
 func accompany(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) {
 	for pings := time.Tick(pingPeriod); ; {
 		select {
@@ -180,11 +181,11 @@ func accompany(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) {
 type LogOptions struct {
 	Container string
 	After     time.Time // zero for the last lines
-	Tail      int       // their number; 0 for all
-	Follow    bool      // until the container ends
+	Tail      int       // the number of last lines; 0 for all
+	Follow    bool      // continue until the container exits
 }
 
-// Log passes on the output of a container. Very long lines are cut.
+// Log passes each line of a container's output to take. Very long lines are truncated.
 func (c *Client) Log(ctx context.Context, pod string, o LogOptions, take func(at time.Time, line string)) error {
 	r := request{method: http.MethodGet, verb: "get", resource: Pod{}.Resource(), name: pod, part: "log"}
 	r.query = url.Values{"container": {o.Container}, "timestamps": {"true"}, "follow": {strconv.FormatBool(o.Follow)}}

@@ -22,7 +22,7 @@ func (p *Pod) Runs() bool {
 // Ended reports whether the containers of a pod will never run again.
 func (p *Pod) Ended() bool { return p.Status.Phase == "Succeeded" || p.Status.Phase == "Failed" }
 
-// Condition returns the condition of a type, such as Ready; the zero value if the pod lacks it.
+// Condition returns the condition of a type, such as Ready, or the zero value if the pod lacks it.
 func (p *Pod) Condition(kind string) Condition {
 	for _, c := range p.Status.Conditions {
 		if c.Type == kind {
@@ -32,15 +32,16 @@ func (p *Pod) Condition(kind string) Condition {
 	return Condition{}
 }
 
-// nodeLost recognizes MarkPodsNotReady of the node controller, which changes only the condition Ready.
+// isNodeLost reports whether the node of the pod has stopped answering. It recognizes MarkPodsNotReady of the node
+// controller, which changes only the condition Ready.
 func (p *Pod) nodeLost() bool {
 	ready := p.Condition("Ready")
 	return ready.Status == "False" && ready.Reason != "ReadinessGatesNotReady" &&
 		p.Condition("ContainersReady").Status == "True"
 }
 
-// PodOf returns the pod of a StatefulSet that was read, or nil. Unless it runs, waiting says why, as in "waiting for a
-// node: …".
+// PodOf returns the pod of a stored StatefulSet, or nil. If the pod does not run, waiting says why, as in "waiting for
+// a node: …".
 func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting Obstacle, err error) {
 	pod = &Pod{}
 	switch found, err := c.Get(ctx, PodName(set.Name), pod); {
@@ -64,7 +65,7 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 	return pod, waiting, nil
 }
 
-// Obstacle says what the status of a pod tells about why it does not run.
+// Obstacle returns why the pod does not run, as far as its status shows.
 func (p *Pod) Obstacle() Obstacle {
 	switch node := p.Spec.NodeName; {
 	case p.nodeLost():
@@ -106,14 +107,15 @@ func (p *Pod) Obstacle() Obstacle {
 	return Obstacle{}
 }
 
-// unfinishedInit returns the init containers that have not ended with success.
+// unfinishedInit returns the init containers that have not exited successfully.
 func (p *Pod) unfinishedInit() []ContainerStatus {
 	return slices.DeleteFunc(slices.Clone(p.Status.InitContainerStatuses), func(c ContainerStatus) bool {
 		return c.State.Terminated != nil && c.State.Terminated.ExitCode == 0
 	})
 }
 
-// warning returns the last warning about an object. Only events tell that a pod was refused or a mount failed.
+// lastWarning returns the last warning event about an object. Only events show that a pod was refused or a mount
+// failed.
 func (c *Client) warning(ctx context.Context, uid string) string {
 	fields := "type=Warning,reason!=FailedScheduling,involvedObject.uid=" + uid
 	events, _ := List[Event](ctx, c, Selector{Fields: fields}) // the state is known without them
@@ -124,13 +126,14 @@ func (c *Client) warning(ctx context.Context, uid string) string {
 	return slices.MaxFunc(events, func(a, b Event) int { return a.LastTimestamp.Compare(b.LastTimestamp) }).Message
 }
 
-// Obstacle is why a pod does not run. The zero value is none.
+// Obstacle says why a pod does not run. The zero value means that nothing is in the way.
 type Obstacle struct {
 	Text     i18n.Text
 	Hindered bool   // the cluster names a problem
 	Image    string // the image that it waits for, if any
 }
 
+// newObstacle returns an obstacle for a pod that waits for what. It is Hindered if the cluster gave a reason.
 func because(what i18n.Text, reason string) Obstacle {
 	reason = strings.Join(strings.Fields(reason), " ")
 	return Obstacle{Text: i18n.Join(": ", what, i18n.Raw(reason)), Hindered: reason != ""}

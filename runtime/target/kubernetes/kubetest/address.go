@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// onlyService returns the Service of the namespace, which must be that of a machine.
+// onlyService returns the only Service of the namespace, which must belong to the machine m.
 func (s *site) onlyService(m target.Spec) kubeapi.Service {
 	s.Helper()
 
@@ -20,6 +20,7 @@ func (s *site) onlyService(m target.Spec) kubeapi.Service {
 	return all[0]
 }
 
+// testKeptAddress checks that later machines with the same path take over a public Service.
 func keptAddress(s *site) {
 	h := s.handler()
 	m := s.spec("/vm", withPort, "kubernetes.service=LoadBalancer")
@@ -56,6 +57,7 @@ func keptAddress(s *site) {
 	s.equal(s.objects(), "[StatefulSet Pod Secret]")
 }
 
+// testReleasedAddress checks that a kept Service is only removed when its path is no longer wanted.
 func releasedAddress(s *site) {
 	m := s.spec("/vm", withPort, "kubernetes.service=NodePort")
 	release := func(domain string, wanted bool) {
@@ -70,7 +72,7 @@ func releasedAddress(s *site) {
 	s.equal(s.objects(), "[]")
 }
 
-// slowLoadBalancer plays the controller of a cloud, which holds a Service until its load balancer is gone.
+// testSlowLoadBalancer simulates the controller of a cloud, which holds a Service until its load balancer is gone.
 func slowLoadBalancer(s *site) {
 	m := s.spec("/vm", withPort, "kubernetes.service=LoadBalancer")
 	s.converge(m, target.Up)

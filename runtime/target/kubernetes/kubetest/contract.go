@@ -20,16 +20,18 @@ const (
 
 func nameOf(m target.Spec) string { return m.Key.Name(52) }
 
-// marked marks the requests of Destroy, which the contract runs at the same time as Create.
+// markingHandler marks the requests of Destroy in recordings, because the contract runs Destroy at the same time as
+// Create.
 type marked struct{ *kubernetes.Handler }
 
 func (m marked) Destroy(ctx context.Context, s target.Spec) error {
 	return m.Handler.Destroy(context.WithValue(ctx, callerKey{}, "destroy"), s)
 }
 
+// runContract runs the contract of package targettest, with a namespace for each part.
 func (suite Suite) contract(top *testing.T) {
 	targettest.Run(top, func(t *testing.T) targettest.Fixture {
-		if t == top { // it only looks at which parts apply
+		if t == top { // this call only determines which parts apply
 			return (&site{}).fixture(suite.Dir)
 		}
 		t.Parallel()
@@ -83,6 +85,7 @@ func (s *site) disconnect() (undo func()) {
 
 func writes(r *http.Request) bool { return r.Method != http.MethodGet }
 
+// dieAtRequest runs an operation with a handler that dies at its n-th request. It is the Dying function of the fixture.
 func (s *site) dying(t *testing.T, n int, op targettest.Op, m target.Spec) bool {
 	var onward roundTrip
 	mortal := &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) { return onward(r) })}
@@ -96,6 +99,7 @@ func (s *site) dying(t *testing.T, n int, op targettest.Op, m target.Spec) bool 
 	return targettest.DoUntilRequest(t, s.handler(), mortal, writes, n, op, m)
 }
 
+// errorSetups returns, for each class of error, a function that provokes it.
 func (s *site) failures() map[target.Class]func(*testing.T) (map[string]string, func()) {
 	as := func(who string, more ...string) func(*testing.T) (map[string]string, func()) {
 		return func(*testing.T) (map[string]string, func()) {

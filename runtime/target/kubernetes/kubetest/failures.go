@@ -23,7 +23,7 @@ func expiredToken(s *site) {
 	s.equal(seen.Phase, "unknown")
 	s.equal(err, "look at the machine /vm: the token or certificate of the context bed has expired or is not valid; "+
 		"log in to the cluster again")
-	s.login(user) // the same handler goes on
+	s.login(user) // the same handler continues
 	_, err = target.Converge(s.Context(), h, m, target.Up, s.options())
 	s.must(err)
 	s.equal(s.objects(), oneOfEach)
@@ -55,7 +55,7 @@ func forbiddenVerb(s *site) {
 	s.equal(s.objects(), oneOfEach)
 }
 
-// lostAnswers loses the answer to every request that changes something.
+// testLostAnswers drops the response to every request that changes something.
 func lostAnswers(s *site) {
 	lost := 0
 	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
@@ -75,7 +75,7 @@ func lostAnswers(s *site) {
 	s.equal(s.objects(), "[PersistentVolumeClaim]")
 }
 
-// serverAway kills the API server in the middle of a creation, for a minute.
+// testServerOutage kills the API server for a minute, in the middle of a creation.
 func serverAway(s *site) {
 	var stopped time.Time
 	away := false
@@ -155,7 +155,7 @@ func pagedLists(s *site) {
 	}
 }
 
-// obstacles checks that a machine without a running pod is being created, and says why.
+// testObstacles checks that a machine without a running pod counts as being created, and says why.
 func obstacles(s *site) {
 	s.quota("small", "hard: {pods: 3}")
 
@@ -182,7 +182,7 @@ func obstacles(s *site) {
 	s.says(s.review(s.spec("/e", "engine.image=missing:1")).Notes, "cannot pull the image missing:1")
 }
 
-// lostNode checks that a pod on a silent node keeps its volume until an administrator acts.
+// testLostNode checks that a pod on a silent node keeps its volume until an administrator acts.
 func lostNode(s *site) {
 	const shared = "kubernetes.storage-class=shared"
 	h := s.handler()

@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// Bed is a real cluster, see e2e/clustertest.
+// Bed is a test bed with a real cluster, see e2e/clustertest.
 type Bed interface {
 	Namespace(t testing.TB) string
 	AdminToken() string
@@ -32,20 +32,20 @@ type Bed interface {
 	Do(t testing.TB, method, path, body string) []byte
 	StopAPIServer(t testing.TB)
 	StartAPIServer(t testing.TB)
-	// LoseNode cuts node2 off until the test ends, and returns what declares it out of service.
+	// LoseNode disconnects node2 until the test is over. It returns a function that declares the node out of service.
 	LoseNode(t testing.TB) (giveUp func())
 	// Compact makes the cluster forget its first revision.
 	Compact(t testing.TB)
 }
 
-// Suite has the tests.
+// Suite is the set of tests of the handler.
 type Suite struct {
 	Dir    string // the folder of the handler
 	Bed    Bed    // nil to replay
 	Record bool   // the tests that pass on the bed replace their recordings
 }
 
-// The identities. Recordings have these names instead of tokens.
+// These are the identities that tests log in with. Recordings have these names instead of tokens.
 const (
 	user    = "user" // has exactly kubeapi.Rules
 	admin   = "admin"
@@ -59,16 +59,16 @@ const (
   clusters: [{name: bed, cluster: {server: "https://cluster.invalid"}}]}`
 )
 
-// site is the namespace of one test. Its clock is virtual, so that a replay takes the same decisions.
+// sandbox is the namespace of one test. Its clock is virtual, so that a replay takes the same decisions.
 type site struct {
 	*testing.T
 	bed        Bed
 	namespace  string
 	kubeconfig string
-	tokens     sync.Map // their identities
+	tokens     sync.Map // the identity of each token
 	tape       tape
 	now        time.Time
-	// intercept stands between handlers and the cluster; nil for nothing.
+	// intercept sits between the handlers and the cluster. It may be nil.
 	intercept func(r *http.Request, next roundTrip) (*http.Response, error)
 }
 
@@ -78,6 +78,7 @@ func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f
 
 var noLetters = regexp.MustCompile(`[^a-z0-9]+`)
 
+// newSandbox returns the sandbox of a test, either in a namespace of the bed or with the recording of that test.
 func (suite Suite) open(t *testing.T) *site {
 	s := &site{
 		T:          t,
@@ -111,7 +112,7 @@ func (suite Suite) open(t *testing.T) *site {
 	return s
 }
 
-// Grant gives the user of a bed the rights of the handler in a namespace.
+// Grant gives the user of a bed the permissions of the handler in a namespace.
 func Grant(t testing.TB, bed Bed, namespace string) {
 	path := "/apis/" + kubeapi.RBACGroup + "/v1/namespaces/" + namespace
 	role := &kubeapi.Role{Meta: kubeapi.Meta{Name: user}, Rules: kubeapi.Rules()}
@@ -145,7 +146,8 @@ func (s *site) login(who string) {
 	s.must(os.WriteFile(s.kubeconfig, text, 0o600))
 }
 
-// change is a request of an administrator below the namespace. A recording has its effects already.
+// adminRequest sends a request as an administrator, to a path below the namespace. During a replay it does nothing,
+// because the recording already has its effects.
 func (s *site) change(method, path, body string) {
 	s.Helper()
 	group := "/api"
@@ -160,6 +162,7 @@ func (s *site) change(method, path, body string) {
 	}
 }
 
+// network returns a network whose requests go to the bed and are recorded, or are answered from the recording.
 func (s *site) network() (n kubeapi.Network) {
 	if s.bed != nil {
 		n.Dial = s.bed.DialContext
@@ -199,7 +202,7 @@ func (s *site) client() *kubeapi.Client {
 	return c
 }
 
-// properties returns those of a target, with more of them as KEY=VALUE.
+// properties returns the properties of the test's target, extended by more, which are written as KEY=VALUE.
 func (s *site) properties(more ...string) map[string]string {
 	all := map[string]string{kubeapi.KubeconfigKey: s.kubeconfig}
 	for _, line := range more {
@@ -246,7 +249,7 @@ func (s *site) converge(m target.Spec, goal target.Goal) target.Machine {
 	return seen
 }
 
-// await waits until a value prints with some words.
+// awaitContains waits until the printed result of read contains words.
 func (s *site) await(words string, read func() any) {
 	s.Helper()
 
@@ -259,7 +262,7 @@ func (s *site) await(words string, read func() any) {
 	}
 }
 
-// says checks that a value prints with all of some words.
+// assertContains checks that the printed value contains all the given strings.
 func (s *site) says(value any, all ...string) {
 	s.Helper()
 	for _, words := range all {
@@ -288,6 +291,7 @@ func (s *site) shell(m target.Spec, script string) string {
 	return out.String()
 }
 
+// repeatKind returns the name of the kind T, once for each such object in the namespace.
 func kinds[T interface{ Resource() kubeapi.Resource }](s *site, c *kubeapi.Client) string {
 	var kind T
 	all, err := kubeapi.List[T](s.Context(), c, kubeapi.Selector{})
@@ -302,7 +306,7 @@ func (s *site) objects() []string {
 		kinds[kubeapi.Service](s, c) + kinds[kubeapi.PersistentVolumeClaim](s, c))
 }
 
-// quota creates a ResourceQuota, and waits until it counts.
+// createQuota creates a ResourceQuota, and waits until it takes effect.
 func (s *site) quota(name, spec string) {
 	s.change("POST", "/resourcequotas", "{metadata: {name: "+name+"}, spec: {"+spec+"}}")
 	named := kubeapi.Selector{Fields: "metadata.name=" + name}

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
+// testOneWriter checks that no second machine can use the volume of a running machine.
 func oneWriter(s *site) {
 	h := s.handler()
 	first := s.spec("/db", withVolume)
@@ -24,7 +25,7 @@ func oneWriter(s *site) {
 	s.says(err, "is in use by the StatefulSet "+nameOf(first))
 	s.says(s.review(elsewhere).Blockers, "is in use by the StatefulSet "+nameOf(first))
 
-	// A manager that has looked just too early is stopped by the scheduler.
+	// A manager that has checked just too early is stopped by the scheduler.
 	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
 		if r.URL.Query().Has("limit") {
 			r = r.Clone(r.Context())

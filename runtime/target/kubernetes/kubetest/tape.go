@@ -17,7 +17,7 @@ import (
 	"testing"
 )
 
-// question is a request. Replay compares all of it.
+// recordedRequest is a request as a recording stores it. A replay compares all of its fields.
 type question struct {
 	Who, Line    string
 	Caller, Type string `json:",omitempty"`
@@ -32,18 +32,18 @@ type exchange struct {
 	Wait     string `json:",omitempty"`
 	Answer   string `json:",omitempty"`
 	Protocol string `json:",omitempty"` // of a WebSocket
-	Frames   []byte `json:",omitempty"` // that the server sent on it
+	Frames   []byte `json:",omitempty"` // what the server sent on the WebSocket
 }
 
 // callerKey is the key in a context for a name that tells concurrent operations with equal requests apart.
 type callerKey struct{}
 
-// tape has the exchanges of one test, in the order of their answers.
+// tape holds the recorded exchanges of one test, in the order of their responses.
 type tape struct {
 	t     *testing.T
 	mu    sync.Mutex
 	all   []*exchange
-	moved chan struct{} // closed when replay has taken the first one
+	moved chan struct{} // closed when replay has consumed the first exchange
 }
 
 func questionOf(r *http.Request, who string) question {
@@ -59,7 +59,7 @@ func questionOf(r *http.Request, who string) question {
 	return q
 }
 
-// compact removes from JSON the values of Secrets, the boot script, and the bookkeeping of server-side apply.
+// stripJSON removes the values of Secrets, the boot script and the bookkeeping of server-side apply from a JSON text.
 func compact(text []byte) string {
 	var value any
 	if json.Unmarshal(text, &value) != nil {
@@ -71,6 +71,7 @@ func compact(text []byte) string {
 	return string(text)
 }
 
+// stripFields does the work of stripJSON on a decoded value, in place.
 func prune(value any) {
 	switch v := value.(type) {
 	case []any:
@@ -95,7 +96,7 @@ func prune(value any) {
 	}
 }
 
-// socket is the body of an answer that switches protocols.
+// upgradedBody is the body of a response that switches protocols.
 type socket struct {
 	io.Reader
 	io.Writer
@@ -108,6 +109,7 @@ func (e *exchange) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// record passes a request to next, and appends the exchange to the tape.
 func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*http.Response, error) {
 	e := &exchange{question: q}
 	defer func() {
@@ -145,7 +147,8 @@ func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*htt
 
 const recordAgain = "if that is intended, record again: see docs/dev/tests.md"
 
-// replay answers a request when it is the next one of the recording. Until then, concurrent ones have their turn.
+// replay answers a request when it is the next one in the recording. Until then it waits, so that concurrent requests
+// get their turn.
 func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
 	for {
 		p.mu.Lock()
@@ -205,7 +208,7 @@ func (e *exchange) response(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// save writes lines of JSON, compressed, in which a namespace has the name that replay uses.
+// save writes the tape as compressed lines of JSON. It replaces namespace with the name that a replay uses.
 func (p *tape) save(file, namespace string) error {
 	var packed bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid

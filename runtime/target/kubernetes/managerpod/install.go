@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// Install creates the objects of the manager or brings them in line with the options, and waits until its pod runs.
-// A manager that ran gets its former pod back if the new one does not start.
+// Install creates the objects of the manager or updates them to match the options, and waits until its pod runs. If the
+// new pod does not start, a manager that was running gets its previous pod back.
 func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	announce := sync.OnceFunc(func() { progress(i18n.Textf("installing the manager in %s", p.String())) })
 
@@ -52,14 +52,14 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	}
 
 	progress("restoring the former pod of the manager")
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), movePatience) // also after Ctrl-C
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), movePatience) // even after Ctrl-C
 	defer cancel()
 
 	set.Spec.Template = *previous
 	return errors.Join(err, p.api.Apply(ctx, set))
 }
 
-// running returns the description of the pod if that runs; nil otherwise.
+// runningTemplate returns the pod template of the manager if its pod runs, and otherwise nil.
 func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
 	if reason, _, err := p.obstacle(ctx); reason.Text != "" || err != nil {
 		return nil, err
@@ -73,6 +73,8 @@ func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
 	return &set.Spec.Template, nil
 }
 
+// applyObjects creates or updates the Service, the account, the claim and the StatefulSet of the manager. It calls
+// announce before a first installation.
 func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) error {
 	var (
 		set     kubeapi.StatefulSet
@@ -102,7 +104,7 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) 
 			has))
 	}
 
-	// Machines know the address, so a Service that somebody deleted gets the same one again.
+	// Machines know the address, so a Service that was deleted gets the same address again.
 	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressNote]))
 	if err = p.api.Apply(ctx, next); err == nil && grants {
 		err = p.grant(ctx)
@@ -119,13 +121,14 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) 
 	return p.api.Apply(ctx, p.set(next.Spec.ClusterIP))
 }
 
-// mayGrant reports whether the user can give the manager its account. Otherwise an administrator does.
+// mayGrant reports whether the user has permission to create the account of the manager. Otherwise an administrator has
+// to create it.
 func (p *Pod) mayGrant(ctx context.Context) (bool, error) {
 	denied, err := p.api.Denied(ctx, accountRules())
 	return len(denied) == 0 && err == nil, err
 }
 
-// grant applies those objects of the account that no administrator has made.
+// applyAccount applies the objects of the account, except for objects that an administrator has created.
 func (p *Pod) grant(ctx context.Context) error {
 	stored := p.account(kubeapi.Meta{})
 	for i, o := range p.account(p.meta()) {
@@ -142,10 +145,11 @@ func (p *Pod) grant(ctx context.Context) error {
 	return nil
 }
 
-// errNoAccount reports that neither the user nor an administrator provides the account.
+// errNoAccount means that neither the user nor an administrator provides the account.
 var errNoAccount = i18n.Errorf("the manager needs an account with a Role, which you may not create")
 
-// tryPod returns why the pod would be refused. Its StatefulSet would be accepted, and then wait for ever.
+// dryRunPod returns an error if the cluster would refuse the pod. Its StatefulSet would be accepted, and would then
+// wait forever.
 func (p *Pod) tryPod(ctx context.Context, grants bool) error {
 	pod := &kubeapi.Pod{Meta: p.meta(), Spec: p.set("").Spec.Template.Spec}
 	if grants {
@@ -154,7 +158,7 @@ func (p *Pod) tryPod(ctx context.Context, grants bool) error {
 
 	err := p.api.DryRun(ctx, pod)
 
-	// The text is that of plugin/pkg/admission/serviceaccount in Kubernetes.
+	// The text comes from plugin/pkg/admission/serviceaccount in Kubernetes.
 	if err != nil && !grants && strings.Contains(err.Error(), "error looking up service account") {
 		return i18n.Errorf("%w; roboconf env role %s prints them for an administrator", errNoAccount, p.Environment)
 	}
@@ -162,7 +166,7 @@ func (p *Pod) tryPod(ctx context.Context, grants bool) error {
 	return err
 }
 
-// Remove removes what Install has made. With keepFiles, a claim that was ever used stays.
+// Remove removes what Install has created. With keepFiles, a claim that was ever used is kept.
 func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Text)) error {
 	progress("removing the manager")
 
@@ -197,7 +201,8 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 	return nil
 }
 
-// delete removes the object of a kind if a push has made it, and waits until it is gone.
+// deleteAndWait removes the manager's object of the same kind as o if a push has created it, and waits until it is
+// gone.
 func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(i18n.Text)) error {
 	name := p.name()
 	if _, ok := o.(*kubeapi.Pod); ok {
@@ -211,7 +216,7 @@ func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(i18n.T
 
 		reason := kubeapi.Obstacle{Text: i18n.Textf("waiting for its %s to end", o.Resource().Kind)}
 
-		if pod, ok := o.(*kubeapi.Pod); ok { // it goes with its StatefulSet
+		if pod, ok := o.(*kubeapi.Pod); ok { // the pod is removed with its StatefulSet
 			return cmp.Or(pod.Obstacle(), reason), false, nil
 		}
 

@@ -1,6 +1,7 @@
-// Package managerpod provides the pod in which a manager runs beside its machines.
+// Package managerpod provides the pod in which a manager runs next to its machines.
 //
-// It acts on the host of the user, with their rights. The pod has a stock image: programs and state are on its claim.
+// It runs on the user's host, with the user's permissions. The pod has a stock image, and keeps its programs and state
+// on its claim.
 package managerpod
 
 import (
@@ -15,10 +16,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// Options say which manager it is.
+// Options identify and configure a manager.
 type Options struct {
 	Domain, App, Environment string
-	Target                   map[string]string // with its secrets
+	Target                   map[string]string // with its secrets resolved
 	Listen                   string            // the address of its console; "" for none
 }
 
@@ -53,7 +54,7 @@ func (p *Pod) Run(ctx context.Context, command []string, in io.Reader, out, comp
 	return err
 }
 
-// Exists reports whether it is installed, at least in part. The Service is created first, and removed last.
+// Exists reports whether the manager is at least partly installed. The Service is created first, and removed last.
 func (p *Pod) Exists(ctx context.Context) (bool, error) {
 	for _, o := range []kubeapi.Object{&kubeapi.Service{}, &kubeapi.StatefulSet{}} {
 		if found, err := p.find(ctx, o); found || err != nil {
@@ -63,7 +64,8 @@ func (p *Pod) Exists(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// find reads an object of the manager. It is an error if something else has its name.
+// getOwnObject reads the manager's object of the same kind into o. It returns an error if a foreign object has that
+// name.
 func (p *Pod) find(ctx context.Context, o kubeapi.Object) (found bool, err error) {
 	if found, err = p.api.Get(ctx, p.name(), o); found && !p.owns(o) {
 		return false, i18n.Errorf("the manager needs the name of the %s %s, which roboconf did not make; "+
@@ -72,8 +74,8 @@ func (p *Pod) find(ctx context.Context, o kubeapi.Object) (found bool, err error
 	return found, err
 }
 
-// obstacle says why the pod does not run as its StatefulSet describes it, if so. lasts is set if waiting is
-// of no use.
+// findObstacle returns why the pod does not run as its StatefulSet describes it, or the zero value if it does.
+// permanent is true if waiting would not help.
 func (p *Pod) obstacle(ctx context.Context) (reason kubeapi.Obstacle, lasts bool, err error) {
 	var set kubeapi.StatefulSet
 	found, err := p.find(ctx, &set)
@@ -95,7 +97,7 @@ func (p *Pod) obstacle(ctx context.Context) (reason kubeapi.Obstacle, lasts bool
 	return reason, false, err
 }
 
-// movePatience is how long a command waits for a pod that may be moving to another node.
+// rescheduleTimeout is how long a command waits for a pod that may be moving to another node.
 const movePatience = 20 * time.Second
 
 // Await waits for a short while until the pod runs.
@@ -103,8 +105,8 @@ func (p *Pod) Await(ctx context.Context, progress func(i18n.Text)) error {
 	return p.poll(ctx, movePatience, progress, p.obstacle)
 }
 
-// poll asks until there is no obstacle, and tells each one that stays for a moment. It outlasts an API server that is
-// away.
+// waitUntilClear polls until there is no obstacle, at most for limit. It reports each obstacle that lasts for a few
+// seconds to progress. It continues while the API server is unreachable.
 func (p *Pod) poll(
 	ctx context.Context, limit time.Duration, progress func(i18n.Text),
 	obstacle func(context.Context) (reason kubeapi.Obstacle, lasts bool, err error),
@@ -151,6 +153,6 @@ func (p *Pod) Unused(ctx context.Context) (bool, error) {
 }
 
 func (p *Pod) limits() target.Limits {
-	limits, _ := target.LimitsOf(p.Target, target.DefaultLimits()) // the check of the files reports wrong ones
+	limits, _ := target.LimitsOf(p.Target, target.DefaultLimits()) // the check of the files reports invalid limits
 	return limits
 }

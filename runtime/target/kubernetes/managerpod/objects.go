@@ -24,14 +24,14 @@ var script string
 const (
 	container = "manager"
 	agentPort = 28568
-	user      = 65532 // any but root
+	user      = 65532 // any user but root
 	mount     = "/var/lib/roboconf"
 	// claimBytes has room for two programs, the releases and the logs.
 	claimBytes = 2 << 30
 
 	roleLabel  = "rbc.role"
 	ownerLabel = "rbc.manages" // its value is the domain
-	// The annotations of the pod: a hash of its description, and the address of the Service.
+	// These annotations of the pod hold a hash of its description, and the address of the Service.
 	revisionNote = "rbc.revision"
 	addressNote  = "rbc.address"
 )
@@ -45,7 +45,8 @@ func workloadOf(properties map[string]string) (cluster.Workload, error) {
 	return cluster.WorkloadOf(target.Spec{Properties: p})
 }
 
-// name is that of all its objects. A domain has at most 39 characters, so the pod gets a valid name.
+// objectName returns the name of all objects of the manager. A domain has at most 39 characters, so the pod gets a
+// valid name.
 func (p *Pod) name() string { return "roboconf-" + p.Domain }
 
 func (p *Pod) selector() map[string]string {
@@ -58,10 +59,10 @@ func (p *Pod) meta() kubeapi.Meta {
 	return kubeapi.Meta{Name: p.name(), Labels: labels}
 }
 
-// owns reports whether a push has made an object.
+// owns reports whether a push has created an object for this manager.
 func (p *Pod) owns(o kubeapi.Object) bool { return o.Metadata().Labels[ownerLabel] == p.Domain }
 
-// account returns the identity of the manager with its rights.
+// accountObjects returns the service account of the manager, its Role and their binding.
 func (p *Pod) account(meta kubeapi.Meta) []kubeapi.Object {
 	return []kubeapi.Object{
 		&kubeapi.ServiceAccount{Meta: meta},
@@ -74,7 +75,7 @@ func (p *Pod) account(meta kubeapi.Meta) []kubeapi.Object {
 	}
 }
 
-// accountRules are the rights that a user needs to create and remove the account.
+// accountRules returns the permissions that a user needs to create and remove the account.
 func accountRules() []kubeapi.Rule {
 	verbs := []string{"get", "create", "patch", "delete"}
 	return []kubeapi.Rule{
@@ -109,7 +110,8 @@ func (p *Pod) Role() (string, error) {
 	return text.String(), err
 }
 
-// asBlocks gives JSON the usual look of YAML. Lists of words stay on one line.
+// useBlockStyle changes nodes that were parsed from JSON to the usual block style of YAML. Lists of words stay on one
+// line.
 func asBlocks(n *yaml.Node) {
 	if n.Kind != yaml.SequenceNode || n.Content[0].Kind != yaml.ScalarNode {
 		n.Style = 0
@@ -128,7 +130,7 @@ func (p *Pod) claim() *kubeapi.PersistentVolumeClaim {
 	}}
 }
 
-// service returns the Service by which agents reach the manager. address is "" for any.
+// service returns the Service through which agents reach the manager. If address is "", the cluster chooses one.
 func (p *Pod) service(address string) *kubeapi.Service {
 	ports := []kubeapi.ServicePort{{Name: "agents", Protocol: "TCP", Port: agentPort}}
 	_, text, _ := net.SplitHostPort(p.Listen) // there may be none
@@ -136,7 +138,7 @@ func (p *Pod) service(address string) *kubeapi.Service {
 		ports = append(ports, kubeapi.ServicePort{Name: "console", Protocol: "TCP", Port: port})
 	}
 
-	// Agents keep their manager while only the control plane has lost its node.
+	// Agents stay connected to their manager if only the control plane has lost contact with its node.
 	return &kubeapi.Service{Meta: p.meta(), Spec: kubeapi.ServiceSpec{
 		ClusterIP:                address,
 		Selector:                 p.selector(),
@@ -145,7 +147,8 @@ func (p *Pod) service(address string) *kubeapi.Service {
 	}}
 }
 
-// set returns the StatefulSet for the address of the Service. Its pod meets the level restricted of Pod Security.
+// statefulSet returns the StatefulSet of a manager whose Service has the given address. Its pod meets the "restricted"
+// level of Pod Security.
 func (p *Pod) set(address string) *kubeapi.StatefulSet {
 	spec := kubeapi.PodSpec{
 		Containers:                   []kubeapi.Container{p.container(address)},
@@ -160,7 +163,7 @@ func (p *Pod) set(address string) *kubeapi.StatefulSet {
 			RunAsGroup:     new(user),
 			RunAsNonRoot:   true,
 			SeccompProfile: kubeapi.Typed{Type: "RuntimeDefault"},
-			// By default the kubelet opens all files to the group at each start, private keys too.
+			// By default, the kubelet makes all files accessible to the group at each start, including private keys.
 			FSGroup:             new(user),
 			FSGroupChangePolicy: "OnRootMismatch",
 		},
@@ -197,7 +200,7 @@ func (p *Pod) container(address string) kubeapi.Container {
 			{Name: cluster.ServiceVariable, Value: net.JoinHostPort(address, strconv.Itoa(agentPort))},
 		},
 		VolumeMounts: []kubeapi.Mount{{Name: "state", MountPath: mount}},
-		Resources: kubeapi.Resources{ // a quota may demand all four; a push needs more processor time for a moment
+		Resources: kubeapi.Resources{ // a quota may demand all four; a push briefly needs more CPU time
 			Requests: kubeapi.Quantities{"memory": kubeapi.Bytes(w.Memory), "cpu": kubeapi.Milli(w.MilliCPU)},
 			Limits:   kubeapi.Quantities{"memory": kubeapi.Bytes(w.Memory), "cpu": kubeapi.Milli(4 * w.MilliCPU)},
 		},

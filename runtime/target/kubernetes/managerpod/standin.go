@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// StandIn returns the engine for the time in which the pod does not exist. Its plans include the manager, and its
-// leftovers the claim that an earlier one has kept.
+// StandIn returns the engine that is used while the pod of the manager does not exist. Its plans include the manager,
+// and its leftovers include the claim that an earlier manager has kept.
 func (p *Pod) StandIn(h *kubernetes.Handler) cluster.Engine { return standIn{h, p} }
 
 type standIn struct {
@@ -20,6 +20,8 @@ type standIn struct {
 	pod *Pod
 }
 
+// Review reviews the new machines together with the objects of the manager, and adds the step that installs the
+// manager.
 func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Review, error) {
 	p := s.pod
 	set := p.set("")
@@ -34,7 +36,7 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 	kinds := i18n.Text("StatefulSet, Service, claim")
 	if grants {
 		kinds = "StatefulSet, Service, claim, account, Role, binding"
-	} else if refused := p.tryPod(ctx, false); errors.Is(refused, errNoAccount) { // the review has the others
+	} else if refused := p.tryPod(ctx, false); errors.Is(refused, errNoAccount) { // the review already reports other refusals
 		r.Blockers = append(r.Blockers, i18n.FromError(refused))
 	}
 
@@ -42,6 +44,7 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 	return r, err
 }
 
+// Leftovers returns the leftovers of machines, and the kept claim of the manager.
 func (s standIn) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) ([]target.Leftover, error) {
@@ -67,6 +70,7 @@ func (s standIn) Leftovers(
 	return list, err
 }
 
+// Remove deletes a leftover. The claim of the manager is only deleted when no volume of a machine remains.
 func (s standIn) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	p := s.pod
 	quiet := func(i18n.Text) {}
@@ -81,8 +85,9 @@ func (s standIn) Remove(ctx context.Context, properties map[string]string, l tar
 	return p.delete(ctx, &kubeapi.PersistentVolumeClaim{}, quiet)
 }
 
-// remainingVolume names a claim whose data may need the secrets of the manager. lasts is set unless it is being
-// deleted. It reads all claims, because the leftovers lack those that are mounted or have lost their labels.
+// remainingVolume returns an obstacle that names a claim whose data may need the secrets of the manager. permanent is
+// true unless that claim is being deleted. It reads all claims, because the leftovers lack the claims that are mounted
+// or have lost their labels.
 func (p *Pod) remainingVolume(ctx context.Context) (reason kubeapi.Obstacle, lasts bool, err error) {
 	claims, err := kubeapi.List[kubeapi.PersistentVolumeClaim](ctx, p.api, kubeapi.Selector{})
 	for _, claim := range claims {
