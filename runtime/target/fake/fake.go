@@ -84,32 +84,32 @@ func (c Call) String() string {
 type Infra struct {
 	script Script
 
-	mu       sync.Mutex
-	own      time.Time
-	machines map[target.Key]*machine
-	made     map[target.Key]int // number of machines created for a key
-	counts   []int              // matching calls of each failure
-	second   time.Time          // the second whose calls callsInSecond counts
-	inSecond int
-	blind    bool
-	calls    []Call
+	mu            sync.Mutex
+	clock         time.Time
+	machines      map[target.Key]*machine
+	createdCount  map[target.Key]int // number of machines created for a key
+	failureCounts []int              // matching calls of each failure
+	second        time.Time          // the second whose calls callsInSecond counts
+	callsInSecond int
+	networkDown   bool
+	calls         []Call
 }
 
 // machine is the real state of one machine.
 type machine struct {
-	key      target.Key
-	origin   target.Origin
-	id       string
-	userData string
-	phase    target.Phase
-	reason   string
-	visible  time.Time
-	boots    time.Time // when it starts to run
-	ran      time.Time // when it first ran
-	ends     time.Time // when a deleted machine disappears
-	parts    int
-	died     bool
-	chance   *rand.Rand
+	key        target.Key
+	origin     target.Origin
+	id         string
+	userData   string
+	phase      target.Phase
+	reason     string
+	visibleAt  time.Time
+	runsAt     time.Time // when it starts to run
+	firstRanAt time.Time // when it first ran
+	goneAt     time.Time // when a deleted machine disappears
+	parts      int
+	died       bool
+	random     *rand.Rand
 }
 
 // New returns an infrastructure without machines.
@@ -122,22 +122,22 @@ func New(s Script) *Infra {
 	}
 
 	return &Infra{
-		script:   s,
-		own:      time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC),
-		machines: map[target.Key]*machine{},
-		made:     map[target.Key]int{},
-		counts:   make([]int, len(s.Failures)),
+		script:        s,
+		clock:         time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC),
+		machines:      map[target.Key]*machine{},
+		createdCount:  map[target.Key]int{},
+		failureCounts: make([]int, len(s.Failures)),
 	}
 }
 
 // Handler returns a handler for the infrastructure. All handlers see the same machines.
-func (i *Infra) Handler() target.Handler { return &handler{Infra: i, left: -1} }
+func (i *Infra) Handler() target.Handler { return &handler{Infra: i, stepsLeft: -1} }
 
 // Died is the value with which a handler from Mortal panics.
 type Died struct{}
 
 // Mortal returns a handler that panics with Died before its n-th external step, like a process that is killed there.
-func (i *Infra) Mortal(n int) target.Handler { return &handler{Infra: i, left: n} }
+func (i *Infra) Mortal(n int) target.Handler { return &handler{Infra: i, stepsLeft: n} }
 
 // Now returns the time of the infrastructure.
 func (i *Infra) Now() time.Time {
@@ -150,7 +150,7 @@ func (i *Infra) Now() time.Time {
 func (i *Infra) Pass(ctx context.Context, d time.Duration) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.own = i.own.Add(d)
+	i.clock = i.clock.Add(d)
 	return ctx.Err()
 }
 
@@ -166,10 +166,10 @@ func (i *Infra) Options() target.Options {
 }
 
 // Blind makes every call fail as if the network were down, or restores the network if its argument is false.
-func (i *Infra) Blind(is bool) {
+func (i *Infra) Blind(down bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.blind = is
+	i.networkDown = down
 }
 
 // Fail adds a failure to the script. undo removes it.
@@ -179,7 +179,7 @@ func (i *Infra) Fail(f Failure) (undo func()) {
 
 	at := len(i.script.Failures)
 	i.script.Failures = append(slices.Clip(i.script.Failures), f)
-	i.counts = append(i.counts, 0)
+	i.failureCounts = append(i.failureCounts, 0)
 	return func() {
 		i.mu.Lock()
 		defer i.mu.Unlock()
@@ -192,10 +192,10 @@ func (i *Infra) Kill(k target.Key, into target.Phase, reason string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 
-	i.settle()
+	i.applyDueChanges()
 	m := i.machines[k]
 	if m != nil {
-		i.die(m, into, reason)
+		i.applyDeath(m, into, reason)
 	}
 
 	return m != nil
@@ -206,10 +206,10 @@ func (i *Infra) Machines() []target.Machine {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 
-	i.settle()
+	i.applyDueChanges()
 	var all []target.Machine
-	for _, m := range i.sorted() {
-		all = append(all, m.seen())
+	for _, m := range i.sortedMachines() {
+		all = append(all, m.toMachine())
 	}
 
 	return all
@@ -232,9 +232,9 @@ func (i *Infra) Left() []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 
-	i.settle()
+	i.applyDueChanges()
 	var all []string
-	for _, m := range i.sorted() {
+	for _, m := range i.sortedMachines() {
 		if m.phase != target.Absent {
 			all = append(all, "machine "+m.id)
 		}
@@ -258,35 +258,35 @@ func (i *Infra) now() time.Time {
 	if i.script.Now != nil {
 		return i.script.Now()
 	}
-	return i.own
+	return i.clock
 }
 
-func (i *Infra) sorted() []*machine {
+func (i *Infra) sortedMachines() []*machine {
 	return slices.SortedFunc(maps.Values(i.machines), func(a, b *machine) int {
 		return strings.Compare(a.key.String(), b.key.String())
 	})
 }
 
 // applyDueChanges lets machines boot, die or disappear when their time has come.
-func (i *Infra) settle() {
+func (i *Infra) applyDueChanges() {
 	now := i.now()
-	for _, m := range i.sorted() {
-		if m.phase == target.Creating && !now.Before(m.boots) {
+	for _, m := range i.sortedMachines() {
+		if m.phase == target.Creating && !now.Before(m.runsAt) {
 			m.phase = target.Running
-			if m.ran.IsZero() {
-				m.ran = m.boots
+			if m.firstRanAt.IsZero() {
+				m.firstRanAt = m.runsAt
 			}
 		}
 
 		for _, d := range i.script.Deaths {
 			if m.phase == target.Running && !m.died &&
-				(d.Scope == "" || d.Scope == m.key.Scope) && !now.Before(m.ran.Add(d.After)) {
+				(d.Scope == "" || d.Scope == m.key.Scope) && !now.Before(m.firstRanAt.Add(d.After)) {
 				m.died = true
-				i.die(m, d.Phase, d.Reason)
+				i.applyDeath(m, d.Phase, d.Reason)
 			}
 		}
 
-		if m.phase == target.Deleting && !now.Before(m.ends) {
+		if m.phase == target.Deleting && !now.Before(m.goneAt) {
 			m.phase = target.Absent
 		}
 		if m.phase == target.Absent && m.parts == 0 {
@@ -296,7 +296,7 @@ func (i *Infra) settle() {
 }
 
 // applyDeath changes the phase of a machine. A machine that disappears loses its resources too.
-func (i *Infra) die(m *machine, into target.Phase, reason string) {
+func (i *Infra) applyDeath(m *machine, into target.Phase, reason string) {
 	m.phase = into
 	m.reason = reason
 	if into == target.Absent {
@@ -304,7 +304,7 @@ func (i *Infra) die(m *machine, into target.Phase, reason string) {
 	}
 }
 
-func (m *machine) seen() target.Machine {
+func (m *machine) toMachine() target.Machine {
 	seen := target.Machine{Key: m.key, ID: m.id, Phase: m.phase, Reason: m.reason}
 	if m.phase == target.Running {
 		seen.Address = "10." + fmt.Sprintf("%d.%d.%d", m.id[len(m.id)-1], m.id[len(m.id)-2], m.id[len(m.id)-3])
@@ -313,6 +313,6 @@ func (m *machine) seen() target.Machine {
 }
 
 // withJitter returns d, lengthened by the random jitter of a machine.
-func (i *Infra) longer(m *machine, d time.Duration) time.Duration {
-	return d + time.Duration(m.chance.Float64()*i.script.Jitter*float64(d))
+func (i *Infra) withJitter(m *machine, d time.Duration) time.Duration {
+	return d + time.Duration(m.random.Float64()*i.script.Jitter*float64(d))
 }

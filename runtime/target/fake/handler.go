@@ -17,7 +17,7 @@ import (
 // handler implements target.Handler. stepsLeft counts the steps until it panics. If that is negative, it never panics.
 type handler struct {
 	*Infra
-	left int
+	stepsLeft int
 }
 
 const (
@@ -43,7 +43,7 @@ func (h *handler) Describe() target.Description {
 }
 
 func (h *handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.readSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	return append(append(r.Findings(), waits...), r.Unknown()...)
 }
@@ -53,21 +53,23 @@ type settings struct {
 	size                  int
 }
 
-func (h *handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *handler) readSettings(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
 	return settings{r.Text(keyImage), r.Text(keyUser), r.Text(keyPassword), r.Int(keySize, 1)}, r
 }
 
 func (h *handler) Probe(ctx context.Context, properties map[string]string) error {
-	return h.call(ctx, "probe", target.Key{}, func() (string, error) { return "", h.admit(properties) })
+	return h.simulateCall(ctx, "probe", target.Key{}, func() (string, error) {
+		return "", h.checkProperties(properties)
+	})
 }
 
 func (h *handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	var got target.Machine
-	err := h.call(ctx, "create", s.Key, func() (string, error) {
+	err := h.simulateCall(ctx, "create", s.Key, func() (string, error) {
 		m, err := h.create(s)
 		if err == nil {
-			got = m.seen()
+			got = m.toMachine()
 		}
 		return got.Phase.String(), err
 	})
@@ -79,12 +81,12 @@ func (h *handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 }
 
 func (h *handler) create(s target.Spec) (*machine, error) {
-	if err := h.admit(s.Properties); err != nil {
+	if err := h.checkProperties(s.Properties); err != nil {
 		return nil, err
 	}
 
 	if !h.script.Nested && strings.Count(s.Key.Scope, "/") > 1 {
-		return nil, failed(target.Invalid, i18n.Errorf("only root instances can be machines here"))
+		return nil, newError(target.Invalid, i18n.Errorf("only root instances can be machines here"))
 	}
 
 	m := h.machines[s.Key]
@@ -100,15 +102,16 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 		return m, nil
 	}
 
-	want, _ := h.read(s.Properties)
+	want, _ := h.readSettings(s.Properties)
 	if h.script.Quota > 0 && len(h.machines)+want.size > h.script.Quota {
-		return nil, failed(target.Quota, i18n.Errorf("%d of %d machines are used, %d more are needed", len(h.machines),
-			h.script.Quota, want.size))
+		return nil, newError(target.Quota,
+			i18n.Errorf("%d of %d machines are used, %d more are needed", len(h.machines),
+				h.script.Quota, want.size))
 	}
 
-	h.made[s.Key]++
+	h.createdCount[s.Key]++
 	id := fnv.New64a()
-	_, _ = fmt.Fprintf(id, "%d %s %d", h.script.Seed, s.Key, h.made[s.Key]) // a hash never fails
+	_, _ = fmt.Fprintf(id, "%d %s %d", h.script.Seed, s.Key, h.createdCount[s.Key]) // a hash never fails
 	now := h.now()
 
 	m = &machine{
@@ -117,20 +120,20 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 		id:       fmt.Sprintf("fake-%016x", id.Sum64()),
 		userData: s.UserData,
 		phase:    target.Creating,
-		chance:   rand.New(rand.NewPCG(h.script.Seed, id.Sum64())),
+		random:   rand.New(rand.NewPCG(h.script.Seed, id.Sum64())),
 	}
 
-	m.visible, m.boots = now.Add(h.longer(m, h.script.Lag)), now.Add(h.longer(m, h.script.Boot))
+	m.visibleAt, m.runsAt = now.Add(h.withJitter(m, h.script.Lag)), now.Add(h.withJitter(m, h.script.Boot))
 	h.machines[s.Key] = m
 	return m, nil
 }
 
 func (h *handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	got := target.Machine{Key: s.Key, ID: s.ID}
-	err := h.call(ctx, "observe", s.Key, func() (string, error) {
+	err := h.simulateCall(ctx, "observe", s.Key, func() (string, error) {
 		got = target.Machine{Key: s.Key, Phase: target.Absent}
-		if m := h.find(s.Key); m != nil {
-			got = m.seen()
+		if m := h.findVisible(s.Key); m != nil {
+			got = m.toMachine()
 		}
 		return got.Phase.String(), nil
 	})
@@ -143,9 +146,9 @@ func (h *handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 
 // findVisible returns a machine if it is already visible, and otherwise nil. A machine that is gone but still has
 // resources counts as being deleted.
-func (h *handler) find(k target.Key) *machine {
+func (h *handler) findVisible(k target.Key) *machine {
 	m := h.machines[k]
-	if m == nil || h.now().Before(m.visible) {
+	if m == nil || h.now().Before(m.visibleAt) {
 		return nil
 	}
 	return m
@@ -156,18 +159,18 @@ func (h *handler) find(k target.Key) *machine {
 func (h *handler) Advance(
 	ctx context.Context, s target.Spec, _ target.Machine,
 ) (done bool, again time.Duration, err error) {
-	err = h.call(ctx, "advance", s.Key, func() (string, error) {
+	err = h.simulateCall(ctx, "advance", s.Key, func() (string, error) {
 		m := h.machines[s.Key]
 		switch {
 		case m == nil:
-			return "", failed(target.NotFound, i18n.Errorf("no such machine"))
+			return "", newError(target.NotFound, i18n.Errorf("no such machine"))
 		case m.phase == target.Stopped:
-			m.boots = h.now().Add(h.longer(m, h.script.Boot))
+			m.runsAt = h.now().Add(h.withJitter(m, h.script.Boot))
 			m.phase = target.Creating
 			m.reason = ""
-			again = m.boots.Sub(h.now())
+			again = m.runsAt.Sub(h.now())
 		case m.phase == target.Creating:
-			again = m.boots.Sub(h.now())
+			again = m.runsAt.Sub(h.now())
 		case m.phase == target.Running && m.parts < h.script.Parts:
 			m.parts++
 		case m.phase == target.Running:
@@ -184,7 +187,7 @@ func (h *handler) Advance(
 func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 	for {
 		more := false
-		err := h.call(ctx, "destroy", s.Key, func() (string, error) {
+		err := h.simulateCall(ctx, "destroy", s.Key, func() (string, error) {
 			m := h.machines[s.Key]
 			switch {
 			case m == nil:
@@ -193,11 +196,11 @@ func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 				m.parts--
 				more = true
 			case m.phase != target.Deleting:
-				m.ends = h.now().Add(h.longer(m, h.script.Shutdown))
+				m.goneAt = h.now().Add(h.withJitter(m, h.script.Shutdown))
 				m.phase = target.Deleting
 			}
 
-			h.settle()
+			h.applyDueChanges()
 			return m.phase.String(), nil
 		})
 		if err != nil || !more {
@@ -208,10 +211,10 @@ func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 
 func (h *handler) List(ctx context.Context, _ map[string]string, domain string) ([]target.Machine, error) {
 	var all []target.Machine
-	err := h.call(ctx, "list", target.Key{Domain: domain}, func() (string, error) {
-		for _, m := range h.sorted() {
-			if (domain == "" || m.key.Domain == domain) && h.find(m.key) != nil {
-				seen := m.seen()
+	err := h.simulateCall(ctx, "list", target.Key{Domain: domain}, func() (string, error) {
+		for _, m := range h.sortedMachines() {
+			if (domain == "" || m.key.Domain == domain) && h.findVisible(m.key) != nil {
+				seen := m.toMachine()
 				seen.Origin = m.origin
 				all = append(all, seen)
 			}
@@ -228,10 +231,10 @@ func (h *handler) List(ctx context.Context, _ map[string]string, domain string) 
 
 // Relabel replaces the origin of a machine.
 func (h *handler) Relabel(ctx context.Context, s target.Spec) error {
-	return h.call(ctx, "relabel", s.Key, func() (string, error) {
-		m := h.find(s.Key)
+	return h.simulateCall(ctx, "relabel", s.Key, func() (string, error) {
+		m := h.findVisible(s.Key)
 		if m == nil {
-			return "", failed(target.NotFound, i18n.Errorf("no such machine"))
+			return "", newError(target.NotFound, i18n.Errorf("no such machine"))
 		}
 
 		m.origin = s.Origin
@@ -240,56 +243,56 @@ func (h *handler) Relabel(ctx context.Context, s target.Spec) error {
 }
 
 // checkProperties checks the properties as a real infrastructure would.
-func (h *handler) admit(properties map[string]string) error {
-	want, r := h.read(properties)
+func (h *handler) checkProperties(properties map[string]string) error {
+	want, r := h.readSettings(properties)
 	if err := r.Err("read the properties", ""); err != nil {
-		return failed(target.Invalid, err)
+		return newError(target.Invalid, err)
 	}
 
 	if h.script.User != "" && (want.user != h.script.User || want.password != h.script.Password) {
-		return failed(target.Credentials, i18n.Errorf("the account %q has no access", want.user))
+		return newError(target.Credentials, i18n.Errorf("the account %q has no access", want.user))
 	}
 	if h.script.Images != nil && !slices.Contains(h.script.Images, want.image) {
-		return failed(target.NotFound, i18n.Errorf("there is no image %q", want.image))
+		return newError(target.NotFound, i18n.Errorf("there is no image %q", want.image))
 	}
 
 	return nil
 }
 
-func failed(c target.Class, err error) *target.Error { return &target.Error{Class: c, Err: err} }
+func newError(c target.Class, err error) *target.Error { return &target.Error{Class: c, Err: err} }
 
 // countStep panics with Died if the handler has no steps left. It is called with the lock held, before each external
 // step.
-func (h *handler) step() {
-	if h.left == 0 {
+func (h *handler) countStep() {
+	if h.stepsLeft == 0 {
 		panic(Died{})
 	}
-	h.left--
+	h.stepsLeft--
 }
 
 // simulateCall simulates one request: the network, the rate limit, scripted failures, the work and the answer.
-func (h *handler) call(ctx context.Context, op string, k target.Key, work func() (string, error)) error {
+func (h *handler) simulateCall(ctx context.Context, op string, k target.Key, work func() (string, error)) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.own = h.own.Add(h.script.Tick)
-	h.settle()
-	h.step() // dies before the request is sent
+	h.clock = h.clock.Add(h.script.Tick)
+	h.applyDueChanges()
+	h.countStep() // dies before the request is sent
 	answer := ""
 
 	err := ctx.Err()
 	if err != nil {
-		err = failed(target.Timeout, err)
+		err = newError(target.Timeout, err)
 	}
 
 	late := error(nil)
 	if err == nil {
-		err, late = h.scripted(op, k)
+		err, late = h.scriptedFailure(op, k)
 	}
 
 	if err == nil {
 		answer, err = work()
-		h.step() // dies before the answer arrives
+		h.countStep() // dies before the answer arrives
 	}
 
 	if err == nil {
@@ -325,19 +328,19 @@ func (h *handler) withDetails(op string, k target.Key, err error) error {
 
 // scriptedFailure counts a call, and returns the error that the script has for it. now is returned instead of doing the
 // work, and late is returned after the work was done.
-func (h *handler) scripted(op string, k target.Key) (now, late error) {
-	if h.blind {
-		return failed(target.Unavailable, i18n.Errorf("the network is gone")), nil
+func (h *handler) scriptedFailure(op string, k target.Key) (now, late error) {
+	if h.networkDown {
+		return newError(target.Unavailable, i18n.Errorf("the network is gone")), nil
 	}
 
 	if second := h.now().Truncate(time.Second); h.script.Rate > 0 {
 		if second != h.second {
 			h.second = second
-			h.inSecond = 0
+			h.callsInSecond = 0
 		}
 
-		h.inSecond++
-		if h.inSecond > h.script.Rate {
+		h.callsInSecond++
+		if h.callsInSecond > h.script.Rate {
 			return &target.Error{
 				Class: target.Throttled,
 				Err:   i18n.Errorf("too many calls"),
@@ -351,8 +354,8 @@ func (h *handler) scripted(op string, k target.Key) (now, late error) {
 			continue
 		}
 
-		h.counts[n]++
-		if at := h.counts[n]; at <= f.Skip || (f.Times > 0 && at > f.Skip+f.Times) {
+		h.failureCounts[n]++
+		if at := h.failureCounts[n]; at <= f.Skip || (f.Times > 0 && at > f.Skip+f.Times) {
 			continue
 		}
 

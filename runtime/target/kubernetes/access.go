@@ -19,15 +19,15 @@ const logTail = 200
 
 // Facts returns the pod, the node, the image, the memory limit and the endpoints of a machine.
 func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, err error) {
-	err = h.existing(ctx, "describe the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+	err = h.withStatefulSet(ctx, "describe the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		pod, waiting, err := c.PodOf(ctx, set)
 		if err != nil {
 			return err
 		}
 
-		pod = cmp.Or(pod, podOf(set))
+		pod = cmp.Or(pod, expectedPod(set))
 		own := containerOf(pod.Spec)
-		f = cluster.Facts{Kind: i18n.Textf("pod %s", pod.Name), Image: shortName(own.Image)}
+		f = cluster.Facts{Kind: i18n.Textf("pod %s", pod.Name), Image: shortImageName(own.Image)}
 		f.Memory = own.Resources.Limits["memory"].Milli() / 1000
 
 		f.Node = pod.Spec.NodeName
@@ -45,8 +45,8 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 			_, err = c.Get(ctx, set.Name, service)
 		}
 
-		if err == nil && (service.OwnedBy(set) || (isKept(service) && belongs(service, s))) {
-			f.Endpoints = endpoints(service, pod.Status.HostIP)
+		if err == nil && (service.OwnedBy(set) || (isKeptService(service) && belongsTo(service, s))) {
+			f.Endpoints = publicEndpoints(service, pod.Status.HostIP)
 			f.Access = accessAdvice(service, pod.Status.HostIP, c.Namespace)
 		}
 
@@ -57,7 +57,7 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 }
 
 // expectedPod returns the pod that the controller would create for a StatefulSet.
-func podOf(set *kubeapi.StatefulSet) *kubeapi.Pod {
+func expectedPod(set *kubeapi.StatefulSet) *kubeapi.Pod {
 	pod := &kubeapi.Pod{Meta: set.Spec.Template.Meta, Spec: set.Spec.Template.Spec}
 	pod.Name = kubeapi.PodName(set.Name)
 	return pod
@@ -65,7 +65,7 @@ func podOf(set *kubeapi.StatefulSet) *kubeapi.Pod {
 
 // publicEndpoints returns the most public address of each port. A load balancer that has no address yet is reached
 // through its node ports.
-func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
+func publicEndpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
 	for _, p := range s.Spec.Ports {
 		e := cluster.Endpoint{
 			Host:     s.Spec.ClusterIP,
@@ -115,7 +115,7 @@ func accessAdvice(s *kubeapi.Service, node, namespace string) i18n.Text {
 // Shell runs a command in the pod of a machine, and returns its exit code.
 func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, command []string) (int, error) {
 	exit := 0
-	err := h.running(ctx, "run a command on", s, func(c *kubeapi.Client, pod *kubeapi.Pod) (err error) {
+	err := h.withRunningPod(ctx, "run a command on", s, func(c *kubeapi.Client, pod *kubeapi.Pod) (err error) {
 		if len(command) == 0 {
 			command = cluster.Shell(runsImage(pod))
 		}
@@ -128,7 +128,7 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, 
 
 // FollowLog passes the output of a machine since the time after to take, until ctx is canceled or the container exits.
 func (h *Handler) FollowLog(ctx context.Context, s target.Spec, after time.Time, take func(time.Time, string)) error {
-	return h.call("read the log of", s, func(c *kubeapi.Client) error {
+	return h.withClient("read the log of", s, func(c *kubeapi.Client) error {
 		o := kubeapi.LogOptions{Container: containerName, After: after, Tail: logTail, Follow: true}
 		return c.Log(ctx, kubeapi.PodName(nameOf(s.Key)), o, take)
 	})

@@ -21,7 +21,7 @@ func pathToken(k target.Key) string {
 	return k.Token()
 }
 
-func isKept(o kubeapi.Object) bool {
+func isKeptService(o kubeapi.Object) bool {
 	s, ok := o.(*kubeapi.Service)
 	return ok && s.Labels[labelPath] != ""
 }
@@ -33,8 +33,8 @@ func hasChosenAddress(s *kubeapi.Service) bool {
 }
 
 // isInheritedBy reports whether a Service belongs to the machine k, or to an earlier machine with the same path.
-func passesTo(s *kubeapi.Service, k target.Key) bool {
-	last, ours := keyIn(k.Domain, s)
+func isInheritedBy(s *kubeapi.Service, k target.Key) bool {
+	last, ours := machineKeyOf(k.Domain, s)
 	return ours && pathToken(last) == pathToken(k) && last.Gen <= k.Gen && !s.Deleted()
 }
 
@@ -46,7 +46,7 @@ func serviceToKeep(ctx context.Context, c *kubeapi.Client, s target.Spec, name s
 	}
 
 	service := &kubeapi.Service{}
-	if found, err := c.Get(ctx, name, service); !found || !passesTo(service, s.Key) || !hasChosenAddress(service) {
+	if found, err := c.Get(ctx, name, service); !found || !isInheritedBy(service, s.Key) || !hasChosenAddress(service) {
 		return nil, err
 	}
 
@@ -56,7 +56,7 @@ func serviceToKeep(ctx context.Context, c *kubeapi.Client, s target.Spec, name s
 // keepAddress makes the public Service of a machine outlive its StatefulSet.
 func keepAddress(ctx context.Context, c *kubeapi.Client, s target.Spec) error {
 	service, err := serviceToKeep(ctx, c, s, nameOf(s.Key))
-	if service == nil || (isKept(service) && len(service.OwnerReferences) == 0) {
+	if service == nil || (isKeptService(service) && len(service.OwnerReferences) == 0) {
 		return err
 	}
 
@@ -71,7 +71,7 @@ func keptService(ctx context.Context, c *kubeapi.Client, k target.Key) (*kubeapi
 	}
 
 	all, err := kubeapi.List[kubeapi.Service](ctx, c, kubeapi.Selector{Labels: labelPath + "=" + pathToken(k)})
-	if at := slices.IndexFunc(all, func(s kubeapi.Service) bool { return passesTo(&s, k) }); at >= 0 {
+	if at := slices.IndexFunc(all, func(s kubeapi.Service) bool { return isInheritedBy(&s, k) }); at >= 0 {
 		return &all[at], err
 	}
 
@@ -79,16 +79,16 @@ func keptService(ctx context.Context, c *kubeapi.Client, k target.Key) (*kubeapi
 }
 
 // loadKeptService looks up the Service that an earlier machine has left, and stores it in b.keptService.
-func (b *blueprint) findKept(ctx context.Context, c *kubeapi.Client) (err error) {
-	b.kept, err = keptService(ctx, c, b.spec.Key)
+func (b *blueprint) loadKeptService(ctx context.Context, c *kubeapi.Client) (err error) {
+	b.keptService, err = keptService(ctx, c, b.spec.Key)
 	return err
 }
 
 // predictKeptService is like loadKeptService, for a plan in which the previous machine may still exist.
-func (b *blueprint) foreseeKept(ctx context.Context, c *kubeapi.Client) error {
-	err := b.findKept(ctx, c)
-	if err == nil && b.kept == nil && b.spec.ID != "" {
-		b.kept, err = serviceToKeep(ctx, c, b.spec, b.spec.ID)
+func (b *blueprint) predictKeptService(ctx context.Context, c *kubeapi.Client) error {
+	err := b.loadKeptService(ctx, c)
+	if err == nil && b.keptService == nil && b.spec.ID != "" {
+		b.keptService, err = serviceToKeep(ctx, c, b.spec, b.spec.ID)
 	}
 	return err
 }
@@ -96,8 +96,8 @@ func (b *blueprint) foreseeKept(ctx context.Context, c *kubeapi.Client) error {
 // takeOverKeptService points the kept Service to the machine, or removes it if the machine has no ports. An apply
 // preserves the fields that it has never set, such as chosen node ports (Kubernetes documentation, "Server-Side
 // Apply").
-func (b *blueprint) takeAddress(ctx context.Context, c *kubeapi.Client) error {
-	if err := b.findKept(ctx, c); err != nil || b.kept == nil || belongs(b.kept, b.spec) {
+func (b *blueprint) takeOverKeptService(ctx context.Context, c *kubeapi.Client) error {
+	if err := b.loadKeptService(ctx, c); err != nil || b.keptService == nil || belongsTo(b.keptService, b.spec) {
 		return err
 	}
 
@@ -105,7 +105,7 @@ func (b *blueprint) takeAddress(ctx context.Context, c *kubeapi.Client) error {
 		return c.Apply(ctx, service)
 	}
 
-	return c.Delete(ctx, b.kept)
+	return c.Delete(ctx, b.keptService)
 }
 
 // ReleaseAddresses removes the kept Services of a domain whose paths are not wanted any more.
@@ -113,14 +113,14 @@ func (h *Handler) ReleaseAddresses(
 	ctx context.Context, properties map[string]string, domain string, wanted func(target.Key) bool,
 ) error {
 	var kept []kubeapi.Service
-	marked := kubeapi.Selector{Labels: inDomain(domain).Labels + "," + labelPath}
-	err := h.call("list the leftovers", target.Spec{Properties: properties}, func(c *kubeapi.Client) (err error) {
+	marked := kubeapi.Selector{Labels: domainSelector(domain).Labels + "," + labelPath}
+	err := h.withClient("list the leftovers", target.Spec{Properties: properties}, func(c *kubeapi.Client) (err error) {
 		kept, err = kubeapi.List[kubeapi.Service](ctx, c, marked)
 		return err
 	})
 
 	for _, s := range kept {
-		if k, ours := keyIn(domain, &s); err == nil && ours && !wanted(k) {
+		if k, ours := machineKeyOf(domain, &s); err == nil && ours && !wanted(k) {
 			err = h.Remove(ctx, properties, target.Leftover{Key: k, Kind: "service", ID: s.Name})
 		}
 	}

@@ -24,22 +24,22 @@ func (d *differences) add(what, want, has string) {
 // pod, because admission controllers may change pods.
 func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Difference, error) {
 	var d differences
-	err := h.existing(ctx, "compare the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-		b, err := design(s)
+	err := h.withStatefulSet(ctx, "compare the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		b, err := newBlueprint(s)
 		if err == nil {
-			err = b.findKept(ctx, c)
+			err = b.loadKeptService(ctx, c)
 		}
 
 		if err != nil {
 			return err
 		}
 
-		d = compareSets(b.statefulSet(), set)
+		d = compareStatefulSets(b.statefulSet(), set)
 		if k, labelled := target.KeyOf(set.Annotations); !labelled || k != s.Key {
 			d.add("labels", s.Key.String(), "")
 		}
 
-		for _, o := range b.parts() {
+		for _, o := range b.auxiliaryObjects() {
 			stored, err := c.Stored(ctx, o)
 			if err != nil {
 				return err
@@ -63,7 +63,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 }
 
 // auxiliaryObjects returns the objects of a machine other than its StatefulSet.
-func (b *blueprint) parts() []kubeapi.Object {
+func (b *blueprint) auxiliaryObjects() []kubeapi.Object {
 	all := b.dependents()
 	for _, k := range b.nameKeys() {
 		all = append(all, b.nameService(k))
@@ -76,7 +76,7 @@ func (b *blueprint) parts() []kubeapi.Object {
 	return all
 }
 
-func compareSets(want, has *kubeapi.StatefulSet) (d differences) {
+func compareStatefulSets(want, has *kubeapi.StatefulSet) (d differences) {
 	if has.Spec.Replicas > 1 {
 		d.add("replicas", "1", fmt.Sprint(has.Spec.Replicas))
 	}
@@ -86,7 +86,7 @@ func compareSets(want, has *kubeapi.StatefulSet) (d differences) {
 	w := containerOf(wanted)
 
 	h := containerOf(actual)
-	d.add("image", shortName(w.Image), shortName(h.Image))
+	d.add("image", shortImageName(w.Image), shortImageName(h.Image))
 	for _, name := range []string{"cpu", "memory"} {
 		amount := w.Resources.Limits[name]
 		for _, other := range []kubeapi.Quantity{h.Resources.Limits[name], h.Resources.Requests[name]} {
@@ -152,10 +152,10 @@ func describePorts(s *kubeapi.Service) string {
 // Relabel updates the labels and annotations on the objects of a machine, and the type of its Service. The pod does not
 // restart.
 func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
-	return h.existing(ctx, "label the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-		b, err := design(s)
+	return h.withStatefulSet(ctx, "label the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		b, err := newBlueprint(s)
 		if err == nil {
-			err = b.findKept(ctx, c)
+			err = b.loadKeptService(ctx, c)
 		}
 
 		if err != nil {
@@ -177,9 +177,9 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 
 		for _, o := range b.dependents() {
 			found, err := c.Get(ctx, o.Metadata().Name, o)
-			if found && (o.Metadata().OwnedBy(set) || (isKept(o) && belongs(o, s))) {
+			if found && (o.Metadata().OwnedBy(set) || (isKeptService(o) && belongsTo(o, s))) {
 				if err = c.Patch(ctx, o, change); err == nil {
-					err = b.publish(ctx, c, o)
+					err = b.updateServiceType(ctx, c, o)
 				}
 			}
 
@@ -193,7 +193,7 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 }
 
 // updateServiceType gives a stored Service the type that the target names. It ignores other objects.
-func (b *blueprint) publish(ctx context.Context, c *kubeapi.Client, stored kubeapi.Object) error {
+func (b *blueprint) updateServiceType(ctx context.Context, c *kubeapi.Client, stored kubeapi.Object) error {
 	has, ok := stored.(*kubeapi.Service)
 	if !ok || has.Spec.Type == b.serviceType {
 		return nil

@@ -13,7 +13,7 @@ const labelProcessor = "kubernetes.io/arch"
 
 // fullImageName returns the name of an image with the registry that Docker implies (splitDockerDomain of
 // distribution/reference). CRI-O 1.34 refuses a short name if it searches several registries.
-func fullName(image string) string {
+func fullImageName(image string) string {
 	switch first, _, nested := strings.Cut(image, "/"); {
 	case !nested:
 		return "docker.io/library/" + image
@@ -24,7 +24,7 @@ func fullName(image string) string {
 }
 
 // shortImageName is the inverse of fullImageName.
-func shortName(image string) string {
+func shortImageName(image string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(image, "docker.io/"), "library/")
 }
 
@@ -32,7 +32,7 @@ func shortName(image string) string {
 // because any other image may come from the registries that the nodes search.
 func SystemImage(image string) string {
 	if strings.HasPrefix(image, "debian:") {
-		return fullName(image)
+		return fullImageName(image)
 	}
 	return image
 }
@@ -40,15 +40,15 @@ func SystemImage(image string) string {
 // Processors returns the CPU architectures of the nodes that a target may use, or nil if the user may not read nodes.
 func (h *Handler) Processors(ctx context.Context, properties map[string]string) (all []string, err error) {
 	s := target.Spec{Properties: properties}
-	err = h.call("check the cluster", s, func(c *kubeapi.Client) error {
-		b, err := design(s)
+	err = h.withClient("check the cluster", s, func(c *kubeapi.Client) error {
+		b, err := newBlueprint(s)
 		if err != nil {
 			return err
 		}
 
 		r := review{}
-		r.nodes, err = visible[kubeapi.Node](ctx, c)
-		for _, n := range r.eligible(b.nodes) {
+		r.nodes, err = listIfAllowed[kubeapi.Node](ctx, c)
+		for _, n := range r.eligibleNodes(b.nodeSelector) {
 			all = append(all, n.Labels[labelProcessor])
 		}
 

@@ -85,7 +85,7 @@ func (*Handler) Place(properties map[string]string) i18n.Text {
 }
 
 // clientFor returns the client for the namespace of a target. Clients are cached.
-func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) {
+func (h *Handler) clientFor(properties map[string]string) (*kubeapi.Client, error) {
 	l := locationOf(properties)
 
 	h.mu.Lock()
@@ -110,7 +110,7 @@ func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) 
 
 // reconnect reads the kubeconfig again, because the user may have logged in since. It keeps the same namespace, even if
 // the current context has changed.
-func (h *Handler) renew(l location, old *kubeapi.Client) (*kubeapi.Client, error) {
+func (h *Handler) reconnect(l location, old *kubeapi.Client) (*kubeapi.Client, error) {
 	c, err := h.Network.Connect(map[string]string{
 		kubeapi.KubeconfigKey: l.kubeconfig, kubeapi.ContextKey: old.Context,
 		kubeapi.ServerKey: old.Server, kubeapi.NamespaceKey: old.Namespace,
@@ -136,14 +136,14 @@ func (h *Handler) Close() {
 
 // withClient runs an operation with the client of a machine, and adds the operation and the machine to its error. If
 // the credentials are refused, the operation runs once more with new credentials.
-func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) error) error {
-	c, err := h.client(s.Properties)
+func (h *Handler) withClient(op i18n.Text, s target.Spec, run func(*kubeapi.Client) error) error {
+	c, err := h.clientFor(s.Properties)
 	if err == nil {
 		err = run(c)
 	}
 
 	if kubeapi.ReasonOf(err) == kubeapi.Unauthorized {
-		if c, err = h.renew(locationOf(s.Properties), c); err == nil {
+		if c, err = h.reconnect(locationOf(s.Properties), c); err == nil {
 			err = run(c)
 		}
 	}
@@ -169,8 +169,8 @@ func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) er
 // permissions.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	s := target.Spec{Properties: properties}
-	return h.call("check the cluster", s, func(c *kubeapi.Client) error {
-		if _, err := design(s); err != nil {
+	return h.withClient("check the cluster", s, func(c *kubeapi.Client) error {
+		if _, err := newBlueprint(s); err != nil {
 			return err
 		}
 
@@ -178,7 +178,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 			return err
 		}
 
-		return checkRights(ctx, c)
+		return checkPermissions(ctx, c)
 	})
 }
 
@@ -186,19 +186,19 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 // Role cannot be expected to allow reading the namespace itself.
 func checkNamespace(ctx context.Context, c *kubeapi.Client) error {
 	err := c.DryRun(ctx, &kubeapi.Secret{Meta: kubeapi.Meta{Name: "roboconf-dry-run"}})
-	if refusal(err) && kubeapi.ReasonOf(err) != kubeapi.NoNamespace {
+	if isRefusal(err) && kubeapi.ReasonOf(err) != kubeapi.NoNamespace {
 		return nil // permissions, quota and policies have their own checks
 	}
 	return err
 }
 
 // isRefusal reports whether the API server knows the user, and would return the same error again.
-func refusal(err error) bool {
+func isRefusal(err error) bool {
 	e, ok := errors.AsType[*target.Error](err)
 	return ok && !e.Retry && (e.Class == target.Invalid || (e.Code != "" && e.Code != string(kubeapi.Unauthorized)))
 }
 
-func checkRights(ctx context.Context, c *kubeapi.Client) error {
+func checkPermissions(ctx context.Context, c *kubeapi.Client) error {
 	denied, err := c.Denied(ctx, kubeapi.Rules())
 	if len(denied) == 0 {
 		return err
@@ -213,12 +213,12 @@ func checkRights(ctx context.Context, c *kubeapi.Client) error {
 		Class: target.Credentials,
 		Code:  string(kubeapi.NoRight),
 		Fix:   kubeapi.RoleAdvice,
-		Err:   i18n.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, few(denied)),
+		Err:   i18n.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, abbreviateNames(denied)),
 	}
 }
 
 // abbreviateNames joins names with commas. A long list is cut off, with a count of the omitted names.
-func few(names []string) i18n.Text {
+func abbreviateNames(names []string) i18n.Text {
 	const limit = 6
 	if len(names) > limit+1 {
 		return i18n.Textf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)

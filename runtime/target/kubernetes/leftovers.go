@@ -11,12 +11,12 @@ import (
 
 // leftoverKind is a kind of object that a machine can leave behind.
 type leftoverKind struct {
-	name  string
-	blank func() kubeapi.Object
-	list  func(context.Context, *kubeapi.Client, kubeapi.Selector) ([]kubeapi.Object, error)
+	name      string
+	newObject func() kubeapi.Object
+	list      func(context.Context, *kubeapi.Client, kubeapi.Selector) ([]kubeapi.Object, error)
 }
 
-func kindOf[T interface{ Resource() kubeapi.Resource }, P interface {
+func newLeftoverKind[T interface{ Resource() kubeapi.Resource }, P interface {
 	*T
 	kubeapi.Object
 }](name string) leftoverKind {
@@ -36,20 +36,21 @@ const kindVolume = "volume"
 // leftoverKinds returns the kinds in the order of their removal.
 func leftoverKinds() []leftoverKind {
 	return []leftoverKind{
-		kindOf[kubeapi.Pod]("pod"), kindOf[kubeapi.Service]("service"), kindOf[kubeapi.Secret]("secret"),
-		kindOf[kubeapi.PersistentVolumeClaim](kindVolume),
+		newLeftoverKind[kubeapi.Pod]("pod"), newLeftoverKind[kubeapi.Service]("service"),
+		newLeftoverKind[kubeapi.Secret]("secret"),
+		newLeftoverKind[kubeapi.PersistentVolumeClaim](kindVolume),
 	}
 }
 
 // holderOf returns the StatefulSet that needs the object l, or nil if that object really is a leftover.
-func (w workloads) holder(l target.Leftover) kubeapi.Object {
-	if users := (workloads{sets: w.sets}).users(l.ID); l.Kind == kindVolume && len(users) > 0 {
+func (w workloads) holderOf(l target.Leftover) kubeapi.Object {
+	if users := (workloads{sets: w.sets}).usersOfClaim(l.ID); l.Kind == kindVolume && len(users) > 0 {
 		return users[0]
 	}
 
 	for i := range w.sets {
 		named := w.sets[i].Spec.Template.Meta.Labels[nameLabel(l.Key)] != ""
-		if l.Kind != kindVolume && (named || belongs(&w.sets[i], target.Spec{Key: l.Key})) {
+		if l.Kind != kindVolume && (named || belongsTo(&w.sets[i], target.Spec{Key: l.Key})) {
 			return &w.sets[i]
 		}
 	}
@@ -63,16 +64,16 @@ func (w workloads) holder(l target.Leftover) kubeapi.Object {
 func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) (all []target.Leftover, err error) {
-	err = h.call("list the leftovers", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+	err = h.withClient("list the leftovers", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
 		var found []target.Leftover
 		for _, kind := range leftoverKinds() {
-			objects, err := kind.list(ctx, c, inDomain(domain))
+			objects, err := kind.list(ctx, c, domainSelector(domain))
 			if err != nil {
 				return err
 			}
 
 			for _, o := range objects {
-				if k, ours := keyIn(domain, o); ours {
+				if k, ours := machineKeyOf(domain, o); ours {
 					found = append(found, target.Leftover{
 						Key:     k,
 						Origin:  target.OriginOf(o.Metadata().Annotations),
@@ -89,7 +90,7 @@ func (h *Handler) Leftovers(
 		sets, err := kubeapi.List[kubeapi.StatefulSet](ctx, c, kubeapi.Selector{})
 		if err == nil {
 			all = slices.DeleteFunc(found, func(l target.Leftover) bool {
-				return workloads{sets: sets}.holder(l) != nil
+				return workloads{sets: sets}.holderOf(l) != nil
 			})
 		}
 
@@ -102,7 +103,7 @@ func (h *Handler) Leftovers(
 // Remove deletes a leftover. It refuses an object that is in use again.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
-	return h.call(op, target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+	return h.withClient(op, target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
 		kinds := leftoverKinds()
 		at := slices.IndexFunc(kinds, func(k leftoverKind) bool { return k.name == l.Kind })
 		if at < 0 {
@@ -112,9 +113,9 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 			}
 		}
 
-		o := kinds[at].blank()
+		o := kinds[at].newObject()
 		_, err := c.Get(ctx, l.ID, o)
-		if k, ours := keyIn("", o); err != nil || !ours || k != l.Key {
+		if k, ours := machineKeyOf("", o); err != nil || !ours || k != l.Key {
 			return err
 		}
 
@@ -123,12 +124,12 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 			return err
 		}
 
-		if users := w.users(l.ID); l.Kind == kindVolume && len(users) > 0 {
-			return inUse(l.ID, users[0])
+		if users := w.usersOfClaim(l.ID); l.Kind == kindVolume && len(users) > 0 {
+			return claimInUseError(l.ID, users[0])
 		}
 
-		if set := w.holder(l); set != nil {
-			return busy("the %s needs it", title(set))
+		if set := w.holderOf(l); set != nil {
+			return busyError("the %s needs it", kindAndName(set))
 		}
 
 		return c.Delete(ctx, o)

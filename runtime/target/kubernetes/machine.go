@@ -14,20 +14,20 @@ import (
 const startingPoll = 2 * time.Second
 
 // findStatefulSet returns the StatefulSet of a machine, or nil if there is none.
-func find(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.StatefulSet, error) {
+func findStatefulSet(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.StatefulSet, error) {
 	set := &kubeapi.StatefulSet{}
-	if found, err := c.Get(ctx, nameOf(s.Key), set); !found || !belongs(set, s) {
+	if found, err := c.Get(ctx, nameOf(s.Key), set); !found || !belongsTo(set, s) {
 		return nil, err
 	}
 	return set, nil
 }
 
 // withStatefulSet is like withClient, and also passes the StatefulSet of the machine to run. It fails if there is none.
-func (h *Handler) existing(
+func (h *Handler) withStatefulSet(
 	ctx context.Context, op i18n.Text, s target.Spec, run func(*kubeapi.Client, *kubeapi.StatefulSet) error,
 ) error {
-	return h.call(op, s, func(c *kubeapi.Client) error {
-		set, err := find(ctx, c, s)
+	return h.withClient(op, s, func(c *kubeapi.Client) error {
+		set, err := findStatefulSet(ctx, c, s)
 		if err != nil {
 			return err
 		}
@@ -40,10 +40,10 @@ func (h *Handler) existing(
 }
 
 // withRunningPod is like withClient, and also passes the pod of the machine to run. It fails unless the pod runs.
-func (h *Handler) running(
+func (h *Handler) withRunningPod(
 	ctx context.Context, op i18n.Text, s target.Spec, run func(*kubeapi.Client, *kubeapi.Pod) error,
 ) error {
-	return h.existing(ctx, op, s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+	return h.withStatefulSet(ctx, op, s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		pod, waiting, err := c.PodOf(ctx, set)
 		if err != nil {
 			return err
@@ -56,7 +56,7 @@ func (h *Handler) running(
 	})
 }
 
-func busy(format i18n.Text, args ...any) error {
+func busyError(format i18n.Text, args ...any) error {
 	return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf(format, args...)}
 }
 
@@ -64,31 +64,31 @@ func busy(format i18n.Text, args ...any) error {
 // anything.
 func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
-	err := h.call("create the machine", s, func(c *kubeapi.Client) error {
-		b, err := design(s)
+	err := h.withClient("create the machine", s, func(c *kubeapi.Client) error {
+		b, err := newBlueprint(s)
 		if err != nil {
 			return err
 		}
 
 		if len(b.Volumes) > 0 {
 			if _, other := h.writers.LoadOrStore(b.dataKey().Token(), true); other {
-				return busy("another machine with the same volumes is being created")
+				return busyError("another machine with the same volumes is being created")
 			}
 			defer h.writers.Delete(b.dataKey().Token())
 		}
 
-		if err := b.claim(ctx, c); err != nil {
+		if err := b.ensureClaims(ctx, c); err != nil {
 			return err
 		}
 
 		set := b.statefulSet()
-		if err := b.ensure(ctx, c, set); err != nil {
+		if err := b.ensureObject(ctx, c, set); err != nil {
 			return err
 		}
 
 		m.ID = set.Name
 		m.Phase = target.Creating
-		return b.complete(ctx, c, set)
+		return b.ensureDependents(ctx, c, set)
 	})
 
 	return m, err
@@ -96,28 +96,28 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 
 // ensureObject creates an object unless the machine already has it, and overwrites o with the stored object. It reads
 // first, because a full quota refuses a creation before the name is checked.
-func (b *blueprint) ensure(ctx context.Context, c *kubeapi.Client, o kubeapi.Object) error {
+func (b *blueprint) ensureObject(ctx context.Context, c *kubeapi.Client, o kubeapi.Object) error {
 	switch found, err := c.Get(ctx, o.Metadata().Name, o); {
 	case err != nil:
 		return err
 	case !found:
 		return c.Create(ctx, o) // unlike Apply, it cannot take over an object that has appeared since
-	case !belongs(o, b.owner(o)):
-		return taken(o)
+	case !belongsTo(o, b.expectedOwner(o)):
+		return nameTakenError(o)
 	case o.Metadata().Deleted():
-		return busy("the %s is being deleted", title(o))
+		return busyError("the %s is being deleted", kindAndName(o))
 	}
 
 	return nil
 }
 
 // ensureDependents creates the Secret and the Services of a StatefulSet, if they are missing.
-func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-	if err := b.takeAddress(ctx, c); err != nil {
+func (b *blueprint) ensureDependents(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+	if err := b.takeOverKeptService(ctx, c); err != nil {
 		return err
 	}
 
-	for _, o := range slices.DeleteFunc(b.dependents(), isKept) {
+	for _, o := range slices.DeleteFunc(b.dependents(), isKeptService) {
 		stored, err := c.Stored(ctx, o)
 		_, secret := o.(*kubeapi.Secret)
 		switch {
@@ -125,13 +125,13 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 			return err
 		case stored != nil && stored.Metadata().OwnedBy(set):
 			continue
-		case stored != nil && !belongs(stored, b.spec):
-			return taken(o)
+		case stored != nil && !belongsTo(stored, b.spec):
+			return nameTakenError(o)
 		case secret && b.spec.UserData == "" && stored != nil:
 			continue
 		case secret && b.spec.UserData == "":
 			return i18n.Errorf(i18n.Textf("the %s with the settings of the agent is gone; replace the machine",
-				title(o)))
+				kindAndName(o)))
 		}
 
 		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
@@ -142,9 +142,9 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 	}
 
 	for _, k := range b.nameKeys() {
-		err := b.ensure(ctx, c, b.nameService(k))
+		err := b.ensureObject(ctx, c, b.nameService(k))
 		if kubeapi.ReasonOf(err) == kubeapi.AlreadyExists { // another machine with that name was faster
-			err = b.ensure(ctx, c, b.nameService(k))
+			err = b.ensureObject(ctx, c, b.nameService(k))
 		}
 
 		if err != nil {
@@ -158,14 +158,14 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 // Observe returns the state of a machine, which follows from its StatefulSet and its pod.
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
-	err := h.call("look at the machine", s, func(c *kubeapi.Client) error {
-		set, err := find(ctx, c, s)
+	err := h.withClient("look at the machine", s, func(c *kubeapi.Client) error {
+		set, err := findStatefulSet(ctx, c, s)
 		if err != nil {
 			return err
 		}
 
 		if set == nil {
-			m, err = remains(ctx, c, s)
+			m, err = observeWithoutStatefulSet(ctx, c, s)
 			return err
 		}
 
@@ -183,13 +183,13 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 }
 
 // observeWithoutStatefulSet returns the state of a machine that has no StatefulSet. Its pod may still run.
-func remains(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Machine, error) {
+func observeWithoutStatefulSet(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
 	pod := &kubeapi.Pod{}
 	switch found, err := c.Get(ctx, kubeapi.PodName(nameOf(s.Key)), pod); {
 	case err != nil:
 		return m, err
-	case found && belongs(pod, s):
+	case found && belongsTo(pod, s):
 		m.ID, m.Phase, m.Waiting = nameOf(s.Key), target.Deleting, pod.Obstacle().Text
 	case s.ID != "": // the API reads its own writes, so it will not appear later
 		m.Phase = target.Absent
@@ -226,10 +226,10 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 		}
 	}
 
-	err := h.existing(ctx, "start the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-		b, err := design(s)
+	err := h.withStatefulSet(ctx, "start the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		b, err := newBlueprint(s)
 		if err == nil {
-			err = b.complete(ctx, c, set)
+			err = b.ensureDependents(ctx, c, set)
 		}
 
 		if err != nil || set.Spec.Replicas == 1 {
@@ -249,7 +249,7 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 // Destroy deletes the objects of a machine, except for its claims and public addresses. A pod is never deleted by
 // force, because its node may still run it.
 func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
-	return h.call("destroy the machine", s, func(c *kubeapi.Client) error {
+	return h.withClient("destroy the machine", s, func(c *kubeapi.Client) error {
 		if err := keepAddress(ctx, c, s); err != nil {
 			return err
 		}
@@ -262,7 +262,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 			found, err := c.Get(ctx, o.Metadata().Name, o)
 
 			// An owned pod is left to the garbage collector, because a late controller would make another one.
-			if found && belongs(o, s) && !isKept(o) && (o != pod || len(pod.OwnerReferences) == 0) {
+			if found && belongsTo(o, s) && !isKeptService(o) && (o != pod || len(pod.OwnerReferences) == 0) {
 				err = c.Delete(ctx, o)
 			}
 
@@ -277,7 +277,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 
 // Evict deletes the pod of a machine, as the drain of its node would.
 func (h *Handler) Evict(ctx context.Context, s target.Spec) error {
-	return h.running(ctx, "evict the machine", s, func(c *kubeapi.Client, pod *kubeapi.Pod) error {
+	return h.withRunningPod(ctx, "evict the machine", s, func(c *kubeapi.Client, pod *kubeapi.Pod) error {
 		return c.Delete(ctx, pod)
 	})
 }
@@ -285,8 +285,8 @@ func (h *Handler) Evict(ctx context.Context, s target.Spec) error {
 // List returns the machines of a domain in the namespace of a target.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	var all []target.Machine
-	err := h.call("list the machines", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
-		w, err := listWorkloads(ctx, c, inDomain(domain))
+	err := h.withClient("list the machines", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+		w, err := listWorkloads(ctx, c, domainSelector(domain))
 		for _, set := range w.sets {
 			var pod *kubeapi.Pod
 			name := kubeapi.PodName(set.Name)
@@ -294,7 +294,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 				pod = &w.pods[at]
 			}
 
-			if k, ours := keyIn(domain, &set); ours && set.Name == nameOf(k) {
+			if k, ours := machineKeyOf(domain, &set); ours && set.Name == nameOf(k) {
 				all = append(all, machineOf(k, &set, pod))
 			}
 		}

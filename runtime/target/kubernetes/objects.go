@@ -40,7 +40,7 @@ func nameOf(k target.Key) string { return k.Name(nameLimit) }
 func domainLabel(domain string) string { return target.Key{Domain: domain}.Token() }
 
 // domainSelector selects the objects of the machines of a domain, or of all domains for "".
-func inDomain(domain string) kubeapi.Selector {
+func domainSelector(domain string) kubeapi.Selector {
 	s := kubeapi.Selector{Labels: labelRole + "=" + roleMachine}
 	if domain != "" {
 		s.Labels += "," + target.LabelDomain + "=" + domainLabel(domain)
@@ -50,13 +50,13 @@ func inDomain(domain string) kubeapi.Selector {
 
 // machineKeyOf returns the key of the machine that an object belongs to. It returns false unless that machine is in the
 // domain. The domain "" matches all.
-func keyIn(domain string, o kubeapi.Object) (target.Key, bool) {
+func machineKeyOf(domain string, o kubeapi.Object) (target.Key, bool) {
 	k, labelled := target.KeyOf(o.Metadata().Annotations)
 	return k, labelled && o.Metadata().Labels[labelRole] == roleMachine && (domain == "" || k.Domain == domain)
 }
 
 // belongsTo reports whether an object was created for a machine, even if its labels were removed.
-func belongs(o kubeapi.Object, s target.Spec) bool {
+func belongsTo(o kubeapi.Object, s target.Spec) bool {
 	switch o := o.(type) {
 	case *kubeapi.StatefulSet:
 		return o.Spec.Selector.MatchLabels[target.LabelToken] == s.Key.Token() // a selector cannot change
@@ -68,13 +68,13 @@ func belongs(o kubeapi.Object, s target.Spec) bool {
 	return cmp.Or(m.Annotations[target.LabelToken], m.Labels[target.LabelToken]) == s.Key.Token()
 }
 
-func title(o kubeapi.Object) string { return o.Resource().Kind + " " + o.Metadata().Name }
+func kindAndName(o kubeapi.Object) string { return o.Resource().Kind + " " + o.Metadata().Name }
 
-func taken(o kubeapi.Object) error {
+func nameTakenError(o kubeapi.Object) error {
 	return &target.Error{
 		Class: target.Conflict,
 		Fix:   "remove it, or use another namespace",
-		Err:   i18n.Errorf("the %s exists, but was not made for this machine", title(o)),
+		Err:   i18n.Errorf("the %s exists, but was not made for this machine", kindAndName(o)),
 	}
 }
 
@@ -82,7 +82,7 @@ func taken(o kubeapi.Object) error {
 type options struct {
 	serviceType, storageClass string
 	pullSecrets               []string
-	nodes                     map[string]string
+	nodeSelector              map[string]string
 }
 
 func readOptions(r *target.Reader) options {
@@ -97,17 +97,17 @@ func readOptions(r *target.Reader) options {
 		serviceType:  r.OneOf(ServiceKey, clusterIP, nodePort, loadBalancer),
 		storageClass: r.Text(StorageClassKey),
 		pullSecrets:  r.List(PullSecretKey),
-		nodes:        nodes,
+		nodeSelector: nodes,
 	}
 }
 
 // Place gives a pod the node selector and the pull secrets of a target.
 func Place(pod *kubeapi.PodSpec, properties map[string]string) {
-	readOptions(target.Read(description(), properties)).place(pod)
+	readOptions(target.Read(description(), properties)).applyPlacement(pod)
 }
 
-func (o options) place(pod *kubeapi.PodSpec) {
-	pod.NodeSelector = o.nodes
+func (o options) applyPlacement(pod *kubeapi.PodSpec) {
+	pod.NodeSelector = o.nodeSelector
 	for _, name := range o.pullSecrets {
 		pod.ImagePullSecrets = append(pod.ImagePullSecrets, kubeapi.Named{Name: name})
 	}
@@ -117,12 +117,12 @@ func (o options) place(pod *kubeapi.PodSpec) {
 type blueprint struct {
 	options
 	cluster.Workload
-	spec target.Spec
-	kept *kubeapi.Service // left by an earlier machine; nil for none
+	spec        target.Spec
+	keptService *kubeapi.Service // left by an earlier machine; nil for none
 }
 
 // newBlueprint parses the properties of a machine, and returns the blueprint of its objects.
-func design(s target.Spec) (*blueprint, error) {
+func newBlueprint(s target.Spec) (*blueprint, error) {
 	if strings.Count(s.Key.Scope, "/") > 1 {
 		return nil, &target.Error{Class: target.Invalid, Err: i18n.Errorf("a pod cannot run inside another machine")}
 	}
@@ -154,7 +154,7 @@ func (b *blueprint) selector() map[string]string {
 
 func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 	// The template has no origin, because a new expiry must not make a new revision.
-	t := kubeapi.PodTemplate{Meta: b.metaFor("", target.Spec{Key: b.spec.Key}), Spec: b.pod()}
+	t := kubeapi.PodTemplate{Meta: b.metaFor("", target.Spec{Key: b.spec.Key}), Spec: b.podSpec()}
 	if len(b.Volumes) > 0 { // ReadWriteOnce alone lets the pods of one node share a claim
 		writer := map[string]string{labelWriter: b.dataKey().Token()}
 		maps.Copy(t.Meta.Labels, writer)
@@ -180,7 +180,7 @@ func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 	}}
 }
 
-func (b *blueprint) pod() kubeapi.PodSpec {
+func (b *blueprint) podSpec() kubeapi.PodSpec {
 	amounts := kubeapi.Quantities{}
 	if b.MilliCPU > 0 {
 		amounts["cpu"] = kubeapi.Milli(b.MilliCPU)
@@ -220,7 +220,7 @@ func (b *blueprint) pod() kubeapi.PodSpec {
 		})
 	}
 
-	b.place(&p)
+	b.applyPlacement(&p)
 	p.Containers = []kubeapi.Container{c}
 	return p
 }
@@ -256,7 +256,7 @@ func (b *blueprint) service() *kubeapi.Service {
 
 	spec := kubeapi.ServiceSpec{Type: b.serviceType, Selector: b.selector(), Ports: ports}
 	meta := b.metaFor(b.serviceName(), b.spec)
-	if b.kept != nil {
+	if b.keptService != nil {
 		meta.Labels[labelPath] = pathToken(b.spec.Key)
 	}
 
@@ -264,8 +264,8 @@ func (b *blueprint) service() *kubeapi.Service {
 }
 
 func (b *blueprint) serviceName() string {
-	if b.kept != nil {
-		return b.kept.Name
+	if b.keptService != nil {
+		return b.keptService.Name
 	}
 	return nameOf(b.spec.Key)
 }

@@ -27,28 +27,28 @@ type storage struct {
 
 // migratedDrivers maps the provisioners that used to be built in to the CSI drivers that they now need (the plugins of
 // kubernetes/csi-translation-lib). A new EKS cluster has the first class, but not its driver.
-var migrated = map[string]string{
+var migratedDrivers = map[string]string{
 	"kubernetes.io/aws-ebs": "ebs.csi.aws.com", "kubernetes.io/gce-pd": "pd.csi.storage.gke.io",
 	"kubernetes.io/azure-disk": "disk.csi.azure.com", "kubernetes.io/azure-file": "file.csi.azure.com",
 	"kubernetes.io/cinder": "cinder.csi.openstack.org", "kubernetes.io/vsphere-volume": "csi.vsphere.vmware.com",
 }
 
 // lacksDriver reports whether a driver is known to be missing.
-func (s *storage) lacks(driver string) bool {
+func (s *storage) lacksDriver(driver string) bool {
 	is := func(d kubeapi.CSIDriver) bool { return d.Name == driver }
 	return driver != "" && s.drivers != nil && !slices.ContainsFunc(s.drivers, is)
 }
 
 func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error) {
 	s = &storage{}
-	s.classes, err = visible[kubeapi.StorageClass](ctx, c)
+	s.classes, err = listIfAllowed[kubeapi.StorageClass](ctx, c)
 	if err == nil {
-		s.volumes, err = visible[kubeapi.PersistentVolume](ctx, c)
+		s.volumes, err = listIfAllowed[kubeapi.PersistentVolume](ctx, c)
 	}
 
 	provisions := func(class kubeapi.StorageClass) bool { return class.Provisioner != noProvisioner }
 	if err == nil && slices.ContainsFunc(s.classes, provisions) {
-		s.drivers, err = visible[kubeapi.CSIDriver](ctx, c)
+		s.drivers, err = listIfAllowed[kubeapi.CSIDriver](ctx, c)
 	}
 
 	slices.SortStableFunc(s.volumes, func(a, b kubeapi.PersistentVolume) int {
@@ -74,13 +74,13 @@ func (r *review) checkVolumes(ctx context.Context) (err error) {
 		}
 
 		if it.stored != nil && it.machine != nil {
-			r.checkKept(it, claim)
+			r.checkKeptClaim(it, claim)
 		}
 
 		if claim.Spec.VolumeName == "" {
-			r.checkSupply(it.who, claim, s)
+			r.checkProvisioning(it.subject, claim, s)
 		} else {
-			r.checkBound(it, claim, s)
+			r.checkBoundClaim(it, claim, s)
 		}
 	}
 
@@ -89,26 +89,26 @@ func (r *review) checkVolumes(ctx context.Context) (err error) {
 
 // checkKeptClaim checks that no other deployment uses an existing claim, and warns if it keeps a different size or
 // class.
-func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
-	for _, user := range r.running.users(claim.Name) {
+func (r *review) checkKeptClaim(it *plannedObject, claim *kubeapi.PersistentVolumeClaim) {
+	for _, user := range r.running.usersOfClaim(claim.Name) {
 		if user.Metadata().Annotations[target.LabelDomain] != it.machine.spec.Key.Domain {
-			r.block(it.who, "%s", reason(inUse(claim.Name, user)))
+			r.block(it.subject, "%s", reasonOf(claimInUseError(claim.Name, user)))
 			break
 		}
 	}
 
 	want := it.object.(*kubeapi.PersistentVolumeClaim).Spec
 	if size := claim.Spec.Resources.Requests["storage"]; size.Milli() < want.Resources.Requests["storage"].Milli() {
-		r.warn(it.who, "the kept volume %s stays at %s", claim.Name, size)
+		r.warn(it.subject, "the kept volume %s stays at %s", claim.Name, size)
 	}
 
 	if class := claim.Spec.StorageClassName; cmp.Or(want.StorageClassName, class) != class {
-		r.warn(it.who, "the kept volume %s stays in the storage class %q", claim.Name, class)
+		r.warn(it.subject, "the kept volume %s stays in the storage class %q", claim.Name, class)
 	}
 }
 
 // checkProvisioning checks that a claim will get a volume. A dry run accepts any storage class.
-func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s *storage) {
+func (r *review) checkProvisioning(subject string, claim *kubeapi.PersistentVolumeClaim, s *storage) {
 	name := claim.Spec.StorageClassName
 	size := claim.Spec.Resources.Requests["storage"]
 
@@ -121,15 +121,15 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 		r.notes.add("", i18n.Textf("not checked, for lack of rights on the cluster: whether the storage class "+
 			"%s exists, and binds volumes to one node", name))
 		return
-	case class >= 0 && s.lacks(migrated[s.classes[class].Provisioner]):
+	case class >= 0 && s.lacksDriver(migratedDrivers[s.classes[class].Provisioner]):
 		problem = i18n.Textf("the storage class %s needs the driver %s, which is not installed",
-			name, migrated[s.classes[class].Provisioner])
+			name, migratedDrivers[s.classes[class].Provisioner])
 	case class >= 0 && s.classes[class].Provisioner != noProvisioner:
 		if provisioner := s.classes[class].Provisioner; strings.Contains(provisioner, "local") ||
 			strings.Contains(provisioner, "hostpath") {
-			r.warn(who, "volumes of %s probably stay on one node, so %s", provisioner, whileAway(who))
-		} else if strings.Contains(provisioner, "csi") && s.lacks(provisioner) { // a driver need not have a CSIDriver object
-			r.warn(who, "the cluster does not list the driver %s; without it, the pod waits for ever", provisioner)
+			r.warn(subject, "volumes of %s probably stay on one node, so %s", provisioner, singleNodeRisk(subject))
+		} else if strings.Contains(provisioner, "csi") && s.lacksDriver(provisioner) { // a driver need not have a CSIDriver object
+			r.warn(subject, "the cluster does not list the driver %s; without it, the pod waits for ever", provisioner)
 		}
 		return
 	case class >= 0:
@@ -143,27 +143,28 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 
 	switch {
 	case s.volumes == nil:
-		r.warn(who, "%s, so an administrator must provide a volume of %s; or set %s", problem, size, StorageClassKey)
+		r.warn(subject, "%s, so an administrator must provide a volume of %s; or set %s",
+			problem, size, StorageClassKey)
 	case free < 0:
-		r.block(who, "%s, and no volume of %s is free; set %s, or have one made", problem, size, StorageClassKey)
+		r.block(subject, "%s, and no volume of %s is free; set %s, or have one made", problem, size, StorageClassKey)
 	default:
-		if hostOf(s.volumes[free]) != "" {
-			r.warn(who, "the volume will be bound to one node, so %s", whileAway(who))
+		if onlyNodeOf(s.volumes[free]) != "" {
+			r.warn(subject, "the volume will be bound to one node, so %s", singleNodeRisk(subject))
 		}
 		s.volumes = slices.Delete(s.volumes, free, free+1)
 	}
 }
 
 // singleNodeRisk describes the risk of a volume that only one node reaches.
-func whileAway(who string) i18n.Text {
-	if who == theManager {
+func singleNodeRisk(subject string) i18n.Text {
+	if subject == managerSubject {
 		return "nothing heals while that node is drained or away; see kubernetes.manager.storage-class"
 	}
 	return "the pod waits while that node is drained or away"
 }
 
 // onlyNodeOf returns the only node that reaches a volume, or "" if there may be more.
-func hostOf(v kubeapi.PersistentVolume) string {
+func onlyNodeOf(v kubeapi.PersistentVolume) string {
 	if terms := v.Spec.NodeAffinity.Required.NodeSelectorTerms; len(terms) == 1 {
 		for _, e := range terms[0].MatchExpressions {
 			if e.Key == labelHost && e.Operator == "In" && len(e.Values) == 1 {
@@ -176,30 +177,31 @@ func hostOf(v kubeapi.PersistentVolume) string {
 }
 
 // checkBoundClaim checks that a machine can run where its kept volume is.
-func (r *review) checkBound(it *item, claim *kubeapi.PersistentVolumeClaim, s *storage) {
+func (r *review) checkBoundClaim(it *plannedObject, claim *kubeapi.PersistentVolumeClaim, s *storage) {
 	at := slices.IndexFunc(s.volumes, func(v kubeapi.PersistentVolume) bool { return v.Name == claim.Spec.VolumeName })
 	switch node := claim.Annotations[selectedNode]; {
 	case claim.Status.Phase == "Lost":
-		r.block(it.who, "the storage behind the volume %s is gone; restore it, or remove the claim", claim.Name)
+		r.block(it.subject, "the storage behind the volume %s is gone; restore it, or remove the claim", claim.Name)
 	case at < 0 && node != "":
-		r.warn(it.who, "the volume %s was made for the node %s, and may be bound to it", claim.Name, node)
+		r.warn(it.subject, "the volume %s was made for the node %s, and may be bound to it", claim.Name, node)
 	case at < 0:
-		r.notes.add(it.who,
+		r.notes.add(it.subject,
 			"not checked, for lack of rights on the cluster: whether the kept volume is bound to one node")
-	case hostOf(s.volumes[at]) != "":
-		node = hostOf(s.volumes[at])
+	case onlyNodeOf(s.volumes[at]) != "":
+		node = onlyNodeOf(s.volumes[at])
 		isHost := func(n kubeapi.Node) bool { return n.Labels[labelHost] == node }
-		if r.nodes != nil && !slices.ContainsFunc(r.eligible(cmp.Or(it.machine, &blueprint{}).nodes), isHost) {
-			r.block(it.who, "the volume %s is bound to the node %s, which is gone, cordoned, or excluded by %s",
+		if r.nodes != nil &&
+			!slices.ContainsFunc(r.eligibleNodes(cmp.Or(it.machine, &blueprint{}).nodeSelector), isHost) {
+			r.block(it.subject, "the volume %s is bound to the node %s, which is gone, cordoned, or excluded by %s",
 				claim.Name, node, ConstraintKey)
 			return
 		}
-		r.warn(it.who, "the volume %s is bound to the node %s, so %s", claim.Name, node, whileAway(it.who))
+		r.warn(it.subject, "the volume %s is bound to the node %s, so %s", claim.Name, node, singleNodeRisk(it.subject))
 	}
 }
 
 // eligibleNodes returns the nodes that have the labels and are not cordoned.
-func (r *review) eligible(labels map[string]string) []kubeapi.Node {
+func (r *review) eligibleNodes(labels map[string]string) []kubeapi.Node {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(n kubeapi.Node) bool {
 		for name, value := range labels {
 			if has, found := n.Labels[name]; !found || has != value {
@@ -215,7 +217,7 @@ func (r *review) checkPods(ctx context.Context) error {
 	var secrets []string
 	for _, it := range r.items {
 		if pod, ok := it.object.(*kubeapi.Pod); ok && it.stored == nil {
-			r.checkNodes(it.who, pod)
+			r.checkNodes(it.subject, pod)
 		}
 
 		if it.machine != nil {
@@ -238,10 +240,10 @@ func (r *review) checkPods(ctx context.Context) error {
 
 // checkNodes checks whether a node can take a pod. It only warns, because an autoscaler may add nodes, and nodes may
 // pull images.
-func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
-	nodes := r.eligible(pod.Spec.NodeSelector)
+func (r *review) checkNodes(subject string, pod *kubeapi.Pod) {
+	nodes := r.eligibleNodes(pod.Spec.NodeSelector)
 	if r.nodes != nil && len(nodes) == 0 {
-		r.warn(who, "no node takes the pod: all are cordoned, or lack the labels of %s", ConstraintKey)
+		r.warn(subject, "no node takes the pod: all are cordoned, or lack the labels of %s", ConstraintKey)
 	}
 
 	for _, c := range pod.Spec.Containers {
@@ -249,20 +251,20 @@ func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
 			need := c.Resources.Requests[name]
 			fits := func(n kubeapi.Node) bool { return n.Status.Allocatable[name].Milli() >= need.Milli() }
 			if len(nodes) > 0 && !slices.ContainsFunc(nodes, fits) {
-				r.warn(who, "no node has %s of %s, so the pod waits for a larger one", need, name)
+				r.warn(subject, "no node has %s of %s, so the pod waits for a larger one", need, name)
 			}
 		}
 	}
 
 	for _, c := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
-		r.checkImage(shortName(c.Image), nodes)
+		r.checkImage(shortImageName(c.Image), nodes)
 	}
 }
 
 // checkImage warns if a node has failed to pull an image, or does not list it.
 func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 	for _, pod := range r.running.pods {
-		if shortName(pod.Obstacle().Image) == image {
+		if shortImageName(pod.Obstacle().Image) == image {
 			r.warn("", "the node %s cannot pull the image %s for the pod %s; check its name and %s",
 				pod.Spec.NodeName, image, pod.Name, PullSecretKey)
 			return
@@ -282,7 +284,7 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 				image))
 	} else if lacking != nil {
 		r.warn("", "the image %s is not listed on %s; whether it can be pulled shows only when a pod starts",
-			image, few(lacking))
+			image, abbreviateNames(lacking))
 	}
 }
 
@@ -296,7 +298,7 @@ func hasImage(n kubeapi.Node, image string) bool {
 
 	for _, stored := range n.Status.Images {
 		for _, name := range stored.Names {
-			if shortName(name) == shortName(image) || (pinned && strings.HasSuffix(name, "@"+digest)) {
+			if shortImageName(name) == shortImageName(image) || (pinned && strings.HasSuffix(name, "@"+digest)) {
 				return true
 			}
 		}

@@ -25,7 +25,7 @@ func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 	p := b.Program
 
 	machine := &pod.Containers[0]
-	machine.Image = fullName(machine.Image) // Docker has pulled or built it
+	machine.Image = fullImageName(machine.Image) // Docker has pulled or built it
 	for _, v := range cluster.Environ() {
 		name, value, _ := strings.Cut(v, "=")
 		machine.Env = append(machine.Env, kubeapi.Variable{Name: name, Value: value})
@@ -47,7 +47,7 @@ func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 	agent.ReadOnly = true
 
 	if len(b.Volumes) > 0 {
-		pod.InitContainers = append(pod.InitContainers, filler(*machine, agent))
+		pod.InitContainers = append(pod.InitContainers, fillContainer(*machine, agent))
 	}
 
 	machine.VolumeMounts = append(machine.VolumeMounts, agent)
@@ -57,7 +57,7 @@ func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 
 	if p.Architecture != "" {
 		pod.NodeSelector = map[string]string{labelProcessor: p.Architecture}
-		maps.Copy(pod.NodeSelector, b.nodes)
+		maps.Copy(pod.NodeSelector, b.nodeSelector)
 	}
 
 	own := t.Meta.Annotations // label values in Kubernetes are too restricted for the labels of containers
@@ -74,7 +74,7 @@ func runsImage(pod *kubeapi.Pod) bool {
 // fillContainer returns the init container that fills new volumes from the image, which Kubernetes does not do itself.
 // The kubelet creates a missing subPath only when the container that mounts it starts (makeMounts in
 // pkg/kubelet/kubelet_pods.go).
-func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
+func fillContainer(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
 	mounts := []kubeapi.Mount{agent}
 	volumes := []pid1.Volume{}
 	for _, m := range machine.VolumeMounts {
@@ -106,20 +106,20 @@ func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
 
 const (
 	// nameScopePrefix starts the scope in the key of such a Service. The scope of a machine starts with a slash.
-	nameScope = "name:"
+	nameScopePrefix = "name:"
 	// nameLabelPrefix starts the labels by which such Services select pods.
-	labelName = "rbc.name-"
+	nameLabelPrefix = "rbc.name-"
 )
 
 // serviceNamePattern matches an RFC 1035 label (ValidateServiceName in pkg/apis/core/validation).
-var serviceName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
+var serviceNamePattern = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
 
-func isServiceName(name string) bool { return serviceName.MatchString(strings.ToLower(name)) }
+func isServiceName(name string) bool { return serviceNamePattern.MatchString(strings.ToLower(name)) }
 
 // nameKeys returns a key for each name of the machine that is valid for a Service.
 func (b *blueprint) nameKeys() (keys []target.Key) {
 	for _, name := range b.Names {
-		k := target.Key{Domain: b.spec.Key.Domain, App: b.spec.Key.App, Scope: nameScope + strings.ToLower(name)}
+		k := target.Key{Domain: b.spec.Key.Domain, App: b.spec.Key.App, Scope: nameScopePrefix + strings.ToLower(name)}
 		if isServiceName(name) && !slices.Contains(keys, k) {
 			keys = append(keys, k)
 		}
@@ -127,11 +127,11 @@ func (b *blueprint) nameKeys() (keys []target.Key) {
 	return keys
 }
 
-func nameLabel(k target.Key) string { return labelName + k.Token() }
+func nameLabel(k target.Key) string { return nameLabelPrefix + k.Token() }
 
 func (b *blueprint) nameService(k target.Key) *kubeapi.Service {
 	s := target.Spec{Key: k, Origin: b.spec.Origin}
-	return &kubeapi.Service{Meta: b.metaFor(strings.TrimPrefix(k.Scope, nameScope), s), Spec: kubeapi.ServiceSpec{
+	return &kubeapi.Service{Meta: b.metaFor(strings.TrimPrefix(k.Scope, nameScopePrefix), s), Spec: kubeapi.ServiceSpec{
 		Type:                     clusterIP,
 		ClusterIP:                "None",
 		Selector:                 map[string]string{nameLabel(k): "true"},
@@ -141,8 +141,8 @@ func (b *blueprint) nameService(k target.Key) *kubeapi.Service {
 
 // expectedOwner returns the spec that a stored object must belong to. That is the machine itself, except for the
 // Service of a name, which has the key of that name, and for a kept Service, which has the key of its last machine.
-func (b *blueprint) owner(o kubeapi.Object) target.Spec {
-	kept := b.kept != nil && b.kept.UID == o.Metadata().UID
+func (b *blueprint) expectedOwner(o kubeapi.Object) target.Spec {
+	kept := b.keptService != nil && b.keptService.UID == o.Metadata().UID
 	if k, _ := target.KeyOf(o.Metadata().Annotations); kept || slices.Contains(b.nameKeys(), k) {
 		return target.Spec{Key: k}
 	}
@@ -150,7 +150,7 @@ func (b *blueprint) owner(o kubeapi.Object) target.Spec {
 }
 
 // checkProgram refuses the keys of a recipe that this cluster cannot honour. It reads the pod of a dry run.
-func (r *review) checkProgram(it *item) {
+func (r *review) checkProgram(it *plannedObject) {
 	pod, ok := it.object.(*kubeapi.Pod)
 	if !ok || it.machine == nil {
 		return
@@ -160,9 +160,9 @@ func (r *review) checkProgram(it *item) {
 	p := it.machine.Program
 	for _, name := range it.machine.Names {
 		if p != nil && slices.Contains(p.Aliases, name) && !isServiceName(name) {
-			r.block(it.who, "the key aliases has %s, but %s", name, rule)
+			r.block(it.subject, "the key aliases has %s, but %s", name, rule)
 		} else if !isServiceName(name) {
-			r.warn(it.who, "the name %s does not resolve, because %s", name, rule)
+			r.warn(it.subject, "the name %s does not resolve, because %s", name, rule)
 		}
 	}
 
@@ -171,9 +171,10 @@ func (r *review) checkProgram(it *item) {
 	case p == nil:
 	// A server without the feature gate drops the field, and one before 1.34 refuses it.
 	case p.Hostname != "" && (pod.Spec.HostnameOverride == "" || unknown):
-		r.block(it.who, "the key hostname needs the feature HostnameOverride of Kubernetes, and a name in lower case")
+		r.block(it.subject,
+			"the key hostname needs the feature HostnameOverride of Kubernetes, and a name in lower case")
 	case p.Hostname == "" && len(it.machine.Volumes) > 0:
-		r.warn(it.who, "a replaced machine gets another host name; if its program files data under that, "+
+		r.warn(it.subject, "a replaced machine gets another host name; if its program files data under that, "+
 			"set the key hostname")
 	}
 }

@@ -16,7 +16,10 @@ func imageMachine(t *testing.T, app, scope string, more map[string]string) *blue
 
 	properties := map[string]string{cluster.ProgramImageKey: "web:1"}
 	maps.Copy(properties, more)
-	b, err := design(target.Spec{Key: target.Key{Domain: "d", App: app, Scope: scope, Gen: 1}, Properties: properties})
+	b, err := newBlueprint(target.Spec{
+		Key:        target.Key{Domain: "d", App: app, Scope: scope, Gen: 1},
+		Properties: properties,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,14 +75,14 @@ func TestNamesAreSharedWithinOneApplication(t *testing.T) {
 	if service.Name != "web" || service.Spec.ClusterIP != "None" || len(nameLabel(keys[0])) > 63 {
 		t.Errorf("the Service is %+v", service)
 	}
-	if !belongs(service, second.owner(service)) || belongs(service, other.owner(service)) {
+	if !belongsTo(service, second.expectedOwner(service)) || belongsTo(service, other.expectedOwner(service)) {
 		t.Error("the Service must belong to all machines of its application, and to no other one")
 	}
 
-	k, _ := keyIn("d", service)
+	k, _ := machineKeyOf("d", service)
 	left := target.Leftover{Key: k, Kind: "service", ID: service.Name}
-	if (workloads{sets: []kubeapi.StatefulSet{*set}}).holder(left) == nil ||
-		(workloads{sets: []kubeapi.StatefulSet{*other.statefulSet()}}).holder(left) != nil {
+	if (workloads{sets: []kubeapi.StatefulSet{*set}}).holderOf(left) == nil ||
+		(workloads{sets: []kubeapi.StatefulSet{*other.statefulSet()}}).holderOf(left) != nil {
 		t.Error("the Service must be a leftover when it selects no machine")
 	}
 }
@@ -93,9 +96,9 @@ func TestReviewNamesTheKeysOfAnImage(t *testing.T) {
 
 	for _, c := range []struct{ answered, want string }{{"rabbit", "key aliases"}, {"", "key aliases,key hostname"}} {
 		r := &review{}
-		pod := podOf(b.statefulSet())
+		pod := expectedPod(b.statefulSet())
 		pod.Spec.HostnameOverride = c.answered
-		r.checkProgram(&item{who: "/my_db", machine: b, object: pod})
+		r.checkProgram(&plannedObject{subject: "/my_db", machine: b, object: pod})
 
 		blockers := r.blockers.lines()
 		want := strings.Split(c.want, ",")

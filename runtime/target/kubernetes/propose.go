@@ -36,12 +36,12 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		kubeapi.NamespaceKey: answers[target.TopicNamespace],
 	}
 
-	c, err := h.client(chosen)
+	c, err := h.clientFor(chosen)
 	if err != nil {
 		return p, err
 	}
 
-	err = h.call("check the cluster", target.Spec{Properties: chosen}, func(c *kubeapi.Client) error {
+	err = h.withClient("check the cluster", target.Spec{Properties: chosen}, func(c *kubeapi.Client) error {
 		return checkNamespace(ctx, c)
 	})
 	if err == nil || kubeapi.ReasonOf(err) == kubeapi.NoNamespace {
@@ -53,7 +53,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	}
 
 	image := ask(target.TopicImage, "", target.Choice{Value: debian.Newest.Image()})
-	service, err := serviceFor(ask(target.TopicPublish, "none", target.Choice{Value: "none", Detail: clusterIP},
+	service, err := serviceTypeFor(ask(target.TopicPublish, "none", target.Choice{Value: "none", Detail: clusterIP},
 		target.Choice{Value: nodePort}, target.Choice{Value: loadBalancer}))
 	p.Settings = []target.Setting{
 		{Key: kubeapi.ContextKey, Value: c.Context},
@@ -70,7 +70,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 }
 
 // serviceTypeFor returns the type of Services for an answer to TopicPublish.
-func serviceFor(answer string) (string, error) {
+func serviceTypeFor(answer string) (string, error) {
 	switch strings.ToLower(answer) {
 	case "none", "clusterip":
 		return clusterIP, nil

@@ -14,15 +14,15 @@ func TestFullNames(t *testing.T) {
 		"redis:7@sha256:1": "docker.io/library/redis:7@sha256:1", "team/web": "docker.io/team/web",
 		"quay.io/web": "quay.io/web", "host:5000/web": "host:5000/web", "localhost/web": "localhost/web",
 	} {
-		if fullName(short) != full || shortName(full) != short {
-			t.Errorf("%s becomes %s", short, fullName(short))
+		if fullImageName(short) != full || shortImageName(full) != short {
+			t.Errorf("%s becomes %s", short, fullImageName(short))
 		}
 	}
 
 	b := imageMachine(t, "shop", "/web", nil)
 	older := b.statefulSet()
 	older.Spec.Template.Spec.Containers[0].Image = "web:1"
-	if d := compareSets(b.statefulSet(), older); d != nil {
+	if d := compareStatefulSets(b.statefulSet(), older); d != nil {
 		t.Errorf("a machine with a short name has drifted: %v", d)
 	}
 }
@@ -64,7 +64,7 @@ func TestAClassWithoutItsDriver(t *testing.T) {
 		r := &review{}
 		claim := &kubeapi.PersistentVolumeClaim{}
 		claim.Spec.StorageClassName = "gp2"
-		r.checkSupply("/db", claim, &storage{
+		r.checkProvisioning("/db", claim, &storage{
 			classes: []kubeapi.StorageClass{{Meta: kubeapi.Meta{Name: "gp2"}, Provisioner: c.provisioner}},
 			volumes: []kubeapi.PersistentVolume{}, drivers: c.drivers,
 		})

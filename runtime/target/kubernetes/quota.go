@@ -11,7 +11,7 @@ import (
 )
 
 // oneUnit is the usage of one object. All amounts in this file are in thousandths.
-const one = 1000
+const oneUnit = 1000
 
 // checkQuotas compares the sum of the new objects with the quotas, because each dry run only checks one object.
 func (r *review) checkQuotas(ctx context.Context) error {
@@ -20,7 +20,7 @@ func (r *review) checkQuotas(ctx context.Context) error {
 	for _, q := range quotas {
 		needs := map[string]int64{}
 		for _, it := range r.items {
-			if it.stored == nil && covers(q.Spec, it.object) {
+			if it.stored == nil && countsAgainst(q.Spec, it.object) {
 				addUsage(needs, it.object)
 			}
 		}
@@ -30,14 +30,15 @@ func (r *review) checkQuotas(ctx context.Context) error {
 				exceeded = true
 				r.block("",
 					"the quota %s has %s of %s %s left, but the plan needs %s; ask for less%s, or have it raised",
-					q.Name, amount(name, left), q.Spec.Hard[name], name, amount(name, needs[name]), keyFor(name))
+					q.Name, toQuantity(name, left), q.Spec.Hard[name], name,
+					toQuantity(name, needs[name]), keyForResource(name))
 			}
 		}
 	}
 
 	for _, it := range r.items { // a refused pod lacks the defaults of a LimitRange, so the sum may miss it
 		if !exceeded && kubeapi.ReasonOf(it.err) == kubeapi.OverQuota {
-			r.block(it.who, "%s", reason(it.err))
+			r.block(it.subject, "%s", reasonOf(it.err))
 		}
 	}
 
@@ -45,15 +46,15 @@ func (r *review) checkQuotas(ctx context.Context) error {
 }
 
 // keyForResource names the property that sets the usage of a resource, if there is one.
-func keyFor(name string) i18n.Text {
+func keyForResource(name string) i18n.Text {
 	return map[string]i18n.Text{
 		"storage": " with machine.volume-size.NAME", "memory": " with engine.memory", "cpu": " with engine.cpus",
 	}[name[strings.LastIndex(name, ".")+1:]]
 }
 
-func amount(name string, milli int64) kubeapi.Quantity {
+func toQuantity(name string, milli int64) kubeapi.Quantity {
 	if strings.HasSuffix(name, "memory") || strings.HasSuffix(name, "storage") {
-		return kubeapi.Bytes(milli / one)
+		return kubeapi.Bytes(milli / oneUnit)
 	}
 	return kubeapi.Milli(milli)
 }
@@ -61,11 +62,11 @@ func amount(name string, milli int64) kubeapi.Quantity {
 // addUsage adds the usage of an object to sum, under the names of pkg/quota/v1/evaluator/core in Kubernetes.
 func addUsage(sum map[string]int64, o kubeapi.Object) {
 	kind := o.Resource()
-	sum[kind.Plural] += one
-	sum[strings.TrimSuffix("count/"+kind.Plural+"."+kind.Group, ".")] += one
+	sum[kind.Plural] += oneUnit
+	sum[strings.TrimSuffix("count/"+kind.Plural+"."+kind.Group, ".")] += oneUnit
 	switch o := o.(type) {
 	case *kubeapi.StatefulSet:
-		sum["count/controllerrevisions.apps"] += one
+		sum["count/controllerrevisions.apps"] += oneUnit
 
 	case *kubeapi.Pod:
 		for _, c := range o.Spec.Containers {
@@ -81,10 +82,10 @@ func addUsage(sum map[string]int64, o kubeapi.Object) {
 
 	case *kubeapi.Service:
 		if o.Spec.Type == loadBalancer {
-			sum["services.loadbalancers"] += one
+			sum["services.loadbalancers"] += oneUnit
 		}
 		if o.Spec.Type == loadBalancer || o.Spec.Type == nodePort {
-			sum["services.nodeports"] += one * int64(len(o.Spec.Ports))
+			sum["services.nodeports"] += oneUnit * int64(len(o.Spec.Ports))
 		}
 
 	case *kubeapi.PersistentVolumeClaim:
@@ -92,12 +93,12 @@ func addUsage(sum map[string]int64, o kubeapi.Object) {
 		class := o.Spec.StorageClassName + ".storageclass.storage.k8s.io/"
 		sum["requests.storage"] += size
 		sum[class+"requests.storage"] += size
-		sum[class+kind.Plural] += one
+		sum[class+kind.Plural] += oneUnit
 	}
 }
 
 // countsAgainst reports whether an object counts against a quota.
-func covers(q kubeapi.QuotaSpec, o kubeapi.Object) bool {
+func countsAgainst(q kubeapi.QuotaSpec, o kubeapi.Object) bool {
 	scopes := slices.Clone(q.ScopeSelector.MatchExpressions)
 	for _, name := range q.Scopes {
 		scopes = append(scopes, kubeapi.Scope{ScopeName: name, Operator: "Exists"})

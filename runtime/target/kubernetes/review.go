@@ -15,7 +15,7 @@ import (
 )
 
 // maxConcurrentDryRuns is how many objects are checked with the API server at the same time.
-const dryRunsAtOnce = 8
+const maxConcurrentDryRuns = 8
 
 // Review checks with dry runs what the cluster would do with the new machines of a plan. It changes nothing.
 func (h *Handler) Review(ctx context.Context, machines []target.Spec) (cluster.Review, error) {
@@ -40,7 +40,9 @@ func (h *Handler) ReviewWith(
 		}
 
 		var r *review
-		err = h.call("check the cluster", target.Spec{Properties: here[0].Properties}, func(c *kubeapi.Client) error {
+		err = h.withClient("check the cluster", target.Spec{Properties: here[0].Properties}, func(
+			c *kubeapi.Client,
+		) error {
 			r = &review{client: c}
 			return r.run(ctx, here, manager)
 		})
@@ -57,8 +59,8 @@ func (h *Handler) ReviewWith(
 
 // findings collects the sentences of a review, each with the machines that it is about.
 type findings struct {
-	all   []finding
-	about map[finding][]string
+	all      []finding
+	subjects map[finding][]string
 }
 
 type finding struct {
@@ -66,27 +68,27 @@ type finding struct {
 	warning bool
 }
 
-func (f *findings) add(who string, text i18n.Text) { f.put(who, finding{text: text}) }
+func (f *findings) add(subject string, text i18n.Text) { f.addFinding(subject, finding{text: text}) }
 
 // addFinding records that a finding applies to subject. Duplicates are merged.
-func (f *findings) put(who string, one finding) {
-	if f.about == nil {
-		f.about = map[finding][]string{}
+func (f *findings) addFinding(subject string, one finding) {
+	if f.subjects == nil {
+		f.subjects = map[finding][]string{}
 	}
 	if !slices.Contains(f.all, one) {
 		f.all = append(f.all, one)
 	}
-	if who != "" && !slices.Contains(f.about[one], who) {
-		f.about[one] = append(f.about[one], who)
+	if subject != "" && !slices.Contains(f.subjects[one], subject) {
+		f.subjects[one] = append(f.subjects[one], subject)
 	}
 }
 
-const theManager = "the manager"
+const managerSubject = "the manager"
 
 func (f *findings) lines() (all []i18n.Text) {
 	for _, one := range f.all {
-		line := i18n.Join(": ", few(f.about[one]), one.text)
-		if slices.Equal(f.about[one], []string{theManager}) {
+		line := i18n.Join(": ", abbreviateNames(f.subjects[one]), one.text)
+		if slices.Equal(f.subjects[one], []string{managerSubject}) {
 			line = i18n.Textf("the manager: %s", one.text)
 		}
 
@@ -103,15 +105,15 @@ func (f *findings) lines() (all []i18n.Text) {
 // review checks the new machines of one namespace.
 type review struct {
 	client          *kubeapi.Client
-	items           []*item
+	items           []*plannedObject
 	running         workloads
 	nodes           []kubeapi.Node // nil if they cannot be read
 	notes, blockers findings
 }
 
 // plannedObject is an object that the plan needs.
-type item struct {
-	who     string
+type plannedObject struct {
+	subject string
 	machine *blueprint     // nil for the manager
 	object  kubeapi.Object // with the defaults of the cluster, if the dry run has passed
 	stored  kubeapi.Object // nil if it is new
@@ -119,18 +121,18 @@ type item struct {
 }
 
 // isReplacement reports whether the machine of the object replaces another machine.
-func (it *item) replaces() bool { return it.machine != nil && it.machine.spec.ID != "" }
+func (it *plannedObject) isReplacement() bool { return it.machine != nil && it.machine.spec.ID != "" }
 
-func (r *review) warn(who string, format i18n.Text, args ...any) {
-	r.notes.put(who, finding{i18n.Textf(format, args...), true})
+func (r *review) warn(subject string, format i18n.Text, args ...any) {
+	r.notes.addFinding(subject, finding{i18n.Textf(format, args...), true})
 }
 
-func (r *review) block(who string, format i18n.Text, args ...any) {
-	r.blockers.add(who, i18n.Textf(format, args...))
+func (r *review) block(subject string, format i18n.Text, args ...any) {
+	r.blockers.add(subject, i18n.Textf(format, args...))
 }
 
 // reasonOf returns the text of an error without its operation.
-func reason(err error) i18n.Text {
+func reasonOf(err error) i18n.Text {
 	if e, ok := errors.AsType[*target.Error](err); ok {
 		return e.ReasonWords()
 	}
@@ -140,27 +142,29 @@ func reason(err error) i18n.Text {
 // run performs all checks of the review, and collects their findings in r.
 func (r *review) run(ctx context.Context, machines []target.Spec, manager []kubeapi.Object) (err error) {
 	if err = checkNamespace(ctx, r.client); err == nil {
-		err = checkRights(ctx, r.client)
+		err = checkPermissions(ctx, r.client)
 	}
 
-	if refusal(err) {
-		r.block("", "%s", reason(err))
+	if isRefusal(err) {
+		r.block("", "%s", reasonOf(err))
 		return nil
 	}
 
 	for _, s := range machines {
-		if b, err := design(s); err != nil {
-			r.block(s.Key.Scope, "%s", reason(err))
-		} else if err := b.foreseeKept(ctx, r.client); err != nil {
+		if b, err := newBlueprint(s); err != nil {
+			r.block(s.Key.Scope, "%s", reasonOf(err))
+		} else if err := b.predictKeptService(ctx, r.client); err != nil {
 			return err
 		} else {
-			r.include(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.parts()...))
+			r.addObjects(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.auxiliaryObjects()...))
 		}
 	}
 
-	r.include(theManager, nil, manager)
+	r.addObjects(managerSubject, nil, manager)
 
-	for _, step := range []func(context.Context) error{r.read, r.dryRun, r.checkQuotas, r.checkVolumes, r.checkPods} {
+	for _, step := range []func(context.Context) error{
+		r.readCluster, r.dryRun, r.checkQuotas, r.checkVolumes, r.checkPods,
+	} {
 		if err == nil {
 			err = step(ctx)
 		}
@@ -171,31 +175,31 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 
 // addObjects adds objects to the review. For a StatefulSet it also adds the pod, because a StatefulSet is accepted even
 // if a quota or Pod Security would refuse its pod.
-func (r *review) include(who string, machine *blueprint, objects []kubeapi.Object) {
+func (r *review) addObjects(subject string, machine *blueprint, objects []kubeapi.Object) {
 	for _, o := range objects {
-		r.items = append(r.items, &item{who: who, machine: machine, object: o})
+		r.items = append(r.items, &plannedObject{subject: subject, machine: machine, object: o})
 		if set, ok := o.(*kubeapi.StatefulSet); ok {
-			pod := podOf(set)
+			pod := expectedPod(set)
 			pod.Spec.ServiceAccountName = "" // it may not exist yet
-			r.items = append(r.items, &item{who: who, machine: machine, object: pod})
+			r.items = append(r.items, &plannedObject{subject: subject, machine: machine, object: pod})
 		}
 	}
 }
 
 // listIfAllowed lists objects outside of the namespace, for which the Role gives no permission. Without permission, it
 // returns nil.
-func visible[T interface{ Resource() kubeapi.Resource }](ctx context.Context, c *kubeapi.Client) ([]T, error) {
+func listIfAllowed[T interface{ Resource() kubeapi.Resource }](ctx context.Context, c *kubeapi.Client) ([]T, error) {
 	all, err := kubeapi.List[T](ctx, c, kubeapi.Selector{})
-	if refusal(err) {
+	if isRefusal(err) {
 		return nil, nil
 	}
 	return all, err
 }
 
-func (r *review) read(ctx context.Context) (err error) {
+func (r *review) readCluster(ctx context.Context) (err error) {
 	r.running, err = listWorkloads(ctx, r.client, kubeapi.Selector{})
 	if err == nil {
-		r.nodes, err = visible[kubeapi.Node](ctx, r.client)
+		r.nodes, err = listIfAllowed[kubeapi.Node](ctx, r.client)
 	}
 	return err
 }
@@ -204,7 +208,7 @@ func (r *review) read(ctx context.Context) (err error) {
 // of replacement machines from the review.
 func (r *review) dryRun(ctx context.Context) error {
 	var work sync.WaitGroup
-	slots := make(chan struct{}, dryRunsAtOnce)
+	slots := make(chan struct{}, maxConcurrentDryRuns)
 	for _, it := range r.items {
 		slots <- struct{}{}
 
@@ -223,29 +227,29 @@ func (r *review) dryRun(ctx context.Context) error {
 		r.checkProgram(it)
 
 		switch cause := kubeapi.ReasonOf(it.err); {
-		case it.stored != nil && it.machine != nil && !belongs(it.stored, it.machine.owner(it.stored)):
-			r.block(it.who, "%s", reason(taken(it.stored)))
+		case it.stored != nil && it.machine != nil && !belongsTo(it.stored, it.machine.expectedOwner(it.stored)):
+			r.block(it.subject, "%s", reasonOf(nameTakenError(it.stored)))
 		case it.err == nil, cause == kubeapi.OverQuota: // checkQuotas has the sum
 		case cause == kubeapi.NotFound: // a binding to a Role that is new too
-		case it.replaces() && strings.Contains(it.err.Error(), "already allocated"):
+		case it.isReplacement() && strings.Contains(it.err.Error(), "already allocated"):
 			// The previous machine still has that node port.
-		case refusal(it.err):
-			r.block(it.who, "the cluster refuses the %s: %s", it.object.Resource().Kind, reason(it.err))
+		case isRefusal(it.err):
+			r.block(it.subject, "the cluster refuses the %s: %s", it.object.Resource().Kind, reasonOf(it.err))
 		default:
 			return it.err
 		}
 	}
 
-	r.listObjects()
+	r.noteCreatedObjects()
 	r.checkPorts()
 	// they reuse the quota and the volumes of the previous machines
-	r.items = slices.DeleteFunc(r.items, (*item).replaces)
+	r.items = slices.DeleteFunc(r.items, (*plannedObject).isReplacement)
 
 	return nil
 }
 
 // noteCreatedObjects adds notes that name the objects created for machines, with one line for each kind.
-func (r *review) listObjects() {
+func (r *review) noteCreatedObjects() {
 	var kinds findings
 	for _, it := range r.items {
 		if _, pod := it.object.(*kubeapi.Pod); !pod && it.stored == nil && it.machine != nil {
@@ -255,7 +259,7 @@ func (r *review) listObjects() {
 
 	for _, kind := range kinds.all {
 		r.notes.add("", i18n.Textf("creates in the namespace %s: %s %s",
-			r.client.Namespace, kind.text, few(kinds.about[kind])))
+			r.client.Namespace, kind.text, abbreviateNames(kinds.subjects[kind])))
 	}
 }
 
@@ -272,20 +276,21 @@ func (r *review) checkPorts() {
 		s := it.machine.service()
 		switch s.Spec.Type {
 		case clusterIP:
-			r.notes.add(it.who, i18n.Textf("%s is open only inside the cluster; reach it with kubectl -n %s "+
+			r.notes.add(it.subject, i18n.Textf("%s is open only inside the cluster; reach it with kubectl -n %s "+
 				"port-forward service/%s %d, or publish it with %s = NodePort or LoadBalancer",
 				describePorts(s), r.client.Namespace, s.Name, s.Spec.Ports[0].Port, ServiceKey))
 		case nodePort:
-			r.notes.add(it.who,
+			r.notes.add(it.subject,
 				i18n.Textf("%s is open on every node, at a port that the status shows", describePorts(s)))
 		default:
-			r.warn(it.who, "%s is open to all who reach the load balancer, which may cost money", describePorts(s))
+			r.warn(it.subject, "%s is open to all who reach the load balancer, which may cost money", describePorts(s))
 		}
 
 		for _, p := range s.Spec.Ports {
-			fixed[p.NodePort] = cmp.Or(fixed[p.NodePort], it.who)
-			if p.NodePort != 0 && fixed[p.NodePort] != it.who {
-				r.block(it.who, "%s has the node port %d too; give each machine its own", fixed[p.NodePort], p.NodePort)
+			fixed[p.NodePort] = cmp.Or(fixed[p.NodePort], it.subject)
+			if p.NodePort != 0 && fixed[p.NodePort] != it.subject {
+				r.block(it.subject, "%s has the node port %d too; give each machine its own",
+					fixed[p.NodePort], p.NodePort)
 			}
 		}
 	}

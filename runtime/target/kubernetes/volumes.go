@@ -30,7 +30,7 @@ func listWorkloads(ctx context.Context, c *kubeapi.Client, s kubeapi.Selector) (
 }
 
 // usersOfClaim returns the StatefulSets and the pods that mount a claim.
-func (w workloads) users(claim string) (all []kubeapi.Object) {
+func (w workloads) usersOfClaim(claim string) (all []kubeapi.Object) {
 	mounts := func(v kubeapi.Volume) bool { return v.Claim.ClaimName == claim }
 	for i, set := range w.sets {
 		if slices.ContainsFunc(set.Spec.Template.Spec.Volumes, mounts) {
@@ -47,11 +47,11 @@ func (w workloads) users(claim string) (all []kubeapi.Object) {
 	return all
 }
 
-func inUse(claim string, user kubeapi.Object) error {
+func claimInUseError(claim string, user kubeapi.Object) error {
 	if pod, ok := user.(*kubeapi.Pod); ok && pod.Deleted() {
-		return busy("the volume %s is still in use: %s", claim, pod.Obstacle())
+		return busyError("the volume %s is still in use: %s", claim, pod.Obstacle())
 	}
-	return busy("the volume %s is in use by the %s, which must end first", claim, title(user))
+	return busyError("the volume %s is in use by the %s, which must end first", claim, kindAndName(user))
 }
 
 // checkWriters returns an error while anything but the machine mounts its claims.
@@ -62,9 +62,9 @@ func (b *blueprint) checkWriters(ctx context.Context, c *kubeapi.Client) error {
 
 	w, err := listWorkloads(ctx, c, kubeapi.Selector{})
 	for _, claim := range b.claims() {
-		for _, user := range w.users(claim.Name) {
-			if !belongs(user, b.spec) {
-				return inUse(claim.Name, user)
+		for _, user := range w.usersOfClaim(claim.Name) {
+			if !belongsTo(user, b.spec) {
+				return claimInUseError(claim.Name, user)
 			}
 		}
 	}
@@ -73,9 +73,9 @@ func (b *blueprint) checkWriters(ctx context.Context, c *kubeapi.Client) error {
 }
 
 // ensureClaims creates the claims that a machine lacks, and checks that it would be their only writer.
-func (b *blueprint) claim(ctx context.Context, c *kubeapi.Client) error {
+func (b *blueprint) ensureClaims(ctx context.Context, c *kubeapi.Client) error {
 	for _, claim := range b.claims() {
-		if err := b.ensure(ctx, c, claim); err != nil {
+		if err := b.ensureObject(ctx, c, claim); err != nil {
 			return err
 		}
 	}
@@ -85,8 +85,8 @@ func (b *blueprint) claim(ctx context.Context, c *kubeapi.Client) error {
 // Volumes returns the claims that a new machine would get, and the existing claims of machines. For a machine without
 // volumes, the cluster is not asked.
 func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.VolumePlan, err error) {
-	err = h.call("list the volumes of", s, func(c *kubeapi.Client) error {
-		b, err := design(s)
+	err = h.withClient("list the volumes of", s, func(c *kubeapi.Client) error {
+		b, err := newBlueprint(s)
 		if err != nil || len(b.Volumes) == 0 {
 			return err
 		}

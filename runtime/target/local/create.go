@@ -20,9 +20,9 @@ import (
 
 // The names of other entries in the root folder of the machines.
 const (
-	newFolder = ".new"       // a machine that is being written, protected by the lock of the root
-	goneHead  = ".gone-"     // prefix of a machine that is being removed
-	addresses = ".addresses" // files that name the owner of each address
+	draftFolder     = ".new"       // a machine that is being written, protected by the lock of the root
+	garbagePrefix   = ".gone-"     // prefix of a machine that is being removed
+	addressesFolder = ".addresses" // files that name the owner of each address
 )
 
 // nameLimit is the maximum length of a folder name.
@@ -36,13 +36,13 @@ func (s settings) folder(k target.Key) folder {
 // unchanged.
 func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m, err := h.create(ctx, s)
-	return m, failure("create the machine", s, err)
+	return m, classifyError("create the machine", s, err)
 }
 
 func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key}
 
-	with, r := h.read(s.Properties)
+	config, r := h.readSettings(s.Properties)
 	if err := r.Err("create the machine", s.Key.Scope); err != nil {
 		return none, err
 	}
@@ -57,31 +57,31 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 		}
 	}
 
-	agent, err := program(with.agent)
+	agent, err := resolveProgram(config.agent)
 	if err != nil {
 		return none, err
 	}
 
-	with.agent = agent
-	f := with.folder(s.Key)
+	config.agent = agent
+	f := config.folder(s.Key)
 	if !f.exists() {
-		if err := h.write(ctx, with, s, f); err != nil {
+		if err := h.createFolder(ctx, config, s, f); err != nil {
 			return none, err
 		}
 	}
 
-	unlock, err := lock(ctx, string(f))
+	unlock, err := lockFolder(ctx, string(f))
 	if err != nil {
 		return none, err
 	}
 	defer unlock()
 
-	rec, err := f.mine(s.Key)
+	rec, err := f.ownRecord(s.Key)
 	if err != nil {
 		return none, err
 	}
 
-	if f.destroying() {
+	if f.isDestroying() {
 		return none, &target.Error{
 			Op:     i18n.Key("create the machine"),
 			Target: Name,
@@ -93,10 +93,10 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 		}
 	}
 
-	if last, err := f.run(); err != nil {
+	if last, err := f.readRunState(); err != nil {
 		return none, err
 	} else if last.Starts == nil {
-		if err := h.start(f, rec, last, s); err != nil {
+		if err := h.startAgent(f, rec, last, s); err != nil {
 			return none, err
 		}
 	}
@@ -106,8 +106,8 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 
 // ownRecord reads the record of a machine and checks that it belongs to the key, because the 8 hash characters in the
 // folder name could collide.
-func (f folder) mine(k target.Key) (record, error) {
-	rec, err := f.record()
+func (f folder) ownRecord(k target.Key) (record, error) {
+	rec, err := f.readRecord()
 	if err == nil && rec.Key != k {
 		err = &target.Error{
 			Op:     i18n.Key("inspect the machine"),
@@ -123,14 +123,14 @@ func (f folder) mine(k target.Key) (record, error) {
 }
 
 // createFolder creates the folder of a machine atomically. Another process may have created it meanwhile.
-func (h *Handler) write(ctx context.Context, with settings, s target.Spec, f folder) error {
-	h.step("make the root")
+func (h *Handler) createFolder(ctx context.Context, config settings, s target.Spec, f folder) error {
+	h.beforeStep("make the root")
 
-	if err := os.MkdirAll(with.root, 0o700); err != nil {
+	if err := os.MkdirAll(config.root, 0o700); err != nil {
 		return err
 	}
 
-	unlock, err := lock(ctx, with.root)
+	unlock, err := lockFolder(ctx, config.root)
 	if err != nil {
 		return err
 	}
@@ -140,39 +140,39 @@ func (h *Handler) write(ctx context.Context, with settings, s target.Spec, f fol
 		return nil
 	}
 
-	draft := folder(filepath.Join(with.root, newFolder))
+	draft := folder(filepath.Join(config.root, draftFolder))
 	if err := removeAll(string(draft)); err != nil { // left by a process that died
 		return err
 	}
 
-	h.step("make the draft")
+	h.beforeStep("make the draft")
 
-	if err := h.fill(draft, with, s, f); err != nil {
+	if err := h.fillDraft(draft, config, s, f); err != nil {
 		_ = removeAll(string(draft)) // the first error counts; the next creation removes the rest
 		return err
 	}
 
-	h.step("rename the draft")
+	h.beforeStep("rename the draft")
 	return os.Rename(string(draft), string(f))
 }
 
 // fillDraft writes the files of a new machine into draft, which later becomes the folder f.
-func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) error {
+func (h *Handler) fillDraft(draft folder, config settings, s target.Spec, f folder) error {
 	for _, dir := range []string{"", "data", "tmp"} {
 		if err := os.Mkdir(draft.path(dir), 0o700); err != nil {
 			return err
 		}
 	}
 
-	h.step("write the user data")
+	h.beforeStep("write the user data")
 
 	if err := os.WriteFile(draft.path("user-data"), []byte(s.UserData), 0o600); err != nil {
 		return err
 	}
 
-	h.step("take an address")
+	h.beforeStep("take an address")
 
-	address, err := h.address(with, s.Key, f)
+	address, err := h.reserveAddress(config, s.Key, f)
 	if err != nil {
 		return err
 	}
@@ -180,32 +180,32 @@ func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) err
 	var id [6]byte
 	_, _ = rand.Read(id[:]) // never fails
 	rec := record{
-		Format:   format,
+		Format:   recordFormat,
 		Labels:   s.Labels(),
 		ID:       filepath.Base(string(f)) + "." + hex.EncodeToString(id[:]),
 		Created:  h.now().UTC(),
 		Address:  address,
-		Agent:    append([]string{with.agent}, with.args...),
-		Recipes:  with.recipes,
-		Env:      with.env,
-		Grace:    with.grace,
-		Restarts: with.restarts,
-		Settle:   with.settle,
+		Agent:    append([]string{config.agent}, config.args...),
+		Recipes:  config.recipes,
+		Env:      config.env,
+		Grace:    config.grace,
+		Restarts: config.restarts,
+		Settle:   config.settle,
 	}
 
 	rec.hideSecrets(s)
 
-	text, err := rec.text()
+	text, err := rec.marshal()
 	if err != nil {
 		return err
 	}
 
-	h.step("write the labels")
+	h.beforeStep("write the labels")
 	return os.WriteFile(draft.path("machine.json"), text, 0o600)
 }
 
 // marshal returns the content of machine.json.
-func (r record) text() ([]byte, error) {
+func (r record) marshal() ([]byte, error) {
 	text, err := json.MarshalIndent(r, "", "  ")
 	return append(text, '\n'), err
 }
@@ -213,24 +213,24 @@ func (r record) text() ([]byte, error) {
 // reserveAddress reserves an address that no other machine of the root has, and returns it. The caller must hold the
 // lock of the root. The address is reserved before the machine exists. An address whose owner does not exist is free
 // again.
-func (h *Handler) address(with settings, k target.Key, f folder) (string, error) {
-	if with.address != auto {
-		return with.address, nil
+func (h *Handler) reserveAddress(config settings, k target.Key, f folder) (string, error) {
+	if config.address != autoAddress {
+		return config.address, nil
 	}
-	if !loopbacks() {
+	if !hasLoopbackRange() {
 		return "127.0.0.1", nil
 	}
 
-	dir := filepath.Join(with.root, addresses)
+	dir := filepath.Join(config.root, addressesFolder)
 	owner := filepath.Base(string(f))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
 
 	start := fnv.New32a()
-	_, _ = start.Write([]byte(with.root + "\x00" + k.String())) // a hash never fails
+	_, _ = start.Write([]byte(config.root + "\x00" + k.String())) // a hash never fails
 	for n := range uint32(1 << 16) {
-		ip := loopback(start.Sum32() + n)
+		ip := loopbackAddress(start.Sum32() + n)
 		path := filepath.Join(dir, ip)
 		text, err := os.ReadFile(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -238,7 +238,7 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 		}
 
 		other := string(text)
-		if err == nil && other != owner && folder(filepath.Join(with.root, other)).exists() && other != "" {
+		if err == nil && other != owner && folder(filepath.Join(config.root, other)).exists() && other != "" {
 			continue
 		}
 
@@ -257,7 +257,7 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 
 // loopbackAddress maps numbers to addresses in 127.64.0.0/10, which other services rarely use. No address ends in 0 or
 // 255.
-func loopback(n uint32) string {
+func loopbackAddress(n uint32) string {
 	const hosts = 254
 	last := n % hosts
 	n /= hosts

@@ -18,27 +18,28 @@ import (
 // machine, and removes the folder. It first marks the folder, so that the next call continues after a crash. It
 // succeeds if the machine does not exist.
 func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
-	return failure("destroy the machine", s, h.destroy(ctx, s))
+	return classifyError("destroy the machine", s, h.destroy(ctx, s))
 }
 
 func (h *Handler) destroy(ctx context.Context, s target.Spec) error {
-	with, _ := h.read(s.Properties) // only the folder is needed; a wrong property must not prevent the removal
-	f := with.folder(s.Key)
-	unlock, err := lock(ctx, string(f))
+	// only the folder is needed; a wrong property must not prevent the removal
+	config, _ := h.readSettings(s.Properties)
+	f := config.folder(s.Key)
+	unlock, err := lockFolder(ctx, string(f))
 	switch {
 	case err == nil:
 		defer unlock()
 
-		rec, err := f.mine(s.Key)
+		rec, err := f.ownRecord(s.Key)
 		if err != nil {
 			return err
 		}
 
-		if err := h.end(ctx, f, rec); err != nil {
+		if err := h.stopProcesses(ctx, f, rec); err != nil {
 			return err
 		}
 
-		if err := h.release(ctx, with.root, f); err != nil {
+		if err := h.moveToGarbage(ctx, config.root, f); err != nil {
 			return err
 		}
 
@@ -46,13 +47,13 @@ func (h *Handler) destroy(ctx context.Context, s target.Spec) error {
 		return err
 
 	default:
-		if err := h.sweep(ctx, with.root, f); err != nil {
+		if err := h.removeInterrupted(ctx, config.root, f); err != nil {
 			return err
 		}
 	}
 
-	h.step("remove the folder")
-	return removeAll(garbage(f))
+	h.beforeStep("remove the folder")
+	return removeAll(garbagePath(f))
 }
 
 // DestroyDamaged destroys the machines below Options.Root whose records are missing or unreadable. Their owner is
@@ -65,17 +66,17 @@ func (h *Handler) DestroyDamaged(ctx context.Context, progress func(i18n.Text)) 
 
 	for _, e := range entries {
 		f := folder(filepath.Join(h.root, e.Name()))
-		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") || !f.damaged() {
+		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") || !f.isDamaged() {
 			continue
 		}
 
 		progress(i18n.Textf("%s is damaged; ending the processes of its machine", f.path("machine.json")))
-		failed := h.end(ctx, f, record{ID: e.Name() + anySuffix, Grace: graceWithoutRecord})
+		failed := h.stopProcesses(ctx, f, record{ID: e.Name() + anySuffix, Grace: graceWithoutRecord})
 		if failed == nil {
 			failed = removeAll(string(f))
 		}
 
-		err = errors.Join(err, failure(i18n.Textf("destroy the machine in %s", string(f)), target.Spec{}, failed))
+		err = errors.Join(err, classifyError(i18n.Textf("destroy the machine in %s", string(f)), target.Spec{}, failed))
 	}
 
 	return err
@@ -84,24 +85,24 @@ func (h *Handler) DestroyDamaged(ctx context.Context, progress func(i18n.Text)) 
 // EndLost stops the processes of a machine whose folder was deleted. id is its target.Machine.ID.
 func (h *Handler) EndLost(ctx context.Context, id string) error {
 	rec := record{ID: id}
-	known, err := h.members(rec, run{}, process{}, nil)
+	known, err := h.machineProcesses(rec, runState{}, process{}, nil)
 	if err != nil {
 		return err
 	}
 
 	for _, p := range known {
-		if !p.leads() {
+		if !p.isLeader() {
 			continue
 		}
-		if err := send(p, sigEnd); err != nil {
+		if err := sendSignal(p, sigTerminate); err != nil {
 			return err
 		}
-		if err := h.drain(ctx, p, graceWithoutRecord); err != nil {
+		if err := h.awaitExit(ctx, p, graceWithoutRecord); err != nil {
 			return err
 		}
 	}
 
-	return h.kill(ctx, "", rec, run{}, process{}, known)
+	return h.killRemaining(ctx, "", rec, runState{}, process{}, known)
 }
 
 // graceWithoutRecord is how long an agent may take to exit if the settings of its machine are unknown.
@@ -113,18 +114,18 @@ const anySuffix = "."
 
 // isDamaged reports whether a folder has a machine without a usable record. A record from a later version does not
 // count as damaged.
-func (f folder) damaged() bool {
-	rec, err := f.record()
+func (f folder) isDamaged() bool {
+	rec, err := f.readRecord()
 	if errors.Is(err, fs.ErrNotExist) {
 		_, err := os.Stat(f.path("run.json"))
 		return err == nil
 	}
-	return err != nil && rec.Format <= format
+	return err != nil && rec.Format <= recordFormat
 }
 
 // removeInterrupted removes what an interrupted creation or destruction left next to the folder of a machine.
-func (h *Handler) sweep(ctx context.Context, root string, f folder) error {
-	unlock, err := lock(ctx, root)
+func (h *Handler) removeInterrupted(ctx context.Context, root string, f folder) error {
+	unlock, err := lockFolder(ctx, root)
 	if errors.Is(err, errGone) {
 		return nil
 	}
@@ -137,13 +138,13 @@ func (h *Handler) sweep(ctx context.Context, root string, f folder) error {
 		return errGone // it was created meanwhile; the caller must try again
 	}
 
-	h.step("remove the draft")
+	h.beforeStep("remove the draft")
 
-	if err := removeAll(filepath.Join(root, newFolder)); err != nil {
+	if err := removeAll(filepath.Join(root, draftFolder)); err != nil {
 		return err
 	}
 
-	taken, err := os.ReadDir(filepath.Join(root, addresses))
+	taken, err := os.ReadDir(filepath.Join(root, addressesFolder))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -160,7 +161,7 @@ func (h *Handler) sweep(ctx context.Context, root string, f folder) error {
 // releaseAddress releases an address if it belongs to a machine, and removes unfinished files. The caller must hold
 // the lock of the root.
 func releaseAddress(root, ip string, f folder) error {
-	path := filepath.Join(root, addresses, ip)
+	path := filepath.Join(root, addressesFolder, ip)
 	owner, err := os.ReadFile(path)
 	if err == nil && (string(owner) == filepath.Base(string(f)) || ip[0] == '.') {
 		err = os.Remove(path)
@@ -175,67 +176,67 @@ func releaseAddress(root, ip string, f folder) error {
 }
 
 // garbagePath returns the path to which the folder of a machine is renamed before it is removed.
-func garbage(f folder) string {
-	return filepath.Join(filepath.Dir(string(f)), goneHead+filepath.Base(string(f)))
+func garbagePath(f folder) string {
+	return filepath.Join(filepath.Dir(string(f)), garbagePrefix+filepath.Base(string(f)))
 }
 
 // stopProcesses marks a machine as being destroyed, asks its agent to exit, and then kills all its processes. The
 // caller must hold the lock of the machine.
-func (h *Handler) end(ctx context.Context, f folder, rec record) error {
-	h.step("write that it is being destroyed")
+func (h *Handler) stopProcesses(ctx context.Context, f folder, rec record) error {
+	h.beforeStep("write that it is being destroyed")
 
-	if err := os.WriteFile(f.path("destroying"), nil, 0o600); err != nil && !full(err) {
+	if err := os.WriteFile(f.path("destroying"), nil, 0o600); err != nil && !isDiskFull(err) {
 		return err
 	}
 
-	last, err := f.run()
+	last, err := f.readRunState()
 	if err != nil {
 		return err
 	}
 
-	agent, _, err := h.agent(f, rec, last)
+	agent, _, err := h.findAgentProcess(f, rec, last)
 	if err != nil {
 		return err
 	}
 
-	known, err := h.members(rec, last, agent, nil)
+	known, err := h.machineProcesses(rec, last, agent, nil)
 	if err != nil {
 		return err
 	}
 
 	if agent.pid != 0 {
-		h.step("ask the agent to end")
+		h.beforeStep("ask the agent to end")
 
-		if err := errors.Join(send(agent, sigEnd), send(agent, sigContinue)); err != nil {
+		if err := errors.Join(sendSignal(agent, sigTerminate), sendSignal(agent, sigContinue)); err != nil {
 			return err
 		}
 
-		if err := h.drain(ctx, agent, rec.Grace); err != nil {
+		if err := h.awaitExit(ctx, agent, rec.Grace); err != nil {
 			return err
 		}
 	}
 
-	return h.kill(ctx, f, rec, last, agent, known)
+	return h.killRemaining(ctx, f, rec, last, agent, known)
 }
 
 // machineProcesses returns the processes of a machine, including known ones that no longer have the marker.
-func (h *Handler) members(rec record, last run, agent process, known []process) ([]process, error) {
-	all, err := table(rec.ID, last.oldest())
+func (h *Handler) machineProcesses(rec record, last runState, agent process, known []process) ([]process, error) {
+	all, err := listProcesses(rec.ID, last.oldestStart())
 	if err != nil {
 		return nil, err
 	}
-	return belonging(all, agent, known, os.Getpid()), nil
+	return selectMachineProcesses(all, agent, known, os.Getpid()), nil
 }
 
 // awaitExit waits for the agent to exit, at most for the grace time.
-func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, grace, errGrace)
+func (h *Handler) awaitExit(ctx context.Context, agent process, grace time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, grace, errGraceExpired)
 	defer cancel()
 
 	backoff := retry.NewBackoff(time.Millisecond, 25*time.Millisecond)
-	for alive(agent) {
+	for isAlive(agent) {
 		if err := backoff.Sleep(ctx); err != nil {
-			if errors.Is(context.Cause(ctx), errGrace) {
+			if errors.Is(context.Cause(ctx), errGraceExpired) {
 				return nil
 			}
 			return err
@@ -245,21 +246,23 @@ func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration)
 	return nil
 }
 
-var errGrace = i18n.Errorf("the grace time of the agent is over")
+var errGraceExpired = i18n.Errorf("the grace time of the agent is over")
 
 // killPoll is the interval for checking a killed process, which exits quickly.
 const killPoll = time.Millisecond
 
 // isAlive reports whether a process still runs. Zombies do not count.
-func alive(p process) bool {
-	now, there := inspect(p.pid)
-	return there && now.start == p.start && !now.dead()
+func isAlive(p process) bool {
+	now, there := inspectProcess(p.pid)
+	return there && now.start == p.start && !now.isDead()
 }
 
 // killRemaining kills the remaining processes. It repeats this because a process may fork while it is killed.
-func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agent process, known []process) error {
+func (h *Handler) killRemaining(
+	ctx context.Context, f folder, rec record, last runState, agent process, known []process,
+) error {
 	for {
-		left, err := h.members(rec, last, agent, known)
+		left, err := h.machineProcesses(rec, last, agent, known)
 		if err != nil {
 			return err
 		}
@@ -269,16 +272,16 @@ func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agen
 			return nil
 		}
 
-		h.step("kill the processes")
+		h.beforeStep("kill the processes")
 
 		for _, p := range left {
-			if err := send(p, os.Kill); err != nil {
+			if err := sendSignal(p, os.Kill); err != nil {
 				return err
 			}
 		}
 
 		for _, p := range left {
-			for alive(p) {
+			for isAlive(p) {
 				if err := retry.Sleep(ctx, killPoll); err != nil {
 					return i18n.Errorf("wait for the end of process %d: %w", p.pid, err)
 				}
@@ -290,32 +293,33 @@ func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agen
 }
 
 // moveToGarbage releases the address of a machine, and then hides its folder with one rename.
-func (h *Handler) release(ctx context.Context, root string, f folder) error {
-	rec, err := f.record()
+func (h *Handler) moveToGarbage(ctx context.Context, root string, f folder) error {
+	rec, err := f.readRecord()
 	if err != nil {
 		return err
 	}
 
-	unlock, err := lock(ctx, root)
+	unlock, err := lockFolder(ctx, root)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	h.step("remove what is left of an earlier one")
+	h.beforeStep("remove what is left of an earlier one")
 
-	if err := removeAll(garbage(f)); err != nil {
+	if err := removeAll(garbagePath(f)); err != nil {
 		return err
 	}
 
-	h.step("give the address back") // before its record is removed; no process of the machine listens there any more
+	// before its record is removed; no process of the machine listens there any more
+	h.beforeStep("give the address back")
 
 	if err := releaseAddress(root, rec.Address, f); err != nil {
 		return err
 	}
 
-	h.step("rename the folder")
-	return os.Rename(string(f), garbage(f))
+	h.beforeStep("rename the folder")
+	return os.Rename(string(f), garbagePath(f))
 }
 
 // removeAll removes a folder, even if a recipe removed the permission to do so.

@@ -17,7 +17,7 @@ import (
 var errNoProgram = i18n.Errorf("the agent's program cannot be run")
 
 // resolveProgram returns the absolute path of the agent's program. A name without a slash is searched for in PATH.
-func program(name string) (string, error) {
+func resolveProgram(name string) (string, error) {
 	path, err := exec.LookPath(name)
 	if err != nil {
 		return "", i18n.Errorf("%w: %w", errNoProgram, err)
@@ -26,10 +26,12 @@ func program(name string) (string, error) {
 }
 
 // isDiskFull reports whether err says that the disk or the quota of the account is full.
-func full(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
+func isDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
 
 // classifyError converts a system error to a target.Error with its class (TG-114). It returns nil for nil.
-func failure(op i18n.Text, s target.Spec, err error) error {
+func classifyError(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -65,7 +67,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	case is(context.DeadlineExceeded, context.Canceled, os.ErrDeadlineExceeded):
 		e.Class = target.Timeout
 		e.Retry = true
-	case full(err):
+	case isDiskFull(err):
 		e.Class = target.Quota
 		e.Fix = "free some disk space, or set the property dir to another folder"
 	case is(syscall.EMFILE, syscall.ENFILE, syscall.EAGAIN, syscall.ENOMEM):

@@ -50,10 +50,10 @@ type record struct {
 	Key target.Key `json:"-"` // from the labels
 }
 
-const format = 1
+const recordFormat = 1
 
 // runState is the content of run.json.
-type run struct {
+type runState struct {
 	Pid    int         `json:"pid"` // 0 if a start was about to happen
 	Start  string      `json:"start"`
 	Boot   string      `json:"boot"`   // "" where Start contains the date
@@ -66,14 +66,14 @@ type run struct {
 }
 
 // exitRecord is the content of the file "exit". It says how a process exited.
-type exit struct {
+type exitRecord struct {
 	Pid    int    `json:"pid"`
 	Start  string `json:"start"`
 	Status string `json:"status"`
 }
 
 // oldestStart returns the start time of the oldest process that can belong to the machine, or "" if that is unknown.
-func (r run) oldest() string {
+func (r runState) oldestStart() string {
 	if r.Boot == boot.ID() {
 		return r.First
 	}
@@ -87,16 +87,16 @@ func (f folder) exists() bool {
 	return err == nil
 }
 
-func (f folder) destroying() bool {
+func (f folder) isDestroying() bool {
 	_, err := os.Lstat(f.path("destroying"))
 	return err == nil
 }
 
 // readRecord reads the labels and settings of the machine. Invalid labels are an error, because the folder was
 // modified.
-func (f folder) record() (record, error) {
+func (f folder) readRecord() (record, error) {
 	var r record
-	if err := load(f.path("machine.json"), &r); err != nil {
+	if err := readJSON(f.path("machine.json"), &r); err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
 			err = i18n.Errorf("%w; the machine cannot be identified without it: end the processes whose %s "+
 				"begins with %s, then remove %s", err, Marker, filepath.Base(string(f)), f)
@@ -105,7 +105,7 @@ func (f folder) record() (record, error) {
 	}
 
 	key, ours := target.KeyOf(r.Labels)
-	if !ours || r.Format != format || r.ID == "" || len(r.Agent) == 0 {
+	if !ours || r.Format != recordFormat || r.ID == "" || len(r.Agent) == 0 {
 		return r, i18n.Errorf("%s is not a valid machine record of this version", f.path("machine.json"))
 	}
 
@@ -116,21 +116,21 @@ func (f folder) record() (record, error) {
 // readRunState reads run.json. The zero value means that no process was started. If a power failure damaged the file,
 // it returns a state without a process, because a start was at least intended. The marker then finds the process if it
 // exists.
-func (f folder) run() (run, error) {
-	var r run
-	err := load(f.path("run.json"), &r)
+func (f folder) readRunState() (runState, error) {
+	var r runState
+	err := readJSON(f.path("run.json"), &r)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		err = nil
 	case errors.As(err, new(*json.SyntaxError)):
-		r = run{Starts: []time.Time{{}}}
+		r = runState{Starts: []time.Time{{}}}
 		err = nil
 	}
 
 	return r, err
 }
 
-func load(path string, into any) error {
+func readJSON(path string, into any) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -144,7 +144,7 @@ func load(path string, into any) error {
 }
 
 // writeJSON replaces a file atomically. Only its owner can read it.
-func save(path string, value any) error {
+func writeJSON(path string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return i18n.Errorf("write %s: %w", path, err)
@@ -157,7 +157,7 @@ var errGone = i18n.Errorf("the machine is gone")
 
 // lockFolder locks a folder against other processes and goroutines until unlock is called. The system releases the
 // locks of a process that dies. It returns errGone if the folder was removed meanwhile.
-func lock(ctx context.Context, path string) (unlock func(), err error) {
+func lockFolder(ctx context.Context, path string) (unlock func(), err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errGone
@@ -191,7 +191,7 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 
 // checkWritable returns an error if no file can be created in a folder. If the folder does not exist, it checks the
 // nearest parent. It writes nothing.
-func writable(path string) error {
+func checkWritable(path string) error {
 	for {
 		info, err := os.Stat(path)
 		switch {
@@ -204,7 +204,7 @@ func writable(path string) error {
 			return &fs.PathError{Op: i18n.Key("use as a folder"), Path: path, Err: errNotFolder}
 		}
 
-		return mayWrite(path)
+		return checkWriteAccess(path)
 	}
 }
 

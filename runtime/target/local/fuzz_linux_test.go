@@ -14,7 +14,7 @@ func TestBefore(t *testing.T) {
 		a, b string
 		want bool
 	}{{"9", "10", true}, {"10", "9", false}, {"10", "10", false}, {"10", "11", true}, {"10", "", false}} {
-		if got := before(c.a, c.b); got != c.want {
+		if got := startedBefore(c.a, c.b); got != c.want {
 			t.Errorf("%q before %q: %v", c.a, c.b, got)
 		}
 	}
@@ -26,7 +26,7 @@ func TestStat(t *testing.T) {
 		t.Errorf("read as %+v", p)
 	}
 
-	if me, there := inspect(os.Getpid()); !there || me.dead() || me.parent != os.Getppid() {
+	if me, there := inspectProcess(os.Getpid()); !there || me.isDead() || me.parent != os.Getppid() {
 		t.Errorf("this process is read as %+v", me)
 	}
 }
@@ -44,7 +44,7 @@ func FuzzRecord(f *testing.F) {
 			t.Fatal(err)
 		}
 
-		rec, err := dir.record()
+		rec, err := dir.readRecord()
 		if err == nil && (rec.Key.Token() != rec.Labels["rbc.token"] || rec.ID == "" || len(rec.Agent) == 0) {
 			t.Errorf("read as %+v", rec)
 		}
@@ -53,7 +53,7 @@ func FuzzRecord(f *testing.F) {
 			t.Fatal(err)
 		}
 
-		_, _ = dir.run() // any result is fine, but no panic
+		_, _ = dir.readRunState() // any result is fine, but no panic
 	})
 }
 

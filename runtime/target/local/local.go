@@ -41,12 +41,12 @@ const (
 
 // The values of the property "recipes". Recipes really run only if the user sets that.
 const (
-	pretend = "pretend"
-	really  = "run"
+	recipesPretend = "pretend"
+	recipesRun     = "run"
 )
 
 // autoAddress selects an address that no other machine of the folder has.
-const auto = "auto"
+const autoAddress = "auto"
 
 // Options configures the handler. The zero value is usable.
 type Options struct {
@@ -63,19 +63,25 @@ type Options struct {
 // Handler implements target.Handler. It keeps no state between calls. Several processes may use one folder at the
 // same time.
 type Handler struct {
-	root string
-	now  func() time.Time
-	gap  time.Duration // the pause before the first restart
+	root       string
+	now        func() time.Time
+	restartGap time.Duration // the pause before the first restart
 	// beforeStep is called before each external step. Tests kill the process there (TG-111, TG-120).
-	step    func(what string)
-	resolve func(text string) (string, []string, error) // see Options
+	beforeStep func(what string)
+	resolve    func(text string) (string, []string, error) // see Options
 }
 
 var _ target.Handler = (*Handler)(nil)
 
 // New returns a handler.
 func New(o Options) *Handler {
-	h := &Handler{root: o.Root, now: o.Now, resolve: o.Resolve, gap: firstGap, step: func(string) {}}
+	h := &Handler{
+		root:       o.Root,
+		now:        o.Now,
+		resolve:    o.Resolve,
+		restartGap: firstRestartGap,
+		beforeStep: func(string) {},
+	}
 	if h.now == nil {
 		h.now = time.Now
 	}
@@ -95,13 +101,13 @@ func (h *Handler) Describe() target.Description {
 			{
 				Key:     keyRecipes,
 				Type:    target.TypeText,
-				Default: pretend,
+				Default: recipesPretend,
 				Help:    "pretend: recipes are simulated; run: they really run, on this host",
 			},
 			{
 				Key:     keyAddress,
 				Type:    target.TypeText,
-				Default: auto,
+				Default: autoAddress,
 				Help:    "the address of a machine, 127.x.y.z; auto: each machine gets its own, if the system supports that",
 			},
 			{
@@ -146,12 +152,12 @@ type settings struct {
 }
 
 // readSettings parses the properties. The returned reader holds the errors.
-func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *Handler) readSettings(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
 	s := settings{
 		agent:    r.Text(keyAgent),
 		args:     strings.Fields(r.Text(keyArgs)),
-		recipes:  r.OneOf(keyRecipes, pretend, really),
+		recipes:  r.OneOf(keyRecipes, recipesPretend, recipesRun),
 		address:  r.Text(keyAddress),
 		grace:    r.Seconds(keyGrace),
 		restarts: r.Int(keyRestarts, 0),
@@ -159,7 +165,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		env:      r.Family(keyEnv),
 	}
 
-	if ip, err := netip.ParseAddr(s.address); s.address != auto && (err != nil || !ip.IsLoopback()) {
+	if ip, err := netip.ParseAddr(s.address); s.address != autoAddress && (err != nil || !ip.IsLoopback()) {
 		r.Wrong(keyAddress, fmt.Sprintf("must be auto or a loopback address such as 127.0.0.1, not %q", s.address))
 	}
 
@@ -194,7 +200,7 @@ func userRoot() string {
 
 // Check validates the properties (TG-110). It does not access the disk.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.readSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	all := append(r.Findings(), waits...)
 	return append(all, r.Unknown()...)
@@ -202,25 +208,25 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 
 // Probe checks that the program of the agent exists and that the folder is writable. It creates nothing.
 func (h *Handler) Probe(_ context.Context, properties map[string]string) error {
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	if err := r.Err("probe the local target", ""); err != nil {
 		return err
 	}
 
-	if _, err := program(s.agent); err != nil {
-		return failure("probe the local target", target.Spec{}, err)
+	if _, err := resolveProgram(s.agent); err != nil {
+		return classifyError("probe the local target", target.Spec{}, err)
 	}
 
-	return failure("probe the local target", target.Spec{}, writable(s.root))
+	return classifyError("probe the local target", target.Spec{}, checkWritable(s.root))
 }
 
 // List returns the machines of a folder (TG-140). A machine whose record cannot be read is an error, because its
 // owner is unknown.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
-	s, _ := h.read(properties) // the agent is not needed here
+	s, _ := h.readSettings(properties) // the agent is not needed here
 	entries, err := os.ReadDir(s.root)
 	if err != nil && !os.IsNotExist(err) {
-		return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
+		return nil, classifyError(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
 	}
 
 	var all []target.Machine
@@ -234,19 +240,19 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		}
 
 		f := folder(filepath.Join(s.root, e.Name()))
-		rec, err := f.record()
+		rec, err := f.readRecord()
 		switch {
 		case os.IsNotExist(err) && !f.exists(): // destroyed meanwhile
 
 		case os.IsNotExist(err): // another folder of the user
 
 		case err != nil:
-			return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
+			return nil, classifyError(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
 
 		case domain == "" || rec.Key.Domain == domain:
 			m, err := h.readState(f, rec)
 			if err != nil {
-				return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{Key: rec.Key}, err)
+				return nil, classifyError(i18n.Textf("list the machines of %s", s.root), target.Spec{Key: rec.Key}, err)
 			}
 
 			if m.Phase != target.Absent {
@@ -261,9 +267,9 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 
 // Dir returns the folder of a machine, whether it exists or not.
 func (h *Handler) Dir(s target.Spec) string {
-	with, _ := h.read(s.Properties) // only the folder is needed
-	return string(with.folder(s.Key))
+	config, _ := h.readSettings(s.Properties) // only the folder is needed
+	return string(config.folder(s.Key))
 }
 
 // hasLoopbackRange reports whether all addresses in 127.0.0.0/8 work without configuration.
-func loopbacks() bool { return runtime.GOOS == "linux" }
+func hasLoopbackRange() bool { return runtime.GOOS == "linux" }

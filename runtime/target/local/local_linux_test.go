@@ -63,7 +63,7 @@ func TestAMachineWithoutItsFolderIsEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if rest, err := l.members(record{ID: id}, run{}, process{}, nil); err != nil || len(rest) > 0 {
+	if rest, err := l.machineProcesses(record{ID: id}, runState{}, process{}, nil); err != nil || len(rest) > 0 {
 		t.Errorf("left: %v, %v", rest, err)
 	}
 	if now, err := l.Observe(t.Context(), other); err != nil || now != before {
@@ -89,13 +89,13 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 		_ = stranger.Wait()
 	})
 
-	p, there := inspect(stranger.Process.Pid)
+	p, there := inspectProcess(stranger.Process.Pid)
 	if !there {
 		t.Fatal("the stranger is not there")
 	}
 
 	f := l.folder(s.Key)
-	for name, forged := range map[string]run{
+	for name, forged := range map[string]runState{
 		"the number, another start": {
 			Pid:    p.pid,
 			Start:  "1",
@@ -115,7 +115,7 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 			Starts: []time.Time{time.Now()},
 		},
 	} {
-		if err := save(f.path("run.json"), forged); err != nil {
+		if err := writeJSON(f.path("run.json"), forged); err != nil {
 			t.Fatal(err)
 		}
 
@@ -133,7 +133,7 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 		t.Error(err)
 	}
 
-	if now, there := inspect(p.pid); !there || !now.is(p) || now.dead() || now.state == stopped {
+	if now, there := inspectProcess(p.pid); !there || !now.isSame(p) || now.isDead() || now.state == stateStopped {
 		t.Errorf("the stranger is %+v", now)
 	}
 }
@@ -148,8 +148,8 @@ func TestDaemonsEndWithTheirMachine(t *testing.T) {
 
 			var daemons []process
 			for n := range 3 {
-				pid := number(l.read(s.Key, fmt.Sprintf("data/daemon%d", n)))
-				p, there := inspect(pid)
+				pid := parsePositive(l.read(s.Key, fmt.Sprintf("data/daemon%d", n)))
+				p, there := inspectProcess(pid)
 				if !there {
 					t.Fatalf("daemon %d is not there", n)
 				}
@@ -163,7 +163,7 @@ func TestDaemonsEndWithTheirMachine(t *testing.T) {
 					t.Fatal(err)
 				}
 				daemons = slices.Delete(daemons, 1, 2)
-				pid := number(l.read(s.Key, "data/daemon1"))
+				pid := parsePositive(l.read(s.Key, "data/daemon1"))
 				t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
 			}
 
@@ -172,7 +172,7 @@ func TestDaemonsEndWithTheirMachine(t *testing.T) {
 			}
 
 			for n, p := range daemons {
-				if alive(p) {
+				if isAlive(p) {
 					t.Errorf("daemon %d of %d lives", n, len(daemons))
 				}
 			}
@@ -220,7 +220,7 @@ func TestStubbornAgent(t *testing.T) {
 	defer cancel()
 
 	stopped := fast()
-	stopped.step = func(what string) {
+	stopped.beforeStep = func(what string) {
 		if what == "ask the agent to end" {
 			cancel() // the context ends during the call, as when the manager is stopped
 		}
@@ -264,7 +264,7 @@ func TestCrashingAgent(t *testing.T) {
 
 	// so an agent that is slow to crash never counts as settled
 	l.now = func() time.Time { return now }
-	l.gap = 0
+	l.restartGap = 0
 
 	_, err := target.Converge(t.Context(), l, s, target.Up, target.Options{Limits: fastLimits()})
 	for _, words := range []string{"ended 3 times", "exit status 3", "no broker answers  [31mat all [0m", "agent.log"} {
@@ -283,7 +283,7 @@ func TestCrashingAgent(t *testing.T) {
 	}
 
 	// After ten minutes it may be started again.
-	later := New(Options{Now: func() time.Time { return time.Now().Add(window) }})
+	later := New(Options{Now: func() time.Time { return time.Now().Add(restartWindow) }})
 	if m, err := later.Observe(t.Context(), s); err != nil || m.Phase != target.Stopped {
 		t.Errorf("later it is %+v, %v", m, err)
 	}
@@ -294,17 +294,17 @@ func TestRestartsBackOff(t *testing.T) {
 	var starts []time.Time
 	want := []time.Duration{0, 200 * time.Millisecond, 400 * time.Millisecond, 800 * time.Millisecond}
 	for _, w := range want {
-		if got := due(starts, now, firstGap); got != w {
+		if got := restartDelay(starts, now, firstRestartGap); got != w {
 			t.Errorf("after %d starts: %s, want %s", len(starts), got, w)
 		}
 		starts = append(starts, now)
 	}
 
-	if got := due(slices.Repeat([]time.Time{now}, 1000), now, firstGap); got != lastGap {
-		t.Errorf("after many starts: %s, want %s", got, lastGap)
+	if got := restartDelay(slices.Repeat([]time.Time{now}, 1000), now, firstRestartGap); got != maxRestartGap {
+		t.Errorf("after many starts: %s, want %s", got, maxRestartGap)
 	}
 
-	if got := due([]time.Time{now.Add(time.Hour)}, now, firstGap); got != 0 {
+	if got := restartDelay([]time.Time{now.Add(time.Hour)}, now, firstRestartGap); got != 0 {
 		t.Errorf("after the clock was set back: %s", got)
 	}
 }
@@ -345,11 +345,11 @@ func TestSuspend(t *testing.T) {
 	s := l.spec("/vm", "daemons")
 	l.up(s)
 
-	pid := number(l.read(s.Key, "data/daemon0"))
+	pid := parsePositive(l.read(s.Key, "data/daemon0"))
 	inState := func(want bool) func() bool {
 		return func() bool {
-			p, there := inspect(pid)
-			return there && (p.state == stopped) == want
+			p, there := inspectProcess(pid)
+			return there && (p.state == stateStopped) == want
 		}
 	}
 
@@ -414,7 +414,7 @@ func TestAddresses(t *testing.T) {
 	}
 
 	for ip := range given {
-		owner, err := os.ReadFile(filepath.Join(l.root, addresses, ip))
+		owner, err := os.ReadFile(filepath.Join(l.root, addressesFolder, ip))
 		if err != nil || !folder(filepath.Join(l.root, string(owner))).exists() {
 			t.Errorf("%s is %q's: %v", ip, owner, err)
 		}
@@ -440,10 +440,10 @@ func TestAddresses(t *testing.T) {
 // Two machines prefer the same address: the second gets the next one. The address of a machine that is gone is free.
 func TestAddressesThatAreTaken(t *testing.T) {
 	l := newLab(t)
-	with := settings{root: l.root, address: auto}
+	config := settings{root: l.root, address: autoAddress}
 	k := l.spec("/vm", "serve").Key
 	take := func() string {
-		ip, err := l.address(with, k, with.folder(k))
+		ip, err := l.reserveAddress(config, k, config.folder(k))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -455,7 +455,7 @@ func TestAddressesThatAreTaken(t *testing.T) {
 		t.Errorf("the same owner got %s, then %s", first, again)
 	}
 
-	path := filepath.Join(l.root, addresses, first)
+	path := filepath.Join(l.root, addressesFolder, first)
 	if err := os.WriteFile(path, []byte("other"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -575,7 +575,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		syscall.ENAMETOOLONG: target.Invalid,
 	} {
 		var e *target.Error
-		if err := failure("write", l.spec("/vm", ""), &fs.PathError{
+		if err := classifyError("write", l.spec("/vm", ""), &fs.PathError{
 			Op:   "write",
 			Path: "x",
 			Err:  code,
@@ -595,7 +595,7 @@ func TestHostStartedAgain(t *testing.T) {
 	}
 
 	f := l.folder(s.Key)
-	last, err := f.run()
+	last, err := f.readRunState()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -604,7 +604,7 @@ func TestHostStartedAgain(t *testing.T) {
 	last.Pid = os.Getpid()
 	last.Start = "1"
 
-	if err := save(f.path("run.json"), last); err != nil {
+	if err := writeJSON(f.path("run.json"), last); err != nil {
 		t.Fatal(err)
 	}
 
@@ -637,7 +637,12 @@ func TestFoldersOfOthers(t *testing.T) {
 	}
 
 	other := l.spec("/other", "serve")
-	text, err := json.Marshal(record{Format: format, Labels: other.Key.Labels(), ID: "x", Agent: []string{"sleep"}})
+	text, err := json.Marshal(record{
+		Format: recordFormat,
+		Labels: other.Key.Labels(),
+		ID:     "x",
+		Agent:  []string{"sleep"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -691,7 +696,7 @@ func TestLogIsPutAside(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := os.Truncate(path, maxLog+1); err != nil {
+	if err := os.Truncate(path, maxLogBytes+1); err != nil {
 		t.Fatal(err)
 	}
 
@@ -714,7 +719,7 @@ func TestLogIsPutAside(t *testing.T) {
 		t.Errorf("the log is %d bytes, %v", len(text), err)
 	}
 
-	if info, err := os.Stat(path + ".1"); err != nil || info.Size() != maxLog+1 {
+	if info, err := os.Stat(path + ".1"); err != nil || info.Size() != maxLogBytes+1 {
 		t.Errorf("what was put aside: %v, %v", info, err)
 	}
 }

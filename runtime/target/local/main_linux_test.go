@@ -123,7 +123,7 @@ func playManager(text string) {
 	}
 
 	h := New(Options{Now: func() time.Time { return time.Now().Add(e.Late) }})
-	h.step = func(string) {
+	h.beforeStep = func(string) {
 		if e.N == 0 {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL) // an error could not be reported
 			select {}
@@ -175,7 +175,7 @@ func myself(t testing.TB) string {
 // fast returns a handler with short pauses between the starts of an agent.
 func fast() *Handler {
 	h := New(Options{})
-	h.gap = 5 * time.Millisecond
+	h.restartGap = 5 * time.Millisecond
 	return h
 }
 

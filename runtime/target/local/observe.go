@@ -18,12 +18,12 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	unknown := target.Machine{Key: s.Key, ID: s.ID}
 
 	if err := ctx.Err(); err != nil {
-		return unknown, failure("inspect the machine", s, err)
+		return unknown, classifyError("inspect the machine", s, err)
 	}
 
-	with, _ := h.read(s.Properties) // only the folder is needed
-	f := with.folder(s.Key)
-	rec, err := f.mine(s.Key)
+	config, _ := h.readSettings(s.Properties) // only the folder is needed
+	f := config.folder(s.Key)
+	rec, err := f.ownRecord(s.Key)
 	if errors.Is(err, fs.ErrNotExist) {
 		// The machine is absent only if its folder certainly does not exist.
 		if _, err = os.Lstat(string(f)); errors.Is(err, fs.ErrNotExist) {
@@ -36,12 +36,12 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	}
 
 	if err != nil {
-		return unknown, failure("inspect the machine", s, err)
+		return unknown, classifyError("inspect the machine", s, err)
 	}
 
 	m, err := h.readState(f, rec)
 	if err != nil {
-		return unknown, failure("inspect the machine", s, err)
+		return unknown, classifyError("inspect the machine", s, err)
 	}
 
 	return m, nil
@@ -52,17 +52,17 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 	m := target.Machine{Key: rec.Key, ID: rec.ID, Address: rec.Address}
 
-	if f.destroying() {
+	if f.isDestroying() {
 		m.Phase = target.Deleting
 		return m, nil
 	}
 
-	last, err := f.run()
+	last, err := f.readRunState()
 	if err != nil {
 		return m, err
 	}
 
-	p, _, err := h.agent(f, rec, last)
+	p, _, err := h.findAgentProcess(f, rec, last)
 	if err != nil {
 		return m, err
 	}
@@ -70,7 +70,7 @@ func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 	switch {
 	case p.pid != 0:
 		m.Phase = target.Running
-		if p.state == stopped {
+		if p.state == stateStopped {
 			m.Reason = target.Suspended
 		}
 	case !f.exists(): // destroyed meanwhile
@@ -78,12 +78,12 @@ func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 	case last.Pid == 0: // the first start has not completed, so the agent has not exited
 		m.Phase = target.Creating
 	default:
-		m.Reason = h.ended(f, last)
+		m.Reason = h.describeExit(f, last)
 		m.Phase = target.Stopped
-		if n := len(since(last.Starts, h.now().Add(-window))); n > rec.Restarts {
+		if n := len(startsSince(last.Starts, h.now().Add(-restartWindow))); n > rec.Restarts {
 			m.Phase = target.Failing
 			m.Reason = fmt.Sprintf("the agent ended %d times within %.0f minutes; %s; its log is %s",
-				n, window.Minutes(), m.Reason, f.path("agent.log"))
+				n, restartWindow.Minutes(), m.Reason, f.path("agent.log"))
 		}
 	}
 
@@ -91,10 +91,10 @@ func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 }
 
 // describeExit says how an agent exited, as far as that is known.
-func (h *Handler) ended(f folder, last run) string {
+func (h *Handler) describeExit(f folder, last runState) string {
 	text := "the agent ended"
-	var e exit
-	if err := load(f.path("exit"), &e); err == nil && e.Pid == last.Pid && e.Start == last.Start {
+	var e exitRecord
+	if err := readJSON(f.path("exit"), &e); err == nil && e.Pid == last.Pid && e.Start == last.Start {
 		text += ": " + e.Status
 	}
 
@@ -112,34 +112,34 @@ func (h *Handler) ended(f folder, last run) string {
 // recordExit reaps an agent that has exited if it is a child of this process, and stores how it exited.
 func (f folder) recordExit(p process) {
 	if status := reap(p); status != "" {
-		_ = save(f.path("exit"), exit{p.pid, p.start, status}) // without it the reason contains less detail
+		_ = writeJSON(f.path("exit"), exitRecord{p.pid, p.start, status}) // without it the reason contains less detail
 	}
 }
 
 // findAgentProcess returns the process of the agent, or the zero process if none runs. It is the recorded process, if
 // that still exists. If the manager died between a start and its record, it is the process with the marker, and adopted
 // is true.
-func (h *Handler) agent(f folder, rec record, last run) (p process, adopted bool, err error) {
+func (h *Handler) findAgentProcess(f folder, rec record, last runState) (p process, adopted bool, err error) {
 	if last.Starts == nil {
 		return process{}, false, nil
 	}
 
 	if last.Pid != 0 && last.Boot == boot.ID() {
-		if p, there := inspect(last.Pid); there && p.start == last.Start && carries(p, rec) {
-			if !p.dead() {
+		if p, there := inspectProcess(last.Pid); there && p.start == last.Start && belongsToMachine(p, rec) {
+			if !p.isDead() {
 				return p, false, nil
 			}
 			f.recordExit(p)
 		}
 	}
 
-	all, err := table(rec.ID, last.oldest())
+	all, err := listProcesses(rec.ID, last.oldestStart())
 	if err != nil {
 		return process{}, false, err
 	}
 
 	for _, p := range all {
-		if p.marked && p.leads() && !p.dead() && p.runs(rec.Agent) {
+		if p.marked && p.isLeader() && !p.isDead() && p.runsCommand(rec.Agent) {
 			return p, true, nil
 		}
 	}

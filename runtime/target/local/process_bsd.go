@@ -12,13 +12,13 @@ import (
 const columns = "pid=,ppid=,pgid=,state=,lstart=,command="
 
 // inspectProcess returns the process with a pid, or false if there is none.
-func inspect(pid int) (process, bool) {
+func inspectProcess(pid int) (process, bool) {
 	out, err := exec.Command("ps", "-p", strconv.Itoa(pid), "-o", columns).Output()
 	if err != nil {
 		return process{}, false
 	}
 
-	found := fromPS(string(out), "")
+	found := parsePS(string(out), "")
 	if len(found) != 1 {
 		return process{}, false
 	}
@@ -28,14 +28,14 @@ func inspect(pid int) (process, bool) {
 
 // listProcesses returns all processes of the host. These systems do not show environments, so processes of a machine
 // are found by the process group of the agent and by their parents.
-func table(id, _ string) ([]process, error) {
+func listProcesses(id, _ string) ([]process, error) {
 	out, err := exec.Command("ps", "-axww", "-o", columns).Output()
 	if err != nil {
 		return nil, i18n.Errorf("read the process table: %w", err)
 	}
-	return fromPS(string(out), Marker+"="+id), nil
+	return parsePS(string(out), Marker+"="+id), nil
 }
 
 // belongsToMachine reports whether a process with the recorded pid and start time belongs to a machine. It compares the
 // command line.
-func carries(p process, rec record) bool { return p.dead() || p.runs(rec.Agent) }
+func belongsToMachine(p process, rec record) bool { return p.isDead() || p.runsCommand(rec.Agent) }

@@ -14,7 +14,7 @@ import (
 )
 
 // inspectProcess returns the process with a pid, or false if there is none. It does not read the environment.
-func inspect(pid int) (process, bool) {
+func inspectProcess(pid int) (process, bool) {
 	stat, err := procstat.Read(pid)
 	return processFromStat(stat), err == nil
 }
@@ -30,9 +30,9 @@ func processFromStat(stat procstat.Stat) process {
 	}
 }
 
-// readFile reads a file of /proc into a buffer and grows it if necessary. It avoids the overhead of os.File, because
-// a table may have thousands of processes.
-func readFile(path string, into []byte) ([]byte, error) {
+// readProcFile reads a file of /proc into a buffer and grows it if necessary. It avoids the overhead of os.File,
+// because a table may have thousands of processes.
+func readProcFile(path string, into []byte) ([]byte, error) {
 	f, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func readFile(path string, into []byte) ([]byte, error) {
 // listProcesses returns all processes of the host. Processes with the marker in their environment are marked and
 // include their command line. It does not read the environment of processes that started before oldest, which saves
 // half of the time. Environments of other accounts are not readable.
-func table(id, oldest string) ([]process, error) {
+func listProcesses(id, oldest string) ([]process, error) {
 	dir, err := os.Open("/proc")
 	if err != nil {
 		return nil, err
@@ -77,13 +77,13 @@ func table(id, oldest string) ([]process, error) {
 	all := make([]process, 0, len(names))
 	buffer := make([]byte, 16<<10)
 	for _, name := range names {
-		pid := number(name)
+		pid := parsePositive(name)
 		if pid == 0 {
 			continue
 		}
 
 		stat, err := procstat.Read(pid)
-		if gone(err) {
+		if isProcessGone(err) {
 			continue
 		}
 		if err != nil {
@@ -93,15 +93,15 @@ func table(id, oldest string) ([]process, error) {
 		p := processFromStat(stat)
 
 		const threads = 2 // the parent of kernel threads
-		if p.parent != threads && !p.dead() && !before(p.start, oldest) {
-			env, err := readFile("/proc/"+name+"/environ", buffer)
-			if err != nil && !errors.Is(err, fs.ErrPermission) && !gone(err) {
+		if p.parent != threads && !p.isDead() && !startedBefore(p.start, oldest) {
+			env, err := readProcFile("/proc/"+name+"/environ", buffer)
+			if err != nil && !errors.Is(err, fs.ErrPermission) && !isProcessGone(err) {
 				return nil, err
 			}
 
 			if hasMarker(env, marker) {
 				p.marked = true
-				p.words = words(pid)
+				p.args = readCommandLine(pid)
 			} else if procmark.Of(pid).Machine() == mark { // it has overwritten its environment, or has another account
 				p.marked = true
 			}
@@ -114,7 +114,7 @@ func table(id, oldest string) ([]process, error) {
 }
 
 // startedBefore reports whether start time a is before b. Start times are counts of ticks since the boot.
-func before(a, b string) bool { return len(a) < len(b) || (len(a) == len(b) && a < b) }
+func startedBefore(a, b string) bool { return len(a) < len(b) || (len(a) == len(b) && a < b) }
 
 // markerOf returns what the environment of each process of a machine contains.
 func markerOf(id string) []byte {
@@ -131,15 +131,17 @@ func hasMarker(env, marker []byte) bool {
 // belongsToMachine reports whether a process with the recorded pid and start time belongs to a machine. It checks that
 // because the record may have been copied or changed. An unreadable environment proves nothing, and an empty one means
 // that the process has exited.
-func carries(p process, rec record) bool {
+func belongsToMachine(p process, rec record) bool {
 	env, err := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/environ")
 	return err != nil || len(env) == 0 || hasMarker(env, markerOf(rec.ID))
 }
 
 // isProcessGone reports whether err says that a process exited while it was read.
-func gone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) }
+func isProcessGone(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH)
+}
 
-func words(pid int) []string {
+func readCommandLine(pid int) []string {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
 	if err != nil {
 		return nil

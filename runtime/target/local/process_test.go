@@ -14,18 +14,18 @@ const psText = `    1     0     1 Ss   Mon Nov 16 08:00:00 2026 /sbin/launchd
 `
 
 func TestProcessTableOfPS(t *testing.T) {
-	all := fromPS(psText, "ROBOCONF_MACHINE=lamp-vm-0000.11")
+	all := parsePS(psText, "ROBOCONF_MACHINE=lamp-vm-0000.11")
 	if len(all) != 4 {
 		t.Fatalf("%d processes: %+v", len(all), all)
 	}
 
 	agent := all[1]
-	if agent.pid != 412 || agent.parent != 1 || !agent.leads() ||
-		agent.start != "Mon Nov 16 09:12:44 2026" || !agent.runs([]string{"/opt/roboconf-agent", "--quiet"}) {
+	if agent.pid != 412 || agent.parent != 1 || !agent.isLeader() ||
+		agent.start != "Mon Nov 16 09:12:44 2026" || !agent.runsCommand([]string{"/opt/roboconf-agent", "--quiet"}) {
 		t.Errorf("the agent is read as %+v", agent)
 	}
 
-	if agent.marked || !all[2].marked || all[2].leads() || !all[3].dead() {
+	if agent.marked || !all[2].marked || all[2].isLeader() || !all[3].isDead() {
 		t.Errorf("marks, leaders, the dead: %+v", all)
 	}
 }
@@ -36,23 +36,26 @@ func TestBelonging(t *testing.T) {
 	all := []process{
 		{pid: 1, marked: true}, // never process 1
 		agent,
-		{pid: 11, parent: 10, group: 11, session: 10},                    // in its session
-		{pid: 12, parent: 11, group: 12, session: 12},                    // its grandchild, in a session of its own
-		{pid: 13, parent: 1, group: 13, session: 13, marked: true},       // it daemonised
-		{pid: 14, parent: 13, group: 13, session: 13},                    // its child
-		{pid: 15, parent: 1, group: 15, session: 15, start: "known"},     // it was known before its parents ended
-		{pid: 16, parent: 1, group: 16, session: 16, start: "another"},   // its number was reused
-		{pid: 17, parent: 1, group: 17, session: 17},                     // another program
-		{pid: 18, parent: 10, group: 10, session: 10, state: zombie},     // dead
-		{pid: 99, parent: 10, group: 10, session: 10, marked: true},      // the manager itself
-		{pid: 20, parent: 99, group: 99, session: 99, state: 'S'},        // a child of the manager
-		{pid: 21, parent: 17, group: 17, session: 17, state: 'S'},        // a stranger's child
-		{pid: 22, parent: 1, group: 10, session: 10, start: "orphan"},    // a child of another program
-		{pid: 23, parent: 1, group: 23, session: 10, start: "backgroun"}, // a job of a shell
+		{pid: 11, parent: 10, group: 11, session: 10},                     // in its session
+		{pid: 12, parent: 11, group: 12, session: 12},                     // its grandchild, in a session of its own
+		{pid: 13, parent: 1, group: 13, session: 13, marked: true},        // it daemonised
+		{pid: 14, parent: 13, group: 13, session: 13},                     // its child
+		{pid: 15, parent: 1, group: 15, session: 15, start: "known"},      // it was known before its parents ended
+		{pid: 16, parent: 1, group: 16, session: 16, start: "another"},    // its number was reused
+		{pid: 17, parent: 1, group: 17, session: 17},                      // another program
+		{pid: 18, parent: 10, group: 10, session: 10, state: stateZombie}, // dead
+		{pid: 99, parent: 10, group: 10, session: 10, marked: true},       // the manager itself
+		{pid: 20, parent: 99, group: 99, session: 99, state: 'S'},         // a child of the manager
+		{pid: 21, parent: 17, group: 17, session: 17, state: 'S'},         // a stranger's child
+		{pid: 22, parent: 1, group: 10, session: 10, start: "orphan"},     // a child of another program
+		{pid: 23, parent: 1, group: 23, session: 10, start: "backgroun"},  // a job of a shell
 	}
 
 	pids := func(agent process) (list []int) {
-		for _, p := range belonging(all, agent, []process{{pid: 15, start: "known"}, {pid: 16, start: "before"}}, 99) {
+		for _, p := range selectMachineProcesses(all, agent, []process{
+			{pid: 15, start: "known"},
+			{pid: 16, start: "before"},
+		}, 99) {
 			list = append(list, p.pid)
 		}
 		return list
@@ -74,8 +77,8 @@ func FuzzProcessTableOfPS(f *testing.F) {
 	f.Add("1 1 1 S a b c d e f", "")
 
 	f.Fuzz(func(t *testing.T, text, marker string) {
-		for _, p := range fromPS(text, marker) {
-			if p.pid <= 0 || len(p.words) == 0 || p.start == "" {
+		for _, p := range parsePS(text, marker) {
+			if p.pid <= 0 || len(p.args) == 0 || p.start == "" {
 				t.Errorf("a process without number, command, or start: %+v", p)
 			}
 		}

@@ -21,7 +21,7 @@ var tryLock = filelock.TryLock
 
 // checkWriteAccess asks the system whether a folder is writable, so that access lists and read-only disks are
 // considered.
-func mayWrite(dir string) error {
+func checkWriteAccess(dir string) error {
 	const write, enter = 2, 1
 	if err := syscall.Access(dir, write|enter); err != nil {
 		return &fs.PathError{Op: i18n.Key("write into"), Path: dir, Err: err}
@@ -30,18 +30,18 @@ func mayWrite(dir string) error {
 }
 
 // newSessionAttr returns the attributes that let a child outlive this process and its terminal.
-func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
+func newSessionAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
 // sendSignal sends a signal to a process if it is still the same one. It opens the handle first and compares
 // afterwards, so that a new process with the same pid gets no signal.
-func send(p process, s os.Signal) error {
+func sendSignal(p process, s os.Signal) error {
 	handle, err := os.FindProcess(p.pid)
 	if err != nil {
 		return nil // it is gone
 	}
 	defer handle.Release() // a handle has nothing to flush
 
-	if now, there := inspect(p.pid); !there || now.start != p.start || now.dead() {
+	if now, there := inspectProcess(p.pid); !there || now.start != p.start || now.isDead() {
 		return nil
 	}
 
@@ -80,7 +80,7 @@ func reap(p process) string {
 }
 
 var (
-	sigStop     os.Signal = syscall.SIGSTOP
-	sigContinue os.Signal = syscall.SIGCONT
-	sigEnd      os.Signal = syscall.SIGTERM
+	sigStop      os.Signal = syscall.SIGSTOP
+	sigContinue  os.Signal = syscall.SIGCONT
+	sigTerminate os.Signal = syscall.SIGTERM
 )

@@ -27,13 +27,13 @@ func (r *record) hideSecrets(s target.Spec) {
 
 // revealSecrets returns the record with all variables in Env. It must not be stored.
 func (h *Handler) revealSecrets(rec record, s target.Spec) (record, error) {
-	with, _ := h.read(s.Properties) // only the variables are needed
+	config, _ := h.readSettings(s.Properties) // only the variables are needed
 	env := map[string]string{}
 	secrets := s.Secrets
 	for name, written := range rec.References {
 		switch {
 		case s.References[envKey(name)] == written:
-			env[name] = with.env[name]
+			env[name] = config.env[name]
 		case h.resolve == nil:
 			return rec, i18n.Errorf("set the variable %s: the value of %s is not known here", name, written)
 		default:

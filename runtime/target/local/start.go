@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	window   = 10 * time.Minute       // older starts are ignored
-	firstGap = 200 * time.Millisecond // before the first restart; it doubles
-	lastGap  = 30 * time.Second
-	maxLog   = 8 << 20 // bytes of agent.log, checked when the agent starts
+	restartWindow   = 10 * time.Minute       // older starts are ignored
+	firstRestartGap = 200 * time.Millisecond // before the first restart; it doubles
+	maxRestartGap   = 30 * time.Second
+	maxLogBytes     = 8 << 20 // bytes of agent.log, checked when the agent starts
 )
 
 // Advance starts an agent that has not run yet, or restarts a crashed one with growing pauses and a limit (TG-110). It
@@ -34,13 +34,13 @@ func (h *Handler) Advance(
 	ctx context.Context, s target.Spec, _ target.Machine,
 ) (done bool, again time.Duration, err error) {
 	done, again, err = h.advance(ctx, s)
-	return done, again, failure("advance the machine", s, err)
+	return done, again, classifyError("advance the machine", s, err)
 }
 
 func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Duration, error) {
-	with, _ := h.read(s.Properties) // the settings are in the record of the machine
-	f := with.folder(s.Key)
-	unlock, err := lock(ctx, string(f))
+	config, _ := h.readSettings(s.Properties) // the settings are in the record of the machine
+	f := config.folder(s.Key)
+	unlock, err := lockFolder(ctx, string(f))
 	if errors.Is(err, errGone) {
 		return false, 0, &target.Error{
 			Op:     i18n.Key("advance the machine"),
@@ -57,12 +57,12 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 
 	defer unlock()
 
-	rec, err := f.mine(s.Key)
+	rec, err := f.ownRecord(s.Key)
 	if err != nil {
 		return false, 0, err
 	}
 
-	if f.destroying() {
+	if f.isDestroying() {
 		return false, 0, &target.Error{
 			Op:     i18n.Key("advance the machine"),
 			Target: Name,
@@ -73,21 +73,21 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 		}
 	}
 
-	last, err := f.run()
+	last, err := f.readRunState()
 	if err != nil {
 		return false, 0, err
 	}
 
-	p, adopted, err := h.agent(f, rec, last)
+	p, adopted, err := h.findAgentProcess(f, rec, last)
 	if err != nil {
 		return false, 0, err
 	}
 
 	if p.pid != 0 {
 		if adopted {
-			last.Pid, last.Start, last.Boot, last.First = p.pid, p.start, boot.ID(), cmp.Or(last.oldest(), p.start)
-			h.step("adopt the agent")
-			err = save(f.path("run.json"), last)
+			last.Pid, last.Start, last.Boot, last.First = p.pid, p.start, boot.ID(), cmp.Or(last.oldestStart(), p.start)
+			h.beforeStep("adopt the agent")
+			err = writeJSON(f.path("run.json"), last)
 		}
 
 		lived := time.Duration(0)
@@ -102,39 +102,39 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 		return err == nil && lived >= rec.Settle, max(0, rec.Settle-lived), err
 	}
 
-	recent := since(last.Starts, h.now().Add(-window))
-	if wait := due(recent, h.now(), h.gap); wait > 0 {
+	recent := startsSince(last.Starts, h.now().Add(-restartWindow))
+	if wait := restartDelay(recent, h.now(), h.restartGap); wait > 0 {
 		return false, wait, nil
 	}
 
 	if len(recent) > rec.Restarts {
-		return false, lastGap, nil // Observe reports the failure
+		return false, maxRestartGap, nil // Observe reports the failure
 	}
 
 	last.Starts = recent
 
-	if rec, err = f.findAgent(rec, with); err != nil {
+	if rec, err = f.relocateAgent(rec, config); err != nil {
 		return false, 0, err
 	}
 
-	return false, max(time.Millisecond, rec.Settle), h.start(f, rec, last, s)
+	return false, max(time.Millisecond, rec.Settle), h.startAgent(f, rec, last, s)
 }
 
-// relocateAgent returns the record with an agent program that exists. The recorded program is gone if another version
-// was installed elsewhere, and the target then names the new one. If neither exists, the record is returned unchanged,
-// and the start fails with the recorded name.
-func (f folder) findAgent(rec record, with settings) (record, error) {
-	if _, err := program(rec.Agent[0]); !errors.Is(err, fs.ErrNotExist) {
+// relocateAgent returns the record with an agent program that exists, and stores the record if that has changed it. The
+// recorded program is gone if another version was installed elsewhere, and the target then names the new one. If
+// neither exists, the record is returned unchanged, and the start fails with the recorded name.
+func (f folder) relocateAgent(rec record, config settings) (record, error) {
+	if _, err := resolveProgram(rec.Agent[0]); !errors.Is(err, fs.ErrNotExist) {
 		return rec, nil
 	}
 
-	moved, err := program(with.agent)
+	moved, err := resolveProgram(config.agent)
 	if err != nil {
 		return rec, nil
 	}
 
-	rec.Agent = append([]string{moved}, with.args...)
-	text, err := rec.text()
+	rec.Agent = append([]string{moved}, config.args...)
+	text, err := rec.marshal()
 	if err == nil {
 		err = atomicfile.Write(f.path("machine.json"), text, 0o600)
 	}
@@ -142,7 +142,7 @@ func (f folder) findAgent(rec record, with settings) (record, error) {
 	return rec, err
 }
 
-func since(starts []time.Time, from time.Time) []time.Time {
+func startsSince(starts []time.Time, from time.Time) []time.Time {
 	i := slices.IndexFunc(starts, func(t time.Time) bool { return t.After(from) })
 	if i < 0 {
 		return nil
@@ -152,13 +152,13 @@ func since(starts []time.Time, from time.Time) []time.Time {
 
 // restartDelay returns how long to wait before the next start. There is no wait before the first start, or if the clock
 // was set back.
-func due(starts []time.Time, now time.Time, gap time.Duration) time.Duration {
+func restartDelay(starts []time.Time, now time.Time, gap time.Duration) time.Duration {
 	if len(starts) == 0 || starts[len(starts)-1].After(now) {
 		return 0
 	}
 
 	for range min(len(starts)-1, 20) {
-		gap = min(2*gap, lastGap)
+		gap = min(2*gap, maxRestartGap)
 	}
 
 	return starts[len(starts)-1].Add(gap).Sub(now)
@@ -166,22 +166,22 @@ func due(starts []time.Time, now time.Time, gap time.Duration) time.Duration {
 
 // startAgent starts the agent. The caller must hold the lock. It stores the intent first, so that the agent is found by
 // its marker if this process dies before it stores the pid.
-func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
+func (h *Handler) startAgent(f folder, rec record, last runState, s target.Spec) error {
 	rec, err := h.revealSecrets(rec, s)
 	if err != nil {
 		return err
 	}
 
-	last = run{
-		First:  last.oldest(),
+	last = runState{
+		First:  last.oldestStart(),
 		Boot:   boot.ID(),
 		Starts: append(slices.Clip(last.Starts), h.now().UTC()),
 		Cuts:   last.Cuts,
 	}
 
-	h.step("write the intent to start")
+	h.beforeStep("write the intent to start")
 
-	if err := save(f.path("run.json"), last); err != nil {
+	if err := writeJSON(f.path("run.json"), last); err != nil {
 		return err
 	}
 
@@ -193,15 +193,15 @@ func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
 	cmd := exec.Command(rec.Agent[0], rec.Agent[1:]...) // no context: the agent outlives this process
 	cmd.Dir = string(f)
 
-	cmd.Env = environment(f, rec)
+	cmd.Env = agentEnvironment(f, rec)
 	if last.Cuts > 0 {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("ROBOCONF_AGENT_BOOT_ID=%s.%d", last.Boot, last.Cuts))
 	}
 
 	cmd.Stdout = log
 	cmd.Stderr = log
-	cmd.SysProcAttr = ownSession()
-	h.step("start the agent")
+	cmd.SysProcAttr = newSessionAttr()
+	h.beforeStep("start the agent")
 
 	err = cmd.Start()
 	if closed := log.Close(); err == nil {
@@ -216,18 +216,18 @@ func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
 	}
 
 	last.Pid = cmd.Process.Pid
-	if p, there := inspect(last.Pid); there {
+	if p, there := inspectProcess(last.Pid); there {
 		last.Start = p.start
 		last.First = cmp.Or(last.First, p.start)
 	}
 
 	_ = cmd.Process.Release() // later calls find it by pid, start time and marker
-	h.step("write the process")
-	return errors.Join(err, save(f.path("run.json"), last))
+	h.beforeStep("write the process")
+	return errors.Join(err, writeJSON(f.path("run.json"), last))
 }
 
 func openLog(path string) (*os.File, error) {
-	if info, err := os.Stat(path); err == nil && info.Size() > maxLog {
+	if info, err := os.Stat(path); err == nil && info.Size() > maxLogBytes {
 		if err := os.Rename(path, path+".1"); err != nil {
 			return nil, err
 		}
@@ -237,7 +237,7 @@ func openLog(path string) (*os.File, error) {
 
 // agentEnvironment returns the complete environment of the agent. From the manager it inherits only PATH, HOME, the
 // user and LANG.
-func environment(f folder, rec record) []string {
+func agentEnvironment(f folder, rec record) []string {
 	env := map[string]string{
 		"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 	}
@@ -253,7 +253,7 @@ func environment(f folder, rec record) []string {
 	env["ROBOCONF_AGENT_PARAMETERS"] = fileURL(f.path("user-data"))
 	env["ROBOCONF_AGENT_DATA"] = f.path("data")
 	env["ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT"] = rec.Address
-	env["ROBOCONF_AGENT_SIMULATE_PLUGINS"] = fmt.Sprint(rec.Recipes != really)
+	env["ROBOCONF_AGENT_SIMULATE_PLUGINS"] = fmt.Sprint(rec.Recipes != recipesRun)
 	for name, value := range rec.Env {
 		env[name] = value
 	}
@@ -293,7 +293,7 @@ func lastOutput(path string) string {
 	}
 
 	lines := strings.Split(strings.TrimSpace(strings.ToValidUTF8(string(text), "?")), "\n")
-	words := []rune(strings.Map(printable, strings.TrimSpace(lines[len(lines)-1])))
+	words := []rune(strings.Map(blankControlChar, strings.TrimSpace(lines[len(lines)-1])))
 	if len(words) > 200 { // an error begins with what was tried and ends with the cause
 		return string(words[:80]) + "…" + string(words[len(words)-119:])
 	}
@@ -301,7 +301,7 @@ func lastOutput(path string) string {
 	return string(words)
 }
 
-func printable(r rune) rune {
+func blankControlChar(r rune) rune {
 	if r < ' ' || r == 0x7f {
 		return ' '
 	}

@@ -47,7 +47,7 @@ type Client struct {
 }
 
 // silenceKlog keeps client-go from writing to the terminal.
-var silence = sync.OnceFunc(func() { klog.SetLogger(klog.Logger{}) })
+var silenceKlog = sync.OnceFunc(func() { klog.SetLogger(klog.Logger{}) })
 
 // InCluster reports whether this process is a manager in a pod, which uses its service account.
 func InCluster() bool { return os.Getenv(cluster.ServiceVariable) != "" }
@@ -63,12 +63,12 @@ type Network struct {
 
 // Connect is like the function [Connect], but uses this network.
 func (n Network) Connect(properties map[string]string) (*Client, error) {
-	silence()
+	silenceKlog()
 
 	c := &Client{Namespace: properties[NamespaceKey]}
 	config, err := c.configure(properties)
 	if err != nil {
-		return nil, unusable(err)
+		return nil, configError(err)
 	}
 
 	config.UserAgent = fieldManager
@@ -81,18 +81,18 @@ func (n Network) Connect(properties map[string]string) (*Client, error) {
 
 	server, _, err := rest.DefaultServerUrlFor(config)
 	if err != nil {
-		return nil, unusable(err)
+		return nil, configError(err)
 	}
 
 	c.Server = strings.TrimSuffix(server.String(), "/")
 	if want := strings.TrimSuffix(properties[ServerKey], "/"); !InCluster() && want != "" && want != c.Server {
-		return nil, unusable(i18n.Errorf("the context %s leads to %s, but the target is for %s; correct %s, "+
+		return nil, configError(i18n.Errorf("the context %s leads to %s, but the target is for %s; correct %s, "+
 			"or %s if the cluster has moved", c.Context, c.Server, want, ContextKey, ServerKey))
 	}
 
 	transport, err := rest.TransportFor(config)
 	if err != nil {
-		return nil, unusable(err)
+		return nil, configError(err)
 	}
 
 	// The transport adds the token to each request, so it would send it to the host of a redirect too.
@@ -117,7 +117,7 @@ func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 		return rest.InClusterConfig() // it sets BearerTokenFile, which the transport reads again each minute
 	}
 
-	file, err := load(properties[KubeconfigKey])
+	file, err := loadKubeconfig(properties[KubeconfigKey])
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 }
 
 // loadKubeconfig reads a kubeconfig. If path is "", it reads the files that kubectl reads.
-func load(path string) (*clientcmdapi.Config, error) {
+func loadKubeconfig(path string) (*clientcmdapi.Config, error) {
 	home, _ := os.UserHomeDir() // without one, the file is reported as missing
 	if below, ok := strings.CutPrefix(path, "~/"); ok {
 		path = filepath.Join(home, below)
@@ -157,11 +157,11 @@ func load(path string) (*clientcmdapi.Config, error) {
 
 // Contexts returns the contexts of the user with their servers, and the name of the current one.
 func Contexts() (all []target.Choice, current string, err error) {
-	silence()
+	silenceKlog()
 
-	file, err := load("")
+	file, err := loadKubeconfig("")
 	if err != nil {
-		return nil, "", unusable(err)
+		return nil, "", configError(err)
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(file.Contexts)) {
@@ -174,6 +174,6 @@ func Contexts() (all []target.Choice, current string, err error) {
 }
 
 // configError wraps err as a mistake in the settings of the connection.
-func unusable(err error) error {
-	return &target.Error{Op: i18n.Key("connect to Kubernetes"), Target: handler, Class: target.Invalid, Err: err}
+func configError(err error) error {
+	return &target.Error{Op: i18n.Key("connect to Kubernetes"), Target: handlerName, Class: target.Invalid, Err: err}
 }

@@ -55,18 +55,18 @@ type status struct {
 }
 
 // newError returns an error that names the request. The caller adds the class and the cause.
-func (r request) failure() *target.Error {
-	what := strings.TrimSuffix(r.resource.Plural+"/"+r.part, "/")
-	return &target.Error{Op: strings.TrimSpace(r.verb + " " + what + " " + r.name), Target: handler}
+func (r request) newError() *target.Error {
+	what := strings.TrimSuffix(r.resource.Plural+"/"+r.subresource, "/")
+	return &target.Error{Op: strings.TrimSpace(r.verb + " " + what + " " + r.name), Target: handlerName}
 }
 
 // transportError returns the error for a request that got no usable response. The server may still have executed it.
-func (c *Client) unanswered(r request, err error) error {
+func (c *Client) transportError(r request, err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
 
-	e := r.failure()
+	e := r.newError()
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -89,13 +89,13 @@ func (c *Client) unanswered(r request, err error) error {
 }
 
 // responseError converts an unsuccessful response to an error with its class.
-func (c *Client) refused(r request, answer *http.Response) error {
+func (c *Client) responseError(r request, answer *http.Response) error {
 	var s status
 	if json.NewDecoder(io.LimitReader(answer.Body, 1<<20)).Decode(&s) != nil || s.Kind != "Status" {
 		s = status{} // the 404 of a proxy does not mean that an object is gone
 	}
 
-	e := r.failure()
+	e := r.newError()
 	e.Code = string(s.Reason)
 	e.Request = answer.Header.Get("Audit-Id")
 	e.Err = errors.New(cmp.Or(s.Message, c.Server+" answers "+answer.Status))
@@ -118,7 +118,7 @@ func (c *Client) refused(r request, answer *http.Response) error {
 		e.Err = i18n.Errorf("the token or certificate of the context %s has expired or is not valid", c.Context)
 
 	case code == http.StatusForbidden:
-		c.forbidden(e)
+		c.classifyForbidden(e)
 
 	case code == http.StatusTooManyRequests:
 		e.Class = target.Throttled
@@ -151,7 +151,7 @@ func (c *Client) refused(r request, answer *http.Response) error {
 
 // classifyForbidden updates e to say whether authorization, a quota or Pod Security refused the request. Only their
 // messages differ.
-func (c *Client) forbidden(e *target.Error) {
+func (c *Client) classifyForbidden(e *target.Error) {
 	message := e.Err.Error()
 	if _, cause, found := strings.Cut(message, " is forbidden: "); found {
 		message = cause

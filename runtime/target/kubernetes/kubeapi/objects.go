@@ -22,7 +22,7 @@ type Resource struct {
 	Global              bool // its objects are in no namespace
 }
 
-func (r Resource) version() string { return strings.TrimPrefix(r.Group+"/v1", "/") }
+func (r Resource) apiVersion() string { return strings.TrimPrefix(r.Group+"/v1", "/") }
 
 // Meta is the metadata of an object.
 type Meta struct {
@@ -47,7 +47,7 @@ func (m *Meta) OwnedBy(o Object) bool { return slices.Contains(m.OwnerReferences
 
 // AsOwner returns the owner reference that points to a stored object.
 func AsOwner(o Object) Owner {
-	return Owner{o.Resource().version(), o.Resource().Kind, o.Metadata().Name, o.Metadata().UID}
+	return Owner{o.Resource().apiVersion(), o.Resource().Kind, o.Metadata().Name, o.Metadata().UID}
 }
 
 // Owner is an owner reference. The object that has it is removed together with the owner.

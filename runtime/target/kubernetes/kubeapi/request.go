@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	handler      = "kubernetes"
+	handlerName  = "kubernetes"
 	fieldManager = "roboconf"
 	// requestTimeout limits each request that is not a stream.
 	requestTimeout = 30 * time.Second
@@ -23,18 +23,18 @@ const (
 
 // request is one call of the API.
 type request struct {
-	method, verb string // verb is the verb that a Role must allow
-	resource     Resource
-	name, part   string
-	query        url.Values
-	contentType  string
-	body         []byte
+	method, verb      string // verb is the verb that a Role must allow
+	resource          Resource
+	name, subresource string
+	query             url.Values
+	contentType       string
+	body              []byte
 }
 
 func (c *Client) url(r request) string {
 	path := "/api/v1"
 	if r.resource.Group != "" {
-		path = "/apis/" + r.resource.version()
+		path = "/apis/" + r.resource.apiVersion()
 	}
 
 	if !r.resource.Global {
@@ -43,17 +43,17 @@ func (c *Client) url(r request) string {
 
 	path += "/" + r.resource.Plural
 	if r.method != http.MethodPost {
-		path = strings.TrimRight(path+"/"+url.PathEscape(r.name)+"/"+r.part, "/")
+		path = strings.TrimRight(path+"/"+url.PathEscape(r.name)+"/"+r.subresource, "/")
 	}
 
 	return strings.TrimSuffix(c.Server+path+"?"+r.query.Encode(), "?")
 }
 
 // send sends a request, and returns the body of a successful response.
-func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
+func (c *Client) send(ctx context.Context, r request) (io.ReadCloser, error) {
 	q, err := http.NewRequestWithContext(ctx, r.method, c.url(r), bytes.NewReader(r.body))
 	if err != nil {
-		return nil, unusable(err)
+		return nil, configError(err)
 	}
 
 	q.Header.Set("Accept", "application/json, */*")
@@ -64,23 +64,23 @@ func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
 
 	answer, err := c.HTTP.Do(q)
 	if err != nil {
-		return nil, c.unanswered(r, err)
+		return nil, c.transportError(r, err)
 	}
 
 	if answer.StatusCode/100 != 2 {
 		defer answer.Body.Close()
-		return nil, c.refused(r, answer)
+		return nil, c.responseError(r, answer)
 	}
 
 	return answer.Body, nil
 }
 
 // sendAndDecode sends a request, and replaces the value that into points to with the response.
-func (c *Client) do(ctx context.Context, r request, into any) error {
+func (c *Client) sendAndDecode(ctx context.Context, r request, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	body, err := c.open(ctx, r)
+	body, err := c.send(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (c *Client) do(ctx context.Context, r request, into any) error {
 	}
 
 	if err != nil {
-		return c.unanswered(r, err)
+		return c.transportError(r, err)
 	}
 
 	return nil
@@ -102,7 +102,12 @@ func (c *Client) do(ctx context.Context, r request, into any) error {
 
 // Get reads the named object. If there is none, found is false and there is no error.
 func (c *Client) Get(ctx context.Context, name string, into Object) (found bool, err error) {
-	err = c.do(ctx, request{method: http.MethodGet, verb: "get", resource: into.Resource(), name: name}, into)
+	err = c.sendAndDecode(ctx, request{
+		method:   http.MethodGet,
+		verb:     "get",
+		resource: into.Resource(),
+		name:     name,
+	}, into)
 	if ReasonOf(err) == NotFound {
 		return false, nil
 	}
@@ -129,17 +134,17 @@ func List[T interface{ Resource() Resource }](ctx context.Context, c *Client, s 
 		r.query.Set("fieldSelector", s.Fields)
 	}
 
-	items, err := c.pages(ctx, r)
+	items, err := c.listAllPages(ctx, r)
 	if ReasonOf(err) == Expired { // like the pager of client-go, start again without pages
 		r.query.Del("limit")
 		r.query.Del("continue")
-		items, err = c.pages(ctx, r)
+		items, err = c.listAllPages(ctx, r)
 	}
 
 	all := make([]T, len(items))
 	for i, item := range items {
 		if err := json.Unmarshal(item, &all[i]); err != nil {
-			return nil, c.unanswered(r, err)
+			return nil, c.transportError(r, err)
 		}
 	}
 
@@ -147,14 +152,14 @@ func List[T interface{ Resource() Resource }](ctx context.Context, c *Client, s 
 }
 
 // listAllPages follows the continuation tokens of a list request, and returns the items of all pages.
-func (c *Client) pages(ctx context.Context, r request) (items []json.RawMessage, err error) {
+func (c *Client) listAllPages(ctx context.Context, r request) (items []json.RawMessage, err error) {
 	for {
 		var page struct {
 			Metadata struct{ Continue string }
 			Items    []json.RawMessage
 		}
 
-		if err := c.do(ctx, r, &page); err != nil {
+		if err := c.sendAndDecode(ctx, r, &page); err != nil {
 			return nil, err
 		}
 
@@ -171,10 +176,10 @@ func (c *Client) pages(ctx context.Context, r request) (items []json.RawMessage,
 // Manifest returns an object as JSON, with its kind and version.
 func Manifest(o Object) []byte {
 	fields, _ := json.Marshal(o) // objects have only plain fields
-	return fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, o.Resource().version(), o.Resource().Kind, fields[1:])
+	return fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, o.Resource().apiVersion(), o.Resource().Kind, fields[1:])
 }
 
-func creation(o Object) request {
+func createRequest(o Object) request {
 	return request{
 		method:      http.MethodPost,
 		verb:        "create",
@@ -186,8 +191,8 @@ func creation(o Object) request {
 	}
 }
 
-func application(o Object) request {
-	r := creation(o)
+func applyRequest(o Object) request {
+	r := createRequest(o)
 	r.method = http.MethodPatch
 	r.verb = "patch"
 	r.contentType = "apply-patch+yaml"
@@ -197,21 +202,25 @@ func application(o Object) request {
 }
 
 // Create creates an object, and overwrites o with the stored object. If its name is taken, the reason is AlreadyExists.
-func (c *Client) Create(ctx context.Context, o Object) error { return c.do(ctx, creation(o), o) }
+func (c *Client) Create(ctx context.Context, o Object) error {
+	return c.sendAndDecode(ctx, createRequest(o), o)
+}
 
 // Apply creates or changes an object by server-side apply, and overwrites o with the stored object. It takes over any
 // object of that name, so callers check the owner first.
-func (c *Client) Apply(ctx context.Context, o Object) error { return c.do(ctx, application(o), o) }
+func (c *Client) Apply(ctx context.Context, o Object) error {
+	return c.sendAndDecode(ctx, applyRequest(o), o)
+}
 
 // DryRun is like Apply, but stores nothing. For a pod it is like Create, because the Role does not allow patching pods.
 func (c *Client) DryRun(ctx context.Context, o Object) error {
-	r := application(o)
+	r := applyRequest(o)
 	if _, ok := o.(*Pod); ok {
-		r = creation(o)
+		r = createRequest(o)
 	}
 
 	r.query.Set("dryRun", "All")
-	return c.do(ctx, r, o)
+	return c.sendAndDecode(ctx, r, o)
 }
 
 // Change is a merge patch (RFC 7386). A nil value removes a label or an annotation.
@@ -245,7 +254,7 @@ func (c *Client) Patch(ctx context.Context, o Object, change Change) error {
 	}
 
 	body, _ := json.Marshal(patch) // it has only plain fields
-	return c.do(ctx, request{
+	return c.sendAndDecode(ctx, request{
 		method:      http.MethodPatch,
 		verb:        "patch",
 		resource:    o.Resource(),
@@ -268,7 +277,7 @@ func (c *Client) Delete(ctx context.Context, o Object) error {
 		return nil
 	}
 
-	err := c.do(ctx, request{
+	err := c.sendAndDecode(ctx, request{
 		method:      http.MethodDelete,
 		verb:        "delete",
 		resource:    o.Resource(),

@@ -40,12 +40,12 @@ const (
 // Exec runs a command in a container, and returns its exit code. The streams of t may be nil. EOF on In is passed on. A
 // read of In may still be pending when Exec returns.
 func (c *Client) Exec(ctx context.Context, pod, container string, command []string, t cluster.Terminal) (int, error) {
-	r := request{verb: "open", resource: Pod{}.Resource(), name: pod, part: "exec", query: url.Values{
+	r := request{verb: "open", resource: Pod{}.Resource(), name: pod, subresource: "exec", query: url.Values{
 		"container": {container}, "command": command, "stdin": {strconv.FormatBool(t.In != nil)}, "stdout": {"true"},
 		"stderr": {strconv.FormatBool(t.Size == nil)}, "tty": {strconv.FormatBool(t.Size != nil)},
 	}}
 
-	ws, err := c.dial(ctx, r)
+	ws, err := c.dialWebSocket(ctx, r)
 	if err != nil {
 		return 0, err
 	}
@@ -55,7 +55,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	defer cancel(nil)
 
 	sendSize(ctx, ws, t)
-	go accompany(ctx, ws, t)
+	go sendPingsAndResizes(ctx, ws, t)
 
 	if t.In != nil {
 		go func() {
@@ -65,8 +65,8 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 		}()
 	}
 
-	end, err := receive(ctx, ws, t)
-	e := r.failure()
+	end, err := receiveOutput(ctx, ws, t)
+	e := r.newError()
 	switch {
 	case err != nil && ctx.Err() != nil:
 		e.Err = context.Cause(ctx)
@@ -87,7 +87,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	return 0, e
 }
 
-func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
+func (c *Client) dialWebSocket(ctx context.Context, r request) (*websocket.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
@@ -98,10 +98,10 @@ func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
 		ws.SetReadLimit(16 << 20)
 		return ws, nil
 	case answer == nil || answer.Body == nil:
-		return nil, c.unanswered(r, err)
+		return nil, c.transportError(r, err)
 	}
 
-	err = c.refused(r, answer)
+	err = c.responseError(r, answer)
 	if e, ok := errors.AsType[*target.Error](err); ok && e.Code == "" && answer.StatusCode < 500 {
 		e.Fix = "running a command needs Kubernetes 1.30 or later, and proxies that pass WebSockets"
 	}
@@ -110,7 +110,7 @@ func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
 }
 
 // receiveOutput copies the output of a command until its status arrives.
-func receive(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) (end status, err error) {
+func receiveOutput(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) (end status, err error) {
 	for err == nil {
 		var message []byte
 		switch _, message, err = ws.Read(ctx); {
@@ -159,7 +159,7 @@ func sendSize(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) {
 }
 
 // sendPingsAndResizes sends pings and new terminal sizes until ctx is canceled.
-func accompany(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) {
+func sendPingsAndResizes(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) {
 	for pings := time.Tick(pingPeriod); ; {
 		select {
 		case <-ctx.Done():
@@ -187,7 +187,7 @@ type LogOptions struct {
 
 // Log passes each line of a container's output to take. Very long lines are truncated.
 func (c *Client) Log(ctx context.Context, pod string, o LogOptions, take func(at time.Time, line string)) error {
-	r := request{method: http.MethodGet, verb: "get", resource: Pod{}.Resource(), name: pod, part: "log"}
+	r := request{method: http.MethodGet, verb: "get", resource: Pod{}.Resource(), name: pod, subresource: "log"}
 	r.query = url.Values{"container": {o.Container}, "timestamps": {"true"}, "follow": {strconv.FormatBool(o.Follow)}}
 	if !o.After.IsZero() {
 		r.query.Set("sinceTime", o.After.UTC().Format(time.RFC3339)) // the API takes whole seconds
@@ -195,7 +195,7 @@ func (c *Client) Log(ctx context.Context, pod string, o LogOptions, take func(at
 		r.query.Set("tailLines", strconv.Itoa(o.Tail))
 	}
 
-	body, err := c.open(ctx, r)
+	body, err := c.send(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (c *Client) Log(ctx context.Context, pod string, o LogOptions, take func(at
 			return nil
 		}
 		if err != nil {
-			return c.unanswered(r, err)
+			return c.transportError(r, err)
 		}
 
 		stamp, text, _ := strings.Cut(string(line), " ")

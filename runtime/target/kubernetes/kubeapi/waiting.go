@@ -15,7 +15,7 @@ func PodName(set string) string { return set + "-0" }
 // Runs reports whether the containers of a pod run, as far as the API server knows.
 func (p *Pod) Runs() bool {
 	waits := func(c ContainerStatus) bool { return c.State.Running == nil }
-	return p.Status.Phase == "Running" && !p.Deleted() && !p.nodeLost() && p.Status.PodIP != "" &&
+	return p.Status.Phase == "Running" && !p.Deleted() && !p.isNodeLost() && p.Status.PodIP != "" &&
 		!slices.ContainsFunc(p.Status.ContainerStatuses, waits)
 }
 
@@ -34,7 +34,7 @@ func (p *Pod) Condition(kind string) Condition {
 
 // isNodeLost reports whether the node of the pod has stopped answering. It recognizes MarkPodsNotReady of the node
 // controller, which changes only the condition Ready.
-func (p *Pod) nodeLost() bool {
+func (p *Pod) isNodeLost() bool {
 	ready := p.Condition("Ready")
 	return ready.Status == "False" && ready.Reason != "ReadinessGatesNotReady" &&
 		p.Condition("ContainersReady").Status == "True"
@@ -50,7 +50,7 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 	case !found && set.Spec.Replicas == 0:
 		return nil, Obstacle{Text: "scaled to 0 replicas"}, nil
 	case !found:
-		return nil, because("waiting for its pod", c.warning(ctx, set.UID)), nil
+		return nil, newObstacle("waiting for its pod", c.lastWarning(ctx, set.UID)), nil
 	case pod.Runs() && !pod.OwnedBy(set):
 		return pod, Obstacle{Text: i18n.Textf("waiting for an earlier pod %s to end", pod.Name)}, nil
 	case pod.Runs():
@@ -59,7 +59,7 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 
 	waiting = pod.Obstacle()
 	if waiting.Text == "" {
-		waiting = because("starting its pod", c.warning(ctx, pod.UID))
+		waiting = newObstacle("starting its pod", c.lastWarning(ctx, pod.UID))
 	}
 
 	return pod, waiting, nil
@@ -68,22 +68,22 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 // Obstacle returns why the pod does not run, as far as its status shows.
 func (p *Pod) Obstacle() Obstacle {
 	switch node := p.Spec.NodeName; {
-	case p.nodeLost():
+	case p.isNodeLost():
 		return Obstacle{Hindered: true, Text: i18n.Textf("waiting for the node %s, which does not answer; if it "+
 			"is off for good, an administrator "+
 			"frees its pods with: kubectl taint node %[1]s node.kubernetes.io/out-of-service=:NoExecute", node)}
 	case p.Deleted():
 		return Obstacle{Text: i18n.Textf("waiting for the pod %s to end", p.Name)}
 	case p.Ended():
-		return because("waiting for a new pod", p.Status.Message)
+		return newObstacle("waiting for a new pod", p.Status.Message)
 	case node == "":
 		message, _, _ := strings.Cut(p.Condition("PodScheduled").Message, " preemption:")
 		message, _, _ = strings.Cut(message, " no new claims to deallocate") // this is about devices
 		if strings.Contains(message, "PersistentVolume's node affinity") ||
 			strings.Contains(message, "volume node affinity") {
-			return because("waiting for the node that has its volume", message)
+			return newObstacle("waiting for the node that has its volume", message)
 		}
-		return because("waiting for a node", message)
+		return newObstacle("waiting for a node", message)
 	}
 
 	for _, c := range slices.Concat(p.unfinishedInit(), p.Status.ContainerStatuses) {
@@ -92,15 +92,15 @@ func (p *Pod) Obstacle() Obstacle {
 		switch {
 		case c.State.Running != nil:
 		case waits != nil && strings.Contains(waits.Reason, "Image"):
-			o := because(i18n.Textf("waiting for the image %s on %s",
+			o := newObstacle(i18n.Textf("waiting for the image %s on %s",
 				c.Image, p.Spec.NodeName), cmp.Or(waits.Message, waits.Reason))
 			o.Image = c.Image
 			return o
 		case ended != nil:
-			return because(i18n.Textf("restarting after exit code %d", ended.ExitCode),
+			return newObstacle(i18n.Textf("restarting after exit code %d", ended.ExitCode),
 				cmp.Or(ended.Message, ended.Reason))
 		case waits != nil && waits.Message != "":
-			return because("starting its pod", waits.Message)
+			return newObstacle("starting its pod", waits.Message)
 		}
 	}
 
@@ -116,7 +116,7 @@ func (p *Pod) unfinishedInit() []ContainerStatus {
 
 // lastWarning returns the last warning event about an object. Only events show that a pod was refused or a mount
 // failed.
-func (c *Client) warning(ctx context.Context, uid string) string {
+func (c *Client) lastWarning(ctx context.Context, uid string) string {
 	fields := "type=Warning,reason!=FailedScheduling,involvedObject.uid=" + uid
 	events, _ := List[Event](ctx, c, Selector{Fields: fields}) // the state is known without them
 	if len(events) == 0 {
@@ -134,7 +134,7 @@ type Obstacle struct {
 }
 
 // newObstacle returns an obstacle for a pod that waits for what. It is Hindered if the cluster gave a reason.
-func because(what i18n.Text, reason string) Obstacle {
+func newObstacle(what i18n.Text, reason string) Obstacle {
 	reason = strings.Join(strings.Fields(reason), " ")
 	return Obstacle{Text: i18n.Join(": ", what, i18n.Raw(reason)), Hindered: reason != ""}
 }

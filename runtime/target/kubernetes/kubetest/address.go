@@ -9,7 +9,7 @@ import (
 )
 
 // onlyService returns the only Service of the namespace, which must belong to the machine m.
-func (s *site) onlyService(m target.Spec) kubeapi.Service {
+func (s *sandbox) onlyService(m target.Spec) kubeapi.Service {
 	s.Helper()
 
 	all, err := kubeapi.List[kubeapi.Service](s.Context(), s.client(), kubeapi.Selector{})
@@ -21,7 +21,7 @@ func (s *site) onlyService(m target.Spec) kubeapi.Service {
 }
 
 // testKeptAddress checks that later machines with the same path take over a public Service.
-func keptAddress(s *site) {
+func testKeptAddress(s *sandbox) {
 	h := s.handler()
 	m := s.spec("/vm", withPort, "kubernetes.service=LoadBalancer")
 	s.converge(m, target.Up)
@@ -40,25 +40,25 @@ func keptAddress(s *site) {
 		s.must(h.Destroy(s.Context(), previous))
 		s.converge(m, target.Up)
 		s.must(h.Destroy(s.Context(), previous))
-		s.equal(s.onlyService(m).UID, first.UID)
-		s.says(fmt.Sprint(h.Facts(s.Context(), m)), " "+port+" ")
-		s.equal(fmt.Sprint(h.Compare(s.Context(), m)), "[] <nil>")
+		s.assertEqual(s.onlyService(m).UID, first.UID)
+		s.assertContains(fmt.Sprint(h.Facts(s.Context(), m)), " "+port+" ")
+		s.assertEqual(fmt.Sprint(h.Compare(s.Context(), m)), "[] <nil>")
 	}
-	s.equal(s.leftovers(), "[]")
+	s.assertEqual(s.leftovers(), "[]")
 	m.Properties["kubernetes.service"] = "ClusterIP"
-	s.says(fmt.Sprint(h.Compare(s.Context(), m)), "{ports ClusterIP")
+	s.assertContains(fmt.Sprint(h.Compare(s.Context(), m)), "{ports ClusterIP")
 	s.must(h.Relabel(s.Context(), m))
-	s.equal(s.onlyService(m).Spec.Type, "ClusterIP")
+	s.assertEqual(s.onlyService(m).Spec.Type, "ClusterIP")
 
 	s.converge(m, target.Gone)
 	m.Key.Gen++
 	delete(m.Properties, target.PortsKey)
 	s.converge(m, target.Up)
-	s.equal(s.objects(), "[StatefulSet Pod Secret]")
+	s.assertEqual(s.objectKinds(), "[StatefulSet Pod Secret]")
 }
 
 // testReleasedAddress checks that a kept Service is only removed when its path is no longer wanted.
-func releasedAddress(s *site) {
+func testReleasedAddress(s *sandbox) {
 	m := s.spec("/vm", withPort, "kubernetes.service=NodePort")
 	release := func(domain string, wanted bool) {
 		s.must(s.handler().ReleaseAddresses(s.Context(), m.Properties, domain, func(target.Key) bool { return wanted }))
@@ -67,17 +67,17 @@ func releasedAddress(s *site) {
 	s.converge(m, target.Gone)
 	release(m.Key.Domain, true)
 	release("other", false)
-	s.says(s.leftovers(), "service "+nameOf(m))
+	s.assertContains(s.leftovers(), "service "+nameOf(m))
 	release(m.Key.Domain, false)
-	s.equal(s.objects(), "[]")
+	s.assertEqual(s.objectKinds(), "[]")
 }
 
 // testSlowLoadBalancer simulates the controller of a cloud, which holds a Service until its load balancer is gone.
-func slowLoadBalancer(s *site) {
+func testSlowLoadBalancer(s *sandbox) {
 	m := s.spec("/vm", withPort, "kubernetes.service=LoadBalancer")
 	s.converge(m, target.Up)
 	service := "/services/" + nameOf(m)
-	s.change("PATCH", service, `{"metadata": {"finalizers": ["service.kubernetes.io/load-balancer-cleanup"]}}`)
+	s.adminRequest("PATCH", service, `{"metadata": {"finalizers": ["service.kubernetes.io/load-balancer-cleanup"]}}`)
 	s.converge(m, target.Gone)
 
 	for range 2 {
@@ -86,9 +86,9 @@ func slowLoadBalancer(s *site) {
 			Kind: "service",
 			ID:   nameOf(m),
 		}))
-		s.says(s.leftovers(), "service "+nameOf(m))
+		s.assertContains(s.leftovers(), "service "+nameOf(m))
 	}
 
-	s.change("PATCH", service, `{"metadata": {"finalizers": null}}`)
-	s.equal(s.leftovers(), "[]")
+	s.adminRequest("PATCH", service, `{"metadata": {"finalizers": null}}`)
+	s.assertEqual(s.leftovers(), "[]")
 }

@@ -22,34 +22,34 @@ func nameOf(m target.Spec) string { return m.Key.Name(52) }
 
 // markingHandler marks the requests of Destroy in recordings, because the contract runs Destroy at the same time as
 // Create.
-type marked struct{ *kubernetes.Handler }
+type markingHandler struct{ *kubernetes.Handler }
 
-func (m marked) Destroy(ctx context.Context, s target.Spec) error {
+func (m markingHandler) Destroy(ctx context.Context, s target.Spec) error {
 	return m.Handler.Destroy(context.WithValue(ctx, callerKey{}, "destroy"), s)
 }
 
 // runContract runs the contract of package targettest, with a namespace for each part.
-func (suite Suite) contract(top *testing.T) {
+func (suite Suite) runContract(top *testing.T) {
 	targettest.Run(top, func(t *testing.T) targettest.Fixture {
 		if t == top { // this call only determines which parts apply
-			return (&site{}).fixture(suite.Dir)
+			return (&sandbox{}).fixture(suite.Dir)
 		}
 		t.Parallel()
-		return suite.open(t).fixture(suite.Dir)
+		return suite.newSandbox(t).fixture(suite.Dir)
 	})
 }
 
-func (s *site) fixture(sources string) targettest.Fixture {
+func (s *sandbox) fixture(sources string) targettest.Fixture {
 	return targettest.Fixture{
-		New:        func(*testing.T) target.Handler { return marked{s.handler()} },
+		New:        func(*testing.T) target.Handler { return markingHandler{s.handler()} },
 		Properties: s.properties(withPort),
 		KeptVolume: s.properties(withVolume),
 		Options:    s.options(),
 		Sources:    sources,
 		Domain:     "contract",
-		Dying:      s.dying,
-		Failures:   s.failures(),
-		Left:       func(*testing.T) []string { return s.objects() },
+		Dying:      s.dieAtRequest,
+		Failures:   s.errorSetups(),
+		Left:       func(*testing.T) []string { return s.objectKinds() },
 		UserData: func(_ *testing.T, m target.Machine) string {
 			text := s.shell(target.Spec{Key: m.Key, Properties: s.properties()}, "cat "+cluster.SettingsFile)
 			given, _, _ := strings.Cut(text, "\nagent.ends-with-machine")
@@ -57,8 +57,8 @@ func (s *site) fixture(sources string) targettest.Fixture {
 		},
 		Blind: func(*testing.T) (map[string]string, func()) { return nil, s.disconnect() },
 		Stop: func(_ *testing.T, m target.Spec) {
-			s.change("PATCH", "/statefulsets/"+nameOf(m), `{"spec": {"replicas": 0}}`)
-			s.await("StatefulSet Secret", func() any { return s.objects() })
+			s.adminRequest("PATCH", "/statefulsets/"+nameOf(m), `{"spec": {"replicas": 0}}`)
+			s.awaitContains("StatefulSet Secret", func() any { return s.objectKinds() })
 		},
 		DropFilters: func(*testing.T) {
 			s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
@@ -78,15 +78,15 @@ func withParameter(r *http.Request, name, value string) *http.Request {
 	return r
 }
 
-func (s *site) disconnect() (undo func()) {
+func (s *sandbox) disconnect() (undo func()) {
 	s.intercept = func(*http.Request, roundTrip) (*http.Response, error) { return nil, errors.New("no route to host") }
 	return func() { s.intercept = nil }
 }
 
-func writes(r *http.Request) bool { return r.Method != http.MethodGet }
+func isWrite(r *http.Request) bool { return r.Method != http.MethodGet }
 
 // dieAtRequest runs an operation with a handler that dies at its n-th request. It is the Dying function of the fixture.
-func (s *site) dying(t *testing.T, n int, op targettest.Op, m target.Spec) bool {
+func (s *sandbox) dieAtRequest(t *testing.T, n int, op targettest.Op, m target.Spec) bool {
 	var onward roundTrip
 	mortal := &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) { return onward(r) })}
 	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
@@ -96,11 +96,11 @@ func (s *site) dying(t *testing.T, n int, op targettest.Op, m target.Spec) bool 
 
 	defer func() { s.intercept = nil }()
 
-	return targettest.DoUntilRequest(t, s.handler(), mortal, writes, n, op, m)
+	return targettest.DoUntilRequest(t, s.handler(), mortal, isWrite, n, op, m)
 }
 
 // errorSetups returns, for each class of error, a function that provokes it.
-func (s *site) failures() map[target.Class]func(*testing.T) (map[string]string, func()) {
+func (s *sandbox) errorSetups() map[target.Class]func(*testing.T) (map[string]string, func()) {
 	as := func(who string, more ...string) func(*testing.T) (map[string]string, func()) {
 		return func(*testing.T) (map[string]string, func()) {
 			s.login(who)
@@ -114,8 +114,8 @@ func (s *site) failures() map[target.Class]func(*testing.T) (map[string]string, 
 		target.Invalid:     as(user, "engine.label.team="+strings.Repeat("a", 64)),
 		target.Unavailable: func(*testing.T) (map[string]string, func()) { return nil, s.disconnect() },
 		target.Quota: func(*testing.T) (map[string]string, func()) {
-			s.quota("none", "hard: {services: 0}")
-			return nil, func() { s.change("DELETE", "/resourcequotas/none", "") }
+			s.createQuota("none", "hard: {services: 0}")
+			return nil, func() { s.adminRequest("DELETE", "/resourcequotas/none", "") }
 		},
 	}
 }

@@ -15,26 +15,27 @@ import (
 
 const oneOfEach = "[StatefulSet Pod Secret Service PersistentVolumeClaim]"
 
-func expiredToken(s *site) {
+func testExpiredToken(s *sandbox) {
 	s.login(expired)
 	h := s.handler()
 	m := s.spec("/vm", withPort, withVolume)
 	seen, err := target.Converge(s.Context(), h, m, target.Up, s.options())
-	s.equal(seen.Phase, "unknown")
-	s.equal(err, "look at the machine /vm: the token or certificate of the context bed has expired or is not valid; "+
-		"log in to the cluster again")
+	s.assertEqual(seen.Phase, "unknown")
+	s.assertEqual(err,
+		"look at the machine /vm: the token or certificate of the context bed has expired or is not valid; "+
+			"log in to the cluster again")
 	s.login(user) // the same handler continues
 	_, err = target.Converge(s.Context(), h, m, target.Up, s.options())
 	s.must(err)
-	s.equal(s.objects(), oneOfEach)
+	s.assertEqual(s.objectKinds(), oneOfEach)
 }
 
-func forbiddenVerb(s *site) {
+func testForbiddenVerb(s *sandbox) {
 	h := s.handler()
 	m := s.spec("/vm", withPort, withVolume)
 	allow := func(rules []kubeapi.Rule, probe string) {
-		s.change("PATCH", "/roles/user", string(kubeapi.Manifest(&kubeapi.Role{Rules: rules})))
-		s.await(probe, func() any { return h.Probe(s.Context(), m.Properties) })
+		s.adminRequest("PATCH", "/roles/user", string(kubeapi.Manifest(&kubeapi.Role{Rules: rules})))
+		s.awaitContains(probe, func() any { return h.Probe(s.Context(), m.Properties) })
 	}
 
 	fewer := kubeapi.Rules()
@@ -43,24 +44,24 @@ func forbiddenVerb(s *site) {
 
 	const denied = "may not create statefulsets, get pods/exec, create pods/exec; roboconf env role ENV"
 	allow(fewer, denied)
-	s.says(s.review(m).Blockers, denied)
+	s.assertContains(s.review(m).Blockers, denied)
 
 	_, err := target.Converge(s.Context(), h, m, target.Up, s.options())
-	s.equal(err, "create the machine /vm: user may not create statefulsets in the namespace "+s.namespace+"; "+
+	s.assertEqual(err, "create the machine /vm: user may not create statefulsets in the namespace "+s.namespace+"; "+
 		kubeapi.RoleAdvice)
 	_, err = s.client().Exec(s.Context(), "pod", "machine", []string{"true"}, cluster.Terminal{})
-	s.says(err, "user may not get pods/exec")
+	s.assertContains(err, "user may not get pods/exec")
 	allow(kubeapi.Rules(), "<nil>")
 	s.converge(m, target.Up)
-	s.equal(s.objects(), oneOfEach)
+	s.assertEqual(s.objectKinds(), oneOfEach)
 }
 
 // testLostAnswers drops the response to every request that changes something.
-func lostAnswers(s *site) {
+func testLostAnswers(s *sandbox) {
 	lost := 0
 	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
 		answer, err := next(r)
-		if writes(r) {
+		if isWrite(r) {
 			lost++
 			return nil, io.ErrUnexpectedEOF
 		}
@@ -69,14 +70,14 @@ func lostAnswers(s *site) {
 
 	m := s.spec("/vm", withPort, withVolume)
 	s.converge(m, target.Up)
-	s.equal(s.objects(), oneOfEach)
-	s.equal(lost, "4")
+	s.assertEqual(s.objectKinds(), oneOfEach)
+	s.assertEqual(lost, "4")
 	s.converge(m, target.Gone)
-	s.equal(s.objects(), "[PersistentVolumeClaim]")
+	s.assertEqual(s.objectKinds(), "[PersistentVolumeClaim]")
 }
 
 // testServerOutage kills the API server for a minute, in the middle of a creation.
-func serverAway(s *site) {
+func testServerOutage(s *sandbox) {
 	var stopped time.Time
 	away := false
 	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
@@ -100,19 +101,19 @@ func serverAway(s *site) {
 	o.Limits = target.DefaultLimits()
 	o.Tell = func(p target.Progress) {
 		if away {
-			s.says(p.Why, "try again: ", "the API server https://", " does not answer: ")
+			s.assertContains(p.Why, "try again: ", "the API server https://", " does not answer: ")
 		}
 	}
 
 	_, err := target.Converge(s.Context(), s.handler(), s.spec("/vm", withPort, withVolume), target.Up, o)
 	s.must(err)
-	s.equal(stopped.IsZero() || away, "false")
-	s.equal(s.objects(), oneOfEach)
+	s.assertEqual(stopped.IsZero() || away, "false")
+	s.assertEqual(s.objectKinds(), oneOfEach)
 }
 
-var revision = regexp.MustCompile(`"rv":\d+`)
+var revisionPattern = regexp.MustCompile(`"rv":\d+`)
 
-func pagedLists(s *site) {
+func testPagedLists(s *sandbox) {
 	for _, scope := range []string{"/a", "/b", "/c", "/d", "/e"} {
 		_, err := s.handler().Create(s.Context(), s.spec(scope, "engine.constraint=node=none"))
 		s.must(err)
@@ -127,7 +128,7 @@ func pagedLists(s *site) {
 		s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
 			token, _ := base64.RawURLEncoding.DecodeString(r.URL.Query().Get("continue"))
 			if want == http.StatusGone { // as if the list had begun long ago
-				token = revision.ReplaceAll(token, []byte(`"rv":1`))
+				token = revisionPattern.ReplaceAll(token, []byte(`"rv":1`))
 				r = withParameter(r, "continue", base64.RawURLEncoding.EncodeToString(token))
 			}
 
@@ -147,7 +148,7 @@ func pagedLists(s *site) {
 			scopes += m.Key.Scope
 		}
 
-		s.equal(scopes, "/a/b/c/d/e")
+		s.assertEqual(scopes, "/a/b/c/d/e")
 
 		if continued == 0 {
 			s.Errorf("no further page had the status %d", want)
@@ -156,8 +157,8 @@ func pagedLists(s *site) {
 }
 
 // testObstacles checks that a machine without a running pod counts as being created, and says why.
-func obstacles(s *site) {
-	s.quota("small", "hard: {pods: 3}")
+func testObstacles(s *sandbox) {
+	s.createQuota("small", "hard: {pods: 3}")
 
 	for _, c := range []struct{ scope, property, words string }{
 		{"/a", "engine.memory=900g", "Insufficient memory"},
@@ -168,22 +169,22 @@ func obstacles(s *site) {
 		m := s.spec(c.scope, c.property)
 		_, err := s.handler().Create(s.Context(), m)
 		s.must(err)
-		s.await(c.words, func() any {
+		s.awaitContains(c.words, func() any {
 			seen, err := s.handler().Observe(s.Context(), m)
 			s.must(err)
-			s.equal(seen.Phase, "creating")
+			s.assertEqual(seen.Phase, "creating")
 			return seen.Waiting
 		})
 
 		_, err = s.handler().Shell(s.Context(), m, cluster.Terminal{}, nil)
-		s.says(err, "it does not run", c.words)
+		s.assertContains(err, "it does not run", c.words)
 	}
 
-	s.says(s.review(s.spec("/e", "engine.image=missing:1")).Notes, "cannot pull the image missing:1")
+	s.assertContains(s.review(s.spec("/e", "engine.image=missing:1")).Notes, "cannot pull the image missing:1")
 }
 
 // testLostNode checks that a pod on a silent node keeps its volume until an administrator acts.
-func lostNode(s *site) {
+func testLostNode(s *sandbox) {
 	const shared = "kubernetes.storage-class=shared"
 	h := s.handler()
 	m := s.spec("/db", withVolume, shared, "engine.constraint=kubernetes.io/hostname=node2")
@@ -199,14 +200,14 @@ func lostNode(s *site) {
 		return fmt.Sprint(seen.Phase, ", ", seen.Waiting, err)
 	}
 
-	s.await("creating, waiting for the node node2, which does not answer", state)
+	s.awaitContains("creating, waiting for the node node2, which does not answer", state)
 	s.must(h.Destroy(s.Context(), m))
-	s.await("deleting, waiting for the node node2", state)
+	s.awaitContains("deleting, waiting for the node node2", state)
 
 	next := s.spec("/db", withVolume, shared)
 	next.Key.Gen++
-	s.await("kubectl taint node node2", func() any { return fmt.Sprint(h.Create(s.Context(), next)) })
-	s.equal(s.objects(), "[Pod PersistentVolumeClaim]")
+	s.awaitContains("kubectl taint node node2", func() any { return fmt.Sprint(h.Create(s.Context(), next)) })
+	s.assertEqual(s.objectKinds(), "[Pod PersistentVolumeClaim]")
 	giveUp()
 	s.converge(next, target.Up)
 }

@@ -60,7 +60,7 @@ const (
 )
 
 // sandbox is the namespace of one test. Its clock is virtual, so that a replay takes the same decisions.
-type site struct {
+type sandbox struct {
 	*testing.T
 	bed        Bed
 	namespace  string
@@ -79,13 +79,13 @@ func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f
 var noLetters = regexp.MustCompile(`[^a-z0-9]+`)
 
 // newSandbox returns the sandbox of a test, either in a namespace of the bed or with the recording of that test.
-func (suite Suite) open(t *testing.T) *site {
-	s := &site{
+func (suite Suite) newSandbox(t *testing.T) *sandbox {
+	s := &sandbox{
 		T:          t,
 		bed:        suite.Bed,
 		namespace:  replayNamespace,
 		kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"),
-		tape:       tape{t: t, moved: make(chan struct{})},
+		tape:       tape{t: t, advanced: make(chan struct{})},
 		now:        time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC),
 	}
 
@@ -101,8 +101,8 @@ func (suite Suite) open(t *testing.T) *site {
 	t.Cleanup(func() {
 		switch {
 		case t.Failed():
-		case s.bed == nil && len(s.tape.all) > 0:
-			t.Errorf("the recorded request %+v was not sent; %s", s.tape.all[0].question, recordAgain)
+		case s.bed == nil && len(s.tape.exchanges) > 0:
+			t.Errorf("the recorded request %+v was not sent; %s", s.tape.exchanges[0].recordedRequest, recordAgain)
 		case suite.Record:
 			s.must(s.tape.save(file, s.namespace))
 		}
@@ -121,7 +121,7 @@ func Grant(t testing.TB, bed Bed, namespace string) {
 		"{metadata: {name: user}, roleRef: {kind: Role, name: user}, subjects: [{kind: User, name: user}]}")
 }
 
-func (s *site) must(err error) {
+func (s *sandbox) must(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
@@ -129,7 +129,7 @@ func (s *site) must(err error) {
 }
 
 // login writes the kubeconfig for an identity.
-func (s *site) login(who string) {
+func (s *sandbox) login(who string) {
 	token := who
 	text := fmt.Appendf(nil, replayConfig, who)
 	if s.bed != nil {
@@ -148,7 +148,7 @@ func (s *site) login(who string) {
 
 // adminRequest sends a request as an administrator, to a path below the namespace. During a replay it does nothing,
 // because the recording already has its effects.
-func (s *site) change(method, path, body string) {
+func (s *sandbox) adminRequest(method, path, body string) {
 	s.Helper()
 	group := "/api"
 	if strings.HasPrefix(path, "/statefulsets") {
@@ -163,7 +163,7 @@ func (s *site) change(method, path, body string) {
 }
 
 // network returns a network whose requests go to the bed and are recorded, or are answered from the recording.
-func (s *site) network() (n kubeapi.Network) {
+func (s *sandbox) network() (n kubeapi.Network) {
 	if s.bed != nil {
 		n.Dial = s.bed.DialContext
 	}
@@ -177,10 +177,10 @@ func (s *site) network() (n kubeapi.Network) {
 			who, _ := s.tokens.Load(r.Header.Get("Authorization"))
 
 			if s.bed == nil {
-				return s.tape.replay(questionOf(r, fmt.Sprint(who)), r)
+				return s.tape.replay(describeRequest(r, fmt.Sprint(who)), r)
 			}
 
-			return s.tape.record(questionOf(r, fmt.Sprint(who)), r, real)
+			return s.tape.record(describeRequest(r, fmt.Sprint(who)), r, real)
 		}
 
 		return roundTrip(func(r *http.Request) (*http.Response, error) {
@@ -194,16 +194,16 @@ func (s *site) network() (n kubeapi.Network) {
 	return n
 }
 
-func (s *site) handler() *kubernetes.Handler { return &kubernetes.Handler{Network: s.network()} }
+func (s *sandbox) handler() *kubernetes.Handler { return &kubernetes.Handler{Network: s.network()} }
 
-func (s *site) client() *kubeapi.Client {
+func (s *sandbox) client() *kubeapi.Client {
 	c, err := s.network().Connect(s.properties())
 	s.must(err)
 	return c
 }
 
 // properties returns the properties of the test's target, extended by more, which are written as KEY=VALUE.
-func (s *site) properties(more ...string) map[string]string {
+func (s *sandbox) properties(more ...string) map[string]string {
 	all := map[string]string{kubeapi.KubeconfigKey: s.kubeconfig}
 	for _, line := range more {
 		key, value, _ := strings.Cut(line, "=")
@@ -212,7 +212,7 @@ func (s *site) properties(more ...string) map[string]string {
 	return all
 }
 
-func (s *site) spec(scope string, properties ...string) target.Spec {
+func (s *sandbox) spec(scope string, properties ...string) target.Spec {
 	return target.Spec{
 		Key:        target.Key{Domain: "test", App: "lamp", Scope: scope, Gen: 1},
 		Origin:     target.Origin{Environment: "prod"},
@@ -221,7 +221,7 @@ func (s *site) spec(scope string, properties ...string) target.Spec {
 	}
 }
 
-func (s *site) pause(ctx context.Context, d time.Duration) error {
+func (s *sandbox) pause(ctx context.Context, d time.Duration) error {
 	s.now = s.now.Add(d)
 	if s.bed != nil {
 		return retry.Sleep(ctx, d)
@@ -229,7 +229,7 @@ func (s *site) pause(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-func (s *site) options() target.Options {
+func (s *sandbox) options() target.Options {
 	limits := target.DefaultLimits()
 	limits.Creating = 2 * time.Minute
 	limits.Longest = time.Second
@@ -242,7 +242,7 @@ func (s *site) options() target.Options {
 	}
 }
 
-func (s *site) converge(m target.Spec, goal target.Goal) target.Machine {
+func (s *sandbox) converge(m target.Spec, goal target.Goal) target.Machine {
 	s.Helper()
 	seen, err := target.Converge(s.Context(), s.handler(), m, goal, s.options())
 	s.must(err)
@@ -250,7 +250,7 @@ func (s *site) converge(m target.Spec, goal target.Goal) target.Machine {
 }
 
 // awaitContains waits until the printed result of read contains words.
-func (s *site) await(words string, read func() any) {
+func (s *sandbox) awaitContains(words string, read func() any) {
 	s.Helper()
 
 	for end := s.now.Add(2 * time.Minute); ; s.must(s.pause(s.Context(), time.Second)) {
@@ -263,7 +263,7 @@ func (s *site) await(words string, read func() any) {
 }
 
 // assertContains checks that the printed value contains all the given strings.
-func (s *site) says(value any, all ...string) {
+func (s *sandbox) assertContains(value any, all ...string) {
 	s.Helper()
 	for _, words := range all {
 		if got := fmt.Sprint(value); !strings.Contains(got, words) {
@@ -272,14 +272,14 @@ func (s *site) says(value any, all ...string) {
 	}
 }
 
-func (s *site) equal(value any, want string) {
+func (s *sandbox) assertEqual(value any, want string) {
 	s.Helper()
 	if got := fmt.Sprint(value); got != want {
 		s.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
-func (s *site) shell(m target.Spec, script string) string {
+func (s *sandbox) shell(m target.Spec, script string) string {
 	s.Helper()
 
 	var out strings.Builder
@@ -292,25 +292,26 @@ func (s *site) shell(m target.Spec, script string) string {
 }
 
 // repeatKind returns the name of the kind T, once for each such object in the namespace.
-func kinds[T interface{ Resource() kubeapi.Resource }](s *site, c *kubeapi.Client) string {
+func repeatKind[T interface{ Resource() kubeapi.Resource }](s *sandbox, c *kubeapi.Client) string {
 	var kind T
 	all, err := kubeapi.List[T](s.Context(), c, kubeapi.Selector{})
 	s.must(err)
 	return strings.Repeat(kind.Resource().Kind+" ", len(all))
 }
 
-// objects returns the kind of each object in the namespace.
-func (s *site) objects() []string {
+// objectKinds returns the kind of each object in the namespace.
+func (s *sandbox) objectKinds() []string {
 	c := s.client()
-	return strings.Fields(kinds[kubeapi.StatefulSet](s, c) + kinds[kubeapi.Pod](s, c) + kinds[kubeapi.Secret](s, c) +
-		kinds[kubeapi.Service](s, c) + kinds[kubeapi.PersistentVolumeClaim](s, c))
+	return strings.Fields(repeatKind[kubeapi.StatefulSet](s, c) +
+		repeatKind[kubeapi.Pod](s, c) + repeatKind[kubeapi.Secret](s, c) +
+		repeatKind[kubeapi.Service](s, c) + repeatKind[kubeapi.PersistentVolumeClaim](s, c))
 }
 
 // createQuota creates a ResourceQuota, and waits until it takes effect.
-func (s *site) quota(name, spec string) {
-	s.change("POST", "/resourcequotas", "{metadata: {name: "+name+"}, spec: {"+spec+"}}")
+func (s *sandbox) createQuota(name, spec string) {
+	s.adminRequest("POST", "/resourcequotas", "{metadata: {name: "+name+"}, spec: {"+spec+"}}")
 	named := kubeapi.Selector{Fields: "metadata.name=" + name}
-	s.await("true", func() any {
+	s.awaitContains("true", func() any {
 		all, _ := kubeapi.List[kubeapi.ResourceQuota](s.Context(), s.client(), named)
 		return len(all) == 1 && len(all[0].Status.Used) == len(all[0].Spec.Hard)
 	})
@@ -318,24 +319,36 @@ func (s *site) quota(name, spec string) {
 
 // Run runs all tests.
 func (suite Suite) Run(t *testing.T) {
-	t.Run("contract", suite.contract)
+	t.Run("contract", suite.runContract)
 
 	t.Run("stories", func(t *testing.T) {
-		for name, story := range map[string]func(*site){
-			"expired token": expiredToken, "forbidden verb": forbiddenVerb, "lost answers": lostAnswers,
-			"paged lists": pagedLists, "obstacles": obstacles, "one writer": oneWriter, "drift": drift,
-			"orphans": orphans, "access": access, "plan": plan, "plan quota": planQuota, "plan security": planSecurity,
-			"plan names": planNames, "plan nodes": planNodes, "kept address": keptAddress,
-			"released address": releasedAddress, "slow load balancer": slowLoadBalancer,
+		for name, story := range map[string]func(*sandbox){
+			"expired token":      testExpiredToken,
+			"forbidden verb":     testForbiddenVerb,
+			"lost answers":       testLostAnswers,
+			"paged lists":        testPagedLists,
+			"obstacles":          testObstacles,
+			"one writer":         testOneWriter,
+			"drift":              testDrift,
+			"orphans":            testOrphans,
+			"access":             testAccess,
+			"plan":               testPlan,
+			"plan quota":         testPlanQuota,
+			"plan security":      testPlanSecurity,
+			"plan names":         testPlanNames,
+			"plan nodes":         testPlanNodes,
+			"kept address":       testKeptAddress,
+			"released address":   testReleasedAddress,
+			"slow load balancer": testSlowLoadBalancer,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				story(suite.open(t))
+				story(suite.newSandbox(t))
 			})
 		}
 	})
 
-	t.Run("proposal", func(t *testing.T) { proposal(suite.open(t)) })
-	t.Run("lost node", func(t *testing.T) { lostNode(suite.open(t)) })
-	t.Run("server away", func(t *testing.T) { serverAway(suite.open(t)) })
+	t.Run("proposal", func(t *testing.T) { testProposal(suite.newSandbox(t)) })
+	t.Run("lost node", func(t *testing.T) { testLostNode(suite.newSandbox(t)) })
+	t.Run("server away", func(t *testing.T) { testServerOutage(suite.newSandbox(t)) })
 }

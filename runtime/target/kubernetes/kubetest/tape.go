@@ -18,7 +18,7 @@ import (
 )
 
 // recordedRequest is a request as a recording stores it. A replay compares all of its fields.
-type question struct {
+type recordedRequest struct {
 	Who, Line    string
 	Caller, Type string `json:",omitempty"`
 	Sent         string `json:",omitempty"`
@@ -26,7 +26,7 @@ type question struct {
 
 // exchange is one line of a recording.
 type exchange struct {
-	question
+	recordedRequest
 	Error    string `json:",omitempty"`
 	Status   int    `json:",omitempty"`
 	Wait     string `json:",omitempty"`
@@ -40,43 +40,43 @@ type callerKey struct{}
 
 // tape holds the recorded exchanges of one test, in the order of their responses.
 type tape struct {
-	t     *testing.T
-	mu    sync.Mutex
-	all   []*exchange
-	moved chan struct{} // closed when replay has consumed the first exchange
+	t         *testing.T
+	mu        sync.Mutex
+	exchanges []*exchange
+	advanced  chan struct{} // closed when replay has consumed the first exchange
 }
 
-func questionOf(r *http.Request, who string) question {
-	q := question{Who: who, Line: r.Method + " " + r.URL.RequestURI(), Type: r.Header.Get("Content-Type")}
+func describeRequest(r *http.Request, who string) recordedRequest {
+	q := recordedRequest{Who: who, Line: r.Method + " " + r.URL.RequestURI(), Type: r.Header.Get("Content-Type")}
 	q.Caller, _ = r.Context().Value(callerKey{}).(string)
 
 	if r.GetBody != nil {
 		body, _ := r.GetBody() // it is in memory
 		sent, _ := io.ReadAll(body)
-		q.Sent = strings.ReplaceAll(compact(sent), `"docker.io/library/`, `"`) // both names mean one image
+		q.Sent = strings.ReplaceAll(stripJSON(sent), `"docker.io/library/`, `"`) // both names mean one image
 	}
 
 	return q
 }
 
 // stripJSON removes the values of Secrets, the boot script and the bookkeeping of server-side apply from a JSON text.
-func compact(text []byte) string {
+func stripJSON(text []byte) string {
 	var value any
 	if json.Unmarshal(text, &value) != nil {
 		return string(text)
 	}
 
-	prune(value)
+	stripFields(value)
 	text, _ = json.Marshal(value) // it came from JSON
 	return string(text)
 }
 
 // stripFields does the work of stripJSON on a decoded value, in place.
-func prune(value any) {
+func stripFields(value any) {
 	switch v := value.(type) {
 	case []any:
 		for _, item := range v {
-			prune(item)
+			stripFields(item)
 		}
 
 	case map[string]any:
@@ -91,13 +91,13 @@ func prune(value any) {
 		}
 
 		for _, field := range v {
-			prune(field)
+			stripFields(field)
 		}
 	}
 }
 
 // upgradedBody is the body of a response that switches protocols.
-type socket struct {
+type upgradedBody struct {
 	io.Reader
 	io.Writer
 	io.Closer
@@ -110,12 +110,12 @@ func (e *exchange) Write(p []byte) (int, error) {
 }
 
 // record passes a request to next, and appends the exchange to the tape.
-func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*http.Response, error) {
-	e := &exchange{question: q}
+func (p *tape) record(q recordedRequest, r *http.Request, next http.RoundTripper) (*http.Response, error) {
+	e := &exchange{recordedRequest: q}
 	defer func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.all = append(p.all, e)
+		p.exchanges = append(p.exchanges, e)
 	}()
 
 	answer, err := next.RoundTrip(r)
@@ -128,7 +128,7 @@ func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*htt
 	e.Wait = answer.Header.Get("Retry-After")
 	if e.Status == http.StatusSwitchingProtocols {
 		e.Protocol = answer.Header.Get("Sec-WebSocket-Protocol")
-		answer.Body = socket{io.TeeReader(answer.Body, e), answer.Body.(io.Writer), answer.Body}
+		answer.Body = upgradedBody{io.TeeReader(answer.Body, e), answer.Body.(io.Writer), answer.Body}
 		return answer, nil
 	}
 
@@ -140,7 +140,7 @@ func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*htt
 		return nil, err
 	}
 
-	e.Answer = compact(text)
+	e.Answer = stripJSON(text)
 	answer.Body = io.NopCloser(bytes.NewReader(text))
 	return answer, nil
 }
@@ -149,16 +149,16 @@ const recordAgain = "if that is intended, record again: see docs/dev/tests.md"
 
 // replay answers a request when it is the next one in the recording. Until then it waits, so that concurrent requests
 // get their turn.
-func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
+func (p *tape) replay(q recordedRequest, r *http.Request) (*http.Response, error) {
 	for {
 		p.mu.Lock()
 
-		rest := p.all
-		moved := p.moved
-		at := slices.IndexFunc(rest, func(e *exchange) bool { return e.question == q })
+		rest := p.exchanges
+		moved := p.advanced
+		at := slices.IndexFunc(rest, func(e *exchange) bool { return e.recordedRequest == q })
 		if at == 0 {
-			p.all = rest[1:]
-			p.moved = make(chan struct{})
+			p.exchanges = rest[1:]
+			p.advanced = make(chan struct{})
 			close(moved)
 		}
 		p.mu.Unlock()
@@ -177,7 +177,7 @@ func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
 
 		if !p.t.Failed() {
 			next := append(slices.Clip(rest), &exchange{})[0]
-			p.t.Errorf("the request is\n%+v\nbut the recording has\n%+v\n%s", q, next.question, recordAgain)
+			p.t.Errorf("the request is\n%+v\nbut the recording has\n%+v\n%s", q, next.recordedRequest, recordAgain)
 		}
 
 		return nil, errors.New("the request is not recorded")
@@ -202,7 +202,7 @@ func (e *exchange) response(r *http.Request) (*http.Response, error) {
 			"Connection": {"Upgrade"}, "Upgrade": {"websocket"}, "Sec-Websocket-Protocol": {e.Protocol},
 			"Sec-Websocket-Accept": {base64.StdEncoding.EncodeToString(accept[:])},
 		}
-		answer.Body = socket{bytes.NewReader(e.Frames), io.Discard, answer.Body}
+		answer.Body = upgradedBody{bytes.NewReader(e.Frames), io.Discard, answer.Body}
 	}
 
 	return answer, nil
@@ -212,7 +212,7 @@ func (e *exchange) response(r *http.Request) (*http.Response, error) {
 func (p *tape) save(file, namespace string) error {
 	var packed bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
-	for _, e := range p.all {
+	for _, e := range p.exchanges {
 		line, _ := json.Marshal(e) // it has only plain fields
 		fmt.Fprintln(w, strings.ReplaceAll(string(line), namespace, replayNamespace))
 	}
@@ -233,7 +233,7 @@ func (p *tape) load(file string) error {
 	r, err := gzip.NewReader(bytes.NewReader(packed))
 	for lines := json.NewDecoder(r); err == nil && lines.More(); {
 		e := &exchange{}
-		p.all = append(p.all, e)
+		p.exchanges = append(p.exchanges, e)
 		err = lines.Decode(e)
 	}
 

@@ -16,43 +16,47 @@ import (
 func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	announce := sync.OnceFunc(func() { progress(i18n.Textf("installing the manager in %s", p.String())) })
 
-	previous, err := p.running(ctx)
+	previous, err := p.runningTemplate(ctx)
 	if err != nil {
 		return err
 	}
 
-	err = p.poll(ctx, p.limits().Unknown, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
-		return kubeapi.Obstacle{}, false, p.apply(ctx, announce, progress)
+	err = p.waitUntilClear(ctx, p.limits().Unknown, progress, func(
+		ctx context.Context,
+	) (kubeapi.Obstacle, bool, error) {
+		return kubeapi.Obstacle{}, false, p.applyObjects(ctx, announce, progress)
 	})
 	if err != nil {
 		return err
 	}
 
 	if previous == nil {
-		if err = p.poll(ctx, p.limits().Creating, progress, p.obstacle); err != nil {
+		if err = p.waitUntilClear(ctx, p.limits().Creating, progress, p.findObstacle); err != nil {
 			progress(i18n.Textf("the objects of the manager stay until roboconf destroy --at %s", p.Environment))
 		}
 		return err
 	}
 
 	notes := previous.Meta.Annotations
-	set := p.set(notes[addressNote])
-	if set.Spec.Template.Meta.Annotations[revisionNote] == notes[revisionNote] {
+	set := p.statefulSet(notes[addressAnnotation])
+	if set.Spec.Template.Meta.Annotations[revisionAnnotation] == notes[revisionAnnotation] {
 		return nil
 	}
 
 	progress("replacing the pod of the manager, because its settings have changed; machines go on")
 
-	err = p.poll(ctx, p.limits().Creating, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
-		reason, lasts, err := p.obstacle(ctx)
-		return reason, lasts || reason.Image != "", err
+	err = p.waitUntilClear(ctx, p.limits().Creating, progress, func(
+		ctx context.Context,
+	) (kubeapi.Obstacle, bool, error) {
+		reason, permanent, err := p.findObstacle(ctx)
+		return reason, permanent || reason.Image != "", err
 	})
 	if err == nil {
 		return nil
 	}
 
 	progress("restoring the former pod of the manager")
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), movePatience) // even after Ctrl-C
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rescheduleTimeout) // even after Ctrl-C
 	defer cancel()
 
 	set.Spec.Template = *previous
@@ -60,13 +64,13 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 }
 
 // runningTemplate returns the pod template of the manager if its pod runs, and otherwise nil.
-func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
-	if reason, _, err := p.obstacle(ctx); reason.Text != "" || err != nil {
+func (p *Pod) runningTemplate(ctx context.Context) (*kubeapi.PodTemplate, error) {
+	if reason, _, err := p.findObstacle(ctx); reason.Text != "" || err != nil {
 		return nil, err
 	}
 
 	var set kubeapi.StatefulSet
-	if found, err := p.find(ctx, &set); !found {
+	if found, err := p.getOwnObject(ctx, &set); !found {
 		return nil, err
 	}
 
@@ -75,7 +79,7 @@ func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
 
 // applyObjects creates or updates the Service, the account, the claim and the StatefulSet of the manager. It calls
 // announce before a first installation.
-func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) error {
+func (p *Pod) applyObjects(ctx context.Context, announce func(), warn func(i18n.Text)) error {
 	var (
 		set     kubeapi.StatefulSet
 		service kubeapi.Service
@@ -83,14 +87,14 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) 
 	)
 
 	for _, o := range []kubeapi.Object{&set, &service, &claim} {
-		if _, err := p.find(ctx, o); err != nil {
+		if _, err := p.getOwnObject(ctx, o); err != nil {
 			return err
 		}
 	}
 
 	grants, err := p.mayGrant(ctx)
 	if err == nil && set.UID == "" {
-		if err = p.tryPod(ctx, grants); err == nil {
+		if err = p.dryRunPod(ctx, grants); err == nil {
 			announce()
 		}
 	}
@@ -105,9 +109,9 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) 
 	}
 
 	// Machines know the address, so a Service that was deleted gets the same address again.
-	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressNote]))
+	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressAnnotation]))
 	if err = p.api.Apply(ctx, next); err == nil && grants {
-		err = p.grant(ctx)
+		err = p.applyAccount(ctx)
 	}
 
 	if err == nil && claim.UID == "" { // its class cannot change, and it may have been enlarged
@@ -118,7 +122,7 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) 
 		return err
 	}
 
-	return p.api.Apply(ctx, p.set(next.Spec.ClusterIP))
+	return p.api.Apply(ctx, p.statefulSet(next.Spec.ClusterIP))
 }
 
 // mayGrant reports whether the user has permission to create the account of the manager. Otherwise an administrator has
@@ -129,10 +133,10 @@ func (p *Pod) mayGrant(ctx context.Context) (bool, error) {
 }
 
 // applyAccount applies the objects of the account, except for objects that an administrator has created.
-func (p *Pod) grant(ctx context.Context) error {
-	stored := p.account(kubeapi.Meta{})
-	for i, o := range p.account(p.meta()) {
-		found, err := p.api.Get(ctx, p.name(), stored[i])
+func (p *Pod) applyAccount(ctx context.Context) error {
+	stored := p.accountObjects(kubeapi.Meta{})
+	for i, o := range p.accountObjects(p.meta()) {
+		found, err := p.api.Get(ctx, p.objectName(), stored[i])
 		if err == nil && (!found || p.owns(stored[i])) {
 			err = p.api.Apply(ctx, o)
 		}
@@ -150,8 +154,8 @@ var errNoAccount = i18n.Errorf("the manager needs an account with a Role, which 
 
 // dryRunPod returns an error if the cluster would refuse the pod. Its StatefulSet would be accepted, and would then
 // wait forever.
-func (p *Pod) tryPod(ctx context.Context, grants bool) error {
-	pod := &kubeapi.Pod{Meta: p.meta(), Spec: p.set("").Spec.Template.Spec}
+func (p *Pod) dryRunPod(ctx context.Context, grants bool) error {
+	pod := &kubeapi.Pod{Meta: p.meta(), Spec: p.statefulSet("").Spec.Template.Spec}
 	if grants {
 		pod.Spec.ServiceAccountName = ""
 	}
@@ -171,7 +175,7 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 	progress("removing the manager")
 
 	var claim kubeapi.PersistentVolumeClaim
-	if _, err := p.find(ctx, &claim); err != nil {
+	if _, err := p.getOwnObject(ctx, &claim); err != nil {
 		return err
 	}
 
@@ -183,17 +187,17 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 	objects := []kubeapi.Object{&kubeapi.StatefulSet{}, &kubeapi.Pod{}}
 	if keepFiles && claim.Spec.VolumeName != "" {
 		progress(i18n.Textf("the volume %s keeps its secrets for the next push; a further destroy --volumes deletes them",
-			p.name()))
+			p.objectName()))
 	} else {
 		objects = append(objects, &claim)
 	}
 
 	if grants {
-		objects = append(objects, p.account(kubeapi.Meta{})...)
+		objects = append(objects, p.accountObjects(kubeapi.Meta{})...)
 	}
 
 	for _, o := range append(objects, &kubeapi.Service{}) {
-		if err := p.delete(ctx, o, progress); err != nil {
+		if err := p.deleteAndWait(ctx, o, progress); err != nil {
 			return err
 		}
 	}
@@ -203,13 +207,15 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 
 // deleteAndWait removes the manager's object of the same kind as o if a push has created it, and waits until it is
 // gone.
-func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(i18n.Text)) error {
-	name := p.name()
+func (p *Pod) deleteAndWait(ctx context.Context, o kubeapi.Object, progress func(i18n.Text)) error {
+	name := p.objectName()
 	if _, ok := o.(*kubeapi.Pod); ok {
 		name = kubeapi.PodName(name)
 	}
 
-	return p.poll(ctx, p.limits().Deleting, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
+	return p.waitUntilClear(ctx, p.limits().Deleting, progress, func(
+		ctx context.Context,
+	) (kubeapi.Obstacle, bool, error) {
 		if found, err := p.api.Get(ctx, name, o); !found || !p.owns(o) {
 			return kubeapi.Obstacle{}, false, err
 		}

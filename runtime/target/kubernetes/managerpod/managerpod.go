@@ -38,15 +38,17 @@ func Open(api *kubeapi.Client, machines target.Handler, o Options) (*Pod, error)
 }
 
 // String names the pod for users.
-func (p *Pod) String() string { return "the pod " + p.api.Namespace + "/" + kubeapi.PodName(p.name()) }
+func (p *Pod) String() string {
+	return "the pod " + p.api.Namespace + "/" + kubeapi.PodName(p.objectName())
+}
 
 // Close closes the connections.
 func (p *Pod) Close() { p.api.Close() }
 
 // Run runs a program in the pod.
-func (p *Pod) Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error {
-	streams := cluster.Terminal{In: in, Out: out, Err: complaints}
-	exit, err := p.api.Exec(ctx, kubeapi.PodName(p.name()), container, command, streams)
+func (p *Pod) Run(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error {
+	streams := cluster.Terminal{In: in, Out: out, Err: errOut}
+	exit, err := p.api.Exec(ctx, kubeapi.PodName(p.objectName()), containerName, command, streams)
 	if err == nil && exit != 0 {
 		err = i18n.Errorf("exit code %d", exit)
 	}
@@ -57,7 +59,7 @@ func (p *Pod) Run(ctx context.Context, command []string, in io.Reader, out, comp
 // Exists reports whether the manager is at least partly installed. The Service is created first, and removed last.
 func (p *Pod) Exists(ctx context.Context) (bool, error) {
 	for _, o := range []kubeapi.Object{&kubeapi.Service{}, &kubeapi.StatefulSet{}} {
-		if found, err := p.find(ctx, o); found || err != nil {
+		if found, err := p.getOwnObject(ctx, o); found || err != nil {
 			return found, err
 		}
 	}
@@ -66,19 +68,19 @@ func (p *Pod) Exists(ctx context.Context) (bool, error) {
 
 // getOwnObject reads the manager's object of the same kind into o. It returns an error if a foreign object has that
 // name.
-func (p *Pod) find(ctx context.Context, o kubeapi.Object) (found bool, err error) {
-	if found, err = p.api.Get(ctx, p.name(), o); found && !p.owns(o) {
+func (p *Pod) getOwnObject(ctx context.Context, o kubeapi.Object) (found bool, err error) {
+	if found, err = p.api.Get(ctx, p.objectName(), o); found && !p.owns(o) {
 		return false, i18n.Errorf("the manager needs the name of the %s %s, which roboconf did not make; "+
-			"remove that, or use another namespace", o.Resource().Kind, p.name())
+			"remove that, or use another namespace", o.Resource().Kind, p.objectName())
 	}
 	return found, err
 }
 
 // findObstacle returns why the pod does not run as its StatefulSet describes it, or the zero value if it does.
 // permanent is true if waiting would not help.
-func (p *Pod) obstacle(ctx context.Context) (reason kubeapi.Obstacle, lasts bool, err error) {
+func (p *Pod) findObstacle(ctx context.Context) (reason kubeapi.Obstacle, permanent bool, err error) {
 	var set kubeapi.StatefulSet
-	found, err := p.find(ctx, &set)
+	found, err := p.getOwnObject(ctx, &set)
 	if !found || set.Spec.Replicas == 0 {
 		return kubeapi.Obstacle{Text: i18n.Textf("its StatefulSet is missing or scaled to 0; roboconf push --to "+
 			"%s restores it", p.Environment)}, true, err
@@ -86,7 +88,7 @@ func (p *Pod) obstacle(ctx context.Context) (reason kubeapi.Obstacle, lasts bool
 
 	pod, reason, err := p.api.PodOf(ctx, &set)
 	if pod != nil && (reason.Text == "" || reason.Image != "") &&
-		pod.Annotations[revisionNote] != set.Spec.Template.Meta.Annotations[revisionNote] {
+		pod.Annotations[revisionAnnotation] != set.Spec.Template.Meta.Annotations[revisionAnnotation] {
 		reason = kubeapi.Obstacle{Text: "waiting for a pod with its new settings"}
 	}
 
@@ -98,34 +100,34 @@ func (p *Pod) obstacle(ctx context.Context) (reason kubeapi.Obstacle, lasts bool
 }
 
 // rescheduleTimeout is how long a command waits for a pod that may be moving to another node.
-const movePatience = 20 * time.Second
+const rescheduleTimeout = 20 * time.Second
 
 // Await waits for a short while until the pod runs.
 func (p *Pod) Await(ctx context.Context, progress func(i18n.Text)) error {
-	return p.poll(ctx, movePatience, progress, p.obstacle)
+	return p.waitUntilClear(ctx, rescheduleTimeout, progress, p.findObstacle)
 }
 
 // waitUntilClear polls until there is no obstacle, at most for limit. It reports each obstacle that lasts for a few
 // seconds to progress. It continues while the API server is unreachable.
-func (p *Pod) poll(
+func (p *Pod) waitUntilClear(
 	ctx context.Context, limit time.Duration, progress func(i18n.Text),
-	obstacle func(context.Context) (reason kubeapi.Obstacle, lasts bool, err error),
+	obstacle func(context.Context) (reason kubeapi.Obstacle, permanent bool, err error),
 ) error {
 	const pause, moment = 200 * time.Millisecond, 3 * time.Second
 	began := time.Now()
 	told := map[kubeapi.Obstacle]bool{}
 	for last, since := (kubeapi.Obstacle{}), began; ; {
-		reason, lasts, err := obstacle(ctx)
+		reason, permanent, err := obstacle(ctx)
 		if err != nil && target.MayRetry(err) && ctx.Err() == nil {
 			reason = kubeapi.Obstacle{Text: i18n.FromError(err)}
-			lasts = false
+			permanent = false
 			err = nil
 		}
 
 		switch {
 		case err != nil, reason.Text == "":
 			return err
-		case lasts, time.Since(began) > limit:
+		case permanent, time.Since(began) > limit:
 			return i18n.Errorf("the manager in %s: %s", p, reason.Text)
 		case reason != last:
 			last = reason
@@ -143,7 +145,7 @@ func (p *Pod) poll(
 
 // Unused reports whether the pod does not run and has no machines, as after a first push that failed.
 func (p *Pod) Unused(ctx context.Context) (bool, error) {
-	reason, _, err := p.obstacle(ctx)
+	reason, _, err := p.findObstacle(ctx)
 	if reason.Text == "" || err != nil {
 		return false, err
 	}

@@ -19,21 +19,21 @@ import (
 )
 
 //go:embed main.sh
-var script string
+var mainScript string
 
 const (
-	container = "manager"
-	agentPort = 28568
-	user      = 65532 // any user but root
-	mount     = "/var/lib/roboconf"
+	containerName = "manager"
+	agentPort     = 28568
+	userID        = 65532 // any user but root
+	stateDir      = "/var/lib/roboconf"
 	// claimBytes has room for two programs, the releases and the logs.
 	claimBytes = 2 << 30
 
 	roleLabel  = "rbc.role"
 	ownerLabel = "rbc.manages" // its value is the domain
 	// These annotations of the pod hold a hash of its description, and the address of the Service.
-	revisionNote = "rbc.revision"
-	addressNote  = "rbc.address"
+	revisionAnnotation = "rbc.revision"
+	addressAnnotation  = "rbc.address"
 )
 
 // workloadOf returns the image, the resources and the labels of the manager.
@@ -47,30 +47,30 @@ func workloadOf(properties map[string]string) (cluster.Workload, error) {
 
 // objectName returns the name of all objects of the manager. A domain has at most 39 characters, so the pod gets a
 // valid name.
-func (p *Pod) name() string { return "roboconf-" + p.Domain }
+func (p *Pod) objectName() string { return "roboconf-" + p.Domain }
 
 func (p *Pod) selector() map[string]string {
-	return map[string]string{roleLabel: container, ownerLabel: p.Domain}
+	return map[string]string{roleLabel: containerName, ownerLabel: p.Domain}
 }
 
 func (p *Pod) meta() kubeapi.Meta {
 	labels := maps.Clone(p.workload.Labels)
 	maps.Copy(labels, p.selector())
-	return kubeapi.Meta{Name: p.name(), Labels: labels}
+	return kubeapi.Meta{Name: p.objectName(), Labels: labels}
 }
 
 // owns reports whether a push has created an object for this manager.
 func (p *Pod) owns(o kubeapi.Object) bool { return o.Metadata().Labels[ownerLabel] == p.Domain }
 
 // accountObjects returns the service account of the manager, its Role and their binding.
-func (p *Pod) account(meta kubeapi.Meta) []kubeapi.Object {
+func (p *Pod) accountObjects(meta kubeapi.Meta) []kubeapi.Object {
 	return []kubeapi.Object{
 		&kubeapi.ServiceAccount{Meta: meta},
 		&kubeapi.Role{Meta: meta, Rules: kubeapi.Rules()},
 		&kubeapi.RoleBinding{
 			Meta:     meta,
-			RoleRef:  kubeapi.Subject{APIGroup: kubeapi.RBACGroup, Kind: "Role", Name: p.name()},
-			Subjects: []kubeapi.Subject{{Kind: "ServiceAccount", Name: p.name(), Namespace: p.api.Namespace}},
+			RoleRef:  kubeapi.Subject{APIGroup: kubeapi.RBACGroup, Kind: "Role", Name: p.objectName()},
+			Subjects: []kubeapi.Subject{{Kind: "ServiceAccount", Name: p.objectName(), Namespace: p.api.Namespace}},
 		},
 	}
 }
@@ -89,17 +89,17 @@ func accountRules() []kubeapi.Rule {
 func (p *Pod) Role() (string, error) {
 	var text strings.Builder
 	fmt.Fprintf(&text, "# Apply this with kubectl apply -f. Users who push need the same Role:\n"+
-		"#   kubectl -n %s create rolebinding %s-users --role %[2]s --user NAME\n", p.api.Namespace, p.name())
+		"#   kubectl -n %s create rolebinding %s-users --role %[2]s --user NAME\n", p.api.Namespace, p.objectName())
 
 	out := yaml.NewEncoder(&text)
 	out.SetIndent(2)
-	for _, o := range p.account(kubeapi.Meta{Name: p.name(), Namespace: p.api.Namespace}) {
+	for _, o := range p.accountObjects(kubeapi.Meta{Name: p.objectName(), Namespace: p.api.Namespace}) {
 		var document yaml.Node
 		if err := yaml.Unmarshal(kubeapi.Manifest(o), &document); err != nil {
 			return "", err
 		}
 
-		asBlocks(&document)
+		useBlockStyle(&document)
 
 		if err := out.Encode(&document); err != nil {
 			return "", err
@@ -112,13 +112,13 @@ func (p *Pod) Role() (string, error) {
 
 // useBlockStyle changes nodes that were parsed from JSON to the usual block style of YAML. Lists of words stay on one
 // line.
-func asBlocks(n *yaml.Node) {
+func useBlockStyle(n *yaml.Node) {
 	if n.Kind != yaml.SequenceNode || n.Content[0].Kind != yaml.ScalarNode {
 		n.Style = 0
 	}
 
 	for _, child := range n.Content {
-		asBlocks(child)
+		useBlockStyle(child)
 	}
 }
 
@@ -149,22 +149,22 @@ func (p *Pod) service(address string) *kubeapi.Service {
 
 // statefulSet returns the StatefulSet of a manager whose Service has the given address. Its pod meets the "restricted"
 // level of Pod Security.
-func (p *Pod) set(address string) *kubeapi.StatefulSet {
+func (p *Pod) statefulSet(address string) *kubeapi.StatefulSet {
 	spec := kubeapi.PodSpec{
 		Containers:                   []kubeapi.Container{p.container(address)},
-		ServiceAccountName:           p.name(),
+		ServiceAccountName:           p.objectName(),
 		EnableServiceLinks:           new(false),
 		AutomountServiceAccountToken: new(true),
 		Volumes: []kubeapi.Volume{
-			{Name: "state", Claim: kubeapi.ClaimSource{ClaimName: p.name()}},
+			{Name: "state", Claim: kubeapi.ClaimSource{ClaimName: p.objectName()}},
 		},
 		SecurityContext: kubeapi.SecurityContext{
-			RunAsUser:      new(user),
-			RunAsGroup:     new(user),
+			RunAsUser:      new(userID),
+			RunAsGroup:     new(userID),
 			RunAsNonRoot:   true,
 			SeccompProfile: kubeapi.Typed{Type: "RuntimeDefault"},
 			// By default, the kubelet makes all files accessible to the group at each start, including private keys.
-			FSGroup:             new(user),
+			FSGroup:             new(userID),
 			FSGroupChangePolicy: "OnRootMismatch",
 		},
 	}
@@ -172,10 +172,10 @@ func (p *Pod) set(address string) *kubeapi.StatefulSet {
 	kubernetes.Place(&spec, p.Target)
 
 	revision := fmt.Sprintf("%.8x", sha256.Sum256(kubeapi.Manifest(&kubeapi.Pod{Meta: p.meta(), Spec: spec})))
-	notes := map[string]string{revisionNote: revision, addressNote: address}
+	notes := map[string]string{revisionAnnotation: revision, addressAnnotation: address}
 	return &kubeapi.StatefulSet{Meta: p.meta(), Spec: kubeapi.StatefulSetSpec{
 		Replicas:    1,
-		ServiceName: p.name(),
+		ServiceName: p.objectName(),
 		Selector:    kubeapi.LabelSelector{MatchLabels: p.selector()},
 		// With OrderedReady, a pod that never ran is not replaced (Kubernetes, "StatefulSets", "Forced rollback").
 		PodManagementPolicy: "Parallel",
@@ -189,17 +189,17 @@ func (p *Pod) set(address string) *kubeapi.StatefulSet {
 func (p *Pod) container(address string) kubeapi.Container {
 	w := p.workload
 	return kubeapi.Container{
-		Name:                     container,
+		Name:                     containerName,
 		Image:                    kubernetes.SystemImage(w.Image),
 		ImagePullPolicy:          "IfNotPresent",
-		Command:                  []string{"sh", "-c", script},
+		Command:                  []string{"sh", "-c", mainScript},
 		TerminationMessagePolicy: "FallbackToLogsOnError",
 		Env: []kubeapi.Variable{
-			{Name: "HOME", Value: mount + "/home"},
+			{Name: "HOME", Value: stateDir + "/home"},
 			{Name: "USER", Value: "roboconf"},
 			{Name: cluster.ServiceVariable, Value: net.JoinHostPort(address, strconv.Itoa(agentPort))},
 		},
-		VolumeMounts: []kubeapi.Mount{{Name: "state", MountPath: mount}},
+		VolumeMounts: []kubeapi.Mount{{Name: "state", MountPath: stateDir}},
 		Resources: kubeapi.Resources{ // a quota may demand all four; a push briefly needs more CPU time
 			Requests: kubeapi.Quantities{"memory": kubeapi.Bytes(w.Memory), "cpu": kubeapi.Milli(w.MilliCPU)},
 			Limits:   kubeapi.Quantities{"memory": kubeapi.Bytes(w.Memory), "cpu": kubeapi.Milli(4 * w.MilliCPU)},

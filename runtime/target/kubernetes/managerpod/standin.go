@@ -24,7 +24,7 @@ type standIn struct {
 // manager.
 func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Review, error) {
 	p := s.pod
-	set := p.set("")
+	set := p.statefulSet("")
 	set.Spec.Template.Spec.ServiceAccountName = "" // a dry run needs one that exists
 
 	r, err := s.ReviewWith(ctx, machines, set, p.service(""), p.claim())
@@ -36,11 +36,11 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 	kinds := i18n.Text("StatefulSet, Service, claim")
 	if grants {
 		kinds = "StatefulSet, Service, claim, account, Role, binding"
-	} else if refused := p.tryPod(ctx, false); errors.Is(refused, errNoAccount) { // the review already reports other refusals
+	} else if refused := p.dryRunPod(ctx, false); errors.Is(refused, errNoAccount) { // the review already reports other refusals
 		r.Blockers = append(r.Blockers, i18n.FromError(refused))
 	}
 
-	r.Installs = i18n.Textf("install the manager %s  %s", p.name(), kinds)
+	r.Installs = i18n.Textf("install the manager %s  %s", p.objectName(), kinds)
 	return r, err
 }
 
@@ -55,7 +55,7 @@ func (s standIn) Leftovers(
 	}
 
 	var claim kubeapi.PersistentVolumeClaim
-	found, err := p.find(ctx, &claim)
+	found, err := p.getOwnObject(ctx, &claim)
 	if found && !claim.Deleted() {
 		list = append(list, target.Leftover{
 			Key:     target.Key{Domain: p.Domain, App: p.App, Scope: "the manager"},
@@ -74,29 +74,29 @@ func (s standIn) Leftovers(
 func (s standIn) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	p := s.pod
 	quiet := func(i18n.Text) {}
-	if l.ID != p.name() {
+	if l.ID != p.objectName() {
 		return s.Handler.Remove(ctx, properties, l)
 	}
 
-	if err := p.poll(ctx, p.limits().Deleting, quiet, p.remainingVolume); err != nil {
+	if err := p.waitUntilClear(ctx, p.limits().Deleting, quiet, p.remainingVolume); err != nil {
 		return err
 	}
 
-	return p.delete(ctx, &kubeapi.PersistentVolumeClaim{}, quiet)
+	return p.deleteAndWait(ctx, &kubeapi.PersistentVolumeClaim{}, quiet)
 }
 
 // remainingVolume returns an obstacle that names a claim whose data may need the secrets of the manager. permanent is
 // true unless that claim is being deleted. It reads all claims, because the leftovers lack the claims that are mounted
 // or have lost their labels.
-func (p *Pod) remainingVolume(ctx context.Context) (reason kubeapi.Obstacle, lasts bool, err error) {
+func (p *Pod) remainingVolume(ctx context.Context) (reason kubeapi.Obstacle, permanent bool, err error) {
 	claims, err := kubeapi.List[kubeapi.PersistentVolumeClaim](ctx, p.api, kubeapi.Selector{})
 	for _, claim := range claims {
-		if k, ours := target.KeyOf(claim.Annotations); ours && k.Domain == p.Domain && !lasts {
+		if k, ours := target.KeyOf(claim.Annotations); ours && k.Domain == p.Domain && !permanent {
 			reason.Text = i18n.Textf("its secrets stay, because the volume %s may need them; remove that volume first",
 				claim.Name)
-			lasts = !claim.Deleted()
+			permanent = !claim.Deleted()
 		}
 	}
 
-	return reason, lasts, err
+	return reason, permanent, err
 }

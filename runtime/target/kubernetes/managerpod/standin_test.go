@@ -105,7 +105,7 @@ func TestSecretsOutlastTheVolumes(t *testing.T) {
 
 			s := c.server
 			p := c.server.pod(t)
-			err := p.StandIn(kubernetes.New()).Remove(t.Context(), nil, target.Leftover{ID: p.name()})
+			err := p.StandIn(kubernetes.New()).Remove(t.Context(), nil, target.Leftover{ID: p.objectName()})
 
 			s.mu.Lock()
 			defer s.mu.Unlock()
