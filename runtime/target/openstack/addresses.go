@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// floating returns the floating addresses of the project; none in a cloud without routers. An administrator would see
-// those of all projects.
+// listFloatingIPs returns the floating addresses of the project, or none in a cloud without routers. It filters by
+// project, because an administrator would see the addresses of all projects.
 func (p *project) floating(ctx context.Context) ([]floatingips.FloatingIP, error) {
 	c, err := p.networking()
 	if err != nil {
@@ -41,7 +41,8 @@ func noAddress(pool string) *target.Error {
 	}
 }
 
-// poolOf returns the external network of the floating addresses of a target; it has no id if there is none.
+// poolOf returns the external network from which a target gets floating addresses. The result has no id if there is
+// none.
 func (p *project) poolOf(ctx context.Context, s settings) (resource, error) {
 	if s.pool == "" {
 		l, err := p.layout(ctx, s)
@@ -56,7 +57,8 @@ func (p *project) poolOf(ctx context.Context, s settings) (resource, error) {
 	return named(external(all), keyPool, s.pool, resource.names)
 }
 
-// associate gives a server a floating address.
+// ensureFloatingIP takes the next step toward giving a server a floating address. ready is true if the server has one
+// or needs none.
 func (p *project) associate(
 	ctx context.Context, s settings, spec target.Spec, server servers.Server,
 ) (ready bool, err error) {
@@ -86,11 +88,11 @@ func (p *project) associate(
 	port := ends[0].ID
 	all, err := p.floating(ctx)
 	if err != nil || slices.ContainsFunc(all, func(a floatingips.FloatingIP) bool { return a.PortID == port }) {
-		return false, err // Nova knows it soon
+		return false, err // Nova will show the address soon
 	}
 
 	for _, a := range all {
-		// A deployment that makes what it needs leaves the addresses alone that the user has reserved.
+		// A deployment that allocates its own addresses leaves the addresses that the user has reserved alone.
 		if !isFree(a, pool.ID, spec.Key) || (s.ssh && s.allocate && !isFor(a.Description, spec.Key)) {
 			continue
 		}
@@ -111,7 +113,8 @@ func (p *project) associate(
 	return false, floatingips.Create(ctx, c, o).Err
 }
 
-// release deletes the addresses that were allocated for a machine; only one of them unless id is "".
+// releaseFloatingIPs deletes the addresses that were allocated for a machine. If id is not "", it only deletes the
+// address with that id.
 func (p *project) release(ctx context.Context, k target.Key, id string) error {
 	all, err := p.floating(ctx)
 	for _, a := range all {

@@ -15,14 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// choice is what a server is created from.
+// serverSource is what a server is created from.
 type choice struct {
 	image       images.Image
 	flavor      flavors.Flavor
 	serverGroup string // an id
 }
 
-// choose finds what the properties name.
+// resolveSource looks up the image, the flavor and the server group that the properties name.
 func (p *project) choose(ctx context.Context, s settings) (use choice, err error) {
 	c, err := p.compute()
 	if err != nil {
@@ -52,8 +52,8 @@ func (p *project) choose(ctx context.Context, s settings) (use choice, err error
 	return use, err
 }
 
-// images returns the images that Glance lists, the latest first. Hidden ones and those of the community are not among
-// them.
+// listImages returns the images that Glance lists, with the latest first. Hidden images and community images are not
+// included.
 func (p *project) images(ctx context.Context) ([]images.Image, error) {
 	c, err := p.service("image", openstack.NewImageV2)
 	if err != nil {
@@ -66,8 +66,8 @@ func (p *project) images(ctx context.Context) ([]images.Image, error) {
 
 var uuid = regexp.MustCompile(`(?i)^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// image finds an image by its id or its name. Images of the community are found by id alone, because anybody can
-// publish one under any name.
+// findImage finds an image by its id or its name. Community images are only found by id, because anybody can publish
+// one under any name.
 func (p *project) image(ctx context.Context, want string) (images.Image, error) {
 	c, err := p.service("image", openstack.NewImageV2)
 	if err != nil {
@@ -118,7 +118,7 @@ func (p *project) flavor(ctx context.Context, want string) (flavors.Flavor, erro
 	return p.flavorAmong(ctx, all, want)
 }
 
-// flavorAmong finds a flavor in the list of the project, or else by its id.
+// findFlavorIn finds a flavor in the list of the project, or else asks for it by its id.
 func (p *project) flavorAmong(ctx context.Context, all []flavors.Flavor, want string) (flavors.Flavor, error) {
 	found, absent := named(all, keyFlavor, want, func(f flavors.Flavor) (id, name string) { return f.ID, f.Name })
 	c, err := p.compute()
@@ -133,7 +133,8 @@ func (p *project) flavorAmong(ctx context.Context, all []flavors.Flavor, want st
 	return found, absent
 }
 
-// named returns the first one with an id, or else with a name. Letter case matters only if several have the name.
+// findByIDOrName returns the first element whose id is want, or else whose name is want. Letter case only matters if
+// several elements have the name. key is the property to name in an error.
 func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, error) {
 	for _, matches := range []func(id, name string) bool{
 		func(id, _ string) bool { return id == want },
@@ -151,7 +152,7 @@ func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, e
 	return none, missing(key, i18n.Raw(want))
 }
 
-// missing returns the error for a property that names something which does not exist.
+// notFoundError returns the error for a property that names something that does not exist.
 func missing(key string, what i18n.Text) *target.Error {
 	return &target.Error{
 		Class: target.NotFound,

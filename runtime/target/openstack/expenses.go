@@ -29,13 +29,14 @@ var (
 	_ target.VolumeKeeper = (*Handler)(nil)
 )
 
-// Parts implements target.Priced.
+// Parts returns the billable parts of a machine. It needs no network.
 func (h *Handler) Parts(properties map[string]string) []target.Part {
 	s, _ := h.read(properties)
 	return parts(s, s.pool != "" || (s.ssh && s.allocate && s.network == ""))
 }
 
-// ReadParts implements target.PartsReader. The networks of the project decide whether a machine gets an address.
+// ReadParts is like Parts, but reads the networks of the project, which decide whether a machine gets a floating
+// address.
 func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
 	all := h.Parts(properties)
 
@@ -54,7 +55,7 @@ func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) (
 	return all, err
 }
 
-// parts returns what a machine consists of. The disk of a flavor is in its price.
+// billableParts returns the parts of a machine. The disk of a flavor is included in the price of the flavor.
 func parts(s settings, address bool) []target.Part {
 	place := s.account.region
 	all := []target.Part{{Kind: target.PartMachine, Name: s.flavor, Place: place}}
@@ -73,7 +74,8 @@ func parts(s settings, address bool) []target.Part {
 	return all
 }
 
-// Usages implements target.QuotaReporter. With an error, it returns those that it could read.
+// Usages returns the quotas for servers, volumes and floating addresses. With an error, it returns the quotas that it
+// could read.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) (all []target.Usage, err error) {
 	err = h.inspect(ctx, "read the quota", properties, func(ctx context.Context, p *project, s settings) (err error) {
 		all, err = p.usages(ctx, s)
@@ -199,7 +201,7 @@ const (
 	kindAddress = "address"
 )
 
-// Leftovers implements target.Cleaner.
+// Leftovers returns the volumes, addresses, routers, networks and security groups that no machine uses.
 func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) ([]target.Leftover, error) {
@@ -216,13 +218,13 @@ func (h *Handler) Leftovers(
 		return nil, failure(op, "", err)
 	}
 
-	// What waits for a server that is being deleted is listed, so that callers do not stop too early.
+	// Resources that wait for a server to be deleted are listed, so that callers do not stop too early.
 	staying := slices.DeleteFunc(slices.Clone(machines), isEnding)
 	var left []target.Leftover
 	add := func(l target.Leftover) {
 		used := slices.ContainsFunc(machines, func(s servers.Server) bool {
 			other, _ := target.KeyOf(s.Metadata)
-			if l.Kept { // for the next machine
+			if l.Kept { // a kept volume also serves later generations
 				other.Gen = l.Key.Gen
 			}
 			return other == l.Key
@@ -246,8 +248,8 @@ func (h *Handler) Leftovers(
 	return left, nil
 }
 
-// labelledVolumes includes those that are being deleted, because that can end in the status error_deleting (Block
-// Storage API v3, "Volumes").
+// scanVolumes passes each detached volume with the labels of a machine to add. It includes volumes that are being
+// deleted, because that can end in the status error_deleting (Block Storage API v3, "Volumes").
 func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)) error {
 	all, err := p.volumes(ctx, volumes.ListOpts{})
 	for _, v := range all {
@@ -266,6 +268,7 @@ func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)
 	return err
 }
 
+// scanAddresses passes the floating addresses with the labels of a machine to add.
 func (p *project) labelledAddresses(ctx context.Context, add func(target.Leftover)) error {
 	all, err := p.floating(ctx)
 	for _, a := range all {
@@ -276,7 +279,7 @@ func (p *project) labelledAddresses(ctx context.Context, add func(target.Leftove
 	return err
 }
 
-// Remove implements target.Cleaner.
+// Remove deletes a leftover, if it still has the labels of its key.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	s, _ := h.read(properties)
 	p, err := h.open(ctx, s.account)
@@ -313,7 +316,7 @@ func (p *project) removeVolume(ctx context.Context, l target.Leftover) error {
 	return gone(volumes.Delete(ctx, c, l.ID, nil).ExtractErr())
 }
 
-// Compare implements target.Comparer.
+// Compare returns how a server differs from its properties in flavor, image, security groups, labels and volumes.
 func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Difference, error) {
 	different, err := h.compare(ctx, spec)
 	return different, failure("compare the machine", spec.Key.Scope, err)
@@ -359,12 +362,12 @@ func (h *Handler) compare(ctx context.Context, spec target.Spec) (different []ta
 	return different, err
 }
 
-// compareSource returns how the flavor and the image of a server differ from those of its target.
+// compareSource returns how the flavor and the image of a server differ from its target.
 func (p *project) compareSource(
 	ctx context.Context, s settings, server servers.Server,
 ) (different []target.Difference, err error) {
 	if has, _ := server.Flavor["original_name"].(string); !strings.EqualFold(has, s.flavor) {
-		// Nova shows no id of the flavor since 2.47, so an id in the target is translated to its name.
+		// Nova has not shown the id of the flavor since 2.47, so an id in the target is translated to its name.
 		want, err := p.flavor(ctx, s.flavor)
 		if err != nil && target.ClassOf(err) != target.NotFound {
 			return nil, err
@@ -401,13 +404,13 @@ func (p *project) compareSource(
 	return append(different, target.Difference{What: i18n.Key("image"), Want: s.image, Has: has}), nil
 }
 
-// Network implements target.Networked. A private cloud may be in the network of the user.
+// Network describes the network of the machines. A private cloud may be in the user's own network.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	return target.Network{Name: "OpenStack " + cmp.Or(s.account.cloud, s.account.IdentityEndpoint)}
 }
 
-// Relabel implements target.Relabeler.
+// Relabel updates the metadata of a server, and its security groups if the deployment owns them.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 	s, r := h.read(spec.Properties)
 	p, err := h.open(ctx, s.account)

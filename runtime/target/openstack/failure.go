@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// failure converts an error to a target.Error with its class (TG-114); nil stays nil.
+// classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
 func failure(op i18n.Text, scope string, err error) error {
 	if err == nil {
 		return nil
@@ -46,6 +46,7 @@ func failure(op i18n.Text, scope string, err error) error {
 	return e
 }
 
+// setErrorClass sets the class and the advice in e according to the type of err.
 func classify(e *target.Error, err error) {
 	var answer gophercloud.ErrUnexpectedResponseCode
 
@@ -72,11 +73,12 @@ func classify(e *target.Error, err error) {
 	}
 }
 
-// refused sets the class of an answer of a service. A full quota is 403 for Nova, 413 for Cinder and 409 for Neutron
-// (nova/api/openstack/compute/servers.py, cinder/exception.py, neutron_lib/exceptions).
+// classifyResponse fills in e from the error response of a service. A full quota is 403 for Nova, 413 for Cinder and
+// 409 for Neutron (nova/api/openstack/compute/servers.py, cinder/exception.py, neutron_lib/exceptions).
 func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedResponseCode) {
 	kind, text := message(answer)
-	e.Err = errors.New(strings.Replace(err.Error(), answer.Error(), text, 1)) // its own text has the whole page
+	// the original text contains the whole page
+	e.Err = errors.New(strings.Replace(err.Error(), answer.Error(), text, 1))
 	e.Code = cmp.Or(kind, strconv.Itoa(answer.Actual))
 	e.Request = cmp.Or(answer.ResponseHeader.Get("X-Openstack-Request-Id"),
 		answer.ResponseHeader.Get("X-Compute-Request-Id"))
@@ -139,8 +141,8 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 	}
 }
 
-// mistakes are answers that look like a lack of rights or a passing conflict, but need another target. The texts are
-// those of nova/exception.py, nova/network/neutron.py and the exceptions of neutron_lib.
+// targetMistakes are responses that look like a missing permission or a temporary conflict, but mean that the target is
+// wrong. The texts come from nova/exception.py, nova/network/neutron.py and the exceptions of neutron_lib.
 var mistakes = []struct {
 	text   string
 	advice i18n.Text
@@ -152,12 +154,12 @@ var mistakes = []struct {
 	{"is not reachable from subnet", "connect the network with the pool by a router"},
 }
 
-// invalid returns the error for a target that cannot work.
+// invalidTargetError returns the error for a target that cannot work.
 func invalid(reason, advice i18n.Text) error {
 	return &target.Error{Class: target.Invalid, Err: i18n.Errorf(reason), Fix: advice}
 }
 
-// gone returns nil for what does not exist.
+// ignoreNotFound returns err, or nil if err is a 404 response.
 func gone(err error) error {
 	if gophercloud.ResponseCodeIs(err, http.StatusNotFound) {
 		return nil
@@ -165,7 +167,8 @@ func gone(err error) error {
 	return err
 }
 
-// late returns nil for what a service does not know yet. Neutron also answers 404 if no router leads to a pool.
+// ignoreNotYetVisible returns err, or nil if err says that a service does not know a resource yet. It checks more than
+// the status, because Neutron also answers 404 if no router leads to a pool.
 func late(err error) error {
 	if target.ClassOf(failure("", "", err)) == target.NotFound {
 		return nil
@@ -177,8 +180,8 @@ func forbidden(err error) bool { return gophercloud.ResponseCodeIs(err, http.Sta
 
 const moreQuota i18n.Text = "remove what is not needed, or ask for a larger quota"
 
-// message returns the type and the text of an error. All services answer with an object in an object (api-guide of
-// Nova, "Faults"); proxies and Glance answer with a page.
+// parseErrorBody returns the type and the text of an error response. All services answer with an object inside an
+// object (api-guide of Nova, "Faults"), except that proxies and Glance answer with a page.
 func message(answer gophercloud.ErrUnexpectedResponseCode) (kind, text string) {
 	var parts map[string]struct{ Type, Message string }
 	if json.Unmarshal(answer.Body, &parts) == nil {

@@ -13,9 +13,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// A machine is in two groups of its deployment. That of the members lets them reach each other. The other opens ports
-// to the outside. Machines with the same ports and sources share it, because a project may have only ten groups by
-// default. Its name ends with the fingerprint of its rules, so other rules mean another group.
+// A machine is in two security groups of its deployment. The members group lets the machines reach each other. The
+// outside group opens ports to the outside. Machines with the same ports and sources share an outside group, because a
+// project may have only ten groups by default. Its name ends with the fingerprint of its rules, so different rules mean
+// a different group.
 
 func membersName(machine target.Key) string { return sharedKey(machine).Name(48) + "-members" }
 
@@ -23,10 +24,10 @@ func outsideName(machine target.Key, rules []rule) string {
 	return sharedKey(machine).Name(48) + "-open-" + fingerprint(rules)
 }
 
-// publicMember is the description of a rule that lets the floating address of a member in.
+// publicMemberRule is the description of a rule that allows the floating address of a member.
 const publicMember = allocated + "member"
 
-// makeGroups creates what is missing of the groups of a machine, corrects their rules, and returns their ids. existing
+// ensureGroups creates the missing security groups of a machine, corrects their rules, and returns their ids. existing
 // are the groups of the project.
 func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, existing []resource) ([]string, error) {
 	filled := func(g resource) bool { return incoming(rulesOf(g)) != "" }
@@ -37,7 +38,7 @@ func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, 
 
 	wanted := []rule{
 		{Direction: ingress, Family: ipv4, Group: inner.ID},
-		{Direction: egress, Family: ipv4, Prefix: anywhere}, // an operator can take it from the defaults
+		{Direction: egress, Family: ipv4, Prefix: anywhere}, // an operator can remove it from the defaults
 	}
 
 	if err := p.setRules(ctx, inner, "", wanted); err != nil {
@@ -53,8 +54,8 @@ func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, 
 	return []string{inner.ID, outer.ID}, p.setRules(ctx, outer, "", wanted)
 }
 
-// setRules adds the wanted rules to a group, and deletes the other incoming ones. With the description publicMember it
-// changes only such rules; otherwise it leaves these alone.
+// setRules adds the wanted rules to a group, and deletes the other incoming rules. If description is publicMemberRule,
+// it only changes rules with that description. Otherwise it leaves those rules alone.
 func (p *project) setRules(ctx context.Context, group resource, description string, wanted []rule) error {
 	c, err := p.networking()
 	if err != nil {
@@ -95,9 +96,9 @@ func (p *project) setRules(ctx context.Context, group resource, description stri
 	return nil
 }
 
-// admitMembers lets the floating addresses of a deployment in, once one of its machines announces its public address.
-// Connections to that come from floating addresses, which a rule that names a group does not match. The address of a
-// machine that is leaving is taken out.
+// syncPublicMemberRules allows the floating addresses of a deployment in its members group, once one of its machines
+// announces its public address. Connections to a public address come from floating addresses, which a rule that names a
+// group does not match. If leaving is true, the address of the given machine is removed.
 func (p *project) admitMembers(ctx context.Context, s settings, machine target.Key, leaving bool) error {
 	if !s.ownsGroups() {
 		return nil
@@ -142,7 +143,8 @@ func (p *project) admitMembers(ctx context.Context, s settings, machine target.K
 	return p.setRules(ctx, groups[0], publicMember, wanted)
 }
 
-// protect moves a server into the groups that its target asks for now. Groups of the user stay as they are.
+// updateServerGroups moves a server into the security groups that its target now asks for. The user's groups are left
+// unchanged.
 func (p *project) protect(ctx context.Context, s settings, spec target.Spec, server servers.Server) error {
 	c, err := p.networking()
 	if err != nil {
@@ -190,8 +192,8 @@ func (p *project) protect(ctx context.Context, s settings, spec target.Spec, ser
 	return p.prune(ctx, k, stale)
 }
 
-// prune deletes those of some groups that no port uses. It does nothing while a server of the deployment is being
-// created, because that has no port yet. The caller holds the lock.
+// deleteUnusedGroups deletes each of the groups that no port uses. It does nothing while a server of the deployment is
+// being created, because that server has no port yet. The caller must hold the lock of the deployment.
 func (p *project) prune(ctx context.Context, shared target.Key, groups []resource) error {
 	if len(groups) == 0 || isCreating(shared) {
 		return nil
@@ -221,7 +223,7 @@ func groupNames(s servers.Server) (names []string) {
 	return names
 }
 
-// compareGroups returns how the groups of a server differ from those that it got.
+// compareGroups returns how the current security groups of a server differ from the groups that it was given.
 func (p *project) compareGroups(
 	ctx context.Context, s settings, k target.Key, server servers.Server,
 ) ([]target.Difference, error) {

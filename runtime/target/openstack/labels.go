@@ -8,21 +8,21 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// allocated begins the description of everything that is created in Neutron.
+// descriptionPrefix starts the description of everything that is created in Neutron.
 const allocated = "roboconf "
 
-// label is the form of the rest of the description.
+// descriptionLabels is the JSON form of the rest of the description.
 type label struct {
 	target.Key
 	Origin *target.Origin `json:",omitempty"`
 }
 
-// describe returns the labels of a resource of Neutron as its description. That is part of the creation call; tags
-// would need a second one. Neutron accepts 255 characters: of a longer one the origin is left out, then everything but
-// the token.
+// encodeDescription encodes the labels of a Neutron resource as its description. The description is part of the
+// creation call, while tags would need a second call. Neutron accepts 255 characters. If the text is longer, the origin
+// is left out first, and then everything but the token.
 func describe(k target.Key, o target.Origin) string {
 	for _, l := range []label{{k, &o}, {Key: k}} {
-		text, _ := json.Marshal(l) // it has texts, times and a number
+		text, _ := json.Marshal(l) // it only has strings, times and a number
 		if len(allocated)+utf8.RuneCount(text) <= 255 {
 			return allocated + string(text)
 		}
@@ -30,7 +30,7 @@ func describe(k target.Key, o target.Origin) string {
 	return allocated + k.Token()
 }
 
-// labelled returns the key in a description, and the origin if it has one; false if it has no key.
+// decodeDescription returns the key in a description, and the origin if it has one. ours is false if it has no key.
 func labelled(description string) (k target.Key, o target.Origin, ours bool) {
 	text, ours := strings.CutPrefix(description, allocated)
 	l := label{Origin: &o}
@@ -38,14 +38,14 @@ func labelled(description string) (k target.Key, o target.Origin, ours bool) {
 	return l.Key, o, ours
 }
 
-// isFor reports whether a description has the labels of a key.
+// describesKey reports whether a description has the labels of a key.
 func isFor(description string, k target.Key) bool {
 	other, _, ours := labelled(description)
 	return (ours && other == k) || description == allocated+k.Token()
 }
 
-// sharedKey returns the key of what a machine shares with the others of its deployment. A long name of the application
-// is shortened, because Leftovers has to read the domain from a description.
+// sharedKey returns the key of the resources that a machine shares with the other machines of its deployment. A long
+// application name is shortened, because Leftovers has to read the domain from a description.
 func sharedKey(machine target.Key) target.Key {
 	k := target.Key{Domain: machine.Domain, App: machine.App}
 	if _, _, fits := labelled(describe(k, target.Origin{})); !fits {

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// logIn is the advice for a user without a login.
+// loginAdvice is the advice for a user without a login.
 const logIn = "save the clouds.yaml of an application credential (dashboard: Identity, Application Credentials) " +
 	"in ~/.config/openstack, or run \"source openrc.sh\"; \"openstack token issue\" tests either"
 
@@ -39,7 +39,7 @@ func readCloud(name string) (o gophercloud.AuthOptions, at gophercloud.EndpointO
 	return o, at, config, err
 }
 
-// cloudNames returns the clouds of the clouds.yaml that readCloud uses; none if there is no such file.
+// cloudNames returns the clouds in the clouds.yaml that readCloud uses, or nil if there is no such file.
 func cloudNames() ([]string, error) {
 	home, _ := os.UserHomeDir() // without one, the file is not found there
 	config := cmp.Or(os.Getenv("XDG_CONFIG_HOME"), filepath.Join(home, ".config"))
@@ -65,8 +65,8 @@ func cloudNames() ([]string, error) {
 	return nil, nil
 }
 
-// openrcSettings returns the account in the variables of an openrc file. A target gets a copy of it, because a later
-// command may run without these variables, or with those of another project.
+// openrcSettings returns the account in the environment variables of an openrc file. A target gets a copy of the
+// account, because a later command may run without these variables, or with the variables of another project.
 func openrcSettings() ([]target.Setting, error) {
 	env := os.Getenv
 	all := []target.Setting{{Key: keyURL, Value: env("OS_AUTH_URL")}}

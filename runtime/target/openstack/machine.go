@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Observe implements target.Handler.
+// Observe returns the state of the server of a machine.
 func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	m, err := h.observe(ctx, spec)
 	if err != nil {
@@ -42,8 +42,8 @@ func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine
 
 	ours, err := p.find(ctx, spec)
 
-	// A server that is being deleted and has no known id is one that was created at the same time as another. It must
-	// not prevent a new one.
+	// A server that is being deleted and has no known id is a duplicate from a concurrent creation. It must not prevent
+	// a new server.
 	if err != nil || len(ours) == 0 || isEnding(ours[0]) {
 		return absent, err
 	}
@@ -51,12 +51,13 @@ func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine
 	return machine(spec.Key, ours[0]), nil
 }
 
-// Advance starts a server that stopped. A running one gets its address, its containers of objects and its volumes. If
-// there are two servers for the machine, it removes one.
+// Advance starts a stopped server, or gives a running server its address, its object containers and its volumes. If
+// there are two servers for the machine, it removes one. It returns whether the machine is ready, and otherwise when to
+// observe it again.
 func (h *Handler) Advance(
 	ctx context.Context, spec target.Spec, seen target.Machine,
 ) (done bool, again time.Duration, err error) {
-	if seen.Phase != target.Creating { // that one needs no help
+	if seen.Phase != target.Creating { // a server that is being created needs no help
 		done, err = h.advance(ctx, spec, seen)
 	}
 	return done, 0, failure("start the machine", spec.Key.Scope, err)
@@ -87,7 +88,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 	server := ours[0]
 	switch machine(spec.Key, server).Phase {
 	case target.Stopped:
-		return false, gone(p.start(ctx, server)) // Observe decides whether it is late or gone
+		return false, gone(p.start(ctx, server)) // Observe decides whether it is not visible yet or gone
 	case target.Running:
 	default:
 		return false, nil
@@ -104,7 +105,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 	return seen.Address == address(server), nil
 }
 
-// start makes a server run again, unless that is under way.
+// startServer makes a server run again, unless that is already in progress.
 func (p *project) start(ctx context.Context, s servers.Server) error {
 	c, err := p.compute()
 	if err != nil || s.TaskState != "" {
@@ -122,10 +123,11 @@ func (p *project) start(ctx context.Context, s servers.Server) error {
 		return servers.Unshelve(ctx, c, s.ID, servers.UnshelveOpts{}).ExtractErr()
 	}
 
-	return nil // somebody repairs or restores it
+	return nil // an operator is repairing or restoring it
 }
 
-// Destroy deletes the servers of the machine, at the end: as long as one exists, the rest is found again.
+// Destroy removes the addresses and the volumes of a machine, and then its servers. The servers go last, because the
+// rest is found again for as long as a server exists.
 func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return failure("destroy the machine", spec.Key.Scope, h.destroy(ctx, spec))
 }
@@ -164,7 +166,7 @@ func (h *Handler) destroy(ctx context.Context, spec target.Spec) error {
 	return err
 }
 
-// List implements target.Handler.
+// List returns the machines of a domain in the project.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
 
@@ -191,7 +193,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	return machines, nil
 }
 
-// Console implements target.ConsoleReader.
+// Console returns the console output of the server of a machine.
 func (h *Handler) Console(ctx context.Context, spec target.Spec) (text string, err error) {
 	err = h.inspect(ctx, "read the console", spec.Properties, func(ctx context.Context, p *project, _ settings) error {
 		c, err := p.compute()

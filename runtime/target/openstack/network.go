@@ -18,16 +18,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// layout says how machines are connected.
+// networkLayout says how machines are connected.
 type layout struct {
 	own     bool     // the deployment creates a network, and a router to the pool
-	network resource // otherwise the one that they join; without an id if Nova creates one for the project
-	pool    resource // the external network of their floating addresses; without an id if they get none
+	network resource // otherwise the network that they join; no id if Nova creates one for the project
+	pool    resource // the external network of their floating addresses; no id if they get none
 
-	networks, routers []resource // all that the project sees; routers only with connections by SSH
+	networks, routers []resource // all that the project sees; routers are only listed with connect = ssh
 }
 
-// layout chooses the networks for a target.
+// chooseLayout chooses the networks for a target.
 func (p *project) layout(ctx context.Context, s settings) (l layout, err error) {
 	l.networks, err = p.resources(ctx, ofNetworks)
 	if err != nil {
@@ -100,8 +100,9 @@ func defaultPool(pools []resource) (resource, error) {
 		listed(pools)), "name one in "+keyPool)
 }
 
-// joinable returns the networks among which Nova chooses: the project's own and the shared ones
-// (nova/network/neutron.py, _get_available_networks). It only counts those of deployments.
+// joinableNetworks returns the networks among which Nova chooses, which are the project's own and the shared ones
+// (nova/network/neutron.py, _get_available_networks). The networks of deployments are not returned, but counted in
+// ofDeployments.
 func (p *project) joinable(networks []resource) (free []resource, ofDeployments int) {
 	for _, n := range networks {
 		switch {
@@ -116,8 +117,8 @@ func (p *project) joinable(networks []resource) (free []resource, ofDeployments 
 	return free, ofDeployments
 }
 
-// onlyNetwork returns the network for a target that names none. If there is none at all and none is needed, Nova may
-// create one.
+// onlyNetwork returns the network for a target that names none. If there is no network at all and needed is false, Nova
+// may create one.
 func (p *project) onlyNetwork(networks []resource, needed bool) (resource, error) {
 	free, ofDeployments := p.joinable(networks)
 	switch {
@@ -135,7 +136,7 @@ func (p *project) onlyNetwork(networks []resource, needed bool) (resource, error
 
 const nameNetwork = "write the id of one in " + keyNetwork
 
-// listed returns names and ids for a message.
+// formatResources returns the names and ids of resources for a message.
 func listed(all []resource) string {
 	var names []string
 	for _, r := range all {
@@ -144,15 +145,15 @@ func listed(all []resource) string {
 	return strings.Join(names, ", ")
 }
 
-// isInterface reports whether a port connects a router with a subnet (neutron_lib/constants.py,
+// isRouterInterface reports whether a port connects a router with a subnet (neutron_lib/constants.py,
 // ROUTER_INTERFACE_OWNERS).
 func isInterface(end ports.Port) bool {
 	return strings.HasPrefix(end.DeviceOwner, "network:router_interface") ||
 		end.DeviceOwner == "network:ha_router_replicated_interface"
 }
 
-// gateways returns the external networks to which routers connect the network of a layout. hidden is set if a router of
-// another project is connected with it.
+// findGateways returns the external networks to which routers connect the network of a layout. hidden is true if a
+// router of another project is connected to that network.
 func (p *project) gateways(ctx context.Context, l layout) (ids []string, hidden bool, err error) {
 	all, err := p.ports(ctx, ports.ListOpts{NetworkID: l.network.ID})
 	for _, end := range all {
@@ -169,8 +170,8 @@ func (p *project) gateways(ctx context.Context, l layout) (ids []string, hidden 
 	return ids, hidden, err
 }
 
-// makeNetwork creates what is missing of the network of a deployment, of its subnet and of its router. It returns the
-// id of the network.
+// ensureNetwork creates the network, the subnet and the router of a deployment, as far as they are missing. It returns
+// the id of the network.
 func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec, l layout) (string, error) {
 	c, err := p.networking()
 	if err != nil {
@@ -215,7 +216,8 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 	}).Err
 }
 
-// checkPool returns an error if the router of a deployment leads to another external network than that of a layout.
+// checkPool returns an error if the router of a deployment leads to a different external network than the pool of a
+// layout.
 func (p *project) checkPool(machine target.Key, l layout) error {
 	for _, r := range p.own(l.routers, sharedKey(machine)) {
 		if r.Gateway.Network != l.pool.ID {
@@ -252,8 +254,9 @@ func (p *project) makeSubnet(ctx context.Context, s settings, network, router re
 	return made.ID, nil
 }
 
-// addressRange returns private addresses for a subnet. Neutron refuses those that overlap with the subnet of the
-// gateway, whose size a project may not see. A name server among them could not be reached.
+// chooseAddressRange returns a private address range for a subnet. It avoids the subnet of the gateway, because Neutron
+// refuses an overlap, and a project may not see the size of that subnet. It also avoids the name servers, which would
+// become unreachable.
 func addressRange(gateway []ports.IP, nameServers []string) string {
 	candidates := []string{"10.213.0.0/22", "192.168.212.0/22", "172.29.212.0/22"}
 	for _, text := range candidates {
@@ -268,19 +271,19 @@ func addressRange(gateway []ports.IP, nameServers []string) string {
 	return candidates[0]
 }
 
-// contains reports whether an address is in a network.
+// networkContains reports whether an address is in a network.
 func contains(network, address string) bool {
 	prefix, _ := netip.ParsePrefix(network) // an invalid one contains nothing
 	a, _ := netip.ParseAddr(address)
 	return prefix.Contains(a)
 }
 
-// publicNameServers are those of Quad9 and Cloudflare. A subnet needs some, because the DHCP agent of Neutron resolves
-// no outside names by default (networking guide, "Name resolution for instances").
+// publicNameServers are the resolvers of Quad9 and Cloudflare. A subnet needs name servers, because the DHCP agent of
+// Neutron resolves no outside names by default (networking guide, "Name resolution for instances").
 var publicNameServers = []string{"9.9.9.9", "1.1.1.1"}
 
-// nameServers returns those of the target, or else of the pool, or else of another subnet, or else public ones. Those
-// inside a private network are left out, because a new network has no route to them.
+// chooseNameServers returns the name servers of the target, or else of the pool, or else of another subnet, or else
+// public ones. Servers inside a private network are left out, because a new network has no route to them.
 func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]string, error) {
 	if len(s.nameServers) > 0 {
 		return s.nameServers, nil
@@ -304,7 +307,7 @@ func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]s
 	return publicNameServers, err
 }
 
-// subnets returns the IPv4 subnets that the project sees.
+// listSubnets returns the IPv4 subnets that the project sees.
 func (p *project) subnets(ctx context.Context) ([]subnets.Subnet, error) {
 	c, err := p.networking()
 	if err != nil {
@@ -315,7 +318,7 @@ func (p *project) subnets(ctx context.Context) ([]subnets.Subnet, error) {
 	return slices.DeleteFunc(all, func(s subnets.Subnet) bool { return s.IPVersion != 4 }), err
 }
 
-// disconnect takes a router out of the networks of its deployment, unless a server of somebody else needs it there.
+// detachRouter takes a router out of the networks of its deployment, unless a foreign server needs it there.
 func (p *project) disconnect(ctx context.Context, router target.Leftover) error {
 	c, err := p.networking()
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package openstack provides machines on OpenStack clouds.
 //
-// A machine is a server of Nova. Its labels are metadata of the creation call, so any other process finds it again. It
-// needs the release Train (2019) or a later one.
+// A machine is a server of Nova. Its labels are metadata in the creation call, so any other process finds it again. The
+// handler needs the release Train (2019) or later. A "pool" is an external network that provides floating addresses.
 package openstack
 
 import (
@@ -70,7 +70,7 @@ var (
 	_ target.VolumeAttacher = (*Handler)(nil)
 )
 
-// New returns a handler. dial is nil for the network.
+// New returns a handler. A nil dial uses the real network.
 func New(dial cloud.Dial) *Handler {
 	return &Handler{client: cloud.Client(dial), projects: map[string]*project{}}
 }
@@ -78,7 +78,7 @@ func New(dial cloud.Dial) *Handler {
 // Client returns the HTTP client of the handler. Tests interrupt its requests.
 func (h *Handler) Client() *http.Client { return h.client }
 
-// Describe implements target.Handler (TG-110).
+// Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, maxUserData)
 	d.AfterPowerOff = i18n.Key("power off; most providers still charge for them and their disks and addresses")
@@ -95,13 +95,13 @@ type settings struct {
 	pool          string // an external network
 	allocate      bool
 	serverGroup   string
-	bootVolume    int // GB; 0 for the disk of the host
+	bootVolume    int // size in GB; 0 to use the disk of the host
 	containers    []string
 	volumes       []volume
 	nameServers   []string
 
 	ssh      bool // the manager connects to the machines
-	public   bool // they announce their public addresses
+	public   bool // the machines announce their public addresses
 	firewall cloud.Firewall
 }
 
@@ -110,13 +110,13 @@ func (s settings) ownsGroups() bool { return s.ssh && s.securityGroup == "" }
 
 // volume is a volume that is attached to the running machine.
 type volume struct {
-	id                 string // in the keys
+	id                 string // its name in the property keys
 	name, kind, device string // the name can have %APP% and %NAME%
 	size               int
-	deleted            bool // with the machine
+	deleted            bool
 }
 
-// read parses the properties. The reader contains the errors.
+// readSettings parses the properties. The returned reader holds the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
@@ -192,14 +192,15 @@ func readVolumes(r *target.Reader) []volume {
 	return all
 }
 
-// Check implements target.Handler (TG-110). It needs no network.
+// Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := h.read(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	return append(append(r.Findings(), waits...), r.Unknown()...)
 }
 
-// inspect checks the properties, logs in, and lets look read from the project. Throttled requests are repeated.
+// withProject checks the properties, logs in, and calls scan, which reads from the project. Throttled requests are
+// repeated.
 func (h *Handler) inspect(
 	ctx context.Context,
 	op i18n.Text,

@@ -17,7 +17,7 @@ import (
 
 const opProject = "look at the OpenStack project"
 
-// Probe implements target.Handler: it finds everything that the properties name, and checks sizes and quota.
+// Probe looks up everything that the properties name, and checks the sizes and the quotas.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	return h.inspect(ctx, opProject, properties, func(ctx context.Context, p *project, s settings) error {
 		use, err := p.choose(ctx, s)
@@ -35,7 +35,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	})
 }
 
-// minDisk returns the GB that an image needs.
+// minDiskGB returns the disk size that an image needs.
 func minDisk(i images.Image) int {
 	const gb = 1 << 30
 	return max(i.MinDiskGigabytes, int((max(i.SizeBytes, i.VirtualSize)+gb-1)/gb))
@@ -66,8 +66,8 @@ func (p *project) checkSizes(s settings, use choice) error {
 	return nil
 }
 
-// probeAccess finds the key pair, the networks and the security group. A machine can use those of the user
-// without the right to look at them.
+// probeAccess looks up the key pair, the networks and the security group. A machine can use the user's resources
+// without permission to read them.
 func (p *project) probeAccess(ctx context.Context, s settings) error {
 	c, err := p.compute()
 	if err != nil {
@@ -98,10 +98,11 @@ func (p *project) probeAccess(ctx context.Context, s settings) error {
 	return err
 }
 
-// device matches what Nova accepts for an attachment (nova/api/openstack/compute/schemas/volumes.py).
+// devicePattern matches the device names that Nova accepts for an attachment
+// (nova/api/openstack/compute/schemas/volumes.py).
 var device = regexp.MustCompile(`^/dev/x?[a-z]?d?[a-z]+[0-9]*$`)
 
-// probeStorage checks what would otherwise be refused when the machine runs already.
+// probeStorage checks the storage settings that would otherwise only be refused when the machine is already running.
 func (p *project) probeStorage(ctx context.Context, s settings) error {
 	if len(s.containers) > 0 {
 		if _, err := p.service("object", openstack.NewObjectStorageV1); err != nil {

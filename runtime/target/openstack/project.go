@@ -59,14 +59,14 @@ type project struct {
 	provider *gophercloud.ProviderClient
 	id       string
 	endpoint gophercloud.EndpointOpts
-	regions  []string // those with servers
-	admin    bool     // the account has that role
+	regions  []string // the regions that offer servers
+	admin    bool     // the account has the admin role
 
 	mu       sync.Mutex
 	services map[string]*gophercloud.ServiceClient
 }
 
-// open returns the connection of an account. The token of an earlier call is used again.
+// openProject returns the connection of an account, and logs in if necessary. The token of an earlier call is reused.
 func (h *Handler) open(ctx context.Context, a account) (*project, error) {
 	options := a.AuthOptions
 	endpoint := gophercloud.EndpointOpts{}
@@ -102,7 +102,7 @@ func (h *Handler) open(ctx context.Context, a account) (*project, error) {
 	return p, err
 }
 
-// identify returns a text that differs between accounts. It is a hash, because it would contain passwords.
+// accountKey returns a text that differs between accounts. It is a hash, because it would otherwise contain passwords.
 func identify(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config) string {
 	scope := gophercloud.AuthScope{}
 	if options.Scope != nil {
@@ -136,7 +136,7 @@ func (h *Handler) login(
 	provider.RetryFunc = repeatThrottled
 	options.AllowReauth = options.TokenID == "" // a token cannot get another one
 
-	// A token that ends during a long operation of a service makes that fail, so it is replaced before.
+	// A token that expires during a long operation of a service makes that operation fail, so it is replaced early.
 	provider.ReauthBeforeTokenExpiration = time.Minute
 
 	if err := openstack.AuthenticateV3(ctx, provider, &options, gophercloud.EndpointOpts{}); err != nil {
@@ -155,7 +155,7 @@ func (h *Handler) login(
 		p.id = in.ID
 	}
 
-	roles, _ := result.ExtractRoles() // without them, it is no administrator
+	roles, _ := result.ExtractRoles() // after an error, the account does not count as an administrator
 	p.admin = slices.ContainsFunc(roles, func(r tokens.Role) bool { return r.Name == "admin" })
 
 	if list, err := result.ExtractServiceCatalog(); err == nil {
@@ -169,7 +169,7 @@ func (h *Handler) login(
 	return p, nil
 }
 
-// regionsOf returns the regions with servers.
+// regionsOf returns the regions that offer servers.
 func regionsOf(list *tokens.ServiceCatalog) (regions []string) {
 	for _, service := range list.Entries {
 		for _, end := range service.Endpoints {
@@ -184,8 +184,8 @@ func regionsOf(list *tokens.ServiceCatalog) (regions []string) {
 
 type patience struct{}
 
-// patient returns a context whose throttled requests are repeated. It is for plans; target.Converge repeats the calls
-// for a machine itself.
+// withRetries returns a context whose throttled requests are repeated. It is for plans, because target.Converge repeats
+// the calls for a machine itself.
 func patient(ctx context.Context) context.Context { return context.WithValue(ctx, patience{}, true) }
 
 // repeatThrottled waits and returns nil if a failed request is to be sent again.
@@ -200,13 +200,13 @@ func repeatThrottled(ctx context.Context, _, _ string, _ *gophercloud.RequestOpt
 	return retry.Sleep(ctx, max(e.Wait, 100*time.Millisecond<<failures))
 }
 
-// novaVersion is the first one whose volumes can be deleted with their server (microversion history of Nova, 2.79,
-// Train). Since 2.69 lists name servers whose state is unknown.
+// novaVersion is the first microversion whose volumes can be deleted with their server (microversion history of Nova,
+// 2.79, Train). Since 2.69, lists also include servers whose state is unknown.
 const novaVersion = "2.79"
 
 type newService func(*gophercloud.ProviderClient, gophercloud.EndpointOpts) (*gophercloud.ServiceClient, error)
 
-// service returns the client of a service. Creating one can take requests, so it is kept.
+// serviceClient returns the client of a service. Creating a client can take requests, so it is cached.
 func (p *project) service(name string, create newService) (*gophercloud.ServiceClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -241,7 +241,7 @@ func (p *project) storage() (*gophercloud.ServiceClient, error) {
 	return p.service("volume", openstack.NewBlockStorageV3)
 }
 
-// list returns all entries of a paged list.
+// listAll returns all entries of a paged list.
 func list[T any](ctx context.Context, pages pagination.Pager, extract func(pagination.Page) ([]T, error)) ([]T, error) {
 	page, err := pages.AllPages(ctx)
 	if err != nil {

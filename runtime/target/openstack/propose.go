@@ -18,9 +18,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-const usualBootVolume = 20 // GB, for a flavor without a disk that holds the image
+const usualBootVolume = 20 // in GB, for a flavor whose disk cannot hold the image
 
-// Propose implements target.Proposer.
+// Propose derives a target from the user's OpenStack login: account, region, flavor, image and network.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
 	p := proposer{handler: h, answers: answers}
 	ctx = patient(ctx)
@@ -45,7 +45,7 @@ type proposer struct {
 	project *project
 }
 
-// ask adds a question, and returns its value.
+// addQuestion adds a question, and returns the user's answer, or else the default.
 func (p *proposer) ask(topic target.Topic, usual string, choices []target.Choice) string {
 	value := cmp.Or(p.answers[topic], usual)
 	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
@@ -56,7 +56,7 @@ func (p *proposer) set(key, value, comment string) {
 	p.Settings = append(p.Settings, target.Setting{Key: key, Value: value, Comment: comment})
 }
 
-// open logs in with the settings so far, as a manager will.
+// login logs in with the settings so far, as a manager will.
 func (p *proposer) open(ctx context.Context) (err error) {
 	written := map[string]string{}
 	for _, s := range p.Settings {
@@ -68,7 +68,8 @@ func (p *proposer) open(ctx context.Context) (err error) {
 	return err
 }
 
-// account chooses the login in the order of the openstack command: a named cloud, then the variables of an openrc file.
+// askAccount chooses the login in the same order as the openstack command: a named cloud, then the variables of an
+// openrc file.
 func (p *proposer) account(ctx context.Context) error {
 	name := cmp.Or(p.answers[target.TopicProfile], os.Getenv("OS_CLOUD"))
 	if name == "" && os.Getenv("OS_AUTH_URL") != "" {
@@ -126,7 +127,7 @@ func (p *proposer) region(ctx context.Context) error {
 	return p.open(ctx)
 }
 
-// machine chooses the flavor and the image.
+// askFlavorAndImage chooses the flavor and the image.
 func (p *proposer) machine(ctx context.Context) error {
 	sizes, err := p.project.flavors(ctx)
 	if err != nil {
@@ -204,10 +205,10 @@ func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.
 	return p.project.checkSizes(s, choice{flavor: size, image: image})
 }
 
-// holds reports whether the disk of a flavor has room for an image.
+// diskFitsImage reports whether the disk of a flavor has room for an image.
 func holds(f flavors.Flavor, i images.Image) bool { return f.Disk >= max(1, minDisk(i)) }
 
-// network chooses the external network, or a provider network in a cloud without routers.
+// askNetwork chooses the external network, or a provider network in a cloud without routers.
 func (p *proposer) network(ctx context.Context) error {
 	all, err := p.project.resources(ctx, ofNetworks)
 	if err != nil {
@@ -271,7 +272,8 @@ var (
 	armName    = regexp.MustCompile(`(?i)arm64|aarch64`)
 )
 
-// isDebian reports whether an image has a release, by its properties (Glance, "Useful image properties") or its name.
+// isDebian reports whether an image has the Debian release r, judging by its properties (Glance, "Useful image
+// properties") or its name.
 func isDebian(i images.Image, r debian.Release) bool {
 	version, _, _ := strings.Cut(property(i, "os_version"), ".")
 	return (property(i, "os_distro") == "debian" && version == r.Number()) ||
@@ -283,8 +285,9 @@ func isAnyDebian(i images.Image) bool {
 	return slices.ContainsFunc(debian.Releases(), func(r debian.Release) bool { return isDebian(i, r) })
 }
 
-// debianFor returns the latest plain image of a release for a processor, or else of Debian 12; it has no id if there is
-// none. Only operators can make an image public. One that another project shares is never chosen.
+// findDebianImage returns the latest plain image of a release for a CPU architecture, or else an image of Debian 12.
+// The result has no id if there is none. Only operators can make an image public. An image that another project shares
+// is never chosen.
 func debianFor(all []images.Image, r debian.Release, processor, project string) images.Image {
 	public := func(i images.Image) bool { return i.Visibility == images.ImageVisibilityPublic }
 	var found []images.Image
@@ -312,7 +315,7 @@ func property(i images.Image, name string) string {
 	return strings.ToLower(text)
 }
 
-// processorOf returns the processor of an image, as Nova names it.
+// processorOf returns the CPU architecture of an image, as Nova names it.
 func processorOf(i images.Image) string {
 	named := cmp.Or(property(i, "hw_architecture"), property(i, "architecture"))
 	switch {
@@ -325,7 +328,8 @@ func processorOf(i images.Image) string {
 	return named
 }
 
-// processorOfFlavor returns the processor that a flavor asks for (Nova, "Extra Specs"), or that its name has.
+// processorOfFlavor returns the CPU architecture that a flavor asks for (Nova, "Extra Specs"), or that its name
+// suggests.
 func processorOfFlavor(f flavors.Flavor) string {
 	if armName.MatchString(f.ExtraSpecs["capabilities:cpu_info:arch"]+f.ExtraSpecs["capabilities:cpu_arch"]+f.Name) ||
 		f.ExtraSpecs["trait:HW_ARCH_AARCH64"] == "required" {

@@ -16,7 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// Review implements target.Reviewer.
+// Review says which network and security groups a new machine would get, and what is wrong with the ones that the user
+// provides.
 func (h *Handler) Review(ctx context.Context, spec target.Spec) (review target.Review, err error) {
 	err = h.inspect(ctx, "look at the network", spec.Properties, func(
 		ctx context.Context, p *project, s settings,
@@ -34,7 +35,7 @@ type reviewer struct {
 	settings settings
 	key      target.Key
 	layout   layout
-	ranges   []netip.Prefix // of a network that exists
+	ranges   []netip.Prefix // the address ranges of an existing network
 }
 
 func (r *reviewer) warn(format i18n.Text, args ...any) {
@@ -45,7 +46,7 @@ func (r *reviewer) block(format i18n.Text, args ...any) {
 	r.Refusals = append(r.Refusals, i18n.Textf(format, args...))
 }
 
-// blocks records an error that names a mistake in the target, and returns any other one.
+// blockOnTargetError records a target.Error as a refusal and returns nil. It returns any other error unchanged.
 func (r *reviewer) blocks(err error) error {
 	if e := (*target.Error)(nil); errors.As(err, &e) {
 		r.block("%s", e.ReasonWords())
@@ -103,6 +104,7 @@ func (r *reviewer) review(ctx context.Context) (err error) {
 	return r.room(ctx, groups)
 }
 
+// reviewOwnNetwork lists the network and the router that the deployment creates, and checks an existing router.
 func (r *reviewer) ownNetwork(ctx context.Context) error {
 	resolvers, err := r.project.nameServers(ctx, r.settings, r.layout.pool.ID)
 	if err != nil {
@@ -116,7 +118,7 @@ func (r *reviewer) ownNetwork(ctx context.Context) error {
 	return r.blocks(r.project.checkPool(r.key, r.layout))
 }
 
-// givenNetwork checks the way into a network and out of it.
+// reviewUserNetwork checks the routes into and out of an existing network.
 func (r *reviewer) givenNetwork(ctx context.Context) error {
 	p := r.project
 	l := r.layout
@@ -165,18 +167,19 @@ func (r *reviewer) givenNetwork(ctx context.Context) error {
 	return err
 }
 
+// checkFreeAddresses warns if the pool has no free floating address in the project.
 func (r *reviewer) freeAddresses(ctx context.Context) error {
 	all, err := r.project.floating(ctx)
 	free := func(a floatingips.FloatingIP) bool { return isFree(a, r.layout.pool.ID, r.key) }
-	if err == nil && !slices.ContainsFunc(all, free) { // a machine that ends may free one
+	if err == nil && !slices.ContainsFunc(all, free) { // only a warning, because a destroyed machine may free one
 		r.warn("%s", noAddress(r.layout.pool.Name).Reason())
 	}
 
 	return err
 }
 
-// unprotected reports a network without port security. There Nova accepts only the name "default", and applies no group
-// (nova/network/neutron.py, _clean_security_groups and _create_ports_for_instance).
+// reportNoPortSecurity adds a finding about a network without port security. There Nova accepts only the group name
+// "default", and applies no group (nova/network/neutron.py, _clean_security_groups and _create_ports_for_instance).
 func (r *reviewer) unprotected() {
 	r.OwnFirewall = false
 	if r.settings.securityGroup == "default" {
@@ -187,7 +190,7 @@ func (r *reviewer) unprotected() {
 		"to run with all ports open, set %s = default", r.layout.network.Name, keySecurityGroup)
 }
 
-// givenGroup checks the rules of a group of the user.
+// reviewUserGroup checks the rules of the user's security group.
 func (r *reviewer) givenGroup(g resource) {
 	rules := rulesOf(g)
 	f := r.settings.firewall
@@ -235,7 +238,8 @@ func (r *reviewer) givenGroup(g resource) {
 	}
 }
 
-// room checks the quota for what the deployment has yet to create. Usages reports a quota that cannot be read.
+// checkSharedQuotas checks the quotas for the shared resources that the deployment has yet to create. Usages reports a
+// quota that cannot be read.
 func (r *reviewer) room(ctx context.Context, groups []resource) error {
 	p := r.project
 	k := sharedKey(r.key)

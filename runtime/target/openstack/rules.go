@@ -37,8 +37,8 @@ const (
 
 var protocolNames = map[string]string{"6": "tcp", "17": "udp", "132": "sctp", "0": "", "any": ""}
 
-// normal returns one form for the rules that Neutron takes for the same (neutron/db/securitygroups_db.py,
-// _rule_to_key).
+// normalized returns the rule in a form that is equal for all rules that Neutron treats as the same
+// (neutron/db/securitygroups_db.py, _rule_to_key).
 func (r rule) normal() rule {
 	r.Protocol = strings.ToLower(r.Protocol)
 	if name, known := protocolNames[r.Protocol]; known {
@@ -68,7 +68,7 @@ func (r rule) String() string {
 	return fmt.Sprintf("%s/%s from %s", ports, cmp.Or(r.Protocol, "any"), source)
 }
 
-// common returns what a rule in its normal form lets in over IPv4; the zero value for nothing.
+// toCloudRule returns what a normalized rule allows in over IPv4, or the zero value if it allows nothing.
 func (r rule) common() cloud.Rule {
 	if r.Direction != ingress || r.Family != ipv4 {
 		return cloud.Rule{}
@@ -82,7 +82,7 @@ func (r rule) common() cloud.Rule {
 	}
 }
 
-// rulesOf returns the rules of a group in their normal form.
+// rulesOf returns the normalized rules of a group.
 func rulesOf(group resource) (all []rule) {
 	for _, r := range group.Rules {
 		all = append(all, r.normal())
@@ -106,7 +106,7 @@ func outsideRules(f cloud.Firewall) (all []rule) {
 	return all
 }
 
-// incoming returns the incoming rules for users, sorted.
+// describeIncoming formats the incoming rules for users, in sorted order.
 func incoming(rules []rule) string {
 	var texts []string
 	for _, r := range rules {

@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// phases maps the states of a server (api-guide of Nova, "Server concepts"). A soft-deleted server still has its
-// volumes, so it must be deleted once more.
+// phaseByStatus maps the states of a server to phases (api-guide of Nova, "Server concepts"). A soft-deleted server
+// still has its volumes, so it must be deleted once more.
 var phases = map[string]target.Phase{
 	"ACTIVE": target.Running, "PASSWORD": target.Running, "REBOOT": target.Running, "HARD_REBOOT": target.Running,
 	"MIGRATING": target.Running, "VERIFY_RESIZE": target.Running,
@@ -30,7 +30,7 @@ var phases = map[string]target.Phase{
 	"ERROR": target.Failing,
 }
 
-// isEnding reports whether a server is being deleted. Nova ends the task before it takes the server off its list
+// isDeleting reports whether a server is being deleted. Nova clears the task before it takes the server off its list
 // (nova/compute/manager.py, _delete_instance).
 func isEnding(s servers.Server) bool { return s.TaskState == "deleting" || s.Status == "DELETED" }
 
@@ -50,12 +50,14 @@ func machine(k target.Key, s servers.Server) target.Machine {
 	return m
 }
 
-// address returns the address for access that somebody set, or else the floating address, or else any other one.
+// preferredAddress returns the access address that was set for a server, or else its floating address, or else any
+// other address.
 func address(s servers.Server) string {
 	floating, fixed := addresses(s)
 	return cmp.Or(s.AccessIPv4, floating, fixed)
 }
 
+// addressesOf returns the floating address and a fixed address of a server. It prefers a fixed IPv4 address.
 func addresses(s servers.Server) (floating, fixed string) {
 	for _, network := range s.Addresses {
 		entries, _ := network.([]any)
@@ -73,8 +75,8 @@ func addresses(s servers.Server) (floating, fixed string) {
 	return floating, fixed
 }
 
-// servers returns all servers of the project. There is no filter: with one, Nova leaves out the servers whose state it
-// does not know (api-guide, "Handling down cells"), and a machine would be created twice.
+// listServers returns all servers of the project. It uses no filter, because Nova would then leave out the servers
+// whose state it does not know (api-guide, "Handling down cells"), and a machine would be created twice.
 func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 	c, err := p.compute()
 	if err != nil {
@@ -99,8 +101,8 @@ func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 	return all, nil
 }
 
-// find returns the servers of a machine, beginning with the one to keep. There are several if an answer was lost and
-// the machine was requested again.
+// findServers returns the servers of a machine, starting with the one to keep. There are several if a response was lost
+// and the machine was requested again.
 func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server, error) {
 	all, err := p.servers(ctx)
 	if err != nil {
@@ -129,7 +131,7 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 	return ours, nil
 }
 
-// order sorts false before true.
+// compareBools orders false before true.
 func order(a, b bool) int {
 	switch {
 	case a == b:
@@ -140,7 +142,7 @@ func order(a, b bool) int {
 	return 1
 }
 
-// server returns a server by its id; nil if it does not exist.
+// getServer returns a server by its id, or nil if it does not exist.
 func (p *project) server(ctx context.Context, id string) (*servers.Server, error) {
 	c, err := p.compute()
 	if err != nil {
@@ -155,16 +157,16 @@ func (p *project) server(ctx context.Context, id string) (*servers.Server, error
 	return s, err
 }
 
-// maxUserData is the limit of Nova, 65535 characters of base64, as bytes.
+// maxUserData is Nova's limit of 65535 base64 characters, in bytes before encoding.
 const maxUserData = 65535 / 4 * 3
 
-// creating has the keys of the machines that this process creates now. Nova has no idempotency token, so that two
-// callers who find no server would both get one.
+// creationsInProgress has the keys of the machines that this process is creating. Nova has no idempotency token, so two
+// callers that find no server would otherwise both create one.
 var creating sync.Map
 
 var errBusy = &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("it is being created already")}
 
-// Create requests a server, or finds the one that the machine has.
+// Create requests a server, or returns the server that the machine already has.
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	m, err := h.create(ctx, spec)
 	return m, failure("create the machine", spec.Key.Scope, err)
@@ -225,7 +227,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	return target.Machine{Key: spec.Key, ID: id, Phase: target.Creating}, nil
 }
 
-// create requests a server and returns its id.
+// createServer requests a server and returns its id.
 func (p *project) create(ctx context.Context, s settings, spec target.Spec) (string, error) {
 	c, err := p.compute()
 	if err != nil {
@@ -284,8 +286,8 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 	return made.ID, nil
 }
 
-// connect returns the network and the security groups of a new server, and creates those of the deployment. Without a
-// network, Nova chooses.
+// prepareNetwork returns the network and the security groups for a new server, and creates the ones that the deployment
+// owns. If network is "", Nova chooses one.
 func (p *project) connect(
 	ctx context.Context, s settings, spec target.Spec,
 ) (network string, groups []string, err error) {
@@ -325,7 +327,7 @@ func (p *project) connect(
 	return network, groups, err
 }
 
-// remove deletes a server and the volumes that belong to it. It succeeds if it does not exist.
+// deleteServer deletes a server and the volumes that belong to it. It succeeds if the server does not exist.
 func (p *project) remove(ctx context.Context, s servers.Server) error {
 	c, err := p.compute()
 	if err != nil {

@@ -34,11 +34,11 @@ type resource struct {
 	Gateway struct {
 		Network   string     `json:"network_id"`
 		Addresses []ports.IP `json:"external_fixed_ips"`
-	} `json:"external_gateway_info"` // of a router
+	} `json:"external_gateway_info"` // set for a router
 
-	Rules []storedRule `json:"security_group_rules"` // of a group
+	Rules []storedRule `json:"security_group_rules"` // set for a group
 
-	// Of a network.
+	// These fields are set for a network.
 	Subnets      []string
 	Shared       bool
 	Up           bool  `json:"admin_state_up"`
@@ -47,10 +47,10 @@ type resource struct {
 	PortSecurity *bool `json:"port_security_enabled"`
 }
 
-// timestamp is a time of Neutron, which some of its plugins write without a zone.
+// timestamp is a time in Neutron, which some of its plugins write without a zone.
 type timestamp struct{ time.Time }
 
-// UnmarshalJSON implements json.Unmarshaler. A time that cannot be read is zero.
+// UnmarshalJSON parses a time with or without a zone. A time that cannot be parsed is zero.
 func (t *timestamp) UnmarshalJSON(text []byte) error {
 	t.Time, _ = time.Parse("2006-01-02T15:04:05", strings.Trim(string(text), `"Z`))
 	return nil
@@ -58,8 +58,8 @@ func (t *timestamp) UnmarshalJSON(text []byte) error {
 
 func (r resource) names() (id, name string) { return r.ID, r.Name }
 
-// resources returns a collection, the oldest first. It has all networks that the project sees, and its own routers and
-// groups; an administrator would see those of all projects.
+// listResources returns a collection, with the oldest resource first. It returns all networks that the project sees,
+// but only the project's own routers and groups, although an administrator would see those of all projects.
 func (p *project) resources(ctx context.Context, collection string) (all []resource, err error) {
 	c, err := p.networking()
 	if err != nil {
@@ -103,14 +103,14 @@ func (p *project) resources(ctx context.Context, collection string) (all []resou
 
 func (p *project) owns(r resource) bool { return p.id == "" || r.Project == p.id }
 
-// own returns the resources of the project that have the labels of a key.
+// filterByKey returns the resources of the project that have the labels of a key.
 func (p *project) own(all []resource, k target.Key) []resource {
 	return slices.DeleteFunc(slices.Clone(all), func(r resource) bool { return !p.owns(r) || !isFor(r.Description, k) })
 }
 
-// ensure returns the resource of a deployment that has a name, and creates it with more fields if it is missing.
-// existing is its collection. Neutron has no idempotency token, so the late request of a process that died leaves a
-// second one. The one that is in use is kept, and the other is deleted.
+// ensureResource returns the named resource of a deployment, and creates it with the additional fields if it is
+// missing. existing is its collection. Neutron has no idempotency token, so the late request of a process that died
+// leaves a duplicate. The resource that is in use is kept, and the duplicate is deleted.
 func (p *project) ensure(
 	ctx context.Context, collection string, existing []resource, spec target.Spec, name string,
 	fields map[string]any, used func(resource) bool,
@@ -122,7 +122,8 @@ func (p *project) ensure(
 
 	k := sharedKey(spec.Key)
 	found := slices.DeleteFunc(p.own(existing, k), func(r resource) bool {
-		return collection == ofGroups && r.Name != name // a deployment has one of the others, whatever it is called
+		// a deployment has only one network and one router, under any name
+		return collection == ofGroups && r.Name != name
 	})
 	if len(found) == 0 {
 		field := strings.ReplaceAll(strings.TrimSuffix(collection, "s"), "-", "_")
@@ -147,7 +148,7 @@ func (p *project) ensure(
 	return found[0], err
 }
 
-// delete deletes a resource. It succeeds if that does not exist.
+// deleteResource deletes a resource. It succeeds if the resource does not exist.
 func (p *project) delete(ctx context.Context, collection, id string) error {
 	c, err := p.networking()
 	if err == nil {
@@ -156,7 +157,7 @@ func (p *project) delete(ctx context.Context, collection, id string) error {
 	return gone(err)
 }
 
-// unlessUsed returns nil for the refusal to delete something that is in use.
+// ignoreInUse returns err, or nil if err is the refusal to delete a resource that is in use.
 func unlessUsed(err error) error {
 	if gophercloud.ResponseCodeIs(err, http.StatusConflict) {
 		return nil
@@ -164,7 +165,7 @@ func unlessUsed(err error) error {
 	return err
 }
 
-// ports returns the ports of a server or a router, or those in a network.
+// listPorts returns the ports of a server or a router, or the ports in a network.
 func (p *project) ports(ctx context.Context, with ports.ListOpts) ([]ports.Port, error) {
 	c, err := p.networking()
 	if err != nil {
@@ -178,10 +179,11 @@ func (p *project) ports(ctx context.Context, with ports.ListOpts) ([]ports.Port,
 	}), err
 }
 
-// locks has a channel with room for one value for each shared key.
+// deploymentLocks maps each shared key to a channel of capacity one, which serves as its lock.
 var locks sync.Map
 
-// lock waits until nothing else in this process changes what a deployment shares.
+// lockDeployment takes the lock on the shared resources of a deployment, and holds it until unlock is called. It only
+// excludes other goroutines of this process.
 func lock(ctx context.Context, shared target.Key) (unlock func(), err error) {
 	stored, _ := locks.LoadOrStore(shared, make(chan struct{}, 1))
 	held := stored.(chan struct{})
@@ -203,7 +205,7 @@ func isCreating(shared target.Key) bool {
 	return false
 }
 
-// members returns the servers of a deployment.
+// serversOfDeployment returns the servers of a deployment.
 func members(all []servers.Server, shared target.Key) []servers.Server {
 	return slices.DeleteFunc(slices.Clone(all), func(s servers.Server) bool {
 		k, ours := target.KeyOf(s.Metadata)
@@ -216,8 +218,8 @@ var sharedKinds = map[string]string{
 	ofRouters: i18n.Key("router"), ofNetworks: i18n.Key("network"), ofGroups: i18n.Key("security group"),
 }
 
-// labelledShared reports the routers, networks and groups of deployments, in the order of their removal. Only a target
-// that creates them needs the right to list them.
+// scanSharedResources passes the routers, networks and groups of deployments to add, in the order of their removal.
+// Only a target that creates them needs permission to list them.
 func (p *project) labelledShared(ctx context.Context, s settings, add func(target.Leftover)) error {
 	for _, collection := range []string{ofRouters, ofNetworks, ofGroups} {
 		all, err := p.resources(ctx, collection)
@@ -241,7 +243,7 @@ func (p *project) labelledShared(ctx context.Context, s settings, add func(targe
 	return nil
 }
 
-// removeShared deletes a resource if it has the labels of its deployment, and that has no machine.
+// removeShared deletes a resource if it has the labels of its deployment, and that deployment has no machine.
 func (p *project) removeShared(ctx context.Context, collection string, l target.Leftover) error {
 	unlock, err := lock(ctx, l.Key)
 	if err != nil {
@@ -270,5 +272,5 @@ func (p *project) removeShared(ctx context.Context, collection string, l target.
 		}
 	}
 
-	return p.delete(ctx, collection, l.ID) // the subnet ends with its network
+	return p.delete(ctx, collection, l.ID) // the subnet is deleted with its network
 }

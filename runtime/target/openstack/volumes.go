@@ -18,10 +18,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// labelDelete marks volumes that are deleted with their machine. The historical platform has the same one.
+// labelDelete marks volumes that are deleted with their machine. The historical platform uses the same label.
 const labelDelete = "delete.on.termination"
 
-// attach attaches the volumes to a running server, one at a time.
+// attachVolumes takes the next step toward attaching the volumes to a running server, one at a time. ready is true when
+// all are attached.
 func (p *project) attach(
 	ctx context.Context, s settings, spec target.Spec, server servers.Server,
 ) (ready bool, err error) {
@@ -70,7 +71,7 @@ func (p *project) attachOne(
 
 	first := all[at]
 
-	// The answer to a creation was lost, and it was repeated. The second volume was never attached.
+	// The response to a creation was lost, and the request was repeated. The second volume was never attached.
 	for _, other := range all {
 		twin := other.Metadata[target.LabelToken] == k.Token() && first.Metadata[target.LabelToken] == k.Token()
 		if twin && other.Status == "available" && other.ID != first.ID {
@@ -81,8 +82,8 @@ func (p *project) attachOne(
 	return p.use(ctx, v, first, server)
 }
 
-// volumes returns the volumes with a name and metadata. It applies both again, because Cinder drops a filter that its
-// operator does not allow, without an error (cinder/api/v3/volumes.py, _process_volume_filtering).
+// listVolumes returns the volumes that match the name and the metadata in filter. It applies both again, because Cinder
+// silently drops a filter that its operator does not allow (cinder/api/v3/volumes.py, _process_volume_filtering).
 func (p *project) volumes(ctx context.Context, with volumes.ListOpts) ([]volumes.Volume, error) {
 	c, err := p.storage()
 	if err != nil {
@@ -117,7 +118,7 @@ func describeVolumes(all []volumes.Volume) (list []target.Volume) {
 	return list
 }
 
-// Volumes implements target.VolumeKeeper.
+// Volumes returns the volumes that a new machine would get, and the volumes that already exist.
 func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
 	const op = "look for the volumes"
 	s, r := h.read(spec.Properties)
@@ -145,7 +146,7 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 	return plan, failure(op, spec.Key.Scope, err)
 }
 
-// AddVolume implements target.VolumeAttacher.
+// AddVolume adds a volume to the properties, with its own name and device. Existing keys are not overwritten.
 func (h *Handler) AddVolume(to map[string]string, name string, gb int) {
 	s, r := h.read(to)
 
@@ -160,7 +161,7 @@ func (h *Handler) AddVolume(to map[string]string, name string, gb int) {
 	}
 
 	if slices.Contains(r.List(keyVolumes), name) {
-		return // its data are found by the name that it has
+		return // its data are found by its current name
 	}
 
 	to[keyVolumes] = strings.Join(append(r.List(keyVolumes), name), ", ")
@@ -175,9 +176,9 @@ func (h *Handler) AddVolume(to map[string]string, name string, gb int) {
 	}
 }
 
-// Devices implements target.VolumeAttacher. The id of a volume is the serial number of its disk, of which virtio keeps
-// 20 characters. The device that Nova reports is left out, because the machine may have given that name to another disk
-// (API of Nova, "Attach a volume to an instance").
+// Devices returns the paths at which a volume may appear in the machine. The id of a volume is the serial number of its
+// disk, of which virtio keeps 20 characters. The device that Nova reports is left out, because the machine may have
+// given that name to another disk (API of Nova, "Attach a volume to an instance").
 func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (paths []string, err error) {
 	err = h.inspect(ctx, "look for the volume", spec.Properties, func(
 		ctx context.Context, p *project, s settings,
@@ -206,7 +207,8 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (p
 	return paths, err
 }
 
-// use attaches a volume when it is available (API of Cinder, "Volumes", status).
+// attachIfAvailable attaches a volume once it is available (API of Cinder, "Volumes", status). ready is true if it is
+// already attached to the server.
 func (p *project) use(
 	ctx context.Context, v volume, found volumes.Volume, server servers.Server,
 ) (ready bool, err error) {
@@ -229,7 +231,7 @@ func (p *project) use(
 			return false, err
 		}
 
-		// what is missing is looked for again
+		// After a 404, the next call looks for the volume and the server again.
 		return false, gone(volumeattach.Create(ctx, c, server.ID, volumeattach.CreateOpts{
 			VolumeID:            found.ID,
 			Device:              v.device,
@@ -243,10 +245,10 @@ func (p *project) use(
 		}
 	}
 
-	return false, nil // a change is under way
+	return false, nil // a change is in progress
 }
 
-// detached returns the volumes that a server should have, and does not have.
+// compareVolumes returns a difference for each volume that a server should have, but does not have.
 func (p *project) detached(
 	ctx context.Context, s settings, k target.Key, server servers.Server,
 ) (different []target.Difference, err error) {
@@ -286,7 +288,7 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 		case "in-use", "deleting":
 		case "available", "error":
 			err = errors.Join(err, gone(volumes.Delete(ctx, c, v.ID, nil).ExtractErr()))
-		default: // it can be deleted when that has ended
+		default: // it can be deleted when its current operation is over
 			err = errors.Join(err, &target.Error{
 				Class: target.Conflict,
 				Retry: true,
@@ -298,7 +300,7 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 	return err
 }
 
-// makeContainers creates the containers of objects. It changes nothing about those that exist.
+// ensureContainers creates the object storage containers. It does not change existing containers.
 func (p *project) makeContainers(
 	ctx context.Context, s settings, _ target.Spec, _ servers.Server,
 ) (ready bool, err error) {

@@ -13,11 +13,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// allowed is what a manager may do with its key on a host besides running commands: carry the broker, open shells
+// managerKeyOptions let a manager use its key for tunnels to the broker and for shells, besides running commands
 // (sshd(8), AUTHORIZED_KEYS FILE FORMAT).
 const allowed = "restrict,port-forwarding,pty "
 
-// Losing a key would lock its owner out. So one is only ever appended, and a list is only replaced by a complete one.
+// These scripts add a line to authorized_keys and remove it. Losing a key would lock its owner out. So a key is only
+// ever appended, and the file is only replaced by a complete one.
 const (
 	admit = `umask 077
 mkdir -p ~/.ssh && cd ~/.ssh && exec 9<. && flock 9 || exit 1
@@ -33,19 +34,20 @@ rm -f "$new"
 exit 1`
 )
 
-// Admit lets the owner of an SSH key use all hosts of a target, by the access that this account has. It returns the
-// keys of the hosts as lines of a known_hosts file.
+// Admit authorizes an SSH key on all hosts of a target, using the user's own access. It returns the keys of the hosts
+// as lines of a known_hosts file.
 func (h *Handler) Admit(ctx context.Context, properties map[string]string, key string) (known string, err error) {
 	return h.onEach(ctx, properties, "admit the manager", admit, allowed+strings.TrimSpace(key))
 }
 
-// Dismiss takes back what Admit allowed.
+// Dismiss removes a key that Admit has authorized.
 func (h *Handler) Dismiss(ctx context.Context, properties map[string]string, key string) error {
 	_, err := h.onEach(ctx, properties, "dismiss the manager", dismiss, allowed+strings.TrimSpace(key))
 	return err
 }
 
-// onEach runs a script with the rights of the account on every host.
+// runOnAllHosts runs a script on every host, with the permissions of the account. Unless the script is dismissScript,
+// it returns the keys of the hosts as lines of a known_hosts file.
 func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i18n.Text, script,
 	argument string,
 ) (known string, err error) {

@@ -12,15 +12,15 @@ import (
 
 var _ target.ServiceKiller = (*Handler)(nil)
 
-// UpgradeAgent replaces the agent of a machine by the program that the target names, unless it is that already. The
-// former agent finishes its recipe first. Services and what recipes started keep running.
+// UpgradeAgent replaces the agent of a machine with the program that the target names, unless it already runs that
+// program. The previous agent finishes its recipe first. Services and the processes that recipes started keep running.
 func (h *Handler) UpgradeAgent(ctx context.Context, spec target.Spec) error {
 	return h.onHost(ctx, "upgrade the agent", spec, func(s settings, on host) error {
 		return h.replaceAgent(ctx, s, on, spec.Key)
 	})
 }
 
-// replaceAgent restarts an agent whose program or address is not that of the target.
+// replaceAgent restarts an agent whose program or address differs from the target.
 func (h *Handler) replaceAgent(ctx context.Context, s settings, on host, key target.Key) error {
 	st, err := h.ask(ctx, s, on, nil, "agents")
 	if err != nil {
@@ -29,7 +29,7 @@ func (h *Handler) replaceAgent(ctx context.Context, s settings, on host, key tar
 	return h.launch(ctx, s, on, st, key, "upgrade")
 }
 
-// KillService implements target.ServiceKiller.
+// KillService kills the processes of the service of the instance at path.
 func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string) error {
 	var st state
 	err := h.onHost(ctx, "kill a service", spec, func(s settings, on host) (err error) {
@@ -44,8 +44,8 @@ func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string
 	return err
 }
 
-// Claim makes a machine refuse managers with a lower term than that of the handler. It returns the highest term that
-// the machine has seen.
+// Claim makes a machine refuse managers whose term is lower than the handler's. It returns the highest term that the
+// machine has seen.
 func (h *Handler) Claim(ctx context.Context, spec target.Spec) (target.Term, error) {
 	var st state
 	err := h.onHost(ctx, "claim the machine", spec, func(s settings, on host) (err error) {
@@ -55,7 +55,7 @@ func (h *Handler) Claim(ctx context.Context, spec target.Spec) (target.Term, err
 	return st.term, err
 }
 
-// onHost calls do with the host of a machine that must exist.
+// withMachineHost calls do with the host of a machine. It fails if the machine does not exist.
 func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do func(settings, host) error) error {
 	s, r := h.read(spec.Properties)
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
@@ -74,7 +74,8 @@ func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do
 	return failure(op, spec, err)
 }
 
-// launch copies the agent to a host that lacks it, then runs the command start or upgrade of the script.
+// launchAgent copies the agent to a host that lacks it, and then runs the command "start" or "upgrade" of
+// machineScript.
 func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key target.Key, command string) error {
 	agent, err := h.program(ctx, s, st.processor)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// builtin logs in without the program ssh, except for jump hosts.
+// connectBuiltin logs in with the built-in client. It only uses the ssh program for jump hosts.
 func (l login) builtin(ctx context.Context) (*connection, error) {
 	signers, done, err := l.signers()
 	if err != nil {
@@ -87,8 +87,8 @@ func (l login) handshake(
 	return nil, cmp.Or(ctx.Err(), err)
 }
 
-// signers returns the key file of the target, or else the keys of the SSH agent and the usual files. done is called
-// after the login, which the SSH agent signs.
+// loadSigners returns the key file of the target, or else the keys of the SSH agent and the usual files. The caller
+// must call done after the login, because the SSH agent signs during the login.
 func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 	done = func() {}
 
@@ -108,14 +108,15 @@ func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 
 	conn, err := dialAgent(l.agent)
 	if err != nil {
-		return signers, done, nil // the advice for a refused login names it
+		return signers, done, nil // the advice for a refused login mentions the SSH agent
 	}
 
-	inAgent, _ := agent.NewClient(conn).Signers() // as above
+	inAgent, _ := agent.NewClient(conn).Signers() // an error is ignored for the same reason
 	return append(inAgent, signers...), func() { _ = conn.Close() }, nil
 }
 
-// watch closes the connection when the host does not answer. Otherwise a cut network would be noticed after minutes.
+// keepAlive pings the host, and closes the connection when the host does not answer. Otherwise a network outage would
+// only be noticed after minutes.
 func (c *connection) watch() {
 	tick := time.NewTicker(keepAliveInterval)
 	defer tick.Stop()

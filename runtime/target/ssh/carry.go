@@ -11,12 +11,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// ErrNoMachine reports that no host has the machine.
+// ErrNoMachine means that no host has the machine.
 var ErrNoMachine = i18n.Errorf("no host has this machine")
 
-// Tunnel connects the agent of a machine to a broker that only this process reaches: the agent connects to BrokerPort
-// on its own host, and every connection is passed on with dial. It returns when the connection to the host is lost, or
-// when ctx ends.
+// Tunnel connects the agent of a machine to a broker that only this process reaches. The agent connects to BrokerPort
+// on its own host, and every connection is forwarded with dial. Tunnel first restarts an agent that announces an
+// outdated address. It returns when the connection to the host is lost, or when ctx is canceled.
 func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	const op = "connect the machine to the broker"
 	s, r := h.read(spec.Properties)
@@ -34,7 +34,8 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 		return ErrNoMachine
 	}
 
-	if st.agent == "running" && st.given != s.announced(on) { // a manager does not look at a machine that it hears
+	// a manager does not observe a machine whose agent is connected
+	if st.agent == "running" && st.given != s.announced(on) {
 		if err := h.replaceAgent(ctx, s, on, spec.Key); err != nil {
 			return failure(op, spec, err)
 		}
@@ -44,8 +45,8 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 		return failure(op, spec, err)
 	}
 
-	if st.agent != "" { // it may be of an earlier release, or of a manager on another host
-		_ = h.recordVolumes(ctx, s, on, st, spec.Key) // a full disk must not cut the agent off
+	if st.agent != "" { // an earlier release or a manager on another host may have started it
+		_ = h.recordVolumes(ctx, s, on, st, spec.Key) // a full disk must not disconnect the agent
 	}
 
 	c, err := h.connect(ctx, s, on)
@@ -74,7 +75,8 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	return failure(op, spec, forwardAgents(ctx, l, dial))
 }
 
-// forwardAgents joins each connection with one to the broker, until the listener fails and all have ended.
+// forwardAgents forwards each accepted connection to the broker. It returns when the listener has failed and all
+// connections are closed.
 func forwardAgents(ctx context.Context, l net.Listener, dial func(context.Context) (net.Conn, error)) error {
 	var work sync.WaitGroup
 	defer work.Wait()

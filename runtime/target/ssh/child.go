@@ -10,20 +10,21 @@ import (
 	"github.com/roboconf/workbench/internal/sys/noprompt"
 )
 
-// watchdog runs a program, and ends its process group when the pipe 3 closes. The kernel closes that also when this
-// process is killed. $0 is a folder that is removed first, if it is not empty.
+// watchdogScript runs a program, and kills its process group when the pipe on descriptor 3 closes. The kernel closes
+// that pipe even if this process is killed. If $0 is not empty, it names a folder that is removed first.
 const watchdog = `{ read -r _ <&3; [ -z "$0" ] || rm -rf "$0"; kill 0; } >/dev/null 2>&1 &
 exec "$@" 3<&-`
 
-// child is ssh or a proxy command. It never asks the user, and does not outlive this process.
+// childProcess is ssh or a proxy command. It never prompts the user, and does not outlive this process.
 type child struct {
 	input      io.WriteCloser
 	alive      *os.File
-	done       chan struct{} // closed when it has ended
-	complaints bytes.Buffer  // may be read after done
+	done       chan struct{} // closed when the process has exited
+	complaints bytes.Buffer  // may be read after done is closed
 }
 
-// startChild starts a program with an SSH agent. folder is removed with it; "" for none.
+// startChild starts a program that uses the SSH agent at the socket agent. folder is removed when the program is
+// stopped, unless it is "".
 func startChild(folder, agent string, out io.Writer, program ...string) (*child, error) {
 	watched, alive, err := os.Pipe()
 	if err != nil {
@@ -34,7 +35,7 @@ func startChild(folder, agent string, out io.Writer, program ...string) (*child,
 	c := &child{alive: alive, done: make(chan struct{})}
 	cmd := exec.Command("/bin/sh", append([]string{"-c", watchdog, folder}, program...)...)
 	cmd.Env = append(os.Environ(), "SSH_AUTH_SOCK="+agent)
-	noprompt.Set(cmd) // also for the process group that the watchdog ends
+	noprompt.Set(cmd) // also creates the process group that the watchdog kills
 	cmd.Stdout = out
 	cmd.Stderr = &c.complaints
 	cmd.ExtraFiles = []*os.File{watched}
@@ -51,7 +52,7 @@ func startChild(folder, agent string, out io.Writer, program ...string) (*child,
 	}
 
 	go func() {
-		_ = cmd.Wait() // its complaints say more than its exit code
+		_ = cmd.Wait() // its error output says more than its exit code
 		_ = alive.Close()
 		close(c.done)
 	}()
@@ -59,7 +60,7 @@ func startChild(folder, agent string, out io.Writer, program ...string) (*child,
 	return c, nil
 }
 
-// stop ends the program, and returns what it has complained of.
+// stop terminates the program, and returns its error output.
 func (c *child) stop() string {
 	_ = c.alive.Close() // it may be closed already
 	select {

@@ -2,5 +2,5 @@
 
 package ssh
 
-// runsSSH is set where the program ssh can share its connection.
+// canUseOpenSSH is true on systems where the ssh program can share its connection.
 const runsSSH = true

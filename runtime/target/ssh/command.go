@@ -15,21 +15,23 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
-// staysAccount succeeds if sudo is not used: for root, and for an account that took the host without it.
+// skipSudoTest is a shell condition that is true if sudo is not used: for root, and for an account that leased the host
+// without sudo.
 const staysAccount = `{ [ -O / ] || [ -f "$HOME/.roboconf/lease" ]; }`
 
-// passwordEnd is the line of the input after the password of sudo.
+// passwordEnd is the input line that follows the sudo password.
 const passwordEnd = "end-of-password"
 
 // readAhead is how many bytes after the password may get lost. sudo-rs 0.2.5 of Debian 13 reads it through the buffer
 // of Rust's standard input, which has 8 KiB.
 const readAhead = 8 << 10
 
-// asRoot runs a script as root if the account may do that, because recipes install packages. The first argument of the
-// script's command is followed by the address of the host: the third word of SSH_CONNECTION (ssh(1)).
+// asRootScript runs a script as root if the account may do that, because recipes install packages. It inserts the
+// address of the host after the first argument of the script's command. That address is the third word of
+// SSH_CONNECTION (ssh(1)).
 //
-// With a password, sudo reads the first line of the input, unless it needs none (sudo(8), -S). The script never
-// gets it.
+// With a password, sudo reads the first line of the input, unless it needs no password (sudo(8), -S). The script never
+// gets the password.
 const asRoot = `address=${SSH_CONNECTION#* * }
 password=$1 script=$2 command=$3
 shift 3
@@ -41,7 +43,8 @@ fi
 ` + staysAccount + ` || ! sudo -n true 2>/dev/null || exec sudo -n -H "$@"
 exec "$@"`
 
-// call returns the command that runs a command of a script on a host, and the text that its input must begin with.
+// scriptCommandLine returns the command line that runs a command of a script on a host, and the text that its input
+// must start with.
 func (s settings) call(script, command string, arguments ...string) (line, prefix string) {
 	if s.password != "" {
 		prefix = s.password + "\n" + strings.Repeat(" ", readAhead) + "\n" + passwordEnd + "\n"
@@ -77,7 +80,7 @@ var errPassword = i18n.Errorf("sudo refuses " + PasswordKey)
 // passwordPause is how long a refused password is not tried again, because hosts lock an account after some failures.
 const passwordPause = 10 * time.Minute
 
-// passwordCheck is what sudo has said about a password.
+// passwordCheck caches whether sudo has accepted a password.
 type passwordCheck struct {
 	mu       sync.Mutex
 	password string
@@ -85,7 +88,7 @@ type passwordCheck struct {
 	at       time.Time
 }
 
-// doubt lets an accepted password be checked again, because it may have been changed on the host.
+// forgetAccepted makes an accepted password be checked again, because it may have been changed on the host.
 func (p *passwordCheck) doubt() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,7 +97,8 @@ func (p *passwordCheck) doubt() {
 	}
 }
 
-// checkPassword tries a password of sudo alone. After a wrong one, sudo would try the next lines of the input.
+// checkPassword tries the sudo password with a separate command. After a wrong password, sudo would try the next lines
+// of the input as passwords.
 func (c *connection) checkPassword(ctx context.Context, password string) error {
 	if password == "" {
 		return nil

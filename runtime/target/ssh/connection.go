@@ -23,25 +23,25 @@ const (
 	dialTimeout = 10 * time.Second
 	// keepAliveInterval is how often a host must answer on a connection.
 	keepAliveInterval = 10 * time.Second
-	// maxSessions is how many commands run at a time on one connection, besides a reporter and the shell of a user.
-	// OpenSSH allows 10 (sshd_config, MaxSessions).
+	// maxSessions is how many commands run at a time on one connection, in addition to a statusShell and the shell of a
+	// user. OpenSSH allows 10 (sshd_config, MaxSessions).
 	maxSessions = 8
-	// A session that a server refuses is requested again after sessionPause, for sessionTimeout.
+	// A session that a server refuses is requested again every sessionPause, for up to sessionTimeout.
 	sessionPause, sessionTimeout = 50 * time.Millisecond, 5 * time.Second
 )
 
-// pool has the connections to hosts.
+// connectionPool holds the open connections to hosts.
 type pool struct {
 	reclaiming sync.Mutex // see Reclaim
 
 	Options
-	hostKeys sync.Map // of the type ssh.PublicKey, by the fingerprints of targets
+	hostKeys sync.Map // values of type ssh.PublicKey, by the fingerprints in targets
 
 	mu       sync.Mutex
 	conns    map[string]*connection // by host, account and identity
-	accounts map[string]string      // that have logged in, by the same
-	scans    map[string]*scan       // that have not begun, by hosts, account and identity
-	turns    map[string]*sync.Mutex // for one scan at a time, by the same
+	accounts map[string]string      // the accounts that have logged in, keyed like conns
+	scans    map[string]*scan       // scans that have not started, by hosts, account and identity
+	turns    map[string]*sync.Mutex // allow one scan at a time, keyed like pendingScans
 	silent   map[string]bool        // hosts that did not answer the last time, by address
 }
 
@@ -58,10 +58,10 @@ func (p *pool) close() {
 type connection struct {
 	client  *ssh.Client
 	account string
-	listen  func(ctx context.Context, address string) (net.Listener, error) // on the host
+	listen  func(ctx context.Context, address string) (net.Listener, error) // listens on the host
 	hostKey func(ctx context.Context) (ssh.PublicKey, error)
-	stop    func()        // ends the program that has the connection
-	lost    chan struct{} // closed at its end
+	stop    func()        // stops the program that holds the connection
+	lost    chan struct{} // closed when the connection is lost or closed
 
 	slots    chan struct{}
 	scarce   atomic.Bool // the server has refused a session, so none is kept open
@@ -95,7 +95,7 @@ func (c *connection) close() {
 	})
 }
 
-// connect returns the connection to a host. It opens a new one if there is none, or if the last one is lost.
+// connect returns the connection to a host. It opens a new connection if there is none, or if the previous one is lost.
 func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, error) {
 	key := fmt.Sprintf("%q", []string{cmp.Or(to.User, s.user), to.Address(), s.identity, s.pin(to), s.routes[to.ID()]})
 
@@ -138,7 +138,7 @@ func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, e
 	return c, nil
 }
 
-// session opens a session. Where a server allows few of them, it waits for the end of others.
+// newSession opens a session. If a server allows only a few sessions, it waits until others are closed.
 func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
 	for begun := time.Now(); ; {
 		session, err := c.client.NewSession()
@@ -161,7 +161,7 @@ func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
 	}
 }
 
-// run executes a command on the host. It is ended with ctx.
+// run executes a command on the host, and returns its output. The command is aborted when ctx is canceled.
 func (c *connection) run(ctx context.Context, command string, in io.Reader) (string, error) {
 	select {
 	case c.slots <- struct{}{}:

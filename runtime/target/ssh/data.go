@@ -12,12 +12,13 @@ import (
 
 // dataLocation says where the latest data of a new machine are. It is zero for a machine that never had any.
 type dataLocation struct {
-	home    string    // the host that has them, and that the machine must get
+	home    string    // the host that has the data, and that the machine must get
 	missing i18n.Text // why the machine cannot get them
-	doubt   i18n.Text // why they may be elsewhere
+	doubt   i18n.Text // why the data may be elsewhere
 }
 
-// findData compares the volumes that hosts report with the known ones.
+// findData works out where the latest data of a machine are, from the volumes that hosts report and the volumes that
+// the ledger knows.
 func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) (d dataLocation) {
 	if len(w.folders) == 0 {
 		return d
@@ -36,7 +37,7 @@ func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) 
 		d.doubt = i18n.Textf("it may have data on a host that does not answer: %s", strings.Join(silent, ", "))
 	}
 
-	last, ok := latest(of, slices.Concat(reported, known)) // a host may have got another name
+	last, ok := latest(of, slices.Concat(reported, known)) // a host may have been renamed
 	f := answers[last.Host]
 	switch _, still := latest(of, f.state.volumes); {
 	case !ok:
@@ -53,7 +54,8 @@ func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) 
 	return d
 }
 
-// otherData returns a volume that a machine would find in its folders on a host, although its data are not there.
+// staleData returns a volume that a machine would find in its folders on a host, although its latest data are not
+// there.
 func (w hostChoice) otherData(id string, st state) (Volume, bool) {
 	for _, v := range st.volumes {
 		if id != w.data.home && slices.ContainsFunc(w.folders, v.overlaps) {
@@ -63,14 +65,15 @@ func (w hostChoice) otherData(id string, st state) (Volume, bool) {
 	return Volume{}, false
 }
 
-// meetsOthers reports whether the folders of a machine on a host have data that were never its own.
+// hasForeignData reports whether the folders of a machine on a host contain data of another owner.
 func (w hostChoice) meetsOthers(of Owner, st state) bool {
 	return slices.ContainsFunc(st.volumes, func(v Volume) bool {
 		return v.Owner != of && slices.ContainsFunc(w.folders, v.overlaps)
 	})
 }
 
-// loss returns what the user must confirm before a machine gets a host; "" for nothing.
+// describeDataLoss returns what the user must confirm before a machine gets a host, or "" if there is nothing to
+// confirm.
 func (w hostChoice) loss(id string, st state) i18n.Text {
 	reason := i18n.Join("; ", w.data.missing, w.data.doubt)
 	switch v, ok := w.otherData(id, st); {
@@ -87,8 +90,9 @@ func (w hostChoice) loss(id string, st state) i18n.Text {
 
 var errNoData = i18n.Errorf("it is not created without its data")
 
-// usableHosts returns the candidates for a new machine on which it neither lacks its data nor gets others, unless the
-// user has allowed that. A host stays free for the machine of the last plan whose data it has.
+// usableHosts returns the candidates for a new machine on which it would neither lack its data nor get foreign data,
+// unless the user has allowed that. A host that has the data of another machine of the last plan stays free for that
+// machine.
 func (s settings) usableHosts(
 	answers []found, key target.Key, of Owner, planned map[string]string, l ledger,
 ) ([]host, error) {
@@ -99,7 +103,8 @@ func (s settings) usableHosts(
 
 	w := s.hostsFor(key.Scope)
 	w.data = findData(of, w, byID, l.Volumes)
-	if to := l.moveOf(key.App, key.Scope); to != "" && w.data.home == "" { // a move ends when the data are back
+	// a move no longer applies when the data are back
+	if to := l.moveOf(key.App, key.Scope); to != "" && w.data.home == "" {
 		w.data = dataLocation{home: to}
 	}
 

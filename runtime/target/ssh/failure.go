@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// failure converts an error to an Error with its class (TG-114); nil stays nil.
+// classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
 func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
@@ -57,13 +57,13 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		e.Class = target.Timeout
 		e.Retry = true
-	case errors.As(err, new(*fs.PathError)): // of this host, such as a key; its number would pass for a net.Error
+	case errors.As(err, new(*fs.PathError)): // a local file, such as a key; its errno would pass for a net.Error
 		e.Class = target.Invalid
 	case errors.Is(err, errUnreachable), errors.Is(err, errNoSession):
 		e.Class = target.Unavailable
 		e.Retry = true
 	case errors.Is(err, errLost), errors.Is(err, io.EOF), errors.As(err, &network):
-		// an SSH server with too many logins hangs up
+		// An SSH server with too many logins hangs up.
 		e.Class = target.Unavailable
 		e.Retry = true
 	}

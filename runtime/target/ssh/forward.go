@@ -7,7 +7,7 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// drainingListener is a port of a host whose connections arrive here.
+// drainingListener listens on a port of a remote host, whose connections are forwarded to this process.
 type drainingListener struct{ net.Listener }
 
 // listenOn asks a server to forward one of its ports.
@@ -19,8 +19,9 @@ func listenOn(client *ssh.Client, address string) (net.Listener, error) {
 	return drainingListener{l}, nil
 }
 
-// Close refuses the connections that are still waiting. x/crypto/ssh holds the lock that Close needs while it hands one
-// over (tcpip.go, forwardList.forward), and many wait after this host has slept.
+// Close closes the listener, and refuses the connections that are still waiting. x/crypto/ssh holds the lock that Close
+// needs while it hands a connection over (tcpip.go, forwardList.forward), and many connections wait after this host has
+// slept.
 func (f drainingListener) Close() error {
 	closed := make(chan struct{})
 	defer close(closed)

@@ -17,10 +17,10 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
-// knownHostsFile is that of the user.
+// knownHostsFile is the user's file of known hosts.
 const knownHostsFile = "~/.ssh/known_hosts"
 
-// pin returns the key or the fingerprint that the target demands of a host; "" if it demands none.
+// configuredHostKey returns the key or the fingerprint that the target requires of a host, or "" if it requires none.
 func (s settings) pin(of host) string {
 	if s.anyHost {
 		return ""
@@ -28,7 +28,7 @@ func (s settings) pin(of host) string {
 	return cmp.Or(s.hostKeys[of.ID()], s.hostKeys[of.Name])
 }
 
-// pinnedKey returns the key that the target demands of a host; nil if it demands none.
+// pinnedKey returns the key that the target requires of a host, or nil if it requires none.
 func (p *pool) pinnedKey(ctx context.Context, l login) (ssh.PublicKey, error) {
 	want := l.pin(l.to)
 	if whole, _, _, _, err := ssh.ParseAuthorizedKey([]byte(want)); err == nil || want == "" {
@@ -54,7 +54,8 @@ var keyTypes = [][]string{
 	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA},
 }
 
-// findKey returns the key of the host that has a fingerprint. A server shows one key for each connection.
+// findKey returns the host's key with the given fingerprint. It may connect several times, because a server shows only
+// one key for each connection.
 func (l login) findKey(ctx context.Context, fingerprint string) (ssh.PublicKey, error) {
 	first := ""
 	for _, algorithms := range keyTypes {
@@ -88,7 +89,7 @@ func wrongKey(got, want string) error {
 	return i18n.Errorf("%w: its fingerprint is %s, not %s", errHostKey, got, want)
 }
 
-// knownAddress returns the address under which the known hosts have the host.
+// knownAddress returns the address under which the host is listed in known_hosts files.
 func (l login) knownAddress() string {
 	switch alias := l.option("hostkeyalias"); {
 	case l.given: // see Admit
@@ -99,20 +100,21 @@ func (l login) knownAddress() string {
 	return l.server.Address()
 }
 
-// changedKey returns the error for a host that has another key than a file of known hosts.
+// changedKeyError returns the error for a host whose key differs from its entry in a known_hosts file.
 func (l login) changedKey(file string) error {
 	return i18n.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -f %s -R %s",
 		errHostKey, file, shellword.File(file), shellword.Join(knownhosts.Normalize(l.knownAddress())))
 }
 
-// unknownKey returns the error for a host that no file of known hosts has.
+// unknownKeyError returns the error for a host that no known_hosts file lists.
 func (l login) unknownKey(fingerprint string) error {
-	key := strings.ReplaceAll(l.to.Name, ":", `\:`) // a colon would end it
+	key := strings.ReplaceAll(l.to.Name, ":", `\:`) // a colon would end the property key
 	return i18n.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint",
 		errHostKey, key, fingerprint)
 }
 
-// verifier returns how the built-in client checks the identity of the host, and the algorithms that it may ask for.
+// hostKeyVerifier returns the function with which the built-in client checks the identity of the host, and the
+// algorithms that the client may ask for.
 func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string, err error) {
 	switch {
 	case l.anyHost:

@@ -12,8 +12,7 @@ import (
 // host is one host of the pool.
 type host = targetkeys.SSHHost
 
-// Network implements target.Networked. Hosts that are known by a name or a public address can be reached from
-// elsewhere.
+// Network describes the network of the hosts. It is public if all hosts are known by a name or a public address.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	return target.Network{Name: i18n.Key("your hosts"), Public: !slices.ContainsFunc(s.hosts, func(h host) bool {

@@ -15,28 +15,27 @@ import (
 )
 
 const (
-	// minDisk is the free space, in MB, without which the agent and its journal do not fit. Below littleDisk,
-	// packages may not.
+	// minDisk is the free space in MB that the agent and its journal need. Below lowDisk, packages may not fit.
 	minDisk, littleDisk = 50, 500
-	// maxClockSkew is how much the clock of a host may differ from this one without a warning.
+	// maxClockSkew is how much the clock of a host may differ from the local clock without a warning.
 	maxClockSkew = time.Minute
 )
 
-// facts are what the command probe finds out. What a host does not say is no problem.
+// probeFacts is what the command "probe" finds out about a host. A fact that the host does not report is not a problem.
 type facts struct {
 	unprivileged bool      // the script does not run as root
 	clock        time.Time // zero if it is not known
-	free         int64     // MB in the home folder, if hasFree
+	free         int64     // free MB in the home folder, if hasFree
 	hasFree      bool
 	portUsed     bool   // another program listens on BrokerPort
-	noExec       string // the home folder, if no program runs there
+	noExec       string // the home folder, if programs cannot be executed there
 	readOnly     string // the home folder, if no file can be created there
-	noForwarding bool   // its SSH server refuses that
-	sameAs       string // an earlier host of the list with its identity
-	osRelease    string // the lines of that file that name the system; a free host always sends them
+	noForwarding bool   // its SSH server refuses port forwarding
+	sameAs       string // an earlier host in the list with the same identity
+	osRelease    string // the lines of /etc/os-release that name the system; a free host always sends them
 }
 
-// read takes a line of the script.
+// parseLine stores one name=value line from the output of the script.
 func (f *facts) read(name, value string) {
 	n, err := strconv.ParseInt(value, 10, 64)
 	switch {
@@ -69,8 +68,8 @@ type Severity uint8
 // The severities.
 const (
 	Warning Severity = iota // a machine may work there
-	Silent                  // the host does not answer: machines use others
-	Denied                  // the host cannot be asked: no machine can be created
+	Silent                  // the host does not answer, so machines use other hosts
+	Denied                  // the host cannot be queried, so no machine can be created
 	Unfit                   // a machine that gets the host fails
 )
 
@@ -89,8 +88,8 @@ func (p Problem) Words() i18n.Text { return i18n.Textf("%s: %s", p.Host, p.Err) 
 // Unwrap returns the cause.
 func (p Problem) Unwrap() error { return p.Err }
 
-// Inspect returns the problems of all hosts, in their order. It leaves nothing on them, and keeps the connections for
-// later calls.
+// Inspect returns the problems of all hosts, in the order of the hosts. It leaves nothing behind on them, and keeps the
+// connections for later calls.
 func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]Problem, error) {
 	s, r := h.read(properties)
 	if err := r.Err(inspecting, ""); err != nil {
@@ -131,7 +130,7 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 	}
 
 	var list []Problem
-	agents := map[string]error{} // by processor: reading one takes time
+	agents := map[string]error{} // by CPU architecture, because reading an agent takes time
 	for i, a := range answers {
 		processor := a.state.processor
 		known := h.FindAgent != nil || s.agent != "" || s.agents[linuxbin.Processor(processor)] != ""
@@ -147,7 +146,7 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 
 const inspecting = "look at the hosts"
 
-// skew returns by how much a clock is wrong at least, which was read between two times.
+// clockSkew returns the minimum error of a clock that was read between the times from and to.
 func skew(clock, from, to time.Time) time.Duration {
 	if clock.IsZero() {
 		return 0
@@ -155,7 +154,8 @@ func skew(clock, from, to time.Time) time.Duration {
 	return max(from.Sub(clock), clock.Sub(to), 0)
 }
 
-// problems judges the answer of a host. noAgent is why there is no agent for it.
+// problemsOf derives the problems of a host from its answer. noAgent is the reason why there is no agent for the host,
+// if any.
 func (s settings) problems(on host, f found, skew time.Duration, noAgent error) (list []Problem) {
 	host := on.ID()
 	add := func(so bool, severity Severity, format i18n.Text, args ...any) {
@@ -174,7 +174,7 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 	case st.sameAs != "":
 		return []Problem{{host, Unfit, i18n.Errorf("it is the same host as %s", st.sameAs)}}
 
-	case !st.leased: // no new machine gets one of the others
+	case !st.leased: // a leased host gets no new machine
 		add(noAgent != nil, Unfit, "%w", noAgent)
 		add(st.lacks != "", Unfit, "it lacks %s", st.lacks)
 		add(st.noExec != "", Unfit, "no program runs in %s, which is mounted with noexec", st.noExec)
@@ -188,7 +188,7 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 		add(st.portUsed, Warning, "another program uses the port %s, on which the agent reaches the broker", BrokerPort)
 		add(st.unprivileged && !s.pretend, Warning, "%w", ErrNoSudo)
 
-		address, _ := netip.ParseAddr(cmp.Or(s.announced(on), st.address)) // a name is not judged
+		address, _ := netip.ParseAddr(cmp.Or(s.announced(on), st.address)) // a host name is not checked
 		add(address.IsLoopback() && len(s.hosts) > 1, Warning, "it announces the address %s, which other hosts cannot "+
 			"reach; set embedded.address.%s", address, strings.ReplaceAll(host, ":", `\:`))
 	}

@@ -11,10 +11,11 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 )
 
-// defaultKeys are the private keys that are tried without the program ssh.
+// defaultKeys are the private keys that the built-in client tries.
 var defaultKeys = []string{"~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa"}
 
-// keyFiles returns the private keys that a login tries besides those of the SSH agent. They may not exist.
+// keyFiles returns the private key files that a login tries in addition to the keys of the SSH agent. The files may not
+// exist.
 func (l login) keyFiles() (files []string) {
 	if l.identity != "" {
 		return []string{l.identity}
@@ -40,7 +41,8 @@ func readKey(file string) (ssh.Signer, error) {
 	return ssh.ParsePrivateKey(text)
 }
 
-// withCertificate returns a key, after its certificate if one is beside its file (ssh(1), -i).
+// withCertificate returns the signers for a key. If there is a certificate next to the key file, it comes first
+// (ssh(1), -i).
 func withCertificate(file string, key ssh.Signer) []ssh.Signer {
 	text, _ := os.ReadFile(file + "-cert.pub") // most keys have none
 	public, _, _, _, _ := ssh.ParseAuthorizedKey(text)
@@ -53,8 +55,8 @@ func withCertificate(file string, key ssh.Signer) []ssh.Signer {
 	return []ssh.Signer{key}
 }
 
-// agentSockets returns the SSH agents that answer: that of the user's last command, then that of this process. If none
-// does, it returns the last one that was known, or "".
+// agentSockets returns the sockets of the SSH agents that answer: first the agent of the user's last command, then the
+// agent of this process. If none answers, it returns the last known socket, or "".
 func (p *pool) agentSockets() []string {
 	known := slices.Compact([]string{p.userAgent(), os.Getenv("SSH_AUTH_SOCK")})
 	known = slices.DeleteFunc(known, func(socket string) bool { return socket == "" })
@@ -77,7 +79,7 @@ func dialAgent(socket string) (net.Conn, error) {
 	return conn, conn.SetDeadline(time.Now().Add(dialTimeout))
 }
 
-// agentKeys returns the keys of an SSH agent; none for the socket "".
+// agentKeys returns the keys of an SSH agent, or nil if socket is "".
 func agentKeys(socket string) ([]*agent.Key, error) {
 	if socket == "" {
 		return nil, nil

@@ -15,22 +15,22 @@ import (
 // ledgerVersion is the format of a ledger, and of the record of a volume on its host.
 const ledgerVersion = 1
 
-// ledger is what a deployment must know of hosts while they do not answer. It outlives the deployment.
+// ledger is what a deployment must know about hosts while they do not answer. It outlives the deployment.
 type ledger struct {
 	Version int           `json:"version"`
-	Volumes []Volume      `json:"volumes,omitempty"` // the latest ones of each machine
+	Volumes []Volume      `json:"volumes,omitempty"` // the latest volumes of each machine
 	Moves   []move        `json:"moves,omitempty"`
 	Lost    []LostMachine `json:"lost,omitempty"`
 }
 
-// move is the consent of the user that a machine gets a host without its latest data.
+// move records the user's consent that a machine gets a host without its latest data.
 type move struct {
 	App   string `json:"app"`
 	Scope string `json:"scope"`
 	Host  string `json:"host"`
 }
 
-// moveOf returns the host that a machine may move to; "" for none.
+// moveOf returns the host that a machine may move to, or "" if there is none.
 func (l ledger) moveOf(app, scope string) string {
 	for _, m := range l.Moves {
 		if m.App == app && m.Scope == scope {
@@ -52,10 +52,10 @@ func (o Options) readLedger() (l ledger, err error) {
 	return l, nil
 }
 
-// ledgerLock orders the changes of a process, which has several handlers for one deployment.
+// ledgerLock serializes the changes within a process, which has several handlers for one deployment.
 var ledgerLock sync.Mutex
 
-// changeLedger stores a change. An empty ledger has no file.
+// changeLedger applies change to the ledger, and stores the result. An empty ledger has no file.
 func (o Options) changeLedger(change func(*ledger)) error {
 	ledgerLock.Lock()
 	defer ledgerLock.Unlock()

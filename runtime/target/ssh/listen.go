@@ -13,7 +13,7 @@ import (
 
 const keyPorts = "machine.ports" // the platform sets it, see target.PortsKey
 
-// AllPorts is the value of target.PortsKey for a machine of a cloud. Its services listen on all addresses.
+// AllPorts is the value of target.PortsKey for a cloud machine. Its services listen on all addresses.
 const AllPorts = "all"
 
 // publishedPorts returns the value of listen.PublishedVariable for a machine.
@@ -31,7 +31,7 @@ func publishedPorts(declared string) string {
 	return cmp.Or(strings.Join(numbers, ","), "none")
 }
 
-// Addresses returns the address that a host has to export, and that of its SSH server. What is not known is "".
+// Addresses returns the address that a host has to export, and the address of its SSH server. An unknown address is "".
 func (h *Handler) Addresses(ctx context.Context, properties map[string]string, id string) (exported, reached string) {
 	s, r := h.read(properties)
 	on, err := targetkeys.ParseHost(id)
@@ -39,9 +39,9 @@ func (h *Handler) Addresses(ctx context.Context, properties map[string]string, i
 		return "", ""
 	}
 
-	_, st, _ := h.locate(ctx, s, target.Spec{ID: id}) // it may be silent
+	_, st, _ := h.locate(ctx, s, target.Spec{ID: id}) // the host may not answer
 
-	// An agent keeps its default, also if the host is reached in another way now.
+	// An agent keeps its default address, even if the host is now reached in a different way.
 	if st.agent == "running" && st.given == "" {
 		return s.announced(on), st.address
 	}

@@ -28,7 +28,7 @@ type login struct {
 	pinned  ssh.PublicKey // the only key that the host may have; nil if the known hosts decide
 }
 
-// dial logs in to a host. account is the one that worked the last time; "" if there is none.
+// dial logs in to a host. account is the account that worked the last time, or "" if there is none.
 func (p *pool) dial(ctx context.Context, s settings, to host, account string) (*connection, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -80,8 +80,8 @@ func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *co
 	return nil, i18n.Errorf("log in to %s as %s: %w; %s", l.to.ID(), tried, err, l.advice(err))
 }
 
-// client returns what logs in: the program ssh, unless the target has both the key and the trust, or ssh cannot
-// be used.
+// chooseClient returns the function that logs in. That is normally the ssh program. It is the built-in client if ssh
+// cannot be used, or if the target specifies both the private key and how to trust the host.
 func (l login) client() (func(login, context.Context) (*connection, error), error) {
 	builtin := l.options == nil
 	if l.identity != "" {
@@ -103,7 +103,7 @@ func (l login) client() (func(login, context.Context) (*connection, error), erro
 	return login.openSSH, nil
 }
 
-// advice says how a refused login can be mended.
+// adviceFor says how a refused login can be fixed.
 func (l login) advice(refusal error) i18n.Text {
 	if strings.Contains(refusal.Error(), tooManyKeys) {
 		return "the SSH agent has more keys than the host tries: set " + keyIdentity +
@@ -134,7 +134,8 @@ func (l login) advice(refusal error) i18n.Text {
 // tooManyKeys is in the message with which sshd hangs up after MaxAuthTries.
 const tooManyKeys = "Too many authentication failures"
 
-// proxyFailure returns the error for what a jump host or a proxy command has complained of; nil if it said nothing.
+// proxyFailure converts the error output of a jump host or a proxy command to an error. It returns nil if there was no
+// output.
 func proxyFailure(complaints string) error {
 	lines := strings.FieldsFunc(complaints, func(r rune) bool { return r == '\r' || r == '\n' })
 	for _, line := range lines {

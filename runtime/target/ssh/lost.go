@@ -11,27 +11,27 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// LostMachine is a machine that counts as ended, but may still run on a host that was given up.
+// LostMachine is a machine that counts as terminated, but may still run on a host that was given up.
 type LostMachine struct {
 	Host      string     `json:"host"`
 	Key       target.Key `json:"key"`
 	Component string     `json:"component,omitempty"`
-	Began     time.Time  `json:"began"` // of its deployment, because the next one has the same keys
+	Began     time.Time  `json:"began"` // when its deployment started, because the next one has the same keys
 	Since     time.Time  `json:"since"`
 }
 
-// is reports whether a lease of a host is that of the machine. Leases of early releases have no origin.
+// matchesLease reports whether the lease on a host belongs to this machine. Leases of early releases have no origin.
 func (m LostMachine) is(host string, l lease) bool {
 	return m.Host == host && m.Key == l.Key && (l.Origin.Began.IsZero() || m.Began.Equal(l.Origin.Began))
 }
 
 // LostMachines returns the machines that Reclaim has not removed yet.
 func (h *Handler) LostMachines() []LostMachine {
-	l, _ := h.readLedger() // plans report that; machines that exist must stay within reach
+	l, _ := h.readLedger() // plans report the error; existing machines must stay reachable
 	return l.Lost
 }
 
-// findLost returns the lost machine with a lease.
+// findLost returns the lost machine that has the lease on a host.
 func (h *Handler) findLost(host string, l lease) (LostMachine, bool) {
 	for _, m := range h.LostMachines() {
 		if m.is(host, l) {
@@ -41,10 +41,11 @@ func (h *Handler) findLost(host string, l lease) (LostMachine, bool) {
 	return LostMachine{}, false
 }
 
-// ErrAnswers refuses to give up a host.
+// ErrAnswers means that a host cannot be given up, because it answers.
 var ErrAnswers = i18n.Errorf("it answers, so nothing was changed; to end its machine, use roboconf do undeploy")
 
-// GiveUp makes a machine absent without its host. The volumes that it leaves there stay known.
+// GiveUp records a machine as lost, so that it counts as absent without asking its host. The volumes that it leaves
+// there stay known. It returns ErrAnswers if the host answers.
 func (h *Handler) GiveUp(ctx context.Context, spec target.Spec) error {
 	s, _ := h.read(spec.Properties) // the target may have lost its last host
 	on, err := s.hostWithID(spec.ID)
@@ -69,10 +70,10 @@ func (h *Handler) GiveUp(ctx context.Context, spec target.Spec) error {
 	})
 }
 
-// forgetAfter is how long a lost host is looked for that the target does not list any more.
+// forgetAfter is how long a lost host is still tried after the target has stopped listing it.
 const forgetAfter = 30 * 24 * time.Hour
 
-// Reclaim ends a lost machine if its host answers. The volumes stay, and the host is free then.
+// Reclaim terminates a lost machine if its host answers. The volumes are kept, and the host is free afterwards.
 func (h *Handler) Reclaim(ctx context.Context, properties map[string]string, m LostMachine) error {
 	if !Has(properties, m.Host) && time.Since(m.Since) > forgetAfter {
 		return h.forgetLost(m)
@@ -88,7 +89,7 @@ func (h *Handler) Reclaim(ctx context.Context, properties map[string]string, m L
 		return err
 	}
 
-	h.reclaiming.Lock() // a second end could hit the next machine there, which may have the same token
+	h.reclaiming.Lock() // a second termination could hit the next machine there, which may have the same token
 	defer h.reclaiming.Unlock()
 
 	st, err := h.ask(ctx, s, on, nil, "status")
@@ -112,7 +113,7 @@ func (h *Handler) forgetLost(m LostMachine) error {
 	})
 }
 
-// allReclaimed is all, after the end of the lost machines on hosts that are back.
+// scanAndReclaim is like scanHosts, but first terminates the lost machines on hosts that are back.
 func (h *Handler) allReclaimed(ctx context.Context, s settings, properties map[string]string) []found {
 	answers := h.all(ctx, s)
 	if !slices.ContainsFunc(answers, func(f found) bool { return f.state.lost }) {
@@ -121,14 +122,14 @@ func (h *Handler) allReclaimed(ctx context.Context, s settings, properties map[s
 
 	for i, f := range answers {
 		if m, ok := h.findLost(s.hosts[i].ID(), f.state.lease); ok {
-			_ = h.Reclaim(ctx, properties, m) // otherwise its host stays taken
+			_ = h.Reclaim(ctx, properties, m) // after an error, its host stays taken
 		}
 	}
 
 	return h.all(ctx, s)
 }
 
-// AdviseGiveUp adds the way out to the error of a host that does not answer.
+// AdviseGiveUp adds advice on giving up the host to the error of a host that does not answer.
 func (h *Handler) AdviseGiveUp(host string, err error) error {
 	e, ok := errors.AsType[*target.Error](err)
 	if ok && host != "" && h.Origin.Environment != "" && e.Fix == "" && (found{err: err}).silent() {

@@ -23,7 +23,7 @@ var (
 	errNested = i18n.Errorf("a host cannot hold a machine inside another one")
 )
 
-// Create takes a free host for the machine, or finds the one that it has, and gives it the user data.
+// Create leases a free host for the machine, or finds the host that it already has, and gives it the user data.
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	m, err := h.create(ctx, spec)
 	return m, failure("create the machine", spec, err)
@@ -54,10 +54,11 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	return s.machine(spec.Key, to, st), nil
 }
 
-// find returns the host of a machine whose id is not known, with its state, which has no lease if there is none.
+// findLeasedHost returns the host of a machine whose id is unknown, with the state of that host. If no host has the
+// machine, the state has no lease.
 //
-// Hosts that do not answer are left out while another one answers. They cannot run the agent of this machine, because
-// it is only started when the id is known (target.Options.Created). A lease without an agent expires.
+// Hosts that do not answer are ignored as long as another host answers. They cannot run the agent of this machine,
+// because the agent is only started when the id is known (target.Options.Created). A lease without an agent expires.
 func (s settings) find(answers []found, key target.Key) (host, state, error) {
 	var err, silent error
 	answered := false
@@ -81,8 +82,8 @@ func (s settings) find(answers []found, key target.Key) (host, state, error) {
 	return host{}, state{}, err
 }
 
-// take leases the first host that is free and has the labels. If another process leases another host for the same
-// machine at the same time, both give theirs back.
+// leaseHost leases the first host that is free and has the labels. If another process leases another host for the same
+// machine at the same time, both give their hosts back.
 func (h *Handler) take(ctx context.Context, s settings, answers []found, spec target.Spec) (host, state, error) {
 	key, err := json.Marshal(lease{spec.Key, spec.Origin})
 	if err != nil {
@@ -123,7 +124,7 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 	return host{}, state{}, s.noHost(answers, spec.Key.Scope)
 }
 
-// noHost says why no host can serve a machine.
+// noHostError returns an error that says why no host can serve a machine.
 func (s settings) noHost(answers []found, scope string) error {
 	if name := s.namedHost(scope); name != "" {
 		return i18n.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed",
@@ -150,7 +151,7 @@ func (s settings) noHost(answers []found, scope string) error {
 		errNoHost, len(s.hosts)-len(silent), what, but)
 }
 
-// machine converts the state of a host.
+// toMachine converts the state of a host to the state of its machine.
 func (s settings) machine(k target.Key, on host, st state) target.Machine {
 	if !st.leased || st.Key != k {
 		return target.Machine{Key: k, Phase: target.Absent}
@@ -171,7 +172,7 @@ func (s settings) machine(k target.Key, on host, st state) target.Machine {
 	return m
 }
 
-// Observe implements target.Handler.
+// Observe returns the state of a machine, which follows from the lease and the agent on its host.
 func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	unknown := target.Machine{Key: spec.Key}
 
@@ -188,7 +189,8 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 	return s.machine(spec.Key, on, st), nil
 }
 
-// locate is find, which asks only the host that is known. That may have left the pool: its machine stays there.
+// locateMachine is like findLeasedHost, but if the host of the machine is known, it only asks that host. The host may
+// have left the pool, in which case its machine stays there.
 func (h *Handler) locate(ctx context.Context, s settings, spec target.Spec) (host, state, error) {
 	if spec.ID == "" {
 		return s.find(h.all(ctx, s), spec.Key)
@@ -207,7 +209,7 @@ func (h *Handler) locate(ctx context.Context, s settings, spec target.Spec) (hos
 	return on, st, err
 }
 
-// hostWithID returns the host of a machine, also if it has left the pool.
+// hostWithID returns the host of a machine, even if it has left the pool.
 func (s settings) hostWithID(id string) (host, error) {
 	for _, on := range s.hosts {
 		if on.ID() == id {
@@ -217,8 +219,9 @@ func (s settings) hostWithID(id string) (host, error) {
 	return targetkeys.ParseHost(id)
 }
 
-// Advance copies the agent to the host and starts it. It restarts an agent that announces another address than the
-// target gives it; services keep running.
+// Advance copies the agent to the host and starts it. It restarts an agent that announces a different address than the
+// target gives it, while services keep running. It returns whether the machine is ready, and otherwise when to observe
+// it again.
 func (h *Handler) Advance(
 	ctx context.Context, spec target.Spec, _ target.Machine,
 ) (done bool, again time.Duration, err error) {
@@ -250,10 +253,11 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec) (done bool, aga
 	return true, 0, nil
 }
 
-// startTime is how long an agent may take to end because of wrong settings.
+// agentStartTime is how long an agent may take to exit because of wrong settings.
 const startTime = 100 * time.Millisecond
 
-// Destroy ends the agent and everything that its recipes left running, then frees the host. Installed packages stay.
+// Destroy stops the agent and everything that its recipes left running, and then frees the host. Installed packages
+// stay.
 func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	s, r := h.read(spec.Properties)
 	if err := r.Err("destroy the machine", spec.Key.Scope); err != nil {
@@ -274,13 +278,14 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return h.AdviseGiveUp(spec.ID, failure("destroy the machine", spec, err))
 }
 
+// terminateMachine runs the command "end" of machineScript, which stops the machine and frees its host.
 func (h *Handler) end(ctx context.Context, s settings, on host, key target.Key) error {
 	_, err := h.ask(ctx, s, on, nil, "end", key.Token(), strconv.Itoa(int(s.grace/(100*time.Millisecond))))
 	return err
 }
 
-// List implements target.Handler. With an error that wraps target.Unanswered, it returns the machines of the other
-// hosts.
+// List returns the machines of a domain on the hosts of a target. If some hosts do not answer, it returns the machines
+// of the other hosts, with an error that wraps target.Unanswered.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	s, r := h.read(properties)
 	if err := r.Err("list the machines", ""); err != nil {

@@ -7,10 +7,12 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
-// listOffered prints those of its arguments that are installed, or in the lists of apt (apt-cache(8), show).
+// listOffered is a script that prints each argument that is an installed package, or in the lists of apt (apt-cache(8),
+// show).
 const listOffered = `for name; do ! apt-cache show -- "$name" 2>/dev/null | grep -q '^Version:' || echo " $name"; done`
 
-// Offered returns those of some Debian packages that apt knows on a host; all if it cannot be asked. It only reads.
+// Offered filters Debian packages down to the ones that apt knows on a host. It returns all of them if the host cannot
+// be asked. It changes nothing.
 func (h *Handler) Offered(ctx context.Context, properties map[string]string, id string, packages []string) []string {
 	s, _ := h.read(properties) // Inspect reports errors
 	for _, on := range s.hosts {

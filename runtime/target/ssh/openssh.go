@@ -22,10 +22,10 @@ import (
 	"github.com/roboconf/workbench/internal/sshargs"
 )
 
-// master is the program ssh with a connection that this process uses through a socket (PROTOCOL.mux of OpenSSH).
+// controlMaster is a running ssh program whose connection this process uses through a socket (PROTOCOL.mux of OpenSSH).
 type master struct {
 	*child
-	folder   string // has its sockets
+	folder   string // contains its sockets
 	forwards atomic.Int32
 }
 
@@ -34,7 +34,7 @@ func (m *master) socket() string { return filepath.Join(m.folder, "s") }
 // plainFolder matches folders that are short enough for sockets (unix(7)), and that ssh reads as they are written.
 var plainFolder = regexp.MustCompile(`^/[\w/.+-]{0,54}$`)
 
-// openSSH lets the program ssh log in.
+// connectOpenSSH logs in with the ssh program.
 func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 	m := &master{}
 	parent := os.TempDir()
@@ -86,7 +86,7 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 	return c, nil
 }
 
-// masterArguments returns the call of ssh. Its options override the configuration (ssh_config(5)).
+// masterArguments returns the command line of ssh. Its options override the configuration (ssh_config(5)).
 func (l login) masterArguments(m *master) ([]string, error) {
 	options := []string{
 		"ControlMaster=yes", "ControlPersist=no", "BatchMode=yes", "ClearAllForwardings=yes", "PermitLocalCommand=no",
@@ -179,7 +179,7 @@ func (m *master) attach(ctx context.Context) (*ssh.Client, error) {
 	return ssh.NewClient(conn, channels, requests), nil
 }
 
-// listen lets the host forward an address to a socket of this process. The client of attach cannot ask for that,
+// listen makes the host forward an address to a socket of this process. The client from attach cannot ask for that,
 // because ssh does not pass on the answers to global requests (channel_proxy_upstream in channels.c).
 func (m *master) listen(ctx context.Context, address string) (net.Listener, error) {
 	socket := filepath.Join(m.folder, fmt.Sprint("f", m.forwards.Add(1)))
@@ -216,7 +216,7 @@ func (m *master) listen(ctx context.Context, address string) (net.Listener, erro
 	})}, nil
 }
 
-// forward is a listener whose end cancels a forwarding.
+// forwardListener is a listener that cancels a port forwarding when it is closed.
 type forward struct {
 	net.Listener
 	cancel func() error

@@ -10,13 +10,13 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// sshLog reads what ssh logs until it has logged in. Its fields may be read after that, or after the end of ssh.
-// The texts are those of OpenSSH: clientloop.c, sshconnect.c, sshconnect2.c.
+// sshLog parses what ssh logs until it has logged in. Its fields may be read after the login, or after ssh has exited.
+// The texts come from clientloop.c, sshconnect.c and sshconnect2.c of OpenSSH.
 type sshLog struct {
 	entered     chan struct{} // closed when the socket of ssh answers
-	fingerprint string        // of the host
+	fingerprint string        // the fingerprint of the host key
 	errors      []string
-	rest        string // a line without its end
+	rest        string // an incomplete last line
 	complete    bool
 }
 
@@ -50,7 +50,8 @@ func (l *sshLog) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// explain returns why ssh has ended without a login. complaints are those of its proxy, and the banners of servers.
+// explainFailure returns why ssh has exited without a login. stderr holds the error output of its proxy, and the
+// banners of servers.
 func (l login) explain(log *sshLog, complaints string) error {
 	text := strings.Join(log.errors, "\n")
 	switch {
@@ -72,7 +73,7 @@ func (l login) explain(log *sshLog, complaints string) error {
 
 func denied(log string) bool { return strings.Contains(log, "Permission denied (") }
 
-// untrusted returns why ssh does not accept the key of the host.
+// untrustedKeyError returns why ssh does not accept the key of the host.
 func (l login) untrusted(fingerprint, log string) error {
 	if l.pinned != nil {
 		return wrongKey(fingerprint, ssh.FingerprintSHA256(l.pinned))

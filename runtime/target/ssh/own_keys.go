@@ -8,7 +8,7 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// OwnKeys returns the public keys of the user: those of the usual files and of the SSH agent. It maps each line for
+// OwnKeys returns the user's public keys from the usual files and from the SSH agent. It maps each line for
 // authorized_keys to a name for users.
 func OwnKeys() map[string]string {
 	all := map[string]string{}
@@ -18,7 +18,7 @@ func OwnKeys() map[string]string {
 		}
 	}
 
-	inAgent, _ := agentKeys(os.Getenv("SSH_AUTH_SOCK")) // an agent that has ended has none
+	inAgent, _ := agentKeys(os.Getenv("SSH_AUTH_SOCK")) // an SSH agent that has exited has no keys
 	for _, k := range inAgent {
 		if key, err := ssh.ParsePublicKey(k.Blob); err == nil {
 			add(key, cmp.Or(k.Comment, ssh.FingerprintSHA256(key)))

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// NamedHost returns the host that a target or an instance names for a machine; "" if none does.
+// NamedHost returns the host that a target or an instance names for a machine, or "" if neither names one.
 func NamedHost(properties map[string]string, scope string) string {
 	s, _ := new(Handler).read(properties) // Check reports errors
 	return s.namedHost(scope)
@@ -29,7 +29,7 @@ func (s settings) namedHost(scope string) string {
 	return name
 }
 
-// fits reports whether a host may serve a machine. A host that the target names for one machine serves no other.
+// mayServe reports whether a host may serve a machine. A host that the target names for one machine serves no other.
 func (s settings) fits(on host, scope string) bool {
 	if name := s.namedHost(scope); name != "" {
 		return on.ID() == name
@@ -44,7 +44,7 @@ func (s settings) fits(on host, scope string) bool {
 	return on.Serves(s.labels)
 }
 
-// Placement is what a plan needs hosts for.
+// Placement describes the machines for which a plan needs hosts.
 type Placement struct {
 	Domain, App string
 	Machines    map[string]map[string]string // the properties of the new machines, by scope
@@ -57,15 +57,15 @@ type Placement struct {
 // Choice is the host of a new machine.
 type Choice struct {
 	Host    string
-	Certain bool // it has answered
+	Certain bool // the host has answered
 	System  debian.System
 	HasData bool      // the machine returns to its volumes
 	Loss    i18n.Text // why the machine may lack its data there; it needs AllowMoves
-	Foreign bool      // its folders there have the data of another owner
+	Foreign bool      // the machine's folders there contain data of another owner
 }
 
 // Place chooses hosts for new machines. The same hosts in the same state give the same choice. shortages say why some
-// machines get none. It only reads.
+// machines get no host. Place changes nothing.
 func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Choice, shortages []i18n.Text) {
 	l, err := h.readLedger()
 	if err != nil {
@@ -104,13 +104,13 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 	return choices, shortages
 }
 
-// hostChoice has the hosts that fit a new machine.
+// hostRequest lists the hosts that may serve a new machine.
 type hostChoice struct {
 	scope string
 	hosts []string
-	need  i18n.Text // why there are none
+	need  i18n.Text // the reason to report if hosts is empty
 
-	folders []string // of its volumes
+	folders []string // the folders of its volumes
 	data    dataLocation
 }
 
@@ -121,7 +121,7 @@ func (s settings) hostsFor(scope string) hostChoice {
 		need:    "all hosts of " + keyHosts + " are named for other machines",
 	}
 
-	hosts := slices.Clone(s.hosts) // those with labels stay free for the machines that need them
+	hosts := slices.Clone(s.hosts) // hosts with labels stay free for the machines that need them
 	slices.SortStableFunc(hosts, func(a, b host) int { return len(a.Labels) - len(b.Labels) })
 	for _, on := range hosts {
 		if s.fits(on, scope) {
@@ -138,7 +138,7 @@ func (s settings) hostsFor(scope string) hostChoice {
 	return w
 }
 
-// availability orders the hosts that a machine could get, the best first.
+// availability ranks the hosts that a machine could get. Lower values are better.
 type availability uint8
 
 const (
@@ -167,8 +167,8 @@ func (p Placement) availability(f found, scope string) availability {
 	return hostTaken
 }
 
-// best returns the host for a machine among those that are not promised; "" if there is none. Hosts with volumes are
-// taken late, because their machines may return.
+// bestHost returns the best host for a machine among the hosts that are not promised to another machine, or "" if there
+// is none. Hosts with volumes are taken last, because their machines may return.
 func (p Placement) best(w hostChoice, answers map[string]found, promised map[string]string) (best string) {
 	lowest := 2 * hostTaken
 	for _, id := range w.hosts {
@@ -189,7 +189,8 @@ func (p Placement) best(w hostChoice, answers map[string]found, promised map[str
 	return best
 }
 
-// choose gives each machine the best host that is left. Machines with data choose first, then those with few hosts.
+// assignHosts gives each machine the best host that is left. Machines with data choose first, followed by machines with
+// few possible hosts.
 func (p Placement) choose(
 	requests []hostChoice, answers map[string]found,
 ) (choices map[string]Choice, shortages []i18n.Text) {
@@ -249,7 +250,8 @@ func (p Placement) choose(
 }
 
 // otherDeployments says how to take over from another deployment of the application in this environment, if hosts are
-// short. An earlier one with the same name is always in the way, because its machines would pass for the new ones.
+// short. An earlier deployment with the same name is always in the way, because its machines would be mistaken for the
+// new ones.
 func (p Placement) otherDeployments(answers map[string]found, short bool) (lines []i18n.Text) {
 	at := p.origin.Environment
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
@@ -277,7 +279,7 @@ func (p Placement) otherDeployments(answers map[string]found, short bool) (lines
 	return lines
 }
 
-// holder says what a host is used for.
+// describeUse says what a host is used for.
 func (p Placement) holder(f found, promised string) i18n.Text {
 	l := f.state.lease
 	switch {
@@ -301,8 +303,9 @@ func (p Placement) holder(f found, promised string) i18n.Text {
 	return text
 }
 
-// candidates returns the hosts that may serve a new machine: the one that it has leased already, then free ones, then
-// those with a lease that may have expired. Among free ones, that of the plan is first, and those of others are last.
+// candidateHosts returns the hosts that may serve a new machine: first the host that it has already leased, then free
+// hosts, then hosts whose lease may have expired. Among free hosts, the one that the plan chose comes first, and hosts
+// planned for other machines come last.
 func (s settings) candidates(answers []found, key target.Key, planned map[string]string) []host {
 	promised := slices.Collect(maps.Values(planned))
 	var own, chosen, free, others, leased []host

@@ -15,7 +15,8 @@ import (
 
 var _ target.Proposer = (*Handler)(nil)
 
-// Propose implements target.Proposer. The choices are the aliases of ~/.ssh/config. It connects to no host.
+// Propose derives a target from the hosts that the user names. The choices are the aliases in ~/.ssh/config. It
+// connects to no host.
 func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Proposal, error) {
 	list := strings.TrimSpace(answers[target.TopicHosts])
 	user := strings.TrimSpace(answers[target.TopicUser])
@@ -50,8 +51,8 @@ const (
 	maxIncludes = 16
 )
 
-// aliases returns the names after Host in a configuration of ssh and in the files that it includes, without patterns
-// (ssh_config(5)). ssh has no option that lists them.
+// readHostAliases returns the names after Host in an ssh configuration and in the files that it includes, except for
+// patterns (ssh_config(5)). ssh has no option that lists them.
 func aliases(file string, depth int) (list []target.Choice) {
 	text, err := os.ReadFile(file)
 	if err != nil || depth > maxIncludes {
@@ -95,7 +96,8 @@ func aliases(file string, depth int) (list []target.Choice) {
 	return list
 }
 
-// configLine returns the keyword of a line in lower case, and its arguments; "" if it has none.
+// parseConfigLine returns the keyword of a line in lower case, and its arguments. The keyword is "" if the line has
+// none.
 func configLine(line string) (keyword string, words []string) {
 	line, _, _ = strings.Cut(line, "#")
 	words = strings.FieldsFunc(line, func(r rune) bool { return r <= ' ' || r == '=' || r == '"' })
@@ -106,7 +108,7 @@ func configLine(line string) (keyword string, words []string) {
 	return strings.ToLower(words[0]), words[1:]
 }
 
-// included returns the files that the patterns of an Include name.
+// includedFiles returns the files that the patterns of an Include name.
 func included(patterns []string) (files []string) {
 	for _, pattern := range patterns {
 		if !filepath.IsAbs(pattern) && !strings.HasPrefix(pattern, "~/") {

@@ -21,40 +21,40 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// script is what the handler runs on hosts.
+// machineScript is the script that the handler runs on hosts. Its first argument is a command, such as "status".
 //
 //go:embed machine.sh
 var script string
 
-// state is what a host says about itself.
+// hostState is what a host reports about itself.
 type state struct {
-	processor  string // uname -m
-	address    string // at which its SSH server was reached
+	processor  string // the output of uname -m
+	address    string // the address at which its SSH server was reached
 	given      string // the address that the target gave to its agent
 	identity   string // the same for all addresses of a host
 	expired    bool   // another machine may replace the lease
-	lacks      string // a program that it needs
+	lacks      string // a required program that is missing
 	leased     bool
-	lease                  // of its machine
+	lease                  // identifies its machine
 	agent      string      // "", "running" or "stopped"
 	reason     string      // the last line that a stopped agent printed
-	has        []string    // digests of agents that are stored there
+	has        []string    // digests of the agents that are stored there
 	other      bool        // the command was for another machine
-	failed     bool        // the program of the command run
-	term       target.Term // the highest one that its machine has seen
-	superseded bool        // the command had a lower one
+	failed     bool        // the program of the command "run" failed
+	term       target.Term // the highest term that its machine has seen
+	superseded bool        // the command had a lower term
 	volumes    []Volume
-	lost       bool // its machine was given up; only of look
-	facts           // only of the command probe
+	lost       bool // its machine was given up; only set by runReadOnly
+	facts           // only set by the command "probe"
 }
 
-// lease is what a host keeps of its machine.
+// lease is the record on a host that says which machine it serves.
 type lease struct {
 	target.Key
 	Origin target.Origin
 }
 
-// ask runs a command of the script on a host.
+// runCommand runs a command of machineScript on a host, and returns the state that the host reports.
 func (h *Handler) ask(
 	ctx context.Context, s settings, to host, in io.Reader, command string, arguments ...string,
 ) (state, error) {
@@ -70,7 +70,7 @@ func (h *Handler) ask(
 			return state{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
 		}
 
-		if text, _ := c.report(ctx, s); text != "" { // otherwise a new session says why
+		if text, _ := c.report(ctx, s); text != "" { // otherwise a new session reports the error
 			if st, err := parseStateOf(to, text); !errors.Is(err, ErrHidden) {
 				return st, err
 			}
@@ -104,13 +104,13 @@ func (h *Handler) ask(
 	return st, nil
 }
 
-// ErrHidden reports a machine that cannot be seen. It must not be taken for absent.
+// ErrHidden means that the machine on a host cannot be seen. Such a machine must not be treated as absent.
 var ErrHidden = i18n.Errorf("it has a machine of root, and the account has no sudo")
 
 // outputMark is the first line that the script prints.
 const outputMark = "roboconf-output\n"
 
-// parseStateOf gives the volumes the present name of their host.
+// parseStateOf is like parseState, and also gives the volumes the current name of their host.
 func parseStateOf(on host, text string) (state, error) {
 	st, err := parseState(text)
 	for i := range st.volumes {
@@ -192,35 +192,35 @@ func parseState(text string) (st state, err error) {
 	return st, nil
 }
 
-// found is the answer of one host.
+// hostAnswer is the result of querying one host.
 type found struct {
 	state state
 	err   error
 }
 
-// silent reports whether the host did not answer. It may answer later, unlike one that refuses this account.
+// isSilent reports whether the host did not answer. It may answer later, unlike a host that refuses this account.
 func (f found) silent() bool {
 	class := target.ClassOf(failure("", target.Spec{}, f.err))
 	return class == target.Unavailable || class == target.Timeout
 }
 
-// parallel is how many hosts are asked at a time.
+// maxParallelHosts is how many hosts are queried at a time.
 const parallel = 16
 
-// scan is one question to all hosts, which several callers share.
+// scan is one query of all hosts, which several callers share.
 type scan struct {
 	answers []found
 	done    chan struct{} // closed when the answers are there
 }
 
-// all returns the state of every host, in the order of the hosts. The answers are never older than the call. Callers
-// that wait for the same hosts share them: otherwise n machines would ask n hosts n times.
+// scanHosts returns the state of every host, in the order of the hosts. The answers are never older than the call.
+// Callers that wait for the same hosts share the answers, because otherwise n machines would query n hosts n times.
 func (h *Handler) all(ctx context.Context, s settings) []found {
 	key := fmt.Sprint(s.hosts, s.user, s.identity, digestOf([]byte(s.password)))
 
 	h.mu.Lock()
 	next := h.scans[key]
-	if next == nil { // none that has not begun
+	if next == nil { // no scan is pending
 		next = &scan{done: make(chan struct{})}
 		h.scans[key] = next
 
@@ -255,11 +255,11 @@ func (h *Handler) all(ctx context.Context, s settings) []found {
 	}
 }
 
-// silentTimeout is how long a host has to answer that did not answer the last time.
+// silentTimeout is how long a host has to answer if it did not answer the last time.
 const silentTimeout = 2 * time.Second
 
-// runReadOnly runs a command that only reads on a host. A silent host must not delay every new machine, so it is not
-// waited for much longer than others need. Its connection is opened in the background, so that a slow host is used from
+// runReadOnly runs a read-only command on a host. A silent host must not delay every new machine, so it is not waited
+// for much longer than other hosts need. Its connection is opened in the background, so that a slow host is used from
 // the next time on.
 func (h *Handler) runReadOnly(ctx context.Context, s settings, to host, command string, arguments ...string) (f found) {
 	h.mu.Lock()
@@ -289,7 +289,7 @@ func (h *Handler) runReadOnly(ctx context.Context, s settings, to host, command 
 	return f
 }
 
-// each does something for many hosts at a time, and returns the results in their order.
+// forEachHost calls do for many hosts concurrently, and returns the results in the order of the hosts.
 func each[T any](hosts []host, do func(host) T) []T {
 	results := make([]T, len(hosts))
 	slots := make(chan struct{}, parallel)
@@ -306,10 +306,10 @@ func each[T any](hosts []host, do func(host) T) []T {
 	return results
 }
 
-// errNoProgram reports that there is no agent for the processor of a host.
+// errNoProgram means that there is no agent for the CPU architecture of a host.
 var errNoProgram = i18n.Errorf("there is no agent for its processor")
 
-// program returns the agent for a processor, and its digest.
+// loadAgent returns the agent executable for a CPU architecture, with its digest.
 func (h *Handler) program(ctx context.Context, s settings, processor string) (program, error) {
 	name := linuxbin.Processor(processor)
 	path := s.agents[name]
@@ -345,8 +345,8 @@ func digestOf(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// ReadAgent reads the program of an agent. Anything else is refused: the file is copied to other hosts, and its path
-// may be somebody else's choice.
+// ReadAgent reads the executable of an agent. It refuses any other file, because the file is copied to other hosts, and
+// another person may have chosen its path.
 func ReadAgent(path string) ([]byte, error) {
 	text, err := os.ReadFile(home(path))
 	if err != nil {

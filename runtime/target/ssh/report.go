@@ -9,16 +9,16 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// reporter is a shell on a host that prints the state of the host again and again. Every host is asked for every new
-// machine, and a session for each question would cost the host far more than the answer.
+// statusShell is a long-lived shell on a host that prints the state of the host on request. Every host is queried for
+// every new machine, and a session for each query would cost the host far more than the answer.
 type reporter struct {
-	turn    chan struct{} // for one question at a time
-	session *ssh.Session  // nil before the first question, and after an error
+	turn    chan struct{} // allows one query at a time
+	session *ssh.Session  // nil before the first query, and after an error
 	in      io.Writer
 	out     *bufio.Reader
 }
 
-// report returns what the command status of the script prints; "" if the server has no session to spare.
+// queryStatus returns the output of the command "status" of machineScript, or "" if the server has no session to spare.
 func (c *connection) report(ctx context.Context, s settings) (text string, err error) {
 	r := &c.reporter
 	select {
@@ -64,7 +64,7 @@ func (c *connection) report(ctx context.Context, s settings) (text string, err e
 			return "", err
 		}
 
-		if !begun { // start-up files of the account may print anything, also an empty line
+		if !begun { // start-up files of the account may print anything, even an empty line
 			begun = strings.HasSuffix(line, outputMark)
 			continue
 		}
@@ -77,7 +77,7 @@ func (c *connection) report(ctx context.Context, s settings) (text string, err e
 	}
 }
 
-// endReporter ends the shell, after its present answer. The next question starts another one.
+// closeStatusShell closes the shell after its current answer. The next query starts a new shell.
 func (c *connection) endReporter(ctx context.Context) {
 	r := &c.reporter
 	select {
@@ -93,8 +93,8 @@ func (c *connection) endReporter(ctx context.Context) {
 	}
 }
 
-// open starts the shell. It reads the script from its input, because processes with long arguments hide others in
-// lists.
+// start starts the shell. The shell reads the script from its input, because processes with long arguments hide other
+// processes in listings.
 func (r *reporter) open(client *ssh.Client, command string) error {
 	session, err := client.NewSession()
 	if err != nil {

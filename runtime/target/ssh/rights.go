@@ -13,14 +13,15 @@ import (
 // rightsTimeout is how long a plan waits for the answer to MissesSudo.
 const rightsTimeout = 5 * time.Second
 
-// missedSudo prints a mark if an account took its host without sudo, and has a password ($1) or sudo now.
+// missedSudoScript prints missedMark if an account leased its host without sudo, but now has a password ($1) or may use
+// sudo.
 const missedSudo = `[ ! -O / ] && [ -f "$HOME/.roboconf/lease" ] && { $1 || sudo -n true 2>/dev/null; } || exit 0
 echo ` + missedMark
 
 const missedMark = "roboconf-misses-sudo"
 
-// MissesSudo reports whether the machine on a host runs without sudo, although a new one would use it. hasPassword says
-// whether the target has a password, which is not tried. A host that does not answer in time gives false.
+// MissesSudo reports whether the machine on a host runs without sudo, although a new machine would use it. hasPassword
+// says whether the target has a password, which is not tried. The result is false if the host does not answer in time.
 func (h *Handler) MissesSudo(ctx context.Context, properties map[string]string, id string, hasPassword bool) bool {
 	s, r := h.read(properties)
 	at := slices.IndexFunc(s.hosts, func(on host) bool { return on.ID() == id })

@@ -21,16 +21,16 @@ import (
 // defaultAccount is tried where a target names no account.
 const defaultAccount = "ubuntu"
 
-// route is the way to the SSH server of a host.
+// route says how the SSH server of a host is reached.
 type route struct {
 	server  host                // its address, with the account that ssh would use
 	asked   host                // the name that ssh is given
-	given   bool                // the target has the route
+	given   bool                // the target specifies the route
 	options map[string][]string // what ssh -G prints; nil if ssh cannot be used
-	refusal string              // why ssh cannot be used although it is there
+	refusal string              // why ssh cannot be used although it is installed
 }
 
-// option returns a setting of ssh; "" if it has none.
+// option returns a setting of ssh, or "" if it is not set.
 func (r route) option(name string) string {
 	if values := r.options[name]; len(values) > 0 && values[0] != "none" {
 		return values[0]
@@ -40,12 +40,14 @@ func (r route) option(name string) string {
 
 func (r route) proxied() bool { return r.option("proxyjump") != "" || r.option("proxycommand") != "" }
 
-// redirects reports whether the route leads elsewhere than the name of a host alone.
+// redirects reports whether the route uses a proxy, or leads to a different address than the name of the host.
 func (r route) redirects(to host) bool {
 	return r.proxied() || !strings.EqualFold(r.server.Address(), to.Address())
 }
 
-// accounts returns the accounts that are tried. The default one is first where it worked before ssh was asked.
+// accountsToTry returns the accounts to log in with, in order. named is the account in the target, if any.
+// defaultAccount comes first unless the route redirects, because it worked for such hosts before the configuration of
+// ssh was consulted.
 func (r route) accounts(to host, named string) []string {
 	switch {
 	case named != "":
@@ -59,7 +61,7 @@ func (r route) accounts(to host, named string) []string {
 	return []string{defaultAccount, r.server.User}
 }
 
-// route asks ssh for the way to a host.
+// resolveRoute asks ssh how it would reach a host.
 func (s settings) route(ctx context.Context, to host) route {
 	r := route{asked: to}
 	if given, err := targetkeys.ParseHost(s.routes[to.ID()]); err == nil {
@@ -70,7 +72,7 @@ func (s settings) route(ctx context.Context, to host) route {
 	r.asked.User = cmp.Or(to.User, s.user, r.asked.User)
 	r.server = r.asked
 
-	// ssh puts both into the shell commands of its configuration, and a target may be that of others.
+	// ssh inserts both into the shell commands of its configuration, and other people may have written the target.
 	if !runsSSH || strings.ContainsAny(r.asked.Name+r.asked.User, "`$;&|<>(){}\\'\" \t\r\n") {
 		return r
 	}
@@ -97,7 +99,7 @@ func (s settings) route(ctx context.Context, to host) route {
 	return r
 }
 
-// destination returns the last arguments of ssh. The account may be "".
+// destinationArguments returns the last arguments of ssh, which name the host. The account may be "".
 func (r route) destination(account string) []string {
 	args := append(configArguments(), sshargs.Flag("-l", account)...)
 	if r.asked.HasPort {
@@ -107,7 +109,8 @@ func (r route) destination(account string) []string {
 	return append(args, "--", r.asked.Name)
 }
 
-// inMovedHome returns those of some files that exist, if HOME is not the folder of the account. ssh ignores HOME.
+// filesInOverriddenHome returns the files that exist among the given ones, but only if HOME differs from the home
+// folder of the account. ssh ignores HOME.
 func inMovedHome(files ...string) (found []string) {
 	if me, err := user.Current(); err == nil && me.HomeDir == os.Getenv("HOME") {
 		return nil
@@ -152,13 +155,13 @@ func (r route) proxyCommand(account string) []string {
 	}
 
 	if name, bracketed := strings.CutPrefix(last, "["); bracketed && strings.Count(name, ":") < 2 {
-		last = strings.Replace(name, "]", "", 1) // ssh -G prints IPv4 addresses so too
+		last = strings.Replace(name, "]", "", 1) // ssh -G also prints IPv4 addresses in brackets
 	}
 
 	return append(args, "--", "ssh://"+strings.TrimPrefix(last, "ssh://"))
 }
 
-// open connects to the server. closed ends the connection, and returns what a proxy has complained of.
+// dialServer connects to the server. closed closes the connection, and returns the error output of a proxy.
 func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, closed func() string, err error) {
 	if !r.proxied() {
 		conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", r.server.Address())
@@ -190,8 +193,8 @@ func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, 
 	}, nil
 }
 
-// Routes returns properties with what the configuration of ssh says about the addresses and accounts of the hosts of a
-// target, for a manager that lacks this configuration.
+// Routes returns properties that record the addresses and accounts that the ssh configuration gives to the hosts of a
+// target. They are for a manager that lacks this configuration.
 func Routes(ctx context.Context, properties map[string]string) map[string]string {
 	routes := map[string]string{}
 	s, _ := new(Handler).read(properties) // a wrong list has no hosts; Check reports it

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Run runs a shell script on the first host of a target, as root if the account may be that. It returns the output.
+// Run runs a shell script on the first host of a target, as root if the account may become root. It returns the output.
 func (h *Handler) Run(
 	ctx context.Context, properties map[string]string, script string, arguments ...string,
 ) (string, error) {

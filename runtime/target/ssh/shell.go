@@ -62,7 +62,7 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 		return 0, failure(op, spec, err)
 	}
 
-	go func() { // ends with the input or the session, because a read from a terminal cannot be cancelled
+	go func() { // returns with the input or the session, because a read from a terminal cannot be cancelled
 		_, _ = io.Copy(input, io.MultiReader(strings.NewReader(prefix), t.In))
 		_ = input.Close()
 	}()
@@ -85,11 +85,12 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 	return 0, failure(op, spec, err)
 }
 
-// runHelper is a script for settings.call. The folder is that of machine.sh.
+// runHelperScript runs the helper of "roboconf exec", through settings.scriptCommandLine. The folder is the same as in
+// machine.sh.
 const runHelper = `shift 2; exec "$HOME/.roboconf/machine/data/` + execwire.Link + `" "$@"`
 
-// shellCommand returns the line that runs a command, and the text that its input must begin with. Only the helper of
-// roboconf exec and scripts of execwire.AsAgent get the account of the agent.
+// shellCommand returns the command line that runs a command, and the text that its input must start with. Only the
+// helper of "roboconf exec" and scripts of execwire.AsAgent run with the account of the agent.
 func (c *connection) shellCommand(ctx context.Context, s settings, command []string) (line, prefix string, err error) {
 	switch {
 	case execwire.IsHelper(command):
@@ -103,6 +104,7 @@ func (c *connection) shellCommand(ctx context.Context, s settings, command []str
 	return line, prefix, c.checkPassword(ctx, s.password)
 }
 
+// forwardResizes passes changes of the terminal size on to a session, until ended is closed.
 func resize(session *ssh.Session, t Terminal, ended <-chan struct{}) {
 	for {
 		select {

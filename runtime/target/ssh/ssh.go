@@ -1,8 +1,8 @@
-// Package ssh provides machines on hosts that exist already, over SSH.
+// Package ssh provides machines on existing hosts, over SSH.
 //
-// A host serves one machine at a time: a lease in the home folder of the account says which one. The handler copies the
-// agent to the host and starts it. Leases and the records of volumes are on the hosts, so any other process finds them
-// again. A ledger keeps what must be known of hosts that do not answer.
+// A host serves one machine at a time, and a lease in the home folder of the account says which one. The handler copies
+// the agent to the host and starts it. Leases and the records of volumes are on the hosts, so any other process finds
+// them again. A ledger keeps what must be known about hosts that do not answer.
 package ssh
 
 import (
@@ -47,14 +47,14 @@ const (
 // PasswordKey is the property with the password of sudo.
 const PasswordKey = "embedded.sudo.password"
 
-// BrokerPort is the port of the host's loopback address on which its agent reaches the broker, see Carry. Linux gives
-// outgoing connections ports from 32768 on (ip_local_port_range), which would be in the way.
+// BrokerPort is the port on the host's loopback address at which its agent reaches the broker, see Handler.Tunnel. It
+// is below 32768, because Linux uses the ports from there on for outgoing connections (ip_local_port_range).
 const BrokerPort = "28567"
 
 // Handler implements target.Handler. It only keeps connections between calls.
 type Handler struct {
 	*pool
-	// step is called before each command on a host. Tests end the operation there (TG-120).
+	// beforeStep is called before each command on a host. Tests abort the operation there (TG-120).
 	step func(what string)
 }
 
@@ -62,17 +62,17 @@ var _ target.Handler = (*Handler)(nil)
 
 // Options give a handler what its deployment knows. The functions may be nil, and are called concurrently.
 type Options struct {
-	// FindAgent returns the command of the agent for a processor, as Go calls it, if the target names none.
+	// FindAgent returns the command of the agent for a CPU architecture (a GOARCH value), if the target names no agent.
 	FindAgent func(ctx context.Context, processor string) ([]string, error)
-	// SSHAgent returns the socket of the SSH agent that the user had last; "" if it is not known.
+	// SSHAgent returns the socket of the user's most recent SSH agent, or "" if it is unknown.
 	SSHAgent func() string
 	// Planned returns the hosts that the last plan has chosen, by the scopes of machines, see Place.
 	Planned func() map[string]string
-	// Term is that of the manager of the deployment Domain.
+	// Term is the term of the manager of the deployment Domain.
 	Term   target.Term
 	Domain string
-	Origin target.Origin // of that deployment
-	Ledger string        // its file with the places of data and the lost machines; "" for none
+	Origin target.Origin // the origin of that deployment
+	Ledger string        // the file with the locations of data and the lost machines; "" for none
 }
 
 func (o Options) userAgent() string {
@@ -104,13 +104,13 @@ func NewWith(o Options) *Handler {
 	}}
 }
 
-// WithStep returns a handler with the same connections that calls step before each command on a host. Tests end an
+// WithStep returns a handler with the same connections that calls step before each command on a host. Tests abort an
 // operation there.
 func (h *Handler) WithStep(step func(what string)) *Handler {
 	return &Handler{pool: h.pool, step: step}
 }
 
-// Describe implements target.Handler (TG-110).
+// Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
 	about, _ := targetkeys.Find(Name)
 	d := target.Description{Handler: Name, Help: about.Does.String(), Properties: []target.Property{target.Waits()}}
@@ -138,8 +138,8 @@ func (h *Handler) Describe() target.Description {
 type settings struct {
 	hosts     []host
 	labels    []string
-	agent     string            // for the processor of this program
-	agents    map[string]string // for others, by the name of Go for the processor
+	agent     string            // for the CPU architecture of this program
+	agents    map[string]string // for other architectures, by GOARCH
 	args      []string
 	pretend   bool
 	grace     time.Duration
@@ -148,22 +148,22 @@ type settings struct {
 	known     []string
 	anyHost   bool
 	hostKeys  map[string]string // fingerprints by host
-	addresses map[string]string // that agents announce, by host
+	addresses map[string]string // the addresses that agents announce, by host
 	routes    map[string]string // by host, see Routes
-	host      string            // that an instance names
-	hostsOf   map[string]string // that the target names, by machine
+	host      string            // the host that an instance names
+	hostsOf   map[string]string // the hosts that the target names, by machine
 	published string            // see publishedPorts
-	password  string            // of sudo
-	folders   []string          // of the volumes of the machine
+	password  string            // the password of sudo
+	folders   []string          // the folders of the machine's volumes
 	foreign   bool              // the machine is an orphan of another deployment, so terms do not apply
 }
 
-// announced returns the address that the target gives to the agent of a host; "" if it gives none.
+// announcedAddress returns the address that the target gives to the agent of a host, or "" if it gives none.
 func (s settings) announced(on host) string {
 	return strings.TrimSpace(cmp.Or(s.addresses[on.ID()], s.addresses[on.Name]))
 }
 
-// read parses the properties. The reader contains the errors.
+// readSettings parses the properties. The returned reader holds the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
 	s := settings{
@@ -189,7 +189,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		r.Wrong(PasswordKey, "must be one line")
 	}
 
-	delete(s.agents, "args") // it looks like a processor
+	delete(s.agents, "args") // this key would be mistaken for an architecture
 
 	for key, text := range targetkeys.Refusals(Name, properties) {
 		r.Wrong(key, text)
@@ -208,11 +208,11 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		}
 	}
 
-	_ = r.Text(keyConfigDir) // of the historical agent; ours has its settings beside it
+	_ = r.Text(keyConfigDir) // only for the historical agent; the current agent keeps its settings next to itself
 	return s, r
 }
 
-// home replaces ~ at the beginning of a path.
+// expandHome replaces ~ at the beginning of a path with the home folder.
 func home(path string) string {
 	if rest, found := strings.CutPrefix(path, "~/"); found {
 		if dir, err := os.UserHomeDir(); err == nil {
@@ -222,7 +222,7 @@ func home(path string) string {
 	return daemon.Path(path)
 }
 
-// Check implements target.Handler (TG-110). It needs no network.
+// Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := h.read(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())

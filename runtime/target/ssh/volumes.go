@@ -21,7 +21,7 @@ type Owner struct {
 
 func (o Options) owner(k target.Key) Owner { return Owner{k.App, o.Origin.Environment, k.Scope} }
 
-// Volume is a folder of a host with the data of a machine. The host keeps this record after the end of the machine.
+// Volume is a folder of a host with the data of a machine. The host keeps this record after the machine is destroyed.
 type Volume struct {
 	Version int `json:"version"`
 	Owner
@@ -30,7 +30,7 @@ type Volume struct {
 	Folder string    `json:"folder"`
 	Since  time.Time `json:"since"` // when the machine came to this host
 
-	Stays i18n.Text `json:"-"` // why it cannot be removed; only of FreeVolumes
+	Stays i18n.Text `json:"-"` // why it cannot be removed; only set by FreeVolumes
 	found bool      // the folder had files before it was recorded, and is not empty
 }
 
@@ -58,7 +58,8 @@ func (v Volume) is(other Volume) bool {
 	return v.Owner == other.Owner && v.Host == other.Host && v.Folder == other.Folder
 }
 
-// latest returns the volume on the last host of a machine; of equally old ones, the first.
+// latestVolume returns the volume of an owner on the host that its machine used last. Among equally old volumes, it
+// returns the first.
 func latest(of Owner, list []Volume) (last Volume, ok bool) {
 	for _, v := range list {
 		if v.Owner == of && (!ok || v.Since.After(last.Since)) {
@@ -84,7 +85,7 @@ func (o Options) volumesOf(s settings, host string, key target.Key, since time.T
 	return list
 }
 
-// recordVolumes notes that a host has the latest data of its machine, first there and then in the ledger.
+// recordVolumes records that a host has the latest data of its machine, first on the host and then in the ledger.
 func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st state, key target.Key) error {
 	if len(s.folders) == 0 {
 		return nil
@@ -121,7 +122,8 @@ func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st sta
 	})
 }
 
-// AllowMoves lets new machines of an application take hosts without their latest data. hosts are by scope.
+// AllowMoves lets new machines of an application take hosts without their latest data. hosts maps the scope of each
+// machine to its host.
 func (h *Handler) AllowMoves(app string, hosts map[string]string) error {
 	return h.changeLedger(func(l *ledger) {
 		l.Moves = slices.DeleteFunc(l.Moves, func(m move) bool { return m.App == app })
@@ -137,8 +139,8 @@ func (h *Handler) KnownVolumes(app string) ([]Volume, error) {
 	return slices.DeleteFunc(l.Volumes, func(v Volume) bool { return v.App != app }), err
 }
 
-// FreeVolumes returns the volumes of an application in this environment that no machine uses. Of hosts that cannot be
-// asked, it returns the known ones.
+// FreeVolumes returns the volumes of an application in this environment that no machine uses. For hosts that cannot be
+// queried, it returns the known volumes.
 func (h *Handler) FreeVolumes(ctx context.Context, properties map[string]string, app string) ([]Volume, error) {
 	s, r := h.read(properties)
 	known, err := h.KnownVolumes(app)
@@ -178,7 +180,7 @@ func (h *Handler) FreeVolumes(ctx context.Context, properties map[string]string,
 
 func (st state) uses(v Volume) bool { return st.leased && st.App == v.App && st.Scope == v.Scope }
 
-// protects returns why the files of a volume must not be deleted; "" if they may be.
+// reasonToKeep returns why the files of a volume must not be deleted, or "" if they may be.
 func (st state) protects(v Volume) i18n.Text {
 	for _, other := range st.volumes {
 		if other.Owner != v.Owner && other.overlaps(v.Folder) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// AgentScript returns an agent that only copies its user data, to the file seen in its data folder. It starts faster
-// than a real one.
+// AgentScript returns an agent that only copies its user data to the file "seen" in its data folder. It starts faster
+// than a real agent.
 func AgentScript(t *testing.T) string {
 	t.Helper()
 

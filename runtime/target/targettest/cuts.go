@@ -7,10 +7,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// tooManySteps ends a test whose operation never does.
+// maxSteps stops a test whose operation never completes.
 const tooManySteps = 120
 
-// restarts uses a new handler for each call, to prove that handlers keep no state (TG-111).
+// testRestarts uses a new handler for each call, to prove that handlers keep no state (TG-111).
 func restarts(b *bench) {
 	s := b.spec("/vm", 1)
 	forgetful := &forgetful{b}
@@ -28,8 +28,8 @@ func restarts(b *bench) {
 	b.nothingLeft()
 }
 
-// cuts kills a process before each step of each operation. Another process must then create or destroy the machine
-// completely.
+// testCrashes kills a process before each step of each operation. Another process must then create or destroy the
+// machine completely.
 func cuts(b *bench) {
 	for _, c := range []struct {
 		op   Op
@@ -55,7 +55,8 @@ func cuts(b *bench) {
 	}
 }
 
-// cut reports whether the process died before the operation ended.
+// crashAndRecover kills a process before step n of an operation, and checks that another process then reaches the goal.
+// It returns true if the process died before the operation was complete.
 func (b *bench) cut(n int, op Op, goal target.Goal) bool {
 	b.Helper()
 

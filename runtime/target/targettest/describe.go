@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// testDescription checks that the description is well-formed, and covers all properties of the fixture.
 func describes(b *bench) {
 	d := b.New(b.T).Describe()
 	if d.Handler == "" || d.Handler != strings.ToLower(d.Handler) {
@@ -42,16 +43,16 @@ func describes(b *bench) {
 	}
 }
 
-// covers reports whether a property, or a family such as env.<NAME>, describes a key.
+// describesKey reports whether a property, or a family such as env.<NAME>, describes a key.
 func covers(p target.Property, key string) bool {
 	prefix, _, family := strings.Cut(p.Key, "<")
 	return p.Key == key || slices.Contains(p.Aliases, key) || (family && strings.HasPrefix(key, prefix))
 }
 
-// reading lists the methods of target.Reader that read a key.
+// readerMethods lists the methods of target.Reader that read a key.
 var reading = []string{"Text", "Bool", "Int", "Seconds", "List", "OneOf", "Family"}
 
-// readsNothingElse checks in the source code that all properties are read with target.Reader, which refuses
+// testReadsOnlyDescribed checks in the source code that all properties are read with target.Reader, which refuses
 // undescribed ones. An index expression on properties would bypass it.
 func readsNothingElse(b *bench) {
 	d := b.New(b.T).Describe()
@@ -118,7 +119,7 @@ func readsNothingElse(b *bench) {
 	}
 }
 
-// last returns the last name of an expression.
+// lastIdent returns the last identifier of an expression.
 func last(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:
@@ -129,7 +130,7 @@ func last(e ast.Expr) string {
 	return ""
 }
 
-// texts returns the string constants of a package.
+// stringConstants returns the string constants of a package.
 func texts(files []*ast.File) map[string]string {
 	all := map[string]string{}
 	for _, f := range files {
@@ -151,6 +152,7 @@ func texts(files []*ast.File) map[string]string {
 	return all
 }
 
+// stringValue returns the value of a string literal or of a known constant.
 func value(e ast.Expr, constants map[string]string) (string, bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
@@ -164,6 +166,7 @@ func value(e ast.Expr, constants map[string]string) (string, bool) {
 	return "", false
 }
 
+// testInvalidProperties checks that a missing or malformed property is refused by both Check and Converge.
 func refuses(b *bench) {
 	h := b.New(b.T)
 	d := h.Describe()
@@ -204,6 +207,7 @@ func refuses(b *bench) {
 	b.nothingLeft()
 }
 
+// testProbe checks that Probe succeeds and creates nothing.
 func probes(b *bench) {
 	if err := b.New(b.T).Probe(b.ctx(), b.Properties); err != nil {
 		b.Errorf("probe: %v", err)

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// unusedShared returns what the machines of the tests shared, and what none of them uses any more.
+// unusedShared returns the resources that the machines of the tests shared, and that none of them uses any more.
 func (b *bench) unusedShared() []target.Leftover {
 	b.Helper()
 
@@ -29,7 +29,7 @@ func (b *bench) unusedShared() []target.Leftover {
 	})
 }
 
-// removeShared removes that once, as "roboconf down" does repeatedly.
+// removeShared tries once to remove the unused shared resources. "roboconf down" does that repeatedly.
 func (b *bench) removeShared() {
 	b.Helper()
 	for _, l := range b.unusedShared() {
@@ -39,7 +39,7 @@ func (b *bench) removeShared() {
 	}
 }
 
-// publishing returns a machine with ports that are open to some sources.
+// specWithPorts returns the spec of a machine whose ports are open to the sources in allow.
 func (b *bench) publishing(scope, ports, allow string) target.Spec {
 	s := b.spec(scope, 1)
 	s.Properties = maps.Clone(s.Properties)
@@ -59,6 +59,7 @@ func (b *bench) wantOpen(m target.Machine, want ...string) {
 	})
 }
 
+// testFirewall checks that only SSH and the published ports of a machine are open.
 func firewalls(b *bench) {
 	web := b.publishing("/web", "80:80, 53:53/udp", "192.0.2.0/24")
 	db := b.publishing("/db", "", "192.0.2.0/24")
@@ -79,7 +80,7 @@ func firewalls(b *bench) {
 	b.nothingLeft()
 }
 
-// eachCut calls try for 0, 1, 2 steps and so on, until the process has not died.
+// forEachCrashPoint calls try with n = 0, 1, 2 and so on, until the process no longer dies.
 func (b *bench) eachCut(op Op, try func(b *bench, n int) (died bool)) {
 	b.Run(string(op), func(t *testing.T) {
 		in := &bench{T: t, Fixture: b.Fixture}
@@ -91,7 +92,7 @@ func (b *bench) eachCut(op Op, try func(b *bench, n int) (died bool)) {
 	})
 }
 
-// firewallCuts kills a process before each step of a change and of the removal of a firewall.
+// testFirewallCrashes kills a process before each step of a change and of the removal of a firewall.
 func firewallCuts(b *bench) {
 	b.eachCut(OpRelabel, func(b *bench, n int) bool {
 		m := b.up(b.publishing("/web", "80:80", "192.0.2.0/24"))

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// forgetful is a handler that uses a new instance for each call.
+// forgetfulHandler is a handler that passes each call to a new handler of the fixture.
 type forgetful struct{ b *bench }
 
 func (f *forgetful) Describe() target.Description { return f.b.New(f.b.T).Describe() }

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Loopback opens connections to this host only. Anything else fails the test before a socket is opened.
+// Loopback returns a dial function that only connects to this host. Any other address fails the test before a socket is
+// opened.
 func Loopback(t testing.TB) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
@@ -25,10 +26,10 @@ func Loopback(t testing.TB) func(ctx context.Context, network, address string) (
 
 var errDied = errors.New("the process died")
 
-// mortal is a connection whose process dies before a request, or before the answer to one.
+// crashingTransport simulates a process that dies before it sends a request, or before it receives the response.
 type mortal struct {
 	http.RoundTripper
-	left   atomic.Int32 // half requests
+	left   atomic.Int32 // a request and its response are one step each
 	isStep func(*http.Request) bool
 }
 
@@ -49,8 +50,9 @@ func (m *mortal) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// DoUntilRequest is [Do] for a handler that uses client. It ends the operation at its n-th step, as a killed process
-// would: nothing is undone. Each request is a step, and so is its answer. isStep selects requests; nil means all.
+// DoUntilRequest is like [Do], for a handler that uses client. It aborts the operation at its n-th step as if the
+// process were killed, so nothing is undone. Each request is a step, and so is its response. isStep selects the
+// requests that count, and nil means all.
 func DoUntilRequest(
 	t *testing.T, h target.Handler, client *http.Client, isStep func(*http.Request) bool, n int, op Op, s target.Spec,
 ) (died bool) {

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// in returns the same machine in the deployment of an environment.
+// specInEnvironment returns the spec of the machine /vm in the deployment of an environment.
 func (b *bench) in(environment string, properties map[string]string) target.Spec {
 	s := b.spec("/vm", 1)
 	s.Key.Domain += "-" + environment
@@ -27,7 +27,8 @@ func (b *bench) dropFilters() {
 	}
 }
 
-// sparesMachines checks that neither a list without its filter nor a wrong id makes a handler remove another machine.
+// testSparesOtherMachines checks that neither a list without its filter nor a wrong id makes a handler remove another
+// machine.
 func sparesMachines(b *bench) {
 	production := b.in("production", b.Properties)
 	staging := b.in("staging", b.Properties)
@@ -76,7 +77,8 @@ func (b *bench) remove(l target.Leftover) {
 	}
 }
 
-// sparesVolumes checks that the end of a machine and the removal of leftovers leave the volumes of others.
+// testSparesOtherVolumes checks that destroying a machine and removing leftovers do not touch the volumes of other
+// machines.
 func sparesVolumes(b *bench) {
 	production := b.in("production", b.KeptVolume)
 	b.up(production)
@@ -105,8 +107,8 @@ func sparesVolumes(b *bench) {
 	b.nothingLeft()
 }
 
-// volumeFor returns the id of the volume that the handler announces for a new machine; "" for a new one. The volumes
-// that it knows must include the given one.
+// plannedVolumeID returns the id of the existing volume that the handler would give to a new machine, or "" if it would
+// create one. It also checks that the handler lists the volume known.
 func (b *bench) volumeFor(s target.Spec, known string) string {
 	b.Helper()
 
@@ -127,7 +129,8 @@ func (b *bench) volumeFor(s target.Spec, known string) string {
 	return plan.Wanted[0].Existing.ID
 }
 
-// keepsVolumes checks that a volume belongs to application, environment and instance, not to a deployment.
+// testVolumeOwnership checks that a volume belongs to an application, an environment and an instance, not to a
+// deployment.
 func keepsVolumes(b *bench) {
 	first := b.in("production", b.KeptVolume)
 	if id := b.volumeFor(first, ""); id != "" {

@@ -160,6 +160,7 @@ func destroyedWhileCreated(b *bench) {
 	b.nothingLeft()
 }
 
+// testGenerations checks that two generations of one instance are separate machines.
 func generations(b *bench) {
 	one := b.spec("/vm", 1)
 	two := b.spec("/vm", 2)
@@ -205,6 +206,7 @@ func nested(b *bench) {
 	b.nothingLeft()
 }
 
+// testList checks that List returns the complete labels of machines, and only the machines of the given domain.
 func lists(b *bench) {
 	scopes := []string{"/vm", "/vm2", "/Vm with blanks, \"quotes\" 'n accents é", "/" + strings.Repeat("long", 40)}
 
@@ -289,6 +291,7 @@ func userData(b *bench) {
 	b.nothingLeft()
 }
 
+// testUnreachable checks that a machine counts as unknown, not as absent, while the infrastructure is unreachable.
 func blind(b *bench) {
 	s := b.spec("/vm", 1)
 	s.ID = b.up(s).ID
@@ -375,6 +378,7 @@ func classes(b *bench) {
 	}
 }
 
+// testStoppedMachine checks that a stopped machine runs again under the same id.
 func stops(b *bench) {
 	s := b.spec("/vm", 1)
 	s.ID = b.up(s).ID
@@ -393,6 +397,7 @@ func stops(b *bench) {
 	b.nothingLeft()
 }
 
+// testCleanUp checks that the result of List is enough to destroy all machines.
 func cleans(b *bench) {
 	for n := range 5 {
 		if _, err := b.New(b.T).Create(b.ctx(), b.spec(fmt.Sprintf("/vm%d", n), 1)); err != nil {

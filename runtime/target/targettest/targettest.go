@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Fixture is one infrastructure without machines of the tests.
+// Fixture gives the tests access to one infrastructure, which has none of their machines yet.
 type Fixture struct {
 	// New returns a handler without state, as after a restart. The infrastructure stays the same.
 	New func(t *testing.T) target.Handler
@@ -32,21 +32,22 @@ type Fixture struct {
 	Sources string
 	// Shares is set if machines share something, such as a network, also without connect = ssh.
 	Shares bool
-	// AtOnce is how many parts run at one time, where each change takes seconds; 0 for one. Each fixture then has its
-	// own Domain, and Left names only what has a domain with that prefix.
+	// AtOnce is how many parts of the contract run concurrently, for infrastructures where each change takes seconds.
+	// Zero means one. Each fixture then has its own Domain, and Left only names the resources whose domain has that
+	// prefix.
 	AtOnce int
-	// Domain is that of the machines; "" for one of this process.
+	// Domain is the domain of the machines. If it is "", a domain that is unique to this process is used.
 	Domain string
 
-	// Blind cuts the connection to the infrastructure until see is called. It may return other properties that have
-	// this effect. It is nil if that is not possible.
+	// Blind disconnects the infrastructure until see is called. It may return other properties that have this effect.
+	// It is nil if that is not possible.
 	Blind func(t *testing.T) (properties map[string]string, see func())
 	// Failures cause errors of a class at creation, until undo is called.
 	Failures map[target.Class]func(t *testing.T) (properties map[string]string, undo func())
 	// Dying executes an operation in a process that dies before its n-th external step. It returns false if the
-	// operation ended before. If it is nil, only interruptions between calls are tested.
+	// operation was complete before that step. If it is nil, only interruptions between calls are tested.
 	Dying func(t *testing.T, n int, op Op, s target.Spec) (died bool)
-	// FewCuts lets the process die at each of the first steps of a machine, and then at fewer and fewer.
+	// FewCuts lets the process die at each of the first steps of a machine, but only at some of the later steps.
 	FewCuts bool
 	// Stop stops a running machine without using the handler. It is nil if that is not possible.
 	Stop func(t *testing.T, s target.Spec)
@@ -95,7 +96,7 @@ func Do(ctx context.Context, h target.Handler, op Op, s target.Spec) error {
 	return err
 }
 
-// clean tries to remove each leftover once. What is still in use stays.
+// removeLeftovers tries to remove each leftover once. A leftover that is still in use stays.
 func clean(ctx context.Context, cleaner target.Cleaner, s target.Spec) error {
 	all, err := cleaner.Leftovers(ctx, s.Properties, s.Key.Domain)
 	for _, l := range all {
@@ -176,13 +177,14 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 	}
 }
 
-// bench is a test with its fixture.
+// bench is a running test with its fixture.
 type bench struct {
 	*testing.T
 	Fixture
 }
 
-// domain differs between processes, because several test runs may share an engine.
+// domain returns the domain of the test's machines. The default differs between processes, because several test runs
+// may share an engine.
 func (b *bench) domain() string { return cmp.Or(b.Domain, fmt.Sprintf("contract-%d", os.Getpid())) }
 
 const (
@@ -205,7 +207,7 @@ func (b *bench) spec(scope string, gen int) target.Spec {
 	}
 }
 
-// up creates and starts a machine with a new handler.
+// bringUp creates and starts a machine with a new handler.
 func (b *bench) up(s target.Spec) target.Machine {
 	b.Helper()
 
@@ -220,7 +222,7 @@ func (b *bench) up(s target.Spec) target.Machine {
 	return m
 }
 
-// down destroys a machine with a new handler.
+// tearDown destroys a machine with a new handler.
 func (b *bench) down(s target.Spec) {
 	b.Helper()
 
@@ -233,7 +235,7 @@ func (b *bench) down(s target.Spec) {
 	}
 }
 
-// list returns the machines. It waits until there are as many as expected, because lists may be updated late.
+// awaitMachines returns the listed machines. It waits until there are as many as expected, because lists may lag.
 func (b *bench) list(want int) []target.Machine {
 	b.Helper()
 
@@ -255,7 +257,8 @@ func (b *bench) list(want int) []target.Machine {
 	return all
 }
 
-// until waits until check returns nil. If the fixture has a clock of its own, each check takes a second of it.
+// eventually waits until check returns nil. If the fixture has its own clock, each check takes one second of that
+// clock.
 func (b *bench) until(what string, check func() error) {
 	b.Helper()
 
@@ -291,7 +294,7 @@ func (b *bench) nothingLeft() {
 	})
 }
 
-// wantClass checks an error against the requirements of TG-114.
+// assertClass checks an error against the requirements of TG-114.
 func (b *bench) wantClass(err error, want target.Class, scope string) {
 	b.Helper()
 

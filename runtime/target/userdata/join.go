@@ -7,10 +7,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Join are the user data of a machine of a cloud. Others may read them there, so they hold no password: the agent
-// exchanges the token for its own user data.
+// Join is the user data of a cloud machine. Others may be able to read them there, so they contain no password. The
+// agent exchanges the token for its real settings.
 type Join struct {
-	URL   string // of the manager, https://HOST:PORT
+	URL   string // the URL of the manager, https://HOST:PORT
 	CA    string // the certificate authority of the manager, PEM
 	Token string
 }
@@ -21,13 +21,14 @@ const (
 	keyJoinToken = "join.token"
 )
 
-// Format returns them as Java properties.
+// Format returns the user data as Java properties.
 func (j Join) Format() string {
 	return property(keyJoinURL, j.URL) + property(keyJoinToken, j.Token) +
 		property(embedded+keyJoinCA, base64.StdEncoding.EncodeToString([]byte(j.CA)))
 }
 
-// ParseJoin returns false if user data are complete already.
+// ParseJoin parses the user data of a machine that joins. ok is false if they are complete settings instead of an
+// invitation.
 func ParseJoin(text string) (j Join, ok bool, err error) {
 	if !strings.Contains(text, keyJoinURL) {
 		return j, false, nil

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// properties parses Java properties (TG-42). If a key occurs twice, the last value is used.
+// parseProperties parses Java properties (TG-42). If a key occurs twice, the last value is used.
 func properties(text string) (map[string]string, error) {
 	if len(text) > MaxBytes {
 		return nil, i18n.Errorf("%d bytes, the limit is %d", len(text), MaxBytes)
@@ -32,5 +32,5 @@ func properties(text string) (map[string]string, error) {
 	return keys, nil
 }
 
-// property returns a property as a line of text.
+// formatProperty returns a property as a line of text.
 func property(key, value string) string { return javaprops.Encode(key, value, ":") }

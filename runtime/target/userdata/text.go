@@ -126,7 +126,7 @@ func Keys(text string) (map[string]string, error) {
 	return keys, nil
 }
 
-// Of interprets keys like Parse.
+// Of is like Parse, for user data that are already split into keys.
 func Of(keys map[string]string, open func(name string) ([]byte, error)) (Data, error) {
 	p := &parsed{open: open, keys: keys}
 	d := p.data()
@@ -151,7 +151,7 @@ const (
 	Embedded     = embedded
 )
 
-// parsed is the state of a parser.
+// parser interprets the keys of user data, and collects the errors.
 type parsed struct {
 	keys map[string]string
 	open func(name string) ([]byte, error)
@@ -212,7 +212,7 @@ func (p *parsed) data() Data {
 	return d
 }
 
-// list returns the items of a value with commas.
+// readList returns the items of a comma-separated value.
 func (p *parsed) list(key string) (items []string) {
 	for item := range strings.SplitSeq(p.keys[key], ",") {
 		item = strings.TrimSpace(item)
@@ -223,7 +223,7 @@ func (p *parsed) list(key string) (items []string) {
 	return items
 }
 
-// stores reads certificates and keys.
+// readTLSFiles reads the certificates and the private key into s.
 func (p *parsed) stores(s *bus.Settings) {
 	for _, key := range []string{keyTrustAs, keyOwnAs} {
 		if as := p.keys[key]; as != "" && !strings.EqualFold(as, "PEM") {
@@ -249,6 +249,7 @@ func (p *parsed) flag(key string) bool {
 	return on
 }
 
+// readChoice returns the value of a key in lower case, and records an error unless it is empty or among choices.
 func (p *parsed) choice(key string, choices ...string) string {
 	value := strings.ToLower(p.keys[key])
 	if value != "" && !slices.Contains(choices, value) {
@@ -257,7 +258,7 @@ func (p *parsed) choice(key string, choices ...string) string {
 	return value
 }
 
-// file returns the content of a file named by a property (MS-43); "" when there is none.
+// readFile returns the content of the file that a property names (MS-43), or "" if there is none.
 func (p *parsed) file(key string) string {
 	var content []byte
 	var err error

@@ -13,6 +13,6 @@ type Data struct {
 	Packages, Folders []string
 }
 
-// VolumesSetting is the setting of the agent with the block devices that it mounts. Earlier agents refuse it, so their
-// recipes do not write to a disk that ends with the machine.
+// VolumesSetting is the agent setting that lists the block devices to mount. Earlier agents refuse it, so that their
+// recipes do not write to a disk that is deleted with the machine.
 const VolumesSetting = "volumes"

@@ -13,24 +13,25 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// apiVersion is an old version of the API, because servers know theirs and older ones.
+// apiVersion is an old version of the API, because a server understands its own version and older ones.
 const apiVersion = "7.0"
 
 // session is the session of an account. Several calls share it, because a server allows a limited number.
 type session struct {
-	mu     sync.Mutex // while it is opened
+	mu     sync.Mutex // held while the session is opened
 	client *client    // nil if it is closed
 }
 
-// client sends requests in a session, which is a cookie.
+// client sends requests in a session, which is identified by a cookie.
 type client struct {
 	http    *http.Client
 	url     string
-	content node // the managers of the service
+	content node // refers to the managers of the service
 }
 
-// with calls f with the session of an account. A server ends sessions that were idle, after 30 minutes by default, and
-// answers NotAuthenticated from then on (API reference, fault NotAuthenticated). Then f is called again in a new one.
+// withSession calls f with the session of an account. A server closes idle sessions, after 30 minutes by default, and
+// answers NotAuthenticated from then on (API reference, fault NotAuthenticated). In that case, f is called again in a
+// new session.
 func (h *Handler) with(ctx context.Context, s settings, f func(*client) error) error {
 	h.mu.Lock()
 	mine := h.sessions[s.account]
@@ -54,7 +55,8 @@ func (h *Handler) with(ctx context.Context, s settings, f func(*client) error) e
 	return err
 }
 
-// open returns the client of the session, but never an expired one.
+// ensureClient returns the client of the session. It logs in if there is no client yet, or if the current client is
+// expired.
 func (s *session) open(ctx context.Context, a account, dial cloud.Dial, expired *client) (*client, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,11 +95,12 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 	return c, nil
 }
 
+// managerRef returns the reference to a manager of the service, such as "sessionManager".
 func (c *client) manager(name string) ref { return c.content.get(name).asRef() }
 
 var errSingleHost = i18n.Errorf("this server is a single host, which cannot clone machines")
 
-// checkVCenter refuses a host of ESXi (API reference, AboutInfo.apiType).
+// checkVCenter returns an error if the server is a single ESXi host (API reference, AboutInfo.apiType).
 func (c *client) checkVCenter() error {
 	if c.content.get("about", "apiType").text == "HostAgent" {
 		return errSingleHost
@@ -105,7 +108,7 @@ func (c *client) checkVCenter() error {
 	return nil
 }
 
-// Close ends the sessions. Machines keep running.
+// Close logs out of all sessions. Machines keep running.
 func (h *Handler) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -115,14 +118,14 @@ func (h *Handler) Close() {
 
 	for a, s := range h.sessions {
 		if c := s.client; c != nil {
-			_, _ = c.call(ctx, c.manager("sessionManager"), "Logout") // else it expires
+			_, _ = c.call(ctx, c.manager("sessionManager"), "Logout") // after an error, the session expires
 			c.http.CloseIdleConnections()
 		}
 		delete(h.sessions, a)
 	}
 }
 
-// object has some properties of an object of the inventory, by their paths.
+// object holds selected properties of an object of the inventory, by their paths.
 type object struct {
 	ref    ref
 	values map[string]node
@@ -130,7 +133,7 @@ type object struct {
 
 func (o object) text(path string) string { return o.values[path].text }
 
-// get returns properties of one object.
+// getObject returns the properties at paths of one object.
 func (c *client) get(ctx context.Context, on ref, paths ...string) (object, error) {
 	all, err := c.retrieve(ctx, on.kind, paths, el("objectSet", on.as("obj")))
 	if err == nil && len(all) == 0 {
@@ -144,12 +147,12 @@ func (c *client) get(ctx context.Context, on ref, paths ...string) (object, erro
 	return all[0], nil
 }
 
-// machines returns properties of all virtual machines in a folder and the folders below it.
+// listMachines returns properties of all virtual machines in a folder and its subfolders.
 func (c *client) machines(ctx context.Context, folder ref, paths ...string) ([]object, error) {
 	return c.below(ctx, folder, "VirtualMachine", paths...)
 }
 
-// below returns properties of all objects of a kind in a folder and the folders below it.
+// listObjects returns properties of all objects of a kind in a folder and its subfolders.
 func (c *client) below(ctx context.Context, folder ref, kind string, paths ...string) ([]object, error) {
 	// The selection refers to itself by name, so it goes down any number of levels (API reference, SelectionSpec).
 	return c.retrieve(ctx, kind, paths, el("objectSet", folder.as("obj"), yes("skip"), el("selectSet",
@@ -158,6 +161,7 @@ func (c *client) below(ctx context.Context, folder ref, kind string, paths ...st
 	).of("TraversalSpec")))
 }
 
+// retrieveProperties asks the property collector for the properties at paths, and returns the objects of all pages.
 func (c *client) retrieve(ctx context.Context, kind string, paths []string, from ...node) ([]object, error) {
 	properties := el("propSet", text("type", kind))
 	for _, p := range paths {
@@ -179,7 +183,7 @@ func (c *client) retrieve(ctx context.Context, kind string, paths []string, from
 				o.values[p.get("name").text] = p.get("val")
 			}
 
-			// these could not be read, unlike those that the object does not have
+			// These properties could not be read, which is different from properties that the object does not have.
 			for _, p := range found.all("missingSet") {
 				return nil, localized(p.get("fault"))
 			}
@@ -196,13 +200,13 @@ func (c *client) retrieve(ctx context.Context, kind string, paths []string, from
 	}
 }
 
-// find returns what has a path in the inventory; the zero value if there is nothing.
+// findByPath returns the object at a path in the inventory, or the zero value if there is none.
 func (c *client) find(ctx context.Context, path string) (ref, error) {
 	found, err := c.call(ctx, c.manager("searchIndex"), "FindByInventoryPath", text("inventoryPath", path))
 	return found.asRef(), err
 }
 
-// run calls a method that starts a task, and returns its result.
+// runTask calls a method that starts a task, waits for the task, and returns its result.
 func (c *client) run(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
 	task, err := c.call(ctx, on, method, arguments...)
 	if err != nil {
@@ -211,8 +215,8 @@ func (c *client) run(ctx context.Context, on ref, method string, arguments ...no
 	return c.wait(ctx, task.asRef())
 }
 
-// wait waits for the end of a task and returns its result. It asks again and again, because a filter of the property
-// collector, the alternative, stays in the shared session when this process dies.
+// waitForTask waits until a task is over and returns its result. It polls, because the alternative, a filter of the
+// property collector, would stay in the shared session if this process died.
 func (c *client) wait(ctx context.Context, task ref) (node, error) {
 	backoff := retry.NewBackoff(10*time.Millisecond, 2*time.Second)
 	for {

@@ -6,9 +6,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// cloning returns the task that clones the template for a key; nil if there is none. The manager that started it may be
-// gone, and the machine has no UUID before its end. A task does not say the name of the machine, but an event of its
-// chain does (API reference, TaskInfo.eventChainId and VmBeingClonedEvent).
+// findCloneTask returns the task that clones the template for a key, or nil if there is none. The manager that started
+// the task may be gone, and the machine has no UUID until the task is over. A task does not contain the name of the
+// machine, but an event of its chain does (API reference, TaskInfo.eventChainId and VmBeingClonedEvent).
 func (c *client) cloning(ctx context.Context, s settings, k target.Key) (*object, error) {
 	template, err := c.template(ctx, s)
 	if err != nil || template == (ref{}) {

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// failure converts an error to an Error with its class (TG-114); nil stays nil.
+// classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
 func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil

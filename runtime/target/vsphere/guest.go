@@ -11,8 +11,8 @@ import (
 // guestPath is the file that agents with the setting @iaas-vmware read (TG-41).
 const guestPath = "/tmp/roboconf.properties"
 
-// copyUserData writes the user data into a running machine, for templates without cloud-init. It returns when to
-// try again if the guest tools do not run yet.
+// copyUserData writes the user data into a running machine, for templates without cloud-init. If the guest tools do not
+// run yet, it returns how long to wait before the next attempt.
 func (c *client) copyUserData(
 	ctx context.Context, s settings, vm ref, userData string,
 ) (again time.Duration, err error) {
@@ -36,7 +36,7 @@ func (c *client) copyUserData(
 
 	to := started.text
 
-	// a server that does not know its name says * (API reference, the return value)
+	// A server that does not know its own name uses * as the host (API reference, the return value).
 	if u, err := url.Parse(c.url); err == nil {
 		to = strings.Replace(to, "://*", "://"+u.Hostname(), 1)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// pathsBelow returns the paths of everything in a folder and in the folders below it, beginning at that folder.
+// pathsBelow returns the paths of everything in a folder and its subfolders, relative to that folder.
 func (c *client) pathsBelow(ctx context.Context, folder ref) (map[ref]string, error) {
 	all, err := c.below(ctx, folder, "ManagedEntity", "name", "parent")
 	byRef := map[ref]object{}
@@ -30,7 +30,7 @@ func (c *client) pathsBelow(ctx context.Context, folder ref) (map[ref]string, er
 	return paths, err
 }
 
-// choices returns the objects of some kinds below a folder, sorted by path.
+// listChoices returns the objects of the given kinds below a folder as choices, sorted by path.
 func (c *client) choices(ctx context.Context, folder ref, kinds ...string) (list []target.Choice, err error) {
 	paths, err := c.pathsBelow(ctx, folder)
 	for found, name := range paths {
@@ -43,7 +43,7 @@ func (c *client) choices(ctx context.Context, folder ref, kinds ...string) (list
 	return list, err
 }
 
-// folder returns a folder that each data center has: vm or host.
+// datacenterFolder returns one of the folders that each data center has: vm or host.
 func (c *client) folder(ctx context.Context, datacenter, name string) (ref, error) {
 	folder, err := c.find(ctx, path.Join(datacenter, name))
 	if err == nil && folder.kind != "Folder" {
@@ -52,7 +52,7 @@ func (c *client) folder(ctx context.Context, datacenter, name string) (ref, erro
 	return folder, err
 }
 
-// original is a template or a machine that can be cloned.
+// cloneSource is a template or a machine that can be cloned.
 type original struct {
 	path, system     string
 	template, debian bool // debian is set for the wanted release and for Debian 12
@@ -60,8 +60,8 @@ type original struct {
 	cpus, memory     int
 }
 
-// originals returns the templates of a data center and the machines that are switched off, except for ours. Templates
-// come first, and among them those of a release of Debian, then those of Debian 12.
+// listCloneSources returns the templates of a data center and the machines that are switched off, except for Roboconf's
+// own. Templates come first, starting with the Debian release r, followed by Debian 12.
 func (c *client) originals(ctx context.Context, datacenter string, r debian.Release) (list []original, err error) {
 	const propTemplate, propGuest, propSystem = "config.template", "config.guestId", "config.guestFullName"
 
@@ -102,7 +102,8 @@ func (c *client) originals(ctx context.Context, datacenter string, r debian.Rele
 	return list, err
 }
 
-// isDebian reads the name of a template first, because vSphere has no id for a release that is newer than itself.
+// isDebian reports whether a template has the Debian release r. It reads the name first, because vSphere has no guest
+// id for a release that is newer than itself.
 func isDebian(r debian.Release, guestID, name string) bool {
 	name = strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(path.Base(name)))
 	for _, named := range debian.Releases() {
@@ -113,6 +114,7 @@ func isDebian(r debian.Release, guestID, name string) bool {
 	return strings.HasPrefix(guestID, "debian"+r.Number())
 }
 
+// rank orders sources by preference, where 0 is the best.
 func (o original) rank() int {
 	return slices.Index([]bool{o.template && o.wanted, o.template && o.debian, o.template, o.debian, true}, true)
 }

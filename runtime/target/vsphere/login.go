@@ -10,14 +10,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// govc is the login in the variables of the vendor's command (govmomi, cli/flags/client.go).
+// govcLogin is the login in the environment variables of govc, the vendor's command (govmomi, cli/flags/client.go).
 type govc struct {
 	account
 	datacenter, cluster, datastore string
 }
 
-// readGovc reads the variables. It ignores them if they are for another server than endpoint, which must not get their
-// password. endpoint is "" for theirs.
+// readGovc reads the variables of govc. It ignores them if they are for a different server than endpoint, which must
+// not get their password. If endpoint is "", the server in the variables is used.
 func readGovc(endpoint string) (g govc, err error) {
 	own, err := parseEndpoint(os.Getenv("GOVC_URL"))
 	if other, _ := parseEndpoint(endpoint); endpoint != "" &&
@@ -44,7 +44,7 @@ func readGovc(endpoint string) (g govc, err error) {
 	return g, nil
 }
 
-// valueOrFile returns a variable, or the text of the file that it names (govmomi, session.Secret).
+// valueOrFile returns the value of a variable, or the text of the file that it names (govmomi, session.Secret).
 func valueOrFile(variable string) string {
 	if text, err := os.ReadFile(os.Getenv(variable)); err == nil {
 		return strings.TrimSpace(string(text))
@@ -74,7 +74,7 @@ func parseEndpoint(text string) (url.URL, error) {
 	return *u, nil
 }
 
-// accountOf returns the account that some answers and the variables name. Parts of it may be missing.
+// accountOf returns the account that the answers and the variables of govc describe. Parts of it may be missing.
 func accountOf(answers target.Answers) (govc, error) {
 	endpoint := strings.TrimSpace(answers[target.TopicEndpoint])
 	given, err := parseEndpoint(endpoint)
@@ -88,7 +88,7 @@ func accountOf(answers target.Answers) (govc, error) {
 
 	g, err := readGovc(endpoint)
 	if user := strings.TrimSpace(answers[target.TopicUser]); user != "" && user != g.user {
-		if g.user != "" { // the password is that of another user
+		if g.user != "" { // the password belongs to another user
 			g.password = ""
 		}
 		g.user = user

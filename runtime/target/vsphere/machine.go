@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// nameLimit is the length of names in the inventory (API reference, VirtualMachineConfigSpec.name).
+// nameLimit is the maximum length of names in the inventory (API reference, VirtualMachineConfigSpec.name).
 const nameLimit = 80
 
 // instanceID returns the instance UUID of a machine.
@@ -22,7 +22,7 @@ func instanceID(k target.Key) string {
 	return fmt.Sprintf("%s-%s-%s-%s-%s", t[:8], t[8:12], t[12:16], t[16:20], t[20:])
 }
 
-// The properties of a virtual machine that say what a Machine is.
+// The state of a machine is derived from these properties of a virtual machine.
 const (
 	propState      = "runtime.powerState"
 	propConnection = "runtime.connectionState"
@@ -34,7 +34,7 @@ const poweredOn, poweredOff = "poweredOn", "poweredOff"
 
 var observed = []string{propState, propConnection, propAddress, propID}
 
-// machine returns the state of a virtual machine.
+// toMachine converts a virtual machine to the state of a machine.
 func machine(k target.Key, o object) target.Machine {
 	m := target.Machine{Key: k, ID: instanceID(k)}
 	switch c := o.text(propConnection); c {
@@ -67,7 +67,8 @@ func machine(k target.Key, o object) target.Machine {
 // awaitingAddress is the activity of a machine that runs, but whose guest tools have not reported an address.
 const awaitingAddress = "waiting for an address from DHCP and the guest tools"
 
-// usableAddress returns "" for the link-local address that guest tools report before DHCP has answered.
+// usableAddress returns its argument, or "" for the link-local address that guest tools report before DHCP has
+// answered.
 func usableAddress(text string) string {
 	if address, err := netip.ParseAddr(text); err != nil || !address.IsGlobalUnicast() {
 		return ""
@@ -75,8 +76,9 @@ func usableAddress(text string) string {
 	return text
 }
 
-// locate returns the virtual machine of a key, or the task that clones it; nil if there is neither. A machine that is
-// off may still be cloned, and one that is not there may have appeared before the tasks were listed.
+// findVMOrTask returns the virtual machine of a key, or the task that clones it, or nil if there is neither. A machine
+// that is off may still be in the middle of cloning, and a machine that was missing may have appeared before the tasks
+// were listed.
 func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object, error) {
 	for again := false; ; again = true {
 		o, err := c.byID(ctx, k)
@@ -91,7 +93,8 @@ func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object,
 	}
 }
 
-// byID returns the virtual machine of a key with the observed properties and others; nil if there is none.
+// findVM returns the virtual machine of a key, or nil if there is none. It reads observedProperties and the properties
+// in others.
 func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*object, error) {
 	found, err := c.call(ctx, c.manager("searchIndex"), "FindByUuid",
 		text("uuid", instanceID(k)), yes("vmSearch"), yes("instanceUuid"))
@@ -107,7 +110,8 @@ func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*obj
 	return &o, err
 }
 
-// settled returns the virtual machine of a key when no task clones it any more; nil if there is none.
+// awaitClone waits until no task clones the machine of a key, and returns its virtual machine, or nil if there is none.
+// If cancel is true, it tries to cancel the task.
 func (c *client) settled(ctx context.Context, s settings, k target.Key, cancel bool) (*object, error) {
 	for {
 		o, err := c.locate(ctx, s, k)
@@ -116,7 +120,7 @@ func (c *client) settled(ctx context.Context, s settings, k target.Key, cancel b
 		}
 
 		if cancel && o.values["info"].get("cancelable").text == "true" {
-			_, _ = c.call(ctx, o.ref, "CancelTask") // it may have ended
+			_, _ = c.call(ctx, o.ref, "CancelTask") // the task may already be over
 		}
 
 		_, err = c.wait(ctx, o.ref)
@@ -126,8 +130,8 @@ func (c *client) settled(ctx context.Context, s settings, k target.Key, cancel b
 	}
 }
 
-// Create clones the template, and waits for that. The labels and the user data are part of the request, so that nothing
-// exists without them.
+// Create clones the template, and waits until that is done. The labels and the user data are part of the request, so
+// that no machine exists without them.
 func (h *Handler) Create(ctx context.Context, m target.Spec) (target.Machine, error) {
 	const op = "create the machine"
 	none := target.Machine{Key: m.Key}
@@ -162,10 +166,10 @@ func (h *Handler) Create(ctx context.Context, m target.Spec) (target.Machine, er
 	return machine(m.Key, *o), nil
 }
 
-// configuration returns what a machine has differently from its template.
+// cloneConfig returns the settings in which a machine differs from its template.
 func configuration(s settings, m target.Spec) (node, error) {
 	extra := m.Labels()
-	if s.guestUser == "" { // else they are copied when it runs, and should not stay here
+	if s.guestUser == "" { // otherwise they are copied when the machine runs, and should not stay here
 		info, err := guestInfo(m)
 		if err != nil {
 			return node{}, err
@@ -174,7 +178,7 @@ func configuration(s settings, m target.Spec) (node, error) {
 	}
 
 	config := el("config", text("instanceUuid", instanceID(m.Key)), text("annotation", "Roboconf: "+m.Key.String()),
-		// that of the template may not divide the number
+		// The template's cores per socket may not divide the number of CPUs.
 		number("numCPUs", s.cpus), number("numCoresPerSocket", s.cpus),
 		number("memoryMB", s.memory))
 
@@ -212,7 +216,7 @@ func (c *client) clone(ctx context.Context, s settings, k target.Key, config nod
 	return err
 }
 
-// Observe implements target.Handler.
+// Observe returns the state of the virtual machine, or of the task that clones it.
 func (h *Handler) Observe(ctx context.Context, m target.Spec) (target.Machine, error) {
 	const op = "look at the machine"
 	none := target.Machine{Key: m.Key}
@@ -240,7 +244,8 @@ func (h *Handler) Observe(ctx context.Context, m target.Spec) (target.Machine, e
 }
 
 // Advance switches a machine on. Without cloud-init, it then copies the user data. If the manager connects to the
-// machine, it waits for its address.
+// machine, Advance waits for its address. It returns whether the machine is ready, and otherwise when to observe it
+// again.
 func (h *Handler) Advance(
 	ctx context.Context, m target.Spec, seen target.Machine,
 ) (done bool, again time.Duration, err error) {
@@ -254,7 +259,7 @@ func (h *Handler) Advance(
 	err = h.with(ctx, s, func(c *client) error {
 		o, err := c.byID(ctx, m.Key)
 		switch {
-		case err != nil || o == nil: // Observe decides whether it is late or gone
+		case err != nil || o == nil: // Observe decides whether it is not visible yet or gone
 		case copies:
 			again, err = c.copyUserData(ctx, s, o.ref, m.UserData)
 			done = again == 0 && err == nil
@@ -268,7 +273,7 @@ func (h *Handler) Advance(
 	return done, again, failure(op, m, err)
 }
 
-// start lets the cluster choose a host and switch a machine on there, even if an administrator wants to approve such
+// powerOn lets the cluster choose a host and switch a machine on there, even if an administrator wants to approve such
 // choices (API reference, Datacenter.PowerOnMultiVM_Task and ClusterPowerOnVmOption).
 func (c *client) start(ctx context.Context, s settings, vm ref) error {
 	datacenter, err := c.find(ctx, s.datacenter)
@@ -296,7 +301,7 @@ func (c *client) start(ctx context.Context, s settings, vm ref) error {
 	return err
 }
 
-// Destroy implements target.Handler.
+// Destroy removes the virtual machine. If it is still being cloned, Destroy first cancels or awaits that task.
 func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 	const op = "destroy the machine"
 	s, err := h.spec(op, m)
@@ -320,8 +325,8 @@ func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 
 var errOtherLabels = i18n.Errorf("it has the labels of another machine")
 
-// destroy removes a virtual machine, unless its labels name another one. Its instance UUID is derived from the key, so
-// that is enough when somebody removed the labels.
+// destroyVM removes a virtual machine, unless its labels name another machine. Its instance UUID is derived from the
+// key, so the UUID is enough if the labels were removed.
 func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
 	labelled, err := c.get(ctx, o.ref, labelPaths()...)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// notFound is the error for something that a property names and that does not exist.
+// notFoundError is the error for a property that names something that does not exist.
 type notFound struct{ key, path string }
 
 func (e notFound) Error() string { return e.Words().String() }
@@ -22,10 +22,10 @@ const poolKinds = "ComputeResource ClusterComputeResource ResourcePool"
 // placement is where a machine is created, and from what.
 type placement struct {
 	datacenter, folder, pool, template ref
-	datastore, snapshot                ref // the zero value for those of the template
+	datastore, snapshot                ref // the zero value means the same as the template
 }
 
-// place finds everything that the settings name.
+// resolvePlacement looks up everything that the settings name.
 func (c *client) place(ctx context.Context, s settings) (p placement, err error) {
 	if err := c.checkVCenter(); err != nil {
 		return p, err
@@ -66,7 +66,7 @@ func (c *client) place(ctx context.Context, s settings) (p placement, err error)
 	return p, c.source(ctx, s, &p)
 }
 
-// source finds the template, and the snapshot for a linked clone.
+// resolveSource looks up the template, and the snapshot for a linked clone, and stores them in p.
 func (c *client) source(ctx context.Context, s settings, p *placement) (err error) {
 	p.template, err = c.template(ctx, s)
 	if err != nil {
@@ -89,7 +89,7 @@ func (c *client) source(ctx context.Context, s settings, p *placement) (err erro
 	return err
 }
 
-// template returns the template, by its path or by its name alone; the zero value if there is none.
+// findTemplate returns the template by its path or by its name alone, or the zero value if there is none.
 func (c *client) template(ctx context.Context, s settings) (ref, error) {
 	root := path.Join(s.datacenter, "vm")
 	found, err := c.find(ctx, path.Join(root, s.template))

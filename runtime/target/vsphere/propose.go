@@ -19,8 +19,8 @@ var _ target.Proposer = (*Handler)(nil)
 
 var errNoTemplate = i18n.Errorf("the account sees no template in this data center")
 
-// Propose implements target.Proposer. The variables of govc give the defaults. Of several data centers or clusters it
-// chooses none, because nothing says which one is meant for tests.
+// Propose derives a target from the user's vCenter. The variables of govc give the defaults. If there are several data
+// centers or clusters, it chooses none, because nothing says which one is meant for tests.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
 	const op = "read the inventory of vSphere"
 	login, err := accountOf(answers)
@@ -66,7 +66,8 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 	return p, forProposal(failure(op, target.Spec{}, err))
 }
 
-// forProposal replaces advice that names keys, because there is no file yet.
+// withProposalAdvice replaces advice in err that names property keys, because there is no file yet. It modifies and
+// returns err.
 func forProposal(err error) error {
 	e, ok := errors.AsType[*target.Error](err)
 	switch _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); {
@@ -90,8 +91,8 @@ type proposer struct {
 	login   govc
 }
 
-// ask adds a question and its setting, and returns the value. Without an answer that is the default, or else the only
-// choice.
+// addQuestion adds a question and its setting, and returns the value. Without an answer, the value is the default, or
+// else the only choice.
 func (p *proposer) ask(topic target.Topic, key, usual string, choices []target.Choice) string {
 	value := cmp.Or(strings.Trim(p.answers[topic], " /"), usual)
 	if value == "" && len(choices) == 1 {
@@ -140,7 +141,7 @@ func (p *proposer) run(ctx context.Context) error {
 	return nil
 }
 
-// noChoice returns an error if the user has nothing to choose from.
+// checkHasChoices returns an error if the user has nothing to choose from.
 func noChoice(choices []target.Choice, what i18n.Text) error {
 	if len(choices) > 0 {
 		return nil
@@ -148,7 +149,8 @@ func noChoice(choices []target.Choice, what i18n.Text) error {
 	return i18n.Errorf("the account sees no %s; give it the role Read-only there", what)
 }
 
-// pathOf returns the path within a folder of what a variable of govc names, by its whole path or by its last name.
+// pathOf returns the path, relative to a folder, of the object that a variable of govc names by its full path or by its
+// last element.
 func pathOf(variable, folder string, choices []target.Choice) string {
 	name := strings.TrimPrefix(strings.Trim(variable, "/"), folder+"/")
 	found := slices.DeleteFunc(slices.Clone(choices), func(c target.Choice) bool { return path.Base(c.Value) != name })
@@ -205,7 +207,7 @@ func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
 		usual = all[0].path
 	}
 
-	if usual == "" && p.answers[target.TopicImage] == "" { // a machine that is switched off may hold anything
+	if usual == "" && p.answers[target.TopicImage] == "" { // a machine that is switched off may contain anything
 		p.Questions = append(p.Questions, target.Question{Topic: target.TopicImage, Choices: choices})
 		if len(all) == 0 {
 			return errNoTemplate

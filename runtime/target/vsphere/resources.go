@@ -19,7 +19,7 @@ const (
 	propMemory = "config.hardware.memoryMB"
 )
 
-// Usages returns the memory of the pool and the space of the datastore. Processors have no limit: machines share
+// Usages returns the memory of the pool and the space of the datastore. CPUs have no limit, because machines share
 // them.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	const op = "look at the resources of vSphere"
@@ -85,7 +85,7 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 	return all, failure(op, target.Spec{}, err)
 }
 
-// Compare returns what an administrator changed of a machine (TG-150).
+// Compare returns what an administrator has changed on a machine (TG-150).
 func (h *Handler) Compare(ctx context.Context, m target.Spec) ([]target.Difference, error) {
 	const op = "compare the machine"
 	s, err := h.spec(op, m)
@@ -123,13 +123,13 @@ func (h *Handler) Compare(ctx context.Context, m target.Spec) ([]target.Differen
 	return all, failure(op, m, err)
 }
 
-// Network implements target.Networked.
+// Network names the network of the machines after their data center.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	return target.Network{Name: "vSphere " + s.datacenter}
 }
 
-// Relabel implements target.Relabeler. It starts no task if the labels are right.
+// Relabel updates the labels in the options of a virtual machine. It starts no task if the labels are already right.
 func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 	const op = "label the machine"
 	s, err := h.spec(op, m)

@@ -18,7 +18,7 @@ const (
 	propTools = "guest.toolsVersionStatus2"
 )
 
-// Review says that no firewall is made, and what keeps the clones of the template from getting an address.
+// Review says that no firewall is created, and what would keep the clones of the template from getting an address.
 func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Review, err error) {
 	const op = "review the template"
 	s, err := h.spec(op, m)

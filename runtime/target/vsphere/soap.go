@@ -17,8 +17,8 @@ import (
 // ref refers to an object of vSphere.
 type ref struct{ kind, id string }
 
-// node is an element of a request or an answer. The few requests that are needed are written with it, because the types
-// of the vendor's SDK add 11 MB to the program. The tests compare all requests with those of the SDK.
+// node is an XML element of a request or a response. The few necessary requests are built from nodes, because the types
+// of the vendor's SDK would add 11 MB to the program. The tests compare all requests with the requests of the SDK.
 type node struct {
 	name     string
 	xsi      string // the type, where the schema leaves a choice
@@ -27,10 +27,11 @@ type node struct {
 	children []node
 }
 
-// el returns an element with children. Without any, servers take it for empty.
+// element returns an element with children. Servers treat an element without children as empty.
 func el(name string, children ...node) node { return node{name: name, children: children} }
 
-// text returns an element with a text, and none for an empty one: the SDK leaves out what is optional as well.
+// textNode returns an element with a text. For an empty text it returns the zero node, which is omitted, just as the
+// SDK omits optional values.
 func text(name, value string) node {
 	if value == "" {
 		return node{}
@@ -54,7 +55,7 @@ func (r ref) as(name string) node {
 	return node{name: name, ref: r.kind, text: r.id}
 }
 
-// of sets the type.
+// withType returns the node with its xsi:type set.
 func (n node) of(xsi string) node {
 	n.xsi = xsi
 	return n
@@ -84,7 +85,7 @@ func (n node) write(b *bytes.Buffer) {
 	b.WriteString("</" + n.name + ">")
 }
 
-// UnmarshalXML implements xml.Unmarshaler.
+// UnmarshalXML reads any element into a tree of nodes.
 func (n *node) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
 	n.name = start.Name.Local
 
@@ -118,7 +119,7 @@ func (n *node) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
 	}
 }
 
-// get returns the first element with a path; an empty one if there is none.
+// child returns the first descendant at a path of names, or an empty node if there is none.
 func (n node) get(path ...string) node {
 	for _, name := range path {
 		next := node{}
@@ -134,7 +135,7 @@ func (n node) get(path ...string) node {
 	return n
 }
 
-// all returns the children with a name.
+// childrenNamed returns the children with a name.
 func (n node) all(name string) []node {
 	var found []node
 	for _, c := range n.children {
@@ -148,7 +149,7 @@ func (n node) all(name string) []node {
 func (n node) asRef() ref { return ref{n.ref, n.text} }
 
 func (n node) asInt() int {
-	i, _ := strconv.Atoi(n.text) // 0 if the server does not say it
+	i, _ := strconv.Atoi(n.text) // 0 if the server omits it
 	return i
 }
 
@@ -165,12 +166,12 @@ func (f *fault) Error() string {
 	return f.text
 }
 
-// localized returns the fault of a task or of a property.
+// localizedFault converts the fault of a task or of a property to an error.
 func localized(n node) *fault {
 	return &fault{kind: n.get("fault").xsi, text: n.get("localizedMessage").text, detail: n.get("fault")}
 }
 
-// isFault reports whether the service answered a kind of fault.
+// isFault reports whether err is a fault of the given kind.
 func isFault(err error, kind string) bool {
 	var f *fault
 	return errors.As(err, &f) && f.kind == kind
@@ -182,7 +183,7 @@ func (c *client) call(ctx context.Context, on ref, method string, arguments ...n
 	return answer.get("returnval"), err
 }
 
-// request calls a method and returns the answer with all results. Arguments must stand in the order of the schema.
+// callAll calls a method and returns the response with all results. The arguments must be in the order of the schema.
 func (c *client) request(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
 	var b bytes.Buffer
 	b.WriteString(xml.Header +
@@ -208,7 +209,8 @@ func (c *client) request(ctx context.Context, on ref, method string, arguments .
 	}
 	defer answer.Body.Close()
 
-	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusInternalServerError { // which has a fault
+	// a 500 response contains a fault
+	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusInternalServerError {
 		return node{}, statusError{answer.StatusCode, c.url}
 	}
 
@@ -230,7 +232,7 @@ func (c *client) request(ctx context.Context, on ref, method string, arguments .
 	return body.get(method + "Response"), nil
 }
 
-// statusError is an answer without a fault, of a proxy or of another service.
+// statusError is an error response without a fault, from a proxy or from another service.
 type statusError struct {
 	status int
 	url    string

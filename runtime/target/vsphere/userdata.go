@@ -18,12 +18,12 @@ const maxUserData = 48_000
 // userDataPath is the file of the user data on the machine.
 const userDataPath = "/etc/roboconf-agent/user-data"
 
-// forAgent is the value that agents with the setting @iaas-vmware ask for (TG-41).
+// agentUserDataKey is the guestinfo key that agents with the setting @iaas-vmware read (TG-41).
 const forAgent = "guestinfo.roboconf.userdata"
 
 var errUserData = i18n.Errorf("the user data are too long")
 
-// file is an entry of the module write_files.
+// cloudInitFile is an entry of the cloud-init module write_files.
 type file struct {
 	Path        string `json:"path"`
 	Permissions string `json:"permissions"`
@@ -31,8 +31,8 @@ type file struct {
 	Content     []byte `json:"content"` // JSON has it in base64
 }
 
-// cloudConfig makes cloud-init write the user data, and start the agent of the template as a service. JSON is valid
-// YAML. User data that are for cloud-init already stay as they are.
+// cloudConfig returns a configuration that makes cloud-init write the user data, and start the agent of the template as
+// a service. It is JSON, which is valid YAML. User data that are already meant for cloud-init are returned unchanged.
 func cloudConfig(userData string) string {
 	if targetkeys.UserDataHeader(userData) != "" || strings.HasPrefix(userData, "Content-Type: multipart/") {
 		return userData
@@ -64,7 +64,7 @@ func guestInfo(s target.Spec) (map[string]string, error) {
 	}
 
 	encoding := "base64"
-	if bytes.HasPrefix(userData, []byte{0x1f, 0x8b}) { // the data source does not look whether they are compressed
+	if bytes.HasPrefix(userData, []byte{0x1f, 0x8b}) { // the data source does not detect compression itself
 		encoding = "gzip+base64"
 	}
 

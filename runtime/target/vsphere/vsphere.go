@@ -48,25 +48,25 @@ type Handler struct {
 
 var _ target.Handler = (*Handler)(nil)
 
-// New returns a handler. dial is nil for the network.
+// New returns a handler. A nil dial uses the real network.
 func New(dial cloud.Dial) *Handler {
 	return &Handler{dial: dial, sessions: map[account]*session{}}
 }
 
-// Describe implements target.Handler (TG-110).
+// Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, maxUserData)
 	d.AfterPowerOff = i18n.Key("power off, and their disks stay on the datastore")
 	return d
 }
 
-// settings are the parsed properties. The paths are those of the inventory.
+// settings are the parsed properties. The paths are inventory paths.
 type settings struct {
 	account
 	datacenter, cluster, template, folder, datastore string
 
 	linked       bool
-	cpus, memory int // 0 for those of the template
+	cpus, memory int // 0 for the values of the template
 
 	guestUser, guestPassword string // "" for a template with cloud-init
 }
@@ -77,7 +77,7 @@ type account struct {
 	anyCertificate      bool
 }
 
-// read parses the properties. The reader contains the errors.
+// readSettings parses the properties. The returned reader holds the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
@@ -107,7 +107,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	return s, r
 }
 
-// Check implements target.Handler (TG-110). It needs no network.
+// Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := h.read(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
@@ -130,7 +130,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 
 var errNested = i18n.Errorf("machines of vSphere cannot contain machines")
 
-// spec parses the properties of a machine, and refuses nested ones (TG-35).
+// machineSettings parses the properties of a machine, and refuses nested machines (TG-35).
 func (h *Handler) spec(op i18n.Text, m target.Spec) (settings, error) {
 	s, r := h.read(m.Properties)
 	if err := r.Err(i18n.Key(op), m.Key.Scope); err != nil {

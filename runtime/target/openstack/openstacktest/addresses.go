@@ -10,7 +10,7 @@ import (
 type address struct {
 	ID, IP, Pool, Port, Description string
 	Revision                        int
-	known                           bool // to Nova
+	known                           bool
 }
 
 func (a *address) show() map[string]any {
@@ -28,7 +28,7 @@ func (c *Cloud) AddAddress() string {
 	return c.newAddress(poolID).IP
 }
 
-// FloatingAddress returns the address of the server of an instance such as /vm; "" if it has none.
+// FloatingAddress returns the floating address of the server of an instance such as /vm, or "" if it has none.
 func (c *Cloud) FloatingAddress(instance string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -69,7 +69,7 @@ func (c *Cloud) serveAddresses() {
 	})
 }
 
-// reaches reports whether a router connects the server of a port with a pool.
+// isRoutedToPool reports whether a router connects the server of a port with a pool.
 func (c *Cloud) reaches(port, pool string) bool {
 	s := c.serverAt(port)
 	return s != nil && slices.ContainsFunc(sorted(c.routers), func(r *router) bool {
@@ -133,7 +133,7 @@ func (c *Cloud) associate(r *http.Request) (int, any) {
 	return http.StatusOK, map[string]any{"floatingip": a.show()}
 }
 
-// connect gives an address to a port. Nova hears of it later. A guest has only one public address.
+// bindAddress gives an address to a port. Nova learns of it later. A guest has only one public address.
 func (c *Cloud) connect(a *address, port string) {
 	if guest := c.serverAt(port).guest; guest != nil {
 		_, public := guest.Addresses()

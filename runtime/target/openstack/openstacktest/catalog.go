@@ -51,7 +51,7 @@ func image(id, name, day string, more map[string]any) map[string]any {
 	return all
 }
 
-// images has the latest first, as the lists of Glance do.
+// images is sorted with the latest first, like the lists of Glance.
 var images = []map[string]any{
 	image(CommunityImage, "debian-12-fast", "2026-09-01", map[string]any{"visibility": "community"}),
 	image("22222222-0000-4000-8000-000000000006", "Debian 12", "2026-08-01", map[string]any{"visibility": "shared"}),

@@ -1,8 +1,8 @@
 // Package openstacktest provides an OpenStack cloud in memory for tests.
 //
-// It has what the handler uses of Keystone, Nova, Neutron, Cinder, Glance and Swift, at one address of this host. It
-// refuses paths, fields and tokens that the real services refuse. Its clock is the number of requests, so that tests
-// need no waiting.
+// It implements the parts of Keystone, Nova, Neutron, Cinder, Glance and Swift that the handler uses, at one address of
+// this host. It refuses the paths, fields and tokens that the real services refuse. Its clock is the number of
+// requests, so that tests need no waiting.
 package openstacktest
 
 import (
@@ -24,7 +24,7 @@ import (
 
 // Cloud is an OpenStack cloud with one project.
 type Cloud struct {
-	URL string // of the identity service
+	URL string // the URL of the identity service
 	// Hypervisor runs the servers. Without it, nothing runs. It must be set before the first request.
 	Hypervisor cloudtest.Hypervisor
 
@@ -37,7 +37,7 @@ type Cloud struct {
 	clock      int
 	events     []event
 	tokens     map[string]int // how often each was used
-	tokenUses  int            // after which a token has expired; never if 0
+	tokenUses  int            // a token expires after this many uses; 0 for never
 	refuse     func(*http.Request) *Refusal
 	quota      int
 	repeat     bool
@@ -51,20 +51,20 @@ type Cloud struct {
 	servers    map[string]*Server
 	floating   map[string]*address
 	volumes    map[string]*volume
-	stores     map[string]bool // containers of objects
+	stores     map[string]bool // object storage containers
 }
 
-// event is a change in the future.
+// event is a scheduled change.
 type event struct {
 	at int
 	do func()
 }
 
-// Refusal is an error that a service returns in place of an answer.
+// Refusal is an error that a service returns instead of a response.
 type Refusal struct {
 	Status int
-	Kind   string // the name of the object in the answer, such as "forbidden"; a page of a proxy without it
-	Type   string // of Neutron
+	Kind   string // the name of the object in the response, such as "forbidden"; "" for a proxy's page
+	Type   string // the error type of Neutron
 	Text   string
 	Header map[string]string
 }
@@ -88,7 +88,7 @@ const (
 	groupID    = "33333333-0000-4000-8000-000000000001"
 )
 
-// Start starts a cloud, which ends with the test.
+// Start starts a cloud, which stops when the test is over.
 func Start(t testing.TB) *Cloud {
 	c := &Cloud{
 		t:        t,
@@ -121,7 +121,8 @@ func Start(t testing.TB) *Cloud {
 	return c
 }
 
-// Refuse sets a function that returns what a request is refused with, or nil.
+// Refuse installs a function that is called for each request. It returns the refusal for that request, or nil to let it
+// through.
 func (c *Cloud) Refuse(with func(*http.Request) *Refusal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,7 +170,7 @@ func (c *Cloud) Left() []string {
 	return all
 }
 
-// Rights returns the policies that the requests since its last call were checked against, sorted.
+// Rights returns the sorted policies that requests were checked against since the last call of Rights.
 func (c *Cloud) Rights() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -191,11 +192,12 @@ func (c *Cloud) tick() {
 	}
 }
 
+// afterRequests schedules do to run after a number of further requests.
 func (c *Cloud) after(requests int, do func()) {
 	c.events = append(c.events, event{c.clock + requests, do})
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP answers a request to any of the services.
 func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -226,10 +228,11 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mux.ServeHTTP(w, r)
 }
 
-// answer is what a service returns: a status with a body, or a refusal.
+// handlerFunc handles a request to a service. It returns a status with a body, which may be a *Refusal.
 type answer func(r *http.Request) (status int, body any)
 
-// handle adds a path. rights are its policies, separated by spaces. Only the given parameters are valid.
+// handle registers the handler of a path. rights are the policies of the path, separated by spaces. A query parameter
+// that is not among parameters fails the test.
 func (c *Cloud) handle(pattern, rights string, do answer, parameters ...string) {
 	c.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		for right := range strings.FieldsSeq(rights) {
@@ -294,7 +297,7 @@ func notFound(what string) (int, any) {
 	return 0, &Refusal{Status: http.StatusNotFound, Kind: "itemNotFound", Text: what + " could not be found."}
 }
 
-// read decodes the body of a request. Unknown fields are an error.
+// decodeBody decodes the body of a request, and returns true on success. Unknown fields are an error.
 func (c *Cloud) read(r *http.Request, into any) bool {
 	text, err := io.ReadAll(r.Body)
 	if err == nil {
@@ -317,7 +320,7 @@ func newID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// sorted returns the values of a map in the order of their keys.
+// sortedValues returns the values of a map in the order of their keys.
 func sorted[T any](all map[string]T) []T {
 	var list []T
 	for _, id := range slices.Sorted(maps.Keys(all)) {
@@ -326,7 +329,7 @@ func sorted[T any](all map[string]T) []T {
 	return list
 }
 
-// shown returns the entries of a list.
+// renderAll renders the values of a map as the entries of a list, in the order of their keys.
 func shown[T any](all map[string]T, show func(T) map[string]any) []map[string]any {
 	list := []map[string]any{}
 	for _, one := range sorted(all) {
@@ -350,8 +353,8 @@ func (c *Cloud) SetQuota(limit int) {
 	c.quota = limit
 }
 
-// DropFilters makes lists of volumes and ports ignore their filters. Cinder does that with those that its
-// operator does not allow.
+// DropFilters makes lists of volumes and ports ignore their filters. Cinder ignores the filters that its operator does
+// not allow.
 func (c *Cloud) DropFilters() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,7 +23,7 @@ type Server struct {
 	Flavor, Image          string // a name and an id
 	Network                string
 	Groups                 []string // ids
-	Console                string   // of a server without a guest
+	Console                string   // the output of a server without a guest
 	Fault                  string
 	Hidden                 bool // its part of the cloud does not answer
 	attached               map[string]bool
@@ -31,7 +31,7 @@ type Server struct {
 	admitted               []cloudtest.Rule
 }
 
-// newServer is the body of a creation (API of Nova, "Create server"), as far as the handler needs it.
+// newServer is the body of a creation request (API of Nova, "Create server"), as far as the handler needs it.
 type newServer struct {
 	Server struct {
 		Name     string            `json:"name"`
@@ -56,7 +56,7 @@ type newServer struct {
 	} `json:"os:scheduler_hints"`
 }
 
-// image returns the id of the image, and the size of the disk for it.
+// imageAndDisk returns the id of the image, and the size of the disk for it.
 func (n newServer) image() (id string, gb int) {
 	s := n.Server
 	if s.Image != nil && *s.Image != "" {
@@ -69,7 +69,7 @@ func (n newServer) image() (id string, gb int) {
 	return "", 0
 }
 
-// problem returns what Nova does not accept.
+// validationError returns the message with which Nova would refuse the request, or "" if it is valid.
 func (n newServer) problem() string {
 	s := n.Server
 	if flavorWith(s.Flavor) == nil {
@@ -130,7 +130,7 @@ func (c *Cloud) compute() {
 	})
 
 	c.handle("POST "+at+"servers/{id}/metadata", policy+"server-metadata:create", func(r *http.Request) (int, any) {
-		// It adds to what is there.
+		// The new metadata are merged with the existing metadata.
 		s := c.servers[r.PathValue("id")]
 		var in struct{ Metadata map[string]string }
 		if err := json.NewDecoder(r.Body).Decode(&in); s == nil || err != nil {
@@ -171,7 +171,7 @@ func (c *Cloud) compute() {
 	})
 }
 
-// listServers returns three servers at a time.
+// listServers returns the servers in pages of three.
 func (c *Cloud) listServers(r *http.Request) (int, any) {
 	const limit = 3
 	page := []any{}
@@ -310,7 +310,8 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 	return http.StatusAccepted, map[string]any{"server": map[string]any{"id": s.ID, "adminPass": "zPnp2GseTqG4"}}
 }
 
-// plug gives a server its network and its groups, or returns a refusal (nova/network/neutron.py, validate_networks).
+// connectServer gives a server its network and its groups, or returns a refusal (nova/network/neutron.py,
+// validate_networks).
 func (c *Cloud) plug(s *Server, n newServer) (int, any) {
 	c.rights[policy+"servers:create:attach_network"] = true
 
@@ -342,6 +343,7 @@ func (c *Cloud) plug(s *Server, n newServer) (int, any) {
 	return 0, nil
 }
 
+// startBuild registers a new server, and boots its guest or schedules its activation.
 func (c *Cloud) build(s *Server) {
 	c.servers[s.ID] = s
 
@@ -357,7 +359,7 @@ func (c *Cloud) build(s *Server) {
 	})
 }
 
-// activate ends the build of a server. That fails if its network or a group has been deleted meanwhile.
+// finishBuild completes the build of a server. That fails if its network or a group has been deleted meanwhile.
 func (c *Cloud) activate(s *Server) {
 	s.Status = "ACTIVE"
 	s.Task = ""
@@ -368,8 +370,8 @@ func (c *Cloud) activate(s *Server) {
 	}
 }
 
-// end deletes a server after a while, with what belongs to it. In the last moment it is still listed, and has no task
-// (nova/compute/manager.py, _delete_instance).
+// beginDelete deletes a server after a while, with what belongs to it. At the last moment the server is still listed,
+// but has no task (nova/compute/manager.py, _delete_instance).
 func (c *Cloud) end(s *Server) {
 	s.Task = "deleting"
 	c.after(2, func() {
@@ -399,7 +401,7 @@ func (c *Cloud) end(s *Server) {
 	})
 }
 
-// act executes an action. Each one needs a state.
+// handleAction executes an action on a server. Each action requires the server to be in a certain state.
 func (c *Cloud) act(r *http.Request) (int, any) {
 	s := c.servers[r.PathValue("id")]
 	action := map[string]any{}
@@ -457,7 +459,7 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 	return http.StatusAccepted, nil
 }
 
-// console returns the last lines that a server has printed.
+// consoleOutput returns the last lines that a server has printed.
 func (s *Server) console(options any) (int, any) {
 	if s.Status == "BUILD" {
 		return 0, &Refusal{Status: http.StatusConflict, Kind: "conflictingRequest", Text: "Instance is not ready"}

@@ -20,10 +20,10 @@ type Rule struct {
 	Remote    string `json:"remote_group_id"`
 }
 
-// source returns the addresses of a rule that names no group.
+// sourcePrefix returns the source addresses of a rule that names no group.
 func (r Rule) source() string { return cmp.Or(r.Prefix, "0.0.0.0/0") }
 
-// same reports whether Neutron takes two rules for the same.
+// isEquivalent reports whether Neutron treats two rules as the same.
 func (r Rule) same(o Rule) bool {
 	r.Prefix, o.Prefix = r.source(), o.source()
 	return r == o
@@ -59,7 +59,7 @@ func (g *group) show() map[string]any {
 	return g.resource.show(map[string]any{"security_group_rules": rules})
 }
 
-// newGroup adds a group that lets everything out, as each new one does.
+// newGroup adds a group that allows all outgoing traffic, as every new group does.
 func (c *Cloud) newGroup(r resource) *group {
 	g := &group{resource: r}
 	g.add(Rule{Direction: "egress", Family: "IPv4"}, "")
@@ -88,7 +88,7 @@ func (c *Cloud) Permit(name string, rules ...Rule) string {
 	return g.ID
 }
 
-// groupNamed returns a group by its id or its name; nil if there is none.
+// groupNamed returns a group by its id or its name, or nil if there is none.
 func (c *Cloud) groupNamed(name string) *group {
 	for _, g := range c.groups {
 		if g.ID == name || g.Name == name {
@@ -116,7 +116,7 @@ func (c *Cloud) Open(server string) (open []string) {
 	return open
 }
 
-// incoming returns the incoming IPv4 rules of a server.
+// incomingRules returns the incoming IPv4 rules of a server.
 func (c *Cloud) incoming(s *Server) (all []Rule) {
 	if n := c.networks[s.Network]; n != nil && n.Unprotected {
 		return []Rule{{}}

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// boot starts the guest of a server without holding the lock, because that takes seconds.
+// bootGuest starts the guest of a server without holding the lock, because that takes seconds.
 func (c *Cloud) boot(s *Server) {
 	data := []byte(s.UserData)
 	c.booting.Go(func() {
@@ -54,7 +54,7 @@ func (c *Cloud) report(err error) {
 	}
 }
 
-// admit gives the guests the rules of their groups.
+// applyGuestRules gives the guests the rules of their groups.
 func (c *Cloud) admit() {
 	for _, s := range c.servers {
 		if s.guest == nil {
@@ -75,7 +75,7 @@ func (c *Cloud) admit() {
 	}
 }
 
-// sources returns the addresses that a rule lets into a network.
+// sourcesOf returns the addresses that a rule allows into a network.
 func (c *Cloud) sources(r Rule, network string) (all []netip.Prefix) {
 	if r.Remote == "" {
 		return []netip.Prefix{netip.MustParsePrefix(r.source())}
@@ -90,7 +90,8 @@ func (c *Cloud) sources(r Rule, network string) (all []netip.Prefix) {
 	return all
 }
 
-// notice shows a guest that has powered off as Nova does (nova/compute/manager.py, _sync_instance_power_state).
+// syncPowerState marks a server whose guest has powered off as SHUTOFF, as Nova does (nova/compute/manager.py,
+// _sync_instance_power_state).
 func (s *Server) notice() {
 	if s.guest != nil && s.Status == "ACTIVE" && s.Task == "" && !s.guest.Running() {
 		s.Status = "SHUTOFF"

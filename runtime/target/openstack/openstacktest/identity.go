@@ -11,8 +11,8 @@ type domain struct {
 	Name string `json:"name"`
 }
 
-// login is the body of a request for a token (API of Keystone, "Password authentication with scoped authorization",
-// "Authenticating with an Application Credential").
+// loginRequest is the body of a request for a token (API of Keystone, "Password authentication with scoped
+// authorization", "Authenticating with an Application Credential").
 type login struct {
 	Auth struct {
 		Identity struct {
@@ -44,7 +44,7 @@ func (l login) valid() bool {
 		return false
 	}
 
-	if l.Auth.Identity.Methods[0] == "application_credential" { // it has its project
+	if l.Auth.Identity.Methods[0] == "application_credential" { // such a credential implies its project
 		return l.Auth.Identity.Credential.ID == Credential &&
 			l.Auth.Identity.Credential.Secret == Password && l.Auth.Scope == nil
 	}
@@ -55,16 +55,16 @@ func (l login) valid() bool {
 		(s.Project.ID == ProjectID || (s.Project.Name == Project && s.Project.Domain.Name == "Default"))
 }
 
-// ExpireTokens lets each token expire after some requests. It is for a client that sends one request at a time: the
-// requests of others could use up a new token before the refused one is repeated, which the hour of a real token rules
-// out.
+// ExpireTokens makes each token expire after a number of requests. It is for a client that sends one request at a time.
+// Concurrent requests could use up a new token before the refused request is repeated, which cannot happen with a real
+// token that lasts an hour.
 func (c *Cloud) ExpireTokens(uses int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.tokenUses = uses
 }
 
-// useToken reports whether a token is valid, and counts its use.
+// useToken counts a use of a token, and returns true if the token is valid.
 func (c *Cloud) useToken(token string) bool {
 	used, known := c.tokens[token]
 	if !known || (c.tokenUses > 0 && used >= c.tokenUses) {

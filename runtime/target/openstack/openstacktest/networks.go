@@ -15,10 +15,10 @@ const neutron = "/networking/v2.0/"
 type resource struct {
 	ID, Name, Description string
 	created               time.Time
-	given                 bool // by the operator or the user, before the test
+	given                 bool // created by the operator or the user, before the test
 }
 
-// newResource is that part of the body of a creation.
+// newResource holds the common fields of a request that creates a resource.
 type newResource struct {
 	Name        string `json:"name"`
 	Description string `json:"description"`
@@ -104,7 +104,7 @@ func (c *Cloud) RemoveNetworks(routing bool) {
 	c.noRouting = !routing
 }
 
-// routed returns an answer that only clouds with routers have.
+// requireRouting wraps a handler so that it answers 404 in a cloud without routers.
 func (c *Cloud) routed(do answer) answer {
 	return func(r *http.Request) (int, any) {
 		if c.noRouting {
@@ -154,7 +154,7 @@ func (c *Cloud) serveNetworks() {
 	c.handle("PUT "+neutron+"routers/{id}/remove_router_interface", "remove_router_interface", c.removeInterface)
 	c.handle("DELETE "+neutron+"routers/{id}", "delete_router", c.deleteRouter)
 	c.handle("GET "+neutron+"ports", "get_port", c.listPorts, "device_id", "network_id", "project_id")
-	// it has no policy
+	// This path has no policy.
 	c.handle("GET "+neutron+"quotas/"+ProjectID+"/details.json", "", func(*http.Request) (int, any) {
 		all := map[string]any{}
 		for kind, used := range c.used() {
@@ -164,7 +164,7 @@ func (c *Cloud) serveNetworks() {
 	})
 }
 
-// page returns three entries of a list at a time.
+// paginate returns a list in pages of three entries.
 func (c *Cloud) page(r *http.Request, field string, all []map[string]any) (int, any) {
 	const limit = 3
 	all = slices.DeleteFunc(all, func(e map[string]any) bool { return e["id"].(string) <= r.URL.Query().Get("marker") })
@@ -177,7 +177,7 @@ func (c *Cloud) page(r *http.Request, field string, all []map[string]any) (int, 
 	return http.StatusOK, map[string]any{field: all[:limit], field + "_links": links}
 }
 
-// used returns what counts for the quotas of Neutron.
+// quotaUsage returns the current usage of each quota of Neutron.
 func (c *Cloud) used() map[string]int {
 	own := slices.DeleteFunc(sorted(c.networks), func(n *Net) bool { return n.External || n.Shared })
 	return map[string]int{
@@ -185,7 +185,7 @@ func (c *Cloud) used() map[string]int {
 	}
 }
 
-// limit returns a quota of Neutron. Ten is its default for groups and routers (neutron/conf/quota.py).
+// quotaLimit returns a quota of Neutron. Its default for groups and routers is ten (neutron/conf/quota.py).
 func (c *Cloud) limit(kind string) int {
 	if maximum, set := c.limits[kind]; set {
 		return maximum
@@ -361,7 +361,7 @@ func (c *Cloud) deleteRouter(r *http.Request) (int, any) {
 	return http.StatusNoContent, nil
 }
 
-// ports returns those of servers and routers. A server gets its port while it is built.
+// allPorts returns the ports of servers and routers. A server gets its port while it is built.
 func (c *Cloud) ports() []map[string]any {
 	all := []map[string]any{}
 	for _, s := range sorted(c.servers) {
@@ -392,7 +392,7 @@ func (c *Cloud) listPorts(r *http.Request) (int, any) {
 	})}
 }
 
-// serverAt returns the server of a port; nil if there is none.
+// serverAt returns the server of a port, or nil if there is none.
 func (c *Cloud) serverAt(port string) *Server {
 	for _, s := range c.servers {
 		if s.Port == port && s.Status != "BUILD" {
