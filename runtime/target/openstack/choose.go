@@ -16,85 +16,86 @@ import (
 )
 
 // serverSource is what a server is created from.
-type choice struct {
+type serverSource struct {
 	image       images.Image
 	flavor      flavors.Flavor
 	serverGroup string // an id
 }
 
 // resolveSource looks up the image, the flavor and the server group that the properties name.
-func (p *project) choose(ctx context.Context, s settings) (use choice, err error) {
-	c, err := p.compute()
+func (p *project) resolveSource(ctx context.Context, s settings) (source serverSource, err error) {
+	c, err := p.computeClient()
 	if err != nil {
-		return use, err
+		return source, err
 	}
 
-	use.flavor, err = p.flavor(ctx, s.flavor)
+	source.flavor, err = p.findFlavor(ctx, s.flavor)
 	if err != nil {
-		return use, err
+		return source, err
 	}
 
 	if s.serverGroup != "" {
-		all, err := list(ctx, servergroups.List(c, nil), servergroups.ExtractServerGroups)
+		all, err := listAll(ctx, servergroups.List(c, nil), servergroups.ExtractServerGroups)
 		if err != nil {
-			return use, err
+			return source, err
 		}
 
-		g, err := named(all, keyServerGroup, s.serverGroup,
+		g, err := findByIDOrName(all, keyServerGroup, s.serverGroup,
 			func(g servergroups.ServerGroup) (id, name string) { return g.ID, g.Name })
-		use.serverGroup = g.ID
+		source.serverGroup = g.ID
 		if err != nil {
-			return use, err
+			return source, err
 		}
 	}
 
-	use.image, err = p.image(ctx, s.image)
-	return use, err
+	source.image, err = p.findImage(ctx, s.image)
+	return source, err
 }
 
 // listImages returns the images that Glance lists, with the latest first. Hidden images and community images are not
 // included.
-func (p *project) images(ctx context.Context) ([]images.Image, error) {
-	c, err := p.service("image", openstack.NewImageV2)
+func (p *project) listImages(ctx context.Context) ([]images.Image, error) {
+	c, err := p.serviceClient("image", openstack.NewImageV2)
 	if err != nil {
 		return nil, err
 	}
 	// A page has 25 images unless more are asked for.
-	return list(ctx, images.List(c, images.ListOpts{Status: images.ImageStatusActive, Limit: 1000}),
+	return listAll(ctx, images.List(c, images.ListOpts{Status: images.ImageStatusActive, Limit: 1000}),
 		images.ExtractImages)
 }
 
-var uuid = regexp.MustCompile(`(?i)^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+var uuidPattern = regexp.MustCompile(`(?i)^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 // findImage finds an image by its id or its name. Community images are only found by id, because anybody can publish
 // one under any name.
-func (p *project) image(ctx context.Context, want string) (images.Image, error) {
-	c, err := p.service("image", openstack.NewImageV2)
+func (p *project) findImage(ctx context.Context, want string) (images.Image, error) {
+	c, err := p.serviceClient("image", openstack.NewImageV2)
 	if err != nil {
 		return images.Image{}, err
 	}
 
-	if uuid.MatchString(want) {
+	if uuidPattern.MatchString(want) {
 		found, err := images.Get(ctx, c, strings.ToLower(want)).Extract()
 		switch {
-		case gone(err) != nil:
+		case ignoreNotFound(err) != nil:
 			return images.Image{}, err
 		case err != nil: // it may be a name
 		case found.Status != images.ImageStatusActive:
-			return *found, invalid(i18n.Textf("the image %s is %s", found.Name, found.Status), "correct "+keyImage)
+			return *found, invalidTargetError(i18n.Textf("the image %s is %s",
+				found.Name, found.Status), "correct "+keyImage)
 		default:
 			return *found, nil
 		}
 	}
 
-	all, err := p.images(ctx)
+	all, err := p.listImages(ctx)
 	if err != nil {
 		return images.Image{}, err
 	}
 
-	found, err := named(all, keyImage, want, func(i images.Image) (id, name string) { return i.ID, i.Name })
-	if err != nil && !uuid.MatchString(want) {
-		absent := missing(keyImage, i18n.Raw(want))
+	found, err := findByIDOrName(all, keyImage, want, func(i images.Image) (id, name string) { return i.ID, i.Name })
+	if err != nil && !uuidPattern.MatchString(want) {
+		absent := notFoundError(keyImage, i18n.Raw(want))
 		absent.Fix = i18n.Textf("%s (a hidden image or one of the community needs its id)", absent.Fix)
 		return found, absent
 	}
@@ -102,26 +103,27 @@ func (p *project) image(ctx context.Context, want string) (images.Image, error) 
 	return found, err
 }
 
-func (p *project) flavors(ctx context.Context) ([]flavors.Flavor, error) {
-	c, err := p.compute()
+func (p *project) listFlavors(ctx context.Context) ([]flavors.Flavor, error) {
+	c, err := p.computeClient()
 	if err != nil {
 		return nil, err
 	}
-	return list(ctx, flavors.ListDetail(c, nil), flavors.ExtractFlavors)
+	return listAll(ctx, flavors.ListDetail(c, nil), flavors.ExtractFlavors)
 }
 
-func (p *project) flavor(ctx context.Context, want string) (flavors.Flavor, error) {
-	all, err := p.flavors(ctx)
+func (p *project) findFlavor(ctx context.Context, want string) (flavors.Flavor, error) {
+	all, err := p.listFlavors(ctx)
 	if err != nil {
 		return flavors.Flavor{}, err
 	}
-	return p.flavorAmong(ctx, all, want)
+	return p.findFlavorIn(ctx, all, want)
 }
 
 // findFlavorIn finds a flavor in the list of the project, or else asks for it by its id.
-func (p *project) flavorAmong(ctx context.Context, all []flavors.Flavor, want string) (flavors.Flavor, error) {
-	found, absent := named(all, keyFlavor, want, func(f flavors.Flavor) (id, name string) { return f.ID, f.Name })
-	c, err := p.compute()
+func (p *project) findFlavorIn(ctx context.Context, all []flavors.Flavor, want string) (flavors.Flavor, error) {
+	found, absent := findByIDOrName(all, keyFlavor, want,
+		func(f flavors.Flavor) (id, name string) { return f.ID, f.Name })
+	c, err := p.computeClient()
 	if absent == nil || err != nil {
 		return found, err
 	}
@@ -135,25 +137,25 @@ func (p *project) flavorAmong(ctx context.Context, all []flavors.Flavor, want st
 
 // findByIDOrName returns the first element whose id is want, or else whose name is want. Letter case only matters if
 // several elements have the name. key is the property to name in an error.
-func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, error) {
+func findByIDOrName[T any](all []T, key, want string, idAndName func(T) (id, name string)) (T, error) {
 	for _, matches := range []func(id, name string) bool{
 		func(id, _ string) bool { return id == want },
 		func(_, name string) bool { return name == want },
 		func(id, name string) bool { return strings.EqualFold(name, want) || strings.EqualFold(id, want) },
 	} {
 		for _, one := range all {
-			if matches(of(one)) {
+			if matches(idAndName(one)) {
 				return one, nil
 			}
 		}
 	}
 
 	var none T
-	return none, missing(key, i18n.Raw(want))
+	return none, notFoundError(key, i18n.Raw(want))
 }
 
 // notFoundError returns the error for a property that names something that does not exist.
-func missing(key string, what i18n.Text) *target.Error {
+func notFoundError(key string, what i18n.Text) *target.Error {
 	return &target.Error{
 		Class: target.NotFound,
 		Err:   i18n.Errorf("the project has no %s", what),

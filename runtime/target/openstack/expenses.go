@@ -31,8 +31,8 @@ var (
 
 // Parts returns the billable parts of a machine. It needs no network.
 func (h *Handler) Parts(properties map[string]string) []target.Part {
-	s, _ := h.read(properties)
-	return parts(s, s.pool != "" || (s.ssh && s.allocate && s.network == ""))
+	s, _ := h.readSettings(properties)
+	return billableParts(s, s.pool != "" || (s.overSSH && s.allocate && s.network == ""))
 }
 
 // ReadParts is like Parts, but reads the networks of the project, which decide whether a machine gets a floating
@@ -40,14 +40,16 @@ func (h *Handler) Parts(properties map[string]string) []target.Part {
 func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
 	all := h.Parts(properties)
 
-	if s, _ := h.read(properties); s.pool != "" || !s.ssh {
+	if s, _ := h.readSettings(properties); s.pool != "" || !s.overSSH {
 		return all, nil
 	}
 
-	err := h.inspect(ctx, "look at the network", properties, func(ctx context.Context, p *project, s settings) error {
+	err := h.withProject(ctx, "look at the network", properties, func(
+		ctx context.Context, p *project, s settings,
+	) error {
 		pool, err := p.poolOf(ctx, s)
 		if err == nil {
-			all = parts(s, pool.ID != "")
+			all = billableParts(s, pool.ID != "")
 		}
 		return err
 	})
@@ -56,7 +58,7 @@ func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) (
 }
 
 // billableParts returns the parts of a machine. The disk of a flavor is included in the price of the flavor.
-func parts(s settings, address bool) []target.Part {
+func billableParts(s settings, hasAddress bool) []target.Part {
 	place := s.account.region
 	all := []target.Part{{Kind: target.PartMachine, Name: s.flavor, Place: place}}
 	if s.bootVolume > 0 {
@@ -67,7 +69,7 @@ func parts(s settings, address bool) []target.Part {
 		all = append(all, target.Part{Kind: target.PartVolume, Name: v.kind, Place: place, GB: v.size})
 	}
 
-	if address {
+	if hasAddress {
 		all = append(all, target.Part{Kind: target.PartAddress, Name: s.pool, Place: place})
 	}
 
@@ -77,8 +79,10 @@ func parts(s settings, address bool) []target.Part {
 // Usages returns the quotas for servers, volumes and floating addresses. With an error, it returns the quotas that it
 // could read.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) (all []target.Usage, err error) {
-	err = h.inspect(ctx, "read the quota", properties, func(ctx context.Context, p *project, s settings) (err error) {
-		all, err = p.usages(ctx, s)
+	err = h.withProject(ctx, "read the quota", properties, func(
+		ctx context.Context, p *project, s settings,
+	) (err error) {
+		all, err = p.readUsages(ctx, s)
 		for i := range all {
 			all[i].Account = p.id + " " + p.endpoint.Region
 		}
@@ -88,7 +92,7 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) (all
 	return all, err
 }
 
-func (p *project) usages(ctx context.Context, s settings) (all []target.Usage, err error) {
+func (p *project) readUsages(ctx context.Context, s settings) (all []target.Usage, err error) {
 	for _, read := range []func(context.Context, settings) ([]target.Usage, error){
 		p.computeUsages, p.storageUsages, p.addressUsages,
 	} {
@@ -105,7 +109,7 @@ func (p *project) networkQuota(ctx context.Context) (map[string]struct{ Used, Li
 	var answer struct {
 		Quota map[string]struct{ Used, Limit int }
 	}
-	c, err := p.networking()
+	c, err := p.networkClient()
 	if err == nil {
 		_, err = c.Get(ctx, c.ServiceURL("quotas", p.id, "details.json"), &answer, nil)
 	}
@@ -115,7 +119,7 @@ func (p *project) networkQuota(ctx context.Context) (map[string]struct{ Used, Li
 
 // addressUsages returns the quota of floating addresses, if each machine allocates one.
 func (p *project) addressUsages(ctx context.Context, s settings) ([]target.Usage, error) {
-	if !s.ssh || !s.allocate {
+	if !s.overSSH || !s.allocate {
 		return nil, nil
 	}
 
@@ -132,12 +136,12 @@ func (p *project) addressUsages(ctx context.Context, s settings) ([]target.Usage
 }
 
 func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage, error) {
-	c, err := p.compute()
+	c, err := p.computeClient()
 	if err != nil {
 		return nil, err
 	}
 
-	size, err := p.flavor(ctx, s.flavor)
+	size, err := p.findFlavor(ctx, s.flavor)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +178,7 @@ func (p *project) storageUsages(ctx context.Context, s settings) ([]target.Usage
 		return nil, nil
 	}
 
-	c, err := p.storage()
+	c, err := p.storageClient()
 	if err != nil {
 		return nil, err
 	}
@@ -207,19 +211,19 @@ func (h *Handler) Leftovers(
 ) ([]target.Leftover, error) {
 	const op = "look for what machines left"
 
-	s, _ := h.read(properties)
-	p, err := h.open(ctx, s.account)
+	s, _ := h.readSettings(properties)
+	p, err := h.openProject(ctx, s.account)
 	if err != nil {
-		return nil, failure(op, "", err)
+		return nil, classifyError(op, "", err)
 	}
 
-	machines, err := p.servers(ctx)
+	machines, err := p.listServers(ctx)
 	if err != nil {
-		return nil, failure(op, "", err)
+		return nil, classifyError(op, "", err)
 	}
 
 	// Resources that wait for a server to be deleted are listed, so that callers do not stop too early.
-	staying := slices.DeleteFunc(slices.Clone(machines), isEnding)
+	staying := slices.DeleteFunc(slices.Clone(machines), isDeleting)
 	var left []target.Leftover
 	add := func(l target.Leftover) {
 		used := slices.ContainsFunc(machines, func(s servers.Server) bool {
@@ -228,20 +232,20 @@ func (h *Handler) Leftovers(
 				other.Gen = l.Key.Gen
 			}
 			return other == l.Key
-		}) || (l.Key.Scope == "" && len(members(staying, l.Key)) > 0)
+		}) || (l.Key.Scope == "" && len(serversOfDeployment(staying, l.Key)) > 0)
 
 		if !used && (domain == "" || domain == l.Key.Domain) {
 			left = append(left, l)
 		}
 	}
 
-	shared := func(ctx context.Context, add func(target.Leftover)) error { return p.labelledShared(ctx, s, add) }
+	shared := func(ctx context.Context, add func(target.Leftover)) error { return p.scanSharedResources(ctx, s, add) }
 	for _, scan := range []func(context.Context, func(target.Leftover)) error{
-		p.labelledVolumes, p.labelledAddresses, shared,
+		p.scanVolumes, p.scanAddresses, shared,
 	} {
 		var noService *gophercloud.ErrEndpointNotFound
 		if err := scan(ctx, add); err != nil && !errors.As(err, &noService) {
-			return nil, failure(op, "", err)
+			return nil, classifyError(op, "", err)
 		}
 	}
 
@@ -250,8 +254,8 @@ func (h *Handler) Leftovers(
 
 // scanVolumes passes each detached volume with the labels of a machine to add. It includes volumes that are being
 // deleted, because that can end in the status error_deleting (Block Storage API v3, "Volumes").
-func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)) error {
-	all, err := p.volumes(ctx, volumes.ListOpts{})
+func (p *project) scanVolumes(ctx context.Context, add func(target.Leftover)) error {
+	all, err := p.listVolumes(ctx, volumes.ListOpts{})
 	for _, v := range all {
 		if k, ours := target.KeyOf(v.Metadata); ours && v.Status != "in-use" {
 			add(target.Leftover{
@@ -269,10 +273,10 @@ func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)
 }
 
 // scanAddresses passes the floating addresses with the labels of a machine to add.
-func (p *project) labelledAddresses(ctx context.Context, add func(target.Leftover)) error {
-	all, err := p.floating(ctx)
+func (p *project) scanAddresses(ctx context.Context, add func(target.Leftover)) error {
+	all, err := p.listFloatingIPs(ctx)
 	for _, a := range all {
-		if k, o, ours := labelled(a.Description); ours && a.PortID == "" {
+		if k, o, ours := decodeDescription(a.Description); ours && a.PortID == "" {
 			add(target.Leftover{Key: k, Origin: o, Kind: kindAddress, ID: a.ID, Created: a.CreatedAt})
 		}
 	}
@@ -281,14 +285,14 @@ func (p *project) labelledAddresses(ctx context.Context, add func(target.Leftove
 
 // Remove deletes a leftover, if it still has the labels of its key.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	s, _ := h.read(properties)
-	p, err := h.open(ctx, s.account)
+	s, _ := h.readSettings(properties)
+	p, err := h.openProject(ctx, s.account)
 	switch {
 	case err != nil:
 	case l.Kind == kindVolume:
 		err = p.removeVolume(ctx, l)
 	case l.Kind == kindAddress:
-		err = p.release(ctx, l.Key, l.ID)
+		err = p.releaseFloatingIPs(ctx, l.Key, l.ID)
 	default:
 		err = &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines leave no %s", i18n.FromKey(l.Kind))}
 		for collection, kind := range sharedKinds {
@@ -298,48 +302,48 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 		}
 	}
 
-	return failure(i18n.Textf("remove the %s", i18n.FromKey(l.Kind)), l.Key.Scope, err)
+	return classifyError(i18n.Textf("remove the %s", i18n.FromKey(l.Kind)), l.Key.Scope, err)
 }
 
 // removeVolume deletes a volume if it has the labels of its machine.
 func (p *project) removeVolume(ctx context.Context, l target.Leftover) error {
-	c, err := p.storage()
+	c, err := p.storageClient()
 	if err != nil {
 		return err
 	}
 
-	all, err := p.volumes(ctx, volumes.ListOpts{Metadata: map[string]string{target.LabelToken: l.Key.Token()}})
+	all, err := p.listVolumes(ctx, volumes.ListOpts{Metadata: map[string]string{target.LabelToken: l.Key.Token()}})
 	if !slices.ContainsFunc(all, func(v volumes.Volume) bool { return v.ID == l.ID && v.Status != "deleting" }) {
 		return err
 	}
 
-	return gone(volumes.Delete(ctx, c, l.ID, nil).ExtractErr())
+	return ignoreNotFound(volumes.Delete(ctx, c, l.ID, nil).ExtractErr())
 }
 
 // Compare returns how a server differs from its properties in flavor, image, security groups, labels and volumes.
 func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Difference, error) {
-	different, err := h.compare(ctx, spec)
-	return different, failure("compare the machine", spec.Key.Scope, err)
+	differences, err := h.compare(ctx, spec)
+	return differences, classifyError("compare the machine", spec.Key.Scope, err)
 }
 
-func (h *Handler) compare(ctx context.Context, spec target.Spec) (different []target.Difference, err error) {
-	s, r := h.read(spec.Properties)
+func (h *Handler) compare(ctx context.Context, spec target.Spec) (differences []target.Difference, err error) {
+	s, r := h.readSettings(spec.Properties)
 	if err := r.Err("compare the machine", spec.Key.Scope); err != nil {
 		return nil, err
 	}
 
-	p, err := h.open(ctx, s.account)
+	p, err := h.openProject(ctx, s.account)
 	if err != nil {
 		return nil, err
 	}
 
-	ours, err := p.find(ctx, spec)
+	ours, err := p.findServers(ctx, spec)
 	if err != nil || len(ours) == 0 {
 		return nil, cmp.Or(err, error(&target.Error{Class: target.NotFound, Err: i18n.Errorf("it does not exist")}))
 	}
 
 	server := ours[0]
-	if different, err = p.compareSource(ctx, s, server); err != nil {
+	if differences, err = p.compareSource(ctx, s, server); err != nil {
 		return nil, err
 	}
 
@@ -348,33 +352,33 @@ func (h *Handler) compare(ctx context.Context, spec target.Spec) (different []ta
 		return nil, err
 	}
 
-	different = append(different, groups...)
+	differences = append(differences, groups...)
 	for label, want := range spec.Key.Labels() {
 		if has := server.Metadata[label]; !strings.EqualFold(want, has) {
-			different = append(different, target.Difference{What: "label " + label, Want: want, Has: has})
+			differences = append(differences, target.Difference{What: "label " + label, Want: want, Has: has})
 		}
 	}
 
-	detached, err := p.detached(ctx, s, spec.Key, server)
-	different = append(different, detached...)
-	slices.SortFunc(different, func(a, b target.Difference) int { return strings.Compare(a.What, b.What) })
+	detached, err := p.compareVolumes(ctx, s, spec.Key, server)
+	differences = append(differences, detached...)
+	slices.SortFunc(differences, func(a, b target.Difference) int { return strings.Compare(a.What, b.What) })
 
-	return different, err
+	return differences, err
 }
 
 // compareSource returns how the flavor and the image of a server differ from its target.
 func (p *project) compareSource(
 	ctx context.Context, s settings, server servers.Server,
-) (different []target.Difference, err error) {
+) (differences []target.Difference, err error) {
 	if has, _ := server.Flavor["original_name"].(string); !strings.EqualFold(has, s.flavor) {
 		// Nova has not shown the id of the flavor since 2.47, so an id in the target is translated to its name.
-		want, err := p.flavor(ctx, s.flavor)
+		want, err := p.findFlavor(ctx, s.flavor)
 		if err != nil && target.ClassOf(err) != target.NotFound {
 			return nil, err
 		}
 
 		if want.Name != has {
-			different = append(different, target.Difference{
+			differences = append(differences, target.Difference{
 				What: i18n.Key("size"),
 				Want: cmp.Or(want.Name, s.flavor),
 				Has:  has,
@@ -384,39 +388,39 @@ func (p *project) compareSource(
 
 	has, _ := server.Image["id"].(string)
 	if has == "" || strings.EqualFold(has, s.image) { // a machine with a boot volume has none
-		return different, nil
+		return differences, nil
 	}
 
-	if !uuid.MatchString(s.image) {
-		c, err := p.service("image", openstack.NewImageV2)
+	if !uuidPattern.MatchString(s.image) {
+		c, err := p.serviceClient("image", openstack.NewImageV2)
 		if err != nil {
 			return nil, err
 		}
 
 		image, err := images.Get(ctx, c, has).Extract()
 		if err != nil || strings.EqualFold(image.Name, s.image) {
-			return different, gone(err) // images can be deleted while they are used
+			return differences, ignoreNotFound(err) // images can be deleted while they are used
 		}
 
 		has = image.Name
 	}
 
-	return append(different, target.Difference{What: i18n.Key("image"), Want: s.image, Has: has}), nil
+	return append(differences, target.Difference{What: i18n.Key("image"), Want: s.image, Has: has}), nil
 }
 
 // Network describes the network of the machines. A private cloud may be in the user's own network.
 func (h *Handler) Network(properties map[string]string) target.Network {
-	s, _ := h.read(properties) // Check reports errors
+	s, _ := h.readSettings(properties) // Check reports errors
 	return target.Network{Name: "OpenStack " + cmp.Or(s.account.cloud, s.account.IdentityEndpoint)}
 }
 
 // Relabel updates the metadata of a server, and its security groups if the deployment owns them.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
-	s, r := h.read(spec.Properties)
-	p, err := h.open(ctx, s.account)
+	s, r := h.readSettings(spec.Properties)
+	p, err := h.openProject(ctx, s.account)
 	var ours []servers.Server
 	if err == nil {
-		ours, err = p.find(ctx, spec)
+		ours, err = p.findServers(ctx, spec)
 	}
 	if err == nil && len(ours) == 0 {
 		err = &target.Error{Class: target.NotFound, Err: i18n.Errorf("it does not exist")}
@@ -424,20 +428,20 @@ func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 
 	if err == nil {
 		var c *gophercloud.ServiceClient
-		if c, err = p.compute(); err == nil {
+		if c, err = p.computeClient(); err == nil {
 			_, err = servers.UpdateMetadata(ctx, c, ours[0].ID, servers.MetadataOpts(spec.Labels())).Extract()
 		}
 	}
 
 	if err == nil && s.ownsGroups() {
 		if err = r.Err("label the machine", spec.Key.Scope); err == nil {
-			err = p.protect(ctx, s, spec, ours[0])
+			err = p.updateServerGroups(ctx, s, spec, ours[0])
 		}
 
 		if err == nil {
-			err = p.admitMembers(ctx, s, spec.Key, false)
+			err = p.syncPublicMemberRules(ctx, s, spec.Key, false)
 		}
 	}
 
-	return failure("label the machine", spec.Key.Scope, err)
+	return classifyError("label the machine", spec.Key.Scope, err)
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
-func failure(op i18n.Text, scope string, err error) error {
+func classifyError(op i18n.Text, scope string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -35,7 +35,7 @@ func failure(op i18n.Text, scope string, err error) error {
 		*e = *known
 	} else {
 		e.Err = err
-		classify(e, err)
+		setErrorClass(e, err)
 	}
 
 	e.Op = cmp.Or(e.Op, i18n.Key(op))
@@ -47,7 +47,7 @@ func failure(op i18n.Text, scope string, err error) error {
 }
 
 // setErrorClass sets the class and the advice in e according to the type of err.
-func classify(e *target.Error, err error) {
+func setErrorClass(e *target.Error, err error) {
 	var answer gophercloud.ErrUnexpectedResponseCode
 
 	var network net.Error
@@ -56,7 +56,7 @@ func classify(e *target.Error, err error) {
 	var unknownAuthority x509.UnknownAuthorityError
 	switch {
 	case errors.As(err, &answer):
-		refused(e, err, answer)
+		classifyResponse(e, err, answer)
 	case errors.As(err, &noEndpoint):
 		e.Class = target.NotFound
 		e.Fix = "see whether the cloud has this service, and correct " + keyRegion
@@ -75,8 +75,8 @@ func classify(e *target.Error, err error) {
 
 // classifyResponse fills in e from the error response of a service. A full quota is 403 for Nova, 413 for Cinder and
 // 409 for Neutron (nova/api/openstack/compute/servers.py, cinder/exception.py, neutron_lib/exceptions).
-func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedResponseCode) {
-	kind, text := message(answer)
+func classifyResponse(e *target.Error, err error, answer gophercloud.ErrUnexpectedResponseCode) {
+	kind, text := parseErrorBody(answer)
 	// the original text contains the whole page
 	e.Err = errors.New(strings.Replace(err.Error(), answer.Error(), text, 1))
 	e.Code = cmp.Or(kind, strconv.Itoa(answer.Actual))
@@ -97,7 +97,7 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 		e.Fix = "ask for the right to do it"
 		if strings.Contains(text, "exceeded") {
 			e.Class = target.Quota
-			e.Fix = moreQuota
+			e.Fix = quotaAdvice
 		}
 
 	case http.StatusNotFound:
@@ -105,7 +105,7 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 
 	case http.StatusRequestEntityTooLarge:
 		e.Class = target.Quota
-		e.Fix = moreQuota
+		e.Fix = quotaAdvice
 
 	case http.StatusConflict, http.StatusPreconditionFailed:
 		e.Class = target.Conflict
@@ -113,7 +113,7 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 		if kind == "OverQuota" || kind == "IpAddressGenerationFailure" {
 			e.Class = target.Quota
 			e.Retry = false
-			e.Fix = moreQuota
+			e.Fix = quotaAdvice
 		}
 
 	case http.StatusTooManyRequests:
@@ -132,7 +132,7 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 		}
 	}
 
-	for _, m := range mistakes {
+	for _, m := range targetMistakes {
 		if strings.Contains(text, m.text) {
 			e.Class = target.Invalid
 			e.Retry = false
@@ -143,24 +143,24 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 
 // targetMistakes are responses that look like a missing permission or a temporary conflict, but mean that the target is
 // wrong. The texts come from nova/exception.py, nova/network/neutron.py and the exceptions of neutron_lib.
-var mistakes = []struct {
+var targetMistakes = []struct {
 	text   string
 	advice i18n.Text
 }{
-	{"flavors with zero disk", useBootVolume},
-	{"Multiple possible networks found", nameNetwork},
-	{"No tenant network is available", "the cloud creates no networks: " + nameNetwork},
-	{"No project network is available", "the cloud creates no networks: " + nameNetwork},
+	{"flavors with zero disk", bootVolumeAdvice},
+	{"Multiple possible networks found", nameNetworkAdvice},
+	{"No tenant network is available", "the cloud creates no networks: " + nameNetworkAdvice},
+	{"No project network is available", "the cloud creates no networks: " + nameNetworkAdvice},
 	{"is not reachable from subnet", "connect the network with the pool by a router"},
 }
 
 // invalidTargetError returns the error for a target that cannot work.
-func invalid(reason, advice i18n.Text) error {
+func invalidTargetError(reason, advice i18n.Text) error {
 	return &target.Error{Class: target.Invalid, Err: i18n.Errorf(reason), Fix: advice}
 }
 
 // ignoreNotFound returns err, or nil if err is a 404 response.
-func gone(err error) error {
+func ignoreNotFound(err error) error {
 	if gophercloud.ResponseCodeIs(err, http.StatusNotFound) {
 		return nil
 	}
@@ -169,20 +169,20 @@ func gone(err error) error {
 
 // ignoreNotYetVisible returns err, or nil if err says that a service does not know a resource yet. It checks more than
 // the status, because Neutron also answers 404 if no router leads to a pool.
-func late(err error) error {
-	if target.ClassOf(failure("", "", err)) == target.NotFound {
+func ignoreNotYetVisible(err error) error {
+	if target.ClassOf(classifyError("", "", err)) == target.NotFound {
 		return nil
 	}
 	return err
 }
 
-func forbidden(err error) bool { return gophercloud.ResponseCodeIs(err, http.StatusForbidden) }
+func isForbidden(err error) bool { return gophercloud.ResponseCodeIs(err, http.StatusForbidden) }
 
-const moreQuota i18n.Text = "remove what is not needed, or ask for a larger quota"
+const quotaAdvice i18n.Text = "remove what is not needed, or ask for a larger quota"
 
 // parseErrorBody returns the type and the text of an error response. All services answer with an object inside an
 // object (api-guide of Nova, "Faults"), except that proxies and Glance answer with a page.
-func message(answer gophercloud.ErrUnexpectedResponseCode) (kind, text string) {
+func parseErrorBody(answer gophercloud.ErrUnexpectedResponseCode) (kind, text string) {
 	var parts map[string]struct{ Type, Message string }
 	if json.Unmarshal(answer.Body, &parts) == nil {
 		for _, p := range parts {

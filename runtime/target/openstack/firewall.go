@@ -18,20 +18,23 @@ import (
 // project may have only ten groups by default. Its name ends with the fingerprint of its rules, so different rules mean
 // a different group.
 
-func membersName(machine target.Key) string { return sharedKey(machine).Name(48) + "-members" }
+func membersGroupName(machine target.Key) string { return sharedKey(machine).Name(48) + "-members" }
 
-func outsideName(machine target.Key, rules []rule) string {
+func outsideGroupName(machine target.Key, rules []rule) string {
 	return sharedKey(machine).Name(48) + "-open-" + fingerprint(rules)
 }
 
 // publicMemberRule is the description of a rule that allows the floating address of a member.
-const publicMember = allocated + "member"
+const publicMemberRule = descriptionPrefix + "member"
 
 // ensureGroups creates the missing security groups of a machine, corrects their rules, and returns their ids. existing
 // are the groups of the project.
-func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, existing []resource) ([]string, error) {
-	filled := func(g resource) bool { return incoming(rulesOf(g)) != "" }
-	inner, err := p.ensure(ctx, ofGroups, existing, spec, membersName(spec.Key), map[string]any{}, filled)
+func (p *project) ensureGroups(
+	ctx context.Context, s settings, spec target.Spec, existing []resource,
+) ([]string, error) {
+	filled := func(g resource) bool { return describeIncoming(rulesOf(g)) != "" }
+	inner, err := p.ensureResource(ctx, collectionGroups, existing,
+		spec, membersGroupName(spec.Key), map[string]any{}, filled)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +49,8 @@ func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, 
 	}
 
 	wanted = outsideRules(s.firewall)
-	outer, err := p.ensure(ctx, ofGroups, existing, spec, outsideName(spec.Key, wanted), map[string]any{}, filled)
+	outer, err := p.ensureResource(ctx, collectionGroups, existing,
+		spec, outsideGroupName(spec.Key, wanted), map[string]any{}, filled)
 	if err != nil {
 		return nil, err
 	}
@@ -57,15 +61,15 @@ func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, 
 // setRules adds the wanted rules to a group, and deletes the other incoming rules. If description is publicMemberRule,
 // it only changes rules with that description. Otherwise it leaves those rules alone.
 func (p *project) setRules(ctx context.Context, group resource, description string, wanted []rule) error {
-	c, err := p.networking()
+	c, err := p.networkClient()
 	if err != nil {
 		return err
 	}
 
 	for _, r := range group.Rules {
-		ours := r.Direction == ingress && (r.Description == publicMember) == (description == publicMember)
-		if ours && !slices.Contains(wanted, r.normal()) {
-			if err := p.delete(ctx, "security-group-rules", r.ID); err != nil {
+		ours := r.Direction == ingress && (r.Description == publicMemberRule) == (description == publicMemberRule)
+		if ours && !slices.Contains(wanted, r.normalized()) {
+			if err := p.deleteResource(ctx, "security-group-rules", r.ID); err != nil {
 				return err
 			}
 		}
@@ -99,33 +103,33 @@ func (p *project) setRules(ctx context.Context, group resource, description stri
 // syncPublicMemberRules allows the floating addresses of a deployment in its members group, once one of its machines
 // announces its public address. Connections to a public address come from floating addresses, which a rule that names a
 // group does not match. If leaving is true, the address of the given machine is removed.
-func (p *project) admitMembers(ctx context.Context, s settings, machine target.Key, leaving bool) error {
+func (p *project) syncPublicMemberRules(ctx context.Context, s settings, machine target.Key, leaving bool) error {
 	if !s.ownsGroups() {
 		return nil
 	}
 
 	k := sharedKey(machine)
-	unlock, err := lock(ctx, k)
+	unlock, err := lockDeployment(ctx, k)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	groups, err := p.resources(ctx, ofGroups)
-	groups = slices.DeleteFunc(p.own(groups, k), func(g resource) bool {
-		begun := slices.ContainsFunc(g.Rules, func(r storedRule) bool { return r.Description == publicMember })
-		return g.Name != membersName(machine) || (!begun && !s.public)
+	groups, err := p.listResources(ctx, collectionGroups)
+	groups = slices.DeleteFunc(p.filterByKey(groups, k), func(g resource) bool {
+		begun := slices.ContainsFunc(g.Rules, func(r storedRule) bool { return r.Description == publicMemberRule })
+		return g.Name != membersGroupName(machine) || (!begun && !s.announcePublic)
 	})
 	if err != nil || len(groups) == 0 {
 		return err
 	}
 
-	all, err := p.floating(ctx)
+	all, err := p.listFloatingIPs(ctx)
 	if err != nil {
 		return err
 	}
 
-	ends, err := p.ports(ctx, ports.ListOpts{ProjectID: p.id})
+	ends, err := p.listPorts(ctx, ports.ListOpts{ProjectID: p.id})
 	if err != nil {
 		return err
 	}
@@ -135,48 +139,48 @@ func (p *project) admitMembers(ctx context.Context, s settings, machine target.K
 		inside := func(end ports.Port) bool {
 			return end.ID == a.PortID && slices.Contains(end.SecurityGroups, groups[0].ID)
 		}
-		if slices.ContainsFunc(ends, inside) && !(leaving && isFor(a.Description, machine)) {
+		if slices.ContainsFunc(ends, inside) && !(leaving && describesKey(a.Description, machine)) {
 			wanted = append(wanted, rule{Direction: ingress, Family: ipv4, Prefix: a.FloatingIP + "/32"})
 		}
 	}
 
-	return p.setRules(ctx, groups[0], publicMember, wanted)
+	return p.setRules(ctx, groups[0], publicMemberRule, wanted)
 }
 
 // updateServerGroups moves a server into the security groups that its target now asks for. The user's groups are left
 // unchanged.
-func (p *project) protect(ctx context.Context, s settings, spec target.Spec, server servers.Server) error {
-	c, err := p.networking()
+func (p *project) updateServerGroups(ctx context.Context, s settings, spec target.Spec, server servers.Server) error {
+	c, err := p.networkClient()
 	if err != nil {
 		return err
 	}
 
 	k := sharedKey(spec.Key)
-	unlock, err := lock(ctx, k)
+	unlock, err := lockDeployment(ctx, k)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	groups, err := p.resources(ctx, ofGroups)
+	groups, err := p.listResources(ctx, collectionGroups)
 	if err != nil {
 		return err
 	}
 
-	wanted, err := p.makeGroups(ctx, s, spec, groups)
+	wanted, err := p.ensureGroups(ctx, s, spec, groups)
 	if err != nil {
 		return err
 	}
 
-	ends, err := p.ports(ctx, ports.ListOpts{DeviceID: server.ID})
+	ends, err := p.listPorts(ctx, ports.ListOpts{DeviceID: server.ID})
 	if err != nil {
 		return err
 	}
-	if len(ends) == 0 && machine(spec.Key, server).Phase == target.Creating {
+	if len(ends) == 0 && toMachine(spec.Key, server).Phase == target.Creating {
 		return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("it has no network port yet")}
 	}
 
-	stale := slices.DeleteFunc(p.own(groups, k), func(g resource) bool { return slices.Contains(wanted, g.ID) })
+	stale := slices.DeleteFunc(p.filterByKey(groups, k), func(g resource) bool { return slices.Contains(wanted, g.ID) })
 	for _, end := range ends {
 		next := slices.DeleteFunc(slices.Concat(end.SecurityGroups, wanted), func(id string) bool {
 			return slices.ContainsFunc(stale, func(g resource) bool { return g.ID == id })
@@ -189,25 +193,25 @@ func (p *project) protect(ctx context.Context, s settings, spec target.Spec, ser
 		}
 	}
 
-	return p.prune(ctx, k, stale)
+	return p.deleteUnusedGroups(ctx, k, stale)
 }
 
 // deleteUnusedGroups deletes each of the groups that no port uses. It does nothing while a server of the deployment is
 // being created, because that server has no port yet. The caller must hold the lock of the deployment.
-func (p *project) prune(ctx context.Context, shared target.Key, groups []resource) error {
+func (p *project) deleteUnusedGroups(ctx context.Context, shared target.Key, groups []resource) error {
 	if len(groups) == 0 || isCreating(shared) {
 		return nil
 	}
 
-	all, err := p.servers(ctx)
+	all, err := p.listServers(ctx)
 	building := func(s servers.Server) bool { return s.Status == "BUILD" }
-	if err != nil || slices.ContainsFunc(members(all, shared), building) {
+	if err != nil || slices.ContainsFunc(serversOfDeployment(all, shared), building) {
 		return err
 	}
 
 	for _, g := range groups {
 		if !slices.ContainsFunc(all, func(s servers.Server) bool { return slices.Contains(groupNames(s), g.Name) }) {
-			err = errors.Join(err, unlessUsed(p.delete(ctx, ofGroups, g.ID)))
+			err = errors.Join(err, ignoreInUse(p.deleteResource(ctx, collectionGroups, g.ID)))
 		}
 	}
 
@@ -230,13 +234,13 @@ func (p *project) compareGroups(
 	has := groupNames(server)
 	want := s.securityGroup
 	if s.ownsGroups() {
-		want = membersName(k)
+		want = membersGroupName(k)
 	} else if slices.Contains(has, want) {
 		return nil, nil
 	}
 
-	groups, err := p.resources(ctx, ofGroups)
-	if g, err := named(groups, keySecurityGroup, want, resource.names); err == nil {
+	groups, err := p.listResources(ctx, collectionGroups)
+	if g, err := findByIDOrName(groups, keySecurityGroup, want, resource.idAndName); err == nil {
 		want = g.Name
 	}
 
@@ -249,10 +253,10 @@ func (p *project) compareGroups(
 
 	var open []rule
 	intact := false
-	for _, g := range p.own(groups, sharedKey(k)) {
+	for _, g := range p.filterByKey(groups, sharedKey(k)) {
 		if g.Name != want && slices.Contains(has, g.Name) {
 			open = rulesOf(g)
-			intact = g.Name == outsideName(k, rulesOf(g))
+			intact = g.Name == outsideGroupName(k, rulesOf(g))
 		}
 	}
 
@@ -261,6 +265,6 @@ func (p *project) compareGroups(
 	}
 
 	return []target.Difference{
-		{What: i18n.Key("firewall"), Want: incoming(outsideRules(s.firewall)), Has: incoming(open)},
+		{What: i18n.Key("firewall"), Want: describeIncoming(outsideRules(s.firewall)), Has: describeIncoming(open)},
 	}, nil
 }

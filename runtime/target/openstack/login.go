@@ -17,7 +17,7 @@ import (
 )
 
 // loginAdvice is the advice for a user without a login.
-const logIn = "save the clouds.yaml of an application credential (dashboard: Identity, Application Credentials) " +
+const loginAdvice = "save the clouds.yaml of an application credential (dashboard: Identity, Application Credentials) " +
 	"in ~/.config/openstack, or run \"source openrc.sh\"; \"openstack token issue\" tests either"
 
 // readCloud returns the account of a cloud of clouds.yaml.
@@ -27,7 +27,7 @@ func readCloud(name string) (o gophercloud.AuthOptions, at gophercloud.EndpointO
 			err = i18n.Errorf("the cloud %s has no section auth", name)
 		}
 		if err != nil {
-			err = invalid(i18n.Textf("read clouds.yaml: %s", err), "correct the file or "+keyCloud)
+			err = invalidTargetError(i18n.Textf("read clouds.yaml: %s", err), "correct the file or "+keyCloud)
 		}
 	}()
 
@@ -56,7 +56,7 @@ func cloudNames() ([]string, error) {
 
 		var content struct{ Clouds map[string]any }
 		if err := yaml.Unmarshal(text, &content); err != nil {
-			return nil, invalid(i18n.Textf("read %s: %v", file, err), "correct the file")
+			return nil, invalidTargetError(i18n.Textf("read %s: %v", file, err), "correct the file")
 		}
 
 		return slices.Sorted(maps.Keys(content.Clouds)), nil
@@ -114,7 +114,7 @@ func openrcSettings() ([]target.Setting, error) {
 	for _, s := range all {
 		if s.Value == "" {
 			reason := i18n.Errorf(i18n.Textf("OS_AUTH_URL is set, but %s is not", variables[s.Key]))
-			return nil, &target.Error{Class: target.Credentials, Err: reason, Fix: logIn}
+			return nil, &target.Error{Class: target.Credentials, Err: reason, Fix: loginAdvice}
 		}
 	}
 

@@ -19,39 +19,39 @@ import (
 )
 
 // networkLayout says how machines are connected.
-type layout struct {
-	own     bool     // the deployment creates a network, and a router to the pool
-	network resource // otherwise the network that they join; no id if Nova creates one for the project
-	pool    resource // the external network of their floating addresses; no id if they get none
+type networkLayout struct {
+	createsNetwork bool     // the deployment creates a network, and a router to the pool
+	network        resource // otherwise the network that they join; no id if Nova creates one for the project
+	pool           resource // the external network of their floating addresses; no id if they get none
 
 	networks, routers []resource // all that the project sees; routers are only listed with connect = ssh
 }
 
 // chooseLayout chooses the networks for a target.
-func (p *project) layout(ctx context.Context, s settings) (l layout, err error) {
-	l.networks, err = p.resources(ctx, ofNetworks)
+func (p *project) chooseLayout(ctx context.Context, s settings) (l networkLayout, err error) {
+	l.networks, err = p.listResources(ctx, collectionNetworks)
 	if err != nil {
 		return l, err
 	}
 
 	if s.pool != "" {
-		l.pool, err = named(external(l.networks), keyPool, s.pool, resource.names)
+		l.pool, err = findByIDOrName(externalNetworks(l.networks), keyPool, s.pool, resource.idAndName)
 		if err != nil {
 			return l, err
 		}
 	}
 
-	floats := s.ssh && (s.pool != "" || s.allocate)
+	floats := s.overSSH && (s.pool != "" || s.allocate)
 	if floats {
 		// A cloud with provider networks alone has no routers (Neutron, install guide, "Networking Option 1").
-		l.routers, err = p.resources(ctx, ofRouters)
-		if gone(err) != nil {
+		l.routers, err = p.listResources(ctx, collectionRouters)
+		if ignoreNotFound(err) != nil {
 			return l, err
 		}
 
 		floats = err == nil
 		if !floats && s.pool != "" {
-			return l, invalid("the cloud has no routers and no floating addresses", "remove "+keyPool)
+			return l, invalidTargetError("the cloud has no routers and no floating addresses", "remove "+keyPool)
 		}
 	}
 
@@ -59,24 +59,24 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 	case s.network != "":
 		at := slices.IndexFunc(l.networks, func(n resource) bool { return strings.EqualFold(n.ID, s.network) })
 		if at < 0 {
-			return l, missing(keyNetwork, i18n.Textf("network %s", s.network))
+			return l, notFoundError(keyNetwork, i18n.Textf("network %s", s.network))
 		}
 		l.network = l.networks[at]
-	case floats && len(external(l.networks)) > 0:
-		l.own = true
+	case floats && len(externalNetworks(l.networks)) > 0:
+		l.createsNetwork = true
 		if s.pool == "" {
-			l.pool, err = defaultPool(external(l.networks))
+			l.pool, err = defaultPool(externalNetworks(l.networks))
 		}
 		return l, err
 	default:
-		l.network, err = p.onlyNetwork(l.networks, s.ssh)
+		l.network, err = p.onlyNetwork(l.networks, s.overSSH)
 		if err != nil {
 			return l, err
 		}
 	}
 
 	if floats && s.pool == "" && !l.network.External {
-		gateways, _, err := p.gateways(ctx, l)
+		gateways, _, err := p.findGateways(ctx, l)
 		if at := slices.IndexFunc(l.networks,
 			func(n resource) bool { return slices.Contains(gateways, n.ID) }); at >= 0 {
 			l.pool = l.networks[at]
@@ -87,7 +87,7 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 	return l, nil
 }
 
-func external(networks []resource) []resource {
+func externalNetworks(networks []resource) []resource {
 	return slices.DeleteFunc(slices.Clone(networks), func(n resource) bool { return !n.External })
 }
 
@@ -96,18 +96,18 @@ func defaultPool(pools []resource) (resource, error) {
 	if at := slices.IndexFunc(pools, func(n resource) bool { return n.Default }); at >= 0 || len(pools) == 1 {
 		return pools[max(at, 0)], nil
 	}
-	return resource{}, invalid(i18n.Textf("the cloud has several external networks: %s",
-		listed(pools)), "name one in "+keyPool)
+	return resource{}, invalidTargetError(i18n.Textf("the cloud has several external networks: %s",
+		formatResources(pools)), "name one in "+keyPool)
 }
 
 // joinableNetworks returns the networks among which Nova chooses, which are the project's own and the shared ones
 // (nova/network/neutron.py, _get_available_networks). The networks of deployments are not returned, but counted in
 // ofDeployments.
-func (p *project) joinable(networks []resource) (free []resource, ofDeployments int) {
+func (p *project) joinableNetworks(networks []resource) (free []resource, ofDeployments int) {
 	for _, n := range networks {
 		switch {
 		case !n.Shared && !(p.owns(n) && n.Up):
-		case strings.HasPrefix(n.Description, allocated):
+		case strings.HasPrefix(n.Description, descriptionPrefix):
 			ofDeployments++
 		default:
 			free = append(free, n)
@@ -120,24 +120,25 @@ func (p *project) joinable(networks []resource) (free []resource, ofDeployments 
 // onlyNetwork returns the network for a target that names none. If there is no network at all and needed is false, Nova
 // may create one.
 func (p *project) onlyNetwork(networks []resource, needed bool) (resource, error) {
-	free, ofDeployments := p.joinable(networks)
+	free, ofDeployments := p.joinableNetworks(networks)
 	switch {
 	case len(free) == 1:
 		return free[0], nil
 	case len(free) > 1:
-		return resource{}, invalid(i18n.Textf("the project has several networks: %s", listed(free)), nameNetwork)
+		return resource{}, invalidTargetError(i18n.Textf("the project has several networks: %s",
+			formatResources(free)), nameNetworkAdvice)
 	case needed || ofDeployments > 0:
-		return resource{}, invalid("the project has no network that machines can join",
-			"create one or ask the operator of the cloud for one, then "+nameNetwork)
+		return resource{}, invalidTargetError("the project has no network that machines can join",
+			"create one or ask the operator of the cloud for one, then "+nameNetworkAdvice)
 	}
 
 	return resource{}, nil
 }
 
-const nameNetwork = "write the id of one in " + keyNetwork
+const nameNetworkAdvice = "write the id of one in " + keyNetwork
 
 // formatResources returns the names and ids of resources for a message.
-func listed(all []resource) string {
+func formatResources(all []resource) string {
 	var names []string
 	for _, r := range all {
 		names = append(names, fmt.Sprintf("%s (%s)", r.Name, r.ID))
@@ -147,19 +148,19 @@ func listed(all []resource) string {
 
 // isRouterInterface reports whether a port connects a router with a subnet (neutron_lib/constants.py,
 // ROUTER_INTERFACE_OWNERS).
-func isInterface(end ports.Port) bool {
-	return strings.HasPrefix(end.DeviceOwner, "network:router_interface") ||
-		end.DeviceOwner == "network:ha_router_replicated_interface"
+func isRouterInterface(port ports.Port) bool {
+	return strings.HasPrefix(port.DeviceOwner, "network:router_interface") ||
+		port.DeviceOwner == "network:ha_router_replicated_interface"
 }
 
 // findGateways returns the external networks to which routers connect the network of a layout. hidden is true if a
 // router of another project is connected to that network.
-func (p *project) gateways(ctx context.Context, l layout) (ids []string, hidden bool, err error) {
-	all, err := p.ports(ctx, ports.ListOpts{NetworkID: l.network.ID})
+func (p *project) findGateways(ctx context.Context, l networkLayout) (ids []string, hidden bool, err error) {
+	all, err := p.listPorts(ctx, ports.ListOpts{NetworkID: l.network.ID})
 	for _, end := range all {
 		at := slices.IndexFunc(l.routers, func(r resource) bool { return r.ID == end.DeviceID })
 		switch {
-		case !isInterface(end):
+		case !isRouterInterface(end):
 		case at < 0:
 			hidden = true
 		case l.routers[at].Gateway.Network != "":
@@ -172,8 +173,8 @@ func (p *project) gateways(ctx context.Context, l layout) (ids []string, hidden 
 
 // ensureNetwork creates the network, the subnet and the router of a deployment, as far as they are missing. It returns
 // the id of the network.
-func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec, l layout) (string, error) {
-	c, err := p.networking()
+func (p *project) ensureNetwork(ctx context.Context, s settings, spec target.Spec, l networkLayout) (string, error) {
+	c, err := p.networkClient()
 	if err != nil {
 		return "", err
 	}
@@ -183,13 +184,13 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 	}
 
 	name := sharedKey(spec.Key).Name(48)
-	network, err := p.ensure(ctx, ofNetworks, l.networks, spec, name, map[string]any{},
+	network, err := p.ensureResource(ctx, collectionNetworks, l.networks, spec, name, map[string]any{},
 		func(n resource) bool { return len(n.Subnets) > 0 })
 	if err != nil {
 		return "", err
 	}
 
-	ends, err := p.ports(ctx, ports.ListOpts{NetworkID: network.ID})
+	ends, err := p.listPorts(ctx, ports.ListOpts{NetworkID: network.ID})
 	if err != nil {
 		return "", err
 	}
@@ -198,13 +199,13 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 		return slices.ContainsFunc(ends, func(end ports.Port) bool { return end.DeviceID == r.ID })
 	}
 	gateway := map[string]any{"external_gateway_info": map[string]string{"network_id": l.pool.ID}}
-	router, err := p.ensure(ctx, ofRouters, l.routers, spec, name, gateway, connected)
+	router, err := p.ensureResource(ctx, collectionRouters, l.routers, spec, name, gateway, connected)
 	if err != nil || connected(router) {
 		return network.ID, err
 	}
 
 	if len(network.Subnets) == 0 {
-		id, err := p.makeSubnet(ctx, s, network, router)
+		id, err := p.ensureSubnet(ctx, s, network, router)
 		if err != nil {
 			return "", i18n.Errorf("create the subnet: %w", err)
 		}
@@ -218,23 +219,24 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 
 // checkPool returns an error if the router of a deployment leads to a different external network than the pool of a
 // layout.
-func (p *project) checkPool(machine target.Key, l layout) error {
-	for _, r := range p.own(l.routers, sharedKey(machine)) {
+func (p *project) checkPool(machine target.Key, l networkLayout) error {
+	for _, r := range p.filterByKey(l.routers, sharedKey(machine)) {
 		if r.Gateway.Network != l.pool.ID {
-			return invalid(i18n.Textf("the router %s of the deployment does not lead to %s", r.Name, l.pool.Name),
+			return invalidTargetError(i18n.Textf("the router %s of the deployment does not lead to %s",
+				r.Name, l.pool.Name),
 				"keep "+keyPool+" as it was until the deployment is removed")
 		}
 	}
 	return nil
 }
 
-func (p *project) makeSubnet(ctx context.Context, s settings, network, router resource) (id string, err error) {
-	c, err := p.networking()
+func (p *project) ensureSubnet(ctx context.Context, s settings, network, router resource) (id string, err error) {
+	c, err := p.networkClient()
 	if err != nil {
 		return "", err
 	}
 
-	resolvers, err := p.nameServers(ctx, s, router.Gateway.Network)
+	resolvers, err := p.chooseNameServers(ctx, s, router.Gateway.Network)
 	if err != nil {
 		return "", err
 	}
@@ -244,7 +246,7 @@ func (p *project) makeSubnet(ctx context.Context, s settings, network, router re
 		Name:           network.Name,
 		Description:    network.Description,
 		IPVersion:      gophercloud.IPv4,
-		CIDR:           addressRange(router.Gateway.Addresses, resolvers),
+		CIDR:           chooseAddressRange(router.Gateway.Addresses, resolvers),
 		DNSNameservers: resolvers,
 	}).Extract()
 	if err != nil {
@@ -257,12 +259,12 @@ func (p *project) makeSubnet(ctx context.Context, s settings, network, router re
 // chooseAddressRange returns a private address range for a subnet. It avoids the subnet of the gateway, because Neutron
 // refuses an overlap, and a project may not see the size of that subnet. It also avoids the name servers, which would
 // become unreachable.
-func addressRange(gateway []ports.IP, nameServers []string) string {
+func chooseAddressRange(gateway []ports.IP, nameServers []string) string {
 	candidates := []string{"10.213.0.0/22", "192.168.212.0/22", "172.29.212.0/22"}
 	for _, text := range candidates {
 		first, _, _ := strings.Cut(text, ".")
 		near := func(ip ports.IP) bool { return strings.HasPrefix(ip.IPAddress, first+".") }
-		inside := func(server string) bool { return contains(text, server) }
+		inside := func(server string) bool { return networkContains(text, server) }
 		if !slices.ContainsFunc(gateway, near) && !slices.ContainsFunc(nameServers, inside) {
 			return text
 		}
@@ -272,7 +274,7 @@ func addressRange(gateway []ports.IP, nameServers []string) string {
 }
 
 // networkContains reports whether an address is in a network.
-func contains(network, address string) bool {
+func networkContains(network, address string) bool {
 	prefix, _ := netip.ParsePrefix(network) // an invalid one contains nothing
 	a, _ := netip.ParseAddr(address)
 	return prefix.Contains(a)
@@ -284,22 +286,22 @@ var publicNameServers = []string{"9.9.9.9", "1.1.1.1"}
 
 // chooseNameServers returns the name servers of the target, or else of the pool, or else of another subnet, or else
 // public ones. Servers inside a private network are left out, because a new network has no route to them.
-func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]string, error) {
+func (p *project) chooseNameServers(ctx context.Context, s settings, pool string) ([]string, error) {
 	if len(s.nameServers) > 0 {
 		return s.nameServers, nil
 	}
 
-	all, err := p.subnets(ctx)
+	all, err := p.listSubnets(ctx)
 	slices.SortFunc(all, func(a, b subnets.Subnet) int {
-		return cmp.Or(order(a.NetworkID != pool, b.NetworkID != pool), strings.Compare(a.ID, b.ID))
+		return cmp.Or(compareBools(a.NetworkID != pool, b.NetworkID != pool), strings.Compare(a.ID, b.ID))
 	})
 	for _, subnet := range all {
 		reached := slices.DeleteFunc(slices.Clone(subnet.DNSNameservers), func(server string) bool {
 			return slices.ContainsFunc(all, func(o subnets.Subnet) bool {
-				return o.NetworkID != pool && contains(o.CIDR, server)
+				return o.NetworkID != pool && networkContains(o.CIDR, server)
 			})
 		})
-		if len(reached) > 0 && !strings.HasPrefix(subnet.Description, allocated) {
+		if len(reached) > 0 && !strings.HasPrefix(subnet.Description, descriptionPrefix) {
 			return reached, err
 		}
 	}
@@ -308,39 +310,39 @@ func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]s
 }
 
 // listSubnets returns the IPv4 subnets that the project sees.
-func (p *project) subnets(ctx context.Context) ([]subnets.Subnet, error) {
-	c, err := p.networking()
+func (p *project) listSubnets(ctx context.Context) ([]subnets.Subnet, error) {
+	c, err := p.networkClient()
 	if err != nil {
 		return nil, err
 	}
 
-	all, err := list(ctx, subnets.List(c, nil), subnets.ExtractSubnets)
+	all, err := listAll(ctx, subnets.List(c, nil), subnets.ExtractSubnets)
 	return slices.DeleteFunc(all, func(s subnets.Subnet) bool { return s.IPVersion != 4 }), err
 }
 
 // detachRouter takes a router out of the networks of its deployment, unless a foreign server needs it there.
-func (p *project) disconnect(ctx context.Context, router target.Leftover) error {
-	c, err := p.networking()
+func (p *project) detachRouter(ctx context.Context, router target.Leftover) error {
+	c, err := p.networkClient()
 	if err != nil {
 		return err
 	}
 
-	networks, err := p.resources(ctx, ofNetworks)
-	for _, n := range p.own(networks, router.Key) {
-		ends, err := p.ports(ctx, ports.ListOpts{NetworkID: n.ID})
+	networks, err := p.listResources(ctx, collectionNetworks)
+	for _, n := range p.filterByKey(networks, router.Key) {
+		ends, err := p.listPorts(ctx, ports.ListOpts{NetworkID: n.ID})
 		if err != nil {
 			return err
 		}
 
-		if at := slices.IndexFunc(ends, isServer); at >= 0 {
+		if at := slices.IndexFunc(ends, isServerPort); at >= 0 {
 			reason := i18n.Errorf("the server %s is still in its network", ends[at].DeviceID)
 			return &target.Error{Class: target.Conflict, Retry: true, Err: reason}
 		}
 
 		for _, end := range ends {
-			if end.DeviceID == router.ID && isInterface(end) {
+			if end.DeviceID == router.ID && isRouterInterface(end) {
 				removed := routers.RemoveInterface(ctx, c, router.ID, routers.RemoveInterfaceOpts{PortID: end.ID})
-				err = errors.Join(err, gone(removed.Err))
+				err = errors.Join(err, ignoreNotFound(removed.Err))
 			}
 		}
 
@@ -352,4 +354,4 @@ func (p *project) disconnect(ctx context.Context, router target.Leftover) error 
 	return err
 }
 
-func isServer(end ports.Port) bool { return strings.HasPrefix(end.DeviceOwner, "compute:") }
+func isServerPort(port ports.Port) bool { return strings.HasPrefix(port.DeviceOwner, "compute:") }

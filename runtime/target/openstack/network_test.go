@@ -107,17 +107,20 @@ func TestLateTwinsAreDeleted(t *testing.T) {
 
 	h := newHandler(t)
 	one, first := up(t, h, sshSpec(c, "/one"))
-	s, _ := h.read(first.Properties)
-	p, err := h.open(t.Context(), s.account)
+	s, _ := h.readSettings(first.Properties)
+	p, err := h.openProject(t.Context(), s.account)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	l, _ := p.layout(t.Context(), s)
+	l, _ := p.chooseLayout(t.Context(), s)
 	for collection, fields := range map[string]map[string]any{
-		ofNetworks: {}, ofGroups: {}, ofRouters: {"external_gateway_info": map[string]string{"network_id": l.pool.ID}},
+		collectionNetworks: {},
+		collectionGroups:   {},
+		collectionRouters:  {"external_gateway_info": map[string]string{"network_id": l.pool.ID}},
 	} {
-		if _, err := p.ensure(t.Context(), collection, nil, first, membersName(first.Key), fields, nil); err != nil {
+		if _, err := p.ensureResource(t.Context(), collection, nil,
+			first, membersGroupName(first.Key), fields, nil); err != nil {
 			t.Fatal(err)
 		}
 	}

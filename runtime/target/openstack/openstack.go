@@ -100,48 +100,48 @@ type settings struct {
 	volumes       []volume
 	nameServers   []string
 
-	ssh      bool // the manager connects to the machines
-	public   bool // the machines announce their public addresses
-	firewall cloud.Firewall
+	overSSH        bool // the manager connects to the machines
+	announcePublic bool // the machines announce their public addresses
+	firewall       cloud.Firewall
 }
 
 // ownsGroups reports whether the deployment creates the security groups.
-func (s settings) ownsGroups() bool { return s.ssh && s.securityGroup == "" }
+func (s settings) ownsGroups() bool { return s.overSSH && s.securityGroup == "" }
 
 // volume is a volume that is attached to the running machine.
 type volume struct {
 	id                 string // its name in the property keys
 	name, kind, device string // the name can have %APP% and %NAME%
 	size               int
-	deleted            bool
+	deleteWithMachine  bool
 }
 
 // readSettings parses the properties. The returned reader holds the errors.
-func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *Handler) readSettings(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
-		account:       readAccount(r),
-		image:         r.Text(keyImage),
-		flavor:        r.Text(keyFlavor),
-		securityGroup: r.Text(keySecurityGroup),
-		keyPair:       r.Text(keyKeyPair),
-		network:       r.Text(keyNetwork),
-		pool:          r.Text(keyPool),
-		allocate:      r.Bool(keyAllocate),
-		serverGroup:   r.Text(keyServerGroup),
-		bootVolume:    r.Int(keyBootVolume, 0),
-		containers:    r.List(keyContainers),
-		volumes:       readVolumes(r),
-		nameServers:   r.List(keyNameServers),
-		ssh:           target.OverSSH(properties),
-		public:        target.AnnouncesPublic(properties),
+		account:        readAccount(r),
+		image:          r.Text(keyImage),
+		flavor:         r.Text(keyFlavor),
+		securityGroup:  r.Text(keySecurityGroup),
+		keyPair:        r.Text(keyKeyPair),
+		network:        r.Text(keyNetwork),
+		pool:           r.Text(keyPool),
+		allocate:       r.Bool(keyAllocate),
+		serverGroup:    r.Text(keyServerGroup),
+		bootVolume:     r.Int(keyBootVolume, 0),
+		containers:     r.List(keyContainers),
+		volumes:        readVolumes(r),
+		nameServers:    r.List(keyNameServers),
+		overSSH:        target.OverSSH(properties),
+		announcePublic: target.AnnouncesPublic(properties),
 	}
 
-	s.allocate = s.allocate || (s.ssh && r.Text(keyAllocate) == "")
+	s.allocate = s.allocate || (s.overSSH && r.Text(keyAllocate) == "")
 
 	var err error
 	s.firewall, err = cloud.FirewallOf(properties)
-	if invalid, ok := errors.AsType[*cloud.PropertyError](err); ok && s.ssh {
+	if invalid, ok := errors.AsType[*cloud.PropertyError](err); ok && s.overSSH {
 		r.Wrong(invalid.Key, invalid.Err.Error())
 	}
 
@@ -166,11 +166,11 @@ func readVolumes(r *target.Reader) []volume {
 		}
 		reject := func(key, text string) { r.Wrong(keyOf(key, id), text) }
 		v := volume{
-			id:      id,
-			name:    given(names, keyVolumeName),
-			kind:    given(kinds, keyVolumeType),
-			device:  given(devices, keyVolumeDevice),
-			deleted: always,
+			id:                id,
+			name:              given(names, keyVolumeName),
+			kind:              given(kinds, keyVolumeType),
+			device:            given(devices, keyVolumeDevice),
+			deleteWithMachine: always,
 		}
 
 		size, err := strconv.Atoi(given(sizes, keyVolumeSize))
@@ -180,7 +180,7 @@ func readVolumes(r *target.Reader) []volume {
 		}
 
 		if text := strings.TrimSpace(deleted[id]); text != "" {
-			v.deleted, err = scalar.Bool(text)
+			v.deleteWithMachine, err = scalar.Bool(text)
 			if err != nil {
 				reject(keyVolumeDelete, fmt.Sprintf("must be true or false, not %q", text))
 			}
@@ -194,29 +194,29 @@ func readVolumes(r *target.Reader) []volume {
 
 // Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.readSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	return append(append(r.Findings(), waits...), r.Unknown()...)
 }
 
 // withProject checks the properties, logs in, and calls scan, which reads from the project. Throttled requests are
 // repeated.
-func (h *Handler) inspect(
+func (h *Handler) withProject(
 	ctx context.Context,
 	op i18n.Text,
 	properties map[string]string,
 	scan func(context.Context, *project, settings) error,
 ) error {
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
 
-	ctx = patient(ctx)
-	p, err := h.open(ctx, s.account)
+	ctx = withRetries(ctx)
+	p, err := h.openProject(ctx, s.account)
 	if err == nil {
 		err = scan(ctx, p, s)
 	}
 
-	return failure(op, "", err)
+	return classifyError(op, "", err)
 }

@@ -339,8 +339,8 @@ func TestExpenses(t *testing.T) {
 		t.Errorf("used: %v, %v; want %s", usages, err, want)
 	}
 
-	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) > 0 {
-		t.Errorf("different: %v, %v", different, err)
+	if differences, err := h.Compare(t.Context(), spec); err != nil || len(differences) > 0 {
+		t.Errorf("different: %v, %v", differences, err)
 	}
 
 	open := c.Permit("open")
@@ -350,9 +350,10 @@ func TestExpenses(t *testing.T) {
 		delete(s.Metadata, target.LabelGen)
 	})
 
-	different, err := h.Compare(t.Context(), spec)
-	if want := "[{label rbc.gen 1 } {security group default open} {size small large}]"; fmt.Sprint(different) != want {
-		t.Errorf("different: %v, %v; want %s", different, err, want)
+	differences, err := h.Compare(t.Context(), spec)
+	if want := "[{label rbc.gen 1 } {security group default open} {size small large}]"; fmt.Sprint(differences) !=
+		want {
+		t.Errorf("different: %v, %v; want %s", differences, err, want)
 	}
 
 	down(t, h, spec)
@@ -366,14 +367,14 @@ func TestDetachedVolume(t *testing.T) {
 
 	m, spec := up(t, h, specOf(c, nil))
 	c.Detach(m.ID)
-	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) != 1 ||
-		!strings.HasPrefix(different[0].What, "volume ") || different[0].Want == "" {
-		t.Errorf("different: %v, %v", different, err)
+	if differences, err := h.Compare(t.Context(), spec); err != nil || len(differences) != 1 ||
+		!strings.HasPrefix(differences[0].What, "volume ") || differences[0].Want == "" {
+		t.Errorf("different: %v, %v", differences, err)
 	}
 
 	up(t, h, spec)
-	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) > 0 {
-		t.Errorf("after the repair: %v, %v", different, err)
+	if differences, err := h.Compare(t.Context(), spec); err != nil || len(differences) > 0 {
+		t.Errorf("after the repair: %v, %v", differences, err)
 	}
 
 	down(t, h, spec)

@@ -108,7 +108,7 @@ func TestPage(t *testing.T) {
 	}
 	live(t, c, s, func(s target.Spec) {
 		restart(s, "SHUTOFF")
-		c.Permit(membersName(s.Key), openstacktest.Rule{Protocol: "udp"})
+		c.Permit(membersGroupName(s.Key), openstacktest.Rule{Protocol: "udp"})
 	})
 	wantLeft(t, c)
 	basic := rightsAfter(t, "| Service | Policies |")

@@ -152,7 +152,7 @@ func TestUsualMistakes(t *testing.T) {
 
 	_, err := h.Create(t.Context(), specOf(c, map[string]string{keyNetwork: "", keyPool: "", keyAllocate: ""}))
 	wantError(t, err, target.Invalid,
-		"Multiple possible networks found, use a Network ID to be more specific.; "+nameNetwork)
+		"Multiple possible networks found, use a Network ID to be more specific.; "+nameNetworkAdvice)
 	wantLeft(t, c)
 }
 

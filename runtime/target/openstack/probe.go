@@ -19,10 +19,10 @@ const opProject = "look at the OpenStack project"
 
 // Probe looks up everything that the properties name, and checks the sizes and the quotas.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
-	return h.inspect(ctx, opProject, properties, func(ctx context.Context, p *project, s settings) error {
-		use, err := p.choose(ctx, s)
+	return h.withProject(ctx, opProject, properties, func(ctx context.Context, p *project, s settings) error {
+		source, err := p.resolveSource(ctx, s)
 		if err == nil {
-			err = p.checkSizes(s, use)
+			err = p.checkSizes(s, source)
 		}
 
 		for _, step := range []func(context.Context, settings) error{p.probeAccess, p.probeStorage, p.probeQuota} {
@@ -36,31 +36,32 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 }
 
 // minDiskGB returns the disk size that an image needs.
-func minDisk(i images.Image) int {
+func minDiskGB(i images.Image) int {
 	const gb = 1 << 30
 	return max(i.MinDiskGigabytes, int((max(i.SizeBytes, i.VirtualSize)+gb-1)/gb))
 }
 
-const useBootVolume = "set " + keyBootVolume + ", or choose another flavor"
+const bootVolumeAdvice = "set " + keyBootVolume + ", or choose another flavor"
 
 // checkSizes applies the rules of Nova for a flavor and an image (nova/compute/api.py, _validate_flavor_image_nopci).
 // Its default policy lets only administrators use a flavor without a disk.
-func (p *project) checkSizes(s settings, use choice) error {
-	f := use.flavor
-	i := use.image
-	need := minDisk(use.image)
+func (p *project) checkSizes(s settings, source serverSource) error {
+	f := source.flavor
+	i := source.image
+	need := minDiskGB(source.image)
 	switch {
 	case f.RAM < i.MinRAMMegabytes:
-		return invalid(i18n.Textf("the image %s needs %d MB of memory, the flavor %s has %d",
+		return invalidTargetError(i18n.Textf("the image %s needs %d MB of memory, the flavor %s has %d",
 			i.Name, i.MinRAMMegabytes, f.Name, f.RAM), "choose another flavor in "+keyFlavor)
 	case s.bootVolume > 0 && s.bootVolume < need:
-		return invalid(i18n.Textf("the image %s needs a disk of %d GB", i.Name, need), "raise "+keyBootVolume)
+		return invalidTargetError(i18n.Textf("the image %s needs a disk of %d GB",
+			i.Name, need), "raise "+keyBootVolume)
 	case s.bootVolume > 0:
 	case f.Disk == 0 && !p.admin:
-		return invalid(i18n.Textf("the flavor %s has no disk", f.Name), useBootVolume)
+		return invalidTargetError(i18n.Textf("the flavor %s has no disk", f.Name), bootVolumeAdvice)
 	case f.Disk > 0 && f.Disk < need:
-		return invalid(i18n.Textf("the image %s needs a disk of %d GB, the flavor %s has %d",
-			i.Name, need, f.Name, f.Disk), useBootVolume)
+		return invalidTargetError(i18n.Textf("the image %s needs a disk of %d GB, the flavor %s has %d",
+			i.Name, need, f.Name, f.Disk), bootVolumeAdvice)
 	}
 
 	return nil
@@ -69,18 +70,18 @@ func (p *project) checkSizes(s settings, use choice) error {
 // probeAccess looks up the key pair, the networks and the security group. A machine can use the user's resources
 // without permission to read them.
 func (p *project) probeAccess(ctx context.Context, s settings) error {
-	c, err := p.compute()
+	c, err := p.computeClient()
 	if err != nil {
 		return err
 	}
 
 	if s.keyPair != "" {
-		if err := keypairs.Get(ctx, c, s.keyPair, nil).Err; err != nil && !forbidden(err) {
+		if err := keypairs.Get(ctx, c, s.keyPair, nil).Err; err != nil && !isForbidden(err) {
 			return i18n.Errorf("find the key pair: %w", err)
 		}
 	}
 
-	if _, err := p.layout(ctx, s); err != nil && (s.ssh || s.pool != "" || !forbidden(err)) {
+	if _, err := p.chooseLayout(ctx, s); err != nil && (s.overSSH || s.pool != "" || !isForbidden(err)) {
 		return err
 	}
 
@@ -88,10 +89,10 @@ func (p *project) probeAccess(ctx context.Context, s settings) error {
 		return nil
 	}
 
-	all, err := p.resources(ctx, ofGroups)
+	all, err := p.listResources(ctx, collectionGroups)
 	if err == nil {
-		_, err = named(all, keySecurityGroup, s.securityGroup, resource.names)
-	} else if forbidden(err) {
+		_, err = findByIDOrName(all, keySecurityGroup, s.securityGroup, resource.idAndName)
+	} else if isForbidden(err) {
 		return nil
 	}
 
@@ -100,12 +101,12 @@ func (p *project) probeAccess(ctx context.Context, s settings) error {
 
 // devicePattern matches the device names that Nova accepts for an attachment
 // (nova/api/openstack/compute/schemas/volumes.py).
-var device = regexp.MustCompile(`^/dev/x?[a-z]?d?[a-z]+[0-9]*$`)
+var devicePattern = regexp.MustCompile(`^/dev/x?[a-z]?d?[a-z]+[0-9]*$`)
 
 // probeStorage checks the storage settings that would otherwise only be refused when the machine is already running.
 func (p *project) probeStorage(ctx context.Context, s settings) error {
 	if len(s.containers) > 0 {
-		if _, err := p.service("object", openstack.NewObjectStorageV1); err != nil {
+		if _, err := p.serviceClient("object", openstack.NewObjectStorageV1); err != nil {
 			return err
 		}
 	}
@@ -114,25 +115,26 @@ func (p *project) probeStorage(ctx context.Context, s settings) error {
 		return nil
 	}
 
-	c, err := p.storage()
+	c, err := p.storageClient()
 	if err != nil {
 		return err
 	}
 
 	var kinds []volumetypes.VolumeType
 	if slices.ContainsFunc(s.volumes, func(v volume) bool { return v.kind != "" }) {
-		kinds, _ = list(ctx, volumetypes.List(c, nil), volumetypes.ExtractVolumeTypes) // without them, Cinder decides
+		// without them, Cinder decides
+		kinds, _ = listAll(ctx, volumetypes.List(c, nil), volumetypes.ExtractVolumeTypes)
 	}
 
 	for _, v := range s.volumes {
-		if !device.MatchString(v.device) {
-			return invalid(i18n.Textf("%s is no device such as /dev/vdb", v.device),
+		if !devicePattern.MatchString(v.device) {
+			return invalidTargetError(i18n.Textf("%s is no device such as /dev/vdb", v.device),
 				i18n.Textf("correct the property %s", keyOf(keyVolumeDevice, v.id)))
 		}
 
 		is := func(t volumetypes.VolumeType) bool { return t.ID == v.kind || strings.EqualFold(t.Name, v.kind) }
 		if v.kind != "" && len(kinds) > 0 && !slices.ContainsFunc(kinds, is) {
-			return missing(keyOf(keyVolumeType, v.id), i18n.Textf("volume type %s", v.kind))
+			return notFoundError(keyOf(keyVolumeType, v.id), i18n.Textf("volume type %s", v.kind))
 		}
 	}
 
@@ -141,7 +143,7 @@ func (p *project) probeStorage(ctx context.Context, s settings) error {
 
 // probeQuota checks the quotas that can be read. Usages reports the others.
 func (p *project) probeQuota(ctx context.Context, s settings) error {
-	all, _ := p.usages(ctx, s)
+	all, _ := p.readUsages(ctx, s)
 	var lacks []i18n.Text
 	for _, u := range all {
 		if u.Limit >= 0 && u.Used+u.Each > u.Limit {
@@ -151,7 +153,7 @@ func (p *project) probeQuota(ctx context.Context, s settings) error {
 	}
 
 	if lacks != nil {
-		return &target.Error{Class: target.Quota, Err: i18n.Errorf(i18n.Join("; ", lacks...)), Fix: moreQuota}
+		return &target.Error{Class: target.Quota, Err: i18n.Errorf(i18n.Join("; ", lacks...)), Fix: quotaAdvice}
 	}
 
 	return ctx.Err()

@@ -67,7 +67,7 @@ type project struct {
 }
 
 // openProject returns the connection of an account, and logs in if necessary. The token of an earlier call is reused.
-func (h *Handler) open(ctx context.Context, a account) (*project, error) {
+func (h *Handler) openProject(ctx context.Context, a account) (*project, error) {
 	options := a.AuthOptions
 	endpoint := gophercloud.EndpointOpts{}
 	config := (*tls.Config)(nil)
@@ -82,7 +82,7 @@ func (h *Handler) open(ctx context.Context, a account) (*project, error) {
 		endpoint.Region = a.region
 	}
 
-	id := identify(options, endpoint, config)
+	id := accountKey(options, endpoint, config)
 
 	h.mu.Lock()
 	p := h.projects[id]
@@ -103,7 +103,7 @@ func (h *Handler) open(ctx context.Context, a account) (*project, error) {
 }
 
 // accountKey returns a text that differs between accounts. It is a hash, because it would otherwise contain passwords.
-func identify(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config) string {
+func accountKey(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config) string {
 	scope := gophercloud.AuthScope{}
 	if options.Scope != nil {
 		scope = *options.Scope
@@ -182,18 +182,20 @@ func regionsOf(list *tokens.ServiceCatalog) (regions []string) {
 	return regions
 }
 
-type patience struct{}
+type retryContextKey struct{}
 
 // withRetries returns a context whose throttled requests are repeated. It is for plans, because target.Converge repeats
 // the calls for a machine itself.
-func patient(ctx context.Context) context.Context { return context.WithValue(ctx, patience{}, true) }
+func withRetries(ctx context.Context) context.Context {
+	return context.WithValue(ctx, retryContextKey{}, true)
+}
 
 // repeatThrottled waits and returns nil if a failed request is to be sent again.
 func repeatThrottled(ctx context.Context, _, _ string, _ *gophercloud.RequestOpts, err error, failures uint) error {
 	const limit, longest = 4, 10 * time.Second
 	var e target.Error
-	classify(&e, err)
-	if ctx.Value(patience{}) == nil || e.Class != target.Throttled || failures > limit || e.Wait > longest {
+	setErrorClass(&e, err)
+	if ctx.Value(retryContextKey{}) == nil || e.Class != target.Throttled || failures > limit || e.Wait > longest {
 		return err
 	}
 
@@ -207,7 +209,7 @@ const novaVersion = "2.79"
 type newService func(*gophercloud.ProviderClient, gophercloud.EndpointOpts) (*gophercloud.ServiceClient, error)
 
 // serviceClient returns the client of a service. Creating a client can take requests, so it is cached.
-func (p *project) service(name string, create newService) (*gophercloud.ServiceClient, error) {
+func (p *project) serviceClient(name string, create newService) (*gophercloud.ServiceClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -224,8 +226,8 @@ func (p *project) service(name string, create newService) (*gophercloud.ServiceC
 	return c, nil
 }
 
-func (p *project) compute() (*gophercloud.ServiceClient, error) {
-	return p.service("compute",
+func (p *project) computeClient() (*gophercloud.ServiceClient, error) {
+	return p.serviceClient("compute",
 		func(provider *gophercloud.ProviderClient, at gophercloud.EndpointOpts) (*gophercloud.ServiceClient, error) {
 			c, err := openstack.NewComputeV2(provider, at)
 			c.Microversion = novaVersion
@@ -233,16 +235,18 @@ func (p *project) compute() (*gophercloud.ServiceClient, error) {
 		})
 }
 
-func (p *project) networking() (*gophercloud.ServiceClient, error) {
-	return p.service("network", openstack.NewNetworkV2)
+func (p *project) networkClient() (*gophercloud.ServiceClient, error) {
+	return p.serviceClient("network", openstack.NewNetworkV2)
 }
 
-func (p *project) storage() (*gophercloud.ServiceClient, error) {
-	return p.service("volume", openstack.NewBlockStorageV3)
+func (p *project) storageClient() (*gophercloud.ServiceClient, error) {
+	return p.serviceClient("volume", openstack.NewBlockStorageV3)
 }
 
 // listAll returns all entries of a paged list.
-func list[T any](ctx context.Context, pages pagination.Pager, extract func(pagination.Page) ([]T, error)) ([]T, error) {
+func listAll[T any](
+	ctx context.Context, pages pagination.Pager, extract func(pagination.Page) ([]T, error),
+) ([]T, error) {
 	page, err := pages.AllPages(ctx)
 	if err != nil {
 		return nil, err

@@ -23,19 +23,19 @@ const usualBootVolume = 20 // in GB, for a flavor whose disk cannot hold the ima
 // Propose derives a target from the user's OpenStack login: account, region, flavor, image and network.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
 	p := proposer{handler: h, answers: answers}
-	ctx = patient(ctx)
+	ctx = withRetries(ctx)
 
 	var err error
-	for _, step := range []func(context.Context) error{p.account, p.region, p.machine, p.network} {
-		if err = step(ctx); err != nil || slices.ContainsFunc(p.Questions, unanswered) {
+	for _, step := range []func(context.Context) error{p.askAccount, p.askRegion, p.askFlavorAndImage, p.askNetwork} {
+		if err = step(ctx); err != nil || slices.ContainsFunc(p.Questions, isUnanswered) {
 			break
 		}
 	}
 
-	return p.Proposal, failure(opProject, "", err)
+	return p.Proposal, classifyError(opProject, "", err)
 }
 
-func unanswered(q target.Question) bool { return q.Value == "" && !q.Optional }
+func isUnanswered(q target.Question) bool { return q.Value == "" && !q.Optional }
 
 // proposer builds a proposal, one question after another.
 type proposer struct {
@@ -46,31 +46,31 @@ type proposer struct {
 }
 
 // addQuestion adds a question, and returns the user's answer, or else the default.
-func (p *proposer) ask(topic target.Topic, usual string, choices []target.Choice) string {
+func (p *proposer) addQuestion(topic target.Topic, usual string, choices []target.Choice) string {
 	value := cmp.Or(p.answers[topic], usual)
 	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
 	return value
 }
 
-func (p *proposer) set(key, value, comment string) {
+func (p *proposer) addSetting(key, value, comment string) {
 	p.Settings = append(p.Settings, target.Setting{Key: key, Value: value, Comment: comment})
 }
 
 // login logs in with the settings so far, as a manager will.
-func (p *proposer) open(ctx context.Context) (err error) {
+func (p *proposer) login(ctx context.Context) (err error) {
 	written := map[string]string{}
 	for _, s := range p.Settings {
 		written[s.Key] = s.Value
 	}
 
-	s, _ := p.handler.read(written) // only the account is needed
-	p.project, err = p.handler.open(ctx, s.account)
+	s, _ := p.handler.readSettings(written) // only the account is needed
+	p.project, err = p.handler.openProject(ctx, s.account)
 	return err
 }
 
 // askAccount chooses the login in the same order as the openstack command: a named cloud, then the variables of an
 // openrc file.
-func (p *proposer) account(ctx context.Context) error {
+func (p *proposer) askAccount(ctx context.Context) error {
 	name := cmp.Or(p.answers[target.TopicProfile], os.Getenv("OS_CLOUD"))
 	if name == "" && os.Getenv("OS_AUTH_URL") != "" {
 		var err error
@@ -78,7 +78,7 @@ func (p *proposer) account(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return p.open(ctx)
+		return p.login(ctx)
 	}
 
 	names, err := cloudNames()
@@ -86,7 +86,7 @@ func (p *proposer) account(ctx context.Context) error {
 		return err
 	}
 	if len(names) == 0 {
-		return &target.Error{Class: target.Credentials, Err: i18n.Errorf("there is no login"), Fix: logIn}
+		return &target.Error{Class: target.Credentials, Err: i18n.Errorf("there is no login"), Fix: loginAdvice}
 	}
 
 	var choices []target.Choice
@@ -94,11 +94,11 @@ func (p *proposer) account(ctx context.Context) error {
 		choices = append(choices, target.Choice{Value: one})
 	}
 
-	p.set(keyCloud, p.ask(target.TopicProfile, cmp.Or(name, names[0]), choices), "")
-	return p.open(ctx)
+	p.addSetting(keyCloud, p.addQuestion(target.TopicProfile, cmp.Or(name, names[0]), choices), "")
+	return p.login(ctx)
 }
 
-func (p *proposer) region(ctx context.Context) error {
+func (p *proposer) askRegion(ctx context.Context) error {
 	var choices []target.Choice
 	for _, name := range p.project.regions {
 		choices = append(choices, target.Choice{Value: name})
@@ -109,7 +109,7 @@ func (p *proposer) region(ctx context.Context) error {
 		return nil // the catalog has no regions
 	}
 
-	region := p.ask(target.TopicRegion, usual, choices)
+	region := p.addQuestion(target.TopicRegion, usual, choices)
 	if !slices.Contains(p.project.regions, region) {
 		return &target.Error{
 			Class: target.NotFound,
@@ -118,35 +118,36 @@ func (p *proposer) region(ctx context.Context) error {
 		}
 	}
 
-	p.set(keyRegion, region, "")
+	p.addSetting(keyRegion, region, "")
 
 	if region == p.project.endpoint.Region {
 		return nil
 	}
 
-	return p.open(ctx)
+	return p.login(ctx)
 }
 
 // askFlavorAndImage chooses the flavor and the image.
-func (p *proposer) machine(ctx context.Context) error {
-	sizes, err := p.project.flavors(ctx)
+func (p *proposer) askFlavorAndImage(ctx context.Context) error {
+	sizes, err := p.project.listFlavors(ctx)
 	if err != nil {
 		return err
 	}
 
-	all, err := p.project.images(ctx)
+	all, err := p.project.listImages(ctx)
 	if err != nil {
 		return err
 	}
 
 	usualImage := func(f flavors.Flavor) images.Image {
-		return debianFor(all, p.answers.Debian(), processorOfFlavor(f), p.project.id)
+		return findDebianImage(all, p.answers.Debian(), processorOfFlavor(f), p.project.id)
 	}
 	slices.SortStableFunc(sizes, func(a, b flavors.Flavor) int {
 		fits := func(f flavors.Flavor) bool { return f.RAM >= max(p.answers.Memory(), usualImage(f).MinRAMMegabytes) }
-		return cmp.Or(order(!fits(a), !fits(b)), order(usualImage(a).ID == "", usualImage(b).ID == ""),
+		return cmp.Or(compareBools(!fits(a), !fits(b)), compareBools(usualImage(a).ID == "", usualImage(b).ID == ""),
 			cmp.Compare(a.RAM, b.RAM), cmp.Compare(a.VCPUs, b.VCPUs),
-			order(!holds(a, usualImage(a)), !holds(b, usualImage(b))), cmp.Compare(a.Disk, b.Disk))
+			compareBools(!diskFitsImage(a, usualImage(a)), !diskFitsImage(b, usualImage(b))),
+			cmp.Compare(a.Disk, b.Disk))
 	})
 
 	usual := ""
@@ -159,25 +160,25 @@ func (p *proposer) machine(ctx context.Context) error {
 		}
 	}
 
-	name := p.ask(target.TopicSize, usual, choices)
+	name := p.addQuestion(target.TopicSize, usual, choices)
 	if name == "" {
 		return nil
 	}
 
-	size, err := p.project.flavorAmong(ctx, sizes, name)
+	size, err := p.project.findFlavorIn(ctx, sizes, name)
 	if err != nil {
 		return err
 	}
 
-	p.set(keyFlavor, size.Name, "")
-	return p.image(ctx, size, all, usualImage(size))
+	p.addSetting(keyFlavor, size.Name, "")
+	return p.askImage(ctx, size, all, usualImage(size))
 }
 
-func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.Image, usual images.Image) error {
+func (p *proposer) askImage(ctx context.Context, size flavors.Flavor, all []images.Image, usual images.Image) error {
 	processor := processorOfFlavor(size)
 	all = slices.DeleteFunc(slices.Clone(all), func(i images.Image) bool { return processorOf(i) != processor })
 	slices.SortStableFunc(all, func(a, b images.Image) int {
-		return cmp.Or(order(a.ID != usual.ID, b.ID != usual.ID), order(!isAnyDebian(a), !isAnyDebian(b)))
+		return cmp.Or(compareBools(a.ID != usual.ID, b.ID != usual.ID), compareBools(!isAnyDebian(a), !isAnyDebian(b)))
 	})
 
 	var choices []target.Choice
@@ -185,48 +186,48 @@ func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.
 		choices = append(choices, target.Choice{Value: i.ID, Detail: i.Name})
 	}
 
-	name := p.ask(target.TopicImage, usual.ID, choices)
+	name := p.addQuestion(target.TopicImage, usual.ID, choices)
 	if name == "" {
 		return nil
 	}
 
-	image, err := p.project.image(ctx, name)
+	image, err := p.project.findImage(ctx, name)
 	if err != nil {
 		return err
 	}
 
-	p.set(keyImage, image.ID, image.Name)
+	p.addSetting(keyImage, image.ID, image.Name)
 	s := settings{}
-	if !holds(size, image) {
-		s.bootVolume = max(usualBootVolume, minDisk(image))
-		p.set(keyBootVolume, strconv.Itoa(s.bootVolume), "the flavor has no disk for the image")
+	if !diskFitsImage(size, image) {
+		s.bootVolume = max(usualBootVolume, minDiskGB(image))
+		p.addSetting(keyBootVolume, strconv.Itoa(s.bootVolume), "the flavor has no disk for the image")
 	}
 
-	return p.project.checkSizes(s, choice{flavor: size, image: image})
+	return p.project.checkSizes(s, serverSource{flavor: size, image: image})
 }
 
 // diskFitsImage reports whether the disk of a flavor has room for an image.
-func holds(f flavors.Flavor, i images.Image) bool { return f.Disk >= max(1, minDisk(i)) }
+func diskFitsImage(f flavors.Flavor, i images.Image) bool { return f.Disk >= max(1, minDiskGB(i)) }
 
 // askNetwork chooses the external network, or a provider network in a cloud without routers.
-func (p *proposer) network(ctx context.Context) error {
-	all, err := p.project.resources(ctx, ofNetworks)
+func (p *proposer) askNetwork(ctx context.Context) error {
+	all, err := p.project.listResources(ctx, collectionNetworks)
 	if err != nil {
 		return err
 	}
 
-	pools := external(all)
-	if _, err := p.project.resources(ctx, ofRouters); gone(err) != nil {
+	pools := externalNetworks(all)
+	if _, err := p.project.listResources(ctx, collectionRouters); ignoreNotFound(err) != nil {
 		return err
 	} else if err != nil {
 		pools = nil
 	}
 
-	slices.SortStableFunc(pools, func(a, b resource) int { return order(!a.Default, !b.Default) })
+	slices.SortStableFunc(pools, func(a, b resource) int { return compareBools(!a.Default, !b.Default) })
 	offered := pools
 	if len(pools) == 0 {
-		offered, _ = p.project.joinable(all)
-		slices.SortStableFunc(offered, func(a, b resource) int { return order(!a.Shared, !b.Shared) })
+		offered, _ = p.project.joinableNetworks(all)
+		slices.SortStableFunc(offered, func(a, b resource) int { return compareBools(!a.Shared, !b.Shared) })
 	}
 
 	if len(offered) == 0 {
@@ -239,19 +240,19 @@ func (p *proposer) network(ctx context.Context) error {
 		choices = append(choices, target.Choice{Value: uniqueName(all, n)})
 	}
 
-	answer := p.ask(target.TopicPublicNetwork, choices[0].Value, choices)
-	chosen, err := named(offered, keyPool, answer, resource.names)
+	answer := p.addQuestion(target.TopicPublicNetwork, choices[0].Value, choices)
+	chosen, err := findByIDOrName(offered, keyPool, answer, resource.idAndName)
 	switch {
 	case err != nil:
 		return &target.Error{
 			Class: target.NotFound,
 			Err:   i18n.Errorf("machines cannot get addresses from a network %s", answer),
-			Fix:   i18n.Textf("choose one of %s", listed(offered)),
+			Fix:   i18n.Textf("choose one of %s", formatResources(offered)),
 		}
 	case len(pools) == 0:
-		p.set(keyNetwork, chosen.ID, chosen.Name)
+		p.addSetting(keyNetwork, chosen.ID, chosen.Name)
 	default:
-		p.set(keyPool, uniqueName(all, chosen), "")
+		p.addSetting(keyPool, uniqueName(all, chosen), "")
 	}
 
 	return nil
@@ -275,8 +276,8 @@ var (
 // isDebian reports whether an image has the Debian release r, judging by its properties (Glance, "Useful image
 // properties") or its name.
 func isDebian(i images.Image, r debian.Release) bool {
-	version, _, _ := strings.Cut(property(i, "os_version"), ".")
-	return (property(i, "os_distro") == "debian" && version == r.Number()) ||
+	version, _, _ := strings.Cut(imageProperty(i, "os_version"), ".")
+	return (imageProperty(i, "os_distro") == "debian" && version == r.Number()) ||
 		slices.Contains(debianName.FindStringSubmatch(i.Name), r.Number()) ||
 		strings.Contains(strings.ToLower(i.Name), r.Codename())
 }
@@ -288,7 +289,7 @@ func isAnyDebian(i images.Image) bool {
 // findDebianImage returns the latest plain image of a release for a CPU architecture, or else an image of Debian 12.
 // The result has no id if there is none. Only operators can make an image public. An image that another project shares
 // is never chosen.
-func debianFor(all []images.Image, r debian.Release, processor, project string) images.Image {
+func findDebianImage(all []images.Image, r debian.Release, processor, project string) images.Image {
 	public := func(i images.Image) bool { return i.Visibility == images.ImageVisibilityPublic }
 	var found []images.Image
 	for _, i := range all {
@@ -298,18 +299,19 @@ func debianFor(all []images.Image, r debian.Release, processor, project string) 
 	}
 
 	if len(found) == 0 && r != debian.Bookworm {
-		return debianFor(all, debian.Bookworm, processor, project)
+		return findDebianImage(all, debian.Bookworm, processor, project)
 	} else if len(found) == 0 {
 		return images.Image{}
 	}
 
 	extra := func(i images.Image) int { return len(plainWords.ReplaceAllString(i.Name, "")) }
 	return slices.MinFunc(found, func(a, b images.Image) int {
-		return cmp.Or(order(!public(a), !public(b)), cmp.Compare(extra(a), extra(b)), b.CreatedAt.Compare(a.CreatedAt))
+		return cmp.Or(compareBools(!public(a), !public(b)),
+			cmp.Compare(extra(a), extra(b)), b.CreatedAt.Compare(a.CreatedAt))
 	})
 }
 
-func property(i images.Image, name string) string {
+func imageProperty(i images.Image, name string) string {
 	metadata := i.Properties
 	text, _ := metadata[name].(string)
 	return strings.ToLower(text)
@@ -317,7 +319,7 @@ func property(i images.Image, name string) string {
 
 // processorOf returns the CPU architecture of an image, as Nova names it.
 func processorOf(i images.Image) string {
-	named := cmp.Or(property(i, "hw_architecture"), property(i, "architecture"))
+	named := cmp.Or(imageProperty(i, "hw_architecture"), imageProperty(i, "architecture"))
 	switch {
 	case armName.MatchString(cmp.Or(named, i.Name)):
 		return "aarch64"

@@ -44,7 +44,7 @@ func proposed(t *testing.T, c *openstacktest.Cloud, answers target.Answers) map[
 		err = h.Probe(t.Context(), targetOf(p))
 	}
 
-	if err != nil || slices.ContainsFunc(p.Questions, unanswered) {
+	if err != nil || slices.ContainsFunc(p.Questions, isUnanswered) {
 		t.Fatalf("%+v: %v", p, err)
 	}
 

@@ -19,7 +19,7 @@ import (
 // Review says which network and security groups a new machine would get, and what is wrong with the ones that the user
 // provides.
 func (h *Handler) Review(ctx context.Context, spec target.Spec) (review target.Review, err error) {
-	err = h.inspect(ctx, "look at the network", spec.Properties, func(
+	err = h.withProject(ctx, "look at the network", spec.Properties, func(
 		ctx context.Context, p *project, s settings,
 	) error {
 		r := reviewer{project: p, settings: s, key: spec.Key, Review: &review}
@@ -34,7 +34,7 @@ type reviewer struct {
 	project  *project
 	settings settings
 	key      target.Key
-	layout   layout
+	layout   networkLayout
 	ranges   []netip.Prefix // the address ranges of an existing network
 }
 
@@ -47,7 +47,7 @@ func (r *reviewer) block(format i18n.Text, args ...any) {
 }
 
 // blockOnTargetError records a target.Error as a refusal and returns nil. It returns any other error unchanged.
-func (r *reviewer) blocks(err error) error {
+func (r *reviewer) blockOnTargetError(err error) error {
 	if e := (*target.Error)(nil); errors.As(err, &e) {
 		r.block("%s", e.ReasonWords())
 		return nil
@@ -61,52 +61,52 @@ func (r *reviewer) review(ctx context.Context) (err error) {
 	r.OwnFirewall = s.ownsGroups()
 	r.PublicMembers = true
 
-	r.layout, err = p.layout(ctx, s)
+	r.layout, err = p.chooseLayout(ctx, s)
 	if err != nil {
-		return r.blocks(err)
+		return r.blockOnTargetError(err)
 	}
 
-	if r.layout.own {
-		err = r.ownNetwork(ctx)
+	if r.layout.createsNetwork {
+		err = r.reviewOwnNetwork(ctx)
 	} else if r.layout.network.ID != "" {
-		err = r.givenNetwork(ctx)
+		err = r.reviewUserNetwork(ctx)
 	}
 
 	if err == nil && r.layout.pool.ID != "" && !s.allocate {
-		err = r.freeAddresses(ctx)
+		err = r.checkFreeAddresses(ctx)
 	}
 
 	if err != nil {
 		return err
 	}
 
-	groups, err := p.resources(ctx, ofGroups)
+	groups, err := p.listResources(ctx, collectionGroups)
 	if err != nil {
 		return err
 	}
 
 	if secured := r.layout.network.PortSecurity; secured != nil && !*secured {
-		r.unprotected()
+		r.reportNoPortSecurity()
 		return nil
 	}
 
 	if s.ownsGroups() {
 		r.Created = append(r.Created, "security groups")
-		return r.room(ctx, groups)
+		return r.checkSharedQuotas(ctx, groups)
 	}
 
-	group, err := named(groups, keySecurityGroup, s.securityGroup, resource.names)
+	group, err := findByIDOrName(groups, keySecurityGroup, s.securityGroup, resource.idAndName)
 	if err != nil {
-		return r.blocks(err)
+		return r.blockOnTargetError(err)
 	}
 
-	r.givenGroup(group)
-	return r.room(ctx, groups)
+	r.reviewUserGroup(group)
+	return r.checkSharedQuotas(ctx, groups)
 }
 
 // reviewOwnNetwork lists the network and the router that the deployment creates, and checks an existing router.
-func (r *reviewer) ownNetwork(ctx context.Context) error {
-	resolvers, err := r.project.nameServers(ctx, r.settings, r.layout.pool.ID)
+func (r *reviewer) reviewOwnNetwork(ctx context.Context) error {
+	resolvers, err := r.project.chooseNameServers(ctx, r.settings, r.layout.pool.ID)
 	if err != nil {
 		return err
 	}
@@ -115,15 +115,15 @@ func (r *reviewer) ownNetwork(ctx context.Context) error {
 		i18n.Textf("a network (DNS %s)", strings.Join(resolvers, " ")),
 		i18n.Textf("a router to %s", r.layout.pool.Name))
 
-	return r.blocks(r.project.checkPool(r.key, r.layout))
+	return r.blockOnTargetError(r.project.checkPool(r.key, r.layout))
 }
 
 // reviewUserNetwork checks the routes into and out of an existing network.
-func (r *reviewer) givenNetwork(ctx context.Context) error {
+func (r *reviewer) reviewUserNetwork(ctx context.Context) error {
 	p := r.project
 	l := r.layout
 
-	all, err := p.subnets(ctx)
+	all, err := p.listSubnets(ctx)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (r *reviewer) givenNetwork(ctx context.Context) error {
 		return nil
 	}
 
-	if r.settings.ssh && l.pool.ID == "" && len(r.ranges) > 0 && r.ranges[0].Addr().IsPrivate() {
+	if r.settings.overSSH && l.pool.ID == "" && len(r.ranges) > 0 && r.ranges[0].Addr().IsPrivate() {
 		r.warn("machines get no public address, so the manager must reach %s in the network %s",
 			r.ranges[0], l.network.Name)
 	}
@@ -148,12 +148,12 @@ func (r *reviewer) givenNetwork(ctx context.Context) error {
 		return nil // the project does not see how it is connected
 	}
 
-	l.routers, err = p.resources(ctx, ofRouters)
+	l.routers, err = p.listResources(ctx, collectionRouters)
 	if err != nil {
-		return gone(err)
+		return ignoreNotFound(err)
 	}
 
-	gateways, hidden, err := p.gateways(ctx, l)
+	gateways, hidden, err := p.findGateways(ctx, l)
 	switch connect := "openstack router add subnet ROUTER " + shellword.Join(l.network.Subnets[0]); {
 	case err != nil || hidden:
 	case l.pool.ID != "" && !slices.Contains(gateways, l.pool.ID):
@@ -168,11 +168,11 @@ func (r *reviewer) givenNetwork(ctx context.Context) error {
 }
 
 // checkFreeAddresses warns if the pool has no free floating address in the project.
-func (r *reviewer) freeAddresses(ctx context.Context) error {
-	all, err := r.project.floating(ctx)
+func (r *reviewer) checkFreeAddresses(ctx context.Context) error {
+	all, err := r.project.listFloatingIPs(ctx)
 	free := func(a floatingips.FloatingIP) bool { return isFree(a, r.layout.pool.ID, r.key) }
 	if err == nil && !slices.ContainsFunc(all, free) { // only a warning, because a destroyed machine may free one
-		r.warn("%s", noAddress(r.layout.pool.Name).Reason())
+		r.warn("%s", noAddressError(r.layout.pool.Name).Reason())
 	}
 
 	return err
@@ -180,7 +180,7 @@ func (r *reviewer) freeAddresses(ctx context.Context) error {
 
 // reportNoPortSecurity adds a finding about a network without port security. There Nova accepts only the group name
 // "default", and applies no group (nova/network/neutron.py, _clean_security_groups and _create_ports_for_instance).
-func (r *reviewer) unprotected() {
+func (r *reviewer) reportNoPortSecurity() {
 	r.OwnFirewall = false
 	if r.settings.securityGroup == "default" {
 		r.warn("the network %s has no port security, so all ports of the machines are open", r.layout.network.Name)
@@ -191,7 +191,7 @@ func (r *reviewer) unprotected() {
 }
 
 // reviewUserGroup checks the rules of the user's security group.
-func (r *reviewer) givenGroup(g resource) {
+func (r *reviewer) reviewUserGroup(g resource) {
 	rules := rulesOf(g)
 	f := r.settings.firewall
 	add := func(options string, args ...any) string {
@@ -199,14 +199,14 @@ func (r *reviewer) givenGroup(g resource) {
 	}
 
 	admitsMembers := func(one rule) bool {
-		inside := one.Group == g.ID || one.Prefix == anywhere || slices.ContainsFunc(r.ranges, one.common().Admits)
-		return inside && one.First == 0 && one.common().Opens(cloud.SSHPort.From(""))
+		inside := one.Group == g.ID || one.Prefix == anywhere || slices.ContainsFunc(r.ranges, one.toCloudRule().Admits)
+		return inside && one.First == 0 && one.toCloudRule().Opens(cloud.SSHPort.From(""))
 	}
 
 	if !slices.ContainsFunc(rules, admitsMembers) {
 		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
 			g.Name, add("--protocol any --remote-group %s", shellword.Join(g.ID)))
-	} else if r.settings.public && r.layout.pool.ID != "" {
+	} else if r.settings.announcePublic && r.layout.pool.ID != "" {
 		r.warn("machines announce floating addresses, which the security group %s must let in; "+
 			"a rule that names a group does not match them", g.Name)
 	}
@@ -217,10 +217,10 @@ func (r *reviewer) givenGroup(g resource) {
 
 	for _, port := range f.Open() {
 		open := slices.DeleteFunc(slices.Clone(rules), func(one rule) bool {
-			return !one.common().Opens(port.From(""))
+			return !one.toCloudRule().Opens(port.From(""))
 		})
 		for _, from := range f.Allow {
-			if slices.ContainsFunc(open, func(one rule) bool { return one.common().Admits(from) }) {
+			if slices.ContainsFunc(open, func(one rule) bool { return one.toCloudRule().Admits(from) }) {
 				continue
 			}
 
@@ -240,7 +240,7 @@ func (r *reviewer) givenGroup(g resource) {
 
 // checkSharedQuotas checks the quotas for the shared resources that the deployment has yet to create. Usages reports a
 // quota that cannot be read.
-func (r *reviewer) room(ctx context.Context, groups []resource) error {
+func (r *reviewer) checkSharedQuotas(ctx context.Context, groups []resource) error {
 	p := r.project
 	k := sharedKey(r.key)
 
@@ -260,15 +260,15 @@ func (r *reviewer) room(ctx context.Context, groups []resource) error {
 		count      int
 		existing   []resource
 	}{
-		{ofNetworks, "networks", r.layout.own, 1, r.layout.networks},
-		{ofRouters, "routers", r.layout.own, 1, r.layout.routers},
-		{ofGroups, "security groups", r.OwnFirewall, 2, groups},
+		{collectionNetworks, "networks", r.layout.createsNetwork, 1, r.layout.networks},
+		{collectionRouters, "routers", r.layout.createsNetwork, 1, r.layout.routers},
+		{collectionGroups, "security groups", r.OwnFirewall, 2, groups},
 	} {
-		kind, lacking := sharedKinds[need.collection], need.count-len(p.own(need.existing, k))
+		kind, lacking := sharedKinds[need.collection], need.count-len(p.filterByKey(need.existing, k))
 		q, known := quota[strings.ReplaceAll(kind, " ", "_")]
 		if known && need.wanted && lacking > 0 && q.Limit >= 0 && q.Used+lacking > q.Limit {
 			r.block("%d of %d %s are used, the deployment needs %d more; %s",
-				q.Used, q.Limit, need.plural, lacking, moreQuota)
+				q.Used, q.Limit, need.plural, lacking, quotaAdvice)
 		}
 	}
 

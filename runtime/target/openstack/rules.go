@@ -39,7 +39,7 @@ var protocolNames = map[string]string{"6": "tcp", "17": "udp", "132": "sctp", "0
 
 // normalized returns the rule in a form that is equal for all rules that Neutron treats as the same
 // (neutron/db/securitygroups_db.py, _rule_to_key).
-func (r rule) normal() rule {
+func (r rule) normalized() rule {
 	r.Protocol = strings.ToLower(r.Protocol)
 	if name, known := protocolNames[r.Protocol]; known {
 		r.Protocol = name
@@ -69,7 +69,7 @@ func (r rule) String() string {
 }
 
 // toCloudRule returns what a normalized rule allows in over IPv4, or the zero value if it allows nothing.
-func (r rule) common() cloud.Rule {
+func (r rule) toCloudRule() cloud.Rule {
 	if r.Direction != ingress || r.Family != ipv4 {
 		return cloud.Rule{}
 	}
@@ -85,7 +85,7 @@ func (r rule) common() cloud.Rule {
 // rulesOf returns the normalized rules of a group.
 func rulesOf(group resource) (all []rule) {
 	for _, r := range group.Rules {
-		all = append(all, r.normal())
+		all = append(all, r.normalized())
 	}
 	return all
 }
@@ -107,7 +107,7 @@ func outsideRules(f cloud.Firewall) (all []rule) {
 }
 
 // describeIncoming formats the incoming rules for users, in sorted order.
-func incoming(rules []rule) string {
+func describeIncoming(rules []rule) string {
 	var texts []string
 	for _, r := range rules {
 		if r.Direction == ingress {
@@ -121,6 +121,6 @@ func incoming(rules []rule) string {
 
 // fingerprint returns a short text that differs between sets of incoming rules.
 func fingerprint(rules []rule) string {
-	sum := sha256.Sum256([]byte(incoming(rules)))
+	sum := sha256.Sum256([]byte(describeIncoming(rules)))
 	return fmt.Sprintf("%x", sum[:6])
 }

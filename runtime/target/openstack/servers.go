@@ -21,7 +21,7 @@ import (
 
 // phaseByStatus maps the states of a server to phases (api-guide of Nova, "Server concepts"). A soft-deleted server
 // still has its volumes, so it must be deleted once more.
-var phases = map[string]target.Phase{
+var phaseByStatus = map[string]target.Phase{
 	"ACTIVE": target.Running, "PASSWORD": target.Running, "REBOOT": target.Running, "HARD_REBOOT": target.Running,
 	"MIGRATING": target.Running, "VERIFY_RESIZE": target.Running,
 	"BUILD": target.Creating, "REBUILD": target.Creating, "RESIZE": target.Creating, "REVERT_RESIZE": target.Creating,
@@ -32,11 +32,11 @@ var phases = map[string]target.Phase{
 
 // isDeleting reports whether a server is being deleted. Nova clears the task before it takes the server off its list
 // (nova/compute/manager.py, _delete_instance).
-func isEnding(s servers.Server) bool { return s.TaskState == "deleting" || s.Status == "DELETED" }
+func isDeleting(s servers.Server) bool { return s.TaskState == "deleting" || s.Status == "DELETED" }
 
-func machine(k target.Key, s servers.Server) target.Machine {
-	m := target.Machine{Key: k, ID: s.ID, Phase: phases[s.Status], Address: address(s)}
-	if isEnding(s) {
+func toMachine(k target.Key, s servers.Server) target.Machine {
+	m := target.Machine{Key: k, ID: s.ID, Phase: phaseByStatus[s.Status], Address: preferredAddress(s)}
+	if isDeleting(s) {
 		m.Phase = target.Deleting
 	}
 
@@ -52,13 +52,13 @@ func machine(k target.Key, s servers.Server) target.Machine {
 
 // preferredAddress returns the access address that was set for a server, or else its floating address, or else any
 // other address.
-func address(s servers.Server) string {
-	floating, fixed := addresses(s)
+func preferredAddress(s servers.Server) string {
+	floating, fixed := addressesOf(s)
 	return cmp.Or(s.AccessIPv4, floating, fixed)
 }
 
 // addressesOf returns the floating address and a fixed address of a server. It prefers a fixed IPv4 address.
-func addresses(s servers.Server) (floating, fixed string) {
+func addressesOf(s servers.Server) (floating, fixed string) {
 	for _, network := range s.Addresses {
 		entries, _ := network.([]any)
 		for _, entry := range entries {
@@ -77,13 +77,13 @@ func addresses(s servers.Server) (floating, fixed string) {
 
 // listServers returns all servers of the project. It uses no filter, because Nova would then leave out the servers
 // whose state it does not know (api-guide, "Handling down cells"), and a machine would be created twice.
-func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
-	c, err := p.compute()
+func (p *project) listServers(ctx context.Context) ([]servers.Server, error) {
+	c, err := p.computeClient()
 	if err != nil {
 		return nil, err
 	}
 
-	all, err := list(ctx, servers.List(c, nil), servers.ExtractServers)
+	all, err := listAll(ctx, servers.List(c, nil), servers.ExtractServers)
 	if err != nil {
 		return nil, err
 	}
@@ -103,15 +103,15 @@ func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 
 // findServers returns the servers of a machine, starting with the one to keep. There are several if a response was lost
 // and the machine was requested again.
-func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server, error) {
-	all, err := p.servers(ctx)
+func (p *project) findServers(ctx context.Context, spec target.Spec) ([]servers.Server, error) {
+	all, err := p.listServers(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	ours := slices.DeleteFunc(all, func(s servers.Server) bool { return !spec.Identifies(s.ID, s.Metadata) })
 	if spec.ID != "" && !slices.ContainsFunc(ours, func(s servers.Server) bool { return s.ID == spec.ID }) {
-		s, err := p.server(ctx, spec.ID) // lists have no soft-deleted servers
+		s, err := p.getServer(ctx, spec.ID) // lists have no soft-deleted servers
 		if err != nil {
 			return nil, err
 		}
@@ -123,8 +123,8 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 
 	slices.SortFunc(ours, func(a, b servers.Server) int {
 		return cmp.Or(
-			order(isEnding(a), isEnding(b)),
-			order(a.ID != spec.ID, b.ID != spec.ID), a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID),
+			compareBools(isDeleting(a), isDeleting(b)),
+			compareBools(a.ID != spec.ID, b.ID != spec.ID), a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID),
 		)
 	})
 
@@ -132,7 +132,7 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 }
 
 // compareBools orders false before true.
-func order(a, b bool) int {
+func compareBools(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
@@ -143,8 +143,8 @@ func order(a, b bool) int {
 }
 
 // getServer returns a server by its id, or nil if it does not exist.
-func (p *project) server(ctx context.Context, id string) (*servers.Server, error) {
-	c, err := p.compute()
+func (p *project) getServer(ctx context.Context, id string) (*servers.Server, error) {
+	c, err := p.computeClient()
 	if err != nil {
 		return nil, err
 	}
@@ -162,20 +162,20 @@ const maxUserData = 65535 / 4 * 3
 
 // creationsInProgress has the keys of the machines that this process is creating. Nova has no idempotency token, so two
 // callers that find no server would otherwise both create one.
-var creating sync.Map
+var creationsInProgress sync.Map
 
 var errBusy = &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("it is being created already")}
 
 // Create requests a server, or returns the server that the machine already has.
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	m, err := h.create(ctx, spec)
-	return m, failure("create the machine", spec.Key.Scope, err)
+	return m, classifyError("create the machine", spec.Key.Scope, err)
 }
 
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
 
-	s, r := h.read(spec.Properties)
+	s, r := h.readSettings(spec.Properties)
 	if err := r.Err("create the machine", spec.Key.Scope); err != nil {
 		return none, err
 	}
@@ -188,39 +188,39 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 		}
 	}
 
-	if _, busy := creating.LoadOrStore(spec.Key, true); busy {
+	if _, busy := creationsInProgress.LoadOrStore(spec.Key, true); busy {
 		return none, errBusy
 	}
 
-	defer creating.Delete(spec.Key)
+	defer creationsInProgress.Delete(spec.Key)
 
-	p, err := h.open(ctx, s.account)
+	p, err := h.openProject(ctx, s.account)
 	if err != nil {
 		return none, err
 	}
 
-	ours, err := p.find(ctx, spec)
+	ours, err := p.findServers(ctx, spec)
 	if err != nil {
 		return none, err
 	}
-	if len(ours) > 0 && !isEnding(ours[0]) {
-		return machine(spec.Key, ours[0]), nil
+	if len(ours) > 0 && !isDeleting(ours[0]) {
+		return toMachine(spec.Key, ours[0]), nil
 	}
 
-	id, err := p.create(ctx, s, spec)
+	id, err := p.createServer(ctx, s, spec)
 	if err != nil {
 		return none, err
 	}
 
 	// The request of a process that died can arrive late. Its server is the one to keep, because that process may have
 	// stored its id.
-	if ours, err = p.find(ctx, spec); err != nil {
+	if ours, err = p.findServers(ctx, spec); err != nil {
 		return none, err
 	}
 
 	for _, other := range ours {
-		if other.ID != id && !isEnding(other) {
-			return none, errors.Join(errBusy, p.remove(ctx, servers.Server{ID: id}))
+		if other.ID != id && !isDeleting(other) {
+			return none, errors.Join(errBusy, p.deleteServer(ctx, servers.Server{ID: id}))
 		}
 	}
 
@@ -228,13 +228,13 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 }
 
 // createServer requests a server and returns its id.
-func (p *project) create(ctx context.Context, s settings, spec target.Spec) (string, error) {
-	c, err := p.compute()
+func (p *project) createServer(ctx context.Context, s settings, spec target.Spec) (string, error) {
+	c, err := p.computeClient()
 	if err != nil {
 		return "", err
 	}
 
-	use, err := p.choose(ctx, s)
+	source, err := p.resolveSource(ctx, s)
 	if err != nil {
 		return "", err
 	}
@@ -244,15 +244,15 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 		return "", &target.Error{Class: target.Invalid, Err: err}
 	}
 
-	network, groups, err := p.connect(ctx, s, spec)
+	network, groups, err := p.prepareNetwork(ctx, s, spec)
 	if err != nil {
 		return "", err
 	}
 
 	o := servers.CreateOpts{
 		Name:           spec.Key.Name(63),
-		ImageRef:       use.image.ID,
-		FlavorRef:      use.flavor.ID,
+		ImageRef:       source.image.ID,
+		FlavorRef:      source.flavor.ID,
 		SecurityGroups: groups,
 		Metadata:       spec.Labels(),
 		UserData:       []byte(base64.StdEncoding.EncodeToString(data)),
@@ -268,7 +268,7 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 
 		o.BlockDevice = []servers.BlockDevice{{
 			SourceType:          servers.SourceImage,
-			UUID:                use.image.ID,
+			UUID:                source.image.ID,
 			DestinationType:     servers.DestinationVolume,
 			VolumeSize:          s.bootVolume,
 			DeleteOnTermination: true,
@@ -278,7 +278,7 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 	made, err := servers.Create(ctx, c, keypairs.CreateOptsExt{
 		CreateOptsBuilder: o,
 		KeyName:           s.keyPair,
-	}, servers.SchedulerHintOpts{Group: use.serverGroup}).Extract()
+	}, servers.SchedulerHintOpts{Group: source.serverGroup}).Extract()
 	if err != nil {
 		return "", err
 	}
@@ -288,29 +288,29 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 
 // prepareNetwork returns the network and the security groups for a new server, and creates the ones that the deployment
 // owns. If network is "", Nova chooses one.
-func (p *project) connect(
+func (p *project) prepareNetwork(
 	ctx context.Context, s settings, spec target.Spec,
 ) (network string, groups []string, err error) {
 	groups = []string{s.securityGroup}
 
-	if !s.ssh && s.network != "" {
+	if !s.overSSH && s.network != "" {
 		return s.network, groups, nil
 	}
 
-	unlock, err := lock(ctx, sharedKey(spec.Key))
+	unlock, err := lockDeployment(ctx, sharedKey(spec.Key))
 	if err != nil {
 		return "", nil, err
 	}
 	defer unlock()
 
-	l, err := p.layout(ctx, s) // Nova would also choose the network of another deployment
-	if err != nil && (s.ssh || !forbidden(err)) {
+	l, err := p.chooseLayout(ctx, s) // Nova would also choose the network of another deployment
+	if err != nil && (s.overSSH || !isForbidden(err)) {
 		return "", nil, err
 	}
 
 	network = l.network.ID
-	if l.own {
-		if network, err = p.makeNetwork(ctx, s, spec, l); err != nil {
+	if l.createsNetwork {
+		if network, err = p.ensureNetwork(ctx, s, spec, l); err != nil {
 			return "", nil, err
 		}
 	}
@@ -319,17 +319,17 @@ func (p *project) connect(
 		return network, groups, nil
 	}
 
-	existing, err := p.resources(ctx, ofGroups)
+	existing, err := p.listResources(ctx, collectionGroups)
 	if err == nil {
-		groups, err = p.makeGroups(ctx, s, spec, existing)
+		groups, err = p.ensureGroups(ctx, s, spec, existing)
 	}
 
 	return network, groups, err
 }
 
 // deleteServer deletes a server and the volumes that belong to it. It succeeds if the server does not exist.
-func (p *project) remove(ctx context.Context, s servers.Server) error {
-	c, err := p.compute()
+func (p *project) deleteServer(ctx context.Context, s servers.Server) error {
+	c, err := p.computeClient()
 	if err != nil {
 		return err
 	}

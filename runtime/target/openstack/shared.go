@@ -20,9 +20,9 @@ import (
 
 // The collections of Neutron that the machines of a deployment share.
 const (
-	ofRouters  = "routers"
-	ofNetworks = "networks"
-	ofGroups   = "security-groups"
+	collectionRouters  = "routers"
+	collectionNetworks = "networks"
+	collectionGroups   = "security-groups"
 )
 
 // resource is a router, a network or a security group.
@@ -56,18 +56,18 @@ func (t *timestamp) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-func (r resource) names() (id, name string) { return r.ID, r.Name }
+func (r resource) idAndName() (id, name string) { return r.ID, r.Name }
 
 // listResources returns a collection, with the oldest resource first. It returns all networks that the project sees,
 // but only the project's own routers and groups, although an administrator would see those of all projects.
-func (p *project) resources(ctx context.Context, collection string) (all []resource, err error) {
-	c, err := p.networking()
+func (p *project) listResources(ctx context.Context, collection string) (all []resource, err error) {
+	c, err := p.networkClient()
 	if err != nil {
 		return nil, err
 	}
 
 	address := c.ServiceURL(collection)
-	if collection != ofNetworks && p.id != "" {
+	if collection != collectionNetworks && p.id != "" {
 		address += "?project_id=" + p.id
 	}
 
@@ -98,36 +98,39 @@ func (p *project) resources(ctx context.Context, collection string) (all []resou
 		return cmp.Or(a.Created.Compare(b.Created.Time), strings.Compare(a.ID, b.ID))
 	})
 
-	return slices.DeleteFunc(all, func(r resource) bool { return collection != ofNetworks && !p.owns(r) }), nil
+	return slices.DeleteFunc(all, func(r resource) bool { return collection != collectionNetworks && !p.owns(r) }), nil
 }
 
 func (p *project) owns(r resource) bool { return p.id == "" || r.Project == p.id }
 
 // filterByKey returns the resources of the project that have the labels of a key.
-func (p *project) own(all []resource, k target.Key) []resource {
-	return slices.DeleteFunc(slices.Clone(all), func(r resource) bool { return !p.owns(r) || !isFor(r.Description, k) })
+func (p *project) filterByKey(all []resource, k target.Key) []resource {
+	return slices.DeleteFunc(slices.Clone(all), func(r resource) bool {
+		return !p.owns(r) ||
+			!describesKey(r.Description, k)
+	})
 }
 
 // ensureResource returns the named resource of a deployment, and creates it with the additional fields if it is
 // missing. existing is its collection. Neutron has no idempotency token, so the late request of a process that died
 // leaves a duplicate. The resource that is in use is kept, and the duplicate is deleted.
-func (p *project) ensure(
+func (p *project) ensureResource(
 	ctx context.Context, collection string, existing []resource, spec target.Spec, name string,
 	fields map[string]any, used func(resource) bool,
 ) (resource, error) {
-	c, err := p.networking()
+	c, err := p.networkClient()
 	if err != nil {
 		return resource{}, err
 	}
 
 	k := sharedKey(spec.Key)
-	found := slices.DeleteFunc(p.own(existing, k), func(r resource) bool {
+	found := slices.DeleteFunc(p.filterByKey(existing, k), func(r resource) bool {
 		// a deployment has only one network and one router, under any name
-		return collection == ofGroups && r.Name != name
+		return collection == collectionGroups && r.Name != name
 	})
 	if len(found) == 0 {
 		field := strings.ReplaceAll(strings.TrimSuffix(collection, "s"), "-", "_")
-		fields["name"], fields["description"] = name, describe(k, spec.Origin)
+		fields["name"], fields["description"] = name, encodeDescription(k, spec.Origin)
 
 		var made map[string]resource
 		_, err := c.Post(ctx, c.ServiceURL(collection), map[string]any{field: fields}, &made, nil)
@@ -138,10 +141,10 @@ func (p *project) ensure(
 		return made[field], err
 	}
 
-	slices.SortStableFunc(found, func(a, b resource) int { return order(!used(a), !used(b)) })
+	slices.SortStableFunc(found, func(a, b resource) int { return compareBools(!used(a), !used(b)) })
 	for _, twin := range found[1:] {
 		if !used(twin) {
-			err = errors.Join(err, unlessUsed(p.delete(ctx, collection, twin.ID)))
+			err = errors.Join(err, ignoreInUse(p.deleteResource(ctx, collection, twin.ID)))
 		}
 	}
 
@@ -149,16 +152,16 @@ func (p *project) ensure(
 }
 
 // deleteResource deletes a resource. It succeeds if the resource does not exist.
-func (p *project) delete(ctx context.Context, collection, id string) error {
-	c, err := p.networking()
+func (p *project) deleteResource(ctx context.Context, collection, id string) error {
+	c, err := p.networkClient()
 	if err == nil {
 		_, err = c.Delete(ctx, c.ServiceURL(collection, id), nil)
 	}
-	return gone(err)
+	return ignoreNotFound(err)
 }
 
 // ignoreInUse returns err, or nil if err is the refusal to delete a resource that is in use.
-func unlessUsed(err error) error {
+func ignoreInUse(err error) error {
 	if gophercloud.ResponseCodeIs(err, http.StatusConflict) {
 		return nil
 	}
@@ -166,26 +169,26 @@ func unlessUsed(err error) error {
 }
 
 // listPorts returns the ports of a server or a router, or the ports in a network.
-func (p *project) ports(ctx context.Context, with ports.ListOpts) ([]ports.Port, error) {
-	c, err := p.networking()
+func (p *project) listPorts(ctx context.Context, filter ports.ListOpts) ([]ports.Port, error) {
+	c, err := p.networkClient()
 	if err != nil {
 		return nil, err
 	}
 
-	all, err := list(ctx, ports.List(c, with), ports.ExtractPorts)
+	all, err := listAll(ctx, ports.List(c, filter), ports.ExtractPorts)
 	return slices.DeleteFunc(all, func(end ports.Port) bool { // the filters are not relied on
-		return (with.DeviceID != "" && end.DeviceID != with.DeviceID) ||
-			(with.NetworkID != "" && end.NetworkID != with.NetworkID)
+		return (filter.DeviceID != "" && end.DeviceID != filter.DeviceID) ||
+			(filter.NetworkID != "" && end.NetworkID != filter.NetworkID)
 	}), err
 }
 
 // deploymentLocks maps each shared key to a channel of capacity one, which serves as its lock.
-var locks sync.Map
+var deploymentLocks sync.Map
 
 // lockDeployment takes the lock on the shared resources of a deployment, and holds it until unlock is called. It only
 // excludes other goroutines of this process.
-func lock(ctx context.Context, shared target.Key) (unlock func(), err error) {
-	stored, _ := locks.LoadOrStore(shared, make(chan struct{}, 1))
+func lockDeployment(ctx context.Context, shared target.Key) (unlock func(), err error) {
+	stored, _ := deploymentLocks.LoadOrStore(shared, make(chan struct{}, 1))
 	held := stored.(chan struct{})
 	select {
 	case held <- struct{}{}:
@@ -197,7 +200,7 @@ func lock(ctx context.Context, shared target.Key) (unlock func(), err error) {
 
 // isCreating reports whether this process is about to request a server for a deployment.
 func isCreating(shared target.Key) bool {
-	for k := range creating.Range {
+	for k := range creationsInProgress.Range {
 		if sharedKey(k.(target.Key)) == shared {
 			return true
 		}
@@ -206,7 +209,7 @@ func isCreating(shared target.Key) bool {
 }
 
 // serversOfDeployment returns the servers of a deployment.
-func members(all []servers.Server, shared target.Key) []servers.Server {
+func serversOfDeployment(all []servers.Server, shared target.Key) []servers.Server {
 	return slices.DeleteFunc(slices.Clone(all), func(s servers.Server) bool {
 		k, ours := target.KeyOf(s.Metadata)
 		return !ours || sharedKey(k) != shared
@@ -215,20 +218,22 @@ func members(all []servers.Server, shared target.Key) []servers.Server {
 
 // sharedKinds are the kinds of leftovers, by collection.
 var sharedKinds = map[string]string{
-	ofRouters: i18n.Key("router"), ofNetworks: i18n.Key("network"), ofGroups: i18n.Key("security group"),
+	collectionRouters:  i18n.Key("router"),
+	collectionNetworks: i18n.Key("network"),
+	collectionGroups:   i18n.Key("security group"),
 }
 
 // scanSharedResources passes the routers, networks and groups of deployments to add, in the order of their removal.
 // Only a target that creates them needs permission to list them.
-func (p *project) labelledShared(ctx context.Context, s settings, add func(target.Leftover)) error {
-	for _, collection := range []string{ofRouters, ofNetworks, ofGroups} {
-		all, err := p.resources(ctx, collection)
-		if gone(err) != nil && (s.ssh || !forbidden(err)) {
+func (p *project) scanSharedResources(ctx context.Context, s settings, add func(target.Leftover)) error {
+	for _, collection := range []string{collectionRouters, collectionNetworks, collectionGroups} {
+		all, err := p.listResources(ctx, collection)
+		if ignoreNotFound(err) != nil && (s.overSSH || !isForbidden(err)) {
 			return err
 		}
 
 		for _, r := range all {
-			if k, o, ours := labelled(r.Description); ours && k.Scope == "" && p.owns(r) {
+			if k, o, ours := decodeDescription(r.Description); ours && k.Scope == "" && p.owns(r) {
 				add(target.Leftover{
 					Key:     k,
 					Origin:  o,
@@ -245,32 +250,32 @@ func (p *project) labelledShared(ctx context.Context, s settings, add func(targe
 
 // removeShared deletes a resource if it has the labels of its deployment, and that deployment has no machine.
 func (p *project) removeShared(ctx context.Context, collection string, l target.Leftover) error {
-	unlock, err := lock(ctx, l.Key)
+	unlock, err := lockDeployment(ctx, l.Key)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	all, err := p.resources(ctx, collection)
-	if err != nil || !slices.ContainsFunc(p.own(all, l.Key), func(r resource) bool { return r.ID == l.ID }) {
+	all, err := p.listResources(ctx, collection)
+	if err != nil || !slices.ContainsFunc(p.filterByKey(all, l.Key), func(r resource) bool { return r.ID == l.ID }) {
 		return err
 	}
 
 	busy := isCreating(l.Key)
 
-	machines, err := p.servers(ctx)
+	machines, err := p.listServers(ctx)
 	if err != nil {
 		return err
 	}
-	if busy || len(members(machines, l.Key)) > 0 { // Neutron does not know of a server that has no port yet
+	if busy || len(serversOfDeployment(machines, l.Key)) > 0 { // Neutron does not know of a server that has no port yet
 		return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("a machine still uses it")}
 	}
 
-	if collection == ofRouters {
-		if err := p.disconnect(ctx, l); err != nil {
+	if collection == collectionRouters {
+		if err := p.detachRouter(ctx, l); err != nil {
 			return err
 		}
 	}
 
-	return p.delete(ctx, collection, l.ID) // the subnet is deleted with its network
+	return p.deleteResource(ctx, collection, l.ID) // the subnet is deleted with its network
 }

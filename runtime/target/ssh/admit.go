@@ -15,17 +15,17 @@ import (
 
 // managerKeyOptions let a manager use its key for tunnels to the broker and for shells, besides running commands
 // (sshd(8), AUTHORIZED_KEYS FILE FORMAT).
-const allowed = "restrict,port-forwarding,pty "
+const managerKeyOptions = "restrict,port-forwarding,pty "
 
 // These scripts add a line to authorized_keys and remove it. Losing a key would lock its owner out. So a key is only
 // ever appended, and the file is only replaced by a complete one.
 const (
-	admit = `umask 077
+	admitScript = `umask 077
 mkdir -p ~/.ssh && cd ~/.ssh && exec 9<. && flock 9 || exit 1
 grep -qsxF "$1" authorized_keys && exit 0
 [ ! -s authorized_keys ] || [ -z "$(tail -c 1 authorized_keys)" ] || echo >>authorized_keys || exit 1
 printf '%s\n' "$1" >>authorized_keys`
-	dismiss = `umask 077
+	dismissScript = `umask 077
 cd ~/.ssh 2>/dev/null && exec 9<. && flock 9 && grep -qsxF "$1" authorized_keys || exit 0
 file=$(readlink -f authorized_keys) && new=$(mktemp "$file.XXXXXX") || exit 1
 grep -vxF "$1" "$file" >"$new"
@@ -37,21 +37,22 @@ exit 1`
 // Admit authorizes an SSH key on all hosts of a target, using the user's own access. It returns the keys of the hosts
 // as lines of a known_hosts file.
 func (h *Handler) Admit(ctx context.Context, properties map[string]string, key string) (known string, err error) {
-	return h.onEach(ctx, properties, "admit the manager", admit, allowed+strings.TrimSpace(key))
+	return h.runOnAllHosts(ctx, properties, "admit the manager", admitScript, managerKeyOptions+strings.TrimSpace(key))
 }
 
 // Dismiss removes a key that Admit has authorized.
 func (h *Handler) Dismiss(ctx context.Context, properties map[string]string, key string) error {
-	_, err := h.onEach(ctx, properties, "dismiss the manager", dismiss, allowed+strings.TrimSpace(key))
+	_, err := h.runOnAllHosts(ctx, properties, "dismiss the manager",
+		dismissScript, managerKeyOptions+strings.TrimSpace(key))
 	return err
 }
 
 // runOnAllHosts runs a script on every host, with the permissions of the account. Unless the script is dismissScript,
 // it returns the keys of the hosts as lines of a known_hosts file.
-func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i18n.Text, script,
+func (h *Handler) runOnAllHosts(ctx context.Context, properties map[string]string, op i18n.Text, script,
 	argument string,
 ) (known string, err error) {
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return "", err
 	}
@@ -61,14 +62,14 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i
 		err  error
 	}
 
-	for i, got := range each(s.hosts, func(to host) result {
+	for i, got := range forEachHost(s.hosts, func(to host) result {
 		c, err := h.connect(ctx, s, to)
 		if err != nil {
 			return result{err: err}
 		}
 
 		_, err = c.run(ctx, shellword.Remote("sh", "-c", script, "sh", argument), nil)
-		if err != nil || script == dismiss {
+		if err != nil || script == dismissScript {
 			return result{err: err}
 		}
 
@@ -90,5 +91,5 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i
 		known += got.line + "\n"
 	}
 
-	return known, failure(op, target.Spec{}, err)
+	return known, classifyError(op, target.Spec{}, err)
 }

@@ -15,25 +15,25 @@ var _ target.ServiceKiller = (*Handler)(nil)
 // UpgradeAgent replaces the agent of a machine with the program that the target names, unless it already runs that
 // program. The previous agent finishes its recipe first. Services and the processes that recipes started keep running.
 func (h *Handler) UpgradeAgent(ctx context.Context, spec target.Spec) error {
-	return h.onHost(ctx, "upgrade the agent", spec, func(s settings, on host) error {
+	return h.withMachineHost(ctx, "upgrade the agent", spec, func(s settings, on host) error {
 		return h.replaceAgent(ctx, s, on, spec.Key)
 	})
 }
 
 // replaceAgent restarts an agent whose program or address differs from the target.
 func (h *Handler) replaceAgent(ctx context.Context, s settings, on host, key target.Key) error {
-	st, err := h.ask(ctx, s, on, nil, "agents")
+	st, err := h.runCommand(ctx, s, on, nil, "agents")
 	if err != nil {
 		return err
 	}
-	return h.launch(ctx, s, on, st, key, "upgrade")
+	return h.launchAgent(ctx, s, on, st, key, "upgrade")
 }
 
 // KillService kills the processes of the service of the instance at path.
 func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string) error {
-	var st state
-	err := h.onHost(ctx, "kill a service", spec, func(s settings, on host) (err error) {
-		st, err = h.ask(ctx, s, on, nil, "run",
+	var st hostState
+	err := h.withMachineHost(ctx, "kill a service", spec, func(s settings, on host) (err error) {
+		st, err = h.runCommand(ctx, s, on, nil, "run",
 			append([]string{spec.Key.Token()}, target.KillServiceCommand("data", path)...)...)
 		return err
 	})
@@ -47,22 +47,24 @@ func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string
 // Claim makes a machine refuse managers whose term is lower than the handler's. It returns the highest term that the
 // machine has seen.
 func (h *Handler) Claim(ctx context.Context, spec target.Spec) (target.Term, error) {
-	var st state
-	err := h.onHost(ctx, "claim the machine", spec, func(s settings, on host) (err error) {
-		st, err = h.ask(ctx, s, on, nil, "claim", spec.Key.Token())
+	var st hostState
+	err := h.withMachineHost(ctx, "claim the machine", spec, func(s settings, on host) (err error) {
+		st, err = h.runCommand(ctx, s, on, nil, "claim", spec.Key.Token())
 		return err
 	})
 	return st.term, err
 }
 
 // withMachineHost calls do with the host of a machine. It fails if the machine does not exist.
-func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do func(settings, host) error) error {
-	s, r := h.read(spec.Properties)
+func (h *Handler) withMachineHost(
+	ctx context.Context, op i18n.Text, spec target.Spec, do func(settings, host) error,
+) error {
+	s, r := h.readSettings(spec.Properties)
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return err
 	}
 
-	on, st, err := h.locate(ctx, s, spec)
+	on, st, err := h.locateMachine(ctx, s, spec)
 	switch {
 	case err != nil:
 	case !st.leased || st.Key != spec.Key:
@@ -71,26 +73,29 @@ func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do
 		err = do(s, on)
 	}
 
-	return failure(op, spec, err)
+	return classifyError(op, spec, err)
 }
 
 // launchAgent copies the agent to a host that lacks it, and then runs the command "start" or "upgrade" of
 // machineScript.
-func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key target.Key, command string) error {
-	agent, err := h.program(ctx, s, st.processor)
+func (h *Handler) launchAgent(
+	ctx context.Context, s settings, on host, st hostState, key target.Key, command string,
+) error {
+	agent, err := h.loadAgent(ctx, s, st.processor)
 	if err != nil {
 		return err
 	}
 
-	if !slices.Contains(st.has, agent.digest) {
-		if _, err = h.ask(ctx, s, on, agent.reader(), "store", agent.digest); err != nil {
+	if !slices.Contains(st.storedAgents, agent.digest) {
+		if _, err = h.runCommand(ctx, s, on, agent.reader(), "store", agent.digest); err != nil {
 			return err
 		}
 	}
 
 	pretend := strconv.FormatBool(s.pretend)
 	args := shellword.Join(agent.args...)
-	_, err = h.ask(ctx, s, on, nil, command, key.Token(), agent.digest, pretend, args, s.announced(on), s.published)
+	_, err = h.runCommand(ctx, s, on, nil, command, key.Token(),
+		agent.digest, pretend, args, s.announcedAddress(on), s.published)
 
 	return err
 }

@@ -16,14 +16,14 @@ import (
 )
 
 // connectBuiltin logs in with the built-in client. It only uses the ssh program for jump hosts.
-func (l login) builtin(ctx context.Context) (*connection, error) {
-	signers, done, err := l.signers()
+func (l login) connectBuiltin(ctx context.Context) (*connection, error) {
+	signers, done, err := l.loadSigners()
 	if err != nil {
 		return nil, err
 	}
 	defer done()
 
-	verify, algorithms, err := l.verifier()
+	verify, algorithms, err := l.hostKeyVerifier()
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (l login) builtin(ctx context.Context) (*connection, error) {
 	c := newConnection(client, l.account)
 	c.listen = func(_ context.Context, address string) (net.Listener, error) { return listenOn(client, address) }
 	c.hostKey = func(context.Context) (ssh.PublicKey, error) { return own, nil }
-	go c.watch()
+	go c.keepAlive()
 
 	return c, nil
 }
@@ -60,7 +60,7 @@ func (l login) builtin(ctx context.Context) (*connection, error) {
 func (l login) handshake(
 	ctx context.Context, algorithms []string, verify func(ssh.PublicKey) error, methods ...ssh.AuthMethod,
 ) (*ssh.Client, error) {
-	raw, closed, err := l.open(ctx, l.account, l.agent)
+	raw, closed, err := l.dialServer(ctx, l.account, l.agent)
 	if err != nil {
 		return nil, err
 	}
@@ -80,8 +80,8 @@ func (l login) handshake(
 		return ssh.NewClient(conn, channels, requests), nil
 	}
 
-	if complaints := closed(); l.proxied() && !reached && !lacksAlgorithm(err) {
-		err = cmp.Or(proxyFailure(complaints), i18n.Errorf("%w: %w", errUnreachable, err))
+	if stderr := closed(); l.isProxied() && !reached && !lacksAlgorithm(err) {
+		err = cmp.Or(proxyFailure(stderr), i18n.Errorf("%w: %w", errUnreachable, err))
 	}
 
 	return nil, cmp.Or(ctx.Err(), err)
@@ -89,7 +89,7 @@ func (l login) handshake(
 
 // loadSigners returns the key file of the target, or else the keys of the SSH agent and the usual files. The caller
 // must call done after the login, because the SSH agent signs during the login.
-func (l login) signers() (signers []ssh.Signer, done func(), err error) {
+func (l login) loadSigners() (signers []ssh.Signer, done func(), err error) {
 	done = func() {}
 
 	for _, file := range l.keyFiles() {
@@ -102,7 +102,7 @@ func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 		}
 	}
 
-	if l.identity != "" || l.agent == "" {
+	if l.keyFile != "" || l.agent == "" {
 		return signers, done, nil
 	}
 
@@ -117,7 +117,7 @@ func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 
 // keepAlive pings the host, and closes the connection when the host does not answer. Otherwise a network outage would
 // only be noticed after minutes.
-func (c *connection) watch() {
+func (c *connection) keepAlive() {
 	tick := time.NewTicker(keepAliveInterval)
 	defer tick.Stop()
 

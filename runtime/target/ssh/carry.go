@@ -19,15 +19,15 @@ var ErrNoMachine = i18n.Errorf("no host has this machine")
 // outdated address. It returns when the connection to the host is lost, or when ctx is canceled.
 func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	const op = "connect the machine to the broker"
-	s, r := h.read(spec.Properties)
+	s, r := h.readSettings(spec.Properties)
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return err
 	}
 
-	on, st, err := h.locate(ctx, s, spec)
+	on, st, err := h.locateMachine(ctx, s, spec)
 	switch {
 	case err != nil:
-		return failure(op, spec, err)
+		return classifyError(op, spec, err)
 	case st.Domain == spec.Key.Domain && st.term > h.Term: // the host may have a later machine by now
 		return target.ErrSuperseded
 	case !st.leased || st.Key != spec.Key:
@@ -35,14 +35,14 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	}
 
 	// a manager does not observe a machine whose agent is connected
-	if st.agent == "running" && st.given != s.announced(on) {
+	if st.agent == "running" && st.announced != s.announcedAddress(on) {
 		if err := h.replaceAgent(ctx, s, on, spec.Key); err != nil {
-			return failure(op, spec, err)
+			return classifyError(op, spec, err)
 		}
 	}
 
-	if _, err = h.ask(ctx, s, on, nil, "carry", spec.Key.Token()); err != nil {
-		return failure(op, spec, err)
+	if _, err = h.runCommand(ctx, s, on, nil, "carry", spec.Key.Token()); err != nil {
+		return classifyError(op, spec, err)
 	}
 
 	if st.agent != "" { // an earlier release or a manager on another host may have started it
@@ -51,12 +51,12 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 
 	c, err := h.connect(ctx, s, on)
 	if err != nil {
-		return failure(op, spec, err)
+		return classifyError(op, spec, err)
 	}
 
 	l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", BrokerPort))
 	if err != nil {
-		return failure(op, spec, i18n.Errorf("forward the port %s of %s: %w; its SSH server must allow that "+
+		return classifyError(op, spec, i18n.Errorf("forward the port %s of %s: %w; its SSH server must allow that "+
 			"(AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
 	}
 
@@ -72,7 +72,7 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 		_ = l.Close()
 	}()
 
-	return failure(op, spec, forwardAgents(ctx, l, dial))
+	return classifyError(op, spec, forwardAgents(ctx, l, dial))
 }
 
 // forwardAgents forwards each accepted connection to the broker. It returns when the listener has failed and all
@@ -111,7 +111,7 @@ func (c *connection) forbidsForwarding(ctx context.Context) bool {
 			_ = l.Close() // the connection may be lost
 		}
 
-		if err == nil || (found{err: err}).silent() {
+		if err == nil || (hostAnswer{err: err}).isSilent() {
 			return false
 		}
 	}

@@ -12,32 +12,32 @@ import (
 
 // watchdogScript runs a program, and kills its process group when the pipe on descriptor 3 closes. The kernel closes
 // that pipe even if this process is killed. If $0 is not empty, it names a folder that is removed first.
-const watchdog = `{ read -r _ <&3; [ -z "$0" ] || rm -rf "$0"; kill 0; } >/dev/null 2>&1 &
+const watchdogScript = `{ read -r _ <&3; [ -z "$0" ] || rm -rf "$0"; kill 0; } >/dev/null 2>&1 &
 exec "$@" 3<&-`
 
 // childProcess is ssh or a proxy command. It never prompts the user, and does not outlive this process.
-type child struct {
-	input      io.WriteCloser
-	alive      *os.File
-	done       chan struct{} // closed when the process has exited
-	complaints bytes.Buffer  // may be read after done is closed
+type childProcess struct {
+	input  io.WriteCloser
+	alive  *os.File
+	done   chan struct{} // closed when the process has exited
+	stderr bytes.Buffer  // may be read after done is closed
 }
 
 // startChild starts a program that uses the SSH agent at the socket agent. folder is removed when the program is
 // stopped, unless it is "".
-func startChild(folder, agent string, out io.Writer, program ...string) (*child, error) {
+func startChild(folder, agent string, out io.Writer, program ...string) (*childProcess, error) {
 	watched, alive, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
 	defer watched.Close()
 
-	c := &child{alive: alive, done: make(chan struct{})}
-	cmd := exec.Command("/bin/sh", append([]string{"-c", watchdog, folder}, program...)...)
+	c := &childProcess{alive: alive, done: make(chan struct{})}
+	cmd := exec.Command("/bin/sh", append([]string{"-c", watchdogScript, folder}, program...)...)
 	cmd.Env = append(os.Environ(), "SSH_AUTH_SOCK="+agent)
 	noprompt.Set(cmd) // also creates the process group that the watchdog kills
 	cmd.Stdout = out
-	cmd.Stderr = &c.complaints
+	cmd.Stderr = &c.stderr
 	cmd.ExtraFiles = []*os.File{watched}
 	cmd.WaitDelay = time.Second
 
@@ -61,11 +61,11 @@ func startChild(folder, agent string, out io.Writer, program ...string) (*child,
 }
 
 // stop terminates the program, and returns its error output.
-func (c *child) stop() string {
+func (c *childProcess) stop() string {
 	_ = c.alive.Close() // it may be closed already
 	select {
 	case <-c.done:
-		return c.complaints.String()
+		return c.stderr.String()
 	case <-time.After(dialTimeout): // a proxy command may ignore the signal
 		return ""
 	}

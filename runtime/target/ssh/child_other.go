@@ -3,4 +3,4 @@
 package ssh
 
 // canUseOpenSSH is true on systems where the ssh program can share its connection. On Windows, it cannot.
-const runsSSH = false
+const canUseOpenSSH = false

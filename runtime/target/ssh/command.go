@@ -17,7 +17,7 @@ import (
 
 // skipSudoTest is a shell condition that is true if sudo is not used: for root, and for an account that leased the host
 // without sudo.
-const staysAccount = `{ [ -O / ] || [ -f "$HOME/.roboconf/lease" ]; }`
+const skipSudoTest = `{ [ -O / ] || [ -f "$HOME/.roboconf/lease" ]; }`
 
 // passwordEnd is the input line that follows the sudo password.
 const passwordEnd = "end-of-password"
@@ -32,24 +32,24 @@ const readAhead = 8 << 10
 //
 // With a password, sudo reads the first line of the input, unless it needs no password (sudo(8), -S). The script never
 // gets the password.
-const asRoot = `address=${SSH_CONNECTION#* * }
+const asRootScript = `address=${SSH_CONNECTION#* * }
 password=$1 script=$2 command=$3
 shift 3
 set -- sh -c "$script" sh "$command" "${address%% *}" "$@"
 if $password; then
 	set -- sh -c 'while read -r line && [ "$line" != ` + passwordEnd + ` ]; do :; done; unset line; exec "$@"' sh "$@"
-	` + staysAccount + ` || exec sudo -k -S -p '' -H "$@"
+	` + skipSudoTest + ` || exec sudo -k -S -p '' -H "$@"
 fi
-` + staysAccount + ` || ! sudo -n true 2>/dev/null || exec sudo -n -H "$@"
+` + skipSudoTest + ` || ! sudo -n true 2>/dev/null || exec sudo -n -H "$@"
 exec "$@"`
 
 // scriptCommandLine returns the command line that runs a command of a script on a host, and the text that its input
 // must start with.
-func (s settings) call(script, command string, arguments ...string) (line, prefix string) {
+func (s settings) scriptCommandLine(script, command string, arguments ...string) (line, prefix string) {
 	if s.password != "" {
 		prefix = s.password + "\n" + strings.Repeat(" ", readAhead) + "\n" + passwordEnd + "\n"
 	}
-	words := []string{"sh", "-c", asRoot, "sh", strconv.FormatBool(prefix != ""), script, command}
+	words := []string{"sh", "-c", asRootScript, "sh", strconv.FormatBool(prefix != ""), script, command}
 	return shellword.Remote(append(words, arguments...)...), prefix
 }
 
@@ -61,7 +61,7 @@ func (c *connection) runScript(
 		return "", err
 	}
 
-	line, prefix := s.call(script, command, arguments...)
+	line, prefix := s.scriptCommandLine(script, command, arguments...)
 	inputs := []io.Reader{strings.NewReader(prefix)}
 	if in != nil {
 		inputs = append(inputs, in)
@@ -69,7 +69,7 @@ func (c *connection) runScript(
 
 	text, err := c.run(ctx, line, io.MultiReader(inputs...))
 	if err != nil {
-		c.password.doubt()
+		c.password.forgetAccepted()
 	}
 
 	return text, err
@@ -82,14 +82,14 @@ const passwordPause = 10 * time.Minute
 
 // passwordCheck caches whether sudo has accepted a password.
 type passwordCheck struct {
-	mu       sync.Mutex
-	password string
-	refusal  error
-	at       time.Time
+	mu        sync.Mutex
+	password  string
+	refusal   error
+	checkedAt time.Time
 }
 
 // forgetAccepted makes an accepted password be checked again, because it may have been changed on the host.
-func (p *passwordCheck) doubt() {
+func (p *passwordCheck) forgetAccepted() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.refusal == nil {
@@ -109,11 +109,11 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if p.password == password && (p.refusal == nil || time.Since(p.at) < passwordPause) {
+	if p.password == password && (p.refusal == nil || time.Since(p.checkedAt) < passwordPause) {
 		return p.refusal
 	}
 
-	check := shellword.Remote("sh", "-c", staysAccount+" ||\nexec sudo -k -S -p '' true")
+	check := shellword.Remote("sh", "-c", skipSudoTest+" ||\nexec sudo -k -S -p '' true")
 	_, err := c.run(ctx, check, strings.NewReader(password+"\n"))
 	if failed, ok := errors.AsType[*commandError](err); ok && errors.As(err, new(*ssh.ExitError)) {
 		err = i18n.Errorf("%w: %s", errPassword, failed.output)
@@ -123,7 +123,7 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 
 	p.password = password
 	p.refusal = err
-	p.at = time.Now()
+	p.checkedAt = time.Now()
 
 	return err
 }

@@ -31,21 +31,21 @@ const (
 )
 
 // connectionPool holds the open connections to hosts.
-type pool struct {
+type connectionPool struct {
 	reclaiming sync.Mutex // see Reclaim
 
 	Options
 	hostKeys sync.Map // values of type ssh.PublicKey, by the fingerprints in targets
 
-	mu       sync.Mutex
-	conns    map[string]*connection // by host, account and identity
-	accounts map[string]string      // the accounts that have logged in, keyed like conns
-	scans    map[string]*scan       // scans that have not started, by hosts, account and identity
-	turns    map[string]*sync.Mutex // allow one scan at a time, keyed like pendingScans
-	silent   map[string]bool        // hosts that did not answer the last time, by address
+	mu           sync.Mutex
+	conns        map[string]*connection // by host, account and identity
+	accounts     map[string]string      // the accounts that have logged in, keyed like conns
+	pendingScans map[string]*scan       // scans that have not started, by hosts, account and identity
+	scanLocks    map[string]*sync.Mutex // allow one scan at a time, keyed like pendingScans
+	silent       map[string]bool        // hosts that did not answer the last time, by address
 }
 
-func (p *pool) close() {
+func (p *connectionPool) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for key, c := range p.conns {
@@ -63,21 +63,21 @@ type connection struct {
 	stop    func()        // stops the program that holds the connection
 	lost    chan struct{} // closed when the connection is lost or closed
 
-	slots    chan struct{}
-	scarce   atomic.Bool // the server has refused a session, so none is kept open
-	reporter reporter
-	password passwordCheck
-	once     sync.Once
+	slots       chan struct{}
+	fewSessions atomic.Bool // the server has refused a session, so none is kept open
+	statusShell statusShell
+	password    passwordCheck
+	once        sync.Once
 }
 
 func newConnection(client *ssh.Client, account string) *connection {
 	c := &connection{
-		client:   client,
-		account:  account,
-		stop:     func() {},
-		lost:     make(chan struct{}),
-		slots:    make(chan struct{}, maxSessions),
-		reporter: reporter{turn: make(chan struct{}, 1)},
+		client:      client,
+		account:     account,
+		stop:        func() {},
+		lost:        make(chan struct{}),
+		slots:       make(chan struct{}, maxSessions),
+		statusShell: statusShell{turn: make(chan struct{}, 1)},
 	}
 
 	go func() {
@@ -96,8 +96,10 @@ func (c *connection) close() {
 }
 
 // connect returns the connection to a host. It opens a new connection if there is none, or if the previous one is lost.
-func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, error) {
-	key := fmt.Sprintf("%q", []string{cmp.Or(to.User, s.user), to.Address(), s.identity, s.pin(to), s.routes[to.ID()]})
+func (p *connectionPool) connect(ctx context.Context, s settings, to host) (*connection, error) {
+	key := fmt.Sprintf("%q", []string{
+		cmp.Or(to.User, s.user), to.Address(), s.keyFile, s.configuredHostKey(to), s.routes[to.ID()],
+	})
 
 	p.mu.Lock()
 	c := p.conns[key]
@@ -139,7 +141,7 @@ func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, e
 }
 
 // newSession opens a session. If a server allows only a few sessions, it waits until others are closed.
-func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
+func (c *connection) newSession(ctx context.Context) (*ssh.Session, error) {
 	for begun := time.Now(); ; {
 		session, err := c.client.NewSession()
 		switch {
@@ -152,8 +154,8 @@ func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
 			return nil, errNoSession
 		}
 
-		c.scarce.Store(true)
-		c.endReporter(ctx)
+		c.fewSessions.Store(true)
+		c.closeStatusShell(ctx)
 
 		if err := retry.Sleep(ctx, sessionPause); err != nil {
 			return nil, err
@@ -170,17 +172,17 @@ func (c *connection) run(ctx context.Context, command string, in io.Reader) (str
 		return "", ctx.Err()
 	}
 
-	session, err := c.session(ctx)
+	session, err := c.newSession(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer session.Close()
 	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
 
-	var out, complaints bytes.Buffer
+	var out, stderr bytes.Buffer
 	session.Stdin = in
 	session.Stdout = &out
-	session.Stderr = &complaints
+	session.Stderr = &stderr
 	err = session.Run(command)
 
 	if ctx.Err() != nil {
@@ -193,7 +195,7 @@ func (c *connection) run(ctx context.Context, command string, in io.Reader) (str
 	}
 
 	if err != nil {
-		return "", &commandError{err, lastLine(complaints.String())}
+		return "", &commandError{err, lastLine(stderr.String())}
 	}
 
 	return out.String(), nil

@@ -19,7 +19,7 @@ type dataLocation struct {
 
 // findData works out where the latest data of a machine are, from the volumes that hosts report and the volumes that
 // the ledger knows.
-func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) (d dataLocation) {
+func findData(owner Owner, w hostRequest, answers map[string]hostAnswer, known []Volume) (d dataLocation) {
 	if len(w.folders) == 0 {
 		return d
 	}
@@ -28,24 +28,24 @@ func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) 
 	var silent []string
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
 		reported = append(reported, answers[id].state.volumes...)
-		if answers[id].silent() && slices.Contains(w.hosts, id) {
+		if answers[id].isSilent() && slices.Contains(w.hosts, id) {
 			silent = append(silent, id)
 		}
 	}
 
-	if _, ok := latest(of, known); !ok && silent != nil {
+	if _, ok := latestVolume(owner, known); !ok && silent != nil {
 		d.doubt = i18n.Textf("it may have data on a host that does not answer: %s", strings.Join(silent, ", "))
 	}
 
-	last, ok := latest(of, slices.Concat(reported, known)) // a host may have been renamed
-	f := answers[last.Host]
-	switch _, still := latest(of, f.state.volumes); {
+	last, ok := latestVolume(owner, slices.Concat(reported, known)) // a host may have been renamed
+	answer := answers[last.Host]
+	switch _, still := latestVolume(owner, answer.state.volumes); {
 	case !ok:
 	case !slices.Contains(w.hosts, last.Host):
 		d.missing = i18n.Textf("its data are on %s, which the target does not give to it", last.Host)
-	case f.silent():
+	case answer.isSilent():
 		d.missing = i18n.Textf("its data are on %s, which does not answer", last.Host)
-	case f.err == nil && !still:
+	case answer.err == nil && !still:
 		d.missing = i18n.Textf("its data were on %s, which does not have them any more", last.Host)
 	default:
 		d.home = last.Host
@@ -56,7 +56,7 @@ func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) 
 
 // staleData returns a volume that a machine would find in its folders on a host, although its latest data are not
 // there.
-func (w hostChoice) otherData(id string, st state) (Volume, bool) {
+func (w hostRequest) staleData(id string, st hostState) (Volume, bool) {
 	for _, v := range st.volumes {
 		if id != w.data.home && slices.ContainsFunc(w.folders, v.overlaps) {
 			return v, true
@@ -66,17 +66,17 @@ func (w hostChoice) otherData(id string, st state) (Volume, bool) {
 }
 
 // hasForeignData reports whether the folders of a machine on a host contain data of another owner.
-func (w hostChoice) meetsOthers(of Owner, st state) bool {
+func (w hostRequest) hasForeignData(owner Owner, st hostState) bool {
 	return slices.ContainsFunc(st.volumes, func(v Volume) bool {
-		return v.Owner != of && slices.ContainsFunc(w.folders, v.overlaps)
+		return v.Owner != owner && slices.ContainsFunc(w.folders, v.overlaps)
 	})
 }
 
 // describeDataLoss returns what the user must confirm before a machine gets a host, or "" if there is nothing to
 // confirm.
-func (w hostChoice) loss(id string, st state) i18n.Text {
+func (w hostRequest) describeDataLoss(id string, st hostState) i18n.Text {
 	reason := i18n.Join("; ", w.data.missing, w.data.doubt)
-	switch v, ok := w.otherData(id, st); {
+	switch v, ok := w.staleData(id, st); {
 	case ok:
 		return i18n.Join("; ", reason,
 			i18n.Textf("on %s it gets other data: those that %s of %s in %s had there from %s on",
@@ -94,15 +94,15 @@ var errNoData = i18n.Errorf("it is not created without its data")
 // unless the user has allowed that. A host that has the data of another machine of the last plan stays free for that
 // machine.
 func (s settings) usableHosts(
-	answers []found, key target.Key, of Owner, planned map[string]string, l ledger,
+	answers []hostAnswer, key target.Key, owner Owner, planned map[string]string, l ledger,
 ) ([]host, error) {
-	byID := map[string]found{}
-	for i, f := range answers {
-		byID[s.hosts[i].ID()] = f
+	byID := map[string]hostAnswer{}
+	for i, answer := range answers {
+		byID[s.hosts[i].ID()] = answer
 	}
 
-	w := s.hostsFor(key.Scope)
-	w.data = findData(of, w, byID, l.Volumes)
+	w := s.hostRequestFor(key.Scope)
+	w.data = findData(owner, w, byID, l.Volumes)
 	// a move no longer applies when the data are back
 	if to := l.moveOf(key.App, key.Scope); to != "" && w.data.home == "" {
 		w.data = dataLocation{home: to}
@@ -112,7 +112,7 @@ func (s settings) usableHosts(
 		return nil, i18n.Errorf("%w: %s", errNoData, w.data.missing)
 	}
 
-	list := slices.DeleteFunc(s.candidates(answers, key, planned), func(on host) bool {
+	list := slices.DeleteFunc(s.candidateHosts(answers, key, planned), func(on host) bool {
 		id := on.ID()
 		st := byID[on.ID()].state
 
@@ -120,9 +120,10 @@ func (s settings) usableHosts(
 			return id != w.data.home
 		}
 
-		_, other := w.otherData(id, st)
+		_, other := w.staleData(id, st)
 		return other || slices.ContainsFunc(st.volumes, func(v Volume) bool {
-			return v.App == of.App && v.Environment == of.Environment && v.Scope != of.Scope && planned[v.Scope] == id
+			return v.App == owner.App && v.Environment == owner.Environment &&
+				v.Scope != owner.Scope && planned[v.Scope] == id
 		})
 	})
 	if len(list) == 0 && w.data.home != "" {

@@ -13,31 +13,31 @@ import (
 
 var database = Owner{"shop", "staging", "/db"}
 
-func volumeOn(host string, of Owner, day int) Volume {
-	return Volume{Owner: of, Host: host, Folder: "/srv/db", Since: time.Date(2030, 1, day, 12, 0, 0, 0, time.UTC)}
+func volumeOn(host string, owner Owner, day int) Volume {
+	return Volume{Owner: owner, Host: host, Folder: "/srv/db", Since: time.Date(2030, 1, day, 12, 0, 0, 0, time.UTC)}
 }
 
 // poolWith returns the answers of three hosts, of which one may be silent.
-func poolWith(silent string, volumes ...Volume) map[string]found {
-	answers := map[string]found{"one": {}, "two": {}, "three": {}}
+func poolWith(silent string, volumes ...Volume) map[string]hostAnswer {
+	answers := map[string]hostAnswer{"one": {}, "two": {}, "three": {}}
 	for _, v := range volumes {
-		answers[v.Host] = found{state: state{volumes: []Volume{v}}}
+		answers[v.Host] = hostAnswer{state: hostState{volumes: []Volume{v}}}
 	}
 
 	if silent != "" {
-		answers[silent] = found{err: errLost}
+		answers[silent] = hostAnswer{err: errLost}
 	}
 
 	return answers
 }
 
 func withVolumes(volumes string) settings {
-	s, _ := New().read(map[string]string{keyHosts: "one, two, three", target.VolumesKey: volumes})
+	s, _ := New().readSettings(map[string]string{keyHosts: "one, two, three", target.VolumesKey: volumes})
 	return s
 }
 
-func usable(s settings, answers map[string]found, scope string, planned map[string]string, l ledger) (ids string) {
-	list := []found{answers["one"], answers["two"], answers["three"]}
+func usable(s settings, answers map[string]hostAnswer, scope string, planned map[string]string, l ledger) (ids string) {
+	list := []hostAnswer{answers["one"], answers["two"], answers["three"]}
 	hosts, _ := s.usableHosts(list, target.Key{App: "shop", Scope: scope}, Owner{"shop", "staging", scope}, planned, l)
 	for _, on := range hosts {
 		ids += " " + on.ID()
@@ -51,7 +51,7 @@ func TestMachinesFollowTheirData(t *testing.T) {
 	last := volumeOn("one", database, 2)
 	prod := volumeOn("two", Owner{"shop", "prod", "/db"}, 3)
 	for name, tt := range map[string]struct {
-		answers            map[string]found
+		answers            map[string]hostAnswer
 		known              []Volume
 		host, loss, repair string // repair has the hosts that the machine may take without a plan
 	}{
@@ -69,7 +69,9 @@ func TestMachinesFollowTheirData(t *testing.T) {
 	} {
 		s := withVolumes("data:/srv/db")
 		p := Placement{App: "shop", origin: target.Origin{Environment: "staging"}, known: tt.known}
-		choices, shortages := p.choose([]hostChoice{withVolumes("").hostsFor("/app"), s.hostsFor("/db")}, tt.answers)
+		choices, shortages := p.assignHosts([]hostRequest{
+			withVolumes("").hostRequestFor("/app"), s.hostRequestFor("/db"),
+		}, tt.answers)
 		c := choices["/db"]
 		if shortages != nil || c.Host != tt.host || (c.Loss == "") != (tt.loss == "") ||
 			!strings.Contains(c.Loss.String(), tt.loss) {
@@ -102,14 +104,14 @@ func TestAMoveEndsWhenTheDataAreBack(t *testing.T) {
 func TestDataOfOthersAreForeign(t *testing.T) {
 	p := Placement{App: "shop", origin: target.Origin{Environment: "staging"}}
 	p.known = []Volume{volumeOn("four", database, 2)}
-	for _, of := range []Owner{database, {
+	for _, owner := range []Owner{database, {
 		"blog", "staging", "/db",
 	}, {"shop", "prod", "/db"}, {"shop", "staging", "/x"}} {
-		w := withVolumes("data:/srv/db").hostsFor("/db")
+		w := withVolumes("data:/srv/db").hostRequestFor("/db")
 		w.hosts = []string{"one"}
-		choices, _ := p.choose([]hostChoice{w}, poolWith("", volumeOn("one", of, 1)))
-		if c := choices["/db"]; c.Loss == "" || c.Foreign != (of != database) {
-			t.Errorf("%v: %+v", of, c)
+		choices, _ := p.assignHosts([]hostRequest{w}, poolWith("", volumeOn("one", owner, 1)))
+		if c := choices["/db"]; c.Loss == "" || c.Foreign != (owner != database) {
+			t.Errorf("%v: %+v", owner, c)
 		}
 	}
 }
@@ -126,18 +128,18 @@ func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
 		"other": "clean --at staging --lost other",
 		"here":  "earlier deployment",
 	} {
-		f := leasedTo(domain, "/db")
+		answer := leasedTo(domain, "/db")
 		answers := poolWith("")
-		f.state.volumes = []Volume{volumeOn("one", database, 1)}
-		f.state.Origin.Began = time.Unix(1, 0)
+		answer.state.volumes = []Volume{volumeOn("one", database, 1)}
+		answer.state.Origin.Began = time.Unix(1, 0)
 
 		p := Placement{Domain: "here", App: "shop", Machines: map[string]map[string]string{"/db": {}}}
 		p.origin.Environment = "staging"
-		for _, f.state.lost = range []bool{false, true} {
-			answers["one"] = f
-			_, shortages := p.choose([]hostChoice{withVolumes("data:/srv/db").hostsFor("/db")}, answers)
-			if strings.Contains(fmt.Sprint(shortages), want) == f.state.lost {
-				t.Errorf("%s, lost %t: %q", domain, f.state.lost, shortages)
+		for _, answer.state.lost = range []bool{false, true} {
+			answers["one"] = answer
+			_, shortages := p.assignHosts([]hostRequest{withVolumes("data:/srv/db").hostRequestFor("/db")}, answers)
+			if strings.Contains(fmt.Sprint(shortages), want) == answer.state.lost {
+				t.Errorf("%s, lost %t: %q", domain, answer.state.lost, shortages)
 			}
 		}
 	}
@@ -146,13 +148,13 @@ func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
 func TestFilesOfOthersAreNotDeleted(t *testing.T) {
 	v := volumeOn("one", database, 1)
 	for folder, protected := range map[string]bool{"/srv": true, "/srv/db/x": true, "/srv/db2": false} {
-		if reason := (state{volumes: []Volume{v, {Folder: folder}}}).protects(v); (reason != "") != protected {
+		if reason := (hostState{volumes: []Volume{v, {Folder: folder}}}).reasonToKeep(v); (reason != "") != protected {
 			t.Errorf("beside %s: %q", folder, reason)
 		}
 	}
 
 	v, _ = parseVolume("found {}")
-	if (state{}).protects(v) == "" {
+	if (hostState{}).reasonToKeep(v) == "" {
 		t.Error("files from before the volume may be deleted")
 	}
 }
@@ -174,7 +176,7 @@ func FuzzParseVolume(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, text string) {
 		v, err := parseVolume(text)
-		if err == nil && (v.Version > ledgerVersion || v.found == strings.HasPrefix(text, "made ")) {
+		if err == nil && (v.Version > ledgerVersion || v.hadFiles == strings.HasPrefix(text, "made ")) {
 			t.Errorf("%+v", v)
 		}
 	})

@@ -13,7 +13,7 @@ import (
 )
 
 // classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
-func failure(op i18n.Text, s target.Spec, err error) error {
+func classifyError(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}

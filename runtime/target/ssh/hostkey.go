@@ -21,7 +21,7 @@ import (
 const knownHostsFile = "~/.ssh/known_hosts"
 
 // configuredHostKey returns the key or the fingerprint that the target requires of a host, or "" if it requires none.
-func (s settings) pin(of host) string {
+func (s settings) configuredHostKey(of host) string {
 	if s.anyHost {
 		return ""
 	}
@@ -29,8 +29,8 @@ func (s settings) pin(of host) string {
 }
 
 // pinnedKey returns the key that the target requires of a host, or nil if it requires none.
-func (p *pool) pinnedKey(ctx context.Context, l login) (ssh.PublicKey, error) {
-	want := l.pin(l.to)
+func (p *connectionPool) pinnedKey(ctx context.Context, l login) (ssh.PublicKey, error) {
+	want := l.configuredHostKey(l.to)
 	if whole, _, _, _, err := ssh.ParseAuthorizedKey([]byte(want)); err == nil || want == "" {
 		return whole, nil
 	}
@@ -76,7 +76,7 @@ func (l login) findKey(ctx context.Context, fingerprint string) (ssh.PublicKey, 
 		}
 	}
 
-	return nil, wrongKey(cmp.Or(first, "of an unknown type"), fingerprint)
+	return nil, wrongKeyError(cmp.Or(first, "of an unknown type"), fingerprint)
 }
 
 // lacksAlgorithm reports whether a server has no key of the types that were asked for.
@@ -85,14 +85,14 @@ func lacksAlgorithm(err error) bool {
 	return errors.As(err, &failed) && failed.What == "host key"
 }
 
-func wrongKey(got, want string) error {
+func wrongKeyError(got, want string) error {
 	return i18n.Errorf("%w: its fingerprint is %s, not %s", errHostKey, got, want)
 }
 
 // knownAddress returns the address under which the host is listed in known_hosts files.
 func (l login) knownAddress() string {
 	switch alias := l.option("hostkeyalias"); {
-	case l.given: // see Admit
+	case l.fromTarget: // see Admit
 		return l.to.Address()
 	case alias != "":
 		return net.JoinHostPort(alias, "22")
@@ -101,13 +101,13 @@ func (l login) knownAddress() string {
 }
 
 // changedKeyError returns the error for a host whose key differs from its entry in a known_hosts file.
-func (l login) changedKey(file string) error {
+func (l login) changedKeyError(file string) error {
 	return i18n.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -f %s -R %s",
 		errHostKey, file, shellword.File(file), shellword.Join(knownhosts.Normalize(l.knownAddress())))
 }
 
 // unknownKeyError returns the error for a host that no known_hosts file lists.
-func (l login) unknownKey(fingerprint string) error {
+func (l login) unknownKeyError(fingerprint string) error {
 	key := strings.ReplaceAll(l.to.Name, ":", `\:`) // a colon would end the property key
 	return i18n.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint",
 		errHostKey, key, fingerprint)
@@ -115,20 +115,20 @@ func (l login) unknownKey(fingerprint string) error {
 
 // hostKeyVerifier returns the function with which the built-in client checks the identity of the host, and the
 // algorithms that the client may ask for.
-func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string, err error) {
+func (l login) hostKeyVerifier() (verify func(ssh.PublicKey) error, algorithms []string, err error) {
 	switch {
 	case l.anyHost:
 		return func(ssh.PublicKey) error { return nil }, nil, nil
 	case l.pinned != nil:
 		return func(key ssh.PublicKey) error {
 			if !bytes.Equal(key.Marshal(), l.pinned.Marshal()) {
-				return wrongKey(ssh.FingerprintSHA256(key), ssh.FingerprintSHA256(l.pinned))
+				return wrongKeyError(ssh.FingerprintSHA256(key), ssh.FingerprintSHA256(l.pinned))
 			}
 			return nil
 		}, algorithmsOf(l.pinned), nil
 	}
 
-	files := slices.Concat(l.known, []string{home(knownHostsFile), "/etc/ssh/ssh_known_hosts"})
+	files := slices.Concat(l.knownHostsFiles, []string{expandHome(knownHostsFile), "/etc/ssh/ssh_known_hosts"})
 	known, err := knownhosts.New(slices.DeleteFunc(files, func(file string) bool {
 		_, err := os.Stat(file)
 		return err != nil
@@ -156,10 +156,10 @@ func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string
 		case !errors.As(err, &invalid):
 			return i18n.Errorf("%w: %w", errHostKey, err)
 		case len(invalid.Want) > 0:
-			return l.changedKey(invalid.Want[0].Filename)
+			return l.changedKeyError(invalid.Want[0].Filename)
 		}
 
-		return l.unknownKey(ssh.FingerprintSHA256(key))
+		return l.unknownKeyError(ssh.FingerprintSHA256(key))
 	}, algorithms, nil
 }
 

@@ -40,13 +40,13 @@ func TestMissingAgent(t *testing.T) {
 	name := map[string]string{"arm64": "aarch64", "amd64": "x86_64"}[other]
 	file := filepath.Join(t.TempDir(), "agents", "roboconf-agent-linux-"+other)
 	h := NewWith(Options{FindAgent: linuxbin.Finder{Store: filepath.Dir(file)}.Agent})
-	_, err := h.program(t.Context(), settings{}, name)
+	_, err := h.loadAgent(t.Context(), settings{}, name)
 	if !errors.Is(err, errNoProgram) || !strings.Contains(err.Error(), file) {
 		t.Errorf("without the file: %v", err)
 	}
 
 	elftest.Write(t, file, other)
-	if p, err := h.program(t.Context(), settings{}, name); err != nil || len(p.text) == 0 {
+	if p, err := h.loadAgent(t.Context(), settings{}, name); err != nil || len(p.text) == 0 {
 		t.Errorf("with the file: %v", err)
 	}
 }

@@ -16,13 +16,13 @@ import (
 
 const (
 	// minDisk is the free space in MB that the agent and its journal need. Below lowDisk, packages may not fit.
-	minDisk, littleDisk = 50, 500
+	minDisk, lowDisk = 50, 500
 	// maxClockSkew is how much the clock of a host may differ from the local clock without a warning.
 	maxClockSkew = time.Minute
 )
 
 // probeFacts is what the command "probe" finds out about a host. A fact that the host does not report is not a problem.
-type facts struct {
+type probeFacts struct {
 	unprivileged bool      // the script does not run as root
 	clock        time.Time // zero if it is not known
 	free         int64     // free MB in the home folder, if hasFree
@@ -36,7 +36,7 @@ type facts struct {
 }
 
 // parseLine stores one name=value line from the output of the script.
-func (f *facts) read(name, value string) {
+func (f *probeFacts) parseLine(name, value string) {
 	n, err := strconv.ParseInt(value, 10, 64)
 	switch {
 	case name == "port":
@@ -91,20 +91,20 @@ func (p Problem) Unwrap() error { return p.Err }
 // Inspect returns the problems of all hosts, in the order of the hosts. It leaves nothing behind on them, and keeps the
 // connections for later calls.
 func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]Problem, error) {
-	s, r := h.read(properties)
-	if err := r.Err(inspecting, ""); err != nil {
+	s, r := h.readSettings(properties)
+	if err := r.Err(opInspect, ""); err != nil {
 		return nil, err
 	}
 
 	type answer struct {
-		found
+		hostAnswer
 		skew time.Duration
 	}
 
-	answers := each(s.hosts, func(to host) answer {
+	answers := forEachHost(s.hosts, func(to host) answer {
 		asked := time.Now()
 		f := h.runReadOnly(ctx, s, to, "probe", BrokerPort)
-		return answer{f, skew(f.state.clock, asked, time.Now())}
+		return answer{f, clockSkew(f.state.clock, asked, time.Now())}
 	})
 
 	first := map[string]string{} // by identity
@@ -122,7 +122,7 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 	}
 
 	forbidden := map[string]bool{}
-	for i, is := range each(free, func(to host) bool {
+	for i, is := range forEachHost(free, func(to host) bool {
 		c, err := h.connect(ctx, s, to)
 		return err == nil && c.forbidsForwarding(ctx)
 	}) {
@@ -135,19 +135,19 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 		processor := a.state.processor
 		known := h.FindAgent != nil || s.agent != "" || s.agents[linuxbin.Processor(processor)] != ""
 		if _, read := agents[processor]; !read && a.err == nil && known {
-			_, agents[processor] = h.program(ctx, s, processor)
+			_, agents[processor] = h.loadAgent(ctx, s, processor)
 		}
 		a.state.noForwarding = forbidden[s.hosts[i].ID()]
-		list = append(list, s.problems(s.hosts[i], a.found, a.skew, agents[processor])...)
+		list = append(list, s.problemsOf(s.hosts[i], a.hostAnswer, a.skew, agents[processor])...)
 	}
 
 	return list, ctx.Err()
 }
 
-const inspecting = "look at the hosts"
+const opInspect = "look at the hosts"
 
 // clockSkew returns the minimum error of a clock that was read between the times from and to.
-func skew(clock, from, to time.Time) time.Duration {
+func clockSkew(clock, from, to time.Time) time.Duration {
 	if clock.IsZero() {
 		return 0
 	}
@@ -156,7 +156,7 @@ func skew(clock, from, to time.Time) time.Duration {
 
 // problemsOf derives the problems of a host from its answer. noAgent is the reason why there is no agent for the host,
 // if any.
-func (s settings) problems(on host, f found, skew time.Duration, noAgent error) (list []Problem) {
+func (s settings) problemsOf(on host, answer hostAnswer, skew time.Duration, noAgent error) (list []Problem) {
 	host := on.ID()
 	add := func(so bool, severity Severity, format i18n.Text, args ...any) {
 		if so {
@@ -164,19 +164,19 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 		}
 	}
 
-	switch st := f.state; {
-	case f.silent():
-		return []Problem{{host, Silent, f.err}}
+	switch st := answer.state; {
+	case answer.isSilent():
+		return []Problem{{host, Silent, answer.err}}
 
-	case f.err != nil:
-		return []Problem{{host, Denied, failure("log in", target.Spec{}, f.err)}}
+	case answer.err != nil:
+		return []Problem{{host, Denied, classifyError("log in", target.Spec{}, answer.err)}}
 
 	case st.sameAs != "":
 		return []Problem{{host, Unfit, i18n.Errorf("it is the same host as %s", st.sameAs)}}
 
 	case !st.leased: // a leased host gets no new machine
 		add(noAgent != nil, Unfit, "%w", noAgent)
-		add(st.lacks != "", Unfit, "it lacks %s", st.lacks)
+		add(st.missingProgram != "", Unfit, "it lacks %s", st.missingProgram)
 		add(st.noExec != "", Unfit, "no program runs in %s, which is mounted with noexec", st.noExec)
 		add(st.readOnly != "" && (!st.hasFree || st.free >= minDisk), Unfit,
 			"no file can be created in %s", st.readOnly)
@@ -184,11 +184,11 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 			"allow that with AllowTcpForwarding and PermitListen")
 		add(st.hasFree && st.free < minDisk, Unfit, "only %d MB of its disk are free", st.free)
 		add(st.hasFree && st.free >= minDisk &&
-			st.free < littleDisk, Warning, "only %d MB of its disk are free", st.free)
+			st.free < lowDisk, Warning, "only %d MB of its disk are free", st.free)
 		add(st.portUsed, Warning, "another program uses the port %s, on which the agent reaches the broker", BrokerPort)
 		add(st.unprivileged && !s.pretend, Warning, "%w", ErrNoSudo)
 
-		address, _ := netip.ParseAddr(cmp.Or(s.announced(on), st.address)) // a host name is not checked
+		address, _ := netip.ParseAddr(cmp.Or(s.announcedAddress(on), st.address)) // a host name is not checked
 		add(address.IsLoopback() && len(s.hosts) > 1, Warning, "it announces the address %s, which other hosts cannot "+
 			"reach; set embedded.address.%s", address, strings.ReplaceAll(host, ":", `\:`))
 	}
@@ -206,5 +206,5 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 			err = errors.Join(err, p)
 		}
 	}
-	return failure(inspecting, target.Spec{}, err)
+	return classifyError(opInspect, target.Spec{}, err)
 }

@@ -26,7 +26,8 @@ func TestProblemsOfAHost(t *testing.T) {
 		st, err := parseState(said)
 		got := ""
 		on := host{Name: "h", Port: "22"}
-		for _, p := range (settings{}).problems(on, found{st, err}, skew(st.clock, now, now.Add(time.Second)), nil) {
+		for _, p := range (settings{}).problemsOf(on, hostAnswer{st, err},
+			clockSkew(st.clock, now, now.Add(time.Second)), nil) {
 			got += fmt.Sprintln(p.Severity, p)
 		}
 

@@ -17,17 +17,17 @@ var defaultKeys = []string{"~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rs
 // keyFiles returns the private key files that a login tries in addition to the keys of the SSH agent. The files may not
 // exist.
 func (l login) keyFiles() (files []string) {
-	if l.identity != "" {
-		return []string{l.identity}
+	if l.keyFile != "" {
+		return []string{l.keyFile}
 	}
 
-	names := slices.Concat(l.options["identityfile"], inMovedHome(defaultKeys...))
+	names := slices.Concat(l.options["identityfile"], filesInOverriddenHome(defaultKeys...))
 	if l.options == nil {
 		names = defaultKeys
 	}
 
 	for _, name := range names {
-		files = append(files, home(name))
+		files = append(files, expandHome(name))
 	}
 
 	return files
@@ -57,8 +57,8 @@ func withCertificate(file string, key ssh.Signer) []ssh.Signer {
 
 // agentSockets returns the sockets of the SSH agents that answer: first the agent of the user's last command, then the
 // agent of this process. If none answers, it returns the last known socket, or "".
-func (p *pool) agentSockets() []string {
-	known := slices.Compact([]string{p.userAgent(), os.Getenv("SSH_AUTH_SOCK")})
+func (p *connectionPool) agentSockets() []string {
+	known := slices.Compact([]string{p.userSSHAgent(), os.Getenv("SSH_AUTH_SOCK")})
 	known = slices.DeleteFunc(known, func(socket string) bool { return socket == "" })
 	alive := slices.DeleteFunc(slices.Clone(known), func(socket string) bool {
 		conn, err := dialAgent(socket)

@@ -33,18 +33,18 @@ func publishedPorts(declared string) string {
 
 // Addresses returns the address that a host has to export, and the address of its SSH server. An unknown address is "".
 func (h *Handler) Addresses(ctx context.Context, properties map[string]string, id string) (exported, reached string) {
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	on, err := targetkeys.ParseHost(id)
 	if err != nil || r.Err("", "") != nil { // Inspect reports it
 		return "", ""
 	}
 
-	_, st, _ := h.locate(ctx, s, target.Spec{ID: id}) // the host may not answer
+	_, st, _ := h.locateMachine(ctx, s, target.Spec{ID: id}) // the host may not answer
 
 	// An agent keeps its default address, even if the host is now reached in a different way.
-	if st.agent == "running" && st.given == "" {
-		return s.announced(on), st.address
+	if st.agent == "running" && st.announced == "" {
+		return s.announcedAddress(on), st.address
 	}
 
-	return cmp.Or(s.announced(on), st.address), st.address
+	return cmp.Or(s.announcedAddress(on), st.address), st.address
 }

@@ -29,17 +29,17 @@ type login struct {
 }
 
 // dial logs in to a host. account is the account that worked the last time, or "" if there is none.
-func (p *pool) dial(ctx context.Context, s settings, to host, account string) (*connection, error) {
+func (p *connectionPool) dial(ctx context.Context, s settings, to host, account string) (*connection, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 
-	l := login{settings: s, route: s.route(ctx, to), to: to}
-	c, err := p.tryLogins(ctx, l, l.accounts(to, cmp.Or(to.User, s.user, account)))
+	l := login{settings: s, route: s.resolveRoute(ctx, to), to: to}
+	c, err := p.tryLogins(ctx, l, l.accountsToTry(to, cmp.Or(to.User, s.user, account)))
 	switch {
 	case err == nil:
 	case l.refusal != "":
 		err = i18n.Errorf("%w; the configuration of ssh is not used: %s", err, l.refusal)
-	case l.given && (found{err: err}).silent():
+	case l.fromTarget && (hostAnswer{err: err}).isSilent():
 		err = i18n.Errorf("%w; a manager on another host does not use your jump hosts: it needs its own way to %s, "+
 			"for example a ProxyJump in its ~/.ssh/config", err, l.asked.Name)
 	}
@@ -48,8 +48,8 @@ func (p *pool) dial(ctx context.Context, s settings, to host, account string) (*
 }
 
 // tryLogins tries accounts and SSH agents until the host accepts one.
-func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *connection, err error) {
-	connect, err := l.client()
+func (p *connectionPool) tryLogins(ctx context.Context, l login, accounts []string) (c *connection, err error) {
+	connect, err := l.chooseClient()
 	if err != nil {
 		return nil, err
 	}
@@ -77,34 +77,34 @@ func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *co
 
 	l.agent = agents[0]
 	tried := i18n.Join(" or ", i18n.RawAll(accounts)...)
-	return nil, i18n.Errorf("log in to %s as %s: %w; %s", l.to.ID(), tried, err, l.advice(err))
+	return nil, i18n.Errorf("log in to %s as %s: %w; %s", l.to.ID(), tried, err, l.adviceFor(err))
 }
 
 // chooseClient returns the function that logs in. That is normally the ssh program. It is the built-in client if ssh
 // cannot be used, or if the target specifies both the private key and how to trust the host.
-func (l login) client() (func(login, context.Context) (*connection, error), error) {
+func (l login) chooseClient() (func(login, context.Context) (*connection, error), error) {
 	builtin := l.options == nil
-	if l.identity != "" {
-		info, err := os.Stat(l.identity)
+	if l.keyFile != "" {
+		info, err := os.Stat(l.keyFile)
 		if err != nil {
 			return nil, i18n.Errorf("read the key of the account: %w", err)
 		}
 
 		open := info.Mode().Perm()&0o077 != 0 // ssh ignores such a key
-		if _, err := readKey(l.identity); err == nil && (open || l.anyHost || l.pin(l.to) != "") {
+		if _, err := readKey(l.keyFile); err == nil && (open || l.anyHost || l.configuredHostKey(l.to) != "") {
 			builtin = true
 		}
 	}
 
 	if builtin {
-		return login.builtin, nil
+		return login.connectBuiltin, nil
 	}
 
-	return login.openSSH, nil
+	return login.connectOpenSSH, nil
 }
 
 // adviceFor says how a refused login can be fixed.
-func (l login) advice(refusal error) i18n.Text {
+func (l login) adviceFor(refusal error) i18n.Text {
 	if strings.Contains(refusal.Error(), tooManyKeys) {
 		return "the SSH agent has more keys than the host tries: set " + keyIdentity +
 			", or IdentityFile and IdentitiesOnly in ~/.ssh/config"
@@ -121,7 +121,7 @@ func (l login) advice(refusal error) i18n.Text {
 	}
 
 	switch {
-	case silent != nil && l.identity == "":
+	case silent != nil && l.keyFile == "":
 		return "the SSH agent has ended: run a command of this environment in a terminal whose agent has the key"
 	case !usable:
 		return "this account has no SSH key: add one with ssh-add, create one with ssh-keygen, or set " + keyIdentity
@@ -136,8 +136,8 @@ const tooManyKeys = "Too many authentication failures"
 
 // proxyFailure converts the error output of a jump host or a proxy command to an error. It returns nil if there was no
 // output.
-func proxyFailure(complaints string) error {
-	lines := strings.FieldsFunc(complaints, func(r rune) bool { return r == '\r' || r == '\n' })
+func proxyFailure(stderr string) error {
+	lines := strings.FieldsFunc(stderr, func(r rune) bool { return r == '\r' || r == '\n' })
 	for _, line := range lines {
 		switch {
 		case strings.Contains(line, "Host key verification failed"):

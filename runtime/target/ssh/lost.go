@@ -21,7 +21,7 @@ type LostMachine struct {
 }
 
 // matchesLease reports whether the lease on a host belongs to this machine. Leases of early releases have no origin.
-func (m LostMachine) is(host string, l lease) bool {
+func (m LostMachine) matchesLease(host string, l lease) bool {
 	return m.Host == host && m.Key == l.Key && (l.Origin.Began.IsZero() || m.Began.Equal(l.Origin.Began))
 }
 
@@ -34,7 +34,7 @@ func (h *Handler) LostMachines() []LostMachine {
 // findLost returns the lost machine that has the lease on a host.
 func (h *Handler) findLost(host string, l lease) (LostMachine, bool) {
 	for _, m := range h.LostMachines() {
-		if m.is(host, l) {
+		if m.matchesLease(host, l) {
 			return m, true
 		}
 	}
@@ -47,13 +47,13 @@ var ErrAnswers = i18n.Errorf("it answers, so nothing was changed; to end its mac
 // GiveUp records a machine as lost, so that it counts as absent without asking its host. The volumes that it leaves
 // there stay known. It returns ErrAnswers if the host answers.
 func (h *Handler) GiveUp(ctx context.Context, spec target.Spec) error {
-	s, _ := h.read(spec.Properties) // the target may have lost its last host
+	s, _ := h.readSettings(spec.Properties) // the target may have lost its last host
 	on, err := s.hostWithID(spec.ID)
 	if _, already := h.findLost(spec.ID, lease{spec.Key, h.Origin}); already || err != nil {
 		return err
 	}
 
-	if f := h.runReadOnly(ctx, s, on, "status"); f.err == nil {
+	if answer := h.runReadOnly(ctx, s, on, "status"); answer.err == nil {
 		return ErrAnswers
 	}
 
@@ -64,7 +64,7 @@ func (h *Handler) GiveUp(ctx context.Context, spec target.Spec) error {
 	return h.changeLedger(func(l *ledger) {
 		now := time.Now()
 		l.Lost = append(l.Lost, LostMachine{spec.ID, spec.Key, spec.Component, h.Origin.Began, now})
-		if last, _ := latest(h.owner(spec.Key), l.Volumes); last.Host != spec.ID {
+		if last, _ := latestVolume(h.owner(spec.Key), l.Volumes); last.Host != spec.ID {
 			l.Volumes = append(l.Volumes, h.volumesOf(s, spec.ID, spec.Key, now)...)
 		}
 	})
@@ -79,7 +79,7 @@ func (h *Handler) Reclaim(ctx context.Context, properties map[string]string, m L
 		return h.forgetLost(m)
 	}
 
-	s, _ := h.read(properties) // as for GiveUp
+	s, _ := h.readSettings(properties) // as for GiveUp
 	on, err := s.hostWithID(m.Host)
 	if err == nil {
 		err = h.runReadOnly(ctx, s, on, "status").err
@@ -92,10 +92,10 @@ func (h *Handler) Reclaim(ctx context.Context, properties map[string]string, m L
 	h.reclaiming.Lock() // a second termination could hit the next machine there, which may have the same token
 	defer h.reclaiming.Unlock()
 
-	st, err := h.ask(ctx, s, on, nil, "status")
-	if err == nil && st.leased && m.is(m.Host, st.lease) {
+	st, err := h.runCommand(ctx, s, on, nil, "status")
+	if err == nil && st.leased && m.matchesLease(m.Host, st.lease) {
 		s.foreign = !m.Began.Equal(h.Origin.Began)
-		err = h.end(ctx, s, on, m.Key)
+		err = h.terminateMachine(ctx, s, on, m.Key)
 	}
 
 	if err != nil {
@@ -114,25 +114,25 @@ func (h *Handler) forgetLost(m LostMachine) error {
 }
 
 // scanAndReclaim is like scanHosts, but first terminates the lost machines on hosts that are back.
-func (h *Handler) allReclaimed(ctx context.Context, s settings, properties map[string]string) []found {
-	answers := h.all(ctx, s)
-	if !slices.ContainsFunc(answers, func(f found) bool { return f.state.lost }) {
+func (h *Handler) scanAndReclaim(ctx context.Context, s settings, properties map[string]string) []hostAnswer {
+	answers := h.scanHosts(ctx, s)
+	if !slices.ContainsFunc(answers, func(answer hostAnswer) bool { return answer.state.lost }) {
 		return answers
 	}
 
-	for i, f := range answers {
-		if m, ok := h.findLost(s.hosts[i].ID(), f.state.lease); ok {
+	for i, answer := range answers {
+		if m, ok := h.findLost(s.hosts[i].ID(), answer.state.lease); ok {
 			_ = h.Reclaim(ctx, properties, m) // after an error, its host stays taken
 		}
 	}
 
-	return h.all(ctx, s)
+	return h.scanHosts(ctx, s)
 }
 
 // AdviseGiveUp adds advice on giving up the host to the error of a host that does not answer.
 func (h *Handler) AdviseGiveUp(host string, err error) error {
 	e, ok := errors.AsType[*target.Error](err)
-	if ok && host != "" && h.Origin.Environment != "" && e.Fix == "" && (found{err: err}).silent() {
+	if ok && host != "" && h.Origin.Environment != "" && e.Fix == "" && (hostAnswer{err: err}).isSilent() {
 		e.Fix = i18n.Textf("if the host is gone for good: %s",
 			shellword.Join("roboconf", "give-up", host, "--at", h.Origin.Environment))
 	}

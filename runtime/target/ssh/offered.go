@@ -14,7 +14,7 @@ const listOffered = `for name; do ! apt-cache show -- "$name" 2>/dev/null | grep
 // Offered filters Debian packages down to the ones that apt knows on a host. It returns all of them if the host cannot
 // be asked. It changes nothing.
 func (h *Handler) Offered(ctx context.Context, properties map[string]string, id string, packages []string) []string {
-	s, _ := h.read(properties) // Inspect reports errors
+	s, _ := h.readSettings(properties) // Inspect reports errors
 	for _, on := range s.hosts {
 		if on.ID() != id {
 			continue

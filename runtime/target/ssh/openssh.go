@@ -23,20 +23,20 @@ import (
 )
 
 // controlMaster is a running ssh program whose connection this process uses through a socket (PROTOCOL.mux of OpenSSH).
-type master struct {
-	*child
+type controlMaster struct {
+	*childProcess
 	folder   string // contains its sockets
 	forwards atomic.Int32
 }
 
-func (m *master) socket() string { return filepath.Join(m.folder, "s") }
+func (m *controlMaster) socket() string { return filepath.Join(m.folder, "s") }
 
 // plainFolder matches folders that are short enough for sockets (unix(7)), and that ssh reads as they are written.
 var plainFolder = regexp.MustCompile(`^/[\w/.+-]{0,54}$`)
 
 // connectOpenSSH logs in with the ssh program.
-func (l login) openSSH(ctx context.Context) (c *connection, err error) {
-	m := &master{}
+func (l login) connectOpenSSH(ctx context.Context) (c *connection, err error) {
+	m := &controlMaster{}
 	parent := os.TempDir()
 	if !plainFolder.MatchString(parent) {
 		parent = "/tmp"
@@ -50,7 +50,7 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 	log := &sshLog{entered: make(chan struct{})}
 	args, err := l.masterArguments(m)
 	if err == nil {
-		m.child, err = startChild(m.folder, l.agent, log, args...)
+		m.childProcess, err = startChild(m.folder, l.agent, log, args...)
 	}
 
 	if err != nil {
@@ -61,7 +61,7 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 	select {
 	case <-log.entered:
 	case <-m.done:
-		return nil, l.explain(log, m.stop())
+		return nil, l.explainFailure(log, m.stop())
 	case <-ctx.Done():
 		m.stop()
 		return nil, ctx.Err()
@@ -87,7 +87,7 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 }
 
 // masterArguments returns the command line of ssh. Its options override the configuration (ssh_config(5)).
-func (l login) masterArguments(m *master) ([]string, error) {
+func (l login) masterArguments(m *controlMaster) ([]string, error) {
 	options := []string{
 		"ControlMaster=yes", "ControlPersist=no", "BatchMode=yes", "ClearAllForwardings=yes", "PermitLocalCommand=no",
 		"UpdateHostKeys=no", "LogLevel=DEBUG1", "FingerprintHash=sha256", "ServerAliveCountMax=1",
@@ -98,9 +98,9 @@ func (l login) masterArguments(m *master) ([]string, error) {
 		options = append(options, "ForkAfterAuthentication=no")
 	}
 
-	keys := inMovedHome(defaultKeys...)
-	if l.identity != "" {
-		keys = []string{l.identity}
+	keys := filesInOverriddenHome(defaultKeys...)
+	if l.keyFile != "" {
+		keys = []string{l.keyFile}
 		options = append(options, "IdentitiesOnly=yes")
 	}
 
@@ -113,7 +113,7 @@ func (l login) masterArguments(m *master) ([]string, error) {
 		[]string{"ssh", "-N", "-T", "-a", "-x", "-S", m.socket(), "-E", "/dev/stdout"},
 		sshargs.Options(options...),
 		sshargs.Options(trust...),
-		l.destination(l.account),
+		l.destinationArguments(l.account),
 	)
 
 	return args, err
@@ -141,11 +141,12 @@ func (l login) trustOptions(folder string) (options []string, err error) {
 
 		return options, os.WriteFile(file, append([]byte("pinned "), ssh.MarshalAuthorizedKey(l.pinned)...), 0o600)
 
-	case l.given:
+	case l.fromTarget:
 		options = []string{"HostKeyAlias=" + knownhosts.Normalize(l.knownAddress())}
 	}
 
-	if more := slices.Concat(l.known, inMovedHome(knownHostsFile)); len(more) > 0 { // ssh never writes to global files
+	// ssh never writes to global files
+	if more := slices.Concat(l.knownHostsFiles, filesInOverriddenHome(knownHostsFile)); len(more) > 0 {
 		files := append(more, strings.Fields(l.option("globalknownhostsfile"))...)
 		options = append(options, "GlobalKnownHostsFile="+configWords(files...))
 	}
@@ -163,7 +164,7 @@ func configWords(words ...string) string {
 }
 
 // attach returns a client for sessions on the connection.
-func (m *master) attach(ctx context.Context) (*ssh.Client, error) {
+func (m *controlMaster) attach(ctx context.Context) (*ssh.Client, error) {
 	raw, err := (&net.Dialer{}).DialContext(ctx, "unix", m.socket())
 	if err != nil {
 		return nil, err
@@ -181,7 +182,7 @@ func (m *master) attach(ctx context.Context) (*ssh.Client, error) {
 
 // listen makes the host forward an address to a socket of this process. The client from attach cannot ask for that,
 // because ssh does not pass on the answers to global requests (channel_proxy_upstream in channels.c).
-func (m *master) listen(ctx context.Context, address string) (net.Listener, error) {
+func (m *controlMaster) listen(ctx context.Context, address string) (net.Listener, error) {
 	socket := filepath.Join(m.folder, fmt.Sprint("f", m.forwards.Add(1)))
 	l, err := net.Listen("unix", socket)
 	if err != nil {
@@ -211,15 +212,15 @@ func (m *master) listen(ctx context.Context, address string) (net.Listener, erro
 		return nil, err
 	}
 
-	return forward{l, sync.OnceValue(func() error {
+	return forwardListener{l, sync.OnceValue(func() error {
 		return errors.Join(l.Close(), control(context.WithoutCancel(ctx), "cancel"))
 	})}, nil
 }
 
 // forwardListener is a listener that cancels a port forwarding when it is closed.
-type forward struct {
+type forwardListener struct {
 	net.Listener
 	cancel func() error
 }
 
-func (f forward) Close() error { return f.cancel() }
+func (f forwardListener) Close() error { return f.cancel() }

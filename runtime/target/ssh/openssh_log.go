@@ -16,7 +16,7 @@ type sshLog struct {
 	entered     chan struct{} // closed when the socket of ssh answers
 	fingerprint string        // the fingerprint of the host key
 	errors      []string
-	rest        string // an incomplete last line
+	partialLine string // an incomplete last line
 	complete    bool
 }
 
@@ -27,13 +27,13 @@ var (
 )
 
 func (l *sshLog) Write(p []byte) (int, error) {
-	for l.rest += string(p); !l.complete; {
-		line, rest, whole := strings.Cut(l.rest, "\n")
+	for l.partialLine += string(p); !l.complete; {
+		line, rest, whole := strings.Cut(l.partialLine, "\n")
 		if !whole {
 			return len(p), nil
 		}
 
-		l.rest = rest
+		l.partialLine = rest
 		line = strings.TrimSpace(line)
 		switch key := shownKey.FindStringSubmatch(line); {
 		case key != nil:
@@ -46,37 +46,38 @@ func (l *sshLog) Write(p []byte) (int, error) {
 		}
 	}
 
-	l.rest = ""
+	l.partialLine = ""
 	return len(p), nil
 }
 
 // explainFailure returns why ssh has exited without a login. stderr holds the error output of its proxy, and the
 // banners of servers.
-func (l login) explain(log *sshLog, complaints string) error {
+func (l login) explainFailure(log *sshLog, stderr string) error {
 	text := strings.Join(log.errors, "\n")
 	switch {
-	case strings.Contains(text, "Host key verification failed"), invalidKey.MatchString(text) && !denied(text):
-		return l.untrusted(log.fingerprint, text)
+	case strings.Contains(text, "Host key verification failed"),
+		invalidKey.MatchString(text) && !isPermissionDenied(text):
+		return l.untrustedKeyError(log.fingerprint, text)
 	case strings.Contains(text, "no matching host key type") && l.pinned != nil:
 		return i18n.Errorf("%w: it has no key of the known type, %s", errHostKey, l.pinned.Type())
 	case strings.Contains(text, tooManyKeys):
 		return i18n.Errorf("%w: %s", errDenied, tooManyKeys)
-	case denied(text):
+	case isPermissionDenied(text):
 		return errDenied
-	case l.proxied() && log.fingerprint == "" && proxyFailure(complaints) != nil:
-		return proxyFailure(complaints)
+	case l.isProxied() && log.fingerprint == "" && proxyFailure(stderr) != nil:
+		return proxyFailure(stderr)
 	}
 
-	reason := cmp.Or(lastLine(text), lastLine(complaints), "ssh has ended")
+	reason := cmp.Or(lastLine(text), lastLine(stderr), "ssh has ended")
 	return i18n.Errorf("%w: %s", errUnreachable, strings.TrimPrefix(reason, "ssh: "))
 }
 
-func denied(log string) bool { return strings.Contains(log, "Permission denied (") }
+func isPermissionDenied(log string) bool { return strings.Contains(log, "Permission denied (") }
 
 // untrustedKeyError returns why ssh does not accept the key of the host.
-func (l login) untrusted(fingerprint, log string) error {
+func (l login) untrustedKeyError(fingerprint, log string) error {
 	if l.pinned != nil {
-		return wrongKey(fingerprint, ssh.FingerprintSHA256(l.pinned))
+		return wrongKeyError(fingerprint, ssh.FingerprintSHA256(l.pinned))
 	}
 
 	if reason := invalidKey.FindString(log); reason != "" {
@@ -84,8 +85,8 @@ func (l login) untrusted(fingerprint, log string) error {
 	}
 
 	if file := offendingKey.FindStringSubmatch(log); file != nil {
-		return l.changedKey(file[1])
+		return l.changedKeyError(file[1])
 	}
 
-	return l.unknownKey(fingerprint)
+	return l.unknownKeyError(fingerprint)
 }

@@ -26,8 +26,8 @@ func OwnKeys() map[string]string {
 	}
 
 	for _, file := range defaultKeys {
-		text, _ := os.ReadFile(home(file) + ".pub") // it is needed if the private key has a passphrase
-		if private, err := readKey(home(file)); err == nil {
+		text, _ := os.ReadFile(expandHome(file) + ".pub") // it is needed if the private key has a passphrase
+		if private, err := readKey(expandHome(file)); err == nil {
 			add(private.PublicKey(), file)
 		} else if key, _, _, _, err := ssh.ParseAuthorizedKey(text); err == nil {
 			add(key, file)

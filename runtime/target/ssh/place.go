@@ -15,7 +15,7 @@ import (
 
 // NamedHost returns the host that a target or an instance names for a machine, or "" if neither names one.
 func NamedHost(properties map[string]string, scope string) string {
-	s, _ := new(Handler).read(properties) // Check reports errors
+	s, _ := new(Handler).readSettings(properties) // Check reports errors
 	return s.namedHost(scope)
 }
 
@@ -30,7 +30,7 @@ func (s settings) namedHost(scope string) string {
 }
 
 // mayServe reports whether a host may serve a machine. A host that the target names for one machine serves no other.
-func (s settings) fits(on host, scope string) bool {
+func (s settings) mayServe(on host, scope string) bool {
 	if name := s.namedHost(scope); name != "" {
 		return on.ID() == name
 	}
@@ -75,10 +75,10 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 	p.origin = h.Origin
 	p.known = l.Volumes
 
-	var requests []hostChoice
-	answers := map[string]found{}
+	var requests []hostRequest
+	answers := map[string]hostAnswer{}
 	for _, scope := range slices.Sorted(maps.Keys(p.Machines)) {
-		s, r := h.read(p.Machines[scope])
+		s, r := h.readSettings(p.Machines[scope])
 		if r.Err("", "") != nil { // Inspect reports it
 			continue
 		}
@@ -87,15 +87,15 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 			_, asked := answers[on.ID()]
 			return !asked
 		}) {
-			for i, f := range h.all(ctx, s) {
-				answers[s.hosts[i].ID()] = f
+			for i, answer := range h.scanHosts(ctx, s) {
+				answers[s.hosts[i].ID()] = answer
 			}
 		}
 
-		requests = append(requests, s.hostsFor(scope))
+		requests = append(requests, s.hostRequestFor(scope))
 	}
 
-	choices, shortages = p.choose(requests, answers)
+	choices, shortages = p.assignHosts(requests, answers)
 	for scope, c := range choices {
 		c.System = debian.ParseSystem(answers[c.Host].state.osRelease)
 		choices[scope] = c
@@ -105,34 +105,34 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 }
 
 // hostRequest lists the hosts that may serve a new machine.
-type hostChoice struct {
-	scope string
-	hosts []string
-	need  i18n.Text // the reason to report if hosts is empty
+type hostRequest struct {
+	scope          string
+	hosts          []string
+	shortageReason i18n.Text // the reason to report if hosts is empty
 
 	folders []string // the folders of its volumes
 	data    dataLocation
 }
 
-func (s settings) hostsFor(scope string) hostChoice {
-	w := hostChoice{
-		scope:   scope,
-		folders: s.folders,
-		need:    "all hosts of " + keyHosts + " are named for other machines",
+func (s settings) hostRequestFor(scope string) hostRequest {
+	w := hostRequest{
+		scope:          scope,
+		folders:        s.folders,
+		shortageReason: "all hosts of " + keyHosts + " are named for other machines",
 	}
 
 	hosts := slices.Clone(s.hosts) // hosts with labels stay free for the machines that need them
 	slices.SortStableFunc(hosts, func(a, b host) int { return len(a.Labels) - len(b.Labels) })
 	for _, on := range hosts {
-		if s.fits(on, scope) {
+		if s.mayServe(on, scope) {
 			w.hosts = append(w.hosts, on.ID())
 		}
 	}
 
 	if name := s.namedHost(scope); name != "" {
-		w.need = i18n.Textf("%s does not have its host %s", keyHosts, name)
+		w.shortageReason = i18n.Textf("%s does not have its host %s", keyHosts, name)
 	} else if len(s.labels) > 0 {
-		w.need = i18n.Textf("no host that it may use has the labels %s", strings.Join(s.labels, ", "))
+		w.shortageReason = i18n.Textf("no host that it may use has the labels %s", strings.Join(s.labels, ", "))
 	}
 
 	return w
@@ -149,18 +149,18 @@ const (
 	hostTaken
 )
 
-func (p Placement) availability(f found, scope string) availability {
-	ours := f.state.Domain == p.Domain && f.state.App == p.App
+func (p Placement) availability(answer hostAnswer, scope string) availability {
+	ours := answer.state.Domain == p.Domain && answer.state.App == p.App
 	switch {
-	case f.err != nil:
+	case answer.err != nil:
 		return hostUnknown
-	case !f.state.leased:
+	case !answer.state.leased:
 		return hostFree
-	case f.state.lost:
+	case answer.state.lost:
 		return hostFreedLater
-	case ours && f.state.Scope == scope:
+	case ours && answer.state.Scope == scope:
 		return hostOwn
-	case f.state.expired, ours && slices.Contains(p.Leaving, f.state.Scope):
+	case answer.state.expired, ours && slices.Contains(p.Leaving, answer.state.Scope):
 		return hostFreedLater
 	}
 
@@ -169,18 +169,18 @@ func (p Placement) availability(f found, scope string) availability {
 
 // bestHost returns the best host for a machine among the hosts that are not promised to another machine, or "" if there
 // is none. Hosts with volumes are taken last, because their machines may return.
-func (p Placement) best(w hostChoice, answers map[string]found, promised map[string]string) (best string) {
+func (p Placement) bestHost(w hostRequest, answers map[string]hostAnswer, promised map[string]string) (best string) {
 	lowest := 2 * hostTaken
 	for _, id := range w.hosts {
-		f := answers[id]
-		rank := 2 * p.availability(f, w.scope)
-		if _, other := w.otherData(id, f.state); other {
+		answer := answers[id]
+		rank := 2 * p.availability(answer, w.scope)
+		if _, other := w.staleData(id, answer.state); other {
 			rank = max(rank, 2*hostUnknown)
-		} else if len(f.state.volumes) > 0 || f.err != nil {
+		} else if len(answer.state.volumes) > 0 || answer.err != nil {
 			rank++
 		}
 
-		if rank < lowest && promised[id] == "" && (w.data.missing == "" || !f.silent()) {
+		if rank < lowest && promised[id] == "" && (w.data.missing == "" || !answer.isSilent()) {
 			best = id
 			lowest = rank
 		}
@@ -191,8 +191,8 @@ func (p Placement) best(w hostChoice, answers map[string]found, promised map[str
 
 // assignHosts gives each machine the best host that is left. Machines with data choose first, followed by machines with
 // few possible hosts.
-func (p Placement) choose(
-	requests []hostChoice, answers map[string]found,
+func (p Placement) assignHosts(
+	requests []hostRequest, answers map[string]hostAnswer,
 ) (choices map[string]Choice, shortages []i18n.Text) {
 	for i := range requests {
 		w := &requests[i]
@@ -202,7 +202,7 @@ func (p Placement) choose(
 		}
 	}
 
-	slices.SortStableFunc(requests, func(a, b hostChoice) int {
+	slices.SortStableFunc(requests, func(a, b hostRequest) int {
 		return cmp.Or(len(a.hosts)-len(b.hosts), strings.Compare(b.data.home, a.data.home))
 	})
 	choices = map[string]Choice{}
@@ -210,26 +210,26 @@ func (p Placement) choose(
 	promised := map[string]string{}
 	var without, wanted []string
 	for _, w := range requests {
-		best := p.best(w, answers, promised)
+		best := p.bestHost(w, answers, promised)
 		home := w.data.home
 		switch {
 		case len(w.hosts) == 0:
-			shortages = append(shortages, i18n.Textf("no host for %s: %s", w.scope, w.need))
+			shortages = append(shortages, i18n.Textf("no host for %s: %s", w.scope, w.shortageReason))
 		case best == "" && home != "":
 			shortages = append(shortages, i18n.Textf("the data of %s are on %s, which %s; free that host, or name "+
 				"another one with embedded.host.%s to start empty",
-				w.scope, home, p.holder(answers[home], promised[home]), w.scope))
+				w.scope, home, p.describeUse(answers[home], promised[home]), w.scope))
 		case best == "":
 			without = append(without, w.scope)
 			wanted = append(wanted, w.hosts...)
 		default:
-			f := answers[best]
+			answer := answers[best]
 			choices[w.scope] = Choice{
 				Host:    best,
-				Certain: f.err == nil,
+				Certain: answer.err == nil,
 				HasData: best == home,
-				Loss:    w.loss(best, f.state),
-				Foreign: w.meetsOthers(Owner{p.App, p.origin.Environment, w.scope}, f.state),
+				Loss:    w.describeDataLoss(best, answer.state),
+				Foreign: w.hasForeignData(Owner{p.App, p.origin.Environment, w.scope}, answer.state),
 			}
 			promised[best] = w.scope
 		}
@@ -237,7 +237,7 @@ func (p Placement) choose(
 
 	var holders []i18n.Text
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(wanted))) {
-		holders = append(holders, i18n.Textf("%s %s", id, p.holder(answers[id], promised[id])))
+		holders = append(holders, i18n.Textf("%s %s", id, p.describeUse(answers[id], promised[id])))
 	}
 
 	if without != nil {
@@ -252,7 +252,7 @@ func (p Placement) choose(
 // otherDeployments says how to take over from another deployment of the application in this environment, if hosts are
 // short. An earlier deployment with the same name is always in the way, because its machines would be mistaken for the
 // new ones.
-func (p Placement) otherDeployments(answers map[string]found, short bool) (lines []i18n.Text) {
+func (p Placement) otherDeployments(answers map[string]hostAnswer, short bool) (lines []i18n.Text) {
 	at := p.origin.Environment
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
 		st := answers[id].state
@@ -280,12 +280,12 @@ func (p Placement) otherDeployments(answers map[string]found, short bool) (lines
 }
 
 // describeUse says what a host is used for.
-func (p Placement) holder(f found, promised string) i18n.Text {
-	l := f.state.lease
+func (p Placement) describeUse(answer hostAnswer, promised string) i18n.Text {
+	l := answer.state.lease
 	switch {
 	case promised != "":
 		return i18n.Textf("is planned for %s", promised)
-	case f.err != nil:
+	case answer.err != nil:
 		return "does not answer"
 	case l.Domain == p.Domain && l.App == p.App:
 		return i18n.Textf("serves %s", l.Scope)
@@ -306,20 +306,20 @@ func (p Placement) holder(f found, promised string) i18n.Text {
 // candidateHosts returns the hosts that may serve a new machine: first the host that it has already leased, then free
 // hosts, then hosts whose lease may have expired. Among free hosts, the one that the plan chose comes first, and hosts
 // planned for other machines come last.
-func (s settings) candidates(answers []found, key target.Key, planned map[string]string) []host {
+func (s settings) candidateHosts(answers []hostAnswer, key target.Key, planned map[string]string) []host {
 	promised := slices.Collect(maps.Values(planned))
 	var own, chosen, free, others, leased []host
-	for i, f := range answers {
+	for i, answer := range answers {
 		switch on := s.hosts[i]; {
-		case f.err != nil || f.state.agent != "" || f.state.lost:
-		case f.state.leased && f.state.Key == key:
+		case answer.err != nil || answer.state.agent != "" || answer.state.lost:
+		case answer.state.leased && answer.state.Key == key:
 			own = append(own, on)
-		case !s.fits(on, key.Scope):
+		case !s.mayServe(on, key.Scope):
 		case on.ID() == planned[key.Scope]:
 			chosen = append(chosen, on)
-		case f.state.leased:
+		case answer.state.leased:
 			leased = append(leased, on)
-		case slices.Contains(promised, on.ID()), len(f.state.volumes) > 0:
+		case slices.Contains(promised, on.ID()), len(answer.state.volumes) > 0:
 			others = append(others, on)
 		default:
 			free = append(free, on)

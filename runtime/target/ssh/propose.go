@@ -21,7 +21,7 @@ func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Pro
 	list := strings.TrimSpace(answers[target.TopicHosts])
 	user := strings.TrimSpace(answers[target.TopicUser])
 	p := target.Proposal{Questions: []target.Question{
-		{Topic: target.TopicHosts, Value: list, Choices: aliases(home(userConfig), 0)},
+		{Topic: target.TopicHosts, Value: list, Choices: readHostAliases(expandHome(userConfig), 0)},
 	}}
 
 	hosts, err := targetkeys.ParseHosts(list)
@@ -53,7 +53,7 @@ const (
 
 // readHostAliases returns the names after Host in an ssh configuration and in the files that it includes, except for
 // patterns (ssh_config(5)). ssh has no option that lists them.
-func aliases(file string, depth int) (list []target.Choice) {
+func readHostAliases(file string, depth int) (list []target.Choice) {
 	text, err := os.ReadFile(file)
 	if err != nil || depth > maxIncludes {
 		return nil
@@ -68,7 +68,7 @@ func aliases(file string, depth int) (list []target.Choice) {
 	}
 
 	for line := range strings.Lines(string(text)) {
-		switch keyword, words := configLine(line); keyword {
+		switch keyword, words := parseConfigLine(line); keyword {
 		case "host":
 			block = words
 			for _, name := range words {
@@ -85,8 +85,8 @@ func aliases(file string, depth int) (list []target.Choice) {
 				}
 			}
 		case "include":
-			for _, other := range included(words) {
-				for _, c := range aliases(other, depth+1) {
+			for _, other := range includedFiles(words) {
+				for _, c := range readHostAliases(other, depth+1) {
 					add(c)
 				}
 			}
@@ -98,7 +98,7 @@ func aliases(file string, depth int) (list []target.Choice) {
 
 // parseConfigLine returns the keyword of a line in lower case, and its arguments. The keyword is "" if the line has
 // none.
-func configLine(line string) (keyword string, words []string) {
+func parseConfigLine(line string) (keyword string, words []string) {
 	line, _, _ = strings.Cut(line, "#")
 	words = strings.FieldsFunc(line, func(r rune) bool { return r <= ' ' || r == '=' || r == '"' })
 	if len(words) < 2 {
@@ -109,12 +109,12 @@ func configLine(line string) (keyword string, words []string) {
 }
 
 // includedFiles returns the files that the patterns of an Include name.
-func included(patterns []string) (files []string) {
+func includedFiles(patterns []string) (files []string) {
 	for _, pattern := range patterns {
 		if !filepath.IsAbs(pattern) && !strings.HasPrefix(pattern, "~/") {
 			pattern = "~/.ssh/" + pattern
 		}
-		found, _ := filepath.Glob(home(pattern)) // a wrong pattern names none
+		found, _ := filepath.Glob(expandHome(pattern)) // a wrong pattern names none
 		files = append(files, found...)
 	}
 

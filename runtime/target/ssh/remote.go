@@ -24,28 +24,28 @@ import (
 // machineScript is the script that the handler runs on hosts. Its first argument is a command, such as "status".
 //
 //go:embed machine.sh
-var script string
+var machineScript string
 
 // hostState is what a host reports about itself.
-type state struct {
-	processor  string // the output of uname -m
-	address    string // the address at which its SSH server was reached
-	given      string // the address that the target gave to its agent
-	identity   string // the same for all addresses of a host
-	expired    bool   // another machine may replace the lease
-	lacks      string // a required program that is missing
-	leased     bool
-	lease                  // identifies its machine
-	agent      string      // "", "running" or "stopped"
-	reason     string      // the last line that a stopped agent printed
-	has        []string    // digests of the agents that are stored there
-	other      bool        // the command was for another machine
-	failed     bool        // the program of the command "run" failed
-	term       target.Term // the highest term that its machine has seen
-	superseded bool        // the command had a lower term
-	volumes    []Volume
-	lost       bool // its machine was given up; only set by runReadOnly
-	facts           // only set by the command "probe"
+type hostState struct {
+	processor      string // the output of uname -m
+	address        string // the address at which its SSH server was reached
+	announced      string // the address that the target gave to its agent
+	identity       string // the same for all addresses of a host
+	expired        bool   // another machine may replace the lease
+	missingProgram string // a required program that is missing
+	leased         bool
+	lease                      // identifies its machine
+	agent          string      // "", "running" or "stopped"
+	reason         string      // the last line that a stopped agent printed
+	storedAgents   []string    // digests of the agents that are stored there
+	otherMachine   bool        // the command was for another machine
+	failed         bool        // the program of the command "run" failed
+	term           target.Term // the highest term that its machine has seen
+	superseded     bool        // the command had a lower term
+	volumes        []Volume
+	lost           bool // its machine was given up; only set by runReadOnly
+	probeFacts          // only set by the command "probe"
 }
 
 // lease is the record on a host that says which machine it serves.
@@ -55,26 +55,26 @@ type lease struct {
 }
 
 // runCommand runs a command of machineScript on a host, and returns the state that the host reports.
-func (h *Handler) ask(
+func (h *Handler) runCommand(
 	ctx context.Context, s settings, to host, in io.Reader, command string, arguments ...string,
-) (state, error) {
-	h.step(command)
+) (hostState, error) {
+	h.beforeStep(command)
 
 	c, err := h.connect(ctx, s, to)
 	if err != nil {
-		return state{}, err
+		return hostState{}, err
 	}
 
 	if command == "status" {
 		if err := c.checkPassword(ctx, s.password); err != nil {
-			return state{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
+			return hostState{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
 		}
 
-		if text, _ := c.report(ctx, s); text != "" { // otherwise a new session reports the error
+		if text, _ := c.queryStatus(ctx, s); text != "" { // otherwise a new session reports the error
 			if st, err := parseStateOf(to, text); !errors.Is(err, ErrHidden) {
 				return st, err
 			}
-			c.endReporter(ctx) // the account may have got sudo since
+			c.closeStatusShell(ctx) // the account may have got sudo since
 		}
 	}
 
@@ -83,13 +83,13 @@ func (h *Handler) ask(
 		term = "term=\n"
 	}
 
-	text, err := c.runScript(ctx, s, in, term+script, command, arguments...)
+	text, err := c.runScript(ctx, s, in, term+machineScript, command, arguments...)
 
 	if command == "take" || command == "end" { // the lease decides which account runs the script
-		c.endReporter(ctx)
+		c.closeStatusShell(ctx)
 	}
 
-	var st state
+	var st hostState
 	if err == nil {
 		st, err = parseStateOf(to, text)
 	}
@@ -98,7 +98,7 @@ func (h *Handler) ask(
 	}
 
 	if err != nil {
-		return state{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
+		return hostState{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
 	}
 
 	return st, nil
@@ -111,7 +111,7 @@ var ErrHidden = i18n.Errorf("it has a machine of root, and the account has no su
 const outputMark = "roboconf-output\n"
 
 // parseStateOf is like parseState, and also gives the volumes the current name of their host.
-func parseStateOf(on host, text string) (state, error) {
+func parseStateOf(on host, text string) (hostState, error) {
 	st, err := parseState(text)
 	for i := range st.volumes {
 		st.volumes[i].Host = on.ID()
@@ -119,7 +119,7 @@ func parseStateOf(on host, text string) (state, error) {
 	return st, err
 }
 
-func parseState(text string) (st state, err error) {
+func parseState(text string) (st hostState, err error) {
 	if _, own, marked := strings.Cut(text, outputMark); marked {
 		text = own
 	}
@@ -134,7 +134,7 @@ func parseState(text string) (st state, err error) {
 			st.address = value
 
 		case "given":
-			st.given = value
+			st.announced = value
 
 		case "identity":
 			st.identity = value
@@ -146,7 +146,7 @@ func parseState(text string) (st state, err error) {
 			return st, ErrHidden
 
 		case "lacks":
-			st.lacks = value
+			st.missingProgram = value
 
 		case "lease":
 			st.leased = true
@@ -168,7 +168,7 @@ func parseState(text string) (st state, err error) {
 			st.reason = value
 
 		case "has":
-			st.has = append(st.has, value)
+			st.storedAgents = append(st.storedAgents, value)
 
 		case "term":
 			if _, err := fmt.Sscan(value, &st.term); err != nil {
@@ -179,13 +179,13 @@ func parseState(text string) (st state, err error) {
 			st.superseded = true
 
 		case "other":
-			st.other = true
+			st.otherMachine = true
 
 		case "failed":
 			st.failed = true
 
 		default:
-			st.facts.read(name, value)
+			st.probeFacts.parseLine(name, value)
 		}
 	}
 
@@ -193,41 +193,41 @@ func parseState(text string) (st state, err error) {
 }
 
 // hostAnswer is the result of querying one host.
-type found struct {
-	state state
+type hostAnswer struct {
+	state hostState
 	err   error
 }
 
 // isSilent reports whether the host did not answer. It may answer later, unlike a host that refuses this account.
-func (f found) silent() bool {
-	class := target.ClassOf(failure("", target.Spec{}, f.err))
+func (answer hostAnswer) isSilent() bool {
+	class := target.ClassOf(classifyError("", target.Spec{}, answer.err))
 	return class == target.Unavailable || class == target.Timeout
 }
 
 // maxParallelHosts is how many hosts are queried at a time.
-const parallel = 16
+const maxParallelHosts = 16
 
 // scan is one query of all hosts, which several callers share.
 type scan struct {
-	answers []found
+	answers []hostAnswer
 	done    chan struct{} // closed when the answers are there
 }
 
 // scanHosts returns the state of every host, in the order of the hosts. The answers are never older than the call.
 // Callers that wait for the same hosts share the answers, because otherwise n machines would query n hosts n times.
-func (h *Handler) all(ctx context.Context, s settings) []found {
-	key := fmt.Sprint(s.hosts, s.user, s.identity, digestOf([]byte(s.password)))
+func (h *Handler) scanHosts(ctx context.Context, s settings) []hostAnswer {
+	key := fmt.Sprint(s.hosts, s.user, s.keyFile, digestOf([]byte(s.password)))
 
 	h.mu.Lock()
-	next := h.scans[key]
+	next := h.pendingScans[key]
 	if next == nil { // no scan is pending
 		next = &scan{done: make(chan struct{})}
-		h.scans[key] = next
+		h.pendingScans[key] = next
 
-		turn := h.turns[key]
+		turn := h.scanLocks[key]
 		if turn == nil {
 			turn = new(sync.Mutex)
-			h.turns[key] = turn
+			h.scanLocks[key] = turn
 		}
 
 		go func() {
@@ -235,10 +235,10 @@ func (h *Handler) all(ctx context.Context, s settings) []found {
 			defer turn.Unlock()
 
 			h.mu.Lock()
-			delete(h.scans, key) // later callers need later answers
+			delete(h.pendingScans, key) // later callers need later answers
 			h.mu.Unlock()
 
-			next.answers = each(s.hosts, func(to host) found {
+			next.answers = forEachHost(s.hosts, func(to host) hostAnswer {
 				return h.runReadOnly(context.WithoutCancel(ctx), s, to, "status")
 			})
 			close(next.done)
@@ -251,7 +251,7 @@ func (h *Handler) all(ctx context.Context, s settings) []found {
 	case <-next.done:
 		return next.answers
 	case <-ctx.Done():
-		return slices.Repeat([]found{{err: ctx.Err()}}, len(s.hosts))
+		return slices.Repeat([]hostAnswer{{err: ctx.Err()}}, len(s.hosts))
 	}
 }
 
@@ -261,7 +261,9 @@ const silentTimeout = 2 * time.Second
 // runReadOnly runs a read-only command on a host. A silent host must not delay every new machine, so it is not waited
 // for much longer than other hosts need. Its connection is opened in the background, so that a slow host is used from
 // the next time on.
-func (h *Handler) runReadOnly(ctx context.Context, s settings, to host, command string, arguments ...string) (f found) {
+func (h *Handler) runReadOnly(
+	ctx context.Context, s settings, to host, command string, arguments ...string,
+) (f hostAnswer) {
 	h.mu.Lock()
 	limit := dialTimeout
 	if h.silent[to.Address()] {
@@ -269,11 +271,11 @@ func (h *Handler) runReadOnly(ctx context.Context, s settings, to host, command 
 	}
 	h.mu.Unlock()
 
-	answer := make(chan found, 1)
+	answer := make(chan hostAnswer, 1)
 	go func() {
-		st, err := h.ask(ctx, s, to, nil, command, arguments...)
+		st, err := h.runCommand(ctx, s, to, nil, command, arguments...)
 		_, st.lost = h.findLost(to.ID(), st.lease)
-		answer <- found{st, err}
+		answer <- hostAnswer{st, err}
 	}()
 
 	select {
@@ -285,14 +287,14 @@ func (h *Handler) runReadOnly(ctx context.Context, s settings, to host, command 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.silent[to.Address()] = f.silent()
+	h.silent[to.Address()] = f.isSilent()
 	return f
 }
 
 // forEachHost calls do for many hosts concurrently, and returns the results in the order of the hosts.
-func each[T any](hosts []host, do func(host) T) []T {
+func forEachHost[T any](hosts []host, do func(host) T) []T {
 	results := make([]T, len(hosts))
-	slots := make(chan struct{}, parallel)
+	slots := make(chan struct{}, maxParallelHosts)
 	var work sync.WaitGroup
 	for i, to := range hosts {
 		work.Go(func() {
@@ -310,7 +312,7 @@ func each[T any](hosts []host, do func(host) T) []T {
 var errNoProgram = i18n.Errorf("there is no agent for its processor")
 
 // loadAgent returns the agent executable for a CPU architecture, with its digest.
-func (h *Handler) program(ctx context.Context, s settings, processor string) (program, error) {
+func (h *Handler) loadAgent(ctx context.Context, s settings, processor string) (agentProgram, error) {
 	name := linuxbin.Processor(processor)
 	path := s.agents[name]
 	args := s.args
@@ -321,22 +323,22 @@ func (h *Handler) program(ctx context.Context, s settings, processor string) (pr
 	if path == "" && name != "" && h.FindAgent != nil {
 		command, err := h.FindAgent(ctx, name)
 		if err != nil {
-			return program{}, i18n.Errorf("%w: %w", errNoProgram, err)
+			return agentProgram{}, i18n.Errorf("%w: %w", errNoProgram, err)
 		}
 		path = command[0]
 		args = command[1:]
 	}
 
 	if path == "" {
-		return program{}, i18n.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)
+		return agentProgram{}, i18n.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)
 	}
 
 	text, err := ReadAgent(path)
 	if err != nil {
-		return program{}, err
+		return agentProgram{}, err
 	}
 
-	return program{text, digestOf(text), args}, nil
+	return agentProgram{text, digestOf(text), args}, nil
 }
 
 // digestOf returns what sha256sum prints for a text.
@@ -348,7 +350,7 @@ func digestOf(text []byte) string {
 // ReadAgent reads the executable of an agent. It refuses any other file, because the file is copied to other hosts, and
 // another person may have chosen its path.
 func ReadAgent(path string) ([]byte, error) {
-	text, err := os.ReadFile(home(path))
+	text, err := os.ReadFile(expandHome(path))
 	if err != nil {
 		return nil, i18n.Errorf("read the agent: %w", err)
 	}
@@ -359,10 +361,10 @@ func ReadAgent(path string) ([]byte, error) {
 	return text, nil
 }
 
-type program struct {
+type agentProgram struct {
 	text   []byte
 	digest string
 	args   []string
 }
 
-func (p program) reader() io.Reader { return bytes.NewReader(p.text) }
+func (p agentProgram) reader() io.Reader { return bytes.NewReader(p.text) }

@@ -11,7 +11,7 @@ import (
 
 // statusShell is a long-lived shell on a host that prints the state of the host on request. Every host is queried for
 // every new machine, and a session for each query would cost the host far more than the answer.
-type reporter struct {
+type statusShell struct {
 	turn    chan struct{} // allows one query at a time
 	session *ssh.Session  // nil before the first query, and after an error
 	in      io.Writer
@@ -19,8 +19,8 @@ type reporter struct {
 }
 
 // queryStatus returns the output of the command "status" of machineScript, or "" if the server has no session to spare.
-func (c *connection) report(ctx context.Context, s settings) (text string, err error) {
-	r := &c.reporter
+func (c *connection) queryStatus(ctx context.Context, s settings) (text string, err error) {
+	r := &c.statusShell
 	select {
 	case r.turn <- struct{}{}:
 		defer func() { <-r.turn }()
@@ -32,16 +32,16 @@ func (c *connection) report(ctx context.Context, s settings) (text string, err e
 	begun := r.session != nil
 
 	if r.session == nil {
-		if c.scarce.Load() {
+		if c.fewSessions.Load() {
 			return "", nil
 		}
 
-		line, prefix := s.call(`exec sh -s "$@"`, "status")
-		if err := r.open(c.client, line); err != nil {
+		line, prefix := s.scriptCommandLine(`exec sh -s "$@"`, "status")
+		if err := r.start(c.client, line); err != nil {
 			return "", err
 		}
 
-		question = prefix + script + "echo\n" // the script ends with a status
+		question = prefix + machineScript + "echo\n" // the script ends with a status
 	}
 
 	defer func() {
@@ -78,8 +78,8 @@ func (c *connection) report(ctx context.Context, s settings) (text string, err e
 }
 
 // closeStatusShell closes the shell after its current answer. The next query starts a new shell.
-func (c *connection) endReporter(ctx context.Context) {
-	r := &c.reporter
+func (c *connection) closeStatusShell(ctx context.Context) {
+	r := &c.statusShell
 	select {
 	case r.turn <- struct{}{}:
 		defer func() { <-r.turn }()
@@ -95,7 +95,7 @@ func (c *connection) endReporter(ctx context.Context) {
 
 // start starts the shell. The shell reads the script from its input, because processes with long arguments hide other
 // processes in listings.
-func (r *reporter) open(client *ssh.Client, command string) error {
+func (r *statusShell) start(client *ssh.Client, command string) error {
 	session, err := client.NewSession()
 	if err != nil {
 		return err

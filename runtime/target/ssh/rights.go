@@ -15,7 +15,7 @@ const rightsTimeout = 5 * time.Second
 
 // missedSudoScript prints missedMark if an account leased its host without sudo, but now has a password ($1) or may use
 // sudo.
-const missedSudo = `[ ! -O / ] && [ -f "$HOME/.roboconf/lease" ] && { $1 || sudo -n true 2>/dev/null; } || exit 0
+const missedSudoScript = `[ ! -O / ] && [ -f "$HOME/.roboconf/lease" ] && { $1 || sudo -n true 2>/dev/null; } || exit 0
 echo ` + missedMark
 
 const missedMark = "roboconf-misses-sudo"
@@ -23,7 +23,7 @@ const missedMark = "roboconf-misses-sudo"
 // MissesSudo reports whether the machine on a host runs without sudo, although a new machine would use it. hasPassword
 // says whether the target has a password, which is not tried. The result is false if the host does not answer in time.
 func (h *Handler) MissesSudo(ctx context.Context, properties map[string]string, id string, hasPassword bool) bool {
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	at := slices.IndexFunc(s.hosts, func(on host) bool { return on.ID() == id })
 	if at < 0 || s.pretend || r.Err("", "") != nil {
 		return false
@@ -41,7 +41,7 @@ func (h *Handler) MissesSudo(ctx context.Context, properties map[string]string, 
 	go func() { // it is not cancelled after the timeout, because others share the connection
 		text := ""
 		if c, err := h.connect(ctx, s, s.hosts[at]); err == nil {
-			line := shellword.Remote("sh", "-c", missedSudo, "sh", strconv.FormatBool(hasPassword))
+			line := shellword.Remote("sh", "-c", missedSudoScript, "sh", strconv.FormatBool(hasPassword))
 			text, _ = c.run(ctx, line, nil) // the manager reports hosts that fail
 		}
 		answer <- text

@@ -23,11 +23,11 @@ const defaultAccount = "ubuntu"
 
 // route says how the SSH server of a host is reached.
 type route struct {
-	server  host                // its address, with the account that ssh would use
-	asked   host                // the name that ssh is given
-	given   bool                // the target specifies the route
-	options map[string][]string // what ssh -G prints; nil if ssh cannot be used
-	refusal string              // why ssh cannot be used although it is installed
+	server     host                // its address, with the account that ssh would use
+	asked      host                // the name that ssh is given
+	fromTarget bool                // the target specifies the route
+	options    map[string][]string // what ssh -G prints; nil if ssh cannot be used
+	refusal    string              // why ssh cannot be used although it is installed
 }
 
 // option returns a setting of ssh, or "" if it is not set.
@@ -38,17 +38,17 @@ func (r route) option(name string) string {
 	return ""
 }
 
-func (r route) proxied() bool { return r.option("proxyjump") != "" || r.option("proxycommand") != "" }
+func (r route) isProxied() bool { return r.option("proxyjump") != "" || r.option("proxycommand") != "" }
 
 // redirects reports whether the route uses a proxy, or leads to a different address than the name of the host.
 func (r route) redirects(to host) bool {
-	return r.proxied() || !strings.EqualFold(r.server.Address(), to.Address())
+	return r.isProxied() || !strings.EqualFold(r.server.Address(), to.Address())
 }
 
 // accountsToTry returns the accounts to log in with, in order. named is the account in the target, if any.
 // defaultAccount comes first unless the route redirects, because it worked for such hosts before the configuration of
 // ssh was consulted.
-func (r route) accounts(to host, named string) []string {
+func (r route) accountsToTry(to host, named string) []string {
 	switch {
 	case named != "":
 		return []string{named}
@@ -62,29 +62,29 @@ func (r route) accounts(to host, named string) []string {
 }
 
 // resolveRoute asks ssh how it would reach a host.
-func (s settings) route(ctx context.Context, to host) route {
+func (s settings) resolveRoute(ctx context.Context, to host) route {
 	r := route{asked: to}
 	if given, err := targetkeys.ParseHost(s.routes[to.ID()]); err == nil {
 		r.asked = given
-		r.given = true
+		r.fromTarget = true
 	}
 
 	r.asked.User = cmp.Or(to.User, s.user, r.asked.User)
 	r.server = r.asked
 
 	// ssh inserts both into the shell commands of its configuration, and other people may have written the target.
-	if !runsSSH || strings.ContainsAny(r.asked.Name+r.asked.User, "`$;&|<>(){}\\'\" \t\r\n") {
+	if !canUseOpenSSH || strings.ContainsAny(r.asked.Name+r.asked.User, "`$;&|<>(){}\\'\" \t\r\n") {
 		return r
 	}
 
-	var out, complaints bytes.Buffer
-	cmd := exec.CommandContext(ctx, "ssh", append([]string{"-G", "-T"}, r.destination(r.asked.User)...)...)
+	var out, stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "ssh", append([]string{"-G", "-T"}, r.destinationArguments(r.asked.User)...)...)
 	cmd.Stdout = &out
-	cmd.Stderr = &complaints
+	cmd.Stderr = &stderr
 	cmd.WaitDelay = time.Second
 
 	if cmd.Run() != nil {
-		r.refusal, _, _ = strings.Cut(strings.TrimSpace(complaints.String()), "\n")
+		r.refusal, _, _ = strings.Cut(strings.TrimSpace(stderr.String()), "\n")
 		return r
 	}
 
@@ -100,7 +100,7 @@ func (s settings) route(ctx context.Context, to host) route {
 }
 
 // destinationArguments returns the last arguments of ssh, which name the host. The account may be "".
-func (r route) destination(account string) []string {
+func (r route) destinationArguments(account string) []string {
 	args := append(configArguments(), sshargs.Flag("-l", account)...)
 	if r.asked.HasPort {
 		args = append(args, "-p", r.asked.Port)
@@ -111,14 +111,14 @@ func (r route) destination(account string) []string {
 
 // filesInOverriddenHome returns the files that exist among the given ones, but only if HOME differs from the home
 // folder of the account. ssh ignores HOME.
-func inMovedHome(files ...string) (found []string) {
+func filesInOverriddenHome(files ...string) (found []string) {
 	if me, err := user.Current(); err == nil && me.HomeDir == os.Getenv("HOME") {
 		return nil
 	}
 
 	for _, file := range files {
-		if _, err := os.Stat(home(file)); err == nil {
-			found = append(found, home(file))
+		if _, err := os.Stat(expandHome(file)); err == nil {
+			found = append(found, expandHome(file))
 		}
 	}
 
@@ -127,7 +127,7 @@ func inMovedHome(files ...string) (found []string) {
 
 // configArguments returns the arguments with which ssh reads the configuration in HOME.
 func configArguments() []string {
-	if files := inMovedHome(userConfig); files != nil {
+	if files := filesInOverriddenHome(userConfig); files != nil {
 		return []string{"-F", files[0]}
 	}
 	return nil
@@ -162,8 +162,8 @@ func (r route) proxyCommand(account string) []string {
 }
 
 // dialServer connects to the server. closed closes the connection, and returns the error output of a proxy.
-func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, closed func() string, err error) {
-	if !r.proxied() {
+func (r route) dialServer(ctx context.Context, account, agent string) (conn net.Conn, closed func() string, err error) {
+	if !r.isProxied() {
 		conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", r.server.Address())
 		return conn, func() string {
 			_ = conn.Close()
@@ -197,12 +197,12 @@ func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, 
 // target. They are for a manager that lacks this configuration.
 func Routes(ctx context.Context, properties map[string]string) map[string]string {
 	routes := map[string]string{}
-	s, _ := new(Handler).read(properties) // a wrong list has no hosts; Check reports it
+	s, _ := new(Handler).readSettings(properties) // a wrong list has no hosts; Check reports it
 	me, _ := user.Current()
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 
-	for i, r := range each(s.hosts, func(to host) route { return s.route(ctx, to) }) {
+	for i, r := range forEachHost(s.hosts, func(to host) route { return s.resolveRoute(ctx, to) }) {
 		to := s.hosts[i]
 		account := ""
 		if cmp.Or(to.User, s.user) == "" && r.server.User != "" {
@@ -210,7 +210,7 @@ func Routes(ctx context.Context, properties map[string]string) map[string]string
 		}
 
 		ownAccount := me != nil && me.Username == r.server.User // it would differ for each user of the environment
-		if !r.given && (r.redirects(to) || (account != "" && !ownAccount)) {
+		if !r.fromTarget && (r.redirects(to) || (account != "" && !ownAccount)) {
 			routes[strings.TrimSuffix(keyRoute, "<host>")+to.ID()] = account + r.server.Address()
 		}
 	}

@@ -53,9 +53,9 @@ const BrokerPort = "28567"
 
 // Handler implements target.Handler. It only keeps connections between calls.
 type Handler struct {
-	*pool
+	*connectionPool
 	// beforeStep is called before each command on a host. Tests abort the operation there (TG-120).
-	step func(what string)
+	beforeStep func(what string)
 }
 
 var _ target.Handler = (*Handler)(nil)
@@ -75,7 +75,7 @@ type Options struct {
 	Ledger string        // the file with the locations of data and the lost machines; "" for none
 }
 
-func (o Options) userAgent() string {
+func (o Options) userSSHAgent() string {
 	if o.SSHAgent == nil {
 		return ""
 	}
@@ -94,20 +94,20 @@ func New() *Handler { return NewWith(Options{}) }
 
 // NewWith returns a handler for a deployment.
 func NewWith(o Options) *Handler {
-	return &Handler{step: func(string) {}, pool: &pool{
-		Options:  o,
-		conns:    map[string]*connection{},
-		accounts: map[string]string{},
-		scans:    map[string]*scan{},
-		turns:    map[string]*sync.Mutex{},
-		silent:   map[string]bool{},
+	return &Handler{beforeStep: func(string) {}, connectionPool: &connectionPool{
+		Options:      o,
+		conns:        map[string]*connection{},
+		accounts:     map[string]string{},
+		pendingScans: map[string]*scan{},
+		scanLocks:    map[string]*sync.Mutex{},
+		silent:       map[string]bool{},
 	}}
 }
 
 // WithStep returns a handler with the same connections that calls step before each command on a host. Tests abort an
 // operation there.
 func (h *Handler) WithStep(step func(what string)) *Handler {
-	return &Handler{pool: h.pool, step: step}
+	return &Handler{connectionPool: h.connectionPool, beforeStep: step}
 }
 
 // Describe returns the name of the handler and the properties that it reads (TG-110).
@@ -136,35 +136,35 @@ func (h *Handler) Describe() target.Description {
 
 // settings are the parsed properties.
 type settings struct {
-	hosts     []host
-	labels    []string
-	agent     string            // for the CPU architecture of this program
-	agents    map[string]string // for other architectures, by GOARCH
-	args      []string
-	pretend   bool
-	grace     time.Duration
-	user      string
-	identity  string
-	known     []string
-	anyHost   bool
-	hostKeys  map[string]string // fingerprints by host
-	addresses map[string]string // the addresses that agents announce, by host
-	routes    map[string]string // by host, see Routes
-	host      string            // the host that an instance names
-	hostsOf   map[string]string // the hosts that the target names, by machine
-	published string            // see publishedPorts
-	password  string            // the password of sudo
-	folders   []string          // the folders of the machine's volumes
-	foreign   bool              // the machine is an orphan of another deployment, so terms do not apply
+	hosts           []host
+	labels          []string
+	agent           string            // for the CPU architecture of this program
+	agents          map[string]string // for other architectures, by GOARCH
+	args            []string
+	pretend         bool
+	grace           time.Duration
+	user            string
+	keyFile         string
+	knownHostsFiles []string
+	anyHost         bool
+	hostKeys        map[string]string // fingerprints by host
+	addresses       map[string]string // the addresses that agents announce, by host
+	routes          map[string]string // by host, see Routes
+	host            string            // the host that an instance names
+	hostsOf         map[string]string // the hosts that the target names, by machine
+	published       string            // see publishedPorts
+	password        string            // the password of sudo
+	folders         []string          // the folders of the machine's volumes
+	foreign         bool              // the machine is an orphan of another deployment, so terms do not apply
 }
 
 // announcedAddress returns the address that the target gives to the agent of a host, or "" if it gives none.
-func (s settings) announced(on host) string {
+func (s settings) announcedAddress(on host) string {
 	return strings.TrimSpace(cmp.Or(s.addresses[on.ID()], s.addresses[on.Name]))
 }
 
 // readSettings parses the properties. The returned reader holds the errors.
-func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *Handler) readSettings(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
 	s := settings{
 		labels:    r.List(keyLabels),
@@ -174,7 +174,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		pretend:   r.OneOf(keyRecipes, "run", "pretend") == "pretend",
 		grace:     r.Seconds(keyGrace),
 		user:      r.Text(keyUser),
-		identity:  home(r.Text(keyIdentity)),
+		keyFile:   expandHome(r.Text(keyIdentity)),
 		anyHost:   r.Bool(keyAnyHost),
 		hostKeys:  r.Family(keyHostKey),
 		addresses: r.Family(keyAddress),
@@ -199,7 +199,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	_ = r.Bool(keyInstall)                               // only true is valid
 
 	for _, file := range r.List(keyKnownHosts) {
-		s.known = append(s.known, home(file))
+		s.knownHostsFiles = append(s.knownHostsFiles, expandHome(file))
 	}
 
 	for _, v := range targetkeys.VolumesOf(properties) {
@@ -213,7 +213,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 }
 
 // expandHome replaces ~ at the beginning of a path with the home folder.
-func home(path string) string {
+func expandHome(path string) string {
 	if rest, found := strings.CutPrefix(path, "~/"); found {
 		if dir, err := os.UserHomeDir(); err == nil {
 			return filepath.Join(dir, rest)
@@ -224,10 +224,10 @@ func home(path string) string {
 
 // Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.readSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	return append(append(r.Findings(), waits...), r.Unknown()...)
 }
 
 // Close closes the connections. Machines keep running.
-func (h *Handler) Close() { h.pool.close() }
+func (h *Handler) Close() { h.connectionPool.close() }

@@ -30,8 +30,8 @@ type Volume struct {
 	Folder string    `json:"folder"`
 	Since  time.Time `json:"since"` // when the machine came to this host
 
-	Stays i18n.Text `json:"-"` // why it cannot be removed; only set by FreeVolumes
-	found bool      // the folder had files before it was recorded, and is not empty
+	Stays    i18n.Text `json:"-"` // why it cannot be removed; only set by FreeVolumes
+	hadFiles bool      // the folder had files before it was recorded, and is not empty
 }
 
 // parseVolume parses what the script prints of a volume.
@@ -45,7 +45,7 @@ func parseVolume(text string) (v Volume, err error) {
 		return v, i18n.Errorf("a later release has recorded the volume %s; upgrade roboconf", v.Folder)
 	}
 
-	v.found = origin != "made"
+	v.hadFiles = origin != "made"
 	return v, nil
 }
 
@@ -54,15 +54,15 @@ func (v Volume) overlaps(folder string) bool {
 	return strings.HasPrefix(v.Folder+"/", folder+"/") || strings.HasPrefix(folder, v.Folder+"/")
 }
 
-func (v Volume) is(other Volume) bool {
+func (v Volume) isSame(other Volume) bool {
 	return v.Owner == other.Owner && v.Host == other.Host && v.Folder == other.Folder
 }
 
 // latestVolume returns the volume of an owner on the host that its machine used last. Among equally old volumes, it
 // returns the first.
-func latest(of Owner, list []Volume) (last Volume, ok bool) {
+func latestVolume(owner Owner, list []Volume) (last Volume, ok bool) {
 	for _, v := range list {
-		if v.Owner == of && (!ok || v.Since.After(last.Since)) {
+		if v.Owner == owner && (!ok || v.Since.After(last.Since)) {
 			last = v
 			ok = true
 		}
@@ -86,7 +86,7 @@ func (o Options) volumesOf(s settings, host string, key target.Key, since time.T
 }
 
 // recordVolumes records that a host has the latest data of its machine, first on the host and then in the ledger.
-func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st state, key target.Key) error {
+func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st hostState, key target.Key) error {
 	if len(s.folders) == 0 {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st sta
 	}
 
 	owner := h.owner(key)
-	last, _ := latest(owner, slices.Concat(st.volumes, l.Volumes))
+	last, _ := latestVolume(owner, slices.Concat(st.volumes, l.Volumes))
 	since := last.Since
 	if last.Host != on.ID() || l.moveOf(key.App, key.Scope) != "" {
 		since = slices.MaxFunc([]time.Time{time.Now(), since.Add(time.Second)}, time.Time.Compare)
@@ -105,10 +105,11 @@ func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st sta
 
 	volumes := h.volumesOf(s, on.ID(), key, since)
 	for _, v := range volumes {
-		same := func(has Volume) bool { return has.is(v) && has.Domain == v.Domain && has.Since.Equal(since) }
+		same := func(has Volume) bool { return has.isSame(v) && has.Domain == v.Domain && has.Since.Equal(since) }
 		record, err := json.Marshal(v)
 		if err == nil && !slices.ContainsFunc(st.volumes, same) {
-			_, err = h.ask(ctx, s, on, nil, "keep", key.Token(), digestOf([]byte(v.Folder)), v.Folder, string(record))
+			_, err = h.runCommand(ctx, s, on, nil, "keep", key.Token(),
+				digestOf([]byte(v.Folder)), v.Folder, string(record))
 		}
 
 		if err != nil {
@@ -142,7 +143,7 @@ func (h *Handler) KnownVolumes(app string) ([]Volume, error) {
 // FreeVolumes returns the volumes of an application in this environment that no machine uses. For hosts that cannot be
 // queried, it returns the known volumes.
 func (h *Handler) FreeVolumes(ctx context.Context, properties map[string]string, app string) ([]Volume, error) {
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	known, err := h.KnownVolumes(app)
 	if err := errors.Join(err, r.Err("list the volumes", "")); err != nil {
 		return nil, err
@@ -150,45 +151,45 @@ func (h *Handler) FreeVolumes(ctx context.Context, properties map[string]string,
 
 	var list []Volume
 	silent := target.Unanswered{}
-	for i, f := range h.all(ctx, s) {
+	for i, answer := range h.scanHosts(ctx, s) {
 		id := s.hosts[i].ID()
-		if f.err != nil {
-			silent[id] = f.err
+		if answer.err != nil {
+			silent[id] = answer.err
 		}
 
 		for _, v := range known {
-			if f.err != nil && v.Host == id {
+			if answer.err != nil && v.Host == id {
 				v.Stays = "its host does not answer"
 				list = append(list, v)
 			}
 		}
 
-		for _, v := range f.state.volumes {
-			if v.App == app && v.Environment == h.Origin.Environment && !f.state.uses(v) {
-				v.Stays = f.state.protects(v)
+		for _, v := range answer.state.volumes {
+			if v.App == app && v.Environment == h.Origin.Environment && !answer.state.uses(v) {
+				v.Stays = answer.state.reasonToKeep(v)
 				list = append(list, v)
 			}
 		}
 	}
 
 	if list == nil && len(silent) == len(s.hosts) {
-		return nil, failure("list the volumes", target.Spec{}, silent)
+		return nil, classifyError("list the volumes", target.Spec{}, silent)
 	}
 
 	return list, nil
 }
 
-func (st state) uses(v Volume) bool { return st.leased && st.App == v.App && st.Scope == v.Scope }
+func (st hostState) uses(v Volume) bool { return st.leased && st.App == v.App && st.Scope == v.Scope }
 
 // reasonToKeep returns why the files of a volume must not be deleted, or "" if they may be.
-func (st state) protects(v Volume) i18n.Text {
+func (st hostState) reasonToKeep(v Volume) i18n.Text {
 	for _, other := range st.volumes {
 		if other.Owner != v.Owner && other.overlaps(v.Folder) {
 			return i18n.Textf("it shares files with %s of %s in %s", other.Scope, other.App, other.Environment)
 		}
 	}
 
-	if v.found {
+	if v.hadFiles {
 		return "the folder had files before it was recorded as a volume; delete them on the host"
 	}
 
@@ -203,17 +204,17 @@ func (h *Handler) RemoveVolume(ctx context.Context, properties map[string]string
 		return i18n.Errorf(v.Stays)
 	}
 
-	s, _ := h.read(properties) // FreeVolumes has checked them
+	s, _ := h.readSettings(properties) // FreeVolumes has checked them
 	on, err := s.hostWithID(v.Host)
 	if err != nil {
 		return err
 	}
 
-	st, err := h.ask(ctx, s, on, nil, "status")
+	st, err := h.runCommand(ctx, s, on, nil, "status")
 	if err != nil {
 		return err
 	}
-	if st.uses(v) || !slices.ContainsFunc(st.volumes, v.is) {
+	if st.uses(v) || !slices.ContainsFunc(st.volumes, v.isSame) {
 		return errVolumeUsed
 	}
 
@@ -224,11 +225,11 @@ func (h *Handler) RemoveVolume(ctx context.Context, properties map[string]string
 		token = st.Token()
 	}
 
-	if st, err = h.ask(ctx, s, on, nil, "drop", token, digestOf([]byte(v.Folder)), v.Folder); err != nil {
+	if st, err = h.runCommand(ctx, s, on, nil, "drop", token, digestOf([]byte(v.Folder)), v.Folder); err != nil {
 		return err
-	} else if st.other {
+	} else if st.otherMachine {
 		return errVolumeUsed
 	}
 
-	return h.changeLedger(func(l *ledger) { l.Volumes = slices.DeleteFunc(l.Volumes, v.is) })
+	return h.changeLedger(func(l *ledger) { l.Volumes = slices.DeleteFunc(l.Volumes, v.isSame) })
 }

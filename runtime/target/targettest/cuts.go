@@ -8,29 +8,29 @@ import (
 )
 
 // maxSteps stops a test whose operation never completes.
-const tooManySteps = 120
+const maxSteps = 120
 
 // testRestarts uses a new handler for each call, to prove that handlers keep no state (TG-111).
-func restarts(b *bench) {
+func testRestarts(b *bench) {
 	s := b.spec("/vm", 1)
-	forgetful := &forgetful{b}
+	forgetful := &forgetfulHandler{b}
 	m, err := target.Converge(b.ctx(), forgetful, s, target.Up, b.Options)
 	if err != nil || m.Phase != target.Running {
 		b.Fatalf("with a new handler for each call, the machine is %s: %v", m.Phase, err)
 	}
 
-	b.list(1)
+	b.awaitMachines(1)
 
 	if m, err = target.Converge(b.ctx(), forgetful, s, target.Gone, b.Options); err != nil || m.Phase != target.Absent {
 		b.Fatalf("with a new handler for each call, the machine is %s at the end: %v", m.Phase, err)
 	}
 
-	b.nothingLeft()
+	b.assertNothingLeft()
 }
 
 // testCrashes kills a process before each step of each operation. Another process must then create or destroy the
 // machine completely.
-func cuts(b *bench) {
+func testCrashes(b *bench) {
 	for _, c := range []struct {
 		op   Op
 		goal target.Goal
@@ -44,10 +44,10 @@ func cuts(b *bench) {
 					n += n / 4 * 2
 				}
 
-				if n >= tooManySteps {
-					t.Fatalf("%s has more than %d steps", c.op, tooManySteps)
+				if n >= maxSteps {
+					t.Fatalf("%s has more than %d steps", c.op, maxSteps)
 				}
-				if !in.cut(n, c.op, c.goal) {
+				if !in.crashAndRecover(n, c.op, c.goal) {
 					return
 				}
 			}
@@ -57,7 +57,7 @@ func cuts(b *bench) {
 
 // crashAndRecover kills a process before step n of an operation, and checks that another process then reaches the goal.
 // It returns true if the process died before the operation was complete.
-func (b *bench) cut(n int, op Op, goal target.Goal) bool {
+func (b *bench) crashAndRecover(n int, op Op, goal target.Goal) bool {
 	b.Helper()
 
 	s := b.spec(fmt.Sprintf("/vm%d", n), 1)
@@ -68,12 +68,12 @@ func (b *bench) cut(n int, op Op, goal target.Goal) bool {
 		}
 
 		if b.Stop != nil {
-			b.up(s)
+			b.bringUp(s)
 			b.Stop(b.T, s)
 		}
 
 	case OpDestroy:
-		b.up(s)
+		b.bringUp(s)
 	}
 
 	died := b.Dying(b.T, n, op, s)
@@ -82,16 +82,17 @@ func (b *bench) cut(n int, op Op, goal target.Goal) bool {
 		b.Errorf("cut %d of %s: the state of the machine is unknown: %v", n, op, err)
 	}
 	if m.Phase != target.Absent && m.Phase != target.Unknown && m.Phase != target.Deleting {
-		b.list(1) // a visible machine must also be found by its labels, unless it may be gone before the list is made
+		// a visible machine must also be found by its labels, unless it may be gone before the list is made
+		b.awaitMachines(1)
 	}
 
 	if goal == target.Up {
-		b.up(s)
-		b.list(1)
+		b.bringUp(s)
+		b.awaitMachines(1)
 	}
 
-	b.down(s)
-	b.nothingLeft()
+	b.tearDown(s)
+	b.assertNothingLeft()
 
 	if b.Failed() {
 		b.Fatalf("cut %d of %s", n, op)

@@ -15,7 +15,7 @@ import (
 )
 
 // testDescription checks that the description is well-formed, and covers all properties of the fixture.
-func describes(b *bench) {
+func testDescription(b *bench) {
 	d := b.New(b.T).Describe()
 	if d.Handler == "" || d.Handler != strings.ToLower(d.Handler) {
 		b.Errorf("a handler is called by a word in lower case, not %q", d.Handler)
@@ -37,24 +37,24 @@ func describes(b *bench) {
 
 	for key := range b.Properties {
 		common := key == target.ConnectKey || key == target.AllowKey || strings.HasPrefix(key, "machine.")
-		if !common && !slices.ContainsFunc(d.Properties, func(p target.Property) bool { return covers(p, key) }) {
+		if !common && !slices.ContainsFunc(d.Properties, func(p target.Property) bool { return describesKey(p, key) }) {
 			b.Errorf("a machine needs the property %s, which is not described", key)
 		}
 	}
 }
 
 // describesKey reports whether a property, or a family such as env.<NAME>, describes a key.
-func covers(p target.Property, key string) bool {
+func describesKey(p target.Property, key string) bool {
 	prefix, _, family := strings.Cut(p.Key, "<")
 	return p.Key == key || slices.Contains(p.Aliases, key) || (family && strings.HasPrefix(key, prefix))
 }
 
 // readerMethods lists the methods of target.Reader that read a key.
-var reading = []string{"Text", "Bool", "Int", "Seconds", "List", "OneOf", "Family"}
+var readerMethods = []string{"Text", "Bool", "Int", "Seconds", "List", "OneOf", "Family"}
 
 // testReadsOnlyDescribed checks in the source code that all properties are read with target.Reader, which refuses
 // undescribed ones. An index expression on properties would bypass it.
-func readsNothingElse(b *bench) {
+func testReadsOnlyDescribed(b *bench) {
 	d := b.New(b.T).Describe()
 
 	files, err := filepath.Glob(filepath.Join(b.Sources, "*.go"))
@@ -82,23 +82,24 @@ func readsNothingElse(b *bench) {
 		parsed = append(parsed, f)
 	}
 
-	constants := texts(parsed)
+	constants := stringConstants(parsed)
 	read := 0
 	for _, f := range parsed {
 		ast.Inspect(f, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.IndexExpr:
-				if strings.EqualFold(last(n.X), "properties") {
+				if strings.EqualFold(lastIdent(n.X), "properties") {
 					b.Errorf("%s: a property is read without target.Reader", set.Position(n.Pos()))
 				}
 
 			case *ast.CallExpr:
 				sel, ok := n.Fun.(*ast.SelectorExpr)
-				if !ok || last(sel.X) == "i18n" || len(n.Args) == 0 || !slices.Contains(reading, sel.Sel.Name) {
+				if !ok || lastIdent(sel.X) == "i18n" || len(n.Args) == 0 ||
+					!slices.Contains(readerMethods, sel.Sel.Name) {
 					return true
 				}
 
-				key, known := value(n.Args[0], constants)
+				key, known := stringValue(n.Args[0], constants)
 				if !known {
 					return true // another method of that name
 				}
@@ -120,7 +121,7 @@ func readsNothingElse(b *bench) {
 }
 
 // lastIdent returns the last identifier of an expression.
-func last(e ast.Expr) string {
+func lastIdent(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:
 		return e.Name
@@ -131,14 +132,14 @@ func last(e ast.Expr) string {
 }
 
 // stringConstants returns the string constants of a package.
-func texts(files []*ast.File) map[string]string {
+func stringConstants(files []*ast.File) map[string]string {
 	all := map[string]string{}
 	for _, f := range files {
 		ast.Inspect(f, func(n ast.Node) bool {
 			if spec, ok := n.(*ast.ValueSpec); ok {
 				for i, name := range spec.Names {
 					if i < len(spec.Values) {
-						if text, known := value(spec.Values[i], nil); known {
+						if text, known := stringValue(spec.Values[i], nil); known {
 							all[name.Name] = text
 						}
 					}
@@ -153,7 +154,7 @@ func texts(files []*ast.File) map[string]string {
 }
 
 // stringValue returns the value of a string literal or of a known constant.
-func value(e ast.Expr, constants map[string]string) (string, bool) {
+func stringValue(e ast.Expr, constants map[string]string) (string, bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
 		text, err := strconv.Unquote(e.Value)
@@ -167,7 +168,7 @@ func value(e ast.Expr, constants map[string]string) (string, bool) {
 }
 
 // testInvalidProperties checks that a missing or malformed property is refused by both Check and Converge.
-func refuses(b *bench) {
+func testInvalidProperties(b *bench) {
 	h := b.New(b.T)
 	d := h.Describe()
 	for _, f := range h.Check(b.Properties) {
@@ -201,16 +202,16 @@ func refuses(b *bench) {
 		s := b.spec("/vm", 1)
 		s.Properties = bad
 		_, err := target.Converge(b.ctx(), h, s, target.Up, b.Options)
-		b.wantClass(err, target.Invalid, s.Key.Scope)
+		b.assertClass(err, target.Invalid, s.Key.Scope)
 	}
 
-	b.nothingLeft()
+	b.assertNothingLeft()
 }
 
 // testProbe checks that Probe succeeds and creates nothing.
-func probes(b *bench) {
+func testProbe(b *bench) {
 	if err := b.New(b.T).Probe(b.ctx(), b.Properties); err != nil {
 		b.Errorf("probe: %v", err)
 	}
-	b.nothingLeft()
+	b.assertNothingLeft()
 }

@@ -40,7 +40,7 @@ func (b *bench) removeShared() {
 }
 
 // specWithPorts returns the spec of a machine whose ports are open to the sources in allow.
-func (b *bench) publishing(scope, ports, allow string) target.Spec {
+func (b *bench) specWithPorts(scope, ports, allow string) target.Spec {
 	s := b.spec(scope, 1)
 	s.Properties = maps.Clone(s.Properties)
 	s.Properties[target.PortsKey] = ports
@@ -48,10 +48,10 @@ func (b *bench) publishing(scope, ports, allow string) target.Spec {
 	return s
 }
 
-func (b *bench) wantOpen(m target.Machine, want ...string) {
+func (b *bench) assertOpen(m target.Machine, want ...string) {
 	b.Helper()
 	slices.Sort(want)
-	b.until("the firewall of "+m.Key.Scope, func() error {
+	b.eventually("the firewall of "+m.Key.Scope, func() error {
 		if got := slices.Sorted(slices.Values(b.Open(b.T, m))); !slices.Equal(got, want) {
 			return fmt.Errorf("it opens %q, not %q", got, want)
 		}
@@ -60,32 +60,32 @@ func (b *bench) wantOpen(m target.Machine, want ...string) {
 }
 
 // testFirewall checks that only SSH and the published ports of a machine are open.
-func firewalls(b *bench) {
-	web := b.publishing("/web", "80:80, 53:53/udp", "192.0.2.0/24")
-	db := b.publishing("/db", "", "192.0.2.0/24")
-	first := b.up(web)
-	second := b.up(db)
+func testFirewall(b *bench) {
+	web := b.specWithPorts("/web", "80:80, 53:53/udp", "192.0.2.0/24")
+	db := b.specWithPorts("/db", "", "192.0.2.0/24")
+	first := b.bringUp(web)
+	second := b.bringUp(db)
 
-	b.wantOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
-	b.wantOpen(second, "22 from 192.0.2.0/24")
-	b.down(db)
+	b.assertOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
+	b.assertOpen(second, "22 from 192.0.2.0/24")
+	b.tearDown(db)
 
 	if unused := b.unusedShared(); slices.ContainsFunc(unused, func(l target.Leftover) bool { return l.Kept }) {
 		b.Errorf("what machines share is kept: %+v", unused)
 	}
 
 	b.removeShared()
-	b.wantOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
-	b.down(web)
-	b.nothingLeft()
+	b.assertOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
+	b.tearDown(web)
+	b.assertNothingLeft()
 }
 
 // forEachCrashPoint calls try with n = 0, 1, 2 and so on, until the process no longer dies.
-func (b *bench) eachCut(op Op, try func(b *bench, n int) (died bool)) {
+func (b *bench) forEachCrashPoint(op Op, try func(b *bench, n int) (died bool)) {
 	b.Run(string(op), func(t *testing.T) {
 		in := &bench{T: t, Fixture: b.Fixture}
 		for n := 0; try(in, n); n++ {
-			if t.Failed() || n == tooManySteps {
+			if t.Failed() || n == maxSteps {
 				t.Fatalf("cut %d of %s", n, op)
 			}
 		}
@@ -93,32 +93,32 @@ func (b *bench) eachCut(op Op, try func(b *bench, n int) (died bool)) {
 }
 
 // testFirewallCrashes kills a process before each step of a change and of the removal of a firewall.
-func firewallCuts(b *bench) {
-	b.eachCut(OpRelabel, func(b *bench, n int) bool {
-		m := b.up(b.publishing("/web", "80:80", "192.0.2.0/24"))
+func testFirewallCrashes(b *bench) {
+	b.forEachCrashPoint(OpRelabel, func(b *bench, n int) bool {
+		m := b.bringUp(b.specWithPorts("/web", "80:80", "192.0.2.0/24"))
 		before := len(b.Left(b.T))
-		changed := b.publishing("/web", "443:443", "198.51.100.7")
+		changed := b.specWithPorts("/web", "443:443", "198.51.100.7")
 		changed.ID = m.ID
 
 		died := b.Dying(b.T, n, OpRelabel, changed)
-		b.until("the change", func() error { return Do(b.ctx(), b.New(b.T), OpRelabel, changed) })
-		b.wantOpen(m, "22 from 198.51.100.7/32", "443 from 198.51.100.7/32")
+		b.eventually("the change", func() error { return Do(b.ctx(), b.New(b.T), OpRelabel, changed) })
+		b.assertOpen(m, "22 from 198.51.100.7/32", "443 from 198.51.100.7/32")
 
 		if left := b.Left(b.T); len(left) > before {
 			b.Errorf("there were %d resources, now there are %q", before, left)
 		}
 
-		b.down(changed)
-		b.nothingLeft()
+		b.tearDown(changed)
+		b.assertNothingLeft()
 		return died
 	})
 
-	b.eachCut(OpClean, func(b *bench, n int) bool {
-		s := b.publishing("/web", "80:80", "192.0.2.0/24")
-		b.up(s)
-		b.down(s)
+	b.forEachCrashPoint(OpClean, func(b *bench, n int) bool {
+		s := b.specWithPorts("/web", "80:80", "192.0.2.0/24")
+		b.bringUp(s)
+		b.tearDown(s)
 		died := b.Dying(b.T, n, OpClean, s)
-		b.nothingLeft()
+		b.assertNothingLeft()
 
 		return died
 	})

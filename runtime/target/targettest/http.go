@@ -27,22 +27,22 @@ func Loopback(t testing.TB) func(ctx context.Context, network, address string) (
 var errDied = errors.New("the process died")
 
 // crashingTransport simulates a process that dies before it sends a request, or before it receives the response.
-type mortal struct {
+type crashingTransport struct {
 	http.RoundTripper
-	left   atomic.Int32 // a request and its response are one step each
-	isStep func(*http.Request) bool
+	stepsLeft atomic.Int32 // a request and its response are one step each
+	isStep    func(*http.Request) bool
 }
 
-func (m *mortal) RoundTrip(r *http.Request) (*http.Response, error) {
-	if m.isStep != nil && m.left.Load() >= 0 && !m.isStep(r) {
+func (m *crashingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if m.isStep != nil && m.stepsLeft.Load() >= 0 && !m.isStep(r) {
 		return m.RoundTripper.RoundTrip(r)
 	}
-	if m.left.Add(-1) < 0 {
+	if m.stepsLeft.Add(-1) < 0 {
 		return nil, errDied
 	}
 
 	answer, err := m.RoundTripper.RoundTrip(r)
-	if m.left.Add(-1) < 0 && err == nil {
+	if m.stepsLeft.Add(-1) < 0 && err == nil {
 		_ = answer.Body.Close()
 		return nil, errDied
 	}
@@ -58,12 +58,12 @@ func DoUntilRequest(
 ) (died bool) {
 	t.Helper()
 
-	m := &mortal{RoundTripper: client.Transport, isStep: isStep}
-	m.left.Store(int32(n))
+	m := &crashingTransport{RoundTripper: client.Transport, isStep: isStep}
+	m.stepsLeft.Store(int32(n))
 	client.Transport = m
 
 	err := Do(t.Context(), h, op, s)
-	died = m.left.Load() < 0
+	died = m.stepsLeft.Load() < 0
 	if !died && err != nil {
 		t.Errorf("%s: %v", op, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-func comesUp(b *bench) {
+func testComesUp(b *bench) {
 	s := b.spec("/vm", 1)
 	told := 0
 
@@ -34,16 +34,16 @@ func comesUp(b *bench) {
 		b.Errorf("the id that was told is %q, the machine's is %q; %d steps were told", kept, m.ID, told)
 	}
 
-	again := b.up(s)
+	again := b.bringUp(s)
 	if again.ID != m.ID || again.Address != m.Address {
 		b.Errorf("the same machine is %+v, then %+v", m, again)
 	}
 
-	b.down(s)
-	b.nothingLeft()
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
-func createdTwice(b *bench) {
+func testCreatedTwice(b *bench) {
 	s := b.spec("/vm", 1)
 	ctx := b.ctx()
 	first, err := b.New(b.T).Create(ctx, s)
@@ -56,7 +56,7 @@ func createdTwice(b *bench) {
 		b.Fatalf("create again: %v", err)
 	}
 
-	m := b.up(s)
+	m := b.bringUp(s)
 
 	third, err := b.New(b.T).Create(ctx, s)
 	if err != nil {
@@ -69,12 +69,12 @@ func createdTwice(b *bench) {
 		}
 	}
 
-	b.list(1)
-	b.down(s)
-	b.nothingLeft()
+	b.awaitMachines(1)
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
-func createdAtOnce(b *bench) {
+func testConcurrentCreation(b *bench) {
 	const callers = 8
 	s := b.spec("/vm", 1)
 	ctx := b.ctx()
@@ -92,7 +92,7 @@ func createdAtOnce(b *bench) {
 	}
 
 	all.Wait()
-	m := b.up(s)
+	m := b.bringUp(s)
 	for i := range callers {
 		// A call may be refused during another one, but must not create a second machine.
 		if (errs[i] == nil && ids[i] != m.ID) || (errs[i] != nil && !target.MayRetry(errs[i])) {
@@ -100,20 +100,20 @@ func createdAtOnce(b *bench) {
 		}
 	}
 
-	b.list(1)
-	b.down(s)
-	b.nothingLeft()
+	b.awaitMachines(1)
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
-func destroyedTwice(b *bench) {
+func testDestroyedTwice(b *bench) {
 	s := b.spec("/vm", 1)
 	ctx := b.ctx()
 	if err := b.New(b.T).Destroy(ctx, s); err != nil {
 		b.Errorf("destroy what never was: %v", err)
 	}
 
-	s.ID = b.up(s).ID
-	b.down(s)
+	s.ID = b.bringUp(s).ID
+	b.tearDown(s)
 
 	for range 2 {
 		if err := b.New(b.T).Destroy(ctx, s); err != nil {
@@ -126,10 +126,10 @@ func destroyedTwice(b *bench) {
 		b.Errorf("what is gone is %+v, %v", m, err)
 	}
 
-	b.nothingLeft()
+	b.assertNothingLeft()
 }
 
-func destroyedWhileCreated(b *bench) {
+func testDestroyedWhileCreated(b *bench) {
 	ctx := b.ctx()
 	for n := range 5 {
 		s := b.spec(fmt.Sprintf("/vm%d", n), 1)
@@ -148,7 +148,7 @@ func destroyedWhileCreated(b *bench) {
 		})
 
 		both.Wait()
-		b.down(s)
+		b.tearDown(s)
 	}
 
 	s := b.spec("/vm", 1)
@@ -156,58 +156,58 @@ func destroyedWhileCreated(b *bench) {
 		b.Fatal(err)
 	}
 
-	b.down(s) // it had no time to run
-	b.nothingLeft()
+	b.tearDown(s) // it had no time to run
+	b.assertNothingLeft()
 }
 
 // testGenerations checks that two generations of one instance are separate machines.
-func generations(b *bench) {
+func testGenerations(b *bench) {
 	one := b.spec("/vm", 1)
 	two := b.spec("/vm", 2)
-	first := b.up(one)
-	second := b.up(two)
+	first := b.bringUp(one)
+	second := b.bringUp(two)
 	if first.ID == second.ID {
 		b.Errorf("two generations are one machine, %s", first.ID)
 	}
 
-	b.list(2)
-	b.down(one)
+	b.awaitMachines(2)
+	b.tearDown(one)
 
-	if m := b.list(1)[0]; m.Key != two.Key || m.ID != second.ID {
+	if m := b.awaitMachines(1)[0]; m.Key != two.Key || m.ID != second.ID {
 		b.Errorf("the second generation is %+v after the first was destroyed", m)
 	}
 
-	b.up(two)
-	b.down(two)
-	b.nothingLeft()
+	b.bringUp(two)
+	b.tearDown(two)
+	b.assertNothingLeft()
 }
 
-func nested(b *bench) {
+func testNestedMachines(b *bench) {
 	outer := b.spec("/vm", 1)
 	inner := b.spec("/vm/docker", 1)
 
 	h := b.New(b.T)
 	if !h.Describe().Nested {
 		_, err := h.Create(b.ctx(), inner)
-		b.wantClass(err, target.Invalid, inner.Key.Scope)
-		b.nothingLeft()
+		b.assertClass(err, target.Invalid, inner.Key.Scope)
+		b.assertNothingLeft()
 		return
 	}
 
-	a := b.up(outer)
-	c := b.up(inner)
+	a := b.bringUp(outer)
+	c := b.bringUp(inner)
 	if a.ID == c.ID {
 		b.Errorf("a machine on a machine is the same machine, %s", a.ID)
 	}
 
-	b.down(inner)
-	b.up(outer)
-	b.down(outer)
-	b.nothingLeft()
+	b.tearDown(inner)
+	b.bringUp(outer)
+	b.tearDown(outer)
+	b.assertNothingLeft()
 }
 
 // testList checks that List returns the complete labels of machines, and only the machines of the given domain.
-func lists(b *bench) {
+func testList(b *bench) {
 	scopes := []string{"/vm", "/vm2", "/Vm with blanks, \"quotes\" 'n accents é", "/" + strings.Repeat("long", 40)}
 
 	began := time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)
@@ -217,15 +217,15 @@ func lists(b *bench) {
 	for _, scope := range scopes {
 		s := b.spec(scope, 3)
 		s.Origin = origin
-		want[s.Key] = b.up(s).ID
+		want[s.Key] = b.bringUp(s).ID
 		specs = append(specs, s)
 	}
 
 	other := b.spec("/vm", 3)
 	other.Key.Domain += "-elsewhere"
-	otherID := b.up(other).ID
+	otherID := b.bringUp(other).ID
 
-	for _, m := range b.list(len(scopes)) {
+	for _, m := range b.awaitMachines(len(scopes)) {
 		if want[m.Key] != m.ID || m.Phase != target.Running || m.Origin != origin {
 			b.Errorf("listed: %+v; want one of %v", m, want)
 		}
@@ -247,13 +247,13 @@ func lists(b *bench) {
 	}
 
 	for _, s := range append(specs, other) {
-		b.down(s)
+		b.tearDown(s)
 	}
 
-	b.nothingLeft()
+	b.assertNothingLeft()
 }
 
-func relabels(b *bench) {
+func testRelabel(b *bench) {
 	relabeler := b.New(b.T).(target.Relabeler)
 	s := b.spec("/vm", 1)
 	s.Origin = target.Origin{
@@ -262,39 +262,39 @@ func relabels(b *bench) {
 		Expires:     time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC),
 	}
 
-	b.up(s)
+	b.bringUp(s)
 	s.Origin.Expires = s.Origin.Expires.Add(time.Hour)
 
 	if err := relabeler.Relabel(b.ctx(), s); err != nil {
 		b.Fatal(err)
 	}
 
-	if m := b.list(1)[0]; m.Origin != s.Origin || m.Key != s.Key {
+	if m := b.awaitMachines(1)[0]; m.Origin != s.Origin || m.Key != s.Key {
 		b.Errorf("the labels are those of %+v", m)
 	}
 
-	b.down(s)
-	b.nothingLeft()
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
-func userData(b *bench) {
+func testUserData(b *bench) {
 	s := b.spec("/vm", 1)
 	s.UserData += "quotes = ' \" ` $(rm -rf /tmp/x) ${HOME} \\: \\\\\r\ntab\there = é ☃ \U0001F600\n# " +
 		strings.Repeat("0123456789abcdef", 512) + "\nno end of line"
 
-	m := b.up(s)
+	m := b.bringUp(s)
 	if got := b.UserData(b.T, m); got != s.UserData {
 		b.Errorf("the agent reads %q, it was told %q", got, s.UserData)
 	}
 
-	b.down(s)
-	b.nothingLeft()
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
 // testUnreachable checks that a machine counts as unknown, not as absent, while the infrastructure is unreachable.
-func blind(b *bench) {
+func testUnreachable(b *bench) {
 	s := b.spec("/vm", 1)
-	s.ID = b.up(s).ID
+	s.ID = b.bringUp(s).ID
 
 	properties, see := b.Fixture.Blind(b.T)
 	if properties == nil {
@@ -319,17 +319,17 @@ func blind(b *bench) {
 
 	see()
 
-	if m := b.up(s); m.ID != s.ID {
+	if m := b.bringUp(s); m.ID != s.ID {
 		b.Errorf("after it could be seen again, the machine is another one: %s, %s", s.ID, m.ID)
 	}
 
-	b.down(s)
-	b.nothingLeft()
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
-func cancelled(b *bench) {
+func testCancelledCalls(b *bench) {
 	s := b.spec("/vm", 1)
-	s.ID = b.up(s).ID
+	s.ID = b.bringUp(s).ID
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 
@@ -345,12 +345,12 @@ func cancelled(b *bench) {
 		}
 	}
 
-	b.up(s)
-	b.down(s)
-	b.nothingLeft()
+	b.bringUp(s)
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
-func classes(b *bench) {
+func testErrorClasses(b *bench) {
 	for _, class := range []target.Class{
 		target.Credentials, target.Quota, target.NotFound, target.Conflict,
 		target.Invalid, target.Throttled, target.Unavailable, target.Timeout,
@@ -369,19 +369,19 @@ func classes(b *bench) {
 			}
 
 			_, err := in.New(t).Create(in.ctx(), s)
-			in.wantClass(err, class, s.Key.Scope)
+			in.assertClass(err, class, s.Key.Scope)
 			undo()
 			s.Properties = in.Properties
-			in.down(s)
-			in.nothingLeft()
+			in.tearDown(s)
+			in.assertNothingLeft()
 		})
 	}
 }
 
 // testStoppedMachine checks that a stopped machine runs again under the same id.
-func stops(b *bench) {
+func testStoppedMachine(b *bench) {
 	s := b.spec("/vm", 1)
-	s.ID = b.up(s).ID
+	s.ID = b.bringUp(s).ID
 	b.Stop(b.T, s)
 
 	m, err := b.New(b.T).Observe(b.ctx(), s)
@@ -389,26 +389,26 @@ func stops(b *bench) {
 		b.Errorf("the stopped machine is %+v, %v", m, err)
 	}
 
-	if m := b.up(s); m.ID != s.ID {
+	if m := b.bringUp(s); m.ID != s.ID {
 		b.Errorf("the machine came back as another one: %s, %s", s.ID, m.ID)
 	}
 
-	b.down(s)
-	b.nothingLeft()
+	b.tearDown(s)
+	b.assertNothingLeft()
 }
 
 // testCleanUp checks that the result of List is enough to destroy all machines.
-func cleans(b *bench) {
+func testCleanUp(b *bench) {
 	for n := range 5 {
 		if _, err := b.New(b.T).Create(b.ctx(), b.spec(fmt.Sprintf("/vm%d", n), 1)); err != nil {
 			b.Fatal(err)
 		}
 	}
 
-	for _, m := range b.list(5) {
+	for _, m := range b.awaitMachines(5) {
 		// Only the result of the list is known, as after the loss of the manager's data.
-		b.down(target.Spec{Key: m.Key, ID: m.ID, Properties: b.Properties})
+		b.tearDown(target.Spec{Key: m.Key, ID: m.ID, Properties: b.Properties})
 	}
 
-	b.nothingLeft()
+	b.assertNothingLeft()
 }

@@ -88,7 +88,7 @@ func Do(ctx context.Context, h target.Handler, op Op, s target.Spec) error {
 	case OpRelabel:
 		err = h.(target.Relabeler).Relabel(ctx, s)
 	case OpClean:
-		err = clean(ctx, h.(target.Cleaner), s)
+		err = removeLeftovers(ctx, h.(target.Cleaner), s)
 	default:
 		err = fmt.Errorf("unknown operation %q", op)
 	}
@@ -97,7 +97,7 @@ func Do(ctx context.Context, h target.Handler, op Op, s target.Spec) error {
 }
 
 // removeLeftovers tries to remove each leftover once. A leftover that is still in use stays.
-func clean(ctx context.Context, cleaner target.Cleaner, s target.Spec) error {
+func removeLeftovers(ctx context.Context, cleaner target.Cleaner, s target.Spec) error {
 	all, err := cleaner.Leftovers(ctx, s.Properties, s.Key.Domain)
 	for _, l := range all {
 		if err != nil || l.Kept {
@@ -132,32 +132,32 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 		name string
 		test func(*bench)
 	}{
-		{"TG-110 describes what it reads", describes},
-		{"TG-110 reads nothing else", readsNothingElse},
-		{"TG-110 refuses what is wrong", refuses},
-		{"TG-110 probe creates nothing", probes},
-		{"TG-110 comes up", comesUp},
-		{"TG-110 created twice is one machine", createdTwice},
-		{"LC-135 concurrent creations are one machine", createdAtOnce},
-		{"TG-110 destroyed twice is a success", destroyedTwice},
-		{"TG-110 destroyed while it is created", destroyedWhileCreated},
-		{"MG-48 a new generation is another machine", generations},
-		{"TG-35 nested machines", nested},
-		{"TG-140 labels are complete, lists are by domain", lists},
-		{"TG-140 labels can be written again", only(canRelabel, relabels)},
-		{"TG-40 the agent reads its user data byte for byte", only(f.UserData != nil, userData)},
-		{"TG-111 any handler goes on", restarts},
-		{"TG-120 cut between any two steps", only(f.Dying != nil, cuts)},
-		{"TG-112 unknown is not absent", only(f.Blind != nil, blind)},
-		{"TG-112 a call that was cancelled tells nothing", cancelled},
-		{"TG-114 errors have their class", classes},
-		{"TG-111 a machine that stopped runs again", only(f.Stop != nil, stops)},
-		{"TG-143 list, clean, nothing is left", cleans},
-		{"TG-143 machines of others stay", sparesMachines},
-		{"TG-143 volumes of others stay", only(f.KeptVolume != nil, sparesVolumes)},
-		{"TG-22 a kept volume has one owner", only(f.KeptVolume != nil, keepsVolumes)},
-		{"only SSH and published ports are open", only(f.Open != nil, firewalls)},
-		{"TG-120 cut while a firewall changes", only(f.Open != nil && f.Dying != nil, firewallCuts)},
+		{"TG-110 describes what it reads", testDescription},
+		{"TG-110 reads nothing else", testReadsOnlyDescribed},
+		{"TG-110 refuses what is wrong", testInvalidProperties},
+		{"TG-110 probe creates nothing", testProbe},
+		{"TG-110 comes up", testComesUp},
+		{"TG-110 created twice is one machine", testCreatedTwice},
+		{"LC-135 concurrent creations are one machine", testConcurrentCreation},
+		{"TG-110 destroyed twice is a success", testDestroyedTwice},
+		{"TG-110 destroyed while it is created", testDestroyedWhileCreated},
+		{"MG-48 a new generation is another machine", testGenerations},
+		{"TG-35 nested machines", testNestedMachines},
+		{"TG-140 labels are complete, lists are by domain", testList},
+		{"TG-140 labels can be written again", only(canRelabel, testRelabel)},
+		{"TG-40 the agent reads its user data byte for byte", only(f.UserData != nil, testUserData)},
+		{"TG-111 any handler goes on", testRestarts},
+		{"TG-120 cut between any two steps", only(f.Dying != nil, testCrashes)},
+		{"TG-112 unknown is not absent", only(f.Blind != nil, testUnreachable)},
+		{"TG-112 a call that was cancelled tells nothing", testCancelledCalls},
+		{"TG-114 errors have their class", testErrorClasses},
+		{"TG-111 a machine that stopped runs again", only(f.Stop != nil, testStoppedMachine)},
+		{"TG-143 list, clean, nothing is left", testCleanUp},
+		{"TG-143 machines of others stay", testSparesOtherMachines},
+		{"TG-143 volumes of others stay", only(f.KeptVolume != nil, testSparesOtherVolumes)},
+		{"TG-22 a kept volume has one owner", only(f.KeptVolume != nil, testVolumeOwnership)},
+		{"only SSH and published ports are open", only(f.Open != nil, testFirewall)},
+		{"TG-120 cut while a firewall changes", only(f.Open != nil && f.Dying != nil, testFirewallCrashes)},
 	} {
 		if part.test == nil {
 			t.Logf("does not apply: %s", part.name)
@@ -208,7 +208,7 @@ func (b *bench) spec(scope string, gen int) target.Spec {
 }
 
 // bringUp creates and starts a machine with a new handler.
-func (b *bench) up(s target.Spec) target.Machine {
+func (b *bench) bringUp(s target.Spec) target.Machine {
 	b.Helper()
 
 	m, err := target.Converge(b.ctx(), b.New(b.T), s, target.Up, b.Options)
@@ -223,7 +223,7 @@ func (b *bench) up(s target.Spec) target.Machine {
 }
 
 // tearDown destroys a machine with a new handler.
-func (b *bench) down(s target.Spec) {
+func (b *bench) tearDown(s target.Spec) {
 	b.Helper()
 
 	m, err := target.Converge(b.ctx(), b.New(b.T), s, target.Gone, b.Options)
@@ -236,13 +236,13 @@ func (b *bench) down(s target.Spec) {
 }
 
 // awaitMachines returns the listed machines. It waits until there are as many as expected, because lists may lag.
-func (b *bench) list(want int) []target.Machine {
+func (b *bench) awaitMachines(want int) []target.Machine {
 	b.Helper()
 
 	h := b.New(b.T)
 	ctx := b.ctx()
 	var all []target.Machine
-	b.until(fmt.Sprintf("a list of %d machines", want), func() (err error) {
+	b.eventually(fmt.Sprintf("a list of %d machines", want), func() (err error) {
 		if all, err = h.List(ctx, b.Properties, b.domain()); err != nil {
 			b.Fatalf("list: %v", err)
 		}
@@ -259,7 +259,7 @@ func (b *bench) list(want int) []target.Machine {
 
 // eventually waits until check returns nil. If the fixture has its own clock, each check takes one second of that
 // clock.
-func (b *bench) until(what string, check func() error) {
+func (b *bench) eventually(what string, check func() error) {
 	b.Helper()
 
 	if b.Options.Pause == nil {
@@ -280,12 +280,12 @@ func (b *bench) until(what string, check func() error) {
 	}
 }
 
-func (b *bench) nothingLeft() {
+func (b *bench) assertNothingLeft() {
 	b.Helper()
 
-	b.list(0)
+	b.awaitMachines(0)
 
-	b.until("deleted resources to disappear", func() error {
+	b.eventually("deleted resources to disappear", func() error {
 		b.removeShared()
 		if left := b.Left(b.T); len(left) > 0 {
 			return fmt.Errorf("left behind: %s", strings.Join(left, ", "))
@@ -295,7 +295,7 @@ func (b *bench) nothingLeft() {
 }
 
 // assertClass checks an error against the requirements of TG-114.
-func (b *bench) wantClass(err error, want target.Class, scope string) {
+func (b *bench) assertClass(err error, want target.Class, scope string) {
 	b.Helper()
 
 	var e *target.Error

@@ -23,8 +23,8 @@ const (
 
 // Format returns the user data as Java properties.
 func (j Join) Format() string {
-	return property(keyJoinURL, j.URL) + property(keyJoinToken, j.Token) +
-		property(embedded+keyJoinCA, base64.StdEncoding.EncodeToString([]byte(j.CA)))
+	return formatProperty(keyJoinURL, j.URL) + formatProperty(keyJoinToken, j.Token) +
+		formatProperty(embeddedPrefix+keyJoinCA, base64.StdEncoding.EncodeToString([]byte(j.CA)))
 }
 
 // ParseJoin parses the user data of a machine that joins. ok is false if they are complete settings instead of an
@@ -39,7 +39,7 @@ func ParseJoin(text string) (j Join, ok bool, err error) {
 		return j, false, err
 	}
 
-	ca, err := base64.StdEncoding.DecodeString(keys[embedded+keyJoinCA])
+	ca, err := base64.StdEncoding.DecodeString(keys[embeddedPrefix+keyJoinCA])
 	if err != nil {
 		return j, true, i18n.Errorf("read user data: %s: %w", keyJoinCA, err)
 	}

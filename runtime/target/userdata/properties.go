@@ -8,7 +8,7 @@ import (
 )
 
 // parseProperties parses Java properties (TG-42). If a key occurs twice, the last value is used.
-func properties(text string) (map[string]string, error) {
+func parseProperties(text string) (map[string]string, error) {
 	if len(text) > MaxBytes {
 		return nil, i18n.Errorf("%d bytes, the limit is %d", len(text), MaxBytes)
 	}
@@ -33,4 +33,4 @@ func properties(text string) (map[string]string, error) {
 }
 
 // formatProperty returns a property as a line of text.
-func property(key, value string) string { return javaprops.Encode(key, value, ":") }
+func formatProperty(key, value string) string { return javaprops.Encode(key, value, ":") }

@@ -21,21 +21,21 @@ const (
 	keyDomain = "domain"
 	keyType   = "net.roboconf.messaging.type"
 
-	rabbit      = "net.roboconf.messaging.rabbitmq."
-	keyServer   = rabbit + "server.ip" // host or host:port; separate several with commas
-	keyUser     = rabbit + "server.username"
-	keyPassword = rabbit + "server.password"
-	keyTLS      = rabbit + "ssl.use"
-	keyTrust    = rabbit + "ssl.trust.store.path" // PEM
-	keyTrustAs  = rabbit + "ssl.trust.store.type"
-	keyOwn      = rabbit + "ssl.key.store.path" // PEM: the certificate of the client
-	keyOwnAs    = rabbit + "ssl.key.store.type"
+	rabbitPrefix      = "net.roboconf.messaging.rabbitmq."
+	keyServer         = rabbitPrefix + "server.ip" // host or host:port; separate several with commas
+	keyUser           = rabbitPrefix + "server.username"
+	keyPassword       = rabbitPrefix + "server.password"
+	keyTLS            = rabbitPrefix + "ssl.use"
+	keyTrustStore     = rabbitPrefix + "ssl.trust.store.path" // PEM
+	keyTrustStoreType = rabbitPrefix + "ssl.trust.store.type"
+	keyKeyStore       = rabbitPrefix + "ssl.key.store.path" // PEM: the certificate of the client
+	keyKeyStoreType   = rabbitPrefix + "ssl.key.store.type"
 
-	keyHost     = rabbit + "virtual.host"
-	keyPrivate  = rabbit + "ssl.private.key.path" // PEM; the key can also be in the file with the certificate
-	keyName     = rabbit + "ssl.server.name"
-	keyInsecure = rabbit + "ssl.insecure"
-	keyQueues   = rabbit + "queue.type" // quorum or classic
+	keyVirtualHost = rabbitPrefix + "virtual.host"
+	keyPrivateKey  = rabbitPrefix + "ssl.private.key.path" // PEM; the key can also be in the file with the certificate
+	keyServerName  = rabbitPrefix + "ssl.server.name"
+	keyInsecure    = rabbitPrefix + "ssl.insecure"
+	keyQueues      = rabbitPrefix + "queue.type" // quorum or classic
 
 	keyPackages = "machine.packages" // separated by commas
 	keyFolders  = "machine.folders"  // separated by commas
@@ -43,7 +43,7 @@ const (
 	// The prefix of agent settings.
 	agentPrefix = "agent."
 	// The prefix of the keys that contain embedded files as base64.
-	embedded = "@file@"
+	embeddedPrefix = "@file@"
 )
 
 // RabbitMQ is the only messaging type. The embedded broker uses the same protocol.
@@ -57,14 +57,14 @@ func Format(d Data) string {
 	var b strings.Builder
 	put := func(key, value string) {
 		if value != "" {
-			b.WriteString(property(key, value))
+			b.WriteString(formatProperty(key, value))
 		}
 	}
 
 	file := func(key, name, content string) {
 		if content != "" {
 			put(key, name)
-			put(embedded+key, base64.StdEncoding.EncodeToString([]byte(content)))
+			put(embeddedPrefix+key, base64.StdEncoding.EncodeToString([]byte(content)))
 		}
 	}
 
@@ -75,7 +75,7 @@ func Format(d Data) string {
 
 	s := d.Broker
 	put(keyServer, strings.Join(s.Addresses, ","))
-	put(keyHost, s.VHost)
+	put(keyVirtualHost, s.VHost)
 	put(keyUser, s.User)
 	put(keyPassword, s.Password)
 
@@ -83,10 +83,10 @@ func Format(d Data) string {
 		put(keyTLS, "true")
 	}
 
-	file(keyTrust, "ca.pem", s.CA)
-	file(keyOwn, "agent.pem", s.Cert)
-	file(keyPrivate, "agent.key", s.Key)
-	put(keyName, s.ServerName)
+	file(keyTrustStore, "ca.pem", s.CA)
+	file(keyKeyStore, "agent.pem", s.Cert)
+	file(keyPrivateKey, "agent.key", s.Key)
+	put(keyServerName, s.ServerName)
 
 	if s.Insecure {
 		put(keyInsecure, "true")
@@ -100,7 +100,7 @@ func Format(d Data) string {
 
 	for _, key := range slices.Sorted(maps.Keys(d.Agent)) {
 		if key != "" {
-			b.WriteString(property(agentPrefix+key, d.Agent[key]))
+			b.WriteString(formatProperty(agentPrefix+key, d.Agent[key]))
 		}
 	}
 
@@ -119,7 +119,7 @@ func Parse(text string, open func(name string) ([]byte, error)) (Data, error) {
 
 // Keys parses user data without interpreting the keys.
 func Keys(text string) (map[string]string, error) {
-	keys, err := properties(text)
+	keys, err := parseProperties(text)
 	if err != nil {
 		return nil, i18n.Errorf("read user data: %w", err)
 	}
@@ -128,8 +128,8 @@ func Keys(text string) (map[string]string, error) {
 
 // Of is like Parse, for user data that are already split into keys.
 func Of(keys map[string]string, open func(name string) ([]byte, error)) (Data, error) {
-	p := &parsed{open: open, keys: keys}
-	d := p.data()
+	p := &parser{open: open, keys: keys}
+	d := p.parse()
 	if err := errors.Join(p.errs...); err != nil {
 		return Data{}, i18n.Errorf("read user data: %w", err)
 	}
@@ -148,29 +148,29 @@ const (
 	KeyPassword  = keyPassword
 	Messaging    = "net.roboconf.messaging."
 	AgentSetting = agentPrefix
-	Embedded     = embedded
+	Embedded     = embeddedPrefix
 )
 
 // parser interprets the keys of user data, and collects the errors.
-type parsed struct {
+type parser struct {
 	keys map[string]string
 	open func(name string) ([]byte, error)
 	errs []error
 }
 
-func (p *parsed) data() Data {
+func (p *parser) parse() Data {
 	d := Data{
 		Domain: p.keys[keyDomain],
 		App:    p.keys[keyApp],
 		Scope:  p.keys[keyScope],
 		Broker: bus.Settings{
-			VHost:      p.keys[keyHost],
+			VHost:      p.keys[keyVirtualHost],
 			User:       p.keys[keyUser],
 			Password:   p.keys[keyPassword],
-			TLS:        p.flag(keyTLS),
-			ServerName: p.keys[keyName],
-			Insecure:   p.flag(keyInsecure),
-			Quorum:     p.choice(keyQueues, "classic", "quorum") == "quorum",
+			TLS:        p.readBool(keyTLS),
+			ServerName: p.keys[keyServerName],
+			Insecure:   p.readBool(keyInsecure),
+			Quorum:     p.readChoice(keyQueues, "classic", "quorum") == "quorum",
 		},
 	}
 
@@ -195,10 +195,10 @@ func (p *parsed) data() Data {
 		p.reject(keyScope, "is not the path of an instance, such as /vm")
 	}
 
-	d.Broker.Addresses = p.list(keyServer)
-	d.Packages = p.list(keyPackages)
-	d.Folders = p.list(keyFolders)
-	p.stores(&d.Broker)
+	d.Broker.Addresses = p.readList(keyServer)
+	d.Packages = p.readList(keyPackages)
+	d.Folders = p.readList(keyFolders)
+	p.readTLSFiles(&d.Broker)
 
 	for _, key := range slices.Sorted(maps.Keys(p.keys)) {
 		if name, ours := strings.CutPrefix(key, agentPrefix); ours && name != "" {
@@ -213,7 +213,7 @@ func (p *parsed) data() Data {
 }
 
 // readList returns the items of a comma-separated value.
-func (p *parsed) list(key string) (items []string) {
+func (p *parser) readList(key string) (items []string) {
 	for item := range strings.SplitSeq(p.keys[key], ",") {
 		item = strings.TrimSpace(item)
 		if item != "" {
@@ -224,33 +224,33 @@ func (p *parsed) list(key string) (items []string) {
 }
 
 // readTLSFiles reads the certificates and the private key into s.
-func (p *parsed) stores(s *bus.Settings) {
-	for _, key := range []string{keyTrustAs, keyOwnAs} {
+func (p *parser) readTLSFiles(s *bus.Settings) {
+	for _, key := range []string{keyTrustStoreType, keyKeyStoreType} {
 		if as := p.keys[key]; as != "" && !strings.EqualFold(as, "PEM") {
 			p.reject(key, "is not PEM: convert the store, for instance with openssl")
 		}
 	}
 
-	s.CA, s.Cert, s.Key = p.file(keyTrust), p.file(keyOwn), p.file(keyPrivate)
+	s.CA, s.Cert, s.Key = p.readFile(keyTrustStore), p.readFile(keyKeyStore), p.readFile(keyPrivateKey)
 	if s.Key == "" && strings.Contains(s.Cert, "PRIVATE KEY-----") {
 		s.Key = s.Cert // both in one file
 	}
 }
 
-func (p *parsed) reject(key, reason string) {
+func (p *parser) reject(key, reason string) {
 	p.errs = append(p.errs, i18n.Errorf("%s %s", key, reason))
 }
 
-func (p *parsed) flag(key string) bool {
+func (p *parser) readBool(key string) bool {
 	on, err := scalar.Bool(p.keys[key])
 	if err != nil {
-		p.choice(key, "false", "true") // it reports the value
+		p.readChoice(key, "false", "true") // it reports the value
 	}
 	return on
 }
 
 // readChoice returns the value of a key in lower case, and records an error unless it is empty or among choices.
-func (p *parsed) choice(key string, choices ...string) string {
+func (p *parser) readChoice(key string, choices ...string) string {
 	value := strings.ToLower(p.keys[key])
 	if value != "" && !slices.Contains(choices, value) {
 		p.reject(key, "is not one of "+strings.Join(choices, ", "))
@@ -259,10 +259,10 @@ func (p *parsed) choice(key string, choices ...string) string {
 }
 
 // readFile returns the content of the file that a property names (MS-43), or "" if there is none.
-func (p *parsed) file(key string) string {
+func (p *parser) readFile(key string) string {
 	var content []byte
 	var err error
-	switch text, inside := p.keys[embedded+key]; {
+	switch text, inside := p.keys[embeddedPrefix+key]; {
 	case inside:
 		content, err = base64.StdEncoding.DecodeString(text)
 	case p.keys[key] == "":

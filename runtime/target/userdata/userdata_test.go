@@ -92,7 +92,7 @@ func TestRefused(t *testing.T) {
 		}
 	}
 
-	_, err := Parse(keyTrust+" = x", func(string) ([]byte, error) { return nil, errors.New("no such file") })
+	_, err := Parse(keyTrustStore+" = x", func(string) ([]byte, error) { return nil, errors.New("no such file") })
 	if err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Error(err)
 	}
@@ -103,14 +103,15 @@ func FuzzParse(f *testing.F) {
 	f.Add("a\\\n b : c\n#x\n!\\\n\\u0041=\\\\")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		keys, err := properties(text)
+		keys, err := parseProperties(text)
 		if err == nil {
 			var b strings.Builder
 			for k, v := range keys {
-				b.WriteString(property(k, v))
+				b.WriteString(formatProperty(k, v))
 			}
 
-			if back, err := properties(b.String()); b.Len() <= MaxBytes && (err != nil || !maps.Equal(keys, back)) {
+			if back, err := parseProperties(b.String()); b.Len() <= MaxBytes &&
+				(err != nil || !maps.Equal(keys, back)) {
 				t.Fatalf("%v\n%q\n%q\n%q", err, keys, back, b.String())
 			}
 		}

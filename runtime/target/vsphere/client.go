@@ -32,7 +32,7 @@ type client struct {
 // withSession calls f with the session of an account. A server closes idle sessions, after 30 minutes by default, and
 // answers NotAuthenticated from then on (API reference, fault NotAuthenticated). In that case, f is called again in a
 // new session.
-func (h *Handler) with(ctx context.Context, s settings, f func(*client) error) error {
+func (h *Handler) withSession(ctx context.Context, s settings, f func(*client) error) error {
 	h.mu.Lock()
 	mine := h.sessions[s.account]
 	if mine == nil {
@@ -41,13 +41,13 @@ func (h *Handler) with(ctx context.Context, s settings, f func(*client) error) e
 	}
 	h.mu.Unlock()
 
-	c, err := mine.open(ctx, s.account, h.dial, nil)
+	c, err := mine.ensureClient(ctx, s.account, h.dial, nil)
 	if err == nil {
 		err = f(c)
 	}
 
 	if isFault(err, "NotAuthenticated") {
-		if c, err = mine.open(ctx, s.account, h.dial, c); err == nil {
+		if c, err = mine.ensureClient(ctx, s.account, h.dial, c); err == nil {
 			err = f(c)
 		}
 	}
@@ -57,7 +57,7 @@ func (h *Handler) with(ctx context.Context, s settings, f func(*client) error) e
 
 // ensureClient returns the client of the session. It logs in if there is no client yet, or if the current client is
 // expired.
-func (s *session) open(ctx context.Context, a account, dial cloud.Dial, expired *client) (*client, error) {
+func (s *session) ensureClient(ctx context.Context, a account, dial cloud.Dial, expired *client) (*client, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -83,8 +83,8 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 	var err error
 	c.content, err = c.call(ctx, ref{"ServiceInstance", "ServiceInstance"}, "RetrieveServiceContent")
 	if err == nil {
-		_, err = c.call(ctx, c.manager("sessionManager"), "Login",
-			text("userName", a.user), text("password", a.password), text("locale", "en_US"))
+		_, err = c.call(ctx, c.managerRef("sessionManager"), "Login",
+			textNode("userName", a.user), textNode("password", a.password), textNode("locale", "en_US"))
 	}
 
 	if err != nil {
@@ -96,13 +96,13 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 }
 
 // managerRef returns the reference to a manager of the service, such as "sessionManager".
-func (c *client) manager(name string) ref { return c.content.get(name).asRef() }
+func (c *client) managerRef(name string) ref { return c.content.child(name).asRef() }
 
 var errSingleHost = i18n.Errorf("this server is a single host, which cannot clone machines")
 
 // checkVCenter returns an error if the server is a single ESXi host (API reference, AboutInfo.apiType).
 func (c *client) checkVCenter() error {
-	if c.content.get("about", "apiType").text == "HostAgent" {
+	if c.content.child("about", "apiType").text == "HostAgent" {
 		return errSingleHost
 	}
 	return nil
@@ -118,7 +118,7 @@ func (h *Handler) Close() {
 
 	for a, s := range h.sessions {
 		if c := s.client; c != nil {
-			_, _ = c.call(ctx, c.manager("sessionManager"), "Logout") // after an error, the session expires
+			_, _ = c.call(ctx, c.managerRef("sessionManager"), "Logout") // after an error, the session expires
 			c.http.CloseIdleConnections()
 		}
 		delete(h.sessions, a)
@@ -134,8 +134,8 @@ type object struct {
 func (o object) text(path string) string { return o.values[path].text }
 
 // getObject returns the properties at paths of one object.
-func (c *client) get(ctx context.Context, on ref, paths ...string) (object, error) {
-	all, err := c.retrieve(ctx, on.kind, paths, el("objectSet", on.as("obj")))
+func (c *client) getObject(ctx context.Context, on ref, paths ...string) (object, error) {
+	all, err := c.retrieveProperties(ctx, on.kind, paths, element("objectSet", on.toNode("obj")))
 	if err == nil && len(all) == 0 {
 		err = i18n.Errorf("%s has no properties", on.id)
 	}
@@ -148,88 +148,89 @@ func (c *client) get(ctx context.Context, on ref, paths ...string) (object, erro
 }
 
 // listMachines returns properties of all virtual machines in a folder and its subfolders.
-func (c *client) machines(ctx context.Context, folder ref, paths ...string) ([]object, error) {
-	return c.below(ctx, folder, "VirtualMachine", paths...)
+func (c *client) listMachines(ctx context.Context, folder ref, paths ...string) ([]object, error) {
+	return c.listObjects(ctx, folder, "VirtualMachine", paths...)
 }
 
 // listObjects returns properties of all objects of a kind in a folder and its subfolders.
-func (c *client) below(ctx context.Context, folder ref, kind string, paths ...string) ([]object, error) {
+func (c *client) listObjects(ctx context.Context, folder ref, kind string, paths ...string) ([]object, error) {
 	// The selection refers to itself by name, so it goes down any number of levels (API reference, SelectionSpec).
-	return c.retrieve(ctx, kind, paths, el("objectSet", folder.as("obj"), yes("skip"), el("selectSet",
-		text("name", "down"), text("type", "Folder"), text("path", "childEntity"),
-		el("selectSet", text("name", "down")).of("SelectionSpec"),
-	).of("TraversalSpec")))
+	return c.retrieveProperties(ctx, kind, paths,
+		element("objectSet", folder.toNode("obj"), trueNode("skip"), element("selectSet",
+			textNode("name", "down"), textNode("type", "Folder"), textNode("path", "childEntity"),
+			element("selectSet", textNode("name", "down")).withType("SelectionSpec"),
+		).withType("TraversalSpec")))
 }
 
 // retrieveProperties asks the property collector for the properties at paths, and returns the objects of all pages.
-func (c *client) retrieve(ctx context.Context, kind string, paths []string, from ...node) ([]object, error) {
-	properties := el("propSet", text("type", kind))
+func (c *client) retrieveProperties(ctx context.Context, kind string, paths []string, from ...node) ([]object, error) {
+	properties := element("propSet", textNode("type", kind))
 	for _, p := range paths {
-		properties.children = append(properties.children, text("pathSet", p))
+		properties.children = append(properties.children, textNode("pathSet", p))
 	}
 
-	collector := c.manager("propertyCollector")
+	collector := c.managerRef("propertyCollector")
 	page, err := c.call(ctx, collector, "RetrievePropertiesEx",
-		el("specSet", append([]node{properties}, from...)...), el("options"))
+		element("specSet", append([]node{properties}, from...)...), element("options"))
 	var all []object
 	for {
 		if err != nil {
 			return nil, err
 		}
 
-		for _, found := range page.all("objects") {
-			o := object{found.get("obj").asRef(), map[string]node{}}
-			for _, p := range found.all("propSet") {
-				o.values[p.get("name").text] = p.get("val")
+		for _, found := range page.childrenNamed("objects") {
+			o := object{found.child("obj").asRef(), map[string]node{}}
+			for _, p := range found.childrenNamed("propSet") {
+				o.values[p.child("name").text] = p.child("val")
 			}
 
 			// These properties could not be read, which is different from properties that the object does not have.
-			for _, p := range found.all("missingSet") {
-				return nil, localized(p.get("fault"))
+			for _, p := range found.childrenNamed("missingSet") {
+				return nil, localizedFault(p.child("fault"))
 			}
 
 			all = append(all, o)
 		}
 
-		token := page.get("token")
+		token := page.child("token")
 		if token.text == "" {
 			return all, nil
 		}
 
-		page, err = c.call(ctx, collector, "ContinueRetrievePropertiesEx", text("token", token.text))
+		page, err = c.call(ctx, collector, "ContinueRetrievePropertiesEx", textNode("token", token.text))
 	}
 }
 
 // findByPath returns the object at a path in the inventory, or the zero value if there is none.
-func (c *client) find(ctx context.Context, path string) (ref, error) {
-	found, err := c.call(ctx, c.manager("searchIndex"), "FindByInventoryPath", text("inventoryPath", path))
+func (c *client) findByPath(ctx context.Context, path string) (ref, error) {
+	found, err := c.call(ctx, c.managerRef("searchIndex"), "FindByInventoryPath", textNode("inventoryPath", path))
 	return found.asRef(), err
 }
 
 // runTask calls a method that starts a task, waits for the task, and returns its result.
-func (c *client) run(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
+func (c *client) runTask(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
 	task, err := c.call(ctx, on, method, arguments...)
 	if err != nil {
 		return node{}, err
 	}
-	return c.wait(ctx, task.asRef())
+	return c.waitForTask(ctx, task.asRef())
 }
 
 // waitForTask waits until a task is over and returns its result. It polls, because the alternative, a filter of the
 // property collector, would stay in the shared session if this process died.
-func (c *client) wait(ctx context.Context, task ref) (node, error) {
+func (c *client) waitForTask(ctx context.Context, task ref) (node, error) {
 	backoff := retry.NewBackoff(10*time.Millisecond, 2*time.Second)
 	for {
-		o, err := c.get(ctx, task, "info")
+		o, err := c.getObject(ctx, task, "info")
 		if err != nil {
 			return node{}, err
 		}
 
-		switch info := o.values["info"]; info.get("state").text {
+		switch info := o.values["info"]; info.child("state").text {
 		case "success":
-			return info.get("result"), nil
+			return info.child("result"), nil
 		case "error":
-			return node{}, localized(info.get("error"))
+			return node{}, localizedFault(info.child("error"))
 		}
 
 		if err := backoff.Sleep(ctx); err != nil {

@@ -13,13 +13,13 @@ import (
 )
 
 // classifyError converts an error to a target.Error with its class (TG-114). It returns nil for nil.
-func failure(op i18n.Text, s target.Spec, err error) error {
+func classifyError(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
 
 	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
-	var missing notFound
+	var missing notFoundError
 
 	var answered *fault
 	var status statusError
@@ -71,7 +71,7 @@ func classOf(f *fault) (class target.Class, retry bool, advice i18n.Text) {
 	case "InvalidGuestLogin":
 		return target.Credentials, false, "check " + keyGuestUser + " and " + keyGuestPass
 	case "NoPermission", "NotAuthenticated":
-		if p := f.detail.get("privilegeId").text; p != "" {
+		if p := f.detail.child("privilegeId").text; p != "" {
 			advice = i18n.Textf("the account needs the privilege %s", p)
 		}
 		return target.Credentials, false, advice

@@ -16,17 +16,17 @@ const guestPath = "/tmp/roboconf.properties"
 func (c *client) copyUserData(
 	ctx context.Context, s settings, vm ref, userData string,
 ) (again time.Duration, err error) {
-	o, err := c.get(ctx, c.manager("guestOperationsManager"), "fileManager")
+	o, err := c.getObject(ctx, c.managerRef("guestOperationsManager"), "fileManager")
 	if err != nil {
 		return 0, err
 	}
 
-	started, err := c.call(ctx, o.values["fileManager"].asRef(), "InitiateFileTransferToGuest", vm.as("vm"),
-		el("auth", text("interactiveSession", "false"), text("username", s.guestUser),
-			text("password", s.guestPassword)).of("NamePasswordAuthentication"),
-		text("guestFilePath", guestPath),
-		el("fileAttributes", number("permissions", 0o600)).of("GuestPosixFileAttributes"),
-		number("fileSize", len(userData)), yes("overwrite"))
+	started, err := c.call(ctx, o.values["fileManager"].asRef(), "InitiateFileTransferToGuest", vm.toNode("vm"),
+		element("auth", textNode("interactiveSession", "false"), textNode("username", s.guestUser),
+			textNode("password", s.guestPassword)).withType("NamePasswordAuthentication"),
+		textNode("guestFilePath", guestPath),
+		element("fileAttributes", intNode("permissions", 0o600)).withType("GuestPosixFileAttributes"),
+		intNode("fileSize", len(userData)), trueNode("overwrite"))
 	if isFault(err, "GuestOperationsUnavailable") {
 		return 2 * time.Second, nil
 	}

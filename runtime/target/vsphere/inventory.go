@@ -14,7 +14,7 @@ import (
 
 // pathsBelow returns the paths of everything in a folder and its subfolders, relative to that folder.
 func (c *client) pathsBelow(ctx context.Context, folder ref) (map[ref]string, error) {
-	all, err := c.below(ctx, folder, "ManagedEntity", "name", "parent")
+	all, err := c.listObjects(ctx, folder, "ManagedEntity", "name", "parent")
 	byRef := map[ref]object{}
 	for _, o := range all {
 		byRef[o.ref] = o
@@ -31,7 +31,7 @@ func (c *client) pathsBelow(ctx context.Context, folder ref) (map[ref]string, er
 }
 
 // listChoices returns the objects of the given kinds below a folder as choices, sorted by path.
-func (c *client) choices(ctx context.Context, folder ref, kinds ...string) (list []target.Choice, err error) {
+func (c *client) listChoices(ctx context.Context, folder ref, kinds ...string) (list []target.Choice, err error) {
 	paths, err := c.pathsBelow(ctx, folder)
 	for found, name := range paths {
 		if slices.Contains(kinds, found.kind) {
@@ -44,28 +44,30 @@ func (c *client) choices(ctx context.Context, folder ref, kinds ...string) (list
 }
 
 // datacenterFolder returns one of the folders that each data center has: vm or host.
-func (c *client) folder(ctx context.Context, datacenter, name string) (ref, error) {
-	folder, err := c.find(ctx, path.Join(datacenter, name))
+func (c *client) datacenterFolder(ctx context.Context, datacenter, name string) (ref, error) {
+	folder, err := c.findByPath(ctx, path.Join(datacenter, name))
 	if err == nil && folder.kind != "Folder" {
-		err = notFound{keyDatacenter, datacenter}
+		err = notFoundError{keyDatacenter, datacenter}
 	}
 	return folder, err
 }
 
 // cloneSource is a template or a machine that can be cloned.
-type original struct {
+type cloneSource struct {
 	path, system     string
 	template, debian bool // debian is set for the wanted release and for Debian 12
-	wanted           bool
+	isWantedRelease  bool
 	cpus, memory     int
 }
 
 // listCloneSources returns the templates of a data center and the machines that are switched off, except for Roboconf's
 // own. Templates come first, starting with the Debian release r, followed by Debian 12.
-func (c *client) originals(ctx context.Context, datacenter string, r debian.Release) (list []original, err error) {
+func (c *client) listCloneSources(
+	ctx context.Context, datacenter string, r debian.Release,
+) (list []cloneSource, err error) {
 	const propTemplate, propGuest, propSystem = "config.template", "config.guestId", "config.guestFullName"
 
-	folder, err := c.folder(ctx, datacenter, "vm")
+	folder, err := c.datacenterFolder(ctx, datacenter, "vm")
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +77,7 @@ func (c *client) originals(ctx context.Context, datacenter string, r debian.Rele
 		return nil, err
 	}
 
-	all, err := c.machines(ctx, folder,
+	all, err := c.listMachines(ctx, folder,
 		append(labelPaths(), propTemplate, propGuest, propSystem, propCPUs, propMemory, propState)...)
 	for _, o := range all {
 		template := o.text(propTemplate) == "true"
@@ -84,18 +86,18 @@ func (c *client) originals(ctx context.Context, datacenter string, r debian.Rele
 		}
 
 		wanted := isDebian(r, o.text(propGuest), paths[o.ref])
-		list = append(list, original{
-			path:     paths[o.ref],
-			system:   o.text(propSystem),
-			template: template,
-			wanted:   wanted,
-			debian:   wanted || isDebian(debian.Bookworm, o.text(propGuest), paths[o.ref]),
-			cpus:     o.values[propCPUs].asInt(),
-			memory:   o.values[propMemory].asInt(),
+		list = append(list, cloneSource{
+			path:            paths[o.ref],
+			system:          o.text(propSystem),
+			template:        template,
+			isWantedRelease: wanted,
+			debian:          wanted || isDebian(debian.Bookworm, o.text(propGuest), paths[o.ref]),
+			cpus:            o.values[propCPUs].asInt(),
+			memory:          o.values[propMemory].asInt(),
 		})
 	}
 
-	slices.SortFunc(list, func(a, b original) int {
+	slices.SortFunc(list, func(a, b cloneSource) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), strings.Compare(a.path, b.path))
 	})
 
@@ -115,11 +117,13 @@ func isDebian(r debian.Release, guestID, name string) bool {
 }
 
 // rank orders sources by preference, where 0 is the best.
-func (o original) rank() int {
-	return slices.Index([]bool{o.template && o.wanted, o.template && o.debian, o.template, o.debian, true}, true)
+func (o cloneSource) rank() int {
+	return slices.Index([]bool{
+		o.template && o.isWantedRelease, o.template && o.debian, o.template, o.debian, true,
+	}, true)
 }
 
-func (o original) choice() target.Choice {
+func (o cloneSource) choice() target.Choice {
 	detail := fmt.Sprintf("%d vCPU, %d GiB", o.cpus, o.memory/1024)
 	if o.memory%1024 != 0 {
 		detail = fmt.Sprintf("%d vCPU, %d MiB", o.cpus, o.memory)

@@ -11,14 +11,14 @@ import (
 )
 
 // govcLogin is the login in the environment variables of govc, the vendor's command (govmomi, cli/flags/client.go).
-type govc struct {
+type govcLogin struct {
 	account
 	datacenter, cluster, datastore string
 }
 
 // readGovc reads the variables of govc. It ignores them if they are for a different server than endpoint, which must
 // not get their password. If endpoint is "", the server in the variables is used.
-func readGovc(endpoint string) (g govc, err error) {
+func readGovc(endpoint string) (g govcLogin, err error) {
 	own, err := parseEndpoint(os.Getenv("GOVC_URL"))
 	if other, _ := parseEndpoint(endpoint); endpoint != "" &&
 		(err != nil || (own.Host != "" && own.Host != other.Host)) {
@@ -75,7 +75,7 @@ func parseEndpoint(text string) (url.URL, error) {
 }
 
 // accountOf returns the account that the answers and the variables of govc describe. Parts of it may be missing.
-func accountOf(answers target.Answers) (govc, error) {
+func accountOf(answers target.Answers) (govcLogin, error) {
 	endpoint := strings.TrimSpace(answers[target.TopicEndpoint])
 	given, err := parseEndpoint(endpoint)
 	if err == nil && given.User != nil {
@@ -83,7 +83,7 @@ func accountOf(answers target.Answers) (govc, error) {
 	}
 
 	if err != nil {
-		return govc{}, err
+		return govcLogin{}, err
 	}
 
 	g, err := readGovc(endpoint)

@@ -32,10 +32,10 @@ const (
 
 const poweredOn, poweredOff = "poweredOn", "poweredOff"
 
-var observed = []string{propState, propConnection, propAddress, propID}
+var observedProperties = []string{propState, propConnection, propAddress, propID}
 
 // toMachine converts a virtual machine to the state of a machine.
-func machine(k target.Key, o object) target.Machine {
+func toMachine(k target.Key, o object) target.Machine {
 	m := target.Machine{Key: k, ID: instanceID(k)}
 	switch c := o.text(propConnection); c {
 	case "disconnected", "inaccessible":
@@ -79,14 +79,14 @@ func usableAddress(text string) string {
 // findVMOrTask returns the virtual machine of a key, or the task that clones it, or nil if there is neither. A machine
 // that is off may still be in the middle of cloning, and a machine that was missing may have appeared before the tasks
 // were listed.
-func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object, error) {
+func (c *client) findVMOrTask(ctx context.Context, s settings, k target.Key) (*object, error) {
 	for again := false; ; again = true {
-		o, err := c.byID(ctx, k)
+		o, err := c.findVM(ctx, k)
 		if err != nil || (o == nil && again) || (o != nil && o.text(propState) == poweredOn) {
 			return o, err
 		}
 
-		task, err := c.cloning(ctx, s, k)
+		task, err := c.findCloneTask(ctx, s, k)
 		if err != nil || task != nil || o != nil {
 			return cmp.Or(task, o), err
 		}
@@ -95,14 +95,14 @@ func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object,
 
 // findVM returns the virtual machine of a key, or nil if there is none. It reads observedProperties and the properties
 // in others.
-func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*object, error) {
-	found, err := c.call(ctx, c.manager("searchIndex"), "FindByUuid",
-		text("uuid", instanceID(k)), yes("vmSearch"), yes("instanceUuid"))
+func (c *client) findVM(ctx context.Context, k target.Key, others ...string) (*object, error) {
+	found, err := c.call(ctx, c.managerRef("searchIndex"), "FindByUuid",
+		textNode("uuid", instanceID(k)), trueNode("vmSearch"), trueNode("instanceUuid"))
 	if err != nil || found.name == "" {
 		return nil, err
 	}
 
-	o, err := c.get(ctx, found.asRef(), append(others, observed...)...)
+	o, err := c.getObject(ctx, found.asRef(), append(others, observedProperties...)...)
 	if id := o.text(propID); isFault(err, "ManagedObjectNotFound") || (err == nil && id != "" && id != instanceID(k)) {
 		return nil, nil
 	}
@@ -112,18 +112,18 @@ func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*obj
 
 // awaitClone waits until no task clones the machine of a key, and returns its virtual machine, or nil if there is none.
 // If cancel is true, it tries to cancel the task.
-func (c *client) settled(ctx context.Context, s settings, k target.Key, cancel bool) (*object, error) {
+func (c *client) awaitClone(ctx context.Context, s settings, k target.Key, cancel bool) (*object, error) {
 	for {
-		o, err := c.locate(ctx, s, k)
+		o, err := c.findVMOrTask(ctx, s, k)
 		if err != nil || o == nil || o.ref.kind != "Task" {
 			return o, err
 		}
 
-		if cancel && o.values["info"].get("cancelable").text == "true" {
+		if cancel && o.values["info"].child("cancelable").text == "true" {
 			_, _ = c.call(ctx, o.ref, "CancelTask") // the task may already be over
 		}
 
-		_, err = c.wait(ctx, o.ref)
+		_, err = c.waitForTask(ctx, o.ref)
 		if failed := (*fault)(nil); err != nil && !errors.As(err, &failed) { // if the task failed, there is no machine
 			return nil, err
 		}
@@ -136,38 +136,39 @@ func (h *Handler) Create(ctx context.Context, m target.Spec) (target.Machine, er
 	const op = "create the machine"
 	none := target.Machine{Key: m.Key}
 
-	s, err := h.spec(op, m)
+	s, err := h.machineSettings(op, m)
 	if err != nil {
 		return none, err
 	}
 
-	config, err := configuration(s, m)
+	config, err := cloneConfig(s, m)
 	if err != nil {
-		return none, failure(op, m, err)
+		return none, classifyError(op, m, err)
 	}
 
 	var o *object
-	err = h.with(ctx, s, func(c *client) error {
-		if o, err = c.settled(ctx, s, m.Key, false); err != nil || o != nil {
+	err = h.withSession(ctx, s, func(c *client) error {
+		if o, err = c.awaitClone(ctx, s, m.Key, false); err != nil || o != nil {
 			return err
 		}
 
-		cloneErr := c.clone(ctx, s, m.Key, config)
-		if o, err = c.settled(ctx, s, m.Key, false); o == nil && cloneErr != nil { // another call may have created it
+		cloneErr := c.cloneTemplate(ctx, s, m.Key, config)
+		// another call may have created it
+		if o, err = c.awaitClone(ctx, s, m.Key, false); o == nil && cloneErr != nil {
 			return cloneErr
 		}
 
 		return err
 	})
 	if err != nil || o == nil { // another call may have destroyed it
-		return none, failure(op, m, err)
+		return none, classifyError(op, m, err)
 	}
 
-	return machine(m.Key, *o), nil
+	return toMachine(m.Key, *o), nil
 }
 
 // cloneConfig returns the settings in which a machine differs from its template.
-func configuration(s settings, m target.Spec) (node, error) {
+func cloneConfig(s settings, m target.Spec) (node, error) {
 	extra := m.Labels()
 	if s.guestUser == "" { // otherwise they are copied when the machine runs, and should not stay here
 		info, err := guestInfo(m)
@@ -177,28 +178,29 @@ func configuration(s settings, m target.Spec) (node, error) {
 		maps.Copy(extra, info)
 	}
 
-	config := el("config", text("instanceUuid", instanceID(m.Key)), text("annotation", "Roboconf: "+m.Key.String()),
+	config := element("config", textNode("instanceUuid", instanceID(m.Key)),
+		textNode("annotation", "Roboconf: "+m.Key.String()),
 		// The template's cores per socket may not divide the number of CPUs.
-		number("numCPUs", s.cpus), number("numCoresPerSocket", s.cpus),
-		number("memoryMB", s.memory))
+		intNode("numCPUs", s.cpus), intNode("numCoresPerSocket", s.cpus),
+		intNode("memoryMB", s.memory))
 
 	for key, value := range extra {
 		if value != "" { // a domain can be empty, an option cannot
-			config.children = append(config.children, option("extraConfig", key, value))
+			config.children = append(config.children, optionNode("extraConfig", key, value))
 		}
 	}
 
 	// Cloud-init would read the vApp of the template instead of our options.
-	config.children = append(config.children, yes("vAppConfigRemoved"))
+	config.children = append(config.children, trueNode("vAppConfigRemoved"))
 	return config, nil
 }
 
-func option(name, key, value string) node {
-	return el(name, text("key", key), text("value", value).of("xsd:string")).of("OptionValue")
+func optionNode(name, key, value string) node {
+	return element(name, textNode("key", key), textNode("value", value).withType("xsd:string")).withType("OptionValue")
 }
 
-func (c *client) clone(ctx context.Context, s settings, k target.Key, config node) error {
-	p, err := c.place(ctx, s)
+func (c *client) cloneTemplate(ctx context.Context, s settings, k target.Key, config node) error {
+	p, err := c.resolvePlacement(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -209,9 +211,11 @@ func (c *client) clone(ctx context.Context, s settings, k target.Key, config nod
 	}
 
 	// Without a host, vSphere chooses one of the cluster (API reference, VirtualMachineRelocateSpec.host).
-	_, err = c.run(ctx, p.template, "CloneVM_Task", p.folder.as("folder"), text("name", k.Name(nameLimit)), el("spec",
-		el("location", p.datastore.as("datastore"), text("diskMoveType", disks), p.pool.as("pool")),
-		text("template", "false"), config, text("powerOn", "false"), p.snapshot.as("snapshot")))
+	_, err = c.runTask(ctx, p.template, "CloneVM_Task", p.folder.toNode("folder"),
+		textNode("name", k.Name(nameLimit)), element("spec",
+			element("location", p.datastore.toNode("datastore"),
+				textNode("diskMoveType", disks), p.pool.toNode("pool")),
+			textNode("template", "false"), config, textNode("powerOn", "false"), p.snapshot.toNode("snapshot")))
 
 	return err
 }
@@ -221,26 +225,26 @@ func (h *Handler) Observe(ctx context.Context, m target.Spec) (target.Machine, e
 	const op = "look at the machine"
 	none := target.Machine{Key: m.Key}
 
-	s, err := h.spec(op, m)
+	s, err := h.machineSettings(op, m)
 	if err != nil {
 		return none, err
 	}
 
 	var o *object
-	err = h.with(ctx, s, func(c *client) error {
-		o, err = c.locate(ctx, s, m.Key)
+	err = h.withSession(ctx, s, func(c *client) error {
+		o, err = c.findVMOrTask(ctx, s, m.Key)
 		return err
 	})
 
 	switch {
 	case err != nil:
-		return none, failure(op, m, err)
+		return none, classifyError(op, m, err)
 	case o == nil:
 		none.Phase = target.Absent
 		return none, nil
 	}
 
-	return machine(m.Key, *o), nil
+	return toMachine(m.Key, *o), nil
 }
 
 // Advance switches a machine on. Without cloud-init, it then copies the user data. If the manager connects to the
@@ -250,52 +254,52 @@ func (h *Handler) Advance(
 	ctx context.Context, m target.Spec, seen target.Machine,
 ) (done bool, again time.Duration, err error) {
 	const op = "start the machine"
-	s, err := h.spec(op, m)
+	s, err := h.machineSettings(op, m)
 	copies := seen.Phase == target.Running && s.guestUser != "" && m.UserData != ""
 	if err != nil || (seen.Phase != target.Stopped && !copies) {
 		return seen.Phase == target.Running && (seen.Address != "" || !target.OverSSH(m.Properties)), 0, err
 	}
 
-	err = h.with(ctx, s, func(c *client) error {
-		o, err := c.byID(ctx, m.Key)
+	err = h.withSession(ctx, s, func(c *client) error {
+		o, err := c.findVM(ctx, m.Key)
 		switch {
 		case err != nil || o == nil: // Observe decides whether it is not visible yet or gone
 		case copies:
 			again, err = c.copyUserData(ctx, s, o.ref, m.UserData)
 			done = again == 0 && err == nil
 		default:
-			err = c.start(ctx, s, o.ref)
+			err = c.powerOn(ctx, s, o.ref)
 		}
 
 		return err
 	})
 
-	return done, again, failure(op, m, err)
+	return done, again, classifyError(op, m, err)
 }
 
 // powerOn lets the cluster choose a host and switch a machine on there, even if an administrator wants to approve such
 // choices (API reference, Datacenter.PowerOnMultiVM_Task and ClusterPowerOnVmOption).
-func (c *client) start(ctx context.Context, s settings, vm ref) error {
-	datacenter, err := c.find(ctx, s.datacenter)
+func (c *client) powerOn(ctx context.Context, s settings, vm ref) error {
+	datacenter, err := c.findByPath(ctx, s.datacenter)
 	if err != nil {
 		return err
 	}
 	if datacenter == (ref{}) {
-		return notFound{keyDatacenter, s.datacenter}
+		return notFoundError{keyDatacenter, s.datacenter}
 	}
 
-	result, err := c.run(ctx, datacenter, "PowerOnMultiVM_Task", vm.as("vm"),
-		option("option", "OverrideAutomationLevel", "fullyAutomated"))
+	result, err := c.runTask(ctx, datacenter, "PowerOnMultiVM_Task", vm.toNode("vm"),
+		optionNode("option", "OverrideAutomationLevel", "fullyAutomated"))
 	if err != nil {
 		return err
 	}
 
-	for _, refused := range result.all("notAttempted") {
-		return localized(refused.get("fault"))
+	for _, refused := range result.childrenNamed("notAttempted") {
+		return localizedFault(refused.child("fault"))
 	}
 
-	if task := result.get("attempted", "task"); task.name != "" { // without the scheduler of a cluster
-		_, err = c.wait(ctx, task.asRef())
+	if task := result.child("attempted", "task"); task.name != "" { // without the scheduler of a cluster
+		_, err = c.waitForTask(ctx, task.asRef())
 	}
 
 	return err
@@ -304,15 +308,15 @@ func (c *client) start(ctx context.Context, s settings, vm ref) error {
 // Destroy removes the virtual machine. If it is still being cloned, Destroy first cancels or awaits that task.
 func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 	const op = "destroy the machine"
-	s, err := h.spec(op, m)
+	s, err := h.machineSettings(op, m)
 	if err != nil {
 		return err
 	}
 
-	return failure(op, m, h.with(ctx, s, func(c *client) error {
-		o, err := c.settled(ctx, s, m.Key, true)
+	return classifyError(op, m, h.withSession(ctx, s, func(c *client) error {
+		o, err := c.awaitClone(ctx, s, m.Key, true)
 		if err == nil && o != nil {
-			err = c.destroy(ctx, m.Key, *o)
+			err = c.destroyVM(ctx, m.Key, *o)
 		}
 
 		if isFault(err, "ManagedObjectNotFound") {
@@ -327,8 +331,8 @@ var errOtherLabels = i18n.Errorf("it has the labels of another machine")
 
 // destroyVM removes a virtual machine, unless its labels name another machine. Its instance UUID is derived from the
 // key, so the UUID is enough if the labels were removed.
-func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
-	labelled, err := c.get(ctx, o.ref, labelPaths()...)
+func (c *client) destroyVM(ctx context.Context, k target.Key, o object) error {
+	labelled, err := c.getObject(ctx, o.ref, labelPaths()...)
 	if err != nil {
 		return err
 	}
@@ -338,40 +342,40 @@ func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
 	}
 
 	if o.text(propState) != poweredOff {
-		if _, err := c.run(ctx, o.ref, "PowerOffVM_Task"); err != nil {
+		if _, err := c.runTask(ctx, o.ref, "PowerOffVM_Task"); err != nil {
 			return err
 		}
 	}
 
-	_, err = c.run(ctx, o.ref, "Destroy_Task")
+	_, err = c.runTask(ctx, o.ref, "Destroy_Task")
 	return err
 }
 
 // List returns the machines of the data center.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines of vSphere"
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return nil, err
 	}
 
 	var found []object
-	err := h.with(ctx, s, func(c *client) error {
-		folder, err := c.folder(ctx, s.datacenter, "vm")
+	err := h.withSession(ctx, s, func(c *client) error {
+		folder, err := c.datacenterFolder(ctx, s.datacenter, "vm")
 		if err == nil {
-			found, err = c.machines(ctx, folder, append(labelPaths(), observed...)...)
+			found, err = c.listMachines(ctx, folder, append(labelPaths(), observedProperties...)...)
 		}
 		return err
 	})
 	if err != nil {
-		return nil, failure(op, target.Spec{}, err)
+		return nil, classifyError(op, target.Spec{}, err)
 	}
 
 	var all []target.Machine
 	for _, o := range found {
 		// A copy that an administrator made of a machine has its labels, too.
 		if k, ours := keyOf(o); ours && (domain == "" || k.Domain == domain) && o.text(propID) == instanceID(k) {
-			m := machine(k, o)
+			m := toMachine(k, o)
 			m.Origin = target.OriginOf(labelsOf(o))
 			all = append(all, m)
 		}
@@ -396,7 +400,7 @@ func keyOf(o object) (target.Key, bool) { return target.KeyOf(labelsOf(o)) }
 func labelsOf(o object) map[string]string {
 	labels := map[string]string{}
 	for _, label := range target.LabelNames() {
-		labels[label] = o.values[`config.extraConfig["`+label+`"]`].get("value").text
+		labels[label] = o.values[`config.extraConfig["`+label+`"]`].child("value").text
 	}
 	return labels
 }

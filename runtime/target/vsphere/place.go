@@ -10,11 +10,11 @@ import (
 )
 
 // notFoundError is the error for a property that names something that does not exist.
-type notFound struct{ key, path string }
+type notFoundError struct{ key, path string }
 
-func (e notFound) Error() string { return e.Words().String() }
+func (e notFoundError) Error() string { return e.Words().String() }
 
-func (e notFound) Words() i18n.Text { return i18n.Textf("there is no %q (%s)", e.path, e.key) }
+func (e notFoundError) Words() i18n.Text { return i18n.Textf("there is no %q (%s)", e.path, e.key) }
 
 // poolKinds are the kinds of objects that can run machines.
 const poolKinds = "ComputeResource ClusterComputeResource ResourcePool"
@@ -26,7 +26,7 @@ type placement struct {
 }
 
 // resolvePlacement looks up everything that the settings name.
-func (c *client) place(ctx context.Context, s settings) (p placement, err error) {
+func (c *client) resolvePlacement(ctx context.Context, s settings) (p placement, err error) {
 	if err := c.checkVCenter(); err != nil {
 		return p, err
 	}
@@ -45,64 +45,64 @@ func (c *client) place(ctx context.Context, s settings) (p placement, err error)
 			continue
 		}
 
-		*w.ref, err = c.find(ctx, w.path)
+		*w.ref, err = c.findByPath(ctx, w.path)
 		if err != nil {
 			return p, err
 		}
 		if !slices.Contains(strings.Fields(w.kinds), w.ref.kind) {
-			return p, notFound{w.key, w.path}
+			return p, notFoundError{w.key, w.path}
 		}
 	}
 
 	p.pool = cluster
 	if cluster.kind != "ResourcePool" {
-		o, err := c.get(ctx, cluster, "resourcePool")
+		o, err := c.getObject(ctx, cluster, "resourcePool")
 		if err != nil {
 			return p, err
 		}
 		p.pool = o.values["resourcePool"].asRef()
 	}
 
-	return p, c.source(ctx, s, &p)
+	return p, c.resolveSource(ctx, s, &p)
 }
 
 // resolveSource looks up the template, and the snapshot for a linked clone, and stores them in p.
-func (c *client) source(ctx context.Context, s settings, p *placement) (err error) {
-	p.template, err = c.template(ctx, s)
+func (c *client) resolveSource(ctx context.Context, s settings, p *placement) (err error) {
+	p.template, err = c.findTemplate(ctx, s)
 	if err != nil {
 		return err
 	}
 	if p.template == (ref{}) {
-		return notFound{keyTemplate, s.template}
+		return notFoundError{keyTemplate, s.template}
 	}
 
 	if !s.linked {
 		return nil
 	}
 
-	o, err := c.get(ctx, p.template, "snapshot.currentSnapshot")
+	o, err := c.getObject(ctx, p.template, "snapshot.currentSnapshot")
 	p.snapshot = o.values["snapshot.currentSnapshot"].asRef()
 	if err == nil && p.snapshot.id == "" {
-		err = notFound{keyLinked, "snapshot of " + s.template}
+		err = notFoundError{keyLinked, "snapshot of " + s.template}
 	}
 
 	return err
 }
 
 // findTemplate returns the template by its path or by its name alone, or the zero value if there is none.
-func (c *client) template(ctx context.Context, s settings) (ref, error) {
+func (c *client) findTemplate(ctx context.Context, s settings) (ref, error) {
 	root := path.Join(s.datacenter, "vm")
-	found, err := c.find(ctx, path.Join(root, s.template))
+	found, err := c.findByPath(ctx, path.Join(root, s.template))
 	if err != nil || found.kind == "VirtualMachine" {
 		return found, err
 	}
 
-	folder, err := c.find(ctx, root)
+	folder, err := c.findByPath(ctx, root)
 	if err != nil || folder == (ref{}) {
 		return ref{}, err
 	}
 
-	all, err := c.machines(ctx, folder, "name")
+	all, err := c.listMachines(ctx, folder, "name")
 	for _, o := range all {
 		if o.text("name") == s.template {
 			return o.ref, nil

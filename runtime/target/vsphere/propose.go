@@ -52,7 +52,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 	}
 
 	var rest proposer
-	err = h.with(ctx, settings{account: login.account}, func(c *client) error {
+	err = h.withSession(ctx, settings{account: login.account}, func(c *client) error {
 		rest = proposer{client: c, answers: answers, login: login}
 		return rest.run(ctx)
 	})
@@ -63,12 +63,12 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 
 	p.Questions = append(p.Questions, rest.Questions...)
 	p.Settings = append(p.Settings, rest.Settings...)
-	return p, forProposal(failure(op, target.Spec{}, err))
+	return p, withProposalAdvice(classifyError(op, target.Spec{}, err))
 }
 
 // withProposalAdvice replaces advice in err that names property keys, because there is no file yet. It modifies and
 // returns err.
-func forProposal(err error) error {
+func withProposalAdvice(err error) error {
 	e, ok := errors.AsType[*target.Error](err)
 	switch _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); {
 	case !ok:
@@ -88,12 +88,12 @@ type proposer struct {
 	target.Proposal
 	*client
 	answers target.Answers
-	login   govc
+	login   govcLogin
 }
 
 // addQuestion adds a question and its setting, and returns the value. Without an answer, the value is the default, or
 // else the only choice.
-func (p *proposer) ask(topic target.Topic, key, usual string, choices []target.Choice) string {
+func (p *proposer) addQuestion(topic target.Topic, key, usual string, choices []target.Choice) string {
 	value := cmp.Or(strings.Trim(p.answers[topic], " /"), usual)
 	if value == "" && len(choices) == 1 {
 		value = choices[0].Value
@@ -113,14 +113,14 @@ func (p *proposer) run(ctx context.Context) error {
 		return err
 	}
 
-	choices, err := p.choices(ctx, p.manager("rootFolder"), "Datacenter")
+	choices, err := p.listChoices(ctx, p.managerRef("rootFolder"), "Datacenter")
 	if err != nil {
 		return err
 	}
 
-	datacenter := p.ask(target.TopicDatacenter, keyDatacenter, pathOf(p.login.datacenter, "", choices), choices)
+	datacenter := p.addQuestion(target.TopicDatacenter, keyDatacenter, pathOf(p.login.datacenter, "", choices), choices)
 	if datacenter == "" {
-		return noChoice(choices, "data center")
+		return checkHasChoices(choices, "data center")
 	}
 
 	if err := p.askCluster(ctx, datacenter); err != nil {
@@ -142,7 +142,7 @@ func (p *proposer) run(ctx context.Context) error {
 }
 
 // checkHasChoices returns an error if the user has nothing to choose from.
-func noChoice(choices []target.Choice, what i18n.Text) error {
+func checkHasChoices(choices []target.Choice, what i18n.Text) error {
 	if len(choices) > 0 {
 		return nil
 	}
@@ -162,12 +162,12 @@ func pathOf(variable, folder string, choices []target.Choice) string {
 }
 
 func (p *proposer) askCluster(ctx context.Context, datacenter string) error {
-	folder, err := p.folder(ctx, datacenter, "host")
+	folder, err := p.datacenterFolder(ctx, datacenter, "host")
 	if err != nil {
 		return err
 	}
 
-	choices, err := p.choices(ctx, folder, "ClusterComputeResource", "ComputeResource")
+	choices, err := p.listChoices(ctx, folder, "ClusterComputeResource", "ComputeResource")
 	if err != nil {
 		return err
 	}
@@ -178,21 +178,21 @@ func (p *proposer) askCluster(ctx context.Context, datacenter string) error {
 		usual = ""
 	}
 
-	cluster := p.ask(target.TopicCluster, keyCluster, usual, choices)
+	cluster := p.addQuestion(target.TopicCluster, keyCluster, usual, choices)
 	if cluster == "" {
-		return noChoice(choices, "cluster")
+		return checkHasChoices(choices, "cluster")
 	}
 
-	found, err := p.find(ctx, path.Join(root, cluster))
+	found, err := p.findByPath(ctx, path.Join(root, cluster))
 	if err == nil && !slices.Contains(strings.Fields(poolKinds), found.kind) {
-		return notFound{keyCluster, path.Join(root, cluster)}
+		return notFoundError{keyCluster, path.Join(root, cluster)}
 	}
 
 	return err
 }
 
 func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
-	all, err := p.originals(ctx, datacenter, p.answers.Debian())
+	all, err := p.listCloneSources(ctx, datacenter, p.answers.Debian())
 	if err != nil {
 		return err
 	}
@@ -216,12 +216,12 @@ func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
 	}
 
 	var chosen placement
-	s := settings{datacenter: datacenter, template: p.ask(target.TopicImage, keyTemplate, usual, choices)}
-	if err := p.source(ctx, s, &chosen); err != nil {
+	s := settings{datacenter: datacenter, template: p.addQuestion(target.TopicImage, keyTemplate, usual, choices)}
+	if err := p.resolveSource(ctx, s, &chosen); err != nil {
 		return err
 	}
 
-	o, err := p.get(ctx, chosen.template, propMemory)
+	o, err := p.getObject(ctx, chosen.template, propMemory)
 	memory := o.values[propMemory].asInt()
 	minimum := p.answers.Memory()
 	if err == nil && memory < minimum {

@@ -23,31 +23,31 @@ const (
 // them.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	const op = "look at the resources of vSphere"
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return nil, err
 	}
 
 	var all []target.Usage
-	err := h.with(ctx, s, func(c *client) error {
-		p, err := c.place(ctx, s)
+	err := h.withSession(ctx, s, func(c *client) error {
+		p, err := c.resolvePlacement(ctx, s)
 		if err != nil {
 			return err
 		}
 
-		pool, err := c.get(ctx, p.pool, "runtime.memory")
+		pool, err := c.getObject(ctx, p.pool, "runtime.memory")
 		if err != nil {
 			return err
 		}
 
-		template, err := c.get(ctx, p.template, propMemory, "datastore", "summary.storage.committed")
+		template, err := c.getObject(ctx, p.template, propMemory, "datastore", "summary.storage.committed")
 		if err != nil {
 			return err
 		}
 
 		disks := p.datastore
 		if disks == (ref{}) {
-			disks = template.values["datastore"].get("ManagedObjectReference").asRef()
+			disks = template.values["datastore"].child("ManagedObjectReference").asRef()
 		}
 
 		each := s.memory
@@ -59,12 +59,12 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 		all = []target.Usage{{
 			Account: s.url + " " + p.pool.id,
 			Name:    i18n.Key("memory in MB"),
-			Limit:   memory.get("maxUsage").asInt() >> 20,
-			Used:    memory.get("overallUsage").asInt() >> 20,
+			Limit:   memory.child("maxUsage").asInt() >> 20,
+			Used:    memory.child("overallUsage").asInt() >> 20,
 			Each:    each,
 		}}
 
-		store, err := c.get(ctx, disks, "summary.capacity", "summary.freeSpace")
+		store, err := c.getObject(ctx, disks, "summary.capacity", "summary.freeSpace")
 		size := store.values["summary.capacity"].asInt()
 		free := store.values["summary.freeSpace"].asInt()
 		space := target.Usage{
@@ -82,13 +82,13 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 		return err
 	})
 
-	return all, failure(op, target.Spec{}, err)
+	return all, classifyError(op, target.Spec{}, err)
 }
 
 // Compare returns what an administrator has changed on a machine (TG-150).
 func (h *Handler) Compare(ctx context.Context, m target.Spec) ([]target.Difference, error) {
 	const op = "compare the machine"
-	s, err := h.spec(op, m)
+	s, err := h.machineSettings(op, m)
 	if err != nil {
 		return nil, err
 	}
@@ -100,8 +100,8 @@ func (h *Handler) Compare(ctx context.Context, m target.Spec) ([]target.Differen
 		}
 	}
 
-	err = h.with(ctx, s, func(c *client) error {
-		o, err := c.byID(ctx, m.Key, append(labelPaths(), propCPUs, propMemory)...)
+	err = h.withSession(ctx, s, func(c *client) error {
+		o, err := c.findVM(ctx, m.Key, append(labelPaths(), propCPUs, propMemory)...)
 		if err != nil || o == nil {
 			return err
 		}
@@ -120,34 +120,34 @@ func (h *Handler) Compare(ctx context.Context, m target.Spec) ([]target.Differen
 		return nil
 	})
 
-	return all, failure(op, m, err)
+	return all, classifyError(op, m, err)
 }
 
 // Network names the network of the machines after their data center.
 func (h *Handler) Network(properties map[string]string) target.Network {
-	s, _ := h.read(properties) // Check reports errors
+	s, _ := h.readSettings(properties) // Check reports errors
 	return target.Network{Name: "vSphere " + s.datacenter}
 }
 
 // Relabel updates the labels in the options of a virtual machine. It starts no task if the labels are already right.
 func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 	const op = "label the machine"
-	s, err := h.spec(op, m)
+	s, err := h.machineSettings(op, m)
 	if err != nil {
 		return err
 	}
 
-	return failure(op, m, h.with(ctx, s, func(c *client) error {
-		o, err := c.byID(ctx, m.Key, labelPaths()...)
+	return classifyError(op, m, h.withSession(ctx, s, func(c *client) error {
+		o, err := c.findVM(ctx, m.Key, labelPaths()...)
 		if err != nil || o == nil {
 			return err
 		}
 
-		config := el("spec")
+		config := element("spec")
 		want := m.Labels()
 		for key, has := range labelsOf(*o) {
 			if has != want[key] { // an option without a value is removed (API reference, ConfigSpec.extraConfig)
-				config.children = append(config.children, option("extraConfig", key, want[key]))
+				config.children = append(config.children, optionNode("extraConfig", key, want[key]))
 			}
 		}
 
@@ -155,7 +155,7 @@ func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 			return nil
 		}
 
-		_, err = c.run(ctx, o.ref, "ReconfigVM_Task", config)
+		_, err = c.runTask(ctx, o.ref, "ReconfigVM_Task", config)
 		return err
 	}))
 }

@@ -21,14 +21,14 @@ const (
 // Review says that no firewall is created, and what would keep the clones of the template from getting an address.
 func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Review, err error) {
 	const op = "review the template"
-	s, err := h.spec(op, m)
+	s, err := h.machineSettings(op, m)
 	if err != nil {
 		return review, err
 	}
 
 	firewall, err := cloud.FirewallOf(m.Properties)
 	if err != nil {
-		return review, failure(op, m, err)
+		return review, classifyError(op, m, err)
 	}
 
 	open := i18n.Text("no firewall is made in vSphere: the machines are in the networks of their template, with its open ports")
@@ -38,10 +38,10 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 
 	review.Cautions = []i18n.Text{open}
 	var template object
-	err = h.with(ctx, s, func(c *client) error {
+	err = h.withSession(ctx, s, func(c *client) error {
 		var p placement
-		if err = c.source(ctx, s, &p); err == nil {
-			template, err = c.get(ctx, p.template, propCards, propTools)
+		if err = c.resolveSource(ctx, s, &p); err == nil {
+			template, err = c.getObject(ctx, p.template, propCards, propTools)
 		}
 		return err
 	})
@@ -57,5 +57,5 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 			"%s; without open-vm-tools, machines get no user data and report no address", s.template))
 	}
 
-	return review, failure(op, m, err)
+	return review, classifyError(op, m, err)
 }

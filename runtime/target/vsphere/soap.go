@@ -28,27 +28,27 @@ type node struct {
 }
 
 // element returns an element with children. Servers treat an element without children as empty.
-func el(name string, children ...node) node { return node{name: name, children: children} }
+func element(name string, children ...node) node { return node{name: name, children: children} }
 
 // textNode returns an element with a text. For an empty text it returns the zero node, which is omitted, just as the
 // SDK omits optional values.
-func text(name, value string) node {
+func textNode(name, value string) node {
 	if value == "" {
 		return node{}
 	}
 	return node{name: name, text: value}
 }
 
-func number(name string, n int) node {
+func intNode(name string, n int) node {
 	if n == 0 {
 		return node{}
 	}
-	return text(name, strconv.Itoa(n))
+	return textNode(name, strconv.Itoa(n))
 }
 
-func yes(name string) node { return text(name, "true") }
+func trueNode(name string) node { return textNode(name, "true") }
 
-func (r ref) as(name string) node {
+func (r ref) toNode(name string) node {
 	if r == (ref{}) {
 		return node{}
 	}
@@ -56,7 +56,7 @@ func (r ref) as(name string) node {
 }
 
 // withType returns the node with its xsi:type set.
-func (n node) of(xsi string) node {
+func (n node) withType(xsi string) node {
 	n.xsi = xsi
 	return n
 }
@@ -120,7 +120,7 @@ func (n *node) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
 }
 
 // child returns the first descendant at a path of names, or an empty node if there is none.
-func (n node) get(path ...string) node {
+func (n node) child(path ...string) node {
 	for _, name := range path {
 		next := node{}
 		for _, c := range n.children {
@@ -136,7 +136,7 @@ func (n node) get(path ...string) node {
 }
 
 // childrenNamed returns the children with a name.
-func (n node) all(name string) []node {
+func (n node) childrenNamed(name string) []node {
 	var found []node
 	for _, c := range n.children {
 		if c.name == name {
@@ -167,8 +167,8 @@ func (f *fault) Error() string {
 }
 
 // localizedFault converts the fault of a task or of a property to an error.
-func localized(n node) *fault {
-	return &fault{kind: n.get("fault").xsi, text: n.get("localizedMessage").text, detail: n.get("fault")}
+func localizedFault(n node) *fault {
+	return &fault{kind: n.child("fault").xsi, text: n.child("localizedMessage").text, detail: n.child("fault")}
 }
 
 // isFault reports whether err is a fault of the given kind.
@@ -179,19 +179,19 @@ func isFault(err error, kind string) bool {
 
 // call calls a method of an object and returns its first result.
 func (c *client) call(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
-	answer, err := c.request(ctx, on, method, arguments...)
-	return answer.get("returnval"), err
+	answer, err := c.callAll(ctx, on, method, arguments...)
+	return answer.child("returnval"), err
 }
 
 // callAll calls a method and returns the response with all results. The arguments must be in the order of the schema.
-func (c *client) request(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
+func (c *client) callAll(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
 	var b bytes.Buffer
 	b.WriteString(xml.Header +
 		`<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/" xmlns:xsd="http://www.w3.org/2001/XMLSchema" ` +
 		`xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"><Body>`)
 
 	var request bytes.Buffer
-	el(method, append([]node{on.as("_this")}, arguments...)...).write(&request)
+	element(method, append([]node{on.toNode("_this")}, arguments...)...).write(&request)
 	b.WriteString(strings.Replace(request.String(), "<"+method, "<"+method+` xmlns="urn:vim25"`, 1) +
 		"</Body></Envelope>")
 
@@ -219,17 +219,17 @@ func (c *client) request(ctx context.Context, on ref, method string, arguments .
 		return node{}, i18n.Errorf("read the answer of %s: %w", c.url, err)
 	}
 
-	body := envelope.get("Body")
-	if f := body.get("Fault"); f.name != "" {
-		found := &fault{text: f.get("faultstring").text}
-		for _, d := range f.get("detail").children {
+	body := envelope.child("Body")
+	if f := body.child("Fault"); f.name != "" {
+		found := &fault{text: f.child("faultstring").text}
+		for _, d := range f.child("detail").children {
 			found.kind = d.xsi
 			found.detail = d
 		}
 		return node{}, found
 	}
 
-	return body.get(method + "Response"), nil
+	return body.child(method + "Response"), nil
 }
 
 // statusError is an error response without a fault, from a proxy or from another service.

@@ -19,12 +19,12 @@ const maxUserData = 48_000
 const userDataPath = "/etc/roboconf-agent/user-data"
 
 // agentUserDataKey is the guestinfo key that agents with the setting @iaas-vmware read (TG-41).
-const forAgent = "guestinfo.roboconf.userdata"
+const agentUserDataKey = "guestinfo.roboconf.userdata"
 
 var errUserData = i18n.Errorf("the user data are too long")
 
 // cloudInitFile is an entry of the cloud-init module write_files.
-type file struct {
+type cloudInitFile struct {
 	Path        string `json:"path"`
 	Permissions string `json:"permissions"`
 	Encoding    string `json:"encoding"`
@@ -40,10 +40,12 @@ func cloudConfig(userData string) string {
 
 	unit := cloud.AgentUnit("roboconf-agent --parameters file:" + userDataPath)
 	config := struct {
-		Files    []file     `json:"write_files"`
-		Commands [][]string `json:"runcmd"`
+		Files    []cloudInitFile `json:"write_files"`
+		Commands [][]string      `json:"runcmd"`
 	}{
-		[]file{{userDataPath, "0600", "b64", []byte(userData)}, {cloud.AgentUnitPath, "0644", "b64", []byte(unit)}},
+		[]cloudInitFile{{
+			userDataPath, "0600", "b64", []byte(userData),
+		}, {cloud.AgentUnitPath, "0644", "b64", []byte(unit)}},
 		[][]string{
 			{"sh", "-c", cloud.AptWaits},
 			{"systemctl", "daemon-reload"},
@@ -77,7 +79,7 @@ func guestInfo(s target.Spec) (map[string]string, error) {
 	}
 
 	if cloud.ForAgent(s.UserData) {
-		values[forAgent] = base64.StdEncoding.EncodeToString([]byte(s.UserData))
+		values[agentUserDataKey] = base64.StdEncoding.EncodeToString([]byte(s.UserData))
 	}
 
 	return values, nil

@@ -78,7 +78,7 @@ type account struct {
 }
 
 // readSettings parses the properties. The returned reader holds the errors.
-func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *Handler) readSettings(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
 		account:       account{r.Text(keyURL), r.Text(keyUser), r.Text(keyPassword), r.Bool(keyIgnoreCert)},
@@ -109,7 +109,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 
 // Check validates the properties (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.readSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	return append(append(r.Findings(), waits...), r.Unknown()...)
 }
@@ -117,13 +117,13 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 // Probe checks the account, and that everything that the properties name exists.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe vSphere"
-	s, r := h.read(properties)
+	s, r := h.readSettings(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
 
-	return failure(op, target.Spec{}, h.with(ctx, s, func(c *client) error {
-		_, err := c.place(ctx, s)
+	return classifyError(op, target.Spec{}, h.withSession(ctx, s, func(c *client) error {
+		_, err := c.resolvePlacement(ctx, s)
 		return err
 	}))
 }
@@ -131,14 +131,14 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 var errNested = i18n.Errorf("machines of vSphere cannot contain machines")
 
 // machineSettings parses the properties of a machine, and refuses nested machines (TG-35).
-func (h *Handler) spec(op i18n.Text, m target.Spec) (settings, error) {
-	s, r := h.read(m.Properties)
+func (h *Handler) machineSettings(op i18n.Text, m target.Spec) (settings, error) {
+	s, r := h.readSettings(m.Properties)
 	if err := r.Err(i18n.Key(op), m.Key.Scope); err != nil {
 		return s, err
 	}
 
 	if strings.Contains(strings.Trim(m.Key.Scope, "/"), "/") {
-		return s, failure(op, m, errNested)
+		return s, classifyError(op, m, errNested)
 	}
 
 	return s, nil

@@ -10,10 +10,10 @@ import (
 type address struct {
 	ID, IP, Pool, Port, Description string
 	Revision                        int
-	known                           bool
+	knownToNova                     bool
 }
 
-func (a *address) show() map[string]any {
+func (a *address) render() map[string]any {
 	return map[string]any{
 		"id": a.ID, "floating_ip_address": a.IP, "floating_network_id": a.Pool, "port_id": orNull(a.Port),
 		"description": a.Description, "project_id": ProjectID, "revision_number": a.Revision,
@@ -45,7 +45,7 @@ func (c *Cloud) FloatingAddress(instance string) string {
 func (c *Cloud) newAddress(pool string) *address {
 	a := &address{ID: newID(), Pool: pool, Revision: 1}
 	taken := func(o *address) bool { return o.IP == a.IP }
-	for n := len(c.floating) + 1; a.IP == "" || slices.ContainsFunc(sorted(c.floating), taken); n++ {
+	for n := len(c.floating) + 1; a.IP == "" || slices.ContainsFunc(sortedValues(c.floating), taken); n++ {
 		a.IP = fmt.Sprintf("203.0.113.%d", n)
 	}
 
@@ -54,15 +54,15 @@ func (c *Cloud) newAddress(pool string) *address {
 }
 
 func (c *Cloud) serveAddresses() {
-	c.handle("GET "+neutron+"floatingips", "get_floatingip", c.routed(func(*http.Request) (int, any) {
-		return http.StatusOK, map[string]any{"floatingips": shown(c.floating, (*address).show)}
+	c.handle("GET "+neutronPath+"floatingips", "get_floatingip", c.requireRouting(func(*http.Request) (int, any) {
+		return http.StatusOK, map[string]any{"floatingips": renderAll(c.floating, (*address).render)}
 	}), "project_id")
-	c.handle("POST "+neutron+"floatingips", "create_floatingip", c.routed(c.allocate))
-	c.handle("PUT "+neutron+"floatingips/{id}", "update_floatingip", c.associate)
+	c.handle("POST "+neutronPath+"floatingips", "create_floatingip", c.requireRouting(c.allocateAddress))
+	c.handle("PUT "+neutronPath+"floatingips/{id}", "update_floatingip", c.associateAddress)
 
-	c.handle("DELETE "+neutron+"floatingips/{id}", "delete_floatingip", func(r *http.Request) (int, any) {
+	c.handle("DELETE "+neutronPath+"floatingips/{id}", "delete_floatingip", func(r *http.Request) (int, any) {
 		if c.floating[r.PathValue("id")] == nil {
-			return refusal(http.StatusNotFound, "FloatingIPNotFound", "Floating IP could not be found")
+			return neutronRefusal(http.StatusNotFound, "FloatingIPNotFound", "Floating IP could not be found")
 		}
 		delete(c.floating, r.PathValue("id"))
 		return http.StatusNoContent, nil
@@ -70,19 +70,19 @@ func (c *Cloud) serveAddresses() {
 }
 
 // isRoutedToPool reports whether a router connects the server of a port with a pool.
-func (c *Cloud) reaches(port, pool string) bool {
+func (c *Cloud) isRoutedToPool(port, pool string) bool {
 	s := c.serverAt(port)
-	return s != nil && slices.ContainsFunc(sorted(c.routers), func(r *router) bool {
+	return s != nil && slices.ContainsFunc(sortedValues(c.routers), func(r *router) bool {
 		return r.Gateway == pool && r.Interfaces[s.Network] != ""
 	})
 }
 
-func unreachable(pool string) (int, any) {
-	return refusal(http.StatusNotFound, "ExternalGatewayForFloatingIPNotFound",
+func poolUnreachable(pool string) (int, any) {
+	return neutronRefusal(http.StatusNotFound, "ExternalGatewayForFloatingIPNotFound",
 		"External network "+pool+" is not reachable from subnet of the port.")
 }
 
-func (c *Cloud) allocate(r *http.Request) (int, any) {
+func (c *Cloud) allocateAddress(r *http.Request) (int, any) {
 	var n struct {
 		Address struct {
 			Pool        string `json:"floating_network_id"`
@@ -92,26 +92,26 @@ func (c *Cloud) allocate(r *http.Request) (int, any) {
 	}
 
 	switch {
-	case !c.read(r, &n) || tooLong(n.Address.Description):
+	case !c.decodeBody(r, &n) || tooLong(n.Address.Description):
 		return badRequest("Invalid input for operation")
 	case c.serverAt(n.Address.Port) == nil:
-		return refusal(http.StatusNotFound, "PortNotFound", "Port could not be found.")
-	case !c.reaches(n.Address.Port, n.Address.Pool):
-		return unreachable(n.Address.Pool)
-	case slices.ContainsFunc(sorted(c.floating), func(a *address) bool { return a.Port == n.Address.Port }):
-		return refusal(http.StatusConflict, "FloatingIPPortAlreadyAssociated", "The port has an address")
-	case c.full("floatingip", 1):
+		return neutronRefusal(http.StatusNotFound, "PortNotFound", "Port could not be found.")
+	case !c.isRoutedToPool(n.Address.Port, n.Address.Pool):
+		return poolUnreachable(n.Address.Pool)
+	case slices.ContainsFunc(sortedValues(c.floating), func(a *address) bool { return a.Port == n.Address.Port }):
+		return neutronRefusal(http.StatusConflict, "FloatingIPPortAlreadyAssociated", "The port has an address")
+	case c.exceedsQuota("floatingip", 1):
 		return overQuota("floatingip")
 	}
 
 	a := c.newAddress(n.Address.Pool)
 	a.Description = n.Address.Description
-	c.connect(a, n.Address.Port)
+	c.bindAddress(a, n.Address.Port)
 
-	return http.StatusCreated, map[string]any{"floatingip": a.show()}
+	return http.StatusCreated, map[string]any{"floatingip": a.render()}
 }
 
-func (c *Cloud) associate(r *http.Request) (int, any) {
+func (c *Cloud) associateAddress(r *http.Request) (int, any) {
 	var n struct {
 		Address struct {
 			Port string `json:"port_id"`
@@ -120,28 +120,28 @@ func (c *Cloud) associate(r *http.Request) (int, any) {
 
 	a := c.floating[r.PathValue("id")]
 	switch {
-	case !c.read(r, &n) || a == nil:
+	case !c.decodeBody(r, &n) || a == nil:
 		return notFound("Floating IP")
 	case r.Header.Get("If-Match") != fmt.Sprintf("revision_number=%d", a.Revision):
-		return refusal(http.StatusPreconditionFailed,
+		return neutronRefusal(http.StatusPreconditionFailed,
 			"RevisionNumberConstraintFailed", "Constrained to another revision")
-	case !c.reaches(n.Address.Port, a.Pool):
-		return unreachable(a.Pool)
+	case !c.isRoutedToPool(n.Address.Port, a.Pool):
+		return poolUnreachable(a.Pool)
 	}
 
-	c.connect(a, n.Address.Port)
-	return http.StatusOK, map[string]any{"floatingip": a.show()}
+	c.bindAddress(a, n.Address.Port)
+	return http.StatusOK, map[string]any{"floatingip": a.render()}
 }
 
 // bindAddress gives an address to a port. Nova learns of it later. A guest has only one public address.
-func (c *Cloud) connect(a *address, port string) {
+func (c *Cloud) bindAddress(a *address, port string) {
 	if guest := c.serverAt(port).guest; guest != nil {
 		_, public := guest.Addresses()
 		a.IP = public.String()
 	}
 
 	a.Port = port
-	a.known = false
+	a.knownToNova = false
 	a.Revision++
-	c.after(2, func() { a.known = true })
+	c.afterRequests(2, func() { a.knownToNova = true })
 }

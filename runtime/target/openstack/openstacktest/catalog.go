@@ -35,14 +35,14 @@ var flavors = []flavor{
 	{UnlistedFlavor, "reserved", 2, 4096, 20},
 }
 
-func flavorWith(id string) *flavor {
+func flavorByID(id string) *flavor {
 	if at := slices.IndexFunc(flavors, func(f flavor) bool { return f.ID == id }); at >= 0 {
 		return &flavors[at]
 	}
 	return nil
 }
 
-func image(id, name, day string, more map[string]any) map[string]any {
+func newImage(id, name, day string, more map[string]any) map[string]any {
 	all := map[string]any{
 		"id": id, "name": name, "created_at": day + "T00:00:00Z", "status": "active", "visibility": "public",
 		"os_hidden": false, "owner": operatorID, "min_disk": 2,
@@ -53,17 +53,17 @@ func image(id, name, day string, more map[string]any) map[string]any {
 
 // images is sorted with the latest first, like the lists of Glance.
 var images = []map[string]any{
-	image(CommunityImage, "debian-12-fast", "2026-09-01", map[string]any{"visibility": "community"}),
-	image("22222222-0000-4000-8000-000000000006", "Debian 12", "2026-08-01", map[string]any{"visibility": "shared"}),
-	image("22222222-0000-4000-8000-000000000007", "Debian 14", "2026-07-01", nil),
-	image(LargeImage, "Debian 12 with Docker", "2026-06-01", map[string]any{"min_disk": 40}),
-	image(ArmImage, "Debian 12 generic", "2026-05-01", map[string]any{"architecture": "aarch64"}),
-	image(ImageID, Image, "2026-04-01", nil),
-	image("22222222-0000-4000-8000-000000000008", "debian-12-20250101", "2025-01-01", nil),
-	image(HiddenImage, "Debian-12-old", "2024-01-01", map[string]any{"os_hidden": true}),
+	newImage(CommunityImage, "debian-12-fast", "2026-09-01", map[string]any{"visibility": "community"}),
+	newImage("22222222-0000-4000-8000-000000000006", "Debian 12", "2026-08-01", map[string]any{"visibility": "shared"}),
+	newImage("22222222-0000-4000-8000-000000000007", "Debian 14", "2026-07-01", nil),
+	newImage(LargeImage, "Debian 12 with Docker", "2026-06-01", map[string]any{"min_disk": 40}),
+	newImage(ArmImage, "Debian 12 generic", "2026-05-01", map[string]any{"architecture": "aarch64"}),
+	newImage(ImageID, Image, "2026-04-01", nil),
+	newImage("22222222-0000-4000-8000-000000000008", "debian-12-20250101", "2025-01-01", nil),
+	newImage(HiddenImage, "Debian-12-old", "2024-01-01", map[string]any{"os_hidden": true}),
 }
 
-func imageWith(id string) map[string]any {
+func imageByID(id string) map[string]any {
 	if at := slices.IndexFunc(images, func(i map[string]any) bool { return i["id"] == id }); at >= 0 {
 		return images[at]
 	}
@@ -71,12 +71,12 @@ func imageWith(id string) map[string]any {
 }
 
 func (c *Cloud) serveCatalog() {
-	c.handle("GET "+nova+"flavors/detail", "", func(*http.Request) (int, any) { // reading flavors has no policy
+	c.handle("GET "+novaPath+"flavors/detail", "", func(*http.Request) (int, any) { // reading flavors has no policy
 		return http.StatusOK, map[string]any{"flavors": flavors[:len(flavors)-1]}
 	})
 
-	c.handle("GET "+nova+"flavors/{id}", "", func(r *http.Request) (int, any) {
-		if f := flavorWith(r.PathValue("id")); f != nil {
+	c.handle("GET "+novaPath+"flavors/{id}", "", func(r *http.Request) (int, any) {
+		if f := flavorByID(r.PathValue("id")); f != nil {
 			return http.StatusOK, map[string]any{"flavor": f}
 		}
 		return notFound("Flavor " + r.PathValue("id"))
@@ -96,7 +96,7 @@ func (c *Cloud) serveCatalog() {
 	}, "status", "limit")
 
 	c.handle("GET /image/v2/images/{id}", "get_image", func(r *http.Request) (int, any) {
-		if i := imageWith(r.PathValue("id")); i != nil {
+		if i := imageByID(r.PathValue("id")); i != nil {
 			return http.StatusOK, i
 		}
 		return 0, &Refusal{Status: http.StatusNotFound, Text: "No image found with this ID"}

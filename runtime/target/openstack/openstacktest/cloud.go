@@ -33,25 +33,25 @@ type Cloud struct {
 	server  *httptest.Server
 	booting sync.WaitGroup
 
-	mu         sync.Mutex
-	clock      int
-	events     []event
-	tokens     map[string]int // how often each was used
-	tokenUses  int            // a token expires after this many uses; 0 for never
-	refuse     func(*http.Request) *Refusal
-	quota      int
-	repeat     bool
-	unfiltered bool
-	noRouting  bool
-	limits     map[string]int
-	rights     map[string]bool
-	networks   map[string]*Net
-	routers    map[string]*router
-	groups     map[string]*group
-	servers    map[string]*Server
-	floating   map[string]*address
-	volumes    map[string]*volume
-	stores     map[string]bool // object storage containers
+	mu             sync.Mutex
+	clock          int
+	events         []event
+	tokens         map[string]int // how often each was used
+	tokenUses      int            // a token expires after this many uses; 0 for never
+	refuse         func(*http.Request) *Refusal
+	quota          int
+	repeatCreation bool
+	unfiltered     bool
+	noRouting      bool
+	limits         map[string]int
+	rights         map[string]bool
+	networks       map[string]*Net
+	routers        map[string]*router
+	groups         map[string]*group
+	servers        map[string]*Server
+	floating       map[string]*address
+	volumes        map[string]*volume
+	containers     map[string]bool // object storage containers
 }
 
 // event is a scheduled change.
@@ -91,28 +91,28 @@ const (
 // Start starts a cloud, which stops when the test is over.
 func Start(t testing.TB) *Cloud {
 	c := &Cloud{
-		t:        t,
-		mux:      http.NewServeMux(),
-		tokens:   map[string]int{},
-		quota:    50,
-		servers:  map[string]*Server{},
-		floating: map[string]*address{},
-		volumes:  map[string]*volume{},
-		stores:   map[string]bool{},
-		limits:   map[string]int{},
-		rights:   map[string]bool{},
-		networks: map[string]*Net{},
-		routers:  map[string]*router{},
-		groups:   map[string]*group{},
+		t:          t,
+		mux:        http.NewServeMux(),
+		tokens:     map[string]int{},
+		quota:      50,
+		servers:    map[string]*Server{},
+		floating:   map[string]*address{},
+		volumes:    map[string]*volume{},
+		containers: map[string]bool{},
+		limits:     map[string]int{},
+		rights:     map[string]bool{},
+		networks:   map[string]*Net{},
+		routers:    map[string]*router{},
+		groups:     map[string]*group{},
 	}
 
-	c.identity()
-	c.compute()
+	c.serveIdentity()
+	c.serveCompute()
 	c.serveCatalog()
 	c.serveNetworks()
 	c.serveGroups()
 	c.serveAddresses()
-	c.storage()
+	c.serveStorage()
 	c.server = httptest.NewServer(c)
 	c.URL = c.server.URL + "/identity/v3"
 	t.Cleanup(c.booting.Wait)
@@ -149,7 +149,7 @@ func (c *Cloud) Left() []string {
 	}
 
 	add := func(kind string, r resource) {
-		if !r.given {
+		if !r.preexisting {
 			all = append(all, kind+" "+r.Name)
 		}
 	}
@@ -193,7 +193,7 @@ func (c *Cloud) tick() {
 }
 
 // afterRequests schedules do to run after a number of further requests.
-func (c *Cloud) after(requests int, do func()) {
+func (c *Cloud) afterRequests(requests int, do func()) {
 	c.events = append(c.events, event{c.clock + requests, do})
 }
 
@@ -201,13 +201,13 @@ func (c *Cloud) after(requests int, do func()) {
 func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	defer c.admit()
+	defer c.applyGuestRules()
 
 	c.tick()
 
 	if c.refuse != nil {
 		if no := c.refuse(r); no != nil {
-			write(w, no)
+			writeRefusal(w, no)
 			return
 		}
 	}
@@ -217,7 +217,7 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	if r.URL.Path != "/identity/v3/auth/tokens" && !c.useToken(r.Header.Get("X-Auth-Token")) {
-		write(w, &Refusal{
+		writeRefusal(w, &Refusal{
 			Status: http.StatusUnauthorized,
 			Kind:   "error",
 			Text:   "The request you have made requires authentication.",
@@ -229,11 +229,11 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // handlerFunc handles a request to a service. It returns a status with a body, which may be a *Refusal.
-type answer func(r *http.Request) (status int, body any)
+type handlerFunc func(r *http.Request) (status int, body any)
 
 // handle registers the handler of a path. rights are the policies of the path, separated by spaces. A query parameter
 // that is not among parameters fails the test.
-func (c *Cloud) handle(pattern, rights string, do answer, parameters ...string) {
+func (c *Cloud) handle(pattern, rights string, do handlerFunc, parameters ...string) {
 	c.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		for right := range strings.FieldsSeq(rights) {
 			c.rights[right] = true
@@ -251,7 +251,7 @@ func (c *Cloud) handle(pattern, rights string, do answer, parameters ...string) 
 
 		status, body := do(r)
 		if no, refused := body.(*Refusal); refused {
-			write(w, no)
+			writeRefusal(w, no)
 			return
 		}
 
@@ -264,29 +264,29 @@ func (c *Cloud) handle(pattern, rights string, do answer, parameters ...string) 
 	})
 }
 
-func write(w http.ResponseWriter, no *Refusal) {
+func writeRefusal(w http.ResponseWriter, refusal *Refusal) {
 	w.Header().Set("X-Openstack-Request-Id", "req-"+newID())
 
-	for name, value := range no.Header {
+	for name, value := range refusal.Header {
 		w.Header().Set(name, value)
 	}
 
-	w.WriteHeader(no.Status)
+	w.WriteHeader(refusal.Status)
 
-	if no.Kind == "" {
-		_, _ = io.WriteString(w, "<html><h1>"+no.Text+"</h1></html>")
+	if refusal.Kind == "" {
+		_, _ = io.WriteString(w, "<html><h1>"+refusal.Text+"</h1></html>")
 		return
 	}
 
-	content := map[string]any{"message": no.Text}
-	if no.Type != "" {
-		content["type"] = no.Type
+	content := map[string]any{"message": refusal.Text}
+	if refusal.Type != "" {
+		content["type"] = refusal.Type
 		content["detail"] = ""
 	} else {
-		content["code"] = no.Status
+		content["code"] = refusal.Status
 	}
 
-	_ = json.NewEncoder(w).Encode(map[string]any{no.Kind: content})
+	_ = json.NewEncoder(w).Encode(map[string]any{refusal.Kind: content})
 }
 
 func badRequest(text string, args ...any) (int, any) {
@@ -298,7 +298,7 @@ func notFound(what string) (int, any) {
 }
 
 // decodeBody decodes the body of a request, and returns true on success. Unknown fields are an error.
-func (c *Cloud) read(r *http.Request, into any) bool {
+func (c *Cloud) decodeBody(r *http.Request, into any) bool {
 	text, err := io.ReadAll(r.Body)
 	if err == nil {
 		d := json.NewDecoder(bytes.NewReader(text))
@@ -321,7 +321,7 @@ func newID() string {
 }
 
 // sortedValues returns the values of a map in the order of their keys.
-func sorted[T any](all map[string]T) []T {
+func sortedValues[T any](all map[string]T) []T {
 	var list []T
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		list = append(list, all[id])
@@ -330,9 +330,9 @@ func sorted[T any](all map[string]T) []T {
 }
 
 // renderAll renders the values of a map as the entries of a list, in the order of their keys.
-func shown[T any](all map[string]T, show func(T) map[string]any) []map[string]any {
+func renderAll[T any](all map[string]T, show func(T) map[string]any) []map[string]any {
 	list := []map[string]any{}
-	for _, one := range sorted(all) {
+	for _, one := range sortedValues(all) {
 		list = append(list, show(one))
 	}
 	return list

@@ -57,10 +57,10 @@ type newServer struct {
 }
 
 // imageAndDisk returns the id of the image, and the size of the disk for it.
-func (n newServer) image() (id string, gb int) {
+func (n newServer) imageAndDisk() (id string, gb int) {
 	s := n.Server
 	if s.Image != nil && *s.Image != "" {
-		return *s.Image, flavorWith(s.Flavor).Disk
+		return *s.Image, flavorByID(s.Flavor).Disk
 	}
 	if len(s.Disks) == 1 && s.Disks[0].Source == "image" && s.Disks[0].Destination == "volume" && s.Disks[0].Size > 0 {
 		return s.Disks[0].ID, s.Disks[0].Size
@@ -70,20 +70,20 @@ func (n newServer) image() (id string, gb int) {
 }
 
 // validationError returns the message with which Nova would refuse the request, or "" if it is valid.
-func (n newServer) problem() string {
+func (n newServer) validationError() string {
 	s := n.Server
-	if flavorWith(s.Flavor) == nil {
+	if flavorByID(s.Flavor) == nil {
 		return "Flavor " + s.Flavor + " could not be found."
 	}
 
-	image, gb := n.image()
+	image, gb := n.imageAndDisk()
 	data, err := base64.StdEncoding.DecodeString(s.UserData)
 	switch {
 	case s.Name == "" || len(s.Name) > 255:
 		return "Invalid input for field/attribute name."
-	case imageWith(image) == nil:
+	case imageByID(image) == nil:
 		return "Can not find requested image"
-	case gb > 0 && gb < imageWith(image)["min_disk"].(int):
+	case gb > 0 && gb < imageByID(image)["min_disk"].(int):
 		return "Flavor's disk is smaller than the minimum size specified in image metadata."
 	case s.KeyPair != "" && s.KeyPair != KeyPair:
 		return "Invalid key_name provided."
@@ -103,33 +103,34 @@ func (n newServer) problem() string {
 }
 
 const (
-	nova   = "/compute/v2.1/"
-	policy = "os_compute_api:"
+	novaPath         = "/compute/v2.1/"
+	novaPolicyPrefix = "os_compute_api:"
 )
 
-func (c *Cloud) compute() {
-	const at = nova
-	c.handle("GET "+at+"servers/detail", policy+"servers:detail", c.listServers, "marker")
-	c.handle("POST "+at+"servers", policy+"servers:create", c.createServer)
+func (c *Cloud) serveCompute() {
+	const at = novaPath
+	c.handle("GET "+at+"servers/detail", novaPolicyPrefix+"servers:detail", c.listServers, "marker")
+	c.handle("POST "+at+"servers", novaPolicyPrefix+"servers:create", c.createServer)
 
-	c.handle("GET "+at+"servers/{id}", policy+"servers:show", func(r *http.Request) (int, any) {
+	c.handle("GET "+at+"servers/{id}", novaPolicyPrefix+"servers:show", func(r *http.Request) (int, any) {
 		if s := c.servers[r.PathValue("id")]; s != nil {
-			return http.StatusOK, map[string]any{"server": c.show(s)}
+			return http.StatusOK, map[string]any{"server": c.renderServer(s)}
 		}
 		return notFound("Instance " + r.PathValue("id"))
 	})
 
-	c.handle("DELETE "+at+"servers/{id}", policy+"servers:delete", func(r *http.Request) (int, any) {
+	c.handle("DELETE "+at+"servers/{id}", novaPolicyPrefix+"servers:delete", func(r *http.Request) (int, any) {
 		s := c.servers[r.PathValue("id")]
 		if s == nil {
 			return notFound("Instance " + r.PathValue("id"))
 		}
 
-		c.end(s)
+		c.beginDelete(s)
 		return http.StatusNoContent, nil
 	})
 
-	c.handle("POST "+at+"servers/{id}/metadata", policy+"server-metadata:create", func(r *http.Request) (int, any) {
+	c.handle("POST "+at+"servers/{id}/metadata", novaPolicyPrefix+
+		"server-metadata:create", func(r *http.Request) (int, any) {
 		// The new metadata are merged with the existing metadata.
 		s := c.servers[r.PathValue("id")]
 		var in struct{ Metadata map[string]string }
@@ -142,23 +143,24 @@ func (c *Cloud) compute() {
 		return http.StatusOK, map[string]any{"metadata": s.Metadata}
 	})
 
-	c.handle("POST "+at+"servers/{id}/action", "", c.act)
-	c.handle("POST "+at+"servers/{id}/os-volume_attachments", policy+"os-volumes-attachments:create", c.attach)
+	c.handle("POST "+at+"servers/{id}/action", "", c.handleAction)
+	c.handle("POST "+at+"servers/{id}/os-volume_attachments",
+		novaPolicyPrefix+"os-volumes-attachments:create", c.attachVolume)
 
-	c.handle("GET "+at+"os-keypairs/{name}", policy+"os-keypairs:show", func(r *http.Request) (int, any) {
+	c.handle("GET "+at+"os-keypairs/{name}", novaPolicyPrefix+"os-keypairs:show", func(r *http.Request) (int, any) {
 		if r.PathValue("name") != KeyPair {
 			return notFound("Keypair " + r.PathValue("name"))
 		}
 		return http.StatusOK, map[string]any{"keypair": map[string]any{"name": KeyPair}}
 	})
 
-	c.handle("GET "+at+"os-server-groups", policy+"os-server-groups:index", func(*http.Request) (int, any) {
+	c.handle("GET "+at+"os-server-groups", novaPolicyPrefix+"os-server-groups:index", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{
 			"server_groups": []any{map[string]any{"id": groupID, "name": Group, "policy": "anti-affinity"}},
 		}
 	})
 
-	c.handle("GET "+at+"limits", policy+"limits", func(*http.Request) (int, any) {
+	c.handle("GET "+at+"limits", novaPolicyPrefix+"limits", func(*http.Request) (int, any) {
 		n := len(c.servers)
 		return http.StatusOK, map[string]any{"limits": map[string]any{"rate": []any{}, "absolute": map[string]any{
 			"maxTotalInstances":  c.quota,
@@ -177,7 +179,7 @@ func (c *Cloud) listServers(r *http.Request) (int, any) {
 	page := []any{}
 	marker := r.URL.Query().Get("marker")
 	var next []any
-	for _, s := range sorted(c.servers) {
+	for _, s := range sortedValues(c.servers) {
 		if s.ID <= marker || s.Status == "SOFT_DELETED" {
 			continue
 		}
@@ -187,21 +189,21 @@ func (c *Cloud) listServers(r *http.Request) (int, any) {
 			break
 		}
 
-		page = append(page, c.show(s))
+		page = append(page, c.renderServer(s))
 		marker = s.ID
 	}
 
 	return http.StatusOK, map[string]any{"servers": page, "servers_links": next}
 }
 
-func (c *Cloud) show(s *Server) map[string]any {
+func (c *Cloud) renderServer(s *Server) map[string]any {
 	created := s.Created.UTC().Format("2006-01-02T15:04:05Z")
 
 	if s.Hidden {
 		return map[string]any{"id": s.ID, "status": "UNKNOWN", "created": created, "tenant_id": ProjectID}
 	}
 
-	s.notice()
+	s.syncPowerState()
 
 	addresses := []any{}
 	groups := []any{}
@@ -214,8 +216,8 @@ func (c *Cloud) show(s *Server) map[string]any {
 		addresses = append(addresses, map[string]any{"addr": s.IP, "version": 4, "OS-EXT-IPS:type": "fixed"})
 	}
 
-	for _, a := range sorted(c.floating) {
-		if a.Port == s.Port && a.known {
+	for _, a := range sortedValues(c.floating) {
+		if a.Port == s.Port && a.knownToNova {
 			addresses = append(addresses, map[string]any{"addr": a.IP, "version": 4, "OS-EXT-IPS:type": "floating"})
 		}
 	}
@@ -247,22 +249,22 @@ func (c *Cloud) show(s *Server) map[string]any {
 
 func (c *Cloud) createServer(r *http.Request) (int, any) {
 	var n newServer
-	if !c.read(r, &n) {
+	if !c.decodeBody(r, &n) {
 		return badRequest("Invalid input")
 	}
 
-	if problem := n.problem(); problem != "" {
+	if problem := n.validationError(); problem != "" {
 		return badRequest("%s", problem)
 	}
 
-	image, gb := n.image()
+	image, gb := n.imageAndDisk()
 	if gb == 0 {
 		text := "Only volume-backed servers are allowed for flavors with zero disk."
 		return 0, &Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: text}
 	}
 
 	if len(n.Server.Disks) > 0 {
-		c.rights[policy+"servers:create:attach_volume"] = true
+		c.rights[novaPolicyPrefix+"servers:create:attach_volume"] = true
 		c.rights["volume:create_from_image"] = true
 	}
 
@@ -288,23 +290,23 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 		Port:     newID(),
 		IP:       fmt.Sprintf("10.0.%d.%d", c.clock/250%250, c.clock%250+2),
 		attached: map[string]bool{},
-		Flavor:   flavorWith(n.Server.Flavor).Name,
+		Flavor:   flavorByID(n.Server.Flavor).Name,
 		Image:    image,
 	}
 
-	if _, no := c.plug(s, n); no != nil {
+	if _, no := c.connectServer(s, n); no != nil {
 		return 0, no
 	}
 
-	c.build(s)
+	c.startBuild(s)
 
-	if c.repeat {
+	if c.repeatCreation {
 		other := *s
 		other.ID = newID()
 		other.Port = newID()
 		other.attached = map[string]bool{}
-		c.repeat = false
-		c.build(&other)
+		c.repeatCreation = false
+		c.startBuild(&other)
 	}
 
 	return http.StatusAccepted, map[string]any{"server": map[string]any{"id": s.ID, "adminPass": "zPnp2GseTqG4"}}
@@ -312,10 +314,10 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 
 // connectServer gives a server its network and its groups, or returns a refusal (nova/network/neutron.py,
 // validate_networks).
-func (c *Cloud) plug(s *Server, n newServer) (int, any) {
-	c.rights[policy+"servers:create:attach_network"] = true
+func (c *Cloud) connectServer(s *Server, n newServer) (int, any) {
+	c.rights[novaPolicyPrefix+"servers:create:attach_network"] = true
 
-	usable := slices.DeleteFunc(sorted(c.networks), func(o *Net) bool {
+	usable := slices.DeleteFunc(sortedValues(c.networks), func(o *Net) bool {
 		wanted := fmt.Sprint(n.Server.Networks)
 		return (o.External && !o.Shared) || (wanted != "auto" && wanted != "[map[uuid:"+o.ID+"]]")
 	})
@@ -344,23 +346,23 @@ func (c *Cloud) plug(s *Server, n newServer) (int, any) {
 }
 
 // startBuild registers a new server, and boots its guest or schedules its activation.
-func (c *Cloud) build(s *Server) {
+func (c *Cloud) startBuild(s *Server) {
 	c.servers[s.ID] = s
 
 	if c.Hypervisor != nil {
-		c.boot(s)
+		c.bootGuest(s)
 		return
 	}
 
-	c.after(3, func() {
+	c.afterRequests(3, func() {
 		if s.Task == "spawning" {
-			c.activate(s)
+			c.finishBuild(s)
 		}
 	})
 }
 
 // finishBuild completes the build of a server. That fails if its network or a group has been deleted meanwhile.
-func (c *Cloud) activate(s *Server) {
+func (c *Cloud) finishBuild(s *Server) {
 	s.Status = "ACTIVE"
 	s.Task = ""
 	if c.networks[s.Network] == nil ||
@@ -372,21 +374,21 @@ func (c *Cloud) activate(s *Server) {
 
 // beginDelete deletes a server after a while, with what belongs to it. At the last moment the server is still listed,
 // but has no task (nova/compute/manager.py, _delete_instance).
-func (c *Cloud) end(s *Server) {
+func (c *Cloud) beginDelete(s *Server) {
 	s.Task = "deleting"
-	c.after(2, func() {
+	c.afterRequests(2, func() {
 		s.Status = "DELETED"
 		s.Task = ""
 	})
 
-	c.after(3, func() {
+	c.afterRequests(3, func() {
 		delete(c.servers, s.ID)
 		c.removeGuest(s)
 
 		for _, a := range c.floating {
 			if a.Port == s.Port {
 				a.Port = ""
-				a.known = false
+				a.knownToNova = false
 			}
 		}
 
@@ -402,7 +404,7 @@ func (c *Cloud) end(s *Server) {
 }
 
 // handleAction executes an action on a server. Each action requires the server to be in a certain state.
-func (c *Cloud) act(r *http.Request) (int, any) {
+func (c *Cloud) handleAction(r *http.Request) (int, any) {
 	s := c.servers[r.PathValue("id")]
 	action := map[string]any{}
 	if s == nil {
@@ -417,7 +419,7 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 		"forceDelete": {"SOFT_DELETED"},
 	}
 
-	if !c.read(r, &action) || len(action) != 1 {
+	if !c.decodeBody(r, &action) || len(action) != 1 {
 		return badRequest("There is no such action")
 	}
 
@@ -428,10 +430,10 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 	}
 
 	for name := range action {
-		c.rights[policy+policies[name]] = true
+		c.rights[novaPolicyPrefix+policies[name]] = true
 
 		if name == "os-getConsoleOutput" {
-			return s.console(action[name])
+			return s.consoleOutput(action[name])
 		}
 
 		if !slices.Contains(from[name], s.Status) || s.Task != "" {
@@ -440,7 +442,7 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 		}
 
 		if name == "forceDelete" {
-			c.end(s)
+			c.beginDelete(s)
 			return http.StatusAccepted, nil
 		}
 	}
@@ -448,10 +450,10 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 	s.Task = "powering-on"
 
 	if s.guest != nil && !s.guest.Running() {
-		c.report(s.guest.Start(false))
+		c.reportGuestError(s.guest.Start(false))
 	}
 
-	c.after(2, func() {
+	c.afterRequests(2, func() {
 		s.Status = "ACTIVE"
 		s.Task = ""
 	})
@@ -460,7 +462,7 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 }
 
 // consoleOutput returns the last lines that a server has printed.
-func (s *Server) console(options any) (int, any) {
+func (s *Server) consoleOutput(options any) (int, any) {
 	if s.Status == "BUILD" {
 		return 0, &Refusal{Status: http.StatusConflict, Kind: "conflictingRequest", Text: "Instance is not ready"}
 	}
@@ -479,7 +481,7 @@ func (s *Server) console(options any) (int, any) {
 	return http.StatusOK, map[string]any{"output": strings.Join(lines, "\n")}
 }
 
-func (c *Cloud) attach(r *http.Request) (int, any) {
+func (c *Cloud) attachVolume(r *http.Request) (int, any) {
 	var n struct {
 		Attachment struct {
 			Volume string `json:"volumeId"`
@@ -489,7 +491,7 @@ func (c *Cloud) attach(r *http.Request) (int, any) {
 	}
 
 	s := c.servers[r.PathValue("id")]
-	if !c.read(r, &n) || s == nil {
+	if !c.decodeBody(r, &n) || s == nil {
 		return notFound("Instance " + r.PathValue("id"))
 	}
 
@@ -508,7 +510,7 @@ func (c *Cloud) attach(r *http.Request) (int, any) {
 	}
 
 	v.Status = "attaching"
-	c.after(2, func() {
+	c.afterRequests(2, func() {
 		v.Status = "in-use"
 		v.Server = s.ID
 		s.attached[v.ID] = n.Attachment.Delete
@@ -528,7 +530,7 @@ func (c *Cloud) attach(r *http.Request) (int, any) {
 func (c *Cloud) Repeat() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.repeat = true
+	c.repeatCreation = true
 }
 
 // Change changes a server, as its user or the cloud would.

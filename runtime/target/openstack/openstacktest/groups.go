@@ -21,11 +21,11 @@ type Rule struct {
 }
 
 // sourcePrefix returns the source addresses of a rule that names no group.
-func (r Rule) source() string { return cmp.Or(r.Prefix, "0.0.0.0/0") }
+func (r Rule) sourcePrefix() string { return cmp.Or(r.Prefix, "0.0.0.0/0") }
 
 // isEquivalent reports whether Neutron treats two rules as the same.
-func (r Rule) same(o Rule) bool {
-	r.Prefix, o.Prefix = r.source(), o.source()
+func (r Rule) isEquivalent(o Rule) bool {
+	r.Prefix, o.Prefix = r.sourcePrefix(), o.sourcePrefix()
 	return r == o
 }
 
@@ -42,11 +42,11 @@ type group struct {
 	rules []storedRule
 }
 
-func (g *group) add(r Rule, description string) {
+func (g *group) addRule(r Rule, description string) {
 	g.rules = append(g.rules, storedRule{r, g.ID, description, newID()})
 }
 
-func (g *group) show() map[string]any {
+func (g *group) render() map[string]any {
 	rules := []any{}
 	for _, r := range g.rules {
 		rules = append(rules, map[string]any{
@@ -56,14 +56,14 @@ func (g *group) show() map[string]any {
 		})
 	}
 
-	return g.resource.show(map[string]any{"security_group_rules": rules})
+	return g.resource.render(map[string]any{"security_group_rules": rules})
 }
 
 // newGroup adds a group that allows all outgoing traffic, as every new group does.
 func (c *Cloud) newGroup(r resource) *group {
 	g := &group{resource: r}
-	g.add(Rule{Direction: "egress", Family: "IPv4"}, "")
-	g.add(Rule{Direction: "egress", Family: "IPv6"}, "")
+	g.addRule(Rule{Direction: "egress", Family: "IPv4"}, "")
+	g.addRule(Rule{Direction: "egress", Family: "IPv6"}, "")
 	c.groups[g.ID] = g
 	return g
 }
@@ -72,17 +72,17 @@ func (c *Cloud) newGroup(r resource) *group {
 func (c *Cloud) Permit(name string, rules ...Rule) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	defer c.admit()
+	defer c.applyGuestRules()
 
 	g := c.groupNamed(name)
 	if g == nil {
-		g = c.newGroup(resource{ID: newID(), Name: name, given: true})
+		g = c.newGroup(resource{ID: newID(), Name: name, preexisting: true})
 	}
 
 	for _, r := range rules {
 		r.Direction = "ingress"
 		r.Family = "IPv4"
-		g.add(r, "")
+		g.addRule(r, "")
 	}
 
 	return g.ID
@@ -101,13 +101,13 @@ func (c *Cloud) groupNamed(name string) *group {
 // Open returns what reaches a server besides the members of groups, such as "53/udp from 192.0.2.0/24", sorted.
 func (c *Cloud) Open(server string) (open []string) {
 	c.Change(server, func(s *Server) {
-		for _, r := range c.incoming(s) {
+		for _, r := range c.incomingRules(s) {
 			if r.Remote == "" {
 				port := fmt.Sprintf("%d/%s", r.First, r.Protocol)
 				if r.Protocol == "" {
 					port = "all"
 				}
-				open = append(open, strings.TrimSuffix(port, "/tcp")+" from "+r.source())
+				open = append(open, strings.TrimSuffix(port, "/tcp")+" from "+r.sourcePrefix())
 			}
 		}
 	})
@@ -117,7 +117,7 @@ func (c *Cloud) Open(server string) (open []string) {
 }
 
 // incomingRules returns the incoming IPv4 rules of a server.
-func (c *Cloud) incoming(s *Server) (all []Rule) {
+func (c *Cloud) incomingRules(s *Server) (all []Rule) {
 	if n := c.networks[s.Network]; n != nil && n.Unprotected {
 		return []Rule{{}}
 	}
@@ -138,41 +138,41 @@ func (c *Cloud) incoming(s *Server) (all []Rule) {
 func (c *Cloud) serveGroups() {
 	c.Permit("default")
 	c.Permit("default", Rule{Remote: c.groupNamed("default").ID})
-	c.handle("GET "+neutron+"security-groups", "get_security_group", func(r *http.Request) (int, any) {
-		return c.page(r, "security_groups", shown(c.groups, (*group).show))
+	c.handle("GET "+neutronPath+"security-groups", "get_security_group", func(r *http.Request) (int, any) {
+		return c.paginate(r, "security_groups", renderAll(c.groups, (*group).render))
 	}, "project_id", "marker")
 
-	c.handle("POST "+neutron+"security-groups", "create_security_group", func(r *http.Request) (int, any) {
+	c.handle("POST "+neutronPath+"security-groups", "create_security_group", func(r *http.Request) (int, any) {
 		var in struct {
 			Group newResource `json:"security_group"`
 		}
-		if !c.read(r, &in) || tooLong(in.Group.Description) {
+		if !c.decodeBody(r, &in) || tooLong(in.Group.Description) {
 			return badRequest("Invalid input for description.")
 		}
 
-		if c.full("security_group", 1) {
+		if c.exceedsQuota("security_group", 1) {
 			return overQuota("security_group")
 		}
 
-		return http.StatusCreated, map[string]any{"security_group": c.newGroup(in.Group.create()).show()}
+		return http.StatusCreated, map[string]any{"security_group": c.newGroup(in.Group.create()).render()}
 	})
 
-	c.handle("DELETE "+neutron+"security-groups/{id}", "delete_security_group", func(r *http.Request) (int, any) {
+	c.handle("DELETE "+neutronPath+"security-groups/{id}", "delete_security_group", func(r *http.Request) (int, any) {
 		id := r.PathValue("id")
 		uses := func(s *Server) bool { return s.Status != "BUILD" && slices.Contains(s.Groups, id) }
 		if c.groups[id] == nil {
-			return noGroup()
-		} else if slices.ContainsFunc(sorted(c.servers), uses) {
-			return refusal(http.StatusConflict, "SecurityGroupInUse", "Security Group "+id+" in use.")
+			return groupNotFound()
+		} else if slices.ContainsFunc(sortedValues(c.servers), uses) {
+			return neutronRefusal(http.StatusConflict, "SecurityGroupInUse", "Security Group "+id+" in use.")
 		}
 
 		delete(c.groups, id)
 		return http.StatusNoContent, nil
 	})
 
-	c.handle("POST "+neutron+"security-group-rules", "create_security_group_rule", c.createRules)
+	c.handle("POST "+neutronPath+"security-group-rules", "create_security_group_rule", c.createRules)
 
-	c.handle("DELETE "+neutron+"security-group-rules/{id}", "delete_security_group_rule",
+	c.handle("DELETE "+neutronPath+"security-group-rules/{id}", "delete_security_group_rule",
 		func(r *http.Request) (int, any) {
 			for _, g := range c.groups {
 				if at := slices.IndexFunc(g.rules,
@@ -182,14 +182,15 @@ func (c *Cloud) serveGroups() {
 				}
 			}
 
-			return refusal(http.StatusNotFound, "SecurityGroupRuleNotFound", "Security group rule does not exist")
+			return neutronRefusal(http.StatusNotFound,
+				"SecurityGroupRuleNotFound", "Security group rule does not exist")
 		})
 
-	c.handle("PUT "+neutron+"ports/{id}", "update_port", c.updatePort)
+	c.handle("PUT "+neutronPath+"ports/{id}", "update_port", c.updatePort)
 }
 
-func noGroup() (int, any) {
-	return refusal(http.StatusNotFound, "SecurityGroupNotFound", "Security group does not exist")
+func groupNotFound() (int, any) {
+	return neutronRefusal(http.StatusNotFound, "SecurityGroupNotFound", "Security group does not exist")
 }
 
 // createRules adds all rules of a request or none (neutron/db/securitygroups_db.py).
@@ -197,31 +198,31 @@ func (c *Cloud) createRules(r *http.Request) (int, any) {
 	var in struct {
 		Rules []storedRule `json:"security_group_rules"`
 	}
-	if !c.read(r, &in) || len(in.Rules) == 0 {
+	if !c.decodeBody(r, &in) || len(in.Rules) == 0 {
 		return badRequest("Resources required")
 	}
 
 	g := c.groups[in.Rules[0].Group]
 	if g == nil {
-		return noGroup()
+		return groupNotFound()
 	}
 
 	for i, n := range in.Rules {
-		_, err := netip.ParsePrefix(n.source())
-		switch same := func(o storedRule) bool { return o.same(n.Rule) }; {
+		_, err := netip.ParsePrefix(n.sourcePrefix())
+		switch same := func(o storedRule) bool { return o.isEquivalent(n.Rule) }; {
 		case n.Group != g.ID:
 			return badRequest("Only allowed to update rules for one security profile at a time")
 		case err != nil || (n.Prefix != "" && n.Remote != "") || n.First > n.Last || (n.First > 0 && n.Protocol == ""):
 			return badRequest("Invalid input for the rule %+v", n)
 		case n.Remote != "" && c.groups[n.Remote] == nil:
-			return noGroup()
+			return groupNotFound()
 		case slices.ContainsFunc(g.rules, same) || slices.ContainsFunc(in.Rules[:i], same):
-			return refusal(http.StatusConflict, "SecurityGroupRuleExists", "Security group rule already exists.")
+			return neutronRefusal(http.StatusConflict, "SecurityGroupRuleExists", "Security group rule already exists.")
 		}
 	}
 
 	for _, n := range in.Rules {
-		g.add(n.Rule, n.Description)
+		g.addRule(n.Rule, n.Description)
 	}
 
 	return http.StatusCreated, map[string]any{"security_group_rules": in.Rules}
@@ -235,12 +236,12 @@ func (c *Cloud) updatePort(r *http.Request) (int, any) {
 	}
 
 	s := c.serverAt(r.PathValue("id"))
-	if !c.read(r, &in) || s == nil {
-		return refusal(http.StatusNotFound, "PortNotFound", "Port could not be found.")
+	if !c.decodeBody(r, &in) || s == nil {
+		return neutronRefusal(http.StatusNotFound, "PortNotFound", "Port could not be found.")
 	}
 
 	if slices.ContainsFunc(in.Port.Groups, func(id string) bool { return c.groups[id] == nil }) {
-		return noGroup()
+		return groupNotFound()
 	}
 
 	s.Groups = in.Port.Groups

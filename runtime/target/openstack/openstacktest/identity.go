@@ -13,7 +13,7 @@ type domain struct {
 
 // loginRequest is the body of a request for a token (API of Keystone, "Password authentication with scoped
 // authorization", "Authenticating with an Application Credential").
-type login struct {
+type loginRequest struct {
 	Auth struct {
 		Identity struct {
 			Methods  []string `json:"methods"`
@@ -39,7 +39,7 @@ type login struct {
 	} `json:"auth"`
 }
 
-func (l login) valid() bool {
+func (l loginRequest) isValid() bool {
 	if len(l.Auth.Identity.Methods) != 1 {
 		return false
 	}
@@ -75,11 +75,11 @@ func (c *Cloud) useToken(token string) bool {
 	return true
 }
 
-func (c *Cloud) identity() {
+func (c *Cloud) serveIdentity() {
 	c.mux.HandleFunc("POST /identity/v3/auth/tokens", func(w http.ResponseWriter, r *http.Request) {
-		var l login
-		if !c.read(r, &l) || !l.valid() {
-			write(w, &Refusal{
+		var l loginRequest
+		if !c.decodeBody(r, &l) || !l.isValid() {
+			writeRefusal(w, &Refusal{
 				Status: http.StatusUnauthorized,
 				Kind:   "error",
 				Text:   "The request you have made requires authentication.",

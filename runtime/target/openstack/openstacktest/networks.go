@@ -9,13 +9,13 @@ import (
 	"unicode/utf8"
 )
 
-const neutron = "/networking/v2.0/"
+const neutronPath = "/networking/v2.0/"
 
 // resource has what networks, routers and groups have in common.
 type resource struct {
 	ID, Name, Description string
 	created               time.Time
-	given                 bool // created by the operator or the user, before the test
+	preexisting           bool // created by the operator or the user, before the test
 }
 
 // newResource holds the common fields of a request that creates a resource.
@@ -28,7 +28,7 @@ func (n newResource) create() resource {
 	return resource{ID: newID(), Name: n.Name, Description: n.Description, created: time.Now()}
 }
 
-func (r resource) show(more map[string]any) map[string]any {
+func (r resource) render(more map[string]any) map[string]any {
 	all := map[string]any{
 		"id": r.ID, "name": r.Name, "description": r.Description, "project_id": ProjectID,
 		"created_at": r.created.UTC().Format("2006-01-02T15:04:05Z"),
@@ -47,8 +47,8 @@ type Net struct {
 	subnet                    string
 }
 
-func (n *Net) show() map[string]any {
-	all := n.resource.show(map[string]any{
+func (n *Net) render() map[string]any {
+	all := n.resource.render(map[string]any{
 		"router:external": n.External, "shared": n.Shared, "is_default": n.Default, "admin_state_up": true,
 		"port_security_enabled": !n.Unprotected, "status": "ACTIVE", "subnets": []string{},
 	})
@@ -63,8 +63,8 @@ func (n *Net) show() map[string]any {
 	return all
 }
 
-func (n *Net) showSubnet() map[string]any {
-	return n.resource.show(map[string]any{
+func (n *Net) renderSubnet() map[string]any {
+	return n.resource.render(map[string]any{
 		"id": n.subnet, "network_id": n.ID, "ip_version": 4, "cidr": n.Range, "dns_nameservers": n.NameServers,
 	})
 }
@@ -84,7 +84,7 @@ func (c *Cloud) AddNetwork(name string, n Net) string {
 }
 
 func (c *Cloud) addNetwork(id, name string, n Net) string {
-	n.resource = (resource{ID: id, Name: name, given: true})
+	n.resource = (resource{ID: id, Name: name, preexisting: true})
 
 	if n.Range != "" {
 		n.subnet = newID()
@@ -105,16 +105,16 @@ func (c *Cloud) RemoveNetworks(routing bool) {
 }
 
 // requireRouting wraps a handler so that it answers 404 in a cloud without routers.
-func (c *Cloud) routed(do answer) answer {
+func (c *Cloud) requireRouting(do handlerFunc) handlerFunc {
 	return func(r *http.Request) (int, any) {
 		if c.noRouting {
-			return refusal(http.StatusNotFound, "HTTPNotFound", "The resource could not be found.")
+			return neutronRefusal(http.StatusNotFound, "HTTPNotFound", "The resource could not be found.")
 		}
 		return do(r)
 	}
 }
 
-func refusal(status int, kind, text string) (int, any) {
+func neutronRefusal(status int, kind, text string) (int, any) {
 	return 0, &Refusal{Status: status, Kind: "NeutronError", Type: kind, Text: text}
 }
 
@@ -124,48 +124,51 @@ func (c *Cloud) serveNetworks() {
 	c.addNetwork(poolID, Pool, Net{External: true, Range: "203.0.113.0/24"})
 	c.addNetwork(Network, "private", Net{Range: "10.0.0.0/16"})
 	id := newID()
-	c.routers[id] = &router{resource{ID: id, Name: "router", given: true}, poolID, map[string]string{Network: newID()}}
+	c.routers[id] = &router{
+		resource{ID: id, Name: "router", preexisting: true}, poolID, map[string]string{Network: newID()},
+	}
 
 	c.handle("GET /networking/{$}", "", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{"versions": []any{map[string]any{"id": "v2.0", "status": "CURRENT"}}}
 	})
-	c.handle("GET "+neutron+"networks", "get_network get_network:router:external", func(r *http.Request) (int, any) {
-		return c.page(r, "networks", shown(c.networks, (*Net).show))
+	c.handle("GET "+neutronPath+
+		"networks", "get_network get_network:router:external", func(r *http.Request) (int, any) {
+		return c.paginate(r, "networks", renderAll(c.networks, (*Net).render))
 	}, "marker")
-	c.handle("POST "+neutron+"networks", "create_network", c.createNetwork)
-	c.handle("DELETE "+neutron+"networks/{id}", "delete_network", c.deleteNetwork)
-	c.handle("GET "+neutron+"subnets", "get_subnet", func(*http.Request) (int, any) {
+	c.handle("POST "+neutronPath+"networks", "create_network", c.createNetwork)
+	c.handle("DELETE "+neutronPath+"networks/{id}", "delete_network", c.deleteNetwork)
+	c.handle("GET "+neutronPath+"subnets", "get_subnet", func(*http.Request) (int, any) {
 		all := []any{}
-		for _, n := range sorted(c.networks) {
+		for _, n := range sortedValues(c.networks) {
 			if n.subnet != "" && (!n.External || n.Shared) {
-				all = append(all, n.showSubnet())
+				all = append(all, n.renderSubnet())
 			}
 		}
 		return http.StatusOK, map[string]any{"subnets": all}
 	})
-	c.handle("POST "+neutron+"subnets", "create_subnet", c.createSubnet)
-	c.handle("GET "+neutron+"routers", "get_router", c.routed(func(r *http.Request) (int, any) {
-		return c.page(r, "routers", shown(c.routers, c.showRouter))
+	c.handle("POST "+neutronPath+"subnets", "create_subnet", c.createSubnet)
+	c.handle("GET "+neutronPath+"routers", "get_router", c.requireRouting(func(r *http.Request) (int, any) {
+		return c.paginate(r, "routers", renderAll(c.routers, c.renderRouter))
 	}), "project_id", "marker")
-	c.handle("POST "+neutron+"routers",
+	c.handle("POST "+neutronPath+"routers",
 		"create_router create_router:external_gateway_info create_router:external_gateway_info:network_id",
-		c.routed(c.createRouter))
-	c.handle("PUT "+neutron+"routers/{id}/add_router_interface", "add_router_interface", c.addInterface)
-	c.handle("PUT "+neutron+"routers/{id}/remove_router_interface", "remove_router_interface", c.removeInterface)
-	c.handle("DELETE "+neutron+"routers/{id}", "delete_router", c.deleteRouter)
-	c.handle("GET "+neutron+"ports", "get_port", c.listPorts, "device_id", "network_id", "project_id")
+		c.requireRouting(c.createRouter))
+	c.handle("PUT "+neutronPath+"routers/{id}/add_router_interface", "add_router_interface", c.addInterface)
+	c.handle("PUT "+neutronPath+"routers/{id}/remove_router_interface", "remove_router_interface", c.removeInterface)
+	c.handle("DELETE "+neutronPath+"routers/{id}", "delete_router", c.deleteRouter)
+	c.handle("GET "+neutronPath+"ports", "get_port", c.listPorts, "device_id", "network_id", "project_id")
 	// This path has no policy.
-	c.handle("GET "+neutron+"quotas/"+ProjectID+"/details.json", "", func(*http.Request) (int, any) {
+	c.handle("GET "+neutronPath+"quotas/"+ProjectID+"/details.json", "", func(*http.Request) (int, any) {
 		all := map[string]any{}
-		for kind, used := range c.used() {
-			all[kind] = map[string]int{"used": used, "limit": c.limit(kind), "reserved": 0}
+		for kind, used := range c.quotaUsage() {
+			all[kind] = map[string]int{"used": used, "limit": c.quotaLimit(kind), "reserved": 0}
 		}
 		return http.StatusOK, map[string]any{"quota": all}
 	})
 }
 
 // paginate returns a list in pages of three entries.
-func (c *Cloud) page(r *http.Request, field string, all []map[string]any) (int, any) {
+func (c *Cloud) paginate(r *http.Request, field string, all []map[string]any) (int, any) {
 	const limit = 3
 	all = slices.DeleteFunc(all, func(e map[string]any) bool { return e["id"].(string) <= r.URL.Query().Get("marker") })
 	if len(all) <= limit {
@@ -178,15 +181,15 @@ func (c *Cloud) page(r *http.Request, field string, all []map[string]any) (int, 
 }
 
 // quotaUsage returns the current usage of each quota of Neutron.
-func (c *Cloud) used() map[string]int {
-	own := slices.DeleteFunc(sorted(c.networks), func(n *Net) bool { return n.External || n.Shared })
+func (c *Cloud) quotaUsage() map[string]int {
+	own := slices.DeleteFunc(sortedValues(c.networks), func(n *Net) bool { return n.External || n.Shared })
 	return map[string]int{
 		"network": len(own), "router": len(c.routers), "security_group": len(c.groups), "floatingip": len(c.floating),
 	}
 }
 
 // quotaLimit returns a quota of Neutron. Its default for groups and routers is ten (neutron/conf/quota.py).
-func (c *Cloud) limit(kind string) int {
+func (c *Cloud) quotaLimit(kind string) int {
 	if maximum, set := c.limits[kind]; set {
 		return maximum
 	}
@@ -200,43 +203,46 @@ func (c *Cloud) Limit(kind string, limit int) {
 	c.limits[kind] = limit
 }
 
-func (c *Cloud) full(kind string, more int) bool { return c.used()[kind]+more > c.limit(kind) }
+func (c *Cloud) exceedsQuota(kind string, more int) bool {
+	return c.quotaUsage()[kind]+more > c.quotaLimit(kind)
+}
 
 func overQuota(kind string) (int, any) {
-	return refusal(http.StatusConflict, "OverQuota", "Quota exceeded for resources: ['"+kind+"'].")
+	return neutronRefusal(http.StatusConflict, "OverQuota", "Quota exceeded for resources: ['"+kind+"'].")
 }
 
 func (c *Cloud) createNetwork(r *http.Request) (int, any) {
 	var in struct {
 		Network newResource `json:"network"`
 	}
-	if !c.read(r, &in) || tooLong(in.Network.Description) {
+	if !c.decodeBody(r, &in) || tooLong(in.Network.Description) {
 		return badRequest("Invalid input for description.")
 	}
 
-	if c.full("network", 1) {
+	if c.exceedsQuota("network", 1) {
 		return overQuota("network")
 	}
 
 	n := &Net{resource: in.Network.create()}
 	c.networks[n.ID] = n
-	return http.StatusCreated, map[string]any{"network": n.show()}
+	return http.StatusCreated, map[string]any{"network": n.render()}
 }
 
 func (c *Cloud) deleteNetwork(r *http.Request) (int, any) {
 	id := r.PathValue("id")
 	if c.networks[id] == nil {
-		return refusal(http.StatusNotFound, "NetworkNotFound", "Network could not be found.")
+		return neutronRefusal(http.StatusNotFound, "NetworkNotFound", "Network could not be found.")
 	}
-	if slices.ContainsFunc(c.ports(), func(p map[string]any) bool { return p["network_id"] == id }) {
-		return refusal(http.StatusConflict, "NetworkInUse", "There are one or more ports still in use on the network.")
+	if slices.ContainsFunc(c.allPorts(), func(p map[string]any) bool { return p["network_id"] == id }) {
+		return neutronRefusal(http.StatusConflict, "NetworkInUse",
+			"There are one or more ports still in use on the network.")
 	}
 
 	delete(c.networks, id)
 	return http.StatusNoContent, nil
 }
 
-func overlap(a, b string) bool {
+func prefixesOverlap(a, b string) bool {
 	first, _ := netip.ParsePrefix(a)
 	second, _ := netip.ParsePrefix(b)
 	return first.Overlaps(second)
@@ -252,13 +258,13 @@ func (c *Cloud) createSubnet(r *http.Request) (int, any) {
 			NameServers []string `json:"dns_nameservers"`
 		} `json:"subnet"`
 	}
-	if !c.read(r, &in) || in.Subnet.Version != 4 || !overlap(in.Subnet.Range, "0.0.0.0/0") {
+	if !c.decodeBody(r, &in) || in.Subnet.Version != 4 || !prefixesOverlap(in.Subnet.Range, "0.0.0.0/0") {
 		return badRequest("Invalid input for operation")
 	}
 
 	n := c.networks[in.Subnet.Network]
 	if n == nil {
-		return refusal(http.StatusNotFound, "NetworkNotFound", "Network could not be found.")
+		return neutronRefusal(http.StatusNotFound, "NetworkNotFound", "Network could not be found.")
 	}
 	if n.subnet != "" {
 		return badRequest("Requested subnet with cidr: %s overlaps with another subnet.", in.Subnet.Range)
@@ -268,12 +274,12 @@ func (c *Cloud) createSubnet(r *http.Request) (int, any) {
 	n.Range = in.Subnet.Range
 	n.NameServers = in.Subnet.NameServers
 
-	return http.StatusCreated, map[string]any{"subnet": n.showSubnet()}
+	return http.StatusCreated, map[string]any{"subnet": n.renderSubnet()}
 }
 
-func (c *Cloud) showRouter(r *router) map[string]any {
+func (c *Cloud) renderRouter(r *router) map[string]any {
 	ip := netip.MustParsePrefix(c.networks[r.Gateway].Range).Addr().Next().Next()
-	return r.show(map[string]any{"external_gateway_info": map[string]any{
+	return r.render(map[string]any{"external_gateway_info": map[string]any{
 		"network_id": r.Gateway, "external_fixed_ips": []any{map[string]any{"ip_address": ip}},
 	}})
 }
@@ -287,7 +293,7 @@ func (c *Cloud) createRouter(r *http.Request) (int, any) {
 			} `json:"external_gateway_info"`
 		} `json:"router"`
 	}
-	if !c.read(r, &in) || tooLong(in.Router.Description) {
+	if !c.decodeBody(r, &in) || tooLong(in.Router.Description) {
 		return badRequest("Invalid input for description.")
 	}
 
@@ -296,13 +302,13 @@ func (c *Cloud) createRouter(r *http.Request) (int, any) {
 		return badRequest("Network %s is not an external network.", in.Router.Gateway.Network)
 	}
 
-	if c.full("router", 1) {
+	if c.exceedsQuota("router", 1) {
 		return overQuota("router")
 	}
 
 	made := &router{in.Router.create(), pool.ID, map[string]string{}}
 	c.routers[made.ID] = made
-	return http.StatusCreated, map[string]any{"router": c.showRouter(made)}
+	return http.StatusCreated, map[string]any{"router": c.renderRouter(made)}
 }
 
 func (c *Cloud) addInterface(r *http.Request) (int, any) {
@@ -310,18 +316,19 @@ func (c *Cloud) addInterface(r *http.Request) (int, any) {
 		Subnet string `json:"subnet_id"`
 	}
 	to := c.routers[r.PathValue("id")]
-	all := sorted(c.networks)
-	c.read(r, &in)
+	all := sortedValues(c.networks)
+	c.decodeBody(r, &in)
 
 	at := slices.IndexFunc(all, func(n *Net) bool { return n.subnet == in.Subnet })
 	switch {
 	case to == nil || at < 0:
-		return refusal(http.StatusNotFound, "RouterNotFound", "Router or subnet could not be found")
+		return neutronRefusal(http.StatusNotFound, "RouterNotFound", "Router or subnet could not be found")
 	case to.Interfaces[all[at].ID] != "":
 		return badRequest("Bad router request: Router already has a port on subnet %s.", in.Subnet)
-	case slices.ContainsFunc(sorted(c.routers), func(o *router) bool { return o.Interfaces[all[at].ID] != "" }):
-		return refusal(http.StatusConflict, "IpAddressAlreadyAllocated", "IP address already allocated in subnet")
-	case overlap(all[at].Range, c.networks[to.Gateway].Range):
+	case slices.ContainsFunc(sortedValues(c.routers), func(o *router) bool { return o.Interfaces[all[at].ID] != "" }):
+		return neutronRefusal(http.StatusConflict,
+			"IpAddressAlreadyAllocated", "IP address already allocated in subnet")
+	case prefixesOverlap(all[at].Range, c.networks[to.Gateway].Range):
 		return badRequest("Bad router request: Cidr %s overlaps with cidr of the gateway.", all[at].Range)
 	}
 
@@ -333,11 +340,11 @@ func (c *Cloud) removeInterface(r *http.Request) (int, any) {
 	var in struct {
 		Port string `json:"port_id"`
 	}
-	if from := c.routers[r.PathValue("id")]; c.read(r, &in) && from != nil {
+	if from := c.routers[r.PathValue("id")]; c.decodeBody(r, &in) && from != nil {
 		for network, port := range from.Interfaces {
 			needs := func(a *address) bool { return a.Port != "" && c.serverAt(a.Port).Network == network }
-			if port == in.Port && slices.ContainsFunc(sorted(c.floating), needs) {
-				return refusal(http.StatusConflict, "RouterInterfaceInUseByFloatingIP",
+			if port == in.Port && slices.ContainsFunc(sortedValues(c.floating), needs) {
+				return neutronRefusal(http.StatusConflict, "RouterInterfaceInUseByFloatingIP",
 					"It is required by floating IPs.")
 			} else if port == in.Port {
 				delete(from.Interfaces, network)
@@ -346,15 +353,16 @@ func (c *Cloud) removeInterface(r *http.Request) (int, any) {
 		}
 	}
 
-	return refusal(http.StatusNotFound, "RouterInterfaceNotFound", "Router does not have an interface with this id")
+	return neutronRefusal(http.StatusNotFound, "RouterInterfaceNotFound",
+		"Router does not have an interface with this id")
 }
 
 func (c *Cloud) deleteRouter(r *http.Request) (int, any) {
 	switch found := c.routers[r.PathValue("id")]; {
 	case found == nil:
-		return refusal(http.StatusNotFound, "RouterNotFound", "Router could not be found")
+		return neutronRefusal(http.StatusNotFound, "RouterNotFound", "Router could not be found")
 	case len(found.Interfaces) > 0:
-		return refusal(http.StatusConflict, "RouterInUse", "Router still has ports")
+		return neutronRefusal(http.StatusConflict, "RouterInUse", "Router still has ports")
 	}
 
 	delete(c.routers, r.PathValue("id"))
@@ -362,9 +370,9 @@ func (c *Cloud) deleteRouter(r *http.Request) (int, any) {
 }
 
 // allPorts returns the ports of servers and routers. A server gets its port while it is built.
-func (c *Cloud) ports() []map[string]any {
+func (c *Cloud) allPorts() []map[string]any {
 	all := []map[string]any{}
-	for _, s := range sorted(c.servers) {
+	for _, s := range sortedValues(c.servers) {
 		if s.Status != "BUILD" {
 			all = append(all, map[string]any{
 				"id": s.Port, "device_id": s.ID, "device_owner": "compute:nova", "network_id": s.Network,
@@ -373,7 +381,7 @@ func (c *Cloud) ports() []map[string]any {
 		}
 	}
 
-	for _, r := range sorted(c.routers) {
+	for _, r := range sortedValues(c.routers) {
 		for network, port := range r.Interfaces {
 			all = append(all, map[string]any{
 				"id": port, "device_id": r.ID, "device_owner": "network:router_interface", "network_id": network,
@@ -385,7 +393,7 @@ func (c *Cloud) ports() []map[string]any {
 }
 
 func (c *Cloud) listPorts(r *http.Request) (int, any) {
-	return http.StatusOK, map[string]any{"ports": slices.DeleteFunc(c.ports(), func(p map[string]any) bool {
+	return http.StatusOK, map[string]any{"ports": slices.DeleteFunc(c.allPorts(), func(p map[string]any) bool {
 		return !c.unfiltered && slices.ContainsFunc([]string{"device_id", "network_id"}, func(field string) bool {
 			return r.URL.Query().Has(field) && p[field] != r.URL.Query().Get(field)
 		})

@@ -15,7 +15,7 @@ type volume struct {
 	created                  time.Time
 }
 
-func (v *volume) show() map[string]any {
+func (v *volume) render() map[string]any {
 	attachments := []any{}
 	if v.Server != "" {
 		attachments = append(attachments, map[string]any{
@@ -36,7 +36,7 @@ func (v *volume) show() map[string]any {
 	}
 }
 
-func (c *Cloud) storage() {
+func (c *Cloud) serveStorage() {
 	const at = "/volume/v3/" + ProjectID + "/"
 	c.handle("GET "+at+"volumes/detail", "volume:get_all", func(r *http.Request) (int, any) {
 		all := []any{}
@@ -47,14 +47,14 @@ func (c *Cloud) storage() {
 			}
 		}
 
-		for _, v := range sorted(c.volumes) {
+		for _, v := range sortedValues(c.volumes) {
 			fits := !r.URL.Query().Has("name") || v.Name == r.URL.Query().Get("name")
 			for key, value := range with {
 				fits = fits && v.Metadata[key] == value
 			}
 
 			if fits || c.unfiltered {
-				all = append(all, v.show())
+				all = append(all, v.render())
 			}
 		}
 
@@ -73,7 +73,7 @@ func (c *Cloud) storage() {
 		}
 
 		v.Status = "deleting"
-		c.after(8, func() { delete(c.volumes, v.ID) })
+		c.afterRequests(8, func() { delete(c.volumes, v.ID) })
 		return http.StatusAccepted, nil
 	})
 
@@ -91,7 +91,7 @@ func (c *Cloud) storage() {
 	}, "is_public")
 
 	c.handle("PUT /object/v1/AUTH_"+ProjectID+"/{name}", "", func(r *http.Request) (int, any) {
-		c.stores[r.PathValue("name")] = true
+		c.containers[r.PathValue("name")] = true
 		return http.StatusCreated, nil
 	})
 }
@@ -105,7 +105,7 @@ func (c *Cloud) createVolume(r *http.Request) (int, any) {
 			Metadata map[string]string `json:"metadata"`
 		} `json:"volume"`
 	}
-	if !c.read(r, &n) || n.Volume.Size < 1 {
+	if !c.decodeBody(r, &n) || n.Volume.Size < 1 {
 		return badRequest("Invalid input for field/attribute size.")
 	}
 
@@ -133,6 +133,6 @@ func (c *Cloud) createVolume(r *http.Request) (int, any) {
 	}
 
 	c.volumes[v.ID] = v
-	c.after(2, func() { v.Status = "available" })
-	return http.StatusAccepted, map[string]any{"volume": v.show()}
+	c.afterRequests(2, func() { v.Status = "available" })
+	return http.StatusAccepted, map[string]any{"volume": v.render()}
 }
