@@ -1,6 +1,6 @@
 // Package target defines the interface to infrastructures that provide machines.
 //
-// Package targettest tests an implementation. The subpackages such as fake and local implement the interface, and so
+// Its subpackage targettest tests an implementation. Subpackages such as fake and local implement the interface, and so
 // does package docker.
 package target
 

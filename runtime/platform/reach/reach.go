@@ -30,9 +30,8 @@ type Answer struct {
 }
 
 const (
-	adviceMakePublic i18n.Text = "write address = public into its target, or the same network = NAME into both " +
-		"targets if a VPN connects them"
-	adviceMoveMachine i18n.Text = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
+	publicAdvice i18n.Text = "write address = public into its target, or the same network = NAME into both targets if a VPN connects them"
+	innerAdvice  i18n.Text = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
 )
 
 // Check works out how the machines of an environment reach each other. manager is the address HOST:PORT at which
@@ -63,10 +62,10 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		case to.Inner:
 			report(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
-				l.From, l.To, i18n.FromKey(to.Name), adviceMoveMachine))
+				l.From, l.To, i18n.FromKey(to.Name), innerAdvice))
 		case to.Closed || from.Far:
 			report(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
-				l.From, l.To, i18n.FromKey(to.Name), adviceMakePublic))
+				l.From, l.To, i18n.FromKey(to.Name), publicAdvice))
 		default:
 			report(&a.Ways, i18n.Textf("%s reaches %s by private addresses, if your network connects them",
 				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
