@@ -15,7 +15,8 @@ show() {
 	if [ -t 0 ] && [ -t 1 ]; then
 		"$1" "$2"
 	else
-		echo "This is not a terminal, so the sample is simulated: roboconf sim $2"
+		echo "This is not a terminal, so the sample is simulated:"
+		echo "roboconf sim $2"
 		"$1" sim "$2"
 	fi
 }
@@ -26,7 +27,7 @@ if [ -e bin/roboconf ]; then
 	exit
 fi
 
-echo "The first build takes about three minutes on two cores. Later builds take seconds."
+echo "The first build takes about three minutes on two cores; later ones, seconds."
 rm -f $preview/reopen
 tools/build.sh $preview -tags preview "$@"
 
@@ -40,7 +41,8 @@ trap 'kill -- -$build 2>/dev/null || true' EXIT
 show $preview/roboconf $sample
 
 if kill -0 $build 2>/dev/null; then
-	echo "Compiling the clients of the clouds for bin/roboconf. Ctrl-C stops that; make build continues it."
+	echo "Compiling the clients of the clouds for bin/roboconf."
+	echo "Ctrl-C stops that, and make build continues it."
 fi
 
 if ! wait $build; then
