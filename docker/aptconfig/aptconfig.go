@@ -26,17 +26,20 @@ import (
 
 // Config contains the settings for apt.
 type Config struct {
-	// Release is the distribution of the mirrors, for example "debian bookworm"; "" when this host has no apt.
+	// Release is the distribution that the mirrors serve, for example "debian bookworm". It is "" if this host has no
+	// apt.
 	Release string
 	// Env contains the proxy variables of this process.
-	Env   []string
-	files map[string]string // path below the folder to content
+	Env []string
+	// files maps each path below the settings folder to the content of that file.
+	files map[string]string
 
-	dir, own string // the folder in the container, and the options of this host for downloads
+	// dir is the settings folder in the container. hostOptions contains the apt download options of this host.
+	dir, own string
 }
 
-// FromHost returns the settings of this host. dir is the folder for them in the container. On a host without apt they
-// contain only proxies.
+// FromHost returns the apt settings of this host. dir is the folder that will contain them in the container. On a host
+// without apt, the settings contain only proxies.
 func FromHost(ctx context.Context, dir string) (*Config, error) {
 	settings, err := exec.CommandContext(ctx, "apt-config", "dump").Output()
 	if err != nil && !errors.Is(err, exec.ErrNotFound) {
@@ -45,7 +48,8 @@ func FromHost(ctx context.Context, dir string) (*Config, error) {
 	return read("/", dir, string(settings), os.Environ())
 }
 
-// read collects the settings below a root folder, from the output of apt-config and from the environment.
+// readConfig builds the settings from the apt files below root, the output of apt-config dump, and the environment
+// variables in env.
 func read(root, dir, settings string, env []string) (*Config, error) {
 	w := &Config{files: map[string]string{}, dir: dir}
 	for _, e := range env {
@@ -81,7 +85,8 @@ func read(root, dir, settings string, env []string) (*Config, error) {
 	return w, nil
 }
 
-// ours are settings for a short-lived container: no questions, no permanent files, short timeouts.
+// containerOptions is the start of apt.conf. It suits a short-lived container: apt asks no questions, keeps no
+// permanent files and has short timeouts.
 const ours = `Dir::Etc "%[1]s/etc/apt";
 Dir::State::lists "%[1]s/lists";
 Dir::Cache "%[1]s/cache";
@@ -101,16 +106,17 @@ DPkg::Options:: "--path-exclude=/usr/share/man/*";
 DPkg::Options:: "--path-exclude=/usr/share/locale/*";
 `
 
-// bringer copies files into the settings and adapts the paths that refer to them.
+// collector copies files from the host into a Config, and rewrites the paths that refer to those files.
 type bringer struct {
 	way       *Config
 	root, dir string
 }
 
-// absolute matches absolute paths in a text, for example of keys or certificates.
+// absolutePathPattern matches absolute paths in a text, such as the paths of keys or certificates.
 var absolute = regexp.MustCompile(`(^|[\s"=,\[])(/[^\s"\],;]+)`)
 
-// settings keeps the options for downloads. Hooks and folders of this host have no meaning in a container.
+// collectDownloadOptions returns the download options in the output of apt-config dump, and adds the files that they
+// refer to. It drops all other options, because the hooks and folders of this host have no meaning in a container.
 func (b bringer) settings(dump string) string {
 	var kept strings.Builder
 	for line := range strings.Lines(dump) {
@@ -125,7 +131,8 @@ func (b bringer) settings(dump string) string {
 
 const bundle = "/etc/ssl/certs/ca-certificates.crt"
 
-// certificates adds the certificate authorities of this host, because an image may have none.
+// collectCertificates adds the CA bundle of this host, because an image may have none, and returns the apt option that
+// selects the bundle. It returns "" if the settings already name a bundle, or if this host has none.
 func (b bringer) certificates(settings string) string {
 	if strings.Contains(settings, "CaInfo") || strings.Contains(settings, "CAInfo") {
 		return ""
@@ -138,7 +145,8 @@ func (b bringer) certificates(settings string) string {
 	return ""
 }
 
-// source adds a file of apt's folder. A file that this user cannot read, for example with credentials, is skipped.
+// collectFile adds a file from apt's configuration folder. It skips a file that the current user cannot read, such as
+// one with credentials.
 func (b bringer) source(file string) error {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrPermission) {
@@ -161,7 +169,8 @@ func (b bringer) source(file string) error {
 	return nil
 }
 
-// follow adds the files that a text refers to, and returns the text with their paths in the container.
+// collectReferencedFiles adds the files that a text names by absolute path. It returns the text with those paths
+// replaced by the paths in the container.
 func (b bringer) follow(text string) string {
 	return absolute.ReplaceAllStringFunc(text, func(found string) string {
 		at := strings.Index(found, "/")
@@ -181,7 +190,8 @@ func (b bringer) follow(text string) string {
 	})
 }
 
-// release returns the distribution of a root folder.
+// readRelease returns the distribution and codename of the system below root, such as "debian bookworm". It returns ""
+// if os-release cannot be read.
 func release(root string) string {
 	text, err := os.ReadFile(filepath.Join(root, "etc/os-release"))
 	if err != nil {
@@ -197,7 +207,7 @@ func release(root string) string {
 	return f["ID"] + " " + f["VERSION_CODENAME"]
 }
 
-// Archive returns the settings as a tar archive for their folder.
+// Archive returns the settings as a tar archive, to be unpacked into the settings folder of the container.
 func (w *Config) Archive() ([]byte, error) {
 	var b bytes.Buffer
 	archive := tar.NewWriter(&b)
@@ -234,6 +244,6 @@ func (w *Config) Archive() ([]byte, error) {
 		}
 	}
 
-	err := archive.Close() // it writes the end
+	err := archive.Close() // Close writes the end of the archive.
 	return b.Bytes(), err
 }

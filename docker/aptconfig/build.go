@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// The files for APT_CONFIG in the result of ForBuild.
+// The result of ForBuild contains these files. APT_CONFIG can point to either of them.
 const (
-	// AnyRelease has the options for downloads and the credentials.
+	// AnyRelease is the file with the download options and the credentials. It suits an image of any release.
 	AnyRelease = "any.conf"
-	// SameRelease also has the mirrors with their keys, for an image of Config.Release.
+	// SameRelease is the file that also selects the mirrors and their keys. It suits only an image of Config.Release.
 	SameRelease = "same.conf"
 )
 
-// KeepMirrors removes the files of sources without a suite of the release, so that each host installs the same
-// packages. It removes nothing and returns false if no file has one.
+// KeepMirrors removes the source lists that name no suite of the release, so that every host installs the same
+// packages. If no source list names such a suite, it removes nothing and returns false.
 func (w *Config) KeepMirrors() (found bool) {
 	_, codename, _ := strings.Cut(w.Release, " ")
 	suite := regexp.MustCompile(`(?m)^[^#\n]*[ \t]` + regexp.QuoteMeta(codename) + `(-\w+)?(\s|$)`)
@@ -32,8 +32,8 @@ func (w *Config) KeepMirrors() (found bool) {
 	return found
 }
 
-// ForBuild returns the settings for a step of a Dockerfile, which change only how apt downloads. certificates is the
-// file with the authorities in the container.
+// ForBuild returns the settings for a Dockerfile step. They only change how apt downloads. certificates is the path of
+// the CA bundle in the container.
 func (w *Config) ForBuild(certificates string) *Config {
 	c := &Config{Release: w.Release, files: maps.Clone(w.files), own: w.own}
 	mirrors := c.KeepMirrors()
@@ -42,7 +42,8 @@ func (w *Config) ForBuild(certificates string) *Config {
 			("/"+name == bundle && !strings.Contains(w.own, bundle))
 	})
 
-	options := func(names ...string) (text string) { // pairs of an option of apt.conf(5) and its default
+	// names consists of pairs: an option of apt.conf(5), then its default file name.
+	options := func(names ...string) (text string) {
 		for n := 0; n < len(names); n += 2 {
 			text += fmt.Sprintf("Dir::Etc::%s \"%s/etc/apt/%s\";\n", names[n], w.dir, names[n+1])
 		}
@@ -67,7 +68,7 @@ var (
 	address = regexp.MustCompile(`\b(?:https?|socks5h)://[^\s";]+`)
 )
 
-// Addresses returns the URLs in the sources and the options.
+// Addresses returns the URLs that appear in the source lists and the download options.
 func (w *Config) Addresses() []string {
 	text := w.own
 	for name, content := range w.files {

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// Sources returns the texts that name mirrors and proxies.
+// Sources returns all texts that may name mirrors and proxies: the proxy variables, the download options, and the
+// content of each file except keys.
 func (w *Config) Sources() []string {
 	texts := append(slices.Clone(w.Env), w.own)
 	for _, name := range slices.Sorted(maps.Keys(w.files)) {

@@ -12,15 +12,17 @@ import (
 // Base is an image that a Dockerfile reads.
 type Base struct {
 	Line int
-	// Image has the values of arguments. It keeps a dollar sign if one of them is not known.
+	// Image is the name of the image, with build arguments replaced by their values. It contains a dollar sign if the
+	// value of an argument is unknown.
 	Image string
-	// Fallback has the Debian packages of a comment "# fallback: PACKAGES" directly above a FROM; nil without one.
+	// Fallback lists the Debian packages in a comment "# fallback: PACKAGES" directly above a FROM. It is nil if there
+	// is no such comment.
 	Fallback []string
 	// Debian is the release of the fallback, as in "# fallback on Debian 13: PACKAGES".
 	Debian debian.Release
 }
 
-// fallbackComment has names of packages as in the Debian Policy Manual, 5.6.1.
+// fallbackComment matches a fallback comment. The package names follow the Debian Policy Manual, 5.6.1.
 var fallbackComment = regexp.MustCompile(`^#\s*fallback(?: on Debian (1[23]))?:((?:\s*[a-z0-9][a-z0-9+.-]+)*)$`)
 
 // Bases returns the images that FROM, COPY --from and RUN --mount name, without stages and scratch.
@@ -62,6 +64,8 @@ func Bases(text string, args map[string]string) (list []Base) {
 	return list
 }
 
+// parseFallbackAbove returns a Base with the packages and the release of the fallback comment directly above line. It
+// returns the zero value if there is no such comment.
 func fallbackAbove(lines []string, line int) Base {
 	if line < 2 {
 		return Base{}
@@ -75,7 +79,7 @@ func fallbackAbove(lines []string, line int) Base {
 	return Base{Fallback: append([]string{}, strings.Fields(found[2])...), Debian: debian.Numbered(found[1])}
 }
 
-// MayDownload reports whether an ADD may take something from the network, which a builder asks for at each build.
+// MayDownload reports whether an ADD may download something. A builder repeats that request in every build.
 func (f File) MayDownload() bool {
 	return slices.ContainsFunc(f, func(i Instruction) bool {
 		return i.Keyword == "ADD" && strings.ContainsAny(strings.Join(i.Args, " "), ":$")

@@ -11,14 +11,15 @@ import (
 	"github.com/roboconf/workbench/internal/codec/dockersyntax"
 )
 
-// Input is a file of a context.
+// Input is a file in a build context.
 type Input struct {
 	Name string
 	Link bool
-	Sum  func() string // of its content; it is only called if a checkpoint depends on the file
+	// Sum returns the checksum of the content. It is only called if a checkpoint depends on the file.
+	Sum func() string
 }
 
-// Inputs are what the results of steps depend on, besides the text and the Settings.
+// Inputs contains what the results of build steps depend on, besides the Dockerfile and the Settings.
 type Inputs struct {
 	Platform string
 	Files    []Input // sorted by name
@@ -26,53 +27,64 @@ type Inputs struct {
 	Varies func(image string) bool
 }
 
-// Checkpoint is the state of a stage after a step, which another engine can take as an image. Unlike the cache of a
-// builder, its key is the same for all builders, users and folders.
+// Checkpoint is the state of a stage after a step. Another engine can load it as an image. Unlike a key in the cache of
+// a builder, the key of a checkpoint is the same for all builders, users and folders.
 type Checkpoint struct {
 	Key string
-	// Remove has the paths that its image must lack: copied files on which Key does not depend.
+	// Remove lists the paths to delete from the image of the checkpoint. They are copied files on which Key does not
+	// depend.
 	Remove []string
 
-	end    int      // its last line
-	again  []int    // the lines that copy the files of Remove
-	caches []string // set if it only fills the cache mounts with these targets
+	// lastLine is the last line of the Dockerfile that the checkpoint covers.
+	end int
+	// repeatedLines are the lines that copy the files in Remove. A resumed build runs them again.
+	again []int
+	// cacheDirs is only set for a checkpoint whose sole purpose is to fill cache mounts. It lists their targets.
+	caches []string
 }
 
-// Dockerfile returns the part of a text that builds the checkpoint. What is written to caches stays in its layers.
+// Dockerfile returns the part of a Dockerfile that builds the checkpoint. It removes the cache mounts, so that what the
+// steps write to caches stays in the layers of the image.
 func (c Checkpoint) Dockerfile(text string) string {
 	text = edit(text, "RUN", func(i Instruction, p *parts) {
 		if dirs := (step{Instruction: i}).caches(); dirs != nil && !i.Array && !strings.HasPrefix(p.rest, "<<") {
-			p.rest = "mkdir -p " + strings.Join(dirs, " ") + " || :; " + p.rest // as the mount would
+			p.rest = "mkdir -p " + strings.Join(dirs, " ") + " || :; " + p.rest // The mount would create these folders.
 		}
 	})
 
 	lines := strings.Split(WithoutCacheMounts(text), "\n")[:c.end]
 	for _, dir := range c.caches {
-		lines = append(lines, "WORKDIR "+dir) // a mount needs its source
+		lines = append(lines, "WORKDIR "+dir) // The folder must exist to be the source of a mount.
 	}
 
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// Steps has the checkpoints of a build.
+// Steps contains the checkpoints of a build.
 type Steps struct {
-	flow   *Flow
-	in     Inputs
-	text   string
-	lines  []string
-	ends   map[int]int // the last line before the next instruction, by the first one
-	global string      // the key of what stands before the first FROM
+	flow  *Flow
+	in    Inputs
+	text  string
+	lines []string
+	// endLines maps the first line of each instruction to the last line before the next instruction.
+	ends map[int]int
+	// globalKey is the key of the instructions before the first FROM.
+	global string
 	stages map[*stage]*stageSteps
 }
 
-// stageSteps exists for the stages that the target needs.
+// stageSteps contains the checkpoints of one stage. Only the stages that the target needs have one.
 type stageSteps struct {
-	key    func() string // after its last step
-	points []Checkpoint  // the best one last
-	seed   Checkpoint    // without a Key if it has no cache mounts
+	// finalKey returns the key of the stage after its last step.
+	key func() string
+	// checkpoints is sorted so that the checkpoint that saves the most work comes last.
+	points []Checkpoint
+	// cacheSeed is the checkpoint that fills the cache mounts of the stage. Its Key is empty if the stage has none.
+	seed Checkpoint
 }
 
-// chain returns the key that follows another one. An empty key or part means that the result is unknown.
+// deriveKey hashes a key and some parts into the next key. An empty string stands for an unknown value, so the result
+// is empty if the key or any part is empty.
 func chain(key string, parts ...string) string {
 	if key == "" || slices.Contains(parts, "") {
 		return ""
@@ -80,10 +92,11 @@ func chain(key string, parts ...string) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q%q", key, parts)))
 }
 
-// BaseKey returns the key of a base itself. A loaded image has no digest, and may be a fallback, so it needs one.
+// BaseKey returns the checkpoint key of a base image itself. A base needs a key because a loaded image has no digest,
+// and may be a fallback.
 func BaseKey(image, platform string) string { return chain("FROM " + image + " " + platform) }
 
-// NewSteps finds the checkpoints of a text.
+// NewSteps finds the checkpoints of a Dockerfile.
 func NewSteps(text string, o Settings, in Inputs) *Steps {
 	s := &Steps{
 		flow:   NewFlow(text, o),
@@ -111,7 +124,7 @@ func NewSteps(text string, o Settings, in Inputs) *Steps {
 	return s
 }
 
-// Checkpoints returns them in the order of the text.
+// Checkpoints returns all checkpoints that have a key, in the order of the Dockerfile.
 func (s *Steps) Checkpoints() (list []Checkpoint) {
 	for _, of := range s.flow.stages {
 		if found := s.stages[of]; found != nil {
@@ -129,7 +142,8 @@ func (s *Steps) Needs(line int) bool {
 	})
 }
 
-// source returns an instruction as it is written, without comments, and with the values that an ARG is given.
+// instructionText returns an instruction as it is written, without comments. For an ARG, it appends the values that the
+// build passes in.
 func (s *Steps) source(i Instruction) (text string) {
 	for _, line := range s.lines[i.Line-1 : s.ends[i.Line]] {
 		if bare := strings.TrimSpace(line); i.Heredoc || (bare != "" && bare[0] != '#') {
@@ -147,7 +161,7 @@ func (s *Steps) source(i Instruction) (text string) {
 	return text
 }
 
-// start returns the key of a stage before its first step.
+// initialKey returns the key of a stage before its first step. It returns "" if the base varies with the project.
 func (s *Steps) start(of *stage) string {
 	key := chain(s.global, s.source(Instruction{dockersyntax.Instruction{Line: of.line}}))
 
@@ -163,16 +177,19 @@ func (s *Steps) start(of *stage) string {
 	return key
 }
 
+// analyzeStage computes and caches the checkpoints of a stage, and of the stages that it depends on.
 func (s *Steps) visit(of *stage) *stageSteps {
 	if found := s.stages[of]; found != nil {
 		return found
 	}
 
-	found := &stageSteps{key: func() string { return "" }} // for stages that need each other
+	// The empty key ends the recursion if stages depend on each other.
+	found := &stageSteps{key: func() string { return "" }}
 	s.stages[of] = found
 
 	keys := []string{s.start(of)}
-	before := func(n int) string { // on demand, because the last COPY is often the largest
+	// Keys are computed on demand, because the last COPY is often the largest.
+	before := func(n int) string {
 		for at := len(keys) - 1; at < n; at++ {
 			keys = append(keys, s.after(keys[at], of.steps[at], func(Input) bool { return true }))
 		}
@@ -200,10 +217,10 @@ func (s *Steps) visit(of *stage) *stageSteps {
 	return found
 }
 
-// fetches reports whether a step may use the network.
+// mayUseNetwork reports whether a step may use the network.
 func (t step) fetches() bool { return t.Keyword == "RUN" || File{t.Instruction}.MayDownload() }
 
-// mountOptions returns the options of a flag --mount; nil for another flag.
+// mountOptions returns the options of a --mount flag. It returns nil for any other flag.
 func mountOptions(flag string) map[string]string {
 	list, ok := strings.CutPrefix(flag, "--mount=")
 	if !ok {
@@ -219,7 +236,8 @@ func mountOptions(flag string) map[string]string {
 	return options
 }
 
-// cacheTarget returns the folder of a flag for a cache mount that begins empty; otherwise "".
+// cacheTarget returns the target folder of a flag that mounts an initially empty cache. It returns "" for any other
+// flag.
 func cacheTarget(flag string) string {
 	m := mountOptions(flag)
 	if dir := cmp.Or(m["target"], m["dst"], m["destination"]); m["type"] == "cache" &&
@@ -229,6 +247,7 @@ func cacheTarget(flag string) string {
 	return ""
 }
 
+// cacheDirs returns the target folders of the step's cache mounts that are initially empty.
 func (t step) caches() (dirs []string) {
 	for _, flag := range t.Flags {
 		if dir := cacheTarget(flag); dir != "" {
@@ -238,7 +257,8 @@ func (t step) caches() (dirs []string) {
 	return dirs
 }
 
-// takes returns the patterns that a step takes from the context, and the stages and images that it reads.
+// inputs returns the patterns of the files that a step takes from the context, and the names of the stages and images
+// that it reads.
 func (t step) takes() (patterns, others []string) {
 	if t.copies() && t.hasFlag("from") {
 		others = []string{t.Flag("from")}
@@ -259,7 +279,7 @@ func (t step) takes() (patterns, others []string) {
 	return patterns, others
 }
 
-// files returns the files that a step takes from the context; in doubt, all.
+// contextFiles returns the files that a step takes from the context. If that is uncertain, it returns all files.
 func (s *Steps) files(t step) (list []Input) {
 	patterns, _ := t.takes()
 	for _, pattern := range patterns {
@@ -272,7 +292,8 @@ func (s *Steps) files(t step) (list []Input) {
 			}
 		}
 
-		if unsure || (len(list) == had && !strings.ContainsAny(pattern, "*?[")) { // it may lead through a link
+		// A plain path that matches no file may lead through a symbolic link.
+		if unsure || (len(list) == had && !strings.ContainsAny(pattern, "*?[")) {
 			return s.in.Files
 		}
 	}
@@ -280,9 +301,10 @@ func (s *Steps) files(t step) (list []Input) {
 	return list
 }
 
-// after returns the key after a step, for some of its files.
+// keyAfter returns the key after step t, given the key before it. Only the context files that includes accepts affect
+// the result. It returns "" if the step cannot be part of a checkpoint.
 func (s *Steps) after(key string, t step, counts func(Input) bool) string {
-	if t.Keyword == "ONBUILD" { // a FROM of the checkpoint would run it
+	if t.Keyword == "ONBUILD" { // A build that starts from the checkpoint would run the trigger.
 		return ""
 	}
 
@@ -305,8 +327,9 @@ func (s *Steps) after(key string, t step, counts func(Input) bool) string {
 	return chain(key, parts...)
 }
 
-// withoutSource returns the checkpoint for steps that copy the whole project, and only then install its dependencies.
-// It depends on the files that the installation reads; a build copies the project again. Other steps give no Key.
+// checkpointWithoutSource returns the checkpoint for steps that copy the whole project and only then install its
+// dependencies. The checkpoint depends only on the files that the installation reads, and a resumed build copies the
+// project again. For any other steps, the Key of the result is empty.
 func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint {
 	last := steps[len(steps)-1]
 	first := len(steps) - 1
@@ -352,7 +375,7 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 	return c
 }
 
-// leaves reports whether a second COPY of a file undoes nothing of a step.
+// survivesRecopy reports whether the effects of a step remain intact when the file p is copied again afterwards.
 func (t step) leaves(p ImageFile) bool {
 	return !slices.Contains(t.Args, "chown") && !slices.ContainsFunc(t.commands, func(c command) bool {
 		return c.reach != manifests && (c.reach != namedFiles || c.names(p))

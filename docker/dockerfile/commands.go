@@ -10,23 +10,32 @@ import (
 	"strings"
 )
 
-// reach says which files a command reads.
+// readScope says which files a command reads.
 type reach int
 
 const (
 	everything reach = iota
-	namedFiles       // those of its arguments
-	manifests        // these too, and source that an installer may compile
-	assets           // all but Python's source and templates
-	attributes       // none; it sets the owner or the mode below its arguments
-	goSource         // everything, but it can run again on its own results
+	// readsNamedFiles means that the command reads only the files in its arguments.
+	namedFiles
+	// readsManifests means that the command reads the files in its arguments, dependency manifests, and source files
+	// that an installer may compile.
+	manifests
+	// readsAssets means that the command reads everything except Python source, Markdown files and templates.
+	assets
+	// setsAttributes means that the command reads no file. It sets the owner or the mode of the files below its
+	// arguments.
+	attributes
+	// readsGoSource means that the command reads everything, but can run again on top of its own results.
+	goSource
 )
 
-// command is a simple command of a RUN.
+// command is one simple shell command in a RUN instruction.
 type command struct {
 	reach reach
-	paths []string  // absolute patterns
-	sets  ImageFile // for attributes
+	// paths contains the file arguments, as absolute patterns.
+	paths []string
+	// attributes has the owner or the mode that the command sets, if its scope is setsAttributes.
+	sets ImageFile
 }
 
 var (
@@ -38,7 +47,7 @@ var (
 	noAsset  = regexp.MustCompile(`\.(py|md)$|/templates/`)
 
 	token = regexp.MustCompile(`[;&|]+|(?:'[^']*'|"[^"]*"|>&|[^\s;&|])+`)
-	// prelude matches what may stand before a command.
+	// commandPrefixPattern matches the words that may precede a command: assignments, braces and shell keywords.
 	prelude = regexp.MustCompile(`^(\w+=.*|[{}!]|if|then|else|fi|do|done)$`)
 
 	readsNothing = regexp.MustCompile(`^(mkdir|chown|chgrp|(user|group)(add|mod)|add(user|group)|echo|printf|true|exit|` +
@@ -53,7 +62,8 @@ var (
 // IsManifest reports whether a file names the dependencies of a project.
 func IsManifest(name string) bool { return manifest.MatchString(name) }
 
-// commandsOf splits a RUN into commands. What it does not understand becomes one that reads everything.
+// parseCommands splits a RUN into commands. Anything that it does not understand becomes a command that reads
+// everything.
 func commandsOf(t step, values map[string]string) (list []command) {
 	line := strings.Join(t.Args, " ")
 	dir := t.dir
@@ -79,6 +89,7 @@ func commandsOf(t step, values map[string]string) (list []command) {
 	return list
 }
 
+// parseCommand works out which files a command reads from its words. dir is the working directory of the command.
 func commandOf(words []string, dir string) (c command) {
 	line := strings.Join(append([]string{path.Base(words[0])}, words[1:]...), " ")
 	named := func(string, string) bool { return true }
@@ -87,7 +98,7 @@ func commandOf(words []string, dir string) (c command) {
 		c = attributesOf(words[0], words[2])
 		words = words[2:]
 
-	case readsNothing.MatchString(line): // but it may write a file
+	case readsNothing.MatchString(line): // Such a command may still write to a file.
 		c.reach = namedFiles
 		named = func(before, word string) bool {
 			return strings.HasSuffix(before, ">") || strings.HasPrefix(word, ">")
@@ -117,7 +128,7 @@ func commandOf(words []string, dir string) (c command) {
 	for n, word := range words[1:] {
 		if named(words[n], word) {
 			if c.reach == manifests {
-				word, _, _ = strings.Cut(word, "[") // the extras of pip
+				word, _, _ = strings.Cut(word, "[") // Remove pip's extras, as in ".[dev]".
 			}
 
 			word = strings.TrimLeft(word, "<>")
@@ -130,7 +141,8 @@ func commandOf(words []string, dir string) (c command) {
 	return c
 }
 
-// attributesOf returns the command for chown -R or chmod -R. Of a symbolic mode, only the right to execute counts.
+// parseAttributeCommand returns the command for chown -R or chmod -R. In a symbolic mode, only the execute permission
+// counts.
 func attributesOf(program, value string) command {
 	c := command{reach: attributes}
 	switch mode, err := strconv.ParseUint(value, 8, 9); {
@@ -145,7 +157,7 @@ func attributesOf(program, value string) command {
 	return c
 }
 
-// grant applies the commands of a RUN that set owners and modes.
+// applyAttributes changes the owners and modes of files in place, as the chown -R and chmod -R commands of a RUN would.
 func (t step) grant(places []ImageFile) {
 	for _, c := range t.commands {
 		for n, p := range places {
@@ -157,6 +169,7 @@ func (t step) grant(places []ImageFile) {
 	}
 }
 
+// namesFile reports whether an argument of the command matches a file or one of its parent folders.
 func (c command) names(p ImageFile) bool {
 	return slices.ContainsFunc(c.paths, func(pattern string) bool {
 		_, ok := below(pattern, p.Path)
@@ -164,7 +177,7 @@ func (c command) names(p ImageFile) bool {
 	})
 }
 
-// reads reports whether a RUN may read or change a file.
+// mayRead reports whether a RUN may read or change a file.
 func (t step) reads(p ImageFile) bool {
 	return slices.ContainsFunc(t.commands, func(c command) bool {
 		switch c.reach {
@@ -182,7 +195,7 @@ func (t step) reads(p ImageFile) bool {
 	})
 }
 
-// compiles reports whether a step only runs go build, and needs no more of the builder than caches.
+// isGoBuild reports whether a step only runs go build, and needs no builder feature other than cache mounts.
 func (t step) compiles() bool {
 	return len(t.commands) > 0 && !t.Array &&
 		!slices.ContainsFunc(t.commands, func(c command) bool { return c.reach != goSource }) &&

@@ -8,17 +8,22 @@ import (
 
 // Compiler is a stage whose last step can run again in a container of that stage, which is much faster than a build.
 type Compiler struct {
-	Stage   string
-	Command string               // for a shell, in the folder of the stage
-	Outputs map[string]ImageFile // by their path in the stage; they may be folders
+	Stage string
+	// Command is the shell command of the last step. It runs in the working directory of the stage.
+	Command string
+	// Outputs maps each path that the target copies from the stage to its destination. The paths may be folders.
+	Outputs map[string]ImageFile
 }
 
-// Compiler returns the only such stage; false if there is none.
+// Compiler returns the compiler stage of the build. It returns false unless there is exactly one.
 func (f *Flow) Compiler() (Compiler, bool) {
 	s, c := f.compiler()
 	return c, s != nil
 }
 
+// findCompiler returns the stage that qualifies as a Compiler, with its description. The stage must come directly
+// before the target, end with go build, and have outputs that the target only copies. If there is no such stage, the
+// result is nil.
 func (f *Flow) compiler() (*stage, Compiler) {
 	at := slices.IndexFunc(f.stages, func(s *stage) bool { return slices.ContainsFunc(s.steps, step.compiles) })
 	if f.opaque || at < 0 || at != len(f.stages)-2 {
@@ -29,7 +34,7 @@ func (f *Flow) compiler() (*stage, Compiler) {
 	target := f.stages[at+1]
 	last := len(s.steps) - 1
 
-	// A container of a stage does not have its arguments.
+	// A container that is created from a stage does not have the build arguments of that stage.
 	unfit := func(t step) bool { return t.Keyword == "ARG" || t.Keyword == "SHELL" || t.compiles() }
 	if s.name == "" || s.parent != nil || target.parent == s || slices.ContainsFunc(s.steps[:last], unfit) {
 		return nil, Compiler{}

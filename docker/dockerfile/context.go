@@ -17,22 +17,23 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// IgnoreSuffix follows the name of a Dockerfile in the name of its own ignore file.
+// IgnoreSuffix is appended to the name of a Dockerfile to get the name of its own ignore file.
 const IgnoreSuffix = ".dockerignore"
 
-// Context is a folder with a Dockerfile, which may be elsewhere.
+// Context is a build context: a folder together with a Dockerfile. The Dockerfile may be outside of the folder.
 type Context struct {
 	Dir    string
-	Text   string // of the Dockerfile
-	Ignore string // the text of its ignore file
+	Text   string // the content of the Dockerfile
+	Ignore string // the content of the ignore file
 	// Extended is set if Text or Ignore differ from the files of the user.
 	Extended bool
 
 	matcher *patternmatcher.PatternMatcher
 }
 
-// Open reads a Dockerfile with its ignore file: its own one, else that of the context (Docker's manual, "Build
-// context"). Those of hidden that are below the context are ignored too. All paths are absolute.
+// Open reads a Dockerfile and its ignore file. If the Dockerfile has no ignore file of its own, Open reads the ignore
+// file of the context (Docker's manual, "Build context"). The paths in hidden are ignored too, if they are below dir.
+// All paths must be absolute.
 func Open(dir, file string, hidden ...string) (*Context, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -69,14 +70,14 @@ func Open(dir, file string, hidden ...string) (*Context, error) {
 	return c, nil
 }
 
-// Whole returns a context of which a builder gets all but .git. Its ignore file needs that line, because builders take
-// the file of the context in place of an empty one.
+// Whole returns a context that sends everything except .git to the builder. Its ignore file needs that one line,
+// because builders fall back to the ignore file of the folder when they get an empty one.
 func Whole(dir, text string) *Context {
 	matcher, _ := patternmatcher.New([]string{".git"}) // the pattern is valid
 	return &Context{Dir: dir, Text: text, Ignore: ".git\n", Extended: true, matcher: matcher}
 }
 
-// Ignores reports whether a builder does not get a path of the context.
+// Ignores reports whether a path of the context is withheld from the builder.
 func (c *Context) Ignores(name string) bool {
 	ignored, _ := c.matcher.MatchesOrParentMatches(name) // Open has checked the patterns
 	return ignored
@@ -89,7 +90,7 @@ func (c *Context) MayKeepBelow(dir string) bool {
 	})
 }
 
-// Walk calls visit for a path of the context and for all below it, as far as a builder gets them.
+// Walk calls visit for the path start and for everything below it, except for ignored paths.
 func (c *Context) Walk(start string, visit func(name string, d fs.DirEntry) error) error {
 	return fs.WalkDir(os.DirFS(c.Dir), start, func(name string, d fs.DirEntry, err error) error {
 		switch {
@@ -110,8 +111,9 @@ func (c *Context) Walk(start string, visit func(name string, d fs.DirEntry) erro
 // ArchivedName is the name of the Dockerfile in an Archive.
 const ArchivedName = ".roboconf.Dockerfile"
 
-// Archive writes the context for the API of an engine. The engine removes the Dockerfile and the ignore file from it if
-// the latter lists them (removeDockerfile in builder/remotecontext of moby), so the image gets neither.
+// Archive writes the context as a tar archive for the API of an engine. The engine removes the Dockerfile and the
+// ignore file from the context if the ignore file lists them (removeDockerfile in builder/remotecontext of moby), so
+// neither ends up in the image.
 func (c *Context) Archive(to io.Writer) error {
 	archive := tar.NewWriter(to)
 	err := c.Walk(".", func(name string, d fs.DirEntry) error {
@@ -136,6 +138,7 @@ func (c *Context) Archive(to io.Writer) error {
 	return archive.Close()
 }
 
+// addToArchive writes one file, folder or symbolic link of the context to the archive, with root as its owner.
 func (c *Context) add(archive *tar.Writer, name string, d fs.DirEntry) error {
 	file := filepath.Join(c.Dir, name)
 
@@ -144,7 +147,7 @@ func (c *Context) add(archive *tar.Writer, name string, d fs.DirEntry) error {
 		return err
 	}
 
-	link, _ := os.Readlink(file) // "" for other files
+	link, _ := os.Readlink(file) // The result is "" unless the file is a link.
 	header, err := tar.FileInfoHeader(info, link)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
-// Package dockerfile works on the text of a Dockerfile: what it takes from its context, its bases, edits for one build.
+// Package dockerfile analyzes the text of a Dockerfile.
 //
-// Package dockersyntax reads that text. The builder alone decides what is valid.
+// It finds the base images and the files that a build takes from its context, and edits the text for a single build.
+// Package dockersyntax parses the text. The builder alone decides what is valid.
 package dockerfile
 
 import (
@@ -12,19 +13,20 @@ import (
 	"github.com/roboconf/workbench/internal/codec/dockersyntax"
 )
 
-// Instruction is an instruction without its line breaks.
+// Instruction is a Dockerfile instruction with its continuation lines joined.
 type Instruction struct{ dockersyntax.Instruction }
 
-// File has the instructions of a Dockerfile.
+// File is the list of instructions in a Dockerfile.
 type File []Instruction
 
-// Parse returns the instructions in a text. For a text with mistakes, it returns those that can be found.
+// Parse returns the instructions in a text. If the text has syntax errors, it returns the instructions that it can
+// find.
 func Parse(text string) File {
-	file, _ := parse(text) // the builder reports mistakes
+	file, _ := parse(text) // The builder reports syntax errors.
 	return file
 }
 
-// parse is Parse with the first mistake in the text.
+// parse is like Parse, but also returns the first syntax error.
 func parse(text string) (File, error) {
 	list, err := dockersyntax.Parse(text)
 
@@ -44,8 +46,9 @@ func (i Instruction) hasFlag(names ...string) bool {
 	})
 }
 
-// Step returns the line of a step as BuildKit counts them in a stage, from 1; 0 if there is none. A stage without a
-// name is "stage-N", or "" if it is the only one (prefixCommand in dockerfile2llb of moby/buildkit).
+// Step returns the line of the numbered step of a stage, or 0 if there is no such step. It counts steps from 1, as
+// BuildKit does. A stage without a name is called "stage-N", or "" if it is the only stage (prefixCommand in
+// dockerfile2llb of moby/buildkit).
 func (f File) Step(stage string, step int) int {
 	stages := 0
 	counted := 0
@@ -72,7 +75,7 @@ func (f File) Step(stage string, step int) int {
 	return 0
 }
 
-// NeedsBuildKit returns the first line that the classic builder cannot run; 0 if there is none.
+// NeedsBuildKit returns the first line that the classic builder cannot run, or 0 if there is none.
 func (f File) NeedsBuildKit() int {
 	for _, i := range f {
 		automatic := i.Keyword == "FROM" && strings.Contains(strings.Join(i.Flags, ""), "PLATFORM")
@@ -102,7 +105,7 @@ func (f File) Copies(name string) bool {
 	return false
 }
 
-// overlaps reports whether a pattern matches a path, one of its folders, or something below it.
+// overlaps reports whether a pattern matches a path, one of its parent folders, or something below it.
 func overlaps(pattern, name string) bool {
 	patterns := strings.Split(pattern, "/")
 	names := strings.Split(name, "/")

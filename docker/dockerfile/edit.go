@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// All edits keep the number of each line, so that the errors of a builder lead to the file of the user.
+// All edits preserve line numbers, so that the errors of a builder point to the right line in the user's file.
 
-// bare matches a character of a flag outside of quotes.
+// unquotedCharPattern matches a character of a flag outside of quotes.
 const bare = "[^\\s\\\\`\"']"
 
-// word matches the rest of a flag.
+// flagWordPattern matches the rest of a flag, including quoted parts.
 const word = `(?:` + bare + `|"[^"\n]*"|'[^'\n]*')+`
 
 var (
-	// heads has the result of headPattern for both escape characters.
+	// headPatterns contains the result of headPattern for each of the two escape characters.
 	heads     = map[rune]*regexp.Regexp{'\\': headPattern(`\\`), '`': headPattern("`")}
 	cacheFlag = regexp.MustCompile(`--mount=(?:` + word + `,)?type=cache(?:,` + word + `)?`)
 )
@@ -28,10 +28,12 @@ func headPattern(escape string) *regexp.Regexp {
 	return regexp.MustCompile(`^([\x{feff} \t]*\w+)((?:` + gap + `--` + word + `)*)` + gap)
 }
 
-// parts are the text of a Dockerfile from the beginning of an instruction.
+// instructionParts is the text of a Dockerfile from the start of an instruction, split into parts. gap is the white
+// space after the flags. rest runs from the arguments to the end of the file.
 type parts struct{ keyword, flags, gap, rest string }
 
-// edit changes the instructions with a keyword.
+// editInstructions calls change for each instruction that has the keyword, from the last to the first, and returns the
+// text with the changed parts.
 func edit(text, keyword string, change func(Instruction, *parts)) string {
 	starts := []int{0}
 	for line := range strings.Lines(text) {
@@ -55,8 +57,8 @@ func edit(text, keyword string, change func(Instruction, *parts)) string {
 	return text
 }
 
-// PrefixRuns gives each RUN further flags, and a command that its shell runs first. skipped has the lines that no shell
-// reads: JSON arrays, and here-documents that are the whole command.
+// PrefixRuns adds flags to each RUN, and a command that its shell runs first. skipped lists the lines that it leaves
+// alone because no shell reads them: JSON arrays, and here-documents that are the whole command.
 func PrefixRuns(text, flags, command string) (edited string, skipped []int) {
 	edited = edit(text, "RUN", func(i Instruction, p *parts) {
 		if i.Array || strings.HasPrefix(p.rest, "<<") {
@@ -75,7 +77,7 @@ func WithoutCacheMounts(text string) string {
 	return edit(text, "RUN", func(_ Instruction, p *parts) { p.flags = cacheFlag.ReplaceAllString(p.flags, "") })
 }
 
-// WithBases replaces the images of FROM instructions, by their line.
+// WithBases replaces the images of FROM instructions. images maps the line of an instruction to its new image.
 func WithBases(text string, images map[int]string) string {
 	return edit(text, "FROM", func(i Instruction, p *parts) {
 		if rest, found := strings.CutPrefix(p.rest, i.Args[0]); found && images[i.Line] != "" {
@@ -86,7 +88,8 @@ func WithBases(text string, images map[int]string) string {
 
 var fromOption = regexp.MustCompile("\\bfrom=[^\\s,\\\\`]+")
 
-// Renamed gives some of the Bases another name; rename returns "" for the others.
+// Renamed returns the text with other names for some of the images that Bases finds. rename returns the new name of an
+// image, or "" to keep its name.
 func Renamed(text string, args map[string]string, rename func(image string) string) string {
 	for _, b := range Bases(text, args) {
 		name := rename(b.Image)

@@ -13,19 +13,22 @@ import (
 	"github.com/roboconf/workbench/internal/codec/dockersyntax"
 )
 
-// Flow says what a build does with each file of its context. In doubt, a step reads the file.
+// Flow describes what a build does with each file of its context. When in doubt, it assumes that a step reads the file.
 type Flow struct {
 	stages []*stage // the last one is the target
 	o      Settings
-	opaque bool // the text does not tell what the build does, so it may read any file
+	// opaque is set if the Dockerfile does not reveal what the build does, so that the build may read any file.
+	opaque bool
 }
 
-// Settings are what a Flow needs besides the text.
+// Settings contains what a Flow needs besides the Dockerfile.
 type Settings struct {
 	Target string
 	Args   map[string]string
-	Dir    string                 // the folder of the built image; "" if it is not known
-	Exists func(name string) bool // reports whether the context has a file
+	// Dir is the working directory of the built image, or "" if it is unknown.
+	Dir string
+	// Exists reports whether the context has a file.
+	Exists func(name string) bool
 	// InstallBuilds means that the installation of dependencies may read any file.
 	InstallBuilds bool
 }
@@ -33,17 +36,23 @@ type Settings struct {
 // ImageFile is a file of an image.
 type ImageFile struct {
 	Path  string
-	Owner string      // as in --chown
-	Mode  fs.FileMode // of --chmod; 0 for that of the source
+	Owner string // as in --chown
+	// Mode is the value of --chmod. Zero means that the file keeps the mode of its source.
+	Mode fs.FileMode
 }
 
-// Fate is what becomes of a file. The zero value means that the image does not depend on it.
+// Fate describes what a build does with one file of the context. The zero value means that the image does not depend on
+// the file.
 type Fate struct {
-	Places   []ImageFile // its copies
-	Read     bool        // a step may make something else of it
-	Compiled []ImageFile // its copies in the stage of Flow.Compiler, which Read leaves out
+	// Places lists the copies of the file in the image.
+	Places []ImageFile
+	// Read is set if a step may derive something else from the file.
+	Read bool
+	// Compiled lists the copies of the file in the stage of Flow.Compiler. Compiling them does not set Read.
+	Compiled []ImageFile
 }
 
+// stage is a FROM instruction with the steps that follow it. parent is the earlier stage that it is based on, if any.
 type stage struct {
 	name   string
 	line   int
@@ -53,18 +62,20 @@ type stage struct {
 	values map[string]string
 }
 
-// unknownDir stands for the folder of a base image. Like the value of an unknown variable, it has a dollar sign.
+// unknownDir stands for the working directory of a base image. Like the value of an unknown variable, it contains a
+// dollar sign.
 const unknownDir = "/$"
 
-// step is an instruction, with the variables of a COPY replaced.
+// step is an instruction in a stage. In a COPY or ADD, the variables are already expanded.
 type step struct {
 	Instruction
-	dir      string
-	from     *stage // of COPY --from; nil for the context or an image
+	dir string
+	// from is the stage that COPY --from names. It is nil if the step copies from the context or from an image.
+	from     *stage
 	commands []command
 }
 
-// NewFlow reads the stages up to the target.
+// NewFlow parses the stages of a Dockerfile up to the target.
 func NewFlow(text string, o Settings) *Flow {
 	file, err := parse(text)
 	f := &Flow{o: o, opaque: err != nil || hasCustomFrontend(text, o.Args)}
@@ -109,27 +120,29 @@ func NewFlow(text string, o Settings) *Flow {
 // officialFrontend matches Docker's own frontends, also from a mirror.
 var officialFrontend = regexp.MustCompile(`(^|/)docker/dockerfile(-upstream)?([:@]|$)`)
 
-// hasCustomFrontend reports whether another program than Docker's gives the text its meaning.
+// hasCustomFrontend reports whether the Dockerfile is interpreted by a frontend other than Docker's.
 func hasCustomFrontend(text string, args map[string]string) bool {
 	frontend := cmp.Or(args["BUILDKIT_SYNTAX"], dockersyntax.Frontend(text))
 	return frontend != "" && !officialFrontend.MatchString(frontend)
 }
 
-// hidesSteps reports whether the base of a new stage may bring steps that the flow cannot follow: those of ONBUILD, or
-// those of an earlier stage that an unknown variable names.
+// mayHideSteps reports whether the base of a new stage may add steps that the flow cannot follow. These are ONBUILD
+// triggers, or the steps of an earlier stage that is named by an unknown variable.
 func (f *Flow) hidesSteps(base string) bool {
 	if parent := f.named(base); parent != nil {
 		return slices.ContainsFunc(parent.steps, func(t step) bool { return t.Keyword == "ONBUILD" })
 	}
 
-	isImage := strings.ContainsAny(variable.ReplaceAllString(base, ""), ":/") // no stage has a tag or a registry
+	// The name of a stage never has a tag or a registry.
+	isImage := strings.ContainsAny(variable.ReplaceAllString(base, ""), ":/")
 	mayBeStage := len(f.stages) > 0 && strings.Contains(base, "$") && !isImage
 	return mayBeStage || strings.Contains(base, "onbuild")
 }
 
-// variable matches a variable that expandWord has kept.
+// unexpandedVariablePattern matches a variable that expandWord has kept.
 var variable = regexp.MustCompile(`\$\{[^}]*\}`)
 
+// findStage returns the stage with the given name or index, or nil if there is none.
 func (f *Flow) named(name string) *stage {
 	for n, s := range f.stages {
 		if (name != "" && strings.EqualFold(s.name, name)) || name == strconv.Itoa(n) {
@@ -139,6 +152,8 @@ func (f *Flow) named(name string) *stage {
 	return nil
 }
 
+// addStep appends an instruction to stage s, and updates the variables and the working directory of the stage. It marks
+// the flow as opaque if it cannot follow the instruction. global contains the arguments before the first FROM.
 func (f *Flow) add(s *stage, i Instruction, global map[string]string) {
 	t := step{Instruction: i, dir: s.dir}
 	word := func(text string) string { return i.expandWord(text, s.values) }
@@ -190,7 +205,7 @@ func resolve(dir, name string) string {
 	return path.Join(dir, name)
 }
 
-// Of returns the fate of a file of the context. Its name has slashes.
+// Of returns what the build does with a file of the context. name is a slash-separated path.
 func (f *Flow) Of(name string) (fate Fate) {
 	if f.opaque {
 		return Fate{Read: true}
@@ -223,8 +238,8 @@ func (f *Flow) Of(name string) (fate Fate) {
 	return fate
 }
 
-// inlineCopyTouches reports whether a COPY with a here-document may take a file of the context too, or overwrite one
-// of its places.
+// inlineCopyTouches reports whether a COPY with a here-document may also take the named file from the context, or may
+// overwrite one of its copies in the image.
 func (t step) inlineCopyTouches(name string, places []ImageFile) bool {
 	sources := t.Args[:len(t.Args)-1]
 	to := resolve(t.dir, t.Args[len(t.Args)-1])
@@ -247,8 +262,8 @@ func isUnclear(pattern string) bool {
 	return strings.Contains(pattern, "$") || strings.Contains(pattern, "**")
 }
 
-// Origin returns the file of the context that the build would copy to a place; "" for none. Of several, it takes one
-// that exists, else that of the last COPY.
+// Origin returns the file of the context that the build would copy to the given path in the image, or "" if there is
+// none. If several files qualify, it prefers one that exists, and otherwise the file of the last COPY.
 func (f *Flow) Origin(place string) (origin string) {
 	for _, s := range f.stages {
 		for _, t := range s.steps {
@@ -268,7 +283,8 @@ func (f *Flow) Origin(place string) (origin string) {
 	return origin
 }
 
-// candidates returns the names in the sources of a COPY that end like a place.
+// sourceCandidates returns the paths in the context from which a COPY might fill the given path in the image. They lie
+// within the sources of the COPY, and end like that path.
 func (f *Flow) candidates(t step, place string) (names []string) {
 	for _, source := range t.Args[:len(t.Args)-1] {
 		source = path.Join(".", source)
@@ -290,7 +306,7 @@ func (f *Flow) candidates(t step, place string) (names []string) {
 	return names
 }
 
-// mounts reports whether a RUN gets a file by a bind mount, which is the default type.
+// bindMountsFile reports whether a RUN may get the named file through a bind mount, which is the default type of mount.
 func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 	for _, flag := range t.Flags {
 		options := mountOptions(flag)
@@ -309,7 +325,8 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 	return false
 }
 
-// copy applies a COPY or ADD to the fate of a file. other is its fate in the stage of --from.
+// applyCopy updates the fate of the named file for a COPY or ADD. sourceFate is the fate of the file in the stage that
+// --from names.
 func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 	if !t.hasFlag("from") {
 		other.Places = []ImageFile{{Path: "/" + name}}
@@ -324,7 +341,7 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 	sources := t.Args[:len(t.Args)-1]
 	to := resolve(t.dir, t.Args[len(t.Args)-1])
 	for _, source := range sources {
-		fate.Places = slices.DeleteFunc(fate.Places, func(p ImageFile) bool { // another file may take its place
+		fate.Places = slices.DeleteFunc(fate.Places, func(p ImageFile) bool { // Another file may overwrite this copy.
 			rest, covered := below(to, p.Path)
 			single, _ := t.placeOf(path.Base(source), "")
 
@@ -350,8 +367,10 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 	}
 }
 
-// placeOf returns where a COPY puts a file: rest is its path in a copied folder, "" if the source is the file itself.
-// Then a destination without a last slash is a folder only if the image has that one (Dockerfile reference, "COPY").
+// destinationOf returns where a COPY puts a file whose base name is base, and whether that result is certain. rest is
+// the path of the file within a copied folder, or "" if the source is the file itself. In the latter case, a
+// destination without a trailing slash is a folder only if the image already has that folder (Dockerfile reference,
+// "COPY").
 func (t step) placeOf(base, rest string) (p ImageFile, sure bool) {
 	written := t.Args[len(t.Args)-1]
 	mode, err := strconv.ParseUint(cmp.Or(t.Flag("chmod"), "0"), 8, 9)
@@ -370,7 +389,8 @@ func (t step) placeOf(base, rest string) (p ImageFile, sure bool) {
 	return p, sure
 }
 
-// below reports whether a pattern matches an absolute path or one of its folders, and returns the path from there.
+// matchPathPrefix reports whether a pattern matches the absolute path name or one of its parent folders. It also
+// returns the part of the path below the match.
 func below(pattern, name string) (rest string, ok bool) {
 	rest = name[1:]
 

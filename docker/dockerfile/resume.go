@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// Resumed is a build that begins at checkpoints.
+// Resumed is a Dockerfile that is rewritten to start from checkpoints.
 type Resumed struct {
 	Text string
-	// Left are the steps that still run, and may use the network.
+	// Left lists the steps that still have to run and may use the network.
 	Left []Left
-	// Inexact means that a skipped step may read what its key does not cover: a file, a secret or an address.
+	// Inexact means that a skipped step may read something that its key does not cover: a file, a secret or a URL.
 	Inexact bool
 }
 
-// Left is a step without a checkpoint.
+// Left is a step that still has to run, because no available checkpoint covers it.
 type Left struct {
 	Line int
-	// Downloads means that it installs dependencies, and has no filled cache.
+	// Downloads is set if the step installs dependencies and has no prefilled cache.
 	Downloads bool
-	// Manifests are the lists of dependencies that were copied since the checkpoint.
+	// Manifests lists the dependency manifests that were copied since the checkpoint.
 	Manifests []string
 }
 
@@ -30,13 +30,14 @@ var (
 	offlineFlag = regexp.MustCompile(` --(offline|no-index)\b|\bmvnw?( \S+)* -o\b`)
 )
 
-// downloads reports whether a step is known to use the network.
+// isKnownToDownload reports whether a step is known to use the network.
 func (t step) downloads() bool {
 	line := strings.Join(t.Args, " ")
 	return t.fetches() && (t.copies() || (downloader.MatchString(line) && !offlineFlag.MatchString(line)))
 }
 
-// Resume lets each stage begin at its last checkpoint that has an image. image returns "" for a key without one.
+// Resume rewrites the Dockerfile so that each stage starts from its last checkpoint that has an image. image returns
+// the image for a checkpoint key, or "" if there is none.
 func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 	find := func(c Checkpoint) string {
 		if c.Key == "" {
@@ -96,15 +97,15 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 	return r
 }
 
-// readsOutside reports whether a step gets a secret, or a download that a builder checks each time.
+// readsExternalInput reports whether a step gets a secret, or a download that the builder checks in every build.
 func (t step) readsOutside() bool {
 	return (t.copies() && t.fetches()) || slices.ContainsFunc(t.Flags, func(flag string) bool {
 		return slices.Contains([]string{"secret", "ssh"}, mountOptions(flag)["type"])
 	})
 }
 
-// arguments returns the instructions ARG that apply after a line of a stage. A later ENV takes the place of one, but
-// BuildKit lets an ARG override the ENV of a base.
+// argsInEffectAfter returns the ARG instructions that still apply after a line of a stage. It leaves out an ARG that a
+// later ENV replaces, because BuildKit would let that ARG override the ENV of a base image.
 func (of *stage) arguments(line int) (list []step) {
 	if of.parent != nil {
 		list = of.parent.arguments(line)
@@ -127,8 +128,9 @@ func (of *stage) arguments(line int) (list []step) {
 	return list
 }
 
-// skip empties the lines of the steps up to a checkpoint, and returns the number of those steps. ARG stays, because no
-// image has its value, and CMD, because an ENTRYPOINT resets that of a base (Dockerfile reference).
+// blankCoveredSteps empties the lines of the steps up to a checkpoint in place, and returns the number of those steps.
+// It keeps ARG, because an image does not store its value. It keeps CMD, because an ENTRYPOINT resets the CMD of a base
+// image (Dockerfile reference).
 func (s *Steps) skip(lines []string, of *stage, at Checkpoint) (n int) {
 	var inherited []string
 	kept := slices.Clone(at.again)
@@ -146,12 +148,14 @@ func (s *Steps) skip(lines []string, of *stage, at Checkpoint) (n int) {
 		}
 
 		for k := t.Line - 1; k < s.ends[t.Line]; k++ {
-			if !fallbackComment.MatchString(strings.TrimSpace(lines[k])) { // it belongs to the next FROM
+			// A fallback comment belongs to the next FROM.
+			if !fallbackComment.MatchString(strings.TrimSpace(lines[k])) {
 				lines[k] = ""
 			}
 		}
 
-		if first := of.steps[0].Line - 1; inherited != nil { // before those of the stage, which override them
+		// Inherited arguments go before the arguments of the stage, which override them.
+		if first := of.steps[0].Line - 1; inherited != nil {
 			copy(lines[first+1:], lines[first:t.Line-1])
 			lines[first] = "ARG " + strings.Join(inherited, " ")
 			inherited = nil

@@ -27,12 +27,13 @@ func (i Instruction) expandWord(word string, values map[string]string) string {
 	return value
 }
 
-// expand replaces the variables that have a value, and keeps the others.
+// expandKnownVariables replaces the variables that have a value, and keeps the others.
 func expand(text string, values map[string]string) string {
 	return os.Expand(text, func(name string) string { return cmp.Or(values[name], "${"+name+"}") })
 }
 
-// setArguments applies an ARG to values. given has the arguments of the build, and global those before the first FROM.
+// applyArg updates values for an ARG instruction. given contains the arguments of the build, and global contains the
+// arguments before the first FROM.
 func (i Instruction) setArguments(values, given, global map[string]string) {
 	for _, item := range i.Args {
 		name, word, hasDefault := strings.Cut(item, "=")
@@ -48,7 +49,8 @@ func (i Instruction) setArguments(values, given, global map[string]string) {
 	}
 }
 
-// setEnvironment applies an ENV to values. Its variables have the values from before the instruction.
+// applyEnv updates values for an ENV instruction. Variables in the instruction expand to the values that they had
+// before it.
 func (i Instruction) setEnvironment(values map[string]string) {
 	changed := map[string]string{}
 	for _, item := range i.Args {

@@ -28,7 +28,7 @@ var programFolders = []string{"/bin", "/sbin", "/usr/bin", "/usr/sbin"}
 // and does not write the end of the archive.
 func CopyChecked(to io.Writer, from io.Reader) error {
 	missing := slices.Clone(Essential)
-	var header bytes.Buffer // the end of an archive is read like a header
+	var header bytes.Buffer // The reader consumes the end of an archive like a header.
 	out := &struct{ io.Writer }{}
 	archive := tar.NewReader(io.TeeReader(from, out))
 	for {

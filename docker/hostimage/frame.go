@@ -12,11 +12,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// tops lists the top-level folders for programs and libraries besides usr. On current systems they are links into
-// usr.
+// topLevelDirs lists the top-level folders for programs and libraries besides usr. On current systems they are links
+// into usr.
 var tops = []string{"bin", "sbin", "lib", "lib32", "lib64", "libx32"}
 
-// shared lists files in /etc that programs need and that contain no secrets, on any distribution.
+// publicEtcFiles lists files in /etc that programs need and that contain no secrets, on any distribution.
 var shared = []string{
 	"alternatives", "bash.bashrc", "crypto-policies", "ld.so.cache", "ld.so.conf",
 	"ld.so.conf.d", "localtime", "mime.types", "nsswitch.conf", "os-release",
@@ -24,8 +24,8 @@ var shared = []string{
 	"protocols", "services", "ssl/certs", "ssl/openssl.cnf", "timezone",
 }
 
-// Lent returns the folders that must be mounted read-only for an image of WriteFrame: usr, and those that older
-// systems have besides it.
+// Lent returns the host folders that must be mounted read-only into an image from WriteFrame. These are usr, and the
+// top-level program folders that older systems keep outside of usr.
 func Lent(root string) []string {
 	list := []string{"usr"}
 	for _, top := range tops {
@@ -37,7 +37,7 @@ func Lent(root string) []string {
 }
 
 // WriteFrame writes the basic structure of a system as a tar archive: folders, links, system accounts, and settings
-// without secrets. Together with the folders of Lent it runs the programs of this host, on any distribution.
+// without secrets. With the folders from Lent mounted, the image runs the programs of this host, on any distribution.
 func WriteFrame(w io.Writer, root string) error {
 	h := &Host{root: root, mergedUsr: merged(root)}
 	a := &archive{host: h, tar: tar.NewWriter(w), done: map[string]bool{}}
@@ -53,6 +53,7 @@ func WriteFrame(w io.Writer, root string) error {
 	return nil
 }
 
+// writeFrame writes all entries of the archive for WriteFrame.
 func (a *archive) frame() error {
 	if err := a.skeleton(); err != nil {
 		return err
@@ -85,11 +86,11 @@ func (a *archive) frame() error {
 	return a.logins()
 }
 
-// tree copies a file, or a folder with its content.
+// copyTree copies a file of the host, or a folder with its content, into the archive.
 func (a *archive) tree(name string) error {
 	return filepath.WalkDir(filepath.Join(a.host.root, name), func(path string, _ fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-			return nil // distributions differ, and files that are not public are skipped
+			return nil // Distributions differ, and files that are not public are skipped.
 		}
 		if err != nil {
 			return err
@@ -104,7 +105,7 @@ func (a *archive) tree(name string) error {
 	})
 }
 
-// merged returns the top-level folders that are links: "bin" to "usr/bin".
+// readMergedUsrLinks maps each top-level folder that is a link to its target, such as "bin" to "usr/bin".
 func merged(root string) map[string]string {
 	links := map[string]string{}
 	for _, top := range tops {

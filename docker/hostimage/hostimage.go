@@ -21,29 +21,36 @@ import (
 // ErrNoDebian means that the host does not use dpkg.
 var ErrNoDebian = i18n.Errorf("this host has no Debian packages")
 
-// Host describes the installed packages. Open reads them once.
+// Host describes the packages that are installed on a host. Open reads them once.
 type Host struct {
-	root      string
-	packages  map[string]*pkg
-	provides  map[string][]string // virtual package to packages, sorted
-	diverted  map[string]diversion
-	mergedUsr map[string]string // top-level folders that are links: "bin" to "usr/bin"
+	root     string
+	packages map[string]*pkg
+	// providers maps each virtual package to the sorted names of the packages that provide it.
+	provides map[string][]string
+	diverted map[string]diversion
+	// mergedUsr maps each top-level folder that is a link to its target, such as "bin" to "usr/bin".
+	mergedUsr map[string]string
 }
 
-// pkg is a package that is installed, or half installed.
+// debPackage is a package that is fully or half installed.
 type pkg struct {
-	name      string
-	state     string     // see stateOf
-	essential bool       // or with priority required
-	depends   [][]string // each list contains alternatives
-	paragraph string     // its paragraph in the status file
-	multi     string     // name of its files in the info folder; includes the architecture where several are possible
+	name  string
+	state string // as returned by parseState
+	// essential is set if the package is essential or has the priority "required".
+	essential bool
+	// depends lists the dependencies. Each dependency is a list of alternatives.
+	depends [][]string
+	// paragraph is the entry of the package in the status file.
+	paragraph string
+	// infoName is the base name of the package's files in dpkg's info folder. It includes the architecture if the
+	// package can be installed for several.
+	multi string
 }
 
 // diversion is a file that was renamed because another package provides a file with the same path.
 type diversion struct{ to, by string }
 
-// Open reads the installed packages below a root folder; "/" for this host.
+// Open reads the packages that are installed below a root folder. The root of this host is "/".
 func Open(root string) (*Host, error) {
 	h := &Host{
 		root:      root,
@@ -73,7 +80,7 @@ func Open(root string) (*Host, error) {
 	return h, nil
 }
 
-// learn parses a paragraph of the status file.
+// addPackage parses a paragraph of the status file and records its package, unless the package has no files.
 func (h *Host) learn(paragraph string) {
 	f := fieldsOf(paragraph)
 	name := f["Package"]
@@ -97,7 +104,7 @@ func (h *Host) learn(paragraph string) {
 	}
 }
 
-// fieldsOf returns the fields of a paragraph without continuation lines, which are not needed.
+// parseFields returns the fields of a paragraph. It drops continuation lines, which are not needed.
 func fieldsOf(paragraph string) map[string]string {
 	f := map[string]string{}
 	for line := range strings.SplitSeq(paragraph, "\n") {
@@ -108,7 +115,8 @@ func fieldsOf(paragraph string) map[string]string {
 	return f
 }
 
-// choices parses a list of dependencies such as "a (>= 1) | b, c:any". Each item is a list of alternatives.
+// parseDependencies parses a list such as "a (>= 1) | b, c:any". Each item of the result is a list of alternative
+// package names.
 func choices(text string) [][]string {
 	var all [][]string
 	for part := range strings.SplitSeq(text, ",") {
@@ -129,6 +137,7 @@ func choices(text string) [][]string {
 	return all
 }
 
+// loadDiversions reads dpkg's list of renamed files into h.diversions.
 func (h *Host) learnDiversions() error {
 	text, err := os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/diversions"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -152,7 +161,7 @@ func (h *Host) Installed(name string) bool {
 	return ok && p.state == installed
 }
 
-// find returns the first package that has or provides one of the names. It prefers those that are fully installed.
+// findPackage returns the first package that has or provides one of the names. It prefers fully installed packages.
 func (h *Host) find(names ...string) (found *pkg, ok bool) {
 	for _, name := range names {
 		for _, candidate := range append([]string{name}, h.provides[name]...) {
@@ -209,8 +218,8 @@ func (h *Host) Closure(names ...string) (packages, missing []string) {
 	return slices.Sorted(maps.Keys(in)), missing
 }
 
-// place returns the actual path of a file of a package, relative to the root. It considers linked top-level folders
-// and diversions.
+// actualPath returns where a file of a package really is, relative to the root. It follows diversions and linked
+// top-level folders.
 func (h *Host) place(p *pkg, path string) string {
 	if d, ok := h.diverted[path]; ok && d.by != p.name {
 		path = d.to
@@ -225,7 +234,7 @@ func (h *Host) place(p *pkg, path string) string {
 	return path
 }
 
-// files returns the actual paths of the files of a package.
+// packageFiles returns the actual paths of the files of a package.
 func (h *Host) files(name string) ([]string, error) {
 	p := h.packages[name]
 	text, err := os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/info", p.multi+".list"))

@@ -22,9 +22,9 @@ type Folder struct {
 	User, Group string
 }
 
-// RuntimeFolders returns the folders below /run and /var that packages need. text is the content of their files in
-// /usr/lib/tmpfiles.d (tmpfiles.d(5)) and of their systemd units (RuntimeDirectory= and others, systemd.exec(5)). The
-// folders that every Debian has come first.
+// RuntimeFolders returns the folders below /run and /var that packages need. text is the content of the packages' files
+// in /usr/lib/tmpfiles.d (tmpfiles.d(5)) and of their systemd units (RuntimeDirectory= and others, systemd.exec(5)).
+// The folders that every Debian system has come first.
 func RuntimeFolders(text string) []Folder {
 	list := []Folder{{"/run/lock", 0o1777, "root", "root"}}
 	unit := map[string]string{}
@@ -61,6 +61,8 @@ func RuntimeFolders(text string) []Folder {
 	})
 }
 
+// parseFolder returns the Folder for the fields of a tmpfiles.d line or a systemd unit. The mode defaults to 0755, and
+// the user and group to root.
 func folderOf(path, mode, user, group string) Folder {
 	bits, err := strconv.ParseInt(strings.TrimLeft(mode, ":~"), 8, 64)
 	if err != nil {
@@ -78,7 +80,7 @@ var RuntimeFiles = []string{
 	"/lib/systemd/system/*.service",
 }
 
-// runtime writes the folders that the packages in the archive need.
+// writeRuntimeFolders writes the folders below /run and /var that the packages in the archive need.
 func (a *archive) runtime() error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(a.done)) {
@@ -90,7 +92,7 @@ func (a *archive) runtime() error {
 			continue
 		}
 
-		// a link to /dev/null disables a file
+		// A link to /dev/null disables a file.
 		if part, err := os.ReadFile(filepath.Join(a.host.root, name)); err == nil {
 			text.Write(append(part, '\n'))
 		}
@@ -118,8 +120,8 @@ func (a *archive) runtime() error {
 	return nil
 }
 
-// installed writes the files that the package base-files creates during its installation (postinst), because scripts
-// rely on them.
+// writeBaseFiles writes the files that the package base-files creates during its installation (postinst), because
+// scripts rely on them.
 func (a *archive) installed() error {
 	for _, dir := range []string{"etc/opt", "media", "var/log", "var/opt", "var/spool"} {
 		if err := a.folder(dir, 0o755); err != nil {
@@ -154,7 +156,8 @@ func (a *archive) installed() error {
 	)
 }
 
-// owned writes an empty file or a folder with an owner. It writes nothing if the host has no such user.
+// writeOwnedEntry writes an empty file or a folder with an owner. It writes nothing if the host has no such user or
+// group, or if the entry is already in the archive.
 func (a *archive) owned(h tar.Header, user, group string) error {
 	uid, known := a.number("etc/passwd", user)
 	gid, grouped := a.number("etc/group", group)
@@ -171,7 +174,7 @@ func (a *archive) owned(h tar.Header, user, group string) error {
 	return a.tar.WriteHeader(&h)
 }
 
-// number returns the id of a user or group of the host.
+// lookupID returns the ID of a user or group in the host's passwd or group file. It returns false if it finds none.
 func (a *archive) number(file, name string) (int, bool) {
 	text, err := os.ReadFile(filepath.Join(a.host.root, file))
 	if err != nil {

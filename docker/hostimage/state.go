@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// alternatives writes the links of the alternatives system, which belong to no package: names such as awk for one of
-// several programs.
+// writeAlternatives writes the links of Debian's alternatives system, which belong to no package. Such a link gives one
+// of several programs a generic name such as awk.
 func (a *archive) alternatives() error {
 	dir := filepath.Join(a.host.root, "var/lib/dpkg/alternatives")
 	entries, err := os.ReadDir(dir)
@@ -39,10 +39,12 @@ func (a *archive) alternatives() error {
 	return nil
 }
 
-// pair is a link of an alternative: link points to /etc/alternatives/name, which points to the program.
+// alternativeLink is a link of the alternatives system: link points to /etc/alternatives/name, which points to the
+// program.
 type pair struct{ name, link string }
 
-// linksOf parses a record of dpkg: mode, main link, then name and link of each secondary one, up to an empty line.
+// parseAlternativeLinks parses dpkg's record of an alternative. Its lines are the mode, the main link, and then the
+// name and link of each secondary alternative, up to an empty line.
 func linksOf(name, text string) []pair {
 	lines := strings.Split(text, "\n")
 	if len(lines) < 2 {
@@ -57,12 +59,12 @@ func linksOf(name, text string) []pair {
 	return list
 }
 
-// alternative writes both links if their target is in the archive.
+// writeAlternative writes both symbolic links of an alternative, if the program that they lead to is in the archive.
 func (a *archive) alternative(l pair) error {
 	middle := "etc/alternatives/" + l.name
 	to, err := os.Readlink(filepath.Join(a.host.root, middle))
 	if err != nil || !a.done[a.host.place(&pkg{}, to)] {
-		return nil // the link does not exist
+		return nil // The link or its target does not exist.
 	}
 
 	link := a.host.place(&pkg{}, l.link)
@@ -82,7 +84,8 @@ func (a *archive) alternative(l pair) error {
 	return a.link(link, "/"+middle)
 }
 
-// certificates copies files that are created when packages are installed, and therefore belong to no package.
+// copyGeneratedFiles copies files that are created when packages are installed, and therefore belong to no package.
+// They include the CA certificates if packages contains ca-certificates.
 func (a *archive) certificates(packages []string) error {
 	files := []string{"etc/ld.so.cache", "etc/nsswitch.conf", "etc/profile", "etc/localtime", "etc/timezone"}
 	if slices.Contains(packages, "ca-certificates") {
@@ -100,15 +103,15 @@ func (a *archive) certificates(packages []string) error {
 	return nil
 }
 
-// publicMirrors is the list of mirrors that the distribution provides as an example.
+// publicMirrorsFile is the list of mirrors that the distribution provides as an example.
 const publicMirrors = "usr/share/doc/apt/examples/sources.list"
 
-// mirrors writes the public mirrors of the distribution, because those of this host may be private or need a
-// password.
+// writePublicMirrors writes a sources.list with the public mirrors of the distribution, and copies their package lists.
+// The mirrors of this host may be private or need a password.
 func (a *archive) mirrors() error {
 	text, err := os.ReadFile(filepath.Join(a.host.root, publicMirrors))
 	if err != nil {
-		return nil // the user must then configure a mirror
+		return nil // The user must then configure a mirror.
 	}
 
 	if err := a.text("etc/apt/sources.list", string(text), 0o644); err != nil {
@@ -118,8 +121,8 @@ func (a *archive) mirrors() error {
 	return a.lists(string(text))
 }
 
-// lists copies the package lists of these mirrors, so that packages can be installed without an update. The file
-// names contain the mirror; lists of other mirrors are not copied.
+// copyPackageLists copies apt's package lists for the mirrors in sources, so that packages can be installed without an
+// update. It does not copy the lists of other mirrors, because the file names reveal the mirror.
 func (a *archive) lists(sources string) error {
 	const dir = "var/lib/apt/lists/"
 	for _, file := range a.below(strings.TrimSuffix(dir, "/")) {
@@ -142,8 +145,8 @@ func (a *archive) lists(sources string) error {
 	return nil
 }
 
-// logins writes the basic PAM configuration, which belongs to no package. Without it no account can be created or
-// changed.
+// writeLoginConfig writes /etc/shells and the basic PAM configuration, which belong to no package. Without that
+// configuration, no account can be created or changed.
 func (a *archive) logins() error {
 	for _, kind := range []string{"account", "auth", "password", "session"} {
 		if err := a.text("etc/pam.d/common-"+kind, kind+"\trequired\tpam_unix.so\n", 0o644); err != nil {
@@ -158,7 +161,7 @@ func (a *archive) logins() error {
 	return a.text("etc/shells", "/bin/sh\n/bin/bash\n", 0o644)
 }
 
-// below returns the entries of a folder; none when it does not exist.
+// listDir returns the paths of the entries in a folder of the host, or nil if the folder cannot be read.
 func (a *archive) below(dir string) []string {
 	entries, err := os.ReadDir(filepath.Join(a.host.root, dir))
 	if err != nil {
@@ -173,7 +176,7 @@ func (a *archive) below(dir string) []string {
 	return list
 }
 
-// accounts writes the system accounts, without those of users and without passwords.
+// writeAccounts writes the system accounts of the host. It leaves out user accounts and all passwords.
 func (a *archive) accounts() error {
 	users, err := a.system("etc/passwd", 2)
 	if err != nil {
@@ -203,7 +206,8 @@ func (a *archive) accounts() error {
 	return nil
 }
 
-// system keeps the lines of system accounts, whose id is below 1000, and of nobody.
+// readSystemAccounts returns the lines of the host's passwd or group file that describe nobody or a system account,
+// whose ID is below 1000. It removes the members of groups.
 func (a *archive) system(file string, column int) (string, error) {
 	text, err := os.ReadFile(filepath.Join(a.host.root, file))
 	if err != nil {
@@ -222,7 +226,7 @@ func (a *archive) system(file string, column int) (string, error) {
 		}
 
 		if file == "etc/group" {
-			fields[len(fields)-1] = "" // the members may be users of this host
+			fields[len(fields)-1] = "" // The members may be users of this host.
 		}
 
 		kept.WriteString(strings.Join(fields, ":") + "\n")
@@ -231,7 +235,7 @@ func (a *archive) system(file string, column int) (string, error) {
 	return kept.String(), nil
 }
 
-// records writes the database of dpkg, so that more packages can be installed.
+// writeDpkgDatabase writes the database of dpkg, so that more packages can be installed.
 func (a *archive) records(packages []string) error {
 	var status strings.Builder
 	for _, name := range packages {
@@ -251,7 +255,7 @@ func (a *archive) records(packages []string) error {
 	return a.text("var/lib/dpkg/available", "", 0o644)
 }
 
-// infos returns the files of dpkg about a package.
+// dpkgInfoFiles returns the paths of the files that dpkg keeps about a package, except those already in the archive.
 func (a *archive) infos(p *pkg) []string {
 	const dir = "var/lib/dpkg/info/"
 	var list []string

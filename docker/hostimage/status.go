@@ -15,9 +15,9 @@ import (
 // ErrUnfinished means that dpkg has begun to install or remove a needed package, and has not finished.
 var ErrUnfinished = i18n.Errorf("dpkg has not finished with packages of this host")
 
-// stateOf returns the state in a field Status, such as "install ok unpacked", and whether the package has files.
+// parseState returns the state in a Status field, such as "install ok unpacked", and whether the package has files.
 //
-// The states are those of dpkg(1), section "Package states". A package that waits for triggers is unpacked and
+// The states are listed in dpkg(1), section "Package states". A package that waits for triggers is unpacked and
 // configured (dpkg's doc/spec/triggers.txt), so it counts as installed. While apt runs, libc-bin is in such a state.
 func stateOf(status string) (state string, present bool) {
 	state = status[strings.LastIndex(status, " ")+1:]
@@ -45,10 +45,11 @@ func readStatus(root string) ([]string, error) {
 		return nil, i18n.Errorf("read the list of packages: %w", err)
 	}
 
-	updates, _ := os.ReadDir(filepath.Join(dir, "updates")) // the folder is optional
+	updates, _ := os.ReadDir(filepath.Join(dir, "updates")) // The folder is optional.
 	for _, u := range updates {
 		if strings.Trim(u.Name(), "0123456789") == "" {
-			more, _ := os.ReadFile(filepath.Join(dir, "updates", u.Name())) // dpkg may have removed it meanwhile
+			// dpkg may have removed the file in the meantime.
+			more, _ := os.ReadFile(filepath.Join(dir, "updates", u.Name()))
 			text = append(append(text, "\n\n"...), more...)
 		}
 	}
@@ -67,8 +68,8 @@ func readStatus(root string) ([]string, error) {
 	return list, nil
 }
 
-// withoutTriggers returns the paragraph of a package as it is after its triggers have run. The packages that it
-// waits for may be missing in an image.
+// withoutTriggers returns the paragraph of a package as it will be after its triggers have run, because an image may
+// lack the packages that it waits for.
 func withoutTriggers(paragraph string) string {
 	var lines []string
 	for line := range strings.SplitSeq(strings.Trim(paragraph, "\n"), "\n") {

@@ -59,6 +59,7 @@ func (h *Host) Write(ctx context.Context, w io.Writer, packages []string, o Opti
 	return a.sum, nil
 }
 
+// archive writes the files of a host, and generated entries, to a tar archive. It writes each path at most once.
 type archive struct {
 	host    *Host
 	tar     *tar.Writer
@@ -67,9 +68,10 @@ type archive struct {
 	sum     Summary
 }
 
-// made is the modification time of generated entries.
+// generatedModTime is the modification time of generated entries.
 var made = time.Unix(0, 0)
 
+// writeFileSystem writes the files of the packages, and then everything that a working system needs besides them.
 func (a *archive) fill(ctx context.Context, packages []string) error {
 	if err := a.skeleton(); err != nil {
 		return err
@@ -122,7 +124,7 @@ func (a *archive) fill(ctx context.Context, packages []string) error {
 	return a.records(packages)
 }
 
-// skeleton writes the links of a merged usr and the folders that belong to no package.
+// writeSkeleton writes the links of a merged usr and the folders that belong to no package.
 func (a *archive) skeleton() error {
 	for _, dir := range []string{
 		"usr", "etc", "var", "var/lib", "var/lib/dpkg", "var/lib/dpkg/info",
@@ -187,13 +189,13 @@ func (a *archive) text(name, text string, mode int64) error {
 	return tarfile.AddBytes(a.tar, header, []byte(text))
 }
 
-// needless lists folders that recipes do not need.
+// documentationDirs lists the folders that are left out unless Options.Documents is set. Recipes do not need them.
 var needless = []string{
 	"usr/share/doc/", "usr/share/man/", "usr/share/info/",
 	"usr/share/locale/", "usr/share/lintian/", "usr/share/linda/",
 }
 
-// pack writes the files of one package.
+// writePackage writes the files of one package.
 func (a *archive) pack(name string) error {
 	files, err := a.host.files(name)
 	if err != nil {
@@ -215,12 +217,13 @@ func (a *archive) pack(name string) error {
 	return nil
 }
 
-// copy writes one file of the host. A file that cannot be read is recorded in Skipped.
+// copyFile copies one file, link or folder of the host into the archive, without the content of a folder. A file that
+// cannot be read is recorded in Skipped.
 func (a *archive) copy(name string) error {
 	where := filepath.Join(a.host.root, name)
 	info, err := os.Lstat(where)
 	if err != nil {
-		return nil // a package may list files that were removed later, for example documentation
+		return nil // A package may list files that were removed later, such as documentation.
 	}
 
 	if err := a.parents(name); err != nil {
@@ -243,7 +246,7 @@ func (a *archive) copy(name string) error {
 	return a.entry(name, where, to, info)
 }
 
-// parents writes the parent folders of a file that are not in the archive yet.
+// writeParents writes the parent folders of a file that are not in the archive yet.
 func (a *archive) parents(name string) error {
 	dir := path.Dir(name)
 	if dir == "." || a.done[dir] {
@@ -257,6 +260,7 @@ func (a *archive) parents(name string) error {
 	return a.folder(dir, 0o755)
 }
 
+// specialModeBits returns the sticky, setgid and setuid bits of a mode, as a tar header encodes them.
 func special(m fs.FileMode) int64 {
 	var bits int64
 	if m&fs.ModeSticky != 0 {
@@ -273,6 +277,8 @@ func special(m fs.FileMode) int64 {
 	return bits
 }
 
+// writeHostEntry writes the regular file or symbolic link at hostPath to the archive under name, and updates the
+// summary.
 func (a *archive) entry(name, where, to string, info fs.FileInfo) error {
 	header, err := tar.FileInfoHeader(info, to)
 	if err != nil {

@@ -15,13 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// labelCreated begins the labels of a container that have the traits of its service at its creation.
+// labelCreated is the prefix of the container labels that record the traits that the service had when it was created.
 const labelCreated = "rbc.created."
 
-// unset is the value of a trait that a service does not have.
+// unsetTrait is the value of a trait that a service does not have.
 const unset = "none"
 
-// traits returns what users can change with docker service update, in words.
+// serviceTraits returns the traits of a service by name. A trait is a setting that users can change with docker service
+// update, formatted as text.
 func traits(service swarm.ServiceSpec) map[string]string {
 	machine := containerOf(service.TaskTemplate)
 	limits := valueOf(valueOf(service.TaskTemplate.Resources).Limits)
@@ -32,7 +33,8 @@ func traits(service swarm.ServiceSpec) map[string]string {
 	}
 
 	for _, m := range machine.Mounts {
-		if m.Target != cluster.AgentFolder { // its name changes with the agent of the manager
+		// The name of the agent's volume changes with the agent of the manager.
+		if m.Target != cluster.AgentFolder {
 			volumes = append(volumes, m.Source+":"+m.Target)
 		}
 	}
@@ -41,13 +43,13 @@ func traits(service swarm.ServiceSpec) map[string]string {
 		return cmp.Or(strings.Join(slices.Sorted(slices.Values(items)), ", "), unset)
 	}
 
-	// ServiceCreate of the client shortens the name of an image, and adds the default tag.
+	// The client's ServiceCreate shortens the name of an image, and adds the default tag.
 	image := strings.TrimPrefix(strings.TrimPrefix(machine.Image, "docker.io/"), "library/")
 	return map[string]string{
 		"image": strings.TrimSuffix(image, ":latest"), "ports": list(ports), "volumes": list(volumes),
 		"constraints": list(valueOf(service.TaskTemplate.Placement).Constraints),
 		"cpus":        formatCPUs(limits.NanoCPUs), "memory": formatMemory(limits.MemoryBytes),
-		"replicas": strconv.FormatUint(max(replicas(service), 1), 10), // 0 is the phase Stopped
+		"replicas": strconv.FormatUint(max(replicas(service), 1), 10), // 0 is reported as the phase Stopped
 	}
 }
 
@@ -65,8 +67,9 @@ func formatMemory(bytes int64) string {
 	return fmt.Sprintf("%d MiB", bytes>>20)
 }
 
-// differences compares a service with the properties. Where those say nothing it is compared with its creation,
-// because they lack what the model describes while no manager runs.
+// findDrift returns the differences between a service and the target properties. A trait that the properties do not set
+// is compared with its value at creation, because the properties lack the settings from the model while no manager
+// runs.
 func (s settings) differences(service swarm.ServiceSpec) (list []target.Difference) {
 	created := containerOf(service.TaskTemplate).Labels
 	wanted := traits(s.serviceSpec("", "", created[labelNode]))
@@ -98,7 +101,7 @@ func (s settings) differences(service swarm.ServiceSpec) (list []target.Differen
 	return list
 }
 
-// Compare implements target.Comparer.
+// Compare returns how the machine's service differs from spec. It implements target.Comparer.
 func (h *Handler) Compare(ctx context.Context, spec target.Spec) (list []target.Difference, err error) {
 	err = h.call(ctx, "compare the machine", spec, func(ctx context.Context, s session) error {
 		service, err := s.service(ctx)
@@ -111,7 +114,8 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) (list []target.
 	return list, err
 }
 
-// Relabel implements target.Relabeler. The task keeps running.
+// Relabel sets the labels of spec on the machine's service, and drops an expiry that spec does not have. The task keeps
+// running. It implements target.Relabeler.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 	return h.update(ctx, "label the machine", spec, func(s settings, to *swarm.ServiceSpec) {
 		labels := map[string]string{}

@@ -19,7 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// running returns the task that runs the machine, and its node.
+// findRunningTask returns the task that runs the machine, and its node. It returns a notRunningError if the service has
+// no running task.
 func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
 	service, tasks, err := s.machine(ctx)
 	at := slices.IndexFunc(tasks, isRunning)
@@ -36,13 +37,14 @@ func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
 	return tasks[at], found.Node, err
 }
 
-// idleError says why a service has no running task.
+// notRunningError says why a service has no running task.
 type idleError struct{ reason i18n.Text }
 
 func (e idleError) Error() string    { return e.reason.String() }
 func (e idleError) Words() i18n.Text { return e.reason }
 
-// addressOf returns the address of a node. The status of a manager node may have 0.0.0.0.
+// nodeAddress returns the address of a node. For a manager node it uses the manager address, because the node status
+// may say 0.0.0.0.
 func addressOf(n swarm.Node) string {
 	if host, _, err := net.SplitHostPort(valueOf(n.ManagerStatus).Addr); err == nil {
 		return host
@@ -50,7 +52,8 @@ func addressOf(n swarm.Node) string {
 	return n.Status.Addr
 }
 
-// Facts implements cluster.Engine.
+// Facts returns the node, image, memory limit and published ports of the machine's task. If no task runs, it only
+// describes the service and gives the reason. It implements cluster.Engine.
 func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Facts, err error) {
 	err = h.call(ctx, "inspect the machine", spec, func(ctx context.Context, s session) error {
 		task, n, err := s.running(ctx)
@@ -69,7 +72,7 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 		}
 
 		for _, p := range slices.Compact(slices.SortedFunc(
-			slices.Values(task.Status.PortStatus.Ports), swarm.PortConfig.Compare)) { // IPv6 repeats them
+			slices.Values(task.Status.PortStatus.Ports), swarm.PortConfig.Compare)) { // IPv6 repeats the ports.
 			facts.Endpoints = append(facts.Endpoints, cluster.Endpoint{
 				Host:     addressOf(n),
 				Port:     int(p.PublishedPort),
@@ -84,11 +87,13 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 	return facts, err
 }
 
+// nodeEndpointKey returns the name of the target property that sets the engine endpoint of a node.
 func nodeKey(n swarm.Node) string {
 	return strings.Replace(keyNode, "<NAME>", n.Description.Hostname, 1)
 }
 
-// endpointOf returns the engine of a node: that of the target, or SSH as to the manager node.
+// nodeEndpoint returns the endpoint of a node's engine. Unless the target sets one, it is an SSH URL for the node's
+// address, with the same user and port as for the manager node.
 func (s settings) endpointOf(n swarm.Node) string {
 	u := url.URL{Scheme: "ssh"}
 	if manager, err := url.Parse(s.endpoint); err == nil && manager.Scheme == u.Scheme {
@@ -99,7 +104,8 @@ func (s settings) endpointOf(n swarm.Node) string {
 	return cmp.Or(strings.TrimSpace(s.engines[n.Description.Hostname]), u.String())
 }
 
-// engineOf connects to a node. A swarm passes on neither exec nor requests about volumes and images.
+// connectToNode returns a connection to the engine of a node. It is needed because a swarm forwards neither exec nor
+// requests about volumes and images.
 func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error) {
 	if n.ID == s.node.NodeID {
 		return s.connection, nil
@@ -119,7 +125,8 @@ func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error
 	return c, nil
 }
 
-// Shell implements cluster.Engine.
+// Shell runs a command in the machine's container, or a shell if command is empty, and returns its exit code. It
+// implements cluster.Engine.
 func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Terminal, command []string) (int, error) {
 	exit := 0
 	err := h.call(ctx, "open a shell on", spec, func(limited context.Context, s session) error {
@@ -144,7 +151,9 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Termina
 	return exit, err
 }
 
-// FollowLog implements cluster.Engine. The log of a service crosses nodes, and goes on with its next task.
+// FollowLog passes each log line of the machine's service after the given time to onLine. With a zero time, it starts
+// with the last 200 lines. The log of a service covers all nodes, and continues with the next task. It implements
+// cluster.Engine.
 func (h *Handler) FollowLog(
 	ctx context.Context, spec target.Spec, after time.Time, take func(time.Time, string),
 ) error {

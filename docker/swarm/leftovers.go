@@ -19,19 +19,20 @@ type leftover struct {
 	remove func() error
 }
 
-// leftovers returns the secrets, volumes, installers and networks that no machine uses. Volumes are known by their
-// records, because a manager node does not list those of other nodes.
+// listLeftovers returns the secrets, volumes, installers and networks that no machine uses. It finds volumes through
+// their records, because a manager node does not list the volumes of other nodes.
 func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 	secrets, secretsErr := s.api.SecretList(ctx, client.SecretListOptions{Filters: withLabel(target.LabelToken)})
 	networks, networksErr := s.api.NetworkList(ctx, client.NetworkListOptions{Filters: withLabel(target.LabelDomain)})
 	records, recordsErr := s.records(ctx)
-	services, err := s.api.ServiceList(ctx, client.ServiceListOptions{}) // last, so that it has the users of all these
+	// List the services last, so that the list has every service that uses one of the objects above.
+	services, err := s.api.ServiceList(ctx, client.ServiceListOptions{})
 	if err := cmp.Or(secretsErr, networksErr, recordsErr, err); err != nil {
 		return nil, err
 	}
 
 	add := func(l target.Leftover, labels map[string]string, remove func() error) {
-		l.Key, _ = target.KeyOf(labels) // that of a network has no scope
+		l.Key, _ = target.KeyOf(labels) // The key of a network has no scope.
 		l.Origin = target.OriginOf(labels)
 		list = append(list, leftover{l, remove})
 	}
@@ -72,7 +73,8 @@ func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 	return list, nil
 }
 
-// Leftovers implements target.Cleaner.
+// Leftovers lists the unused secrets, volumes, installers and networks of a domain, or of all domains if domain is
+// empty. It implements target.Cleaner.
 func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) (list []target.Leftover, err error) {
@@ -90,7 +92,7 @@ func (h *Handler) Leftovers(
 	return list, err
 }
 
-// Remove implements target.Cleaner. What a service uses again stays.
+// Remove deletes a leftover, unless a service has started to use it again. It implements target.Cleaner.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	spec := target.Spec{Properties: properties}
 	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)

@@ -17,10 +17,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// pollPause is the time between two looks at a task that starts.
+// pollInterval is the time between two checks of a task that is starting.
 const pollPause = 500 * time.Millisecond
 
-// Create implements target.Handler. The service comes last, so one that exists has all that it needs.
+// Create creates the machine's service, unless it already exists. The service is created last, so a service that exists
+// has everything it needs. It implements target.Handler.
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	const op = "create the machine"
 	m := target.Machine{Key: spec.Key}
@@ -46,8 +47,11 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 	return m, err
 }
 
+// createService chooses a node for the volumes, creates the network, the installer and the secret, and then the
+// service. It returns the ID of the service.
 func (s session) create(ctx context.Context) (id string, err error) {
-	if len(s.Volumes) > 0 { // so that the choice of a node knows the previous one
+	// Machines with volumes are placed one at a time, so that each choice of a node sees the previous choice.
+	if len(s.Volumes) > 0 {
 		s.handler.pinning.Lock()
 		defer s.handler.pinning.Unlock()
 	}
@@ -66,7 +70,8 @@ func (s session) create(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 
-	if err := s.removeSecret(ctx); err != nil { // that of an interrupted call may have another password
+	// The secret from an interrupted call may contain a different password.
+	if err := s.removeSecret(ctx); err != nil {
 		return "", err
 	}
 
@@ -86,6 +91,7 @@ func (s session) create(ctx context.Context) (id string, err error) {
 	return made.ID, err
 }
 
+// removeSecret removes the secret with the machine's settings, if it exists and belongs to this machine.
 func (s session) removeSecret(ctx context.Context) error {
 	found, err := s.api.SecretInspect(ctx, s.name(), client.SecretInspectOptions{})
 	if err == nil && s.spec.Identifies("", found.Secret.Spec.Labels) {
@@ -96,7 +102,7 @@ func (s session) removeSecret(ctx context.Context) error {
 
 var errNoService = errdefs.ErrNotFound.WithMessage("the swarm has no service for it")
 
-// service returns the service of the machine, or errNoService.
+// findService returns the service of the machine, or errNoService.
 func (s session) service(ctx context.Context) (swarm.Service, error) {
 	found, err := s.api.ServiceInspect(ctx, s.name(), client.ServiceInspectOptions{})
 	if errdefs.IsNotFound(err) || (err == nil && !s.owns(found.Service.Spec.TaskTemplate)) {
@@ -105,28 +111,30 @@ func (s session) service(ctx context.Context) (swarm.Service, error) {
 	return found.Service, err
 }
 
-// owns reads the labels of the container, which stay when a user removes those of the service.
+// ownsTask reports whether a task belongs to this machine. It reads the labels of the container, which remain when a
+// user removes the labels of the service.
 func (s settings) owns(task swarm.TaskSpec) bool {
 	return s.spec.Identifies("", containerOf(task).Labels)
 }
 
-// containerOf returns the zero value for the task of a plugin.
+// containerOf returns the container spec of a task, or the zero value for the task of a plugin.
 func containerOf(task swarm.TaskSpec) swarm.ContainerSpec { return valueOf(task.ContainerSpec) }
 
+// valueOrZero dereferences a pointer, and returns the zero value for nil.
 func valueOf[T any](optional *T) T { return *cmp.Or(optional, new(T)) }
 
 func replicas(service swarm.ServiceSpec) uint64 {
 	return valueOf(valueOf(service.Mode.Replicated).Replicas)
 }
 
-// tasks returns some tasks, the newest first.
+// listTasks returns the tasks that match the filters, the newest first.
 func (s session) tasks(ctx context.Context, filters client.Filters) ([]swarm.Task, error) {
 	found, err := s.api.TaskList(ctx, client.TaskListOptions{Filters: filters})
 	slices.SortFunc(found.Items, func(a, b swarm.Task) int { return b.CreatedAt.Compare(a.CreatedAt) })
 	return found.Items, err
 }
 
-// machine returns the service of the machine with its tasks.
+// findServiceAndTasks returns the service of the machine with its tasks, the newest first.
 func (s session) machine(ctx context.Context) (service swarm.Service, tasks []swarm.Task, err error) {
 	if service, err = s.service(ctx); err == nil {
 		tasks, err = s.tasks(ctx, client.Filters{}.Add("service", service.ID))
@@ -134,7 +142,8 @@ func (s session) machine(ctx context.Context) (service swarm.Service, tasks []sw
 	return service, tasks, err
 }
 
-// isRunning is false for the task of a lost node, which keeps its last state but is not desired any more.
+// isRunning reports whether a task runs and is meant to run. That excludes the task of a lost node, which keeps its
+// last state but is no longer desired.
 func isRunning(t swarm.Task) bool {
 	return t.DesiredState == swarm.TaskStateRunning && t.Status.State == swarm.TaskStateRunning
 }
@@ -146,10 +155,11 @@ func hasEnded(t swarm.Task) bool {
 	}, t.Status.State)
 }
 
-// stateOf returns the state of a service with its tasks, the newest first.
+// machineState derives the state of a machine from its service and its tasks, which must be sorted newest first.
 func stateOf(service swarm.Service, tasks []swarm.Task) target.Machine {
 	m := target.Machine{ID: service.ID, Phase: target.Creating, Origin: target.OriginOf(service.Spec.Labels)}
-	m.Key, _ = target.KeyOf(containerOf(service.Spec.TaskTemplate).Labels) // callers have checked them
+	// The callers have checked the labels.
+	m.Key, _ = target.KeyOf(containerOf(service.Spec.TaskTemplate).Labels)
 	switch at := slices.IndexFunc(tasks, isRunning); {
 	case replicas(service.Spec) == 0:
 		m.Phase = target.Stopped
@@ -164,7 +174,8 @@ func stateOf(service swarm.Service, tasks []swarm.Task) target.Machine {
 	default:
 		m.Waiting = "waiting for its task"
 
-		for _, t := range tasks[:min(len(tasks), 2)] { // a task that failed has a successor at once
+		// Look at two tasks, because a failed task gets a successor immediately.
+		for _, t := range tasks[:min(len(tasks), 2)] {
 			m.Reason = cmp.Or(m.Reason, t.Status.Err)
 		}
 
@@ -176,7 +187,7 @@ func stateOf(service swarm.Service, tasks []swarm.Task) target.Machine {
 	return m
 }
 
-// Observe implements target.Handler.
+// Observe returns the current state of the machine, derived from its service and tasks. It implements target.Handler.
 func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: spec.Key}
 	err := h.call(ctx, "look at the machine", spec, func(ctx context.Context, s session) error {
@@ -194,7 +205,8 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 	return m, err
 }
 
-// explain names the node that a machine with volumes waits for. The engine only says that none is suitable.
+// explainWaiting returns m with a better reason if the machine waits for its agent, or for the node that has its
+// volumes. The engine only says that no node is suitable.
 func (s session) explain(ctx context.Context, m target.Machine, service swarm.Service) target.Machine {
 	m = s.explainAgent(ctx, m, installerOf(service.Spec.TaskTemplate))
 	id := containerOf(service.Spec.TaskTemplate).Labels[labelNode]
@@ -211,7 +223,8 @@ func (s session) explain(ctx context.Context, m target.Machine, service swarm.Se
 	return m
 }
 
-// phaseWithoutService returns Deleting while a task still stops. A node that is down stops its own when it returns.
+// phaseWithoutService returns the phase of a machine that has no service: Deleting while one of its tasks is still
+// stopping, and otherwise Absent. It ignores tasks on a node that is down, because the node stops them when it returns.
 func (s session) phaseWithoutService(ctx context.Context) (target.Phase, error) {
 	tasks, err := s.tasks(ctx, withLabel(target.LabelToken+"="+s.spec.Key.Token()))
 	if err != nil {
@@ -235,7 +248,9 @@ func (s session) phaseWithoutService(ctx context.Context) (target.Phase, error) 
 	return target.Absent, nil
 }
 
-// Advance implements target.Handler.
+// Advance takes the next step toward a running machine: it starts a stopped service, restores a missing installer, or
+// records that the volumes are in use. It returns whether the machine is ready, and how long to wait before the next
+// poll. It implements target.Handler.
 func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	switch {
 	case seen.Phase == target.Stopped:
@@ -245,23 +260,23 @@ func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Mac
 	case seen.Phase == target.Running && len(targetkeys.VolumesOf(spec.Properties)) > 0:
 		err := h.call(ctx, "record the volumes of", spec, markUsed)
 		return err == nil, 0, err
-	case seen.Phase == target.Creating && seen.Hindered: // its installer may have been removed
+	case seen.Phase == target.Creating && seen.Hindered: // Its installer may have been removed.
 		return false, pollPause, h.call(ctx, "install the agent of", spec, restoreInstaller)
-	case seen.Phase == target.Running, seen.Reason != "": // a problem may last, so polls slow down
+	case seen.Phase == target.Running, seen.Reason != "": // A problem may last, so polling slows down.
 		return seen.Phase == target.Running, 0, nil
 	}
 
 	return false, pollPause, nil
 }
 
-// Evict implements target.Evicter: the swarm replaces the task.
+// Evict makes the swarm replace the machine's task. It implements target.Evicter.
 func (h *Handler) Evict(ctx context.Context, spec target.Spec) error {
 	return h.update(ctx, "evict the machine", spec, func(_ settings, to *swarm.ServiceSpec) {
 		to.TaskTemplate.ForceUpdate++
 	})
 }
 
-// update changes the service of a machine.
+// updateService applies change to the spec of the machine's service, and sends the result to the swarm.
 func (h *Handler) update(
 	ctx context.Context, op i18n.Text, spec target.Spec, change func(settings, *swarm.ServiceSpec),
 ) error {
@@ -276,7 +291,7 @@ func (h *Handler) update(
 	})
 }
 
-// Destroy implements target.Handler. Volumes stay.
+// Destroy removes the service and the secret of the machine, but keeps its volumes. It implements target.Handler.
 func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return h.call(ctx, "destroy the machine", spec, func(ctx context.Context, s session) error {
 		service, err := s.service(ctx)
@@ -292,7 +307,8 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	})
 }
 
-// List implements target.Handler.
+// List returns the machines of a domain in the swarm, or of all domains if domain is empty. It implements
+// target.Handler.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	var all []target.Machine
 	spec := target.Spec{Properties: properties}

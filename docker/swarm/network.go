@@ -15,12 +15,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// networkName returns the name of the overlay that the machines of a deployment share.
+// networkName returns the name of the overlay network that the machines of a deployment share.
 func (s settings) networkName() string {
 	return target.Key{Domain: s.spec.Key.Domain, App: "roboconf", Scope: s.spec.Key.Domain}.Name(nameLimit)
 }
 
-// network returns the overlay of the deployment; the zero value if there is none.
+// findNetwork returns the overlay network of the deployment, or the zero value if there is none. It fails if a network
+// with that name does not belong to the deployment.
 func (s session) network(ctx context.Context) (network.Network, error) {
 	found, err := s.api.NetworkInspect(ctx, s.networkName(), client.NetworkInspectOptions{Scope: "swarm"})
 	if err == nil && found.Network.Labels[target.LabelDomain] != s.spec.Key.Domain {
@@ -29,7 +30,7 @@ func (s session) network(ctx context.Context) (network.Network, error) {
 	return found.Network.Network, ignoreMissing(err)
 }
 
-// ensureNetwork returns the id of the overlay, which the first machine creates.
+// ensureNetwork returns the ID of the overlay network, and creates the network if it does not exist yet.
 func (s session) ensureNetwork(ctx context.Context) (string, error) {
 	if there, err := s.network(ctx); err != nil || there.ID != "" {
 		return there.ID, err
@@ -42,7 +43,8 @@ func (s session) ensureNetwork(ctx context.Context) (string, error) {
 
 	made, err := s.api.NetworkCreate(ctx, s.networkName(), o)
 	if err != nil {
-		if there, failed := s.network(ctx); failed == nil && there.ID != "" { // another machine was faster
+		// Another machine may have created the network in the meantime.
+		if there, failed := s.network(ctx); failed == nil && there.ID != "" {
 			return there.ID, nil
 		}
 	}
@@ -50,7 +52,7 @@ func (s session) ensureNetwork(ctx context.Context) (string, error) {
 	return made.ID, err
 }
 
-// attachedTo returns how many services use a network.
+// countAttachedServices returns how many services use a network.
 func attachedTo(services []swarm.Service, networkID string) (n int) {
 	for _, service := range services {
 		for _, a := range service.Spec.TaskTemplate.Networks {
@@ -63,7 +65,8 @@ func attachedTo(services []swarm.Service, networkID string) (n int) {
 	return n
 }
 
-// reviewNetwork checks that the overlay has addresses for more machines.
+// reviewNetwork checks that the overlay network has addresses for the given number of new machines, and that a new
+// subnet overlaps no other network. It adds its findings to r.
 func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int, r *cluster.Review) error {
 	own, err := s.network(ctx)
 	if err != nil {
@@ -96,7 +99,8 @@ func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int,
 		}
 	}
 
-	// The first and the last address and the gateway are taken, and one for each node with a task.
+	// The first address, the last address and the gateway are reserved, and so is one address for each node with a
+	// task.
 	machines += attachedTo(inv.services, own.ID)
 	if room := 1<<max(32-bits, 0) - 3 - min(len(inv.nodes), machines); machines > room {
 		r.Blockers = append(r.Blockers, i18n.Textf("the overlay network has addresses for %d machines, not %d; "+

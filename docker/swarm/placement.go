@@ -16,19 +16,22 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// inventory is what a swarm has. Swarm has no dry run, so place repeats the filters of its scheduler.
+// inventory is a snapshot of the nodes, services, tasks and volume records of a swarm. Swarm has no dry run, so
+// reserveNode repeats the filters of Swarm's scheduler on this snapshot.
 type inventory struct {
 	nodes    []*node // sorted by name
 	services []swarm.Service
-	tasks    map[string][]swarm.Task // by the id of their service, the newest first
-	records  map[string]swarm.Config
+	// tasks maps the ID of a service to its tasks, the newest first.
+	tasks   map[string][]swarm.Task
+	records map[string]swarm.Config
 }
 
-// node is a node with what is left of it.
+// node is a swarm node with the resources that are still free on it.
 type node struct {
 	swarm.Node
-	free    swarm.Resources
-	ports   map[string]i18n.Text // who has each, by portName
+	free swarm.Resources
+	// portUsers maps the portName of each published port to the service or machine that uses it.
+	ports   map[string]i18n.Text
 	volumes int
 }
 
@@ -69,14 +72,15 @@ func newInventory(
 	return inv
 }
 
-// count takes what a service uses from its nodes.
+// reserveForService subtracts the resources and ports that a service uses from its nodes.
 func (inv inventory) count(service swarm.Service) {
 	user := i18n.Textf("the service %s", service.Spec.Name)
 	ports := valueOf(service.Spec.EndpointSpec).Ports
 	reserved := valueOf(valueOf(service.Spec.TaskTemplate.Resources).Reservations)
 
 	for _, p := range service.Endpoint.Ports {
-		if p.PublishMode != swarm.PortConfigPublishModeHost { // the routing mesh has it on every node
+		// The routing mesh opens the port on every node.
+		if p.PublishMode != swarm.PortConfigPublishModeHost {
 			for _, n := range inv.nodes {
 				n.ports[portName(p)] = user
 			}
@@ -84,7 +88,7 @@ func (inv inventory) count(service swarm.Service) {
 	}
 
 	if n := inv.node(containerOf(service.Spec.TaskTemplate).Labels[labelNode]); n != nil {
-		n.take(user, reserved, ports) // also before its task is scheduled
+		n.take(user, reserved, ports) // This also applies before the task is scheduled.
 		return
 	}
 
@@ -95,7 +99,7 @@ func (inv inventory) count(service swarm.Service) {
 	}
 }
 
-// node returns nil for an unknown id.
+// findNode returns the node with the given ID, or nil if there is none.
 func (inv inventory) node(id string) *node {
 	if at := slices.IndexFunc(inv.nodes, func(n *node) bool { return n.ID == id }); at >= 0 {
 		return inv.nodes[at]
@@ -105,6 +109,7 @@ func (inv inventory) node(id string) *node {
 
 func portName(p swarm.PortConfig) string { return fmt.Sprintf("%d/%s", p.PublishedPort, p.Protocol) }
 
+// reserve subtracts resources from the free resources of the node, and marks the ports as taken by user.
 func (n *node) take(user i18n.Text, reserved swarm.Resources, ports []swarm.PortConfig) {
 	n.free.NanoCPUs -= reserved.NanoCPUs
 	n.free.MemoryBytes -= reserved.MemoryBytes
@@ -113,7 +118,8 @@ func (n *node) take(user i18n.Text, reserved swarm.Resources, ports []swarm.Port
 	}
 }
 
-// unavailability returns the state of a node that gets no tasks; "" for other nodes.
+// unavailableState returns the state that keeps a node from getting tasks: down, drained or paused. It returns "" for
+// an available node.
 func unavailability(n swarm.Node) i18n.Text {
 	switch {
 	case n.Status.State != swarm.NodeStateReady:
@@ -127,7 +133,8 @@ func unavailability(n swarm.Node) i18n.Text {
 	return ""
 }
 
-// meets follows NodeMatches of SwarmKit: letter case does not matter in values, and a missing label is empty.
+// meetsConstraint reports whether the node satisfies a placement constraint. As in NodeMatches of SwarmKit, values are
+// case-insensitive, and a missing label counts as empty.
 func (n *node) meets(c targetkeys.Constraint) bool {
 	value := map[string]string{
 		"node.id": n.ID, "node.hostname": n.name(), "node.ip": n.Status.Addr, "node.role": string(n.Spec.Role),
@@ -139,17 +146,19 @@ func (n *node) meets(c targetkeys.Constraint) bool {
 	} else if label, ok := strings.CutPrefix(c.Attribute, "engine.labels."); ok {
 		value = n.Description.Engine.Labels[label]
 	} else if subnet, err := netip.ParsePrefix(c.Value); err == nil && c.Attribute == "node.ip" {
-		address, _ := netip.ParseAddr(value) // no subnet contains an invalid one
+		address, _ := netip.ParseAddr(value) // No subnet contains an invalid address.
 		return subnet.Contains(address) == c.Equal
 	}
 
 	return strings.EqualFold(value, c.Value) == c.Equal
 }
 
-// obstacle returns why a node cannot run a machine, to follow its name; "" if it can.
+// whyUnsuitable returns why the node cannot run a machine, as a phrase that follows the name of the node. It returns ""
+// if the node can run the machine.
 func (n *node) obstacle(s settings) i18n.Text {
 	for _, text := range s.constraints {
-		if c, _ := targetkeys.ParseConstraint(text); !n.meets(c) { // read has checked it
+		// readSettings has checked the syntax.
+		if c, _ := targetkeys.ParseConstraint(text); !n.meets(c) {
 			return i18n.Textf("does not meet %s", text)
 		}
 	}
@@ -181,7 +190,9 @@ func (n *node) obstacle(s settings) i18n.Text {
 	return ""
 }
 
-// volumeNode returns the node that has the volumes of a machine; nil if none of them exists.
+// findVolumeNode returns the node that has the volumes of a machine, or nil if none of the volumes exists yet. It fails
+// if another service uses one of them, if a record has an unknown format, or if they are not all on one node of the
+// swarm.
 func (inv inventory) volumeNode(s settings) (found *node, err error) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
@@ -209,10 +220,11 @@ func (inv inventory) volumeNode(s settings) (found *node, err error) {
 	return found, nil
 }
 
-// shownNodes is how many nodes an error names.
+// maxNodesInError is how many nodes an error names.
 const shownNodes = 5
 
-// place returns a node that can run a machine, and takes what that needs from it. It prefers few volumes, then much
+// reserveNode chooses a node that can run a machine, and reserves the machine's resources and ports on it. A machine
+// with existing volumes gets their node. Otherwise it prefers the node with the fewest volumes, and then with the most
 // unreserved memory.
 func (inv inventory) place(s settings) (*node, error) {
 	pinned, err := inv.volumeNode(s)
@@ -252,9 +264,9 @@ func (inv inventory) place(s settings) (*node, error) {
 	return best, nil
 }
 
-// choices returns how many nodes could run a machine.
+// countSuitableNodes returns how many nodes could run a machine.
 func (inv inventory) choices(s settings) (count int) {
-	if pinned, _ := inv.volumeNode(s); pinned != nil { // place reports errors
+	if pinned, _ := inv.volumeNode(s); pinned != nil { // reserveNode reports the error.
 		return 1
 	}
 

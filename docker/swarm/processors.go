@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Processors returns those of the nodes that a target may use, with the names of uname -m.
+// Processors returns the CPU architecture of each available node that meets the constraints of a target, as uname -m
+// names it.
 func (h *Handler) Processors(ctx context.Context, properties map[string]string) (all []string, err error) {
 	spec := target.Spec{Properties: properties}
 	wanted, err := read(spec)

@@ -23,27 +23,30 @@ import (
 )
 
 // A swarm has no init containers, and a config is too small for the agent. So machines that run an image share an
-// installer: a global service that puts the agent into a volume on each node that they may get. The volume is in
-// memory, and the installer keeps running, because the node empties it when no container has it mounted.
+// installer: a global service that puts the agent into a volume on each node where they may run. The volume is in
+// memory. The installer keeps running, because a node empties the volume when no container has it mounted.
 
 // labelInstaller marks the service of an installer.
 const labelInstaller = "rbc.installer"
 
 const (
-	// restartDelay is short, because a task fails to start until the installer on its node has the agent.
+	// restartDelay is the wait before a task restarts. It is short, because a task fails to start until the installer
+	// on its node has provided the agent.
 	restartDelay = 2 * time.Second
-	// releaseTime limits the removal of the volumes of an installer.
+	// volumeRemovalTimeout limits the time for removing the volumes of an installer.
 	releaseTime = 15 * time.Second
 )
 
-// installerName returns the name of the installer and its volume. Another agent or other nodes give another one.
+// installerName returns the name of the installer service and its volume. The name changes with the agent and with the
+// placement constraints.
 func (s settings) installerName() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", s.Program.Installer, s.constraints))
 	domain := s.spec.Key.Domain
 	return target.Key{Domain: fmt.Sprintf("%s %x", domain, sum), App: "roboconf-agent", Scope: domain}.Name(nameLimit)
 }
 
-// agentMount is the same for machines and installers, because the first of them on a node creates the volume.
+// agentMount returns the mount of the volume that contains the agent. Machines and installers use the same options,
+// because whichever starts first on a node creates the volume.
 func (s settings) agentMount(readOnly bool) mount.Mount {
 	return mount.Mount{
 		Type:     mount.TypeVolume,
@@ -78,7 +81,8 @@ func (s settings) installerSpec() swarm.ServiceSpec {
 	}
 }
 
-// adaptToProgram changes the task of a machine that runs an image.
+// adaptToProgram changes a task in place for a machine that runs an image. It mounts the agent, and sets the
+// environment, host name, labels, platform and restart policy.
 func (s settings) adaptToProgram(task *swarm.TaskSpec) {
 	machine := task.ContainerSpec
 	p := s.Program
@@ -91,7 +95,7 @@ func (s settings) adaptToProgram(task *swarm.TaskSpec) {
 
 	machine.Mounts = append(machine.Mounts, s.agentMount(true))
 
-	// The host name has no generation, because programs such as RabbitMQ file their data under it.
+	// The host name does not include the generation, because programs such as RabbitMQ store their data under it.
 	machine.Hostname = p.Hostname
 	if p.Hostname == "" {
 		machine.Hostname = path.Base(s.spec.Key.Scope)
@@ -113,7 +117,7 @@ func (s settings) adaptToProgram(task *swarm.TaskSpec) {
 	task.RestartPolicy = &swarm.RestartPolicy{Condition: swarm.RestartPolicyConditionAny, Delay: new(restartDelay)}
 }
 
-// installerOf returns the name of the installer of a machine; "" if it has none.
+// installerOf returns the name of the installer that the task of a machine uses, or "" if it uses none.
 func installerOf(task swarm.TaskSpec) string {
 	for _, m := range containerOf(task).Mounts {
 		if m.Target == cluster.AgentFolder && m.ReadOnly {
@@ -134,14 +138,15 @@ func idleInstallers(services []swarm.Service) []swarm.Service {
 	})
 }
 
-// ensureInstaller creates the installer of a machine, unless another machine has done so. It removes idle ones with
-// the agent of an earlier manager, which no new machine can need.
+// ensureInstaller creates the installer of a machine, unless another machine has done so. It also removes unused
+// installers that carry the agent of an earlier manager, because no new machine can need them.
 func (s session) ensureInstaller(ctx context.Context) error {
 	if s.Program == nil {
 		return nil
 	}
 
-	found, err := s.api.ServiceList(ctx, client.ServiceListOptions{}) // a machine may have lost its labels
+	// List all services, because a machine may have lost its labels.
+	found, err := s.api.ServiceList(ctx, client.ServiceListOptions{})
 	if err != nil {
 		return err
 	}
@@ -150,7 +155,7 @@ func (s session) ensureInstaller(ctx context.Context) error {
 	for _, idle := range idleInstallers(found.Items) {
 		if idle.Spec.Labels[target.LabelDomain] == s.spec.Key.Domain &&
 			!slices.Equal(containerOf(idle.Spec.TaskTemplate).Command, own.TaskTemplate.ContainerSpec.Command) {
-			_ = s.removeInstaller(ctx, idle) // otherwise it is a leftover
+			_ = s.removeInstaller(ctx, idle) // If this fails, the installer becomes a leftover.
 		}
 	}
 
@@ -164,14 +169,15 @@ func (s session) ensureInstaller(ctx context.Context) error {
 	})
 	if err != nil {
 		if _, failed := s.api.ServiceInspect(ctx, own.Name, client.ServiceInspectOptions{}); failed == nil {
-			return nil // another machine was faster
+			return nil // Another machine has created it in the meantime.
 		}
 	}
 
 	return err
 }
 
-// removeInstaller removes an installer, and its volumes from the nodes whose engines answer. The others are empty.
+// removeInstaller removes an installer service, and removes its volume from each node whose engine answers. The volumes
+// that remain on other nodes are empty.
 func (s session) removeInstaller(ctx context.Context, installer swarm.Service) error {
 	inv, err := s.inventory(ctx)
 	if err == nil {
@@ -190,7 +196,7 @@ func (s session) removeInstaller(ctx context.Context, installer swarm.Service) e
 		if slices.ContainsFunc(inv.tasks[installer.ID], func(t swarm.Task) bool { return t.NodeID == n.ID }) {
 			work.Go(func() {
 				if c, err := s.engineOf(ctx, n.Node); err == nil {
-					_ = c.removeReleased(ctx, installer.Spec.Name) // it has no data
+					_ = c.removeReleased(ctx, installer.Spec.Name) // The volume has no data.
 				}
 			})
 		}
@@ -200,7 +206,8 @@ func (s session) removeInstaller(ctx context.Context, installer swarm.Service) e
 	return nil
 }
 
-// restoreInstaller is ensureInstaller for a machine that exists, unless that has the agent of an earlier manager.
+// restoreInstaller recreates the installer of an existing machine, unless the machine uses the agent of an earlier
+// manager.
 func restoreInstaller(ctx context.Context, s session) error {
 	service, err := s.service(ctx)
 	if err != nil || s.Program == nil || installerOf(service.Spec.TaskTemplate) != s.installerName() {
@@ -209,7 +216,8 @@ func restoreInstaller(ctx context.Context, s session) error {
 	return s.ensureInstaller(ctx)
 }
 
-// explainAgent words the error of a task that has started before its installer had the agent.
+// explainMissingAgent returns m with a readable reason if its task failed because the installer had not provided the
+// agent yet. It then also marks the machine as hindered.
 func (s session) explainAgent(ctx context.Context, m target.Machine, installer string) target.Machine {
 	if m.Phase != target.Creating || installer == "" || !strings.Contains(m.Reason, cluster.AgentFolder+"/") ||
 		!strings.Contains(m.Reason, "no such file") {
@@ -220,7 +228,8 @@ func (s session) explainAgent(ctx context.Context, m target.Machine, installer s
 	m.Hindered = true
 
 	m.Waiting = i18n.Textf("waiting for the agent from the service %s", installer)
-	tasks, _ := s.tasks(ctx, client.Filters{}.Add("service", installer)) // the state is known without them
+	// The state is known even without the tasks.
+	tasks, _ := s.tasks(ctx, client.Filters{}.Add("service", installer))
 	for _, t := range tasks[:min(len(tasks), 2)] {
 		if t.Status.Err != "" {
 			m.Reason = t.Status.Err
@@ -232,7 +241,8 @@ func (s session) explainAgent(ctx context.Context, m target.Machine, installer s
 	return m
 }
 
-// checkNames refuses a name that a machine of another application has in the overlay, because both would answer to it.
+// checkAliasConflicts returns an error if a machine of another application already has one of this machine's names in
+// the overlay network, because both machines would answer to that name.
 func (s settings) checkNames(services []swarm.Service) error {
 	for _, service := range services {
 		task := service.Spec.TaskTemplate

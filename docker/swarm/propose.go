@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// Propose implements target.Proposer.
+// Propose returns the questions for setting up a swarm target (endpoint, image and publishing of ports), and the
+// settings that follow from the answers so far. It implements target.Proposer.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target.Proposal, err error) {
 	endpoint := target.Question{Topic: target.TopicEndpoint, Value: answers[target.TopicEndpoint]}
 	for _, address := range h.from.Candidates() {
@@ -62,8 +63,9 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	return p, nil
 }
 
-// proposeManager says where the manager runs, how it reaches the engine, and how machines reach it. chosen is the
-// answer of the user. Without one, an engine behind SSH gets the manager on its node.
+// proposeManager records in p where the manager runs, how it reaches the engine, and how machines reach the manager.
+// chosen is the user's answer. If it is empty and the engine is reached over SSH, the manager runs on the node of that
+// engine.
 func proposeManager(p *target.Proposal, endpoint, chosen string, node swarm.Info) error {
 	u, err := url.Parse(endpoint)
 	if err != nil {
@@ -76,7 +78,8 @@ func proposeManager(p *target.Proposal, endpoint, chosen string, node swarm.Info
 
 	switch manager := cmp.Or(chosen, p.Manager); {
 	case !strings.HasPrefix(manager, "ssh://"):
-		route, err := net.Dial("udp", net.JoinHostPort(node.NodeAddr, target.ManagerPort)) // it sends nothing
+		// Dialing UDP sends nothing. It only selects a route.
+		route, err := net.Dial("udp", net.JoinHostPort(node.NodeAddr, target.ManagerPort))
 		if err != nil {
 			return refuse(target.Invalid, "this host has no route to the node at %s, so machines would not reach "+
 				"a manager here; choose ssh://USER@HOST of a manager node for it", node.NodeAddr)

@@ -18,7 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// Review implements cluster.Engine.
+// Review checks whether the swarm can run the machines, without changing anything. It returns the notes and blockers
+// for a plan. It implements cluster.Engine.
 func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Review, err error) {
 	var machines []session
 	for _, spec := range specs {
@@ -49,7 +50,7 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 
 	inv, err := machines[0].inventory(ctx)
 	if err == nil {
-		_, err = machines[0].leftovers(ctx) // for the rights, see Probe
+		_, err = machines[0].leftovers(ctx) // This only checks permissions, as in Probe.
 	}
 
 	if err == nil {
@@ -64,7 +65,7 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 	return r, failure("review the swarm", target.Spec{}, err)
 }
 
-// without returns the inventory after the end of the machines that new ones replace.
+// withoutReplaced returns a new inventory without the services that the successors replace.
 func (inv inventory) without(successors []target.Spec) inventory {
 	var nodes []swarm.Node
 	for _, n := range inv.nodes {
@@ -78,6 +79,8 @@ func (inv inventory) without(successors []target.Spec) inventory {
 	return newInventory(nodes, services, slices.Concat(slices.Collect(maps.Values(inv.tasks))...), inv.records)
 }
 
+// reviewMachines checks the images and the placement of the machines, and adds its findings to r. It reorders machines,
+// and reserves their resources in inv.
 func reviewMachines(ctx context.Context, inv inventory, machines []session, r *cluster.Review) {
 	choices := map[target.Key]int{}
 	images := map[string]bool{}
@@ -103,7 +106,8 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 		}
 	}
 
-	slices.SortStableFunc(machines, func(a, b session) int { // those that are hard to place come first
+	// Place the most constrained machines first.
+	slices.SortStableFunc(machines, func(a, b session) int {
 		return cmp.Or(cmp.Compare(choices[a.spec.Key], choices[b.spec.Key]),
 			cmp.Compare(b.Memory, a.Memory), cmp.Compare(b.MilliCPU, a.MilliCPU))
 	})
@@ -117,12 +121,13 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	}
 }
 
-// reviewPlace checks the name of a machine, that a node can run it, and its volumes.
+// reviewPlacement checks that the names of a machine are free, that a node can run it, and that its volumes still
+// exist. It reserves the machine's resources in inv, and returns warnings about the volumes.
 func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.Text, err error) {
 	for _, service := range inv.services {
 		switch {
 		case service.Spec.Name != s.name():
-		case s.owns(service.Spec.TaskTemplate): // an interrupted push has created it
+		case s.owns(service.Spec.TaskTemplate): // An interrupted push has created the service.
 			return nil, nil
 		default:
 			return nil, i18n.Errorf("another service has the name %s; remove it", s.name())
@@ -141,7 +146,7 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.T
 	}
 
 	where := i18n.Raw(n.name())
-	if !certain { // machines are created in any order
+	if !certain { // The machines are created in any order.
 		where = i18n.Textf("probably %s", where)
 	}
 
@@ -157,7 +162,7 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.T
 	return notes, err
 }
 
-// portNotes says who reaches the ports of a machine.
+// portNotes returns a note for each port of a machine, which says whether and where the port is published.
 func (s settings) portNotes() (notes []i18n.Text) {
 	for _, p := range s.Ports {
 		port := i18n.Textf("the port %d of %s", p.Machine, s.spec.Key.Scope)
@@ -178,10 +183,11 @@ func (s settings) portNotes() (notes []i18n.Text) {
 	return notes
 }
 
-// registryTimeout keeps a plan quick in a network without a way to the registry.
+// registryTimeout keeps planning fast in a network that cannot reach the registry.
 const registryTimeout = 10 * time.Second
 
-// reviewImage checks that the nodes can pull the image or have it. It asks only nodes whose engine the target names.
+// reviewImage checks that the nodes can pull the image or already have it, and adds its findings to r. Besides the
+// connected node, it asks only the nodes whose engine the target names.
 func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Review) {
 	quick, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
@@ -194,7 +200,8 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 
 	cause, certain := pullProblem(err)
 
-	if s.Program != nil && s.Program.Built { // it is pushed after the plan, which must not change by that
+	// A built image is pushed after planning, and that push must not change the plan.
+	if s.Program != nil && s.Program.Built {
 		if isDenied(err) && s.registryAuth() == "" {
 			r.Blockers = append(r.Blockers, i18n.Textf("the image %s cannot be pulled (%s)", s.Image, cause))
 		}
@@ -223,6 +230,8 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 	}
 }
 
+// checkNodeHasImage returns nil if a node has the machine's image. It returns docker.ErrNoEngine if the target names no
+// engine for that node.
 func (s session) findImage(ctx context.Context, n *node) error {
 	if n.ID != s.node.NodeID && s.engines[n.name()] == "" {
 		return docker.ErrNoEngine
@@ -241,7 +250,8 @@ func isDenied(err error) bool {
 	return errdefs.IsUnauthorized(err) || strings.Contains(text, "denied") || strings.Contains(text, "auth credentials")
 }
 
-// pullProblem describes the error of a registry in words that do not change between two plans, as its text may.
+// describePullError returns the cause of a registry error, and whether a pull is certain to fail. It uses fixed
+// wording, because the text of the error may change between two plans.
 func pullProblem(err error) (cause i18n.Text, certain bool) {
 	switch text := err.Error(); {
 	case isDenied(err):

@@ -23,7 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// The properties of the target, besides those of the package cluster.
+// These are the properties of a swarm target, besides the ones that package cluster defines.
 const (
 	keyEndpoint   = "swarm.endpoint"
 	keyID         = "swarm.id"
@@ -45,11 +45,11 @@ const (
 )
 
 const (
-	nameLimit   = 63      // of services, secrets, configs and networks
-	secretLimit = 512_000 // a secret has fewer bytes
+	nameLimit   = 63      // the maximum length of the name of a service, secret, config or network
+	secretLimit = 512_000 // a secret must have fewer bytes than this
 )
 
-// settings are a machine with its parsed properties.
+// settings contains the spec of a machine and its parsed target properties.
 type settings struct {
 	spec target.Spec
 	cluster.Workload
@@ -57,16 +57,18 @@ type settings struct {
 	namesImage   bool
 	publishes    bool
 	subnet       netip.Prefix
-	engines      map[string]string // by the host names of nodes
-	login        registry.AuthConfig
-	driver       mount.Driver
-	constraints  []string
+	// nodeEndpoints maps the host name of a node to the endpoint of its engine.
+	engines     map[string]string
+	login       registry.AuthConfig
+	driver      mount.Driver
+	constraints []string
 }
 
-// Describe implements target.Handler.
+// Describe returns the description of the swarm target and its properties. It implements target.Handler.
 func (h *Handler) Describe() target.Description { return cloud.Describe(Name, 0) }
 
-// Check implements target.Handler.
+// Check returns findings about invalid or unknown target properties. It does not contact the swarm. It implements
+// target.Handler.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := parse(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
@@ -74,6 +76,7 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 	return slices.Concat(r.Findings(), waits, unknown)
 }
 
+// parseProperties parses the target properties. The returned reader contains the findings about them.
 func parse(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(cloud.Describe(Name, 0), properties)
 	s := settings{
@@ -91,7 +94,7 @@ func parse(properties map[string]string) (settings, *target.Reader) {
 		},
 	}
 
-	s.subnet, _ = netip.ParsePrefix(r.Text(keySubnet)) // its error is among the findings
+	s.subnet, _ = netip.ParsePrefix(r.Text(keySubnet)) // The reader reports an invalid subnet.
 
 	for name, size := range r.Family(targetkeys.VolumeSize.Name) {
 		if _, err := targetkeys.ParseVolumeSize(size); err != nil {
@@ -102,7 +105,8 @@ func parse(properties map[string]string) (settings, *target.Reader) {
 	return s, r
 }
 
-// read returns the settings of a machine. With an error, they are enough to find it.
+// readSettings parses and validates the settings of a machine. Even with an error, the result is complete enough to
+// find the machine.
 func read(spec target.Spec) (s settings, err error) {
 	s, r := parse(spec.Properties)
 	s.spec = spec
@@ -120,10 +124,10 @@ func read(spec target.Spec) (s settings, err error) {
 	return s, err
 }
 
-// name returns the name of the service, its secret and its host.
+// serviceName returns the name of the machine's service, which is also the name of its secret and its host name.
 func (s settings) name() string { return s.spec.Key.Name(nameLimit) }
 
-// labels returns those of the user and those of the machine.
+// labels returns the user's labels together with the labels that identify the machine.
 func (s settings) labels() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, s.Labels)
@@ -131,7 +135,7 @@ func (s settings) labels() map[string]string {
 	return all
 }
 
-// sharedLabels returns the labels of what the machines of a deployment share.
+// sharedLabels returns the labels for objects that all machines of a deployment share.
 func (s settings) sharedLabels() map[string]string {
 	all := s.labels()
 	for _, ofMachine := range []string{target.LabelScope, target.LabelGen, target.LabelToken} {
@@ -140,30 +144,32 @@ func (s settings) sharedLabels() map[string]string {
 	return all
 }
 
-// registryAuth returns the login for the image of the machine.
+// registryAuth returns the encoded registry credentials for the image of the machine.
 func (s settings) registryAuth() string { return s.authFor(s.Image) }
 
-// authFor returns the login for an image. Other registries do not get it, because a model can name any image.
+// registryAuthFor returns the encoded credentials for pulling an image. It returns "" for an image from any registry
+// other than the configured one, because a model can name any image.
 func (s settings) authFor(image string) string {
 	host, _, hasPath := strings.Cut(image, "/")
 	if !hasPath || (!strings.ContainsAny(host, ".:") && host != "localhost" && host == strings.ToLower(host)) {
-		host = "docker.io" // as splitDockerDomain of github.com/distribution/reference
+		host = "docker.io" // as in splitDockerDomain of github.com/distribution/reference
 	}
 
 	if !strings.EqualFold(host, s.login.ServerAddress) {
 		return ""
 	}
 
-	text, _ := json.Marshal(s.login) // it has only strings
+	text, _ := json.Marshal(s.login) // A struct of strings always marshals.
 	return base64.URLEncoding.EncodeToString(text)
 }
 
-// isRestricted reports whether a port is meant for one address of the host. A swarm can only open it on all.
+// isBoundToAddress reports whether a port is meant for one address of the host. A swarm can only open a port on all
+// addresses.
 func isRestricted(p model.PublishedPort) bool {
 	return p.Address.IsValid() && !p.Address.IsUnspecified()
 }
 
-// ports returns the ports that are opened on the node.
+// publishedPorts returns the ports that are opened on the node.
 func (s settings) ports() (list []swarm.PortConfig) {
 	for _, p := range s.Ports {
 		if s.publishes && !isRestricted(p) {
@@ -183,18 +189,21 @@ func (s settings) reservation() swarm.Resources {
 	return swarm.Resources{NanoCPUs: s.MilliCPU * 1e6, MemoryBytes: s.Memory}
 }
 
-// serviceSpec returns the service of the machine. nodeID is the node of its volumes; "" if it has none.
+// serviceSpec returns the spec of the machine's service. nodeID is the node that has its volumes, or "" if it has no
+// volumes.
 func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceSpec {
 	machine := &swarm.ContainerSpec{
-		Image:           s.Image,
-		Command:         s.Command,
-		Hostname:        s.name(),
-		User:            "0:0",
-		Mounts:          s.mounts(),
-		Labels:          s.spec.Key.Labels(), // without the expiry, because a change here replaces the task
+		Image:    s.Image,
+		Command:  s.Command,
+		Hostname: s.name(),
+		User:     "0:0",
+		Mounts:   s.mounts(),
+		// These labels omit the expiry, because changing them replaces the task.
+		Labels:          s.spec.Key.Labels(),
 		StopSignal:      "SIGTERM",
 		StopGracePeriod: new(cluster.Grace),
-		Healthcheck:     &container.HealthConfig{Test: []string{"NONE"}}, // that of the image is for its own command
+		// The health check of the image is meant for the image's own command.
+		Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
 		Secrets: []*swarm.SecretReference{{
 			SecretID:   secretID,
 			SecretName: s.name(),

@@ -24,10 +24,10 @@ import (
 // Name is the value of the property "handler".
 const Name = "swarm"
 
-// Handler implements cluster.Engine. It stores only its connections.
+// Handler runs machines as swarm services. Its only state is its connections to engines. It implements cluster.Engine.
 type Handler struct {
 	from    docker.Discovery
-	pinning sync.Mutex // see create
+	pinning sync.Mutex // serializes the placement of machines with volumes
 
 	mu          sync.Mutex
 	connections map[string]*connection // by endpoint
@@ -35,31 +35,32 @@ type Handler struct {
 
 var _ cluster.Engine = (*Handler)(nil)
 
-// New returns a handler. It finds the engine of targets without an endpoint with from.
+// New returns a handler. It uses discovery to find the engine for targets that set no endpoint.
 func New(from docker.Discovery) *Handler {
 	return &Handler{from: from, connections: map[string]*connection{}}
 }
 
-// Close implements cluster.Engine.
+// Close closes all connections to engines. It implements cluster.Engine.
 func (h *Handler) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
 	for _, c := range h.connections {
-		_ = c.engine.Close() // it only closes idle connections
+		_ = c.engine.Close() // This only closes idle connections.
 	}
 
 	clear(h.connections)
 }
 
-// connection is the engine of a node.
+// connection is a connection to the engine of one node.
 type connection struct {
 	engine *docker.Engine
 	api    *client.Client
 	node   swarm.Info
 }
 
-// connect returns the engine at an endpoint, if check accepts its node. A refused one is asked again by the next call.
+// connect returns the cached or a new connection to the engine at an endpoint, if check accepts its node. A new
+// connection that check rejects is not cached, so the next call asks the engine again.
 func (h *Handler) connect(ctx context.Context, endpoint string, check func(*connection) error) (*connection, error) {
 	h.mu.Lock()
 	c := h.connections[endpoint]
@@ -84,7 +85,7 @@ func (h *Handler) connect(ctx context.Context, endpoint string, check func(*conn
 	defer h.mu.Unlock()
 
 	if other := h.connections[endpoint]; err != nil || other != nil {
-		_ = e.Close() // it only closes idle connections
+		_ = e.Close() // This only closes idle connections.
 		return other, err
 	}
 
@@ -92,7 +93,8 @@ func (h *Handler) connect(ctx context.Context, endpoint string, check func(*conn
 	return c, nil
 }
 
-// checkManager returns an error unless a node manages the swarm with an id, or any for "".
+// checkManagerNode returns an error unless the node is a manager of the swarm with the given ID. An empty ID matches
+// any swarm.
 func checkManager(host string, node swarm.Info, id string) error {
 	switch {
 	case node.LocalNodeState == swarm.LocalNodeStateInactive, node.LocalNodeState == "":
@@ -103,7 +105,7 @@ func checkManager(host string, node swarm.Info, id string) error {
 	case node.LocalNodeState == swarm.LocalNodeStateActive && !node.ControlAvailable:
 		var managers []string
 		for _, peer := range node.RemoteManagers {
-			address, _, _ := net.SplitHostPort(peer.Addr) // the engine has checked it
+			address, _, _ := net.SplitHostPort(peer.Addr) // The engine has checked the address.
 			managers = append(managers, address)
 		}
 		return refuse(target.Invalid, "the engine at %s is a worker, which cannot create services; "+
@@ -119,24 +121,25 @@ func checkManager(host string, node swarm.Info, id string) error {
 	return nil
 }
 
-// session is one call to a manager node, for one machine or target.
+// session combines the connection to a manager node with the settings of one machine or target, for one operation.
 type session struct {
 	*connection
 	settings
 	handler *Handler
 }
 
-// callTimeout ends a call to an engine that has stopped answering.
+// callTimeout limits a call to an engine that has stopped answering.
 const callTimeout = time.Minute
 
-// call runs an operation, and classifies its error.
+// withSession connects to the manager node of a target, and runs do with a timeout. It classifies any error as a
+// failure of the operation op.
 func (h *Handler) call(
 	ctx context.Context, op i18n.Text, s target.Spec, do func(context.Context, session) error,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 
-	with, _ := read(s) // a wrong property must not prevent a removal
+	with, _ := read(s) // An invalid property must not prevent a removal.
 	c, err := h.connect(ctx, with.endpoint, func(c *connection) error {
 		return checkManager(c.engine.Host(), c.node, with.id)
 	})
@@ -147,17 +150,18 @@ func (h *Handler) call(
 	return failure(op, s, err)
 }
 
-// refuse returns an error that failure completes.
+// classifiedErrorf returns a target.Error of the given class. wrapError adds the operation and the machine later.
 func refuse(class target.Class, format i18n.Text, args ...any) error {
 	return &target.Error{Class: class, Err: i18n.Errorf(format, args...)}
 }
 
-// raced matches the errors of SwarmKit after a concurrent change. The engine reports them as invalid or missing.
+// concurrentChangePattern matches the errors of SwarmKit after a concurrent change. The engine reports them as invalid
+// or missing.
 var raced = regexp.MustCompile(`is in use by|secrets? not found|network \S+ not found|update out of sequence`)
 
 var rpcPrefix = regexp.MustCompile(`rpc error: code = \w+ desc = `)
 
-// failure returns an error with its operation and its class; nil stays nil.
+// wrapError converts err into a target.Error with its operation, machine and class. It returns nil for nil.
 func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
@@ -194,16 +198,17 @@ func ignoreMissing(err error) error {
 
 func withLabel(label string) client.Filters { return client.Filters{}.Add("label", label) }
 
-// Place implements cluster.Engine.
+// Place describes the swarm of a target for users, by its endpoint. It implements cluster.Engine.
 func (h *Handler) Place(properties map[string]string) i18n.Text {
-	with, _ := read(target.Spec{Properties: properties}) // Check reports errors
+	with, _ := read(target.Spec{Properties: properties}) // Check reports the errors.
 	if with.endpoint == "" {
 		return "the swarm of the current Docker context"
 	}
 	return i18n.Textf("the swarm at %s", with.endpoint)
 }
 
-// Probe implements target.Handler. It reads each kind of object, because a proxy or a plugin may forbid some.
+// Probe checks that the swarm is reachable and usable. It reads each kind of object, because a proxy or a plugin may
+// forbid some. It implements target.Handler.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe the swarm"
 
@@ -221,7 +226,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	})
 }
 
-// reason returns the text of an error without its operation.
+// errorReason returns the text of an error without its operation.
 func reason(err error) string {
 	if e, ok := errors.AsType[*target.Error](err); ok {
 		return e.Reason()

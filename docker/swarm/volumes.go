@@ -20,20 +20,21 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// A volume belongs to one node, and the swarm does not know it: a task on another node would get an empty one. So a
-// config with the name of the volume records its node, and the service is constrained to that. This holds for every
-// driver, because a node that is cut off keeps its task while the swarm would start a second one.
+// A volume belongs to one node, and the swarm does not know which: a task on another node would get an empty volume. So
+// a config with the name of the volume, called its record, stores the node, and the service is constrained to that
+// node. This applies to every driver, because a node that is cut off keeps its task while the swarm would start a
+// second one.
 
-// The labels of such a record, besides those of the first machine.
+// A volume record has these labels, besides the labels of the first machine that used the volume.
 const (
-	labelNode     = "rbc.node" // the id
+	labelNode     = "rbc.node" // the ID of the node
 	labelHostname = "rbc.node-name"
 	labelFormat   = "rbc.volume-format"
 	recordFormat  = "1"
 )
 
-// Each volume has an empty companion, which process 1 locks. Databases refuse a foreign file in their folder, or lock
-// that folder themselves.
+// Each volume has an empty companion volume, which process 1 locks. The data volume itself cannot hold the lock,
+// because databases refuse a foreign file in their folder, or lock that folder themselves.
 const (
 	lockSuffix = ".lock"
 	lockFolder = "/run/roboconf-locks"
@@ -42,13 +43,15 @@ const (
 //go:embed lock.sh
 var lockScript string
 
-// volumeName is the same for each deployment of an environment, see target.Spec.Owns.
+// volumeName returns the name of a volume of the machine. The name is the same for each deployment of an environment;
+// see target.Spec.Owns.
 func (s settings) volumeName(v targetkeys.Volume) string {
 	owner := cmp.Or(s.spec.Origin.Environment, s.spec.Key.Domain)
 	return target.Key{Domain: owner, App: s.spec.Key.App, Scope: s.spec.Key.Scope + "/" + v.Name}.Name(nameLimit)
 }
 
-// mounts returns the volumes with their locks. The node creates those that it lacks.
+// mounts returns the mounts for the machine's volumes and their lock volumes. The node creates the volumes that it
+// lacks.
 func (s settings) mounts() (list []mount.Mount) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
@@ -73,7 +76,7 @@ func (s settings) mounts() (list []mount.Mount) {
 	return list
 }
 
-// records returns the records of all volumes, by name.
+// listVolumeRecords returns the records of all volumes, by name.
 func (s session) records(ctx context.Context) (map[string]swarm.Config, error) {
 	found, err := s.api.ConfigList(ctx, client.ConfigListOptions{Filters: withLabel(labelFormat)})
 	all := map[string]swarm.Config{}
@@ -93,7 +96,7 @@ func checkFormat(record swarm.Config) error {
 	return nil
 }
 
-// userOf returns the name of a service that mounts a volume; "" if there is none.
+// serviceUsingVolume returns the name of a service that mounts a volume, or "" if there is none.
 func userOf(services []swarm.Service, volume string) string {
 	for _, service := range services {
 		for _, m := range containerOf(service.Spec.TaskTemplate).Mounts {
@@ -106,7 +109,8 @@ func userOf(services []swarm.Service, volume string) string {
 	return ""
 }
 
-// pin returns the id of the node for the volumes of the machine, and records it; "" if there are none.
+// pinVolumes chooses the node for the volumes of the machine, creates the missing volume records, and returns the ID of
+// the node. It returns "" if the machine has no volumes.
 func (s session) pin(ctx context.Context) (string, error) {
 	if len(s.Volumes) == 0 {
 		return "", nil
@@ -151,7 +155,7 @@ func (s session) pin(ctx context.Context) (string, error) {
 // labelUsed is set on the record of a volume once a task has mounted it.
 const labelUsed = "rbc.used"
 
-// markUsed records that the volumes of a running machine exist.
+// markVolumesUsed records that the volumes of a running machine exist.
 func markUsed(ctx context.Context, s session) error {
 	records, err := s.records(ctx)
 	for _, v := range s.Volumes {
@@ -164,7 +168,8 @@ func markUsed(ctx context.Context, s session) error {
 	return err
 }
 
-// checkVolumes refuses a kept volume that was removed from its node. It returns those that it could not look for.
+// checkVolumesExist returns an error if a volume that was in use has been removed from its node. It returns the names
+// of the volumes that it could not check, because the engine of the node is unreachable.
 func (s session) checkVolumes(ctx context.Context, inv inventory, n swarm.Node) (unchecked []string, err error) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
@@ -191,7 +196,8 @@ func (s session) checkVolumes(ctx context.Context, inv inventory, n swarm.Node) 
 	return unchecked, nil
 }
 
-// Volumes implements target.VolumeKeeper.
+// Volumes returns the volumes that the swarm has records of, and the volumes that the machine needs. The plan is empty
+// for a machine without volumes. It implements target.VolumeKeeper.
 func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
 	if len(targetkeys.VolumesOf(spec.Properties)) == 0 {
 		return plan, nil
@@ -248,7 +254,7 @@ func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 		}
 
 		if err := c.removeReleased(ctx, name); err != nil {
-			return err // its lock must stay too
+			return err // The lock volume must stay too.
 		}
 
 		if err := c.removeReleased(ctx, name+lockSuffix); err != nil {
@@ -260,7 +266,8 @@ func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 	return err
 }
 
-// removeReleased removes a volume of this node. It waits, because the node removes a container after its task.
+// removeVolumeWhenUnused removes a volume from this node. It retries while the volume is in use, because the node
+// removes a container some time after its task.
 func (c *connection) removeReleased(ctx context.Context, name string) error {
 	for {
 		_, err := c.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
