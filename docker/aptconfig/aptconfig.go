@@ -35,7 +35,7 @@ type Config struct {
 	files map[string]string
 
 	// dir is the settings folder in the container. hostOptions contains the apt download options of this host.
-	dir, own string
+	dir, hostOptions string
 }
 
 // FromHost returns the apt settings of this host. dir is the folder that will contain them in the container. On a host
@@ -45,21 +45,21 @@ func FromHost(ctx context.Context, dir string) (*Config, error) {
 	if err != nil && !errors.Is(err, exec.ErrNotFound) {
 		return nil, i18n.Errorf("read the settings of apt: %w", err)
 	}
-	return read("/", dir, string(settings), os.Environ())
+	return readConfig("/", dir, string(settings), os.Environ())
 }
 
 // readConfig builds the settings from the apt files below root, the output of apt-config dump, and the environment
 // variables in env.
-func read(root, dir, settings string, env []string) (*Config, error) {
-	w := &Config{files: map[string]string{}, dir: dir}
+func readConfig(root, dir, dump string, env []string) (*Config, error) {
+	config := &Config{files: map[string]string{}, dir: dir}
 	for _, e := range env {
 		if name, _, _ := strings.Cut(strings.ToLower(e), "="); strings.HasSuffix(name, "_proxy") {
-			w.Env = append(w.Env, e)
+			config.Env = append(config.Env, e)
 		}
 	}
 
-	b := bringer{way: w, root: root, dir: dir}
-	w.own = b.settings(settings)
+	c := collector{config: config, root: root, dir: dir}
+	config.hostOptions = c.collectDownloadOptions(dump)
 	for _, pattern := range []string{
 		"sources.list", "sources.list.d/*.list", "sources.list.d/*.sources",
 		"preferences", "preferences.d/*", "auth.conf", "auth.conf.d/*.conf",
@@ -71,23 +71,23 @@ func read(root, dir, settings string, env []string) (*Config, error) {
 		}
 
 		for _, file := range found {
-			if err := b.source(file); err != nil {
+			if err := c.collectFile(file); err != nil {
 				return nil, i18n.Errorf("read the apt sources of this host: %w", err)
 			}
 		}
 	}
 
-	if len(w.files) > 0 {
-		w.Release = release(root)
+	if len(config.files) > 0 {
+		config.Release = readRelease(root)
 	}
 
-	w.files["apt.conf"] = fmt.Sprintf(ours, dir) + b.certificates(settings) + w.own
-	return w, nil
+	config.files["apt.conf"] = fmt.Sprintf(containerOptions, dir) + c.collectCertificates(dump) + config.hostOptions
+	return config, nil
 }
 
 // containerOptions is the start of apt.conf. It suits a short-lived container: apt asks no questions, keeps no
 // permanent files and has short timeouts.
-const ours = `Dir::Etc "%[1]s/etc/apt";
+const containerOptions = `Dir::Etc "%[1]s/etc/apt";
 Dir::State::lists "%[1]s/lists";
 Dir::Cache "%[1]s/cache";
 APT::Sandbox::User "root";
@@ -107,38 +107,38 @@ DPkg::Options:: "--path-exclude=/usr/share/locale/*";
 `
 
 // collector copies files from the host into a Config, and rewrites the paths that refer to those files.
-type bringer struct {
-	way       *Config
+type collector struct {
+	config    *Config
 	root, dir string
 }
 
 // absolutePathPattern matches absolute paths in a text, such as the paths of keys or certificates.
-var absolute = regexp.MustCompile(`(^|[\s"=,\[])(/[^\s"\],;]+)`)
+var absolutePathPattern = regexp.MustCompile(`(^|[\s"=,\[])(/[^\s"\],;]+)`)
 
 // collectDownloadOptions returns the download options in the output of apt-config dump, and adds the files that they
 // refer to. It drops all other options, because the hooks and folders of this host have no meaning in a container.
-func (b bringer) settings(dump string) string {
+func (c collector) collectDownloadOptions(dump string) string {
 	var kept strings.Builder
 	for line := range strings.Lines(dump) {
 		if strings.HasPrefix(line, "Acquire::") && !strings.Contains(line, ` "";`) &&
 			!strings.HasPrefix(line, "Acquire::IndexTargets") {
-			kept.WriteString(b.follow(line))
+			kept.WriteString(c.collectReferencedFiles(line))
 		}
 	}
 
 	return kept.String()
 }
 
-const bundle = "/etc/ssl/certs/ca-certificates.crt"
+const caBundlePath = "/etc/ssl/certs/ca-certificates.crt"
 
 // collectCertificates adds the CA bundle of this host, because an image may have none, and returns the apt option that
 // selects the bundle. It returns "" if the settings already name a bundle, or if this host has none.
-func (b bringer) certificates(settings string) string {
+func (c collector) collectCertificates(settings string) string {
 	if strings.Contains(settings, "CaInfo") || strings.Contains(settings, "CAInfo") {
 		return ""
 	}
 
-	if to := b.follow(" " + bundle); to != " "+bundle {
+	if to := c.collectReferencedFiles(" " + caBundlePath); to != " "+caBundlePath {
 		return fmt.Sprintf("Acquire::https::CaInfo %q;\n", strings.TrimSpace(to))
 	}
 
@@ -147,7 +147,7 @@ func (b bringer) certificates(settings string) string {
 
 // collectFile adds a file from apt's configuration folder. It skips a file that the current user cannot read, such as
 // one with credentials.
-func (b bringer) source(file string) error {
+func (c collector) collectFile(file string) error {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrPermission) {
 		return nil
@@ -156,43 +156,43 @@ func (b bringer) source(file string) error {
 		return err
 	}
 
-	name, err := filepath.Rel(b.root, file)
+	name, err := filepath.Rel(c.root, file)
 	if err != nil {
 		return err
 	}
 
 	if strings.Contains(name, "sources.list") {
-		text = []byte(b.follow(string(text)))
+		text = []byte(c.collectReferencedFiles(string(text)))
 	}
 
-	b.way.files[name] = string(text)
+	c.config.files[name] = string(text)
 	return nil
 }
 
 // collectReferencedFiles adds the files that a text names by absolute path. It returns the text with those paths
 // replaced by the paths in the container.
-func (b bringer) follow(text string) string {
-	return absolute.ReplaceAllStringFunc(text, func(found string) string {
+func (c collector) collectReferencedFiles(text string) string {
+	return absolutePathPattern.ReplaceAllStringFunc(text, func(found string) string {
 		at := strings.Index(found, "/")
 		file := found[at:]
-		info, err := os.Stat(filepath.Join(b.root, file))
+		info, err := os.Stat(filepath.Join(c.root, file))
 		if err != nil || !info.Mode().IsRegular() {
 			return found
 		}
 
-		content, err := os.ReadFile(filepath.Join(b.root, file))
+		content, err := os.ReadFile(filepath.Join(c.root, file))
 		if err != nil {
 			return found
 		}
 
-		b.way.files[strings.TrimPrefix(file, "/")] = string(content)
-		return found[:at] + b.dir + file
+		c.config.files[strings.TrimPrefix(file, "/")] = string(content)
+		return found[:at] + c.dir + file
 	})
 }
 
 // readRelease returns the distribution and codename of the system below root, such as "debian bookworm". It returns ""
 // if os-release cannot be read.
-func release(root string) string {
+func readRelease(root string) string {
 	text, err := os.ReadFile(filepath.Join(root, "etc/os-release"))
 	if err != nil {
 		return ""
@@ -208,19 +208,19 @@ func release(root string) string {
 }
 
 // Archive returns the settings as a tar archive, to be unpacked into the settings folder of the container.
-func (w *Config) Archive() ([]byte, error) {
+func (c *Config) Archive() ([]byte, error) {
 	var b bytes.Buffer
 	archive := tar.NewWriter(&b)
-	made := map[string]bool{".": true}
-	var folder func(dir string) error
-	folder = func(dir string) error {
-		if made[dir] {
+	written := map[string]bool{".": true}
+	var writeFolder func(dir string) error
+	writeFolder = func(dir string) error {
+		if written[dir] {
 			return nil
 		}
 
-		made[dir] = true
+		written[dir] = true
 
-		if err := folder(path.Dir(dir)); err != nil {
+		if err := writeFolder(path.Dir(dir)); err != nil {
 			return err
 		}
 
@@ -228,18 +228,18 @@ func (w *Config) Archive() ([]byte, error) {
 	}
 
 	for _, dir := range []string{"etc/apt/apt.conf.d", "lists/partial", "cache/archives/partial"} {
-		if err := folder(dir); err != nil {
+		if err := writeFolder(dir); err != nil {
 			return nil, err
 		}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(w.files)) {
-		if err := folder(path.Dir(name)); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(c.files)) {
+		if err := writeFolder(path.Dir(name)); err != nil {
 			return nil, err
 		}
 
 		header := tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644}
-		if err := tarfile.AddBytes(archive, header, []byte(w.files[name])); err != nil {
+		if err := tarfile.AddBytes(archive, header, []byte(c.files[name])); err != nil {
 			return nil, err
 		}
 	}

@@ -45,19 +45,19 @@ DPkg::Post-Invoke:: "/usr/bin/etckeeper post-install";
 Dir::Cache "var/cache/apt";
 `
 
-	w, err := read(root, "/scratch", settings, []string{
+	c, err := readConfig(root, "/scratch", settings, []string{
 		"HOME=/root", "http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2",
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	if w.Release != "debian bookworm" ||
-		!slices.Equal(w.Env, []string{"http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2"}) {
-		t.Errorf("%q, %q", w.Release, w.Env)
+	if c.Release != "debian bookworm" ||
+		!slices.Equal(c.Env, []string{"http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2"}) {
+		t.Errorf("%q, %q", c.Release, c.Env)
 	}
 
-	packed, err := w.Archive()
+	packed, err := c.Archive()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,9 +92,9 @@ Dir::Cache "var/cache/apt";
 }
 
 func TestAHostWithoutApt(t *testing.T) {
-	w, err := read(t.TempDir(), "/scratch", "", nil)
-	if err != nil || w.Release != "" {
-		t.Errorf("%q, %v", w.Release, err)
+	c, err := readConfig(t.TempDir(), "/scratch", "", nil)
+	if err != nil || c.Release != "" {
+		t.Errorf("%q, %v", c.Release, err)
 	}
 }
 

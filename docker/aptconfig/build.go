@@ -17,16 +17,16 @@ const (
 
 // KeepMirrors removes the source lists that name no suite of the release, so that every host installs the same
 // packages. If no source list names such a suite, it removes nothing and returns false.
-func (w *Config) KeepMirrors() (found bool) {
-	_, codename, _ := strings.Cut(w.Release, " ")
+func (c *Config) KeepMirrors() (found bool) {
+	_, codename, _ := strings.Cut(c.Release, " ")
 	suite := regexp.MustCompile(`(?m)^[^#\n]*[ \t]` + regexp.QuoteMeta(codename) + `(-\w+)?(\s|$)`)
-	for name, text := range w.files {
-		found = found || (isSource(name) && suite.MatchString(text))
+	for name, text := range c.files {
+		found = found || (isSourceList(name) && suite.MatchString(text))
 	}
 
-	maps.DeleteFunc(w.files, func(name, text string) bool {
+	maps.DeleteFunc(c.files, func(name, text string) bool {
 		return found &&
-			isSource(name) && !suite.MatchString(text)
+			isSourceList(name) && !suite.MatchString(text)
 	})
 
 	return found
@@ -34,47 +34,47 @@ func (w *Config) KeepMirrors() (found bool) {
 
 // ForBuild returns the settings for a Dockerfile step. They only change how apt downloads. certificates is the path of
 // the CA bundle in the container.
-func (w *Config) ForBuild(certificates string) *Config {
-	c := &Config{Release: w.Release, files: maps.Clone(w.files), own: w.own}
-	mirrors := c.KeepMirrors()
-	maps.DeleteFunc(c.files, func(name, _ string) bool {
-		return (isSource(name) && !mirrors) || name == "apt.conf" ||
-			("/"+name == bundle && !strings.Contains(w.own, bundle))
+func (c *Config) ForBuild(certificates string) *Config {
+	build := &Config{Release: c.Release, files: maps.Clone(c.files), hostOptions: c.hostOptions}
+	mirrors := build.KeepMirrors()
+	maps.DeleteFunc(build.files, func(name, _ string) bool {
+		return (isSourceList(name) && !mirrors) || name == "apt.conf" ||
+			("/"+name == caBundlePath && !strings.Contains(c.hostOptions, caBundlePath))
 	})
 
 	// names consists of pairs: an option of apt.conf(5), then its default file name.
 	options := func(names ...string) (text string) {
 		for n := 0; n < len(names); n += 2 {
-			text += fmt.Sprintf("Dir::Etc::%s \"%s/etc/apt/%s\";\n", names[n], w.dir, names[n+1])
+			text += fmt.Sprintf("Dir::Etc::%s \"%s/etc/apt/%s\";\n", names[n], c.dir, names[n+1])
 		}
 		return text
 	}
 
-	c.files[AnyRelease] = fmt.Sprintf("Acquire::https::CaInfo %q;\n", certificates) + w.own +
+	build.files[AnyRelease] = fmt.Sprintf("Acquire::https::CaInfo %q;\n", certificates) + c.hostOptions +
 		options("netrc", "auth.conf", "netrcparts", "auth.conf.d")
-	c.files[SameRelease] = c.files[AnyRelease]
+	build.files[SameRelease] = build.files[AnyRelease]
 	if mirrors {
-		c.files[SameRelease] += options("sourcelist", "sources.list", "sourceparts", "sources.list.d",
+		build.files[SameRelease] += options("sourcelist", "sources.list", "sourceparts", "sources.list.d",
 			"trusted", "trusted.gpg", "trustedparts", "trusted.gpg.d")
 	}
 
-	return c
+	return build
 }
 
-func isSource(name string) bool { return strings.HasPrefix(name, "etc/apt/sources.list") }
+func isSourceList(name string) bool { return strings.HasPrefix(name, "etc/apt/sources.list") }
 
 var (
-	comment = regexp.MustCompile(`(?m)^\s*#.*`)
-	address = regexp.MustCompile(`\b(?:https?|socks5h)://[^\s";]+`)
+	commentPattern = regexp.MustCompile(`(?m)^\s*#.*`)
+	urlPattern     = regexp.MustCompile(`\b(?:https?|socks5h)://[^\s";]+`)
 )
 
 // Addresses returns the URLs that appear in the source lists and the download options.
-func (w *Config) Addresses() []string {
-	text := w.own
-	for name, content := range w.files {
-		if isSource(name) {
-			text += comment.ReplaceAllString(content, "") + "\n"
+func (c *Config) Addresses() []string {
+	text := c.hostOptions
+	for name, content := range c.files {
+		if isSourceList(name) {
+			text += commentPattern.ReplaceAllString(content, "") + "\n"
 		}
 	}
-	return address.FindAllString(text, -1)
+	return urlPattern.FindAllString(text, -1)
 }

@@ -20,7 +20,7 @@ func TestABuildGetsOnlyTheMirrorsOfTheRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	host, err := read(root, "/in", "Acquire::http::Proxy \"http://proxy:1\";\n", nil)
+	host, err := readConfig(root, "/in", "Acquire::http::Proxy \"http://proxy:1\";\n", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

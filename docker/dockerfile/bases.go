@@ -43,9 +43,9 @@ func Bases(text string, args map[string]string) (list []Base) {
 	for _, i := range Parse(text) {
 		switch {
 		case i.Keyword == "ARG" && count == 0:
-			i.setArguments(values, args, values)
+			i.applyArg(values, args, values)
 		case i.Keyword == "FROM" && len(i.Args) > 0:
-			add(i.Line, i.expandWord(i.Args[0], values), fallbackAbove(lines, i.Line))
+			add(i.Line, i.expandWord(i.Args[0], values), parseFallbackAbove(lines, i.Line))
 			stages = append(stages, strconv.Itoa(count))
 			count++
 			if len(i.Args) == 3 {
@@ -66,7 +66,7 @@ func Bases(text string, args map[string]string) (list []Base) {
 
 // parseFallbackAbove returns a Base with the packages and the release of the fallback comment directly above line. It
 // returns the zero value if there is no such comment.
-func fallbackAbove(lines []string, line int) Base {
+func parseFallbackAbove(lines []string, line int) Base {
 	if line < 2 {
 		return Base{}
 	}

@@ -36,24 +36,24 @@ type Checkpoint struct {
 	Remove []string
 
 	// lastLine is the last line of the Dockerfile that the checkpoint covers.
-	end int
+	lastLine int
 	// repeatedLines are the lines that copy the files in Remove. A resumed build runs them again.
-	again []int
+	repeatedLines []int
 	// cacheDirs is only set for a checkpoint whose sole purpose is to fill cache mounts. It lists their targets.
-	caches []string
+	cacheDirs []string
 }
 
 // Dockerfile returns the part of a Dockerfile that builds the checkpoint. It removes the cache mounts, so that what the
 // steps write to caches stays in the layers of the image.
 func (c Checkpoint) Dockerfile(text string) string {
-	text = edit(text, "RUN", func(i Instruction, p *parts) {
-		if dirs := (step{Instruction: i}).caches(); dirs != nil && !i.Array && !strings.HasPrefix(p.rest, "<<") {
+	text = editInstructions(text, "RUN", func(i Instruction, p *instructionParts) {
+		if dirs := (step{Instruction: i}).cacheDirs(); dirs != nil && !i.Array && !strings.HasPrefix(p.rest, "<<") {
 			p.rest = "mkdir -p " + strings.Join(dirs, " ") + " || :; " + p.rest // The mount would create these folders.
 		}
 	})
 
-	lines := strings.Split(WithoutCacheMounts(text), "\n")[:c.end]
-	for _, dir := range c.caches {
+	lines := strings.Split(WithoutCacheMounts(text), "\n")[:c.lastLine]
+	for _, dir := range c.cacheDirs {
 		lines = append(lines, "WORKDIR "+dir) // The folder must exist to be the source of a mount.
 	}
 
@@ -62,30 +62,30 @@ func (c Checkpoint) Dockerfile(text string) string {
 
 // Steps contains the checkpoints of a build.
 type Steps struct {
-	flow  *Flow
-	in    Inputs
-	text  string
-	lines []string
+	flow   *Flow
+	inputs Inputs
+	text   string
+	lines  []string
 	// endLines maps the first line of each instruction to the last line before the next instruction.
-	ends map[int]int
+	endLines map[int]int
 	// globalKey is the key of the instructions before the first FROM.
-	global string
-	stages map[*stage]*stageSteps
+	globalKey string
+	stages    map[*stage]*stageSteps
 }
 
 // stageSteps contains the checkpoints of one stage. Only the stages that the target needs have one.
 type stageSteps struct {
 	// finalKey returns the key of the stage after its last step.
-	key func() string
+	finalKey func() string
 	// checkpoints is sorted so that the checkpoint that saves the most work comes last.
-	points []Checkpoint
+	checkpoints []Checkpoint
 	// cacheSeed is the checkpoint that fills the cache mounts of the stage. Its Key is empty if the stage has none.
-	seed Checkpoint
+	cacheSeed Checkpoint
 }
 
 // deriveKey hashes a key and some parts into the next key. An empty string stands for an unknown value, so the result
 // is empty if the key or any part is empty.
-func chain(key string, parts ...string) string {
+func deriveKey(key string, parts ...string) string {
 	if key == "" || slices.Contains(parts, "") {
 		return ""
 	}
@@ -94,18 +94,18 @@ func chain(key string, parts ...string) string {
 
 // BaseKey returns the checkpoint key of a base image itself. A base needs a key because a loaded image has no digest,
 // and may be a fallback.
-func BaseKey(image, platform string) string { return chain("FROM " + image + " " + platform) }
+func BaseKey(image, platform string) string { return deriveKey("FROM " + image + " " + platform) }
 
 // NewSteps finds the checkpoints of a Dockerfile.
-func NewSteps(text string, o Settings, in Inputs) *Steps {
+func NewSteps(text string, settings Settings, inputs Inputs) *Steps {
 	s := &Steps{
-		flow:   NewFlow(text, o),
-		in:     in,
-		text:   text,
-		lines:  strings.Split(text, "\n"),
-		ends:   map[int]int{},
-		global: chain("steps 1 " + in.Platform),
-		stages: map[*stage]*stageSteps{},
+		flow:      NewFlow(text, settings),
+		inputs:    inputs,
+		text:      text,
+		lines:     strings.Split(text, "\n"),
+		endLines:  map[int]int{},
+		globalKey: deriveKey("steps 1 " + inputs.Platform),
+		stages:    map[*stage]*stageSteps{},
 	}
 	if len(s.flow.stages) == 0 {
 		return s
@@ -113,22 +113,22 @@ func NewSteps(text string, o Settings, in Inputs) *Steps {
 
 	end := len(s.lines)
 	for _, i := range slices.Backward(Parse(text)) {
-		s.ends[i.Line] = end
+		s.endLines[i.Line] = end
 		end = i.Line - 1
 		if i.Line < s.flow.stages[0].line {
-			s.global = chain(s.global, s.source(i))
+			s.globalKey = deriveKey(s.globalKey, s.instructionText(i))
 		}
 	}
 
-	s.visit(s.flow.stages[len(s.flow.stages)-1])
+	s.analyzeStage(s.flow.stages[len(s.flow.stages)-1])
 	return s
 }
 
 // Checkpoints returns all checkpoints that have a key, in the order of the Dockerfile.
 func (s *Steps) Checkpoints() (list []Checkpoint) {
-	for _, of := range s.flow.stages {
-		if found := s.stages[of]; found != nil {
-			list = append(append(list, found.points...), found.seed)
+	for _, st := range s.flow.stages {
+		if found := s.stages[st]; found != nil {
+			list = append(append(list, found.checkpoints...), found.cacheSeed)
 		}
 	}
 	return slices.DeleteFunc(list, func(c Checkpoint) bool { return c.Key == "" })
@@ -136,16 +136,16 @@ func (s *Steps) Checkpoints() (list []Checkpoint) {
 
 // Needs reports whether the target needs the instruction at a line.
 func (s *Steps) Needs(line int) bool {
-	return slices.ContainsFunc(s.flow.stages, func(of *stage) bool {
+	return slices.ContainsFunc(s.flow.stages, func(st *stage) bool {
 		at := func(t step) bool { return t.Line == line }
-		return s.stages[of] != nil && (of.line == line || slices.ContainsFunc(of.steps, at))
+		return s.stages[st] != nil && (st.line == line || slices.ContainsFunc(st.steps, at))
 	})
 }
 
 // instructionText returns an instruction as it is written, without comments. For an ARG, it appends the values that the
 // build passes in.
-func (s *Steps) source(i Instruction) (text string) {
-	for _, line := range s.lines[i.Line-1 : s.ends[i.Line]] {
+func (s *Steps) instructionText(i Instruction) (text string) {
+	for _, line := range s.lines[i.Line-1 : s.endLines[i.Line]] {
 		if bare := strings.TrimSpace(line); i.Heredoc || (bare != "" && bare[0] != '#') {
 			text += strings.TrimSuffix(line, "\r") + "\n"
 		}
@@ -153,7 +153,7 @@ func (s *Steps) source(i Instruction) (text string) {
 
 	for _, item := range i.Args {
 		name, _, _ := strings.Cut(item, "=")
-		if value, set := s.flow.o.Args[name]; set && i.Keyword == "ARG" {
+		if value, set := s.flow.settings.Args[name]; set && i.Keyword == "ARG" {
 			text += fmt.Sprintf("%s=%q", name, value)
 		}
 	}
@@ -162,15 +162,15 @@ func (s *Steps) source(i Instruction) (text string) {
 }
 
 // initialKey returns the key of a stage before its first step. It returns "" if the base varies with the project.
-func (s *Steps) start(of *stage) string {
-	key := chain(s.global, s.source(Instruction{dockersyntax.Instruction{Line: of.line}}))
+func (s *Steps) initialKey(st *stage) string {
+	key := deriveKey(s.globalKey, s.instructionText(Instruction{dockersyntax.Instruction{Line: st.line}}))
 
-	if of.parent != nil {
-		return chain(key, s.visit(of.parent).key())
+	if st.parent != nil {
+		return deriveKey(key, s.analyzeStage(st.parent).finalKey())
 	}
 
-	varies := func(b Base) bool { return b.Line == of.line && s.in.Varies(b.Image) }
-	if slices.ContainsFunc(Bases(s.text, s.flow.o.Args), varies) {
+	varies := func(b Base) bool { return b.Line == st.line && s.inputs.Varies(b.Image) }
+	if slices.ContainsFunc(Bases(s.text, s.flow.settings.Args), varies) {
 		return ""
 	}
 
@@ -178,47 +178,54 @@ func (s *Steps) start(of *stage) string {
 }
 
 // analyzeStage computes and caches the checkpoints of a stage, and of the stages that it depends on.
-func (s *Steps) visit(of *stage) *stageSteps {
-	if found := s.stages[of]; found != nil {
+func (s *Steps) analyzeStage(st *stage) *stageSteps {
+	if found := s.stages[st]; found != nil {
 		return found
 	}
 
 	// The empty key ends the recursion if stages depend on each other.
-	found := &stageSteps{key: func() string { return "" }}
-	s.stages[of] = found
+	found := &stageSteps{finalKey: func() string { return "" }}
+	s.stages[st] = found
 
-	keys := []string{s.start(of)}
+	keys := []string{s.initialKey(st)}
 	// Keys are computed on demand, because the last COPY is often the largest.
-	before := func(n int) string {
+	keyBefore := func(n int) string {
 		for at := len(keys) - 1; at < n; at++ {
-			keys = append(keys, s.after(keys[at], of.steps[at], func(Input) bool { return true }))
+			keys = append(keys, s.keyAfter(keys[at], st.steps[at], func(Input) bool { return true }))
 		}
 		return keys[n]
 	}
 
 	seed := keys[0]
-	for n, t := range of.steps {
-		seed = s.after(seed, t, func(f Input) bool { return IsManifest(f.Name) })
+	for n, t := range st.steps {
+		seed = s.keyAfter(seed, t, func(f Input) bool { return IsManifest(f.Name) })
 
-		if !t.fetches() {
+		if !t.mayUseNetwork() {
 			continue
 		}
 
-		found.points = append(found.points,
-			s.withoutSource(of.steps[:n+1], before), Checkpoint{Key: before(n + 1), end: s.ends[t.Line]})
+		found.checkpoints = append(found.checkpoints,
+			s.checkpointWithoutSource(st.steps[:n+1], keyBefore), Checkpoint{
+				Key:      keyBefore(n + 1),
+				lastLine: s.endLines[t.Line],
+			})
 
-		if caches := t.caches(); caches != nil {
-			caches = append(found.seed.caches, caches...)
-			found.seed = Checkpoint{Key: chain(seed, "caches"), end: s.ends[t.Line], caches: caches}
+		if caches := t.cacheDirs(); caches != nil {
+			caches = append(found.cacheSeed.cacheDirs, caches...)
+			found.cacheSeed = Checkpoint{
+				Key:       deriveKey(seed, "caches"),
+				lastLine:  s.endLines[t.Line],
+				cacheDirs: caches,
+			}
 		}
 	}
 
-	found.key = func() string { return before(len(of.steps)) }
+	found.finalKey = func() string { return keyBefore(len(st.steps)) }
 	return found
 }
 
 // mayUseNetwork reports whether a step may use the network.
-func (t step) fetches() bool { return t.Keyword == "RUN" || File{t.Instruction}.MayDownload() }
+func (t step) mayUseNetwork() bool { return t.Keyword == "RUN" || File{t.Instruction}.MayDownload() }
 
 // mountOptions returns the options of a --mount flag. It returns nil for any other flag.
 func mountOptions(flag string) map[string]string {
@@ -248,7 +255,7 @@ func cacheTarget(flag string) string {
 }
 
 // cacheDirs returns the target folders of the step's cache mounts that are initially empty.
-func (t step) caches() (dirs []string) {
+func (t step) cacheDirs() (dirs []string) {
 	for _, flag := range t.Flags {
 		if dir := cacheTarget(flag); dir != "" {
 			dirs = append(dirs, dir)
@@ -259,10 +266,10 @@ func (t step) caches() (dirs []string) {
 
 // inputs returns the patterns of the files that a step takes from the context, and the names of the stages and images
 // that it reads.
-func (t step) takes() (patterns, others []string) {
-	if t.copies() && t.hasFlag("from") {
+func (t step) inputs() (patterns, others []string) {
+	if t.isCopyOrAdd() && t.hasFlag("from") {
 		others = []string{t.Flag("from")}
-	} else if t.copies() {
+	} else if t.isCopyOrAdd() {
 		patterns = slices.DeleteFunc(slices.Clone(t.Args[:len(t.Args)-1]), func(source string) bool {
 			return strings.HasPrefix(source, "<<") || strings.Contains(source, "://")
 		})
@@ -280,13 +287,13 @@ func (t step) takes() (patterns, others []string) {
 }
 
 // contextFiles returns the files that a step takes from the context. If that is uncertain, it returns all files.
-func (s *Steps) files(t step) (list []Input) {
-	patterns, _ := t.takes()
+func (s *Steps) contextFiles(t step) (list []Input) {
+	patterns, _ := t.inputs()
 	for _, pattern := range patterns {
 		had := len(list)
 		unsure := strings.ContainsAny(pattern, `$\`) || strings.Contains(pattern, "**")
-		for _, f := range s.in.Files {
-			if rest, ok := below(pattern, "/"+f.Name); ok {
+		for _, f := range s.inputs.Files {
+			if rest, ok := matchPathPrefix(pattern, "/"+f.Name); ok {
 				list = append(list, f)
 				unsure = unsure || (f.Link && rest == "")
 			}
@@ -294,7 +301,7 @@ func (s *Steps) files(t step) (list []Input) {
 
 		// A plain path that matches no file may lead through a symbolic link.
 		if unsure || (len(list) == had && !strings.ContainsAny(pattern, "*?[")) {
-			return s.in.Files
+			return s.inputs.Files
 		}
 	}
 
@@ -303,41 +310,41 @@ func (s *Steps) files(t step) (list []Input) {
 
 // keyAfter returns the key after step t, given the key before it. Only the context files that includes accepts affect
 // the result. It returns "" if the step cannot be part of a checkpoint.
-func (s *Steps) after(key string, t step, counts func(Input) bool) string {
+func (s *Steps) keyAfter(key string, t step, includes func(Input) bool) string {
 	if t.Keyword == "ONBUILD" { // A build that starts from the checkpoint would run the trigger.
 		return ""
 	}
 
-	parts := []string{s.source(t.Instruction)}
-	_, others := t.takes()
+	parts := []string{s.instructionText(t.Instruction)}
+	_, others := t.inputs()
 	for _, name := range others {
-		if from := s.flow.named(name); from != nil {
-			parts = append(parts, s.visit(from).key())
-		} else if s.in.Varies(name) || strings.Contains(name, "$") {
+		if from := s.flow.findStage(name); from != nil {
+			parts = append(parts, s.analyzeStage(from).finalKey())
+		} else if s.inputs.Varies(name) || strings.Contains(name, "$") {
 			key = ""
 		}
 	}
 
-	for _, f := range s.files(t) {
-		if counts(f) {
+	for _, f := range s.contextFiles(t) {
+		if includes(f) {
 			parts = append(parts, f.Name, f.Sum())
 		}
 	}
 
-	return chain(key, parts...)
+	return deriveKey(key, parts...)
 }
 
 // checkpointWithoutSource returns the checkpoint for steps that copy the whole project and only then install its
 // dependencies. The checkpoint depends only on the files that the installation reads, and a resumed build copies the
 // project again. For any other steps, the Key of the result is empty.
-func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint {
+func (s *Steps) checkpointWithoutSource(steps []step, keyBefore func(int) string) Checkpoint {
 	last := steps[len(steps)-1]
 	first := len(steps) - 1
-	for first >= 0 && !steps[first].copies() {
+	for first >= 0 && !steps[first].isCopyOrAdd() {
 		first--
 	}
 
-	if first < 0 || !last.downloads() {
+	if first < 0 || !last.isKnownToDownload() {
 		return Checkpoint{}
 	}
 
@@ -345,21 +352,21 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 	read := map[string]bool{}
 
 	to := copier.Args[len(copier.Args)-1]
-	if len(copier.Args) != 2 || copier.hasFlag("from") || copier.Heredoc || copier.fetches() ||
-		strings.Contains(s.source(copier.Instruction)+resolve(copier.dir, to), "$") ||
+	if len(copier.Args) != 2 || copier.hasFlag("from") || copier.Heredoc || copier.mayUseNetwork() ||
+		strings.Contains(s.instructionText(copier.Instruction)+resolvePath(copier.dir, to), "$") ||
 		(copier.dir != last.dir && !path.IsAbs(to)) {
 		return Checkpoint{}
 	}
 
-	c := Checkpoint{end: s.ends[last.Line], again: []int{copier.Line}}
-	for _, f := range s.files(copier) {
-		rest, _ := below(copier.Args[0], "/"+f.Name)
-		place, sure := copier.placeOf("", rest)
+	c := Checkpoint{lastLine: s.endLines[last.Line], repeatedLines: []int{copier.Line}}
+	for _, f := range s.contextFiles(copier) {
+		rest, _ := matchPathPrefix(copier.Args[0], "/"+f.Name)
+		place, sure := copier.destinationOf("", rest)
 		for _, t := range steps[first+1:] {
-			if rest == "" || !sure || !t.leaves(place) {
+			if rest == "" || !sure || !t.survivesRecopy(place) {
 				return Checkpoint{}
 			}
-			read[f.Name] = read[f.Name] || t.reads(place)
+			read[f.Name] = read[f.Name] || t.mayRead(place)
 		}
 
 		if !read[f.Name] {
@@ -367,17 +374,17 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 		}
 	}
 
-	c.Key = chain(before(first), "without source")
+	c.Key = deriveKey(keyBefore(first), "without source")
 	for n, t := range steps[first:] {
-		c.Key = s.after(c.Key, t, func(f Input) bool { return n > 0 || read[f.Name] })
+		c.Key = s.keyAfter(c.Key, t, func(f Input) bool { return n > 0 || read[f.Name] })
 	}
 
 	return c
 }
 
 // survivesRecopy reports whether the effects of a step remain intact when the file p is copied again afterwards.
-func (t step) leaves(p ImageFile) bool {
+func (t step) survivesRecopy(p ImageFile) bool {
 	return !slices.Contains(t.Args, "chown") && !slices.ContainsFunc(t.commands, func(c command) bool {
-		return c.reach != manifests && (c.reach != namedFiles || c.names(p))
+		return c.scope != readsManifests && (c.scope != readsNamedFiles || c.namesFile(p))
 	})
 }

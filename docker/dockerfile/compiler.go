@@ -17,15 +17,15 @@ type Compiler struct {
 
 // Compiler returns the compiler stage of the build. It returns false unless there is exactly one.
 func (f *Flow) Compiler() (Compiler, bool) {
-	s, c := f.compiler()
+	s, c := f.findCompiler()
 	return c, s != nil
 }
 
 // findCompiler returns the stage that qualifies as a Compiler, with its description. The stage must come directly
 // before the target, end with go build, and have outputs that the target only copies. If there is no such stage, the
 // result is nil.
-func (f *Flow) compiler() (*stage, Compiler) {
-	at := slices.IndexFunc(f.stages, func(s *stage) bool { return slices.ContainsFunc(s.steps, step.compiles) })
+func (f *Flow) findCompiler() (*stage, Compiler) {
+	at := slices.IndexFunc(f.stages, func(s *stage) bool { return slices.ContainsFunc(s.steps, step.isGoBuild) })
 	if f.opaque || at < 0 || at != len(f.stages)-2 {
 		return nil, Compiler{}
 	}
@@ -35,7 +35,7 @@ func (f *Flow) compiler() (*stage, Compiler) {
 	last := len(s.steps) - 1
 
 	// A container that is created from a stage does not have the build arguments of that stage.
-	unfit := func(t step) bool { return t.Keyword == "ARG" || t.Keyword == "SHELL" || t.compiles() }
+	unfit := func(t step) bool { return t.Keyword == "ARG" || t.Keyword == "SHELL" || t.isGoBuild() }
 	if s.name == "" || s.parent != nil || target.parent == s || slices.ContainsFunc(s.steps[:last], unfit) {
 		return nil, Compiler{}
 	}
@@ -43,7 +43,7 @@ func (f *Flow) compiler() (*stage, Compiler) {
 	c := Compiler{Stage: s.name, Command: s.steps[last].Text, Outputs: map[string]ImageFile{}}
 	for _, t := range target.steps {
 		for _, p := range c.Outputs { // the order does not matter
-			if t.reads(p) {
+			if t.mayRead(p) {
 				return nil, Compiler{}
 			}
 		}
@@ -53,7 +53,7 @@ func (f *Flow) compiler() (*stage, Compiler) {
 		}
 
 		source := path.Clean("/" + t.Args[0])
-		place, sure := t.placeOf(path.Base(source), "")
+		place, sure := t.destinationOf(path.Base(source), "")
 		_, twice := c.Outputs[source]
 		if !sure || twice || len(t.Args) != 2 || strings.ContainsAny(source+place.Path+place.Owner, "*?[$") {
 			return nil, Compiler{}

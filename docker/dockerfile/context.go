@@ -120,7 +120,7 @@ func (c *Context) Archive(to io.Writer) error {
 		if name == IgnoreSuffix || d.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 {
 			return nil
 		}
-		return c.add(archive, name, d)
+		return c.addToArchive(archive, name, d)
 	})
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (c *Context) Archive(to io.Writer) error {
 }
 
 // addToArchive writes one file, folder or symbolic link of the context to the archive, with root as its owner.
-func (c *Context) add(archive *tar.Writer, name string, d fs.DirEntry) error {
+func (c *Context) addToArchive(archive *tar.Writer, name string, d fs.DirEntry) error {
 	file := filepath.Join(c.Dir, name)
 
 	info, err := d.Info()

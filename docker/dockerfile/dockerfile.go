@@ -37,7 +37,7 @@ func parse(text string) (File, error) {
 	return file, err
 }
 
-func (i Instruction) copies() bool { return i.Keyword == "COPY" || i.Keyword == "ADD" }
+func (i Instruction) isCopyOrAdd() bool { return i.Keyword == "COPY" || i.Keyword == "ADD" }
 
 func (i Instruction) hasFlag(names ...string) bool {
 	return slices.ContainsFunc(i.Flags, func(flag string) bool {
@@ -64,7 +64,7 @@ func (f File) Step(stage string, step int) int {
 			}
 		}
 
-		if inside && (i.copies() || slices.Contains([]string{"FROM", "RUN", "WORKDIR"}, i.Keyword)) {
+		if inside && (i.isCopyOrAdd() || slices.Contains([]string{"FROM", "RUN", "WORKDIR"}, i.Keyword)) {
 			counted++
 			if counted == step {
 				return i.Line
@@ -80,7 +80,7 @@ func (f File) NeedsBuildKit() int {
 	for _, i := range f {
 		automatic := i.Keyword == "FROM" && strings.Contains(strings.Join(i.Flags, ""), "PLATFORM")
 		if i.Heredoc || automatic || (i.Keyword == "RUN" && len(i.Flags) > 0) ||
-			(i.copies() && i.hasFlag("link", "chmod", "parents", "exclude", "checksum", "keep-git-dir")) {
+			(i.isCopyOrAdd() && i.hasFlag("link", "chmod", "parents", "exclude", "checksum", "keep-git-dir")) {
 			return i.Line
 		}
 	}
@@ -91,7 +91,7 @@ func (f File) NeedsBuildKit() int {
 // Copies reports whether a COPY or ADD may take a file or folder of the context, or a part of it.
 func (f File) Copies(name string) bool {
 	for _, i := range f {
-		if !i.copies() || i.hasFlag("from") || len(i.Args) < 2 {
+		if !i.isCopyOrAdd() || i.hasFlag("from") || len(i.Args) < 2 {
 			continue
 		}
 

@@ -9,15 +9,16 @@ import (
 // All edits preserve line numbers, so that the errors of a builder point to the right line in the user's file.
 
 // unquotedCharPattern matches a character of a flag outside of quotes.
-const bare = "[^\\s\\\\`\"']"
+const unquotedCharPattern = "[^\\s\\\\`\"']"
 
 // flagWordPattern matches the rest of a flag, including quoted parts.
-const word = `(?:` + bare + `|"[^"\n]*"|'[^'\n]*')+`
+const flagWordPattern = `(?:` + unquotedCharPattern + `|"[^"\n]*"|'[^'\n]*')+`
 
 var (
 	// headPatterns contains the result of headPattern for each of the two escape characters.
-	heads     = map[rune]*regexp.Regexp{'\\': headPattern(`\\`), '`': headPattern("`")}
-	cacheFlag = regexp.MustCompile(`--mount=(?:` + word + `,)?type=cache(?:,` + word + `)?`)
+	headPatterns     = map[rune]*regexp.Regexp{'\\': headPattern(`\\`), '`': headPattern("`")}
+	cacheFlagPattern = regexp.MustCompile(`--mount=(?:` +
+		flagWordPattern + `,)?type=cache(?:,` + flagWordPattern + `)?`)
 )
 
 // headPattern returns the pattern of an instruction up to its arguments: the keyword, then the flags. The parser has
@@ -25,16 +26,16 @@ var (
 func headPattern(escape string) *regexp.Regexp {
 	// After an escape character, comments and empty lines do not end an instruction.
 	gap := `(?:[ \t]|` + escape + `[ \t]*\r?\n(?:[ \t]*(?:#.*)?\r?\n)*)+`
-	return regexp.MustCompile(`^([\x{feff} \t]*\w+)((?:` + gap + `--` + word + `)*)` + gap)
+	return regexp.MustCompile(`^([\x{feff} \t]*\w+)((?:` + gap + `--` + flagWordPattern + `)*)` + gap)
 }
 
 // instructionParts is the text of a Dockerfile from the start of an instruction, split into parts. gap is the white
 // space after the flags. rest runs from the arguments to the end of the file.
-type parts struct{ keyword, flags, gap, rest string }
+type instructionParts struct{ keyword, flags, gap, rest string }
 
 // editInstructions calls change for each instruction that has the keyword, from the last to the first, and returns the
 // text with the changed parts.
-func edit(text, keyword string, change func(Instruction, *parts)) string {
+func editInstructions(text, keyword string, change func(Instruction, *instructionParts)) string {
 	starts := []int{0}
 	for line := range strings.Lines(text) {
 		starts = append(starts, starts[len(starts)-1]+len(line))
@@ -47,8 +48,8 @@ func edit(text, keyword string, change func(Instruction, *parts)) string {
 
 		before := text[:starts[i.Line-1]]
 		from := text[starts[i.Line-1]:]
-		if found := heads[i.Escape].FindStringSubmatch(from); found != nil {
-			p := parts{found[1], found[2], found[0][len(found[1])+len(found[2]):], from[len(found[0]):]}
+		if found := headPatterns[i.Escape].FindStringSubmatch(from); found != nil {
+			p := instructionParts{found[1], found[2], found[0][len(found[1])+len(found[2]):], from[len(found[0]):]}
 			change(i, &p)
 			text = before + p.keyword + p.flags + p.gap + p.rest
 		}
@@ -60,7 +61,7 @@ func edit(text, keyword string, change func(Instruction, *parts)) string {
 // PrefixRuns adds flags to each RUN, and a command that its shell runs first. skipped lists the lines that it leaves
 // alone because no shell reads them: JSON arrays, and here-documents that are the whole command.
 func PrefixRuns(text, flags, command string) (edited string, skipped []int) {
-	edited = edit(text, "RUN", func(i Instruction, p *parts) {
+	edited = editInstructions(text, "RUN", func(i Instruction, p *instructionParts) {
 		if i.Array || strings.HasPrefix(p.rest, "<<") {
 			skipped = slices.Insert(skipped, 0, i.Line)
 		} else {
@@ -74,19 +75,21 @@ func PrefixRuns(text, flags, command string) (edited string, skipped []int) {
 
 // WithoutCacheMounts removes the flags --mount=type=cache, which the classic builder lacks.
 func WithoutCacheMounts(text string) string {
-	return edit(text, "RUN", func(_ Instruction, p *parts) { p.flags = cacheFlag.ReplaceAllString(p.flags, "") })
+	return editInstructions(text, "RUN", func(_ Instruction, p *instructionParts) {
+		p.flags = cacheFlagPattern.ReplaceAllString(p.flags, "")
+	})
 }
 
 // WithBases replaces the images of FROM instructions. images maps the line of an instruction to its new image.
 func WithBases(text string, images map[int]string) string {
-	return edit(text, "FROM", func(i Instruction, p *parts) {
+	return editInstructions(text, "FROM", func(i Instruction, p *instructionParts) {
 		if rest, found := strings.CutPrefix(p.rest, i.Args[0]); found && images[i.Line] != "" {
 			p.rest = images[i.Line] + rest
 		}
 	})
 }
 
-var fromOption = regexp.MustCompile("\\bfrom=[^\\s,\\\\`]+")
+var fromOptionPattern = regexp.MustCompile("\\bfrom=[^\\s,\\\\`]+")
 
 // Renamed returns the text with other names for some of the images that Bases finds. rename returns the new name of an
 // image, or "" to keep its name.
@@ -97,8 +100,8 @@ func Renamed(text string, args map[string]string, rename func(image string) stri
 			continue
 		}
 
-		inFlags := func(i Instruction, p *parts) {
-			p.flags = fromOption.ReplaceAllStringFunc(p.flags, func(option string) string {
+		inFlags := func(i Instruction, p *instructionParts) {
+			p.flags = fromOptionPattern.ReplaceAllStringFunc(p.flags, func(option string) string {
 				if i.Line == b.Line && option == "from="+b.Image {
 					return "from=" + name
 				}
@@ -106,7 +109,8 @@ func Renamed(text string, args map[string]string, rename func(image string) stri
 			})
 		}
 
-		text = edit(edit(WithBases(text, map[int]string{b.Line: name}), "COPY", inFlags), "RUN", inFlags)
+		text = editInstructions(editInstructions(WithBases(text, map[int]string{b.Line: name}), "COPY", inFlags),
+			"RUN", inFlags)
 	}
 
 	return text

@@ -15,8 +15,8 @@ import (
 
 // Flow describes what a build does with each file of its context. When in doubt, it assumes that a step reads the file.
 type Flow struct {
-	stages []*stage // the last one is the target
-	o      Settings
+	stages   []*stage // the last one is the target
+	settings Settings
 	// opaque is set if the Dockerfile does not reveal what the build does, so that the build may read any file.
 	opaque bool
 }
@@ -54,12 +54,12 @@ type Fate struct {
 
 // stage is a FROM instruction with the steps that follow it. parent is the earlier stage that it is based on, if any.
 type stage struct {
-	name   string
-	line   int
-	parent *stage
-	steps  []step
-	dir    string // unknownDir until a WORKDIR sets it
-	values map[string]string
+	name      string
+	line      int
+	parent    *stage
+	steps     []step
+	dir       string // unknownDir until a WORKDIR sets it
+	variables map[string]string
 }
 
 // unknownDir stands for the working directory of a base image. Like the value of an unknown variable, it contains a
@@ -76,29 +76,29 @@ type step struct {
 }
 
 // NewFlow parses the stages of a Dockerfile up to the target.
-func NewFlow(text string, o Settings) *Flow {
+func NewFlow(text string, settings Settings) *Flow {
 	file, err := parse(text)
-	f := &Flow{o: o, opaque: err != nil || hasCustomFrontend(text, o.Args)}
-	global := &stage{values: map[string]string{}}
+	f := &Flow{settings: settings, opaque: err != nil || hasCustomFrontend(text, settings.Args)}
+	global := &stage{variables: map[string]string{}}
 	s := global
 	for _, i := range file {
 		if i.Keyword != "FROM" || len(i.Args) == 0 {
-			f.add(s, i, global.values)
+			f.addStep(s, i, global.variables)
 			continue
 		}
 
-		if o.Target != "" && strings.EqualFold(s.name, o.Target) {
+		if settings.Target != "" && strings.EqualFold(s.name, settings.Target) {
 			break
 		}
 
-		base := i.expandWord(i.Args[0], global.values)
-		s = &stage{line: i.Line, parent: f.named(base), dir: unknownDir}
-		f.opaque = f.opaque || f.hidesSteps(base)
+		base := i.expandWord(i.Args[0], global.variables)
+		s = &stage{line: i.Line, parent: f.findStage(base), dir: unknownDir}
+		f.opaque = f.opaque || f.mayHideSteps(base)
 
-		s.values = map[string]string{}
+		s.variables = map[string]string{}
 		if s.parent != nil {
 			s.dir = s.parent.dir
-			s.values = maps.Clone(s.parent.values)
+			s.variables = maps.Clone(s.parent.variables)
 		}
 
 		if len(i.Args) == 3 {
@@ -108,9 +108,9 @@ func NewFlow(text string, o Settings) *Flow {
 		f.stages = append(f.stages, s)
 	}
 
-	if s.dir == unknownDir && o.Dir != "" {
+	if s.dir == unknownDir && settings.Dir != "" {
 		for n := range s.steps {
-			s.steps[n].dir = o.Dir
+			s.steps[n].dir = settings.Dir
 		}
 	}
 
@@ -128,22 +128,22 @@ func hasCustomFrontend(text string, args map[string]string) bool {
 
 // mayHideSteps reports whether the base of a new stage may add steps that the flow cannot follow. These are ONBUILD
 // triggers, or the steps of an earlier stage that is named by an unknown variable.
-func (f *Flow) hidesSteps(base string) bool {
-	if parent := f.named(base); parent != nil {
+func (f *Flow) mayHideSteps(base string) bool {
+	if parent := f.findStage(base); parent != nil {
 		return slices.ContainsFunc(parent.steps, func(t step) bool { return t.Keyword == "ONBUILD" })
 	}
 
 	// The name of a stage never has a tag or a registry.
-	isImage := strings.ContainsAny(variable.ReplaceAllString(base, ""), ":/")
+	isImage := strings.ContainsAny(unexpandedVariablePattern.ReplaceAllString(base, ""), ":/")
 	mayBeStage := len(f.stages) > 0 && strings.Contains(base, "$") && !isImage
 	return mayBeStage || strings.Contains(base, "onbuild")
 }
 
 // unexpandedVariablePattern matches a variable that expandWord has kept.
-var variable = regexp.MustCompile(`\$\{[^}]*\}`)
+var unexpandedVariablePattern = regexp.MustCompile(`\$\{[^}]*\}`)
 
 // findStage returns the stage with the given name or index, or nil if there is none.
-func (f *Flow) named(name string) *stage {
+func (f *Flow) findStage(name string) *stage {
 	for n, s := range f.stages {
 		if (name != "" && strings.EqualFold(s.name, name)) || name == strconv.Itoa(n) {
 			return s
@@ -154,9 +154,9 @@ func (f *Flow) named(name string) *stage {
 
 // addStep appends an instruction to stage s, and updates the variables and the working directory of the stage. It marks
 // the flow as opaque if it cannot follow the instruction. global contains the arguments before the first FROM.
-func (f *Flow) add(s *stage, i Instruction, global map[string]string) {
+func (f *Flow) addStep(s *stage, i Instruction, global map[string]string) {
 	t := step{Instruction: i, dir: s.dir}
-	word := func(text string) string { return i.expandWord(text, s.values) }
+	word := func(text string) string { return i.expandWord(text, s.variables) }
 	switch {
 	case !i.Known():
 		f.opaque = true
@@ -165,30 +165,30 @@ func (f *Flow) add(s *stage, i Instruction, global map[string]string) {
 		return
 
 	case i.Keyword == "ENV":
-		i.setEnvironment(s.values)
+		i.applyEnv(s.variables)
 
 	case i.Keyword == "ARG":
-		i.setArguments(s.values, f.o.Args, global)
+		i.applyArg(s.variables, f.settings.Args, global)
 
 	case i.Keyword == "WORKDIR":
-		s.dir = resolve(s.dir, word(i.Text))
+		s.dir = resolvePath(s.dir, word(i.Text))
 
 	case i.Keyword == "RUN":
-		t.commands = commandsOf(t, s.values)
+		t.commands = parseCommands(t, s.variables)
 		for n, c := range t.commands {
-			if c.reach == manifests && f.o.InstallBuilds {
-				t.commands[n].reach = everything
+			if c.scope == readsManifests && f.settings.InstallBuilds {
+				t.commands[n].scope = readsEverything
 			}
 		}
 
-	case i.copies():
+	case i.isCopyOrAdd():
 		for _, list := range [][]string{i.Args, i.Flags} {
 			for n := range list {
 				list[n] = word(list[n])
 			}
 		}
 
-		if from := f.named(i.Flag("from")); from != s {
+		if from := f.findStage(i.Flag("from")); from != s {
 			t.from = from
 		}
 
@@ -198,7 +198,7 @@ func (f *Flow) add(s *stage, i Instruction, global map[string]string) {
 	s.steps = append(s.steps, t)
 }
 
-func resolve(dir, name string) string {
+func resolvePath(dir, name string) string {
 	if path.IsAbs(name) {
 		return path.Clean(name)
 	}
@@ -211,24 +211,24 @@ func (f *Flow) Of(name string) (fate Fate) {
 		return Fate{Read: true}
 	}
 
-	compiler, _ := f.compiler()
+	compiler, _ := f.findCompiler()
 	fates := map[*stage]Fate{}
 	for _, s := range f.stages {
 		fate = fates[s.parent]
 		fate.Places = slices.Clone(fate.Places)
 		for _, t := range s.steps {
 			switch {
-			case t.copies() && t.Heredoc:
+			case t.isCopyOrAdd() && t.Heredoc:
 				fate.Read = fate.Read || t.inlineCopyTouches(name, fate.Places)
-			case t.copies():
-				f.copy(&fate, t, name, fates[t.from])
+			case t.isCopyOrAdd():
+				f.applyCopy(&fate, t, name, fates[t.from])
 			case t.Keyword != "RUN":
-			case s == compiler && t.compiles():
+			case s == compiler && t.isGoBuild():
 				fate.Compiled = slices.Clone(fate.Places)
 				fate.Read = fate.Read || (len(fate.Places) > 0 && IsManifest(name))
 			default:
-				fate.Read = fate.Read || f.mounts(t, name, fates) || slices.ContainsFunc(fate.Places, t.reads)
-				t.grant(fate.Places)
+				fate.Read = fate.Read || f.bindMountsFile(t, name, fates) || slices.ContainsFunc(fate.Places, t.mayRead)
+				t.applyAttributes(fate.Places)
 			}
 		}
 		fates[s] = fate
@@ -242,10 +242,10 @@ func (f *Flow) Of(name string) (fate Fate) {
 // overwrite one of its copies in the image.
 func (t step) inlineCopyTouches(name string, places []ImageFile) bool {
 	sources := t.Args[:len(t.Args)-1]
-	to := resolve(t.dir, t.Args[len(t.Args)-1])
+	to := resolvePath(t.dir, t.Args[len(t.Args)-1])
 
 	takes := func(source string) bool {
-		_, matches := below(source, "/"+name)
+		_, matches := matchPathPrefix(source, "/"+name)
 		return matches || isUnclear(source)
 	}
 
@@ -264,16 +264,16 @@ func isUnclear(pattern string) bool {
 
 // Origin returns the file of the context that the build would copy to the given path in the image, or "" if there is
 // none. If several files qualify, it prefers one that exists, and otherwise the file of the last COPY.
-func (f *Flow) Origin(place string) (origin string) {
+func (f *Flow) Origin(imagePath string) (origin string) {
 	for _, s := range f.stages {
 		for _, t := range s.steps {
-			if !t.copies() || t.Heredoc || t.hasFlag("from") {
+			if !t.isCopyOrAdd() || t.Heredoc || t.hasFlag("from") {
 				continue
 			}
 
-			for _, name := range f.candidates(t, place) {
-				arrives := slices.ContainsFunc(f.Of(name).Places, func(p ImageFile) bool { return p.Path == place })
-				if arrives && (origin == "" || !f.o.Exists(origin)) {
+			for _, name := range f.sourceCandidates(t, imagePath) {
+				arrives := slices.ContainsFunc(f.Of(name).Places, func(p ImageFile) bool { return p.Path == imagePath })
+				if arrives && (origin == "" || !f.settings.Exists(origin)) {
 					origin = name
 				}
 			}
@@ -285,19 +285,19 @@ func (f *Flow) Origin(place string) (origin string) {
 
 // sourceCandidates returns the paths in the context from which a COPY might fill the given path in the image. They lie
 // within the sources of the COPY, and end like that path.
-func (f *Flow) candidates(t step, place string) (names []string) {
+func (f *Flow) sourceCandidates(t step, imagePath string) (names []string) {
 	for _, source := range t.Args[:len(t.Args)-1] {
 		source = path.Join(".", source)
 		switch {
 		case strings.ContainsAny(path.Dir(source), "*?[$:"):
 		case strings.ContainsAny(source, "*?[$:"):
-			names = append(names, path.Join(path.Dir(source), path.Base(place)))
-		case f.o.Exists(source):
+			names = append(names, path.Join(path.Dir(source), path.Base(imagePath)))
+		case f.settings.Exists(source):
 			names = append(names, source)
 		default:
-			for at, c := range place {
+			for at, c := range imagePath {
 				if c == '/' {
-					names = append(names, path.Join(source, place[at:]))
+					names = append(names, path.Join(source, imagePath[at:]))
 				}
 			}
 		}
@@ -307,7 +307,7 @@ func (f *Flow) candidates(t step, place string) (names []string) {
 }
 
 // bindMountsFile reports whether a RUN may get the named file through a bind mount, which is the default type of mount.
-func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
+func (f *Flow) bindMountsFile(t step, name string, fates map[*stage]Fate) bool {
 	for _, flag := range t.Flags {
 		options := mountOptions(flag)
 		if options["type"] != "bind" {
@@ -315,8 +315,8 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 		}
 
 		source := cmp.Or(options["source"], options["src"])
-		other := fates[f.named(options["from"])]
-		_, takes := below(source, "/"+name)
+		other := fates[f.findStage(options["from"])]
+		_, takes := matchPathPrefix(source, "/"+name)
 		if (options["from"] == "" && (takes || strings.Contains(source, "$"))) || other.Read || len(other.Places) > 0 {
 			return true
 		}
@@ -327,40 +327,41 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 
 // applyCopy updates the fate of the named file for a COPY or ADD. sourceFate is the fate of the file in the stage that
 // --from names.
-func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
+func (f *Flow) applyCopy(fate *Fate, t step, name string, sourceFate Fate) {
 	if !t.hasFlag("from") {
-		other.Places = []ImageFile{{Path: "/" + name}}
+		sourceFate.Places = []ImageFile{{Path: "/" + name}}
 	}
 
-	fate.Read = fate.Read || other.Read
+	fate.Read = fate.Read || sourceFate.Read
 
-	if other.Compiled != nil {
-		fate.Compiled = other.Compiled
+	if sourceFate.Compiled != nil {
+		fate.Compiled = sourceFate.Compiled
 	}
 
 	sources := t.Args[:len(t.Args)-1]
-	to := resolve(t.dir, t.Args[len(t.Args)-1])
+	to := resolvePath(t.dir, t.Args[len(t.Args)-1])
 	for _, source := range sources {
 		fate.Places = slices.DeleteFunc(fate.Places, func(p ImageFile) bool { // Another file may overwrite this copy.
-			rest, covered := below(to, p.Path)
-			single, _ := t.placeOf(path.Base(source), "")
+			rest, covered := matchPathPrefix(to, p.Path)
+			single, _ := t.destinationOf(path.Base(source), "")
 
 			if t.hasFlag("from") {
 				fate.Read = fate.Read || (covered && (to != t.dir || single.Path == p.Path))
 				return false
 			}
 
-			return (covered && f.o.Exists(path.Join(source, rest))) || (single.Path == p.Path && f.o.Exists(source))
+			return (covered && f.settings.Exists(path.Join(source, rest))) ||
+				(single.Path == p.Path && f.settings.Exists(source))
 		})
 
-		for _, p := range other.Places {
-			rest, takes := below(source, p.Path)
+		for _, p := range sourceFate.Places {
+			rest, takes := matchPathPrefix(source, p.Path)
 			fate.Read = fate.Read || isUnclear(source) || strings.Contains(p.Path, "$")
 			if !takes {
 				continue
 			}
 
-			place, sure := t.placeOf(path.Base(p.Path), rest)
+			place, sure := t.destinationOf(path.Base(p.Path), rest)
 			fate.Places = append(fate.Places, place)
 			fate.Read = fate.Read || !sure
 		}
@@ -371,14 +372,14 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 // the path of the file within a copied folder, or "" if the source is the file itself. In the latter case, a
 // destination without a trailing slash is a folder only if the image already has that folder (Dockerfile reference,
 // "COPY").
-func (t step) placeOf(base, rest string) (p ImageFile, sure bool) {
+func (t step) destinationOf(base, rest string) (p ImageFile, sure bool) {
 	written := t.Args[len(t.Args)-1]
 	mode, err := strconv.ParseUint(cmp.Or(t.Flag("chmod"), "0"), 8, 9)
-	p = ImageFile{Path: path.Join(resolve(t.dir, written), rest), Owner: t.Flag("chown"), Mode: fs.FileMode(mode)}
+	p = ImageFile{Path: path.Join(resolvePath(t.dir, written), rest), Owner: t.Flag("chown"), Mode: fs.FileMode(mode)}
 	sure = err == nil && !t.hasFlag("parents", "exclude")
 	switch {
 	case rest != "":
-	case t.Keyword == "ADD" && archive.MatchString(base):
+	case t.Keyword == "ADD" && archiveFilePattern.MatchString(base):
 		sure = false
 	case strings.HasSuffix(written, "/") || path.Base(written) == "." || p.Path == t.dir:
 		p.Path = path.Join(p.Path, base)
@@ -391,7 +392,7 @@ func (t step) placeOf(base, rest string) (p ImageFile, sure bool) {
 
 // matchPathPrefix reports whether a pattern matches the absolute path name or one of its parent folders. It also
 // returns the part of the path below the match.
-func below(pattern, name string) (rest string, ok bool) {
+func matchPathPrefix(pattern, name string) (rest string, ok bool) {
 	rest = name[1:]
 
 	pattern = path.Clean("/" + pattern)[1:]

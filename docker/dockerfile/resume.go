@@ -25,15 +25,16 @@ type Left struct {
 }
 
 var (
-	downloader = regexp.MustCompile(`\b((pip3?|poetry|pipenv|bundle|composer|gem|p?npm|yarn|apt|apt-get|apk|uv|cargo)` +
+	downloadCommandPattern = regexp.MustCompile(`\b((pip3?|poetry|pipenv|bundle|composer|gem|p?npm|yarn|apt|apt-get|apk|uv|cargo)` +
 		`( -\S+)* (install|ci|i|add|update|sync|fetch)|go mod download|mvnw?|gradlew?|curl|wget)( |$)`)
-	offlineFlag = regexp.MustCompile(` --(offline|no-index)\b|\bmvnw?( \S+)* -o\b`)
+	offlineFlagPattern = regexp.MustCompile(` --(offline|no-index)\b|\bmvnw?( \S+)* -o\b`)
 )
 
 // isKnownToDownload reports whether a step is known to use the network.
-func (t step) downloads() bool {
+func (t step) isKnownToDownload() bool {
 	line := strings.Join(t.Args, " ")
-	return t.fetches() && (t.copies() || (downloader.MatchString(line) && !offlineFlag.MatchString(line)))
+	return t.mayUseNetwork() &&
+		(t.isCopyOrAdd() || (downloadCommandPattern.MatchString(line) && !offlineFlagPattern.MatchString(line)))
 }
 
 // Resume rewrites the Dockerfile so that each stage starts from its last checkpoint that has an image. image returns
@@ -49,28 +50,29 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 	lines := slices.Clone(s.lines)
 	bases := map[int]string{}
 	seeds := map[int]string{}
-	for _, of := range s.flow.stages {
-		found := s.stages[of]
-		at := Checkpoint{}
+	for _, st := range s.flow.stages {
+		found := s.stages[st]
+		checkpoint := Checkpoint{}
 		if found == nil {
 			continue
 		}
 
-		for _, c := range slices.Backward(found.points) {
-			bases[of.line] = find(c)
-			if bases[of.line] != "" {
-				at = c
+		for _, c := range slices.Backward(found.checkpoints) {
+			bases[st.line] = find(c)
+			if bases[st.line] != "" {
+				checkpoint = c
 				break
 			}
 		}
 
 		var manifests []string
-		seed := find(found.seed)
+		seed := find(found.cacheSeed)
 
-		skipped := s.skip(lines, of, at)
-		r.Inexact = r.Inexact || at.again != nil || slices.ContainsFunc(of.steps[:skipped], step.readsOutside)
-		for _, t := range of.steps[skipped:] {
-			for _, f := range s.files(t) {
+		skipped := s.blankCoveredSteps(lines, st, checkpoint)
+		r.Inexact = r.Inexact || checkpoint.repeatedLines != nil ||
+			slices.ContainsFunc(st.steps[:skipped], step.readsExternalInput)
+		for _, t := range st.steps[skipped:] {
+			for _, f := range s.contextFiles(t) {
 				if IsManifest(f.Name) && !slices.Contains(manifests, f.Name) {
 					manifests = append(manifests, f.Name)
 				}
@@ -78,14 +80,17 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 
 			seeds[t.Line] = seed
 
-			if t.fetches() {
-				r.Left = append(r.Left, Left{t.Line, t.downloads() && (seed == "" || t.caches() == nil), manifests})
+			if t.mayUseNetwork() {
+				r.Left = append(r.Left, Left{
+					t.Line, t.isKnownToDownload() && (seed == "" || t.cacheDirs() == nil), manifests,
+				})
 			}
 		}
 	}
 
-	r.Text = edit(WithBases(strings.Join(lines, "\n"), bases), "RUN", func(i Instruction, p *parts) {
-		p.flags = cacheFlag.ReplaceAllStringFunc(p.flags, func(flag string) string {
+	r.Text = editInstructions(WithBases(strings.Join(lines, "\n"),
+		bases), "RUN", func(i Instruction, p *instructionParts) {
+		p.flags = cacheFlagPattern.ReplaceAllStringFunc(p.flags, func(flag string) string {
 			// Dockerfile reference, "RUN --mount=type=cache"
 			if dir := cacheTarget(flag); dir != "" && seeds[i.Line] != "" {
 				flag += ",from=" + seeds[i.Line] + ",source=" + dir
@@ -98,20 +103,20 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 }
 
 // readsExternalInput reports whether a step gets a secret, or a download that the builder checks in every build.
-func (t step) readsOutside() bool {
-	return (t.copies() && t.fetches()) || slices.ContainsFunc(t.Flags, func(flag string) bool {
+func (t step) readsExternalInput() bool {
+	return (t.isCopyOrAdd() && t.mayUseNetwork()) || slices.ContainsFunc(t.Flags, func(flag string) bool {
 		return slices.Contains([]string{"secret", "ssh"}, mountOptions(flag)["type"])
 	})
 }
 
 // argsInEffectAfter returns the ARG instructions that still apply after a line of a stage. It leaves out an ARG that a
 // later ENV replaces, because BuildKit would let that ARG override the ENV of a base image.
-func (of *stage) arguments(line int) (list []step) {
-	if of.parent != nil {
-		list = of.parent.arguments(line)
+func (st *stage) argsInEffectAfter(line int) (list []step) {
+	if st.parent != nil {
+		list = st.parent.argsInEffectAfter(line)
 	}
 
-	for _, t := range of.steps {
+	for _, t := range st.steps {
 		switch {
 		case t.Line > line:
 		case t.Keyword == "ARG":
@@ -131,23 +136,23 @@ func (of *stage) arguments(line int) (list []step) {
 // blankCoveredSteps empties the lines of the steps up to a checkpoint in place, and returns the number of those steps.
 // It keeps ARG, because an image does not store its value. It keeps CMD, because an ENTRYPOINT resets the CMD of a base
 // image (Dockerfile reference).
-func (s *Steps) skip(lines []string, of *stage, at Checkpoint) (n int) {
+func (s *Steps) blankCoveredSteps(lines []string, st *stage, checkpoint Checkpoint) (n int) {
 	var inherited []string
-	kept := slices.Clone(at.again)
-	for _, t := range of.arguments(at.end) {
+	kept := slices.Clone(checkpoint.repeatedLines)
+	for _, t := range st.argsInEffectAfter(checkpoint.lastLine) {
 		kept = append(kept, t.Line)
-		if t.Line < of.line {
+		if t.Line < st.line {
 			inherited = append(inherited, t.Args...)
 		}
 	}
 
-	for ; n < len(of.steps) && of.steps[n].Line <= at.end; n++ {
-		t := of.steps[n]
+	for ; n < len(st.steps) && st.steps[n].Line <= checkpoint.lastLine; n++ {
+		t := st.steps[n]
 		if t.Keyword == "CMD" || slices.Contains(kept, t.Line) {
 			continue
 		}
 
-		for k := t.Line - 1; k < s.ends[t.Line]; k++ {
+		for k := t.Line - 1; k < s.endLines[t.Line]; k++ {
 			// A fallback comment belongs to the next FROM.
 			if !fallbackComment.MatchString(strings.TrimSpace(lines[k])) {
 				lines[k] = ""
@@ -155,7 +160,7 @@ func (s *Steps) skip(lines []string, of *stage, at Checkpoint) (n int) {
 		}
 
 		// Inherited arguments go before the arguments of the stage, which override them.
-		if first := of.steps[0].Line - 1; inherited != nil {
+		if first := st.steps[0].Line - 1; inherited != nil {
 			copy(lines[first+1:], lines[first:t.Line-1])
 			lines[first] = "ARG " + strings.Join(inherited, " ")
 			inherited = nil

@@ -20,7 +20,7 @@ func (i Instruction) expandWord(word string, values map[string]string) string {
 		return value
 	}
 
-	value = expand(strings.Trim(word, `"'`), values)
+	value = expandKnownVariables(strings.Trim(word, `"'`), values)
 	if len(value) > dockersyntax.MaxValue || !strings.Contains(value, "$") {
 		return unknownValue
 	}
@@ -28,13 +28,13 @@ func (i Instruction) expandWord(word string, values map[string]string) string {
 }
 
 // expandKnownVariables replaces the variables that have a value, and keeps the others.
-func expand(text string, values map[string]string) string {
+func expandKnownVariables(text string, values map[string]string) string {
 	return os.Expand(text, func(name string) string { return cmp.Or(values[name], "${"+name+"}") })
 }
 
 // applyArg updates values for an ARG instruction. given contains the arguments of the build, and global contains the
 // arguments before the first FROM.
-func (i Instruction) setArguments(values, given, global map[string]string) {
+func (i Instruction) applyArg(values, given, global map[string]string) {
 	for _, item := range i.Args {
 		name, word, hasDefault := strings.Cut(item, "=")
 		value, isGiven := given[name]
@@ -51,7 +51,7 @@ func (i Instruction) setArguments(values, given, global map[string]string) {
 
 // applyEnv updates values for an ENV instruction. Variables in the instruction expand to the values that they had
 // before it.
-func (i Instruction) setEnvironment(values map[string]string) {
+func (i Instruction) applyEnv(values map[string]string) {
 	changed := map[string]string{}
 	for _, item := range i.Args {
 		name, word, _ := strings.Cut(item, "=")

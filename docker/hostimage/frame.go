@@ -14,10 +14,10 @@ import (
 
 // topLevelDirs lists the top-level folders for programs and libraries besides usr. On current systems they are links
 // into usr.
-var tops = []string{"bin", "sbin", "lib", "lib32", "lib64", "libx32"}
+var topLevelDirs = []string{"bin", "sbin", "lib", "lib32", "lib64", "libx32"}
 
 // publicEtcFiles lists files in /etc that programs need and that contain no secrets, on any distribution.
-var shared = []string{
+var publicEtcFiles = []string{
 	"alternatives", "bash.bashrc", "crypto-policies", "ld.so.cache", "ld.so.conf",
 	"ld.so.conf.d", "localtime", "mime.types", "nsswitch.conf", "os-release",
 	"pki/ca-trust/extracted", "pki/tls/certs", "pki/tls/openssl.cnf", "profile",
@@ -28,7 +28,7 @@ var shared = []string{
 // top-level program folders that older systems keep outside of usr.
 func Lent(root string) []string {
 	list := []string{"usr"}
-	for _, top := range tops {
+	for _, top := range topLevelDirs {
 		if info, err := os.Lstat(filepath.Join(root, top)); err == nil && info.IsDir() {
 			list = append(list, top)
 		}
@@ -39,9 +39,9 @@ func Lent(root string) []string {
 // WriteFrame writes the basic structure of a system as a tar archive: folders, links, system accounts, and settings
 // without secrets. With the folders from Lent mounted, the image runs the programs of this host, on any distribution.
 func WriteFrame(w io.Writer, root string) error {
-	h := &Host{root: root, mergedUsr: merged(root)}
-	a := &archive{host: h, tar: tar.NewWriter(w), done: map[string]bool{}}
-	err := a.frame()
+	h := &Host{root: root, mergedUsr: readMergedUsrLinks(root)}
+	a := &archive{host: h, tar: tar.NewWriter(w), written: map[string]bool{}}
+	err := a.writeFrame()
 	if err == nil {
 		err = a.tar.Close()
 	}
@@ -54,40 +54,40 @@ func WriteFrame(w io.Writer, root string) error {
 }
 
 // writeFrame writes all entries of the archive for WriteFrame.
-func (a *archive) frame() error {
-	if err := a.skeleton(); err != nil {
+func (a *archive) writeFrame() error {
+	if err := a.writeSkeleton(); err != nil {
 		return err
 	}
 
 	for _, dir := range Lent(a.host.root) {
-		if err := a.folder(dir, 0o755); err != nil {
+		if err := a.writeFolder(dir, 0o755); err != nil {
 			return err
 		}
 	}
 
-	for _, name := range shared {
-		if err := a.tree(filepath.Join("etc", name)); err != nil {
+	for _, name := range publicEtcFiles {
+		if err := a.copyTree(filepath.Join("etc", name)); err != nil {
 			return err
 		}
 	}
 
-	if err := a.accounts(); err != nil {
+	if err := a.writeAccounts(); err != nil {
 		return err
 	}
 
-	if err := a.installed(); err != nil {
+	if err := a.writeBaseFiles(); err != nil {
 		return err
 	}
 
-	if err := a.runtime(); err != nil {
+	if err := a.writeRuntimeFolders(); err != nil {
 		return err
 	}
 
-	return a.logins()
+	return a.writeLoginConfig()
 }
 
 // copyTree copies a file of the host, or a folder with its content, into the archive.
-func (a *archive) tree(name string) error {
+func (a *archive) copyTree(name string) error {
 	return filepath.WalkDir(filepath.Join(a.host.root, name), func(path string, _ fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 			return nil // Distributions differ, and files that are not public are skipped.
@@ -97,18 +97,18 @@ func (a *archive) tree(name string) error {
 		}
 
 		below, err := filepath.Rel(a.host.root, path)
-		if err != nil || a.done[below] {
+		if err != nil || a.written[below] {
 			return err
 		}
 
-		return a.copy(below)
+		return a.copyFile(below)
 	})
 }
 
 // readMergedUsrLinks maps each top-level folder that is a link to its target, such as "bin" to "usr/bin".
-func merged(root string) map[string]string {
+func readMergedUsrLinks(root string) map[string]string {
 	links := map[string]string{}
-	for _, top := range tops {
+	for _, top := range topLevelDirs {
 		if to, err := os.Readlink(filepath.Join(root, top)); err == nil {
 			links[top] = strings.TrimPrefix(to, "/")
 		}

@@ -24,16 +24,16 @@ var ErrNoDebian = i18n.Errorf("this host has no Debian packages")
 // Host describes the packages that are installed on a host. Open reads them once.
 type Host struct {
 	root     string
-	packages map[string]*pkg
+	packages map[string]*debPackage
 	// providers maps each virtual package to the sorted names of the packages that provide it.
-	provides map[string][]string
-	diverted map[string]diversion
+	providers  map[string][]string
+	diversions map[string]diversion
 	// mergedUsr maps each top-level folder that is a link to its target, such as "bin" to "usr/bin".
 	mergedUsr map[string]string
 }
 
 // debPackage is a package that is fully or half installed.
-type pkg struct {
+type debPackage struct {
 	name  string
 	state string // as returned by parseState
 	// essential is set if the package is essential or has the priority "required".
@@ -44,20 +44,20 @@ type pkg struct {
 	paragraph string
 	// infoName is the base name of the package's files in dpkg's info folder. It includes the architecture if the
 	// package can be installed for several.
-	multi string
+	infoName string
 }
 
 // diversion is a file that was renamed because another package provides a file with the same path.
-type diversion struct{ to, by string }
+type diversion struct{ renamedTo, byPackage string }
 
 // Open reads the packages that are installed below a root folder. The root of this host is "/".
 func Open(root string) (*Host, error) {
 	h := &Host{
-		root:      root,
-		packages:  map[string]*pkg{},
-		provides:  map[string][]string{},
-		diverted:  map[string]diversion{},
-		mergedUsr: merged(root),
+		root:       root,
+		packages:   map[string]*debPackage{},
+		providers:  map[string][]string{},
+		diversions: map[string]diversion{},
+		mergedUsr:  readMergedUsrLinks(root),
 	}
 
 	paragraphs, err := readStatus(root)
@@ -66,14 +66,14 @@ func Open(root string) (*Host, error) {
 	}
 
 	for _, paragraph := range paragraphs {
-		h.learn(paragraph)
+		h.addPackage(paragraph)
 	}
 
-	for _, name := range h.provides {
+	for _, name := range h.providers {
 		slices.Sort(name)
 	}
 
-	if err := h.learnDiversions(); err != nil {
+	if err := h.loadDiversions(); err != nil {
 		return nil, err
 	}
 
@@ -81,31 +81,31 @@ func Open(root string) (*Host, error) {
 }
 
 // addPackage parses a paragraph of the status file and records its package, unless the package has no files.
-func (h *Host) learn(paragraph string) {
-	f := fieldsOf(paragraph)
+func (h *Host) addPackage(paragraph string) {
+	f := parseFields(paragraph)
 	name := f["Package"]
-	state, present := stateOf(f["Status"])
+	state, present := parseState(f["Status"])
 	if name == "" || !present {
 		return
 	}
 
-	p := &pkg{name: name, state: state, paragraph: withoutTriggers(paragraph), multi: name}
+	p := &debPackage{name: name, state: state, paragraph: withoutTriggers(paragraph), infoName: name}
 	p.essential = f["Essential"] == "yes" || f["Priority"] == "required"
-	p.depends = append(choices(f["Pre-Depends"]), choices(f["Depends"])...)
+	p.depends = append(parseDependencies(f["Pre-Depends"]), parseDependencies(f["Depends"])...)
 
 	if f["Multi-Arch"] == "same" {
-		p.multi = name + ":" + f["Architecture"]
+		p.infoName = name + ":" + f["Architecture"]
 	}
 
 	h.packages[name] = p
 
-	for _, list := range choices(f["Provides"]) {
-		h.provides[list[0]] = append(h.provides[list[0]], name)
+	for _, list := range parseDependencies(f["Provides"]) {
+		h.providers[list[0]] = append(h.providers[list[0]], name)
 	}
 }
 
 // parseFields returns the fields of a paragraph. It drops continuation lines, which are not needed.
-func fieldsOf(paragraph string) map[string]string {
+func parseFields(paragraph string) map[string]string {
 	f := map[string]string{}
 	for line := range strings.SplitSeq(paragraph, "\n") {
 		if key, value, ok := strings.Cut(line, ":"); ok && !strings.HasPrefix(line, " ") {
@@ -117,7 +117,7 @@ func fieldsOf(paragraph string) map[string]string {
 
 // parseDependencies parses a list such as "a (>= 1) | b, c:any". Each item of the result is a list of alternative
 // package names.
-func choices(text string) [][]string {
+func parseDependencies(text string) [][]string {
 	var all [][]string
 	for part := range strings.SplitSeq(text, ",") {
 		var names []string
@@ -138,7 +138,7 @@ func choices(text string) [][]string {
 }
 
 // loadDiversions reads dpkg's list of renamed files into h.diversions.
-func (h *Host) learnDiversions() error {
+func (h *Host) loadDiversions() error {
 	text, err := os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/diversions"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -149,7 +149,7 @@ func (h *Host) learnDiversions() error {
 
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	for ; len(lines) >= 3; lines = lines[3:] {
-		h.diverted[lines[0]] = diversion{to: lines[1], by: lines[2]}
+		h.diversions[lines[0]] = diversion{renamedTo: lines[1], byPackage: lines[2]}
 	}
 
 	return nil
@@ -157,16 +157,16 @@ func (h *Host) learnDiversions() error {
 
 // Installed reports whether a package, or one that provides it, is installed.
 func (h *Host) Installed(name string) bool {
-	p, ok := h.find(name)
-	return ok && p.state == installed
+	p, ok := h.findPackage(name)
+	return ok && p.state == stateInstalled
 }
 
 // findPackage returns the first package that has or provides one of the names. It prefers fully installed packages.
-func (h *Host) find(names ...string) (found *pkg, ok bool) {
+func (h *Host) findPackage(names ...string) (found *debPackage, ok bool) {
 	for _, name := range names {
-		for _, candidate := range append([]string{name}, h.provides[name]...) {
+		for _, candidate := range append([]string{name}, h.providers[name]...) {
 			p := h.packages[candidate]
-			if p != nil && p.state == installed {
+			if p != nil && p.state == stateInstalled {
 				return p, true
 			}
 			found = cmp.Or(found, p)
@@ -185,17 +185,17 @@ var Minimal = []string{
 // Closure returns the essential and the named packages with all dependencies, sorted. missing lists named packages
 // that are not installed. Half installed packages are not left out, so that Write refuses them.
 func (h *Host) Closure(names ...string) (packages, missing []string) {
-	in := map[string]bool{}
-	var visit func(p *pkg)
-	visit = func(p *pkg) {
-		if in[p.name] {
+	included := map[string]bool{}
+	var visit func(p *debPackage)
+	visit = func(p *debPackage) {
+		if included[p.name] {
 			return
 		}
 
-		in[p.name] = true
+		included[p.name] = true
 
 		for _, choice := range p.depends {
-			if d, ok := h.find(choice...); ok {
+			if d, ok := h.findPackage(choice...); ok {
 				visit(d)
 			}
 		}
@@ -208,21 +208,21 @@ func (h *Host) Closure(names ...string) (packages, missing []string) {
 	}
 
 	for _, name := range names {
-		if p, ok := h.find(name); ok {
+		if p, ok := h.findPackage(name); ok {
 			visit(p)
 		} else {
 			missing = append(missing, name)
 		}
 	}
 
-	return slices.Sorted(maps.Keys(in)), missing
+	return slices.Sorted(maps.Keys(included)), missing
 }
 
 // actualPath returns where a file of a package really is, relative to the root. It follows diversions and linked
 // top-level folders.
-func (h *Host) place(p *pkg, path string) string {
-	if d, ok := h.diverted[path]; ok && d.by != p.name {
-		path = d.to
+func (h *Host) actualPath(p *debPackage, path string) string {
+	if d, ok := h.diversions[path]; ok && d.byPackage != p.name {
+		path = d.renamedTo
 	}
 
 	path = strings.TrimPrefix(path, "/")
@@ -235,9 +235,9 @@ func (h *Host) place(p *pkg, path string) string {
 }
 
 // packageFiles returns the actual paths of the files of a package.
-func (h *Host) files(name string) ([]string, error) {
+func (h *Host) packageFiles(name string) ([]string, error) {
 	p := h.packages[name]
-	text, err := os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/info", p.multi+".list"))
+	text, err := os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/info", p.infoName+".list"))
 	if errors.Is(err, fs.ErrNotExist) {
 		text, err = os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/info", p.name+".list"))
 	}
@@ -249,7 +249,7 @@ func (h *Host) files(name string) ([]string, error) {
 	var list []string
 	for line := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n") {
 		if line != "" && line != "/." {
-			list = append(list, h.place(p, line))
+			list = append(list, h.actualPath(p, line))
 		}
 	}
 

@@ -66,7 +66,7 @@ Status: install ok installed
 	write("usr/share/doc/tool", "words")
 	write("usr/share/doc/doc", "words")
 	write("etc/base.conf", "a=b")
-	write(publicMirrors, "deb http://everybody.example/debian bookworm main\n")
+	write(publicMirrorsFile, "deb http://everybody.example/debian bookworm main\n")
 	write("etc/apt/sources.list", "deb http://ann:secret@mirror.example/debian bookworm main\n")
 	write("etc/passwd",
 		"root:x:0:0:root:/root:/bin/sh\nann:x:1000:1000:Ann:/home/ann:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n")

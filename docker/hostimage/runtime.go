@@ -30,7 +30,7 @@ func RuntimeFolders(text string) []Folder {
 	unit := map[string]string{}
 	flush := func() {
 		for _, name := range strings.Fields(unit["RuntimeDirectory"]) {
-			list = append(list, folderOf("/run/"+name, cmp.Or(unit["RuntimeDirectoryMode"], "0755"), unit["User"],
+			list = append(list, parseFolder("/run/"+name, cmp.Or(unit["RuntimeDirectoryMode"], "0755"), unit["User"],
 				cmp.Or(unit["Group"], unit["User"])))
 		}
 		clear(unit)
@@ -49,7 +49,7 @@ func RuntimeFolders(text string) []Folder {
 
 		f := append(strings.Fields(line), "-", "-", "-", "-", "-")
 		if kind := strings.TrimRight(f[0], "!+-=^$"); kind == "d" || kind == "D" {
-			list = append(list, folderOf(f[1], f[2], f[3], f[4]))
+			list = append(list, parseFolder(f[1], f[2], f[3], f[4]))
 		}
 	}
 
@@ -63,7 +63,7 @@ func RuntimeFolders(text string) []Folder {
 
 // parseFolder returns the Folder for the fields of a tmpfiles.d line or a systemd unit. The mode defaults to 0755, and
 // the user and group to root.
-func folderOf(path, mode, user, group string) Folder {
+func parseFolder(path, mode, user, group string) Folder {
 	bits, err := strconv.ParseInt(strings.TrimLeft(mode, ":~"), 8, 64)
 	if err != nil {
 		bits = 0o755
@@ -81,9 +81,9 @@ var RuntimeFiles = []string{
 }
 
 // writeRuntimeFolders writes the folders below /run and /var that the packages in the archive need.
-func (a *archive) runtime() error {
+func (a *archive) writeRuntimeFolders() error {
 	var text strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(a.done)) {
+	for _, name := range slices.Sorted(maps.Keys(a.written)) {
 		if !slices.ContainsFunc(RuntimeFiles,
 			func(pattern string) bool {
 				is, _ := path.Match(pattern, "/"+name)
@@ -100,15 +100,15 @@ func (a *archive) runtime() error {
 
 	for _, f := range RuntimeFolders(text.String()) {
 		name := strings.TrimPrefix(f.Path, "/")
-		if a.done[name] {
+		if a.written[name] {
 			continue
 		}
 
-		if err := a.parents(name); err != nil {
+		if err := a.writeParents(name); err != nil {
 			return err
 		}
 
-		if err := a.owned(tar.Header{
+		if err := a.writeOwnedEntry(tar.Header{
 			Typeflag: tar.TypeDir,
 			Name:     name + "/",
 			Mode:     f.Mode,
@@ -122,15 +122,15 @@ func (a *archive) runtime() error {
 
 // writeBaseFiles writes the files that the package base-files creates during its installation (postinst), because
 // scripts rely on them.
-func (a *archive) installed() error {
+func (a *archive) writeBaseFiles() error {
 	for _, dir := range []string{"etc/opt", "media", "var/log", "var/opt", "var/spool"} {
-		if err := a.folder(dir, 0o755); err != nil {
+		if err := a.writeFolder(dir, 0o755); err != nil {
 			return err
 		}
 	}
 
 	for _, l := range [][2]string{{"var/run", "/run"}, {"var/lock", "/run/lock"}, {"var/spool/mail", "../mail"}} {
-		if err := a.link(l[0], l[1]); err != nil {
+		if err := a.writeSymlink(l[0], l[1]); err != nil {
 			return err
 		}
 	}
@@ -140,7 +140,7 @@ func (a *archive) installed() error {
 	}, {"root/.bashrc", "dot.bashrc"}, {"etc/motd", "motd"}} {
 		text, err := os.ReadFile(filepath.Join(a.host.root, "usr/share/base-files", f[1]))
 		if err == nil {
-			err = a.text(f[0], string(text), 0o644)
+			err = a.writeTextFile(f[0], string(text), 0o644)
 		}
 
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -149,33 +149,33 @@ func (a *archive) installed() error {
 	}
 
 	return errors.Join(
-		a.owned(tar.Header{Typeflag: tar.TypeDir, Name: "var/mail/", Mode: 0o2775}, "root", "mail"),
-		a.owned(tar.Header{Typeflag: tar.TypeReg, Name: "var/log/wtmp", Mode: 0o664}, "root", "utmp"),
-		a.owned(tar.Header{Typeflag: tar.TypeReg, Name: "var/log/btmp", Mode: 0o660}, "root", "utmp"),
-		a.owned(tar.Header{Typeflag: tar.TypeReg, Name: "var/log/lastlog", Mode: 0o664}, "root", "utmp"),
+		a.writeOwnedEntry(tar.Header{Typeflag: tar.TypeDir, Name: "var/mail/", Mode: 0o2775}, "root", "mail"),
+		a.writeOwnedEntry(tar.Header{Typeflag: tar.TypeReg, Name: "var/log/wtmp", Mode: 0o664}, "root", "utmp"),
+		a.writeOwnedEntry(tar.Header{Typeflag: tar.TypeReg, Name: "var/log/btmp", Mode: 0o660}, "root", "utmp"),
+		a.writeOwnedEntry(tar.Header{Typeflag: tar.TypeReg, Name: "var/log/lastlog", Mode: 0o664}, "root", "utmp"),
 	)
 }
 
 // writeOwnedEntry writes an empty file or a folder with an owner. It writes nothing if the host has no such user or
 // group, or if the entry is already in the archive.
-func (a *archive) owned(h tar.Header, user, group string) error {
-	uid, known := a.number("etc/passwd", user)
-	gid, grouped := a.number("etc/group", group)
+func (a *archive) writeOwnedEntry(h tar.Header, user, group string) error {
+	uid, known := a.lookupID("etc/passwd", user)
+	gid, grouped := a.lookupID("etc/group", group)
 	name := strings.TrimSuffix(h.Name, "/")
-	if !known || !grouped || a.done[name] {
+	if !known || !grouped || a.written[name] {
 		return nil
 	}
 
-	a.done[name] = true
+	a.written[name] = true
 	h.Uid = uid
 	h.Gid = gid
-	h.ModTime = made
+	h.ModTime = generatedModTime
 
 	return a.tar.WriteHeader(&h)
 }
 
 // lookupID returns the ID of a user or group in the host's passwd or group file. It returns false if it finds none.
-func (a *archive) number(file, name string) (int, bool) {
+func (a *archive) lookupID(file, name string) (int, bool) {
 	text, err := os.ReadFile(filepath.Join(a.host.root, file))
 	if err != nil {
 		return 0, false

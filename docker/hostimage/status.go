@@ -19,11 +19,11 @@ var ErrUnfinished = i18n.Errorf("dpkg has not finished with packages of this hos
 //
 // The states are listed in dpkg(1), section "Package states". A package that waits for triggers is unpacked and
 // configured (dpkg's doc/spec/triggers.txt), so it counts as installed. While apt runs, libc-bin is in such a state.
-func stateOf(status string) (state string, present bool) {
+func parseState(status string) (state string, present bool) {
 	state = status[strings.LastIndex(status, " ")+1:]
 	switch state {
-	case installed, "triggers-pending", "triggers-awaited":
-		return installed, true
+	case stateInstalled, "triggers-pending", "triggers-awaited":
+		return stateInstalled, true
 	case "half-installed", "unpacked", "half-configured":
 		return state, true
 	}
@@ -31,7 +31,7 @@ func stateOf(status string) (state string, present bool) {
 	return state, false // not-installed, config-files
 }
 
-const installed = "installed"
+const stateInstalled = "installed"
 
 // readStatus returns the paragraph of each package. A running dpkg writes changes to numbered files in the folder
 // updates, and merges them into the status file later.
@@ -56,7 +56,7 @@ func readStatus(root string) ([]string, error) {
 
 	latest := map[string]string{}
 	for paragraph := range strings.SplitSeq(string(text), "\n\n") {
-		f := fieldsOf(paragraph)
+		f := parseFields(paragraph)
 		latest[f["Package"]+":"+f["Architecture"]] = paragraph
 	}
 
@@ -76,7 +76,7 @@ func withoutTriggers(paragraph string) string {
 		switch key, _, _ := strings.Cut(line, ":"); key {
 		case "Triggers-Pending", "Triggers-Awaited", "Config-Version":
 		case "Status":
-			lines = append(lines, line[:strings.LastIndex(line, " ")+1]+installed)
+			lines = append(lines, line[:strings.LastIndex(line, " ")+1]+stateInstalled)
 		default:
 			lines = append(lines, line)
 		}
@@ -89,7 +89,7 @@ func withoutTriggers(paragraph string) string {
 func (h *Host) Finished(packages []string) error {
 	var list []string
 	for _, name := range packages {
-		if p := h.packages[name]; p != nil && p.state != installed {
+		if p := h.packages[name]; p != nil && p.state != stateInstalled {
 			list = append(list, name+" is "+p.state)
 		}
 	}

@@ -43,37 +43,37 @@ func (h *Host) Write(ctx context.Context, w io.Writer, packages []string, o Opti
 	}
 
 	buffer := bufio.NewWriterSize(w, 1<<20)
-	a := &archive{host: h, tar: tar.NewWriter(buffer), done: map[string]bool{}, options: o}
-	if err := a.fill(ctx, packages); err != nil {
-		return a.sum, i18n.Errorf("write the packages of this host: %w", err)
+	a := &archive{host: h, tar: tar.NewWriter(buffer), written: map[string]bool{}, options: o}
+	if err := a.writeFileSystem(ctx, packages); err != nil {
+		return a.summary, i18n.Errorf("write the packages of this host: %w", err)
 	}
 
 	if err := a.tar.Close(); err != nil {
-		return a.sum, i18n.Errorf("end the archive: %w", err)
+		return a.summary, i18n.Errorf("end the archive: %w", err)
 	}
 
 	if err := buffer.Flush(); err != nil {
-		return a.sum, i18n.Errorf("end the archive: %w", err)
+		return a.summary, i18n.Errorf("end the archive: %w", err)
 	}
 
-	return a.sum, nil
+	return a.summary, nil
 }
 
 // archive writes the files of a host, and generated entries, to a tar archive. It writes each path at most once.
 type archive struct {
 	host    *Host
 	tar     *tar.Writer
-	done    map[string]bool
+	written map[string]bool
 	options Options
-	sum     Summary
+	summary Summary
 }
 
 // generatedModTime is the modification time of generated entries.
-var made = time.Unix(0, 0)
+var generatedModTime = time.Unix(0, 0)
 
 // writeFileSystem writes the files of the packages, and then everything that a working system needs besides them.
-func (a *archive) fill(ctx context.Context, packages []string) error {
-	if err := a.skeleton(); err != nil {
+func (a *archive) writeFileSystem(ctx context.Context, packages []string) error {
+	if err := a.writeSkeleton(); err != nil {
 		return err
 	}
 
@@ -82,72 +82,72 @@ func (a *archive) fill(ctx context.Context, packages []string) error {
 			return err
 		}
 
-		if err := a.pack(name); err != nil {
+		if err := a.writePackage(name); err != nil {
 			return err
 		}
 
-		a.sum.Packages++
+		a.summary.Packages++
 
 		if a.options.Progress != nil {
-			a.options.Progress(a.sum)
+			a.options.Progress(a.summary)
 		}
 	}
 
-	if err := a.alternatives(); err != nil {
+	if err := a.writeAlternatives(); err != nil {
 		return err
 	}
 
-	if err := a.certificates(packages); err != nil {
+	if err := a.copyGeneratedFiles(packages); err != nil {
 		return err
 	}
 
-	if err := a.accounts(); err != nil {
+	if err := a.writeAccounts(); err != nil {
 		return err
 	}
 
-	if err := a.logins(); err != nil {
+	if err := a.writeLoginConfig(); err != nil {
 		return err
 	}
 
-	if err := a.mirrors(); err != nil {
+	if err := a.writePublicMirrors(); err != nil {
 		return err
 	}
 
-	if err := a.installed(); err != nil {
+	if err := a.writeBaseFiles(); err != nil {
 		return err
 	}
 
-	if err := a.runtime(); err != nil {
+	if err := a.writeRuntimeFolders(); err != nil {
 		return err
 	}
 
-	return a.records(packages)
+	return a.writeDpkgDatabase(packages)
 }
 
 // writeSkeleton writes the links of a merged usr and the folders that belong to no package.
-func (a *archive) skeleton() error {
+func (a *archive) writeSkeleton() error {
 	for _, dir := range []string{
 		"usr", "etc", "var", "var/lib", "var/lib/dpkg", "var/lib/dpkg/info",
 		"run", "dev", "proc", "sys", "root", "home", "opt", "srv", "mnt",
 	} {
-		if err := a.folder(dir, 0o755); err != nil {
+		if err := a.writeFolder(dir, 0o755); err != nil {
 			return err
 		}
 	}
 
 	for _, dir := range []string{"tmp", "var/tmp"} {
-		if err := a.folder(dir, 0o1777); err != nil {
+		if err := a.writeFolder(dir, 0o1777); err != nil {
 			return err
 		}
 	}
 
 	for _, top := range slices.Sorted(maps.Keys(a.host.mergedUsr)) {
-		to := a.host.mergedUsr[top]
-		if err := a.folder(to, 0o755); err != nil {
+		linkTarget := a.host.mergedUsr[top]
+		if err := a.writeFolder(linkTarget, 0o755); err != nil {
 			return err
 		}
 
-		if err := a.link(top, to); err != nil {
+		if err := a.writeSymlink(top, linkTarget); err != nil {
 			return err
 		}
 	}
@@ -155,61 +155,66 @@ func (a *archive) skeleton() error {
 	return nil
 }
 
-func (a *archive) folder(name string, mode int64) error {
-	if a.done[name] {
+func (a *archive) writeFolder(name string, mode int64) error {
+	if a.written[name] {
 		return nil
 	}
-	a.done[name] = true
-	return a.tar.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: mode, ModTime: made})
-}
-
-func (a *archive) link(name, to string) error {
-	if a.done[name] {
-		return nil
-	}
-
-	a.done[name] = true
+	a.written[name] = true
 	return a.tar.WriteHeader(&tar.Header{
-		Typeflag: tar.TypeSymlink,
-		Name:     name,
-		Linkname: to,
-		Mode:     0o777,
-		ModTime:  made,
+		Typeflag: tar.TypeDir,
+		Name:     name + "/",
+		Mode:     mode,
+		ModTime:  generatedModTime,
 	})
 }
 
-func (a *archive) text(name, text string, mode int64) error {
-	if a.done[name] {
+func (a *archive) writeSymlink(name, linkTarget string) error {
+	if a.written[name] {
 		return nil
 	}
 
-	a.done[name] = true
+	a.written[name] = true
+	return a.tar.WriteHeader(&tar.Header{
+		Typeflag: tar.TypeSymlink,
+		Name:     name,
+		Linkname: linkTarget,
+		Mode:     0o777,
+		ModTime:  generatedModTime,
+	})
+}
 
-	header := tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: mode, ModTime: made}
+func (a *archive) writeTextFile(name, text string, mode int64) error {
+	if a.written[name] {
+		return nil
+	}
+
+	a.written[name] = true
+
+	header := tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: mode, ModTime: generatedModTime}
 	return tarfile.AddBytes(a.tar, header, []byte(text))
 }
 
 // documentationDirs lists the folders that are left out unless Options.Documents is set. Recipes do not need them.
-var needless = []string{
+var documentationDirs = []string{
 	"usr/share/doc/", "usr/share/man/", "usr/share/info/",
 	"usr/share/locale/", "usr/share/lintian/", "usr/share/linda/",
 }
 
 // writePackage writes the files of one package.
-func (a *archive) pack(name string) error {
-	files, err := a.host.files(name)
+func (a *archive) writePackage(name string) error {
+	files, err := a.host.packageFiles(name)
 	if err != nil {
 		return err
 	}
 
 	for _, file := range files {
 		spare := !a.options.Documents &&
-			slices.ContainsFunc(needless, func(dir string) bool { return strings.HasPrefix(file, dir) })
-		if spare || a.done[file] {
+			slices.ContainsFunc(documentationDirs, func(dir string) bool { return strings.HasPrefix(file, dir) })
+		if spare || a.written[file] {
 			continue
 		}
 
-		if err := a.copy(file); err != nil {
+		if err := a.copyFile(file); err != nil {
 			return err
 		}
 	}
@@ -219,49 +224,49 @@ func (a *archive) pack(name string) error {
 
 // copyFile copies one file, link or folder of the host into the archive, without the content of a folder. A file that
 // cannot be read is recorded in Skipped.
-func (a *archive) copy(name string) error {
-	where := filepath.Join(a.host.root, name)
-	info, err := os.Lstat(where)
+func (a *archive) copyFile(name string) error {
+	hostPath := filepath.Join(a.host.root, name)
+	info, err := os.Lstat(hostPath)
 	if err != nil {
 		return nil // A package may list files that were removed later, such as documentation.
 	}
 
-	if err := a.parents(name); err != nil {
+	if err := a.writeParents(name); err != nil {
 		return err
 	}
 
 	if info.IsDir() {
-		return a.folder(name, int64(info.Mode().Perm())|special(info.Mode()))
+		return a.writeFolder(name, int64(info.Mode().Perm())|specialModeBits(info.Mode()))
 	}
 
-	var to string
+	var linkTarget string
 	if info.Mode()&fs.ModeSymlink != 0 {
-		if to, err = os.Readlink(where); err != nil {
+		if linkTarget, err = os.Readlink(hostPath); err != nil {
 			return err
 		}
 	} else if !info.Mode().IsRegular() {
 		return nil
 	}
 
-	return a.entry(name, where, to, info)
+	return a.writeHostEntry(name, hostPath, linkTarget, info)
 }
 
 // writeParents writes the parent folders of a file that are not in the archive yet.
-func (a *archive) parents(name string) error {
+func (a *archive) writeParents(name string) error {
 	dir := path.Dir(name)
-	if dir == "." || a.done[dir] {
+	if dir == "." || a.written[dir] {
 		return nil
 	}
 
-	if err := a.parents(dir); err != nil {
+	if err := a.writeParents(dir); err != nil {
 		return err
 	}
 
-	return a.folder(dir, 0o755)
+	return a.writeFolder(dir, 0o755)
 }
 
 // specialModeBits returns the sticky, setgid and setuid bits of a mode, as a tar header encodes them.
-func special(m fs.FileMode) int64 {
+func specialModeBits(m fs.FileMode) int64 {
 	var bits int64
 	if m&fs.ModeSticky != 0 {
 		bits |= 0o1000
@@ -279,8 +284,8 @@ func special(m fs.FileMode) int64 {
 
 // writeHostEntry writes the regular file or symbolic link at hostPath to the archive under name, and updates the
 // summary.
-func (a *archive) entry(name, where, to string, info fs.FileInfo) error {
-	header, err := tar.FileInfoHeader(info, to)
+func (a *archive) writeHostEntry(name, hostPath, linkTarget string, info fs.FileInfo) error {
+	header, err := tar.FileInfoHeader(info, linkTarget)
 	if err != nil {
 		return err
 	}
@@ -292,13 +297,13 @@ func (a *archive) entry(name, where, to string, info fs.FileInfo) error {
 	header.ChangeTime = time.Time{}
 
 	if header.Typeflag != tar.TypeReg {
-		a.done[name] = true
+		a.written[name] = true
 		return a.tar.WriteHeader(header)
 	}
 
-	file, err := os.Open(where)
+	file, err := os.Open(hostPath)
 	if errors.Is(err, fs.ErrPermission) {
-		a.sum.Skipped = append(a.sum.Skipped, "/"+name)
+		a.summary.Skipped = append(a.summary.Skipped, "/"+name)
 		return nil
 	}
 
@@ -312,10 +317,10 @@ func (a *archive) entry(name, where, to string, info fs.FileInfo) error {
 		return err
 	}
 
-	a.done[name] = true
+	a.written[name] = true
 	n, err := io.CopyN(a.tar, file, header.Size)
-	a.sum.Files++
-	a.sum.Bytes += n
+	a.summary.Files++
+	a.summary.Bytes += n
 
 	return err
 }

@@ -19,16 +19,16 @@ import (
 const labelCreated = "rbc.created."
 
 // unsetTrait is the value of a trait that a service does not have.
-const unset = "none"
+const unsetTrait = "none"
 
 // serviceTraits returns the traits of a service by name. A trait is a setting that users can change with docker service
 // update, formatted as text.
-func traits(service swarm.ServiceSpec) map[string]string {
+func serviceTraits(service swarm.ServiceSpec) map[string]string {
 	machine := containerOf(service.TaskTemplate)
-	limits := valueOf(valueOf(service.TaskTemplate.Resources).Limits)
+	limits := valueOrZero(valueOrZero(service.TaskTemplate.Resources).Limits)
 
 	var ports, volumes []string
-	for _, p := range valueOf(service.EndpointSpec).Ports {
+	for _, p := range valueOrZero(service.EndpointSpec).Ports {
 		ports = append(ports, fmt.Sprintf("%d:%d/%s", p.PublishedPort, p.TargetPort, p.Protocol))
 	}
 
@@ -40,29 +40,29 @@ func traits(service swarm.ServiceSpec) map[string]string {
 	}
 
 	list := func(items []string) string {
-		return cmp.Or(strings.Join(slices.Sorted(slices.Values(items)), ", "), unset)
+		return cmp.Or(strings.Join(slices.Sorted(slices.Values(items)), ", "), unsetTrait)
 	}
 
 	// The client's ServiceCreate shortens the name of an image, and adds the default tag.
 	image := strings.TrimPrefix(strings.TrimPrefix(machine.Image, "docker.io/"), "library/")
 	return map[string]string{
 		"image": strings.TrimSuffix(image, ":latest"), "ports": list(ports), "volumes": list(volumes),
-		"constraints": list(valueOf(service.TaskTemplate.Placement).Constraints),
+		"constraints": list(valueOrZero(service.TaskTemplate.Placement).Constraints),
 		"cpus":        formatCPUs(limits.NanoCPUs), "memory": formatMemory(limits.MemoryBytes),
-		"replicas": strconv.FormatUint(max(replicas(service), 1), 10), // 0 is reported as the phase Stopped
+		"replicas": strconv.FormatUint(max(replicaCount(service), 1), 10), // 0 is reported as the phase Stopped
 	}
 }
 
 func formatCPUs(nano int64) string {
 	if nano <= 0 {
-		return unset
+		return unsetTrait
 	}
 	return strconv.FormatFloat(float64(nano)/1e9, 'f', -1, 64)
 }
 
 func formatMemory(bytes int64) string {
 	if bytes <= 0 {
-		return unset
+		return unsetTrait
 	}
 	return fmt.Sprintf("%d MiB", bytes>>20)
 }
@@ -70,13 +70,13 @@ func formatMemory(bytes int64) string {
 // findDrift returns the differences between a service and the target properties. A trait that the properties do not set
 // is compared with its value at creation, because the properties lack the settings from the model while no manager
 // runs.
-func (s settings) differences(service swarm.ServiceSpec) (list []target.Difference) {
+func (s settings) findDrift(service swarm.ServiceSpec) (list []target.Difference) {
 	created := containerOf(service.TaskTemplate).Labels
-	wanted := traits(s.serviceSpec("", "", created[labelNode]))
-	has := traits(service)
+	wanted := serviceTraits(s.serviceSpec("", "", created[labelNode]))
+	has := serviceTraits(service)
 
 	unknown := map[string]bool{
-		"image": !s.namesImage, "ports": s.publishes && len(s.Ports) == 0, "volumes": len(s.Volumes) == 0,
+		"image": !s.hasExplicitImage, "ports": s.publishesPorts && len(s.Ports) == 0, "volumes": len(s.Volumes) == 0,
 		"cpus": s.MilliCPU == 0, "memory": s.Memory == 0,
 	}
 
@@ -94,7 +94,11 @@ func (s settings) differences(service swarm.ServiceSpec) (list []target.Differen
 	maps.Copy(labels, s.Labels)
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		if has := service.Labels[name]; has != labels[name] {
-			list = append(list, target.Difference{What: "label " + name, Want: labels[name], Has: cmp.Or(has, unset)})
+			list = append(list, target.Difference{
+				What: "label " + name,
+				Want: labels[name],
+				Has:  cmp.Or(has, unsetTrait),
+			})
 		}
 	}
 
@@ -103,10 +107,10 @@ func (s settings) differences(service swarm.ServiceSpec) (list []target.Differen
 
 // Compare returns how the machine's service differs from spec. It implements target.Comparer.
 func (h *Handler) Compare(ctx context.Context, spec target.Spec) (list []target.Difference, err error) {
-	err = h.call(ctx, "compare the machine", spec, func(ctx context.Context, s session) error {
-		service, err := s.service(ctx)
+	err = h.withSession(ctx, "compare the machine", spec, func(ctx context.Context, s session) error {
+		service, err := s.findService(ctx)
 		if err == nil {
-			list = s.differences(service.Spec)
+			list = s.findDrift(service.Spec)
 		}
 		return err
 	})
@@ -117,7 +121,7 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) (list []target.
 // Relabel sets the labels of spec on the machine's service, and drops an expiry that spec does not have. The task keeps
 // running. It implements target.Relabeler.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
-	return h.update(ctx, "label the machine", spec, func(s settings, to *swarm.ServiceSpec) {
+	return h.updateService(ctx, "label the machine", spec, func(s settings, to *swarm.ServiceSpec) {
 		labels := map[string]string{}
 		maps.Copy(labels, to.Labels)
 		delete(labels, target.LabelExpires)

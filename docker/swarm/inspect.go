@@ -21,12 +21,12 @@ import (
 
 // findRunningTask returns the task that runs the machine, and its node. It returns a notRunningError if the service has
 // no running task.
-func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
-	service, tasks, err := s.machine(ctx)
+func (s session) findRunningTask(ctx context.Context) (swarm.Task, swarm.Node, error) {
+	service, tasks, err := s.findServiceAndTasks(ctx)
 	at := slices.IndexFunc(tasks, isRunning)
 	if err == nil && at < 0 {
-		m := s.explain(ctx, stateOf(service, tasks), service)
-		err = idleError{cmp.Or(m.Waiting, i18n.Raw(m.Reason))}
+		m := s.explainWaiting(ctx, machineState(service, tasks), service)
+		err = notRunningError{cmp.Or(m.Waiting, i18n.Raw(m.Reason))}
 	}
 
 	if err != nil {
@@ -38,15 +38,15 @@ func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
 }
 
 // notRunningError says why a service has no running task.
-type idleError struct{ reason i18n.Text }
+type notRunningError struct{ reason i18n.Text }
 
-func (e idleError) Error() string    { return e.reason.String() }
-func (e idleError) Words() i18n.Text { return e.reason }
+func (e notRunningError) Error() string    { return e.reason.String() }
+func (e notRunningError) Words() i18n.Text { return e.reason }
 
 // nodeAddress returns the address of a node. For a manager node it uses the manager address, because the node status
 // may say 0.0.0.0.
-func addressOf(n swarm.Node) string {
-	if host, _, err := net.SplitHostPort(valueOf(n.ManagerStatus).Addr); err == nil {
+func nodeAddress(n swarm.Node) string {
+	if host, _, err := net.SplitHostPort(valueOrZero(n.ManagerStatus).Addr); err == nil {
 		return host
 	}
 	return n.Status.Addr
@@ -55,26 +55,26 @@ func addressOf(n swarm.Node) string {
 // Facts returns the node, image, memory limit and published ports of the machine's task. If no task runs, it only
 // describes the service and gives the reason. It implements cluster.Engine.
 func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Facts, err error) {
-	err = h.call(ctx, "inspect the machine", spec, func(ctx context.Context, s session) error {
-		task, n, err := s.running(ctx)
-		if idle, ok := errors.AsType[idleError](err); ok {
-			facts.Kind = i18n.Textf("service %s (%s)", s.name(), idle)
+	err = h.withSession(ctx, "inspect the machine", spec, func(ctx context.Context, s session) error {
+		task, n, err := s.findRunningTask(ctx)
+		if idle, ok := errors.AsType[notRunningError](err); ok {
+			facts.Kind = i18n.Textf("service %s (%s)", s.serviceName(), idle)
 			return nil
 		} else if err != nil {
 			return err
 		}
 
 		facts = cluster.Facts{
-			Kind:   i18n.Textf("service %s on %s", s.name(), n.Description.Hostname),
+			Kind:   i18n.Textf("service %s on %s", s.serviceName(), n.Description.Hostname),
 			Image:  containerOf(task.Spec).Image,
-			Memory: valueOf(valueOf(task.Spec.Resources).Limits).MemoryBytes,
+			Memory: valueOrZero(valueOrZero(task.Spec.Resources).Limits).MemoryBytes,
 			Node:   n.Description.Hostname,
 		}
 
 		for _, p := range slices.Compact(slices.SortedFunc(
 			slices.Values(task.Status.PortStatus.Ports), swarm.PortConfig.Compare)) { // IPv6 repeats the ports.
 			facts.Endpoints = append(facts.Endpoints, cluster.Endpoint{
-				Host:     addressOf(n),
+				Host:     nodeAddress(n),
 				Port:     int(p.PublishedPort),
 				Machine:  int(p.TargetPort),
 				Protocol: string(p.Protocol),
@@ -88,38 +88,40 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 }
 
 // nodeEndpointKey returns the name of the target property that sets the engine endpoint of a node.
-func nodeKey(n swarm.Node) string {
+func nodeEndpointKey(n swarm.Node) string {
 	return strings.Replace(keyNode, "<NAME>", n.Description.Hostname, 1)
 }
 
 // nodeEndpoint returns the endpoint of a node's engine. Unless the target sets one, it is an SSH URL for the node's
 // address, with the same user and port as for the manager node.
-func (s settings) endpointOf(n swarm.Node) string {
+func (s settings) nodeEndpoint(n swarm.Node) string {
 	u := url.URL{Scheme: "ssh"}
 	if manager, err := url.Parse(s.endpoint); err == nil && manager.Scheme == u.Scheme {
 		u = *manager
 	}
 
-	u.Host = strings.TrimSuffix(net.JoinHostPort(addressOf(n), u.Port()), ":")
-	return cmp.Or(strings.TrimSpace(s.engines[n.Description.Hostname]), u.String())
+	u.Host = strings.TrimSuffix(net.JoinHostPort(nodeAddress(n), u.Port()), ":")
+	return cmp.Or(strings.TrimSpace(s.nodeEndpoints[n.Description.Hostname]), u.String())
 }
 
 // connectToNode returns a connection to the engine of a node. It is needed because a swarm forwards neither exec nor
 // requests about volumes and images.
-func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error) {
+func (s session) connectToNode(ctx context.Context, n swarm.Node) (*connection, error) {
 	if n.ID == s.node.NodeID {
 		return s.connection, nil
 	}
 
-	c, err := s.handler.connect(ctx, s.endpointOf(n), func(c *connection) error {
+	c, err := s.handler.connect(ctx, s.nodeEndpoint(n), func(c *connection) error {
 		if c.node.NodeID != n.ID {
 			return i18n.Errorf("%s is another engine", c.engine.Host())
 		}
 		return nil
 	})
 	if err != nil {
-		return nil, refuse(target.Invalid, "this needs the engine of the node %s: %v; give the host of the manager "+
-			"access to it, or set %s = ssh://USER@HOST in the target and push", n.Description.Hostname, err, nodeKey(n))
+		return nil, classifiedErrorf(target.Invalid,
+			"this needs the engine of the node %s: %v; give the host of the manager "+
+				"access to it, or set %s = ssh://USER@HOST in the target and push",
+			n.Description.Hostname, err, nodeEndpointKey(n))
 	}
 
 	return c, nil
@@ -129,8 +131,8 @@ func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error
 // implements cluster.Engine.
 func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Terminal, command []string) (int, error) {
 	exit := 0
-	err := h.call(ctx, "open a shell on", spec, func(limited context.Context, s session) error {
-		task, n, err := s.running(limited)
+	err := h.withSession(ctx, "open a shell on", spec, func(limited context.Context, s session) error {
+		task, n, err := s.findRunningTask(limited)
 		if err != nil {
 			return err
 		}
@@ -139,10 +141,10 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Termina
 			command = cluster.Shell(installerOf(task.Spec) != "")
 		}
 
-		c, err := s.engineOf(limited, n)
+		c, err := s.connectToNode(limited, n)
 		if err == nil {
 			exit, err = c.engine.Shell(ctx,
-				valueOf(task.Status.ContainerStatus).ContainerID, docker.Terminal(t), command)
+				valueOrZero(task.Status.ContainerStatus).ContainerID, docker.Terminal(t), command)
 		}
 
 		return err
@@ -155,10 +157,10 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Termina
 // with the last 200 lines. The log of a service covers all nodes, and continues with the next task. It implements
 // cluster.Engine.
 func (h *Handler) FollowLog(
-	ctx context.Context, spec target.Spec, after time.Time, take func(time.Time, string),
+	ctx context.Context, spec target.Spec, after time.Time, onLine func(time.Time, string),
 ) error {
-	return h.call(ctx, "read the log of the machine", spec, func(limited context.Context, s session) error {
-		service, err := s.service(limited)
+	return h.withSession(ctx, "read the log of the machine", spec, func(limited context.Context, s session) error {
+		service, err := s.findService(limited)
 		if err != nil {
 			return err
 		}
@@ -175,6 +177,6 @@ func (h *Handler) FollowLog(
 		}
 		defer logs.Close()
 
-		return docker.ReadLog(logs, func(line docker.LogLine) { take(line.Time, line.Text) })
+		return docker.ReadLog(logs, func(line docker.LogLine) { onLine(line.Time, line.Text) })
 	})
 }

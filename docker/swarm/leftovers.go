@@ -21,10 +21,10 @@ type leftover struct {
 
 // listLeftovers returns the secrets, volumes, installers and networks that no machine uses. It finds volumes through
 // their records, because a manager node does not list the volumes of other nodes.
-func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
-	secrets, secretsErr := s.api.SecretList(ctx, client.SecretListOptions{Filters: withLabel(target.LabelToken)})
-	networks, networksErr := s.api.NetworkList(ctx, client.NetworkListOptions{Filters: withLabel(target.LabelDomain)})
-	records, recordsErr := s.records(ctx)
+func (s session) listLeftovers(ctx context.Context) (list []leftover, err error) {
+	secrets, secretsErr := s.api.SecretList(ctx, client.SecretListOptions{Filters: labelFilter(target.LabelToken)})
+	networks, networksErr := s.api.NetworkList(ctx, client.NetworkListOptions{Filters: labelFilter(target.LabelDomain)})
+	records, recordsErr := s.listVolumeRecords(ctx)
 	// List the services last, so that the list has every service that uses one of the objects above.
 	services, err := s.api.ServiceList(ctx, client.ServiceListOptions{})
 	if err := cmp.Or(secretsErr, networksErr, recordsErr, err); err != nil {
@@ -50,19 +50,20 @@ func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(records)) {
-		if c := records[name]; userOf(services.Items, name) == "" {
+		if c := records[name]; serviceUsingVolume(services.Items, name) == "" {
 			add(target.Leftover{Kind: "volume", ID: volumeID(c), Created: c.CreatedAt, Kept: true}, c.Spec.Labels,
 				func() error { return s.removeVolume(ctx, c) })
 		}
 	}
 
-	for _, i := range idleInstallers(services.Items) {
+	for _, i := range unusedInstallers(services.Items) {
 		add(target.Leftover{Kind: "service", ID: i.Spec.Name, Created: i.CreatedAt}, i.Spec.Labels,
 			func() error { return s.removeInstaller(ctx, i) })
 	}
 
 	for _, n := range networks.Items {
-		if n.Driver == "overlay" && n.Labels[target.LabelDomain] != "" && attachedTo(services.Items, n.ID) == 0 {
+		if n.Driver == "overlay" && n.Labels[target.LabelDomain] != "" &&
+			countAttachedServices(services.Items, n.ID) == 0 {
 			add(target.Leftover{Kind: "network", ID: n.Name, Created: n.Created}, n.Labels, func() error {
 				_, err := s.api.NetworkRemove(ctx, n.ID, client.NetworkRemoveOptions{})
 				return err
@@ -79,8 +80,8 @@ func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) (list []target.Leftover, err error) {
 	spec := target.Spec{Properties: properties}
-	err = h.call(ctx, "list the leftovers in the swarm", spec, func(ctx context.Context, s session) error {
-		all, err := s.leftovers(ctx)
+	err = h.withSession(ctx, "list the leftovers in the swarm", spec, func(ctx context.Context, s session) error {
+		all, err := s.listLeftovers(ctx)
 		for _, l := range all {
 			if domain == "" || l.Key.Domain == domain {
 				list = append(list, l.Leftover)
@@ -96,8 +97,8 @@ func (h *Handler) Leftovers(
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	spec := target.Spec{Properties: properties}
 	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
-	return h.call(ctx, op, spec, func(ctx context.Context, s session) error {
-		all, err := s.leftovers(ctx)
+	return h.withSession(ctx, op, spec, func(ctx context.Context, s session) error {
+		all, err := s.listLeftovers(ctx)
 		for _, now := range all {
 			if now.Kind == l.Kind && now.ID == l.ID && now.Key == l.Key {
 				err = cmp.Or(err, ignoreMissing(now.remove()))

@@ -17,22 +17,23 @@ import (
 
 // networkName returns the name of the overlay network that the machines of a deployment share.
 func (s settings) networkName() string {
-	return target.Key{Domain: s.spec.Key.Domain, App: "roboconf", Scope: s.spec.Key.Domain}.Name(nameLimit)
+	return target.Key{Domain: s.spec.Key.Domain, App: "roboconf", Scope: s.spec.Key.Domain}.Name(maxNameLength)
 }
 
 // findNetwork returns the overlay network of the deployment, or the zero value if there is none. It fails if a network
 // with that name does not belong to the deployment.
-func (s session) network(ctx context.Context) (network.Network, error) {
+func (s session) findNetwork(ctx context.Context) (network.Network, error) {
 	found, err := s.api.NetworkInspect(ctx, s.networkName(), client.NetworkInspectOptions{Scope: "swarm"})
 	if err == nil && found.Network.Labels[target.LabelDomain] != s.spec.Key.Domain {
-		err = refuse(target.Conflict, "the network %s does not belong to this deployment; remove it", s.networkName())
+		err = classifiedErrorf(target.Conflict, "the network %s does not belong to this deployment; remove it",
+			s.networkName())
 	}
 	return found.Network.Network, ignoreMissing(err)
 }
 
 // ensureNetwork returns the ID of the overlay network, and creates the network if it does not exist yet.
 func (s session) ensureNetwork(ctx context.Context) (string, error) {
-	if there, err := s.network(ctx); err != nil || there.ID != "" {
+	if there, err := s.findNetwork(ctx); err != nil || there.ID != "" {
 		return there.ID, err
 	}
 
@@ -44,7 +45,7 @@ func (s session) ensureNetwork(ctx context.Context) (string, error) {
 	made, err := s.api.NetworkCreate(ctx, s.networkName(), o)
 	if err != nil {
 		// Another machine may have created the network in the meantime.
-		if there, failed := s.network(ctx); failed == nil && there.ID != "" {
+		if there, failed := s.findNetwork(ctx); failed == nil && there.ID != "" {
 			return there.ID, nil
 		}
 	}
@@ -53,7 +54,7 @@ func (s session) ensureNetwork(ctx context.Context) (string, error) {
 }
 
 // countAttachedServices returns how many services use a network.
-func attachedTo(services []swarm.Service, networkID string) (n int) {
+func countAttachedServices(services []swarm.Service, networkID string) (n int) {
 	for _, service := range services {
 		for _, a := range service.Spec.TaskTemplate.Networks {
 			if a.Target == networkID {
@@ -68,7 +69,7 @@ func attachedTo(services []swarm.Service, networkID string) (n int) {
 // reviewNetwork checks that the overlay network has addresses for the given number of new machines, and that a new
 // subnet overlaps no other network. It adds its findings to r.
 func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int, r *cluster.Review) error {
-	own, err := s.network(ctx)
+	own, err := s.findNetwork(ctx)
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int,
 
 	// The first address, the last address and the gateway are reserved, and so is one address for each node with a
 	// task.
-	machines += attachedTo(inv.services, own.ID)
+	machines += countAttachedServices(inv.services, own.ID)
 	if room := 1<<max(32-bits, 0) - 3 - min(len(inv.nodes), machines); machines > room {
 		r.Blockers = append(r.Blockers, i18n.Textf("the overlay network has addresses for %d machines, not %d; "+
 			"set a larger %s, which takes effect after destroy", max(room, 0), machines, keySubnet))

@@ -22,8 +22,8 @@ type inventory struct {
 	nodes    []*node // sorted by name
 	services []swarm.Service
 	// tasks maps the ID of a service to its tasks, the newest first.
-	tasks   map[string][]swarm.Task
-	records map[string]swarm.Config
+	tasks         map[string][]swarm.Task
+	volumeRecords map[string]swarm.Config
 }
 
 // node is a swarm node with the resources that are still free on it.
@@ -31,26 +31,26 @@ type node struct {
 	swarm.Node
 	free swarm.Resources
 	// portUsers maps the portName of each published port to the service or machine that uses it.
-	ports   map[string]i18n.Text
-	volumes int
+	portUsers   map[string]i18n.Text
+	volumeCount int
 }
 
 func (n *node) name() string { return n.Description.Hostname }
 
-func (s session) inventory(ctx context.Context) (inventory, error) {
+func (s session) loadInventory(ctx context.Context) (inventory, error) {
 	nodes, nodesErr := s.api.NodeList(ctx, client.NodeListOptions{})
 	services, servicesErr := s.api.ServiceList(ctx, client.ServiceListOptions{})
-	tasks, tasksErr := s.tasks(ctx, nil)
-	records, err := s.records(ctx)
+	tasks, tasksErr := s.listTasks(ctx, nil)
+	records, err := s.listVolumeRecords(ctx)
 	return newInventory(nodes.Items, services.Items, tasks, records), cmp.Or(nodesErr, servicesErr, tasksErr, err)
 }
 
 func newInventory(
 	nodes []swarm.Node, services []swarm.Service, tasks []swarm.Task, records map[string]swarm.Config,
 ) inventory {
-	inv := inventory{services: services, records: records, tasks: map[string][]swarm.Task{}}
+	inv := inventory{services: services, volumeRecords: records, tasks: map[string][]swarm.Task{}}
 	for _, n := range nodes {
-		inv.nodes = append(inv.nodes, &node{Node: n, free: n.Description.Resources, ports: map[string]i18n.Text{}})
+		inv.nodes = append(inv.nodes, &node{Node: n, free: n.Description.Resources, portUsers: map[string]i18n.Text{}})
 	}
 
 	slices.SortFunc(inv.nodes, func(a, b *node) int { return strings.Compare(a.name()+" "+a.ID, b.name()+" "+b.ID) })
@@ -60,47 +60,47 @@ func newInventory(
 	}
 
 	for _, c := range records {
-		if n := inv.node(c.Spec.Labels[labelNode]); n != nil {
-			n.volumes++
+		if n := inv.findNode(c.Spec.Labels[labelNode]); n != nil {
+			n.volumeCount++
 		}
 	}
 
 	for _, service := range services {
-		inv.count(service)
+		inv.reserveForService(service)
 	}
 
 	return inv
 }
 
 // reserveForService subtracts the resources and ports that a service uses from its nodes.
-func (inv inventory) count(service swarm.Service) {
+func (inv inventory) reserveForService(service swarm.Service) {
 	user := i18n.Textf("the service %s", service.Spec.Name)
-	ports := valueOf(service.Spec.EndpointSpec).Ports
-	reserved := valueOf(valueOf(service.Spec.TaskTemplate.Resources).Reservations)
+	ports := valueOrZero(service.Spec.EndpointSpec).Ports
+	reserved := valueOrZero(valueOrZero(service.Spec.TaskTemplate.Resources).Reservations)
 
 	for _, p := range service.Endpoint.Ports {
 		// The routing mesh opens the port on every node.
 		if p.PublishMode != swarm.PortConfigPublishModeHost {
 			for _, n := range inv.nodes {
-				n.ports[portName(p)] = user
+				n.portUsers[portName(p)] = user
 			}
 		}
 	}
 
-	if n := inv.node(containerOf(service.Spec.TaskTemplate).Labels[labelNode]); n != nil {
-		n.take(user, reserved, ports) // This also applies before the task is scheduled.
+	if n := inv.findNode(containerOf(service.Spec.TaskTemplate).Labels[labelNode]); n != nil {
+		n.reserve(user, reserved, ports) // This also applies before the task is scheduled.
 		return
 	}
 
 	for _, t := range inv.tasks[service.ID] {
-		if n := inv.node(t.NodeID); n != nil && !hasEnded(t) {
-			n.take(user, reserved, slices.Concat(ports, t.Status.PortStatus.Ports))
+		if n := inv.findNode(t.NodeID); n != nil && !isTerminated(t) {
+			n.reserve(user, reserved, slices.Concat(ports, t.Status.PortStatus.Ports))
 		}
 	}
 }
 
 // findNode returns the node with the given ID, or nil if there is none.
-func (inv inventory) node(id string) *node {
+func (inv inventory) findNode(id string) *node {
 	if at := slices.IndexFunc(inv.nodes, func(n *node) bool { return n.ID == id }); at >= 0 {
 		return inv.nodes[at]
 	}
@@ -110,17 +110,17 @@ func (inv inventory) node(id string) *node {
 func portName(p swarm.PortConfig) string { return fmt.Sprintf("%d/%s", p.PublishedPort, p.Protocol) }
 
 // reserve subtracts resources from the free resources of the node, and marks the ports as taken by user.
-func (n *node) take(user i18n.Text, reserved swarm.Resources, ports []swarm.PortConfig) {
+func (n *node) reserve(user i18n.Text, reserved swarm.Resources, ports []swarm.PortConfig) {
 	n.free.NanoCPUs -= reserved.NanoCPUs
 	n.free.MemoryBytes -= reserved.MemoryBytes
 	for _, p := range ports {
-		n.ports[portName(p)] = user
+		n.portUsers[portName(p)] = user
 	}
 }
 
 // unavailableState returns the state that keeps a node from getting tasks: down, drained or paused. It returns "" for
 // an available node.
-func unavailability(n swarm.Node) i18n.Text {
+func unavailableState(n swarm.Node) i18n.Text {
 	switch {
 	case n.Status.State != swarm.NodeStateReady:
 		return "[[node]]down"
@@ -135,7 +135,7 @@ func unavailability(n swarm.Node) i18n.Text {
 
 // meetsConstraint reports whether the node satisfies a placement constraint. As in NodeMatches of SwarmKit, values are
 // case-insensitive, and a missing label counts as empty.
-func (n *node) meets(c targetkeys.Constraint) bool {
+func (n *node) meetsConstraint(c targetkeys.Constraint) bool {
 	value := map[string]string{
 		"node.id": n.ID, "node.hostname": n.name(), "node.ip": n.Status.Addr, "node.role": string(n.Spec.Role),
 		"node.platform.os": n.Description.Platform.OS, "node.platform.arch": n.Description.Platform.Architecture,
@@ -155,24 +155,25 @@ func (n *node) meets(c targetkeys.Constraint) bool {
 
 // whyUnsuitable returns why the node cannot run a machine, as a phrase that follows the name of the node. It returns ""
 // if the node can run the machine.
-func (n *node) obstacle(s settings) i18n.Text {
+func (n *node) whyUnsuitable(s settings) i18n.Text {
 	for _, text := range s.constraints {
 		// readSettings has checked the syntax.
-		if c, _ := targetkeys.ParseConstraint(text); !n.meets(c) {
+		if c, _ := targetkeys.ParseConstraint(text); !n.meetsConstraint(c) {
 			return i18n.Textf("does not meet %s", text)
 		}
 	}
 
 	isDriver := func(p swarm.PluginDescription) bool {
-		return p.Type == "Volume" && (p.Name == s.driver.Name || p.Name == s.driver.Name+":latest")
+		return p.Type == "Volume" && (p.Name == s.volumeDriver.Name || p.Name == s.volumeDriver.Name+":latest")
 	}
 	switch need := s.reservation(); {
-	case unavailability(n.Node) != "":
-		return i18n.Textf("is %s", unavailability(n.Node))
+	case unavailableState(n.Node) != "":
+		return i18n.Textf("is %s", unavailableState(n.Node))
 	case n.Description.Platform.OS != "linux":
 		return "does not run Linux"
-	case len(s.Volumes) > 0 && s.driver.Name != "local" && !slices.ContainsFunc(n.Description.Engine.Plugins, isDriver):
-		return i18n.Textf("lacks the volume driver %s", s.driver.Name)
+	case len(s.Volumes) > 0 && s.volumeDriver.Name != "local" &&
+		!slices.ContainsFunc(n.Description.Engine.Plugins, isDriver):
+		return i18n.Textf("lacks the volume driver %s", s.volumeDriver.Name)
 	case need.MemoryBytes > max(n.free.MemoryBytes, 0):
 		return i18n.Textf("has %s left for %s = %s",
 			formatMemory(n.free.MemoryBytes), cluster.MemoryKey, formatMemory(need.MemoryBytes))
@@ -181,8 +182,8 @@ func (n *node) obstacle(s settings) i18n.Text {
 			formatCPUs(n.free.NanoCPUs), cluster.CPUsKey, formatCPUs(need.NanoCPUs))
 	}
 
-	for _, p := range s.ports() {
-		if user := n.ports[portName(p)]; user != "" && p.PublishedPort != 0 {
+	for _, p := range s.publishedPorts() {
+		if user := n.portUsers[portName(p)]; user != "" && p.PublishedPort != 0 {
 			return i18n.Textf("has given the port %s to %s", portName(p), user)
 		}
 	}
@@ -193,19 +194,19 @@ func (n *node) obstacle(s settings) i18n.Text {
 // findVolumeNode returns the node that has the volumes of a machine, or nil if none of the volumes exists yet. It fails
 // if another service uses one of them, if a record has an unknown format, or if they are not all on one node of the
 // swarm.
-func (inv inventory) volumeNode(s settings) (found *node, err error) {
+func (inv inventory) findVolumeNode(s settings) (found *node, err error) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
-		record, recorded := inv.records[name]
-		user := userOf(inv.services, name)
-		n := inv.node(record.Spec.Labels[labelNode])
+		record, recorded := inv.volumeRecords[name]
+		user := serviceUsingVolume(inv.services, name)
+		n := inv.findNode(record.Spec.Labels[labelNode])
 		switch {
-		case user != "" && user != s.name():
+		case user != "" && user != s.serviceName():
 			return nil, i18n.Errorf("the service %s uses its volume %s; destroy that deployment first, "+
 				"or see roboconf orphans", user, name)
 		case !recorded:
-		case checkFormat(record) != nil:
-			return nil, checkFormat(record)
+		case checkRecordFormat(record) != nil:
+			return nil, checkRecordFormat(record)
 		case n == nil:
 			return nil, i18n.Errorf("its volume %s is on the node %s, which has left the swarm; "+
 				"after docker config rm %[1]s, it gets a new one", name, record.Spec.Labels[labelHostname])
@@ -221,32 +222,32 @@ func (inv inventory) volumeNode(s settings) (found *node, err error) {
 }
 
 // maxNodesInError is how many nodes an error names.
-const shownNodes = 5
+const maxNodesInError = 5
 
 // reserveNode chooses a node that can run a machine, and reserves the machine's resources and ports on it. A machine
 // with existing volumes gets their node. Otherwise it prefers the node with the fewest volumes, and then with the most
 // unreserved memory.
-func (inv inventory) place(s settings) (*node, error) {
-	pinned, err := inv.volumeNode(s)
+func (inv inventory) reserveNode(s settings) (*node, error) {
+	pinned, err := inv.findVolumeNode(s)
 	if err != nil {
 		return nil, err
 	}
-	if pinned != nil && pinned.obstacle(s) != "" {
-		return nil, i18n.Errorf("its volumes are on the node %s, which %s", pinned.name(), pinned.obstacle(s))
+	if pinned != nil && pinned.whyUnsuitable(s) != "" {
+		return nil, i18n.Errorf("its volumes are on the node %s, which %s", pinned.name(), pinned.whyUnsuitable(s))
 	}
 
 	var suitable []*node
 	var obstacles []i18n.Text
 	for _, n := range inv.nodes {
-		if text := n.obstacle(s); text == "" {
+		if text := n.whyUnsuitable(s); text == "" {
 			suitable = append(suitable, n)
 		} else {
 			obstacles = append(obstacles, i18n.Textf("%s %s", n.name(), text))
 		}
 	}
 
-	if more := len(obstacles) - shownNodes; more > 0 {
-		obstacles = append(obstacles[:shownNodes], i18n.Textf("and %d more", more))
+	if more := len(obstacles) - maxNodesInError; more > 0 {
+		obstacles = append(obstacles[:maxNodesInError], i18n.Textf("and %d more", more))
 	}
 
 	if suitable == nil {
@@ -254,24 +255,24 @@ func (inv inventory) place(s settings) (*node, error) {
 	}
 
 	best := cmp.Or(pinned, slices.MinFunc(suitable, func(a, b *node) int {
-		return cmp.Or(cmp.Compare(a.volumes, b.volumes), cmp.Compare(b.free.MemoryBytes, a.free.MemoryBytes))
+		return cmp.Or(cmp.Compare(a.volumeCount, b.volumeCount), cmp.Compare(b.free.MemoryBytes, a.free.MemoryBytes))
 	}))
 	if pinned == nil {
-		best.volumes += len(s.Volumes)
+		best.volumeCount += len(s.Volumes)
 	}
 
-	best.take(i18n.Raw(s.spec.Key.Scope), s.reservation(), s.ports())
+	best.reserve(i18n.Raw(s.spec.Key.Scope), s.reservation(), s.publishedPorts())
 	return best, nil
 }
 
 // countSuitableNodes returns how many nodes could run a machine.
-func (inv inventory) choices(s settings) (count int) {
-	if pinned, _ := inv.volumeNode(s); pinned != nil { // reserveNode reports the error.
+func (inv inventory) countSuitableNodes(s settings) (count int) {
+	if pinned, _ := inv.findVolumeNode(s); pinned != nil { // reserveNode reports the error.
 		return 1
 	}
 
 	for _, n := range inv.nodes {
-		if n.obstacle(s) == "" {
+		if n.whyUnsuitable(s) == "" {
 			count++
 		}
 	}

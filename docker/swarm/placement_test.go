@@ -13,7 +13,7 @@ import (
 // machineWith returns the settings of a machine with lines of properties.
 func machineWith(t *testing.T, scope string, lines ...string) settings {
 	t.Helper()
-	s, err := read(specWith(scope, lines...))
+	s, err := readSettings(specWith(scope, lines...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func threeNodes() (nodes []swarm.Node) {
 func wantPlace(t *testing.T, inv inventory, s settings, want string) {
 	t.Helper()
 
-	n, err := inv.place(s)
+	n, err := inv.reserveNode(s)
 	got := fmt.Sprint(err)
 	if err == nil {
 		got = "placed on " + n.name()

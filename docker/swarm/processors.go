@@ -12,20 +12,20 @@ import (
 // names it.
 func (h *Handler) Processors(ctx context.Context, properties map[string]string) (all []string, err error) {
 	spec := target.Spec{Properties: properties}
-	wanted, err := read(spec)
+	wanted, err := readSettings(spec)
 	if err != nil {
 		return nil, err
 	}
 
-	err = h.call(ctx, "probe the swarm", spec, func(ctx context.Context, s session) error {
-		inv, err := s.inventory(ctx)
+	err = h.withSession(ctx, "probe the swarm", spec, func(ctx context.Context, s session) error {
+		inv, err := s.loadInventory(ctx)
 		for _, n := range inv.nodes {
 			excludes := func(text string) bool {
 				c, _ := targetkeys.ParseConstraint(text)
-				return !n.meets(c)
+				return !n.meetsConstraint(c)
 			}
 
-			if unavailability(n.Node) == "" && !slices.ContainsFunc(wanted.constraints, excludes) {
+			if unavailableState(n.Node) == "" && !slices.ContainsFunc(wanted.constraints, excludes) {
 				all = append(all, n.Description.Platform.Architecture)
 			}
 		}

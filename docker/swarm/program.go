@@ -34,7 +34,7 @@ const (
 	// on its node has provided the agent.
 	restartDelay = 2 * time.Second
 	// volumeRemovalTimeout limits the time for removing the volumes of an installer.
-	releaseTime = 15 * time.Second
+	volumeRemovalTimeout = 15 * time.Second
 )
 
 // installerName returns the name of the installer service and its volume. The name changes with the agent and with the
@@ -42,7 +42,11 @@ const (
 func (s settings) installerName() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", s.Program.Installer, s.constraints))
 	domain := s.spec.Key.Domain
-	return target.Key{Domain: fmt.Sprintf("%s %x", domain, sum), App: "roboconf-agent", Scope: domain}.Name(nameLimit)
+	return target.Key{
+		Domain: fmt.Sprintf("%s %x", domain, sum),
+		App:    "roboconf-agent",
+		Scope:  domain,
+	}.Name(maxNameLength)
 }
 
 // agentMount returns the mount of the volume that contains the agent. Machines and installers use the same options,
@@ -102,7 +106,7 @@ func (s settings) adaptToProgram(task *swarm.TaskSpec) {
 	}
 
 	if k := s.spec.Key; !cluster.IsHostName(machine.Hostname) {
-		machine.Hostname = target.Key{App: k.App, Scope: k.Scope}.Name(nameLimit)
+		machine.Hostname = target.Key{App: k.App, Scope: k.Scope}.Name(maxNameLength)
 	}
 
 	own := machine.Labels
@@ -127,8 +131,8 @@ func installerOf(task swarm.TaskSpec) string {
 	return ""
 }
 
-// idleInstallers returns the installers that no machine uses.
-func idleInstallers(services []swarm.Service) []swarm.Service {
+// unusedInstallers returns the installers that no machine uses.
+func unusedInstallers(services []swarm.Service) []swarm.Service {
 	used := map[string]bool{}
 	for _, service := range services {
 		used[installerOf(service.Spec.TaskTemplate)] = true
@@ -152,7 +156,7 @@ func (s session) ensureInstaller(ctx context.Context) error {
 	}
 
 	own := s.installerSpec()
-	for _, idle := range idleInstallers(found.Items) {
+	for _, idle := range unusedInstallers(found.Items) {
 		if idle.Spec.Labels[target.LabelDomain] == s.spec.Key.Domain &&
 			!slices.Equal(containerOf(idle.Spec.TaskTemplate).Command, own.TaskTemplate.ContainerSpec.Command) {
 			_ = s.removeInstaller(ctx, idle) // If this fails, the installer becomes a leftover.
@@ -165,7 +169,7 @@ func (s session) ensureInstaller(ctx context.Context) error {
 
 	_, err = s.api.ServiceCreate(ctx, client.ServiceCreateOptions{
 		Spec:                own,
-		EncodedRegistryAuth: s.authFor(s.Program.Installer.Image),
+		EncodedRegistryAuth: s.registryAuthFor(s.Program.Installer.Image),
 	})
 	if err != nil {
 		if _, failed := s.api.ServiceInspect(ctx, own.Name, client.ServiceInspectOptions{}); failed == nil {
@@ -179,7 +183,7 @@ func (s session) ensureInstaller(ctx context.Context) error {
 // removeInstaller removes an installer service, and removes its volume from each node whose engine answers. The volumes
 // that remain on other nodes are empty.
 func (s session) removeInstaller(ctx context.Context, installer swarm.Service) error {
-	inv, err := s.inventory(ctx)
+	inv, err := s.loadInventory(ctx)
 	if err == nil {
 		_, err = s.api.ServiceRemove(ctx, installer.ID, client.ServiceRemoveOptions{})
 	}
@@ -188,15 +192,15 @@ func (s session) removeInstaller(ctx context.Context, installer swarm.Service) e
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, releaseTime)
+	ctx, cancel := context.WithTimeout(ctx, volumeRemovalTimeout)
 	defer cancel()
 
 	var work sync.WaitGroup
 	for _, n := range inv.nodes {
 		if slices.ContainsFunc(inv.tasks[installer.ID], func(t swarm.Task) bool { return t.NodeID == n.ID }) {
 			work.Go(func() {
-				if c, err := s.engineOf(ctx, n.Node); err == nil {
-					_ = c.removeReleased(ctx, installer.Spec.Name) // The volume has no data.
+				if c, err := s.connectToNode(ctx, n.Node); err == nil {
+					_ = c.removeVolumeWhenUnused(ctx, installer.Spec.Name) // The volume has no data.
 				}
 			})
 		}
@@ -209,7 +213,7 @@ func (s session) removeInstaller(ctx context.Context, installer swarm.Service) e
 // restoreInstaller recreates the installer of an existing machine, unless the machine uses the agent of an earlier
 // manager.
 func restoreInstaller(ctx context.Context, s session) error {
-	service, err := s.service(ctx)
+	service, err := s.findService(ctx)
 	if err != nil || s.Program == nil || installerOf(service.Spec.TaskTemplate) != s.installerName() {
 		return ignoreMissing(err)
 	}
@@ -218,7 +222,7 @@ func restoreInstaller(ctx context.Context, s session) error {
 
 // explainMissingAgent returns m with a readable reason if its task failed because the installer had not provided the
 // agent yet. It then also marks the machine as hindered.
-func (s session) explainAgent(ctx context.Context, m target.Machine, installer string) target.Machine {
+func (s session) explainMissingAgent(ctx context.Context, m target.Machine, installer string) target.Machine {
 	if m.Phase != target.Creating || installer == "" || !strings.Contains(m.Reason, cluster.AgentFolder+"/") ||
 		!strings.Contains(m.Reason, "no such file") {
 		return m
@@ -229,7 +233,7 @@ func (s session) explainAgent(ctx context.Context, m target.Machine, installer s
 
 	m.Waiting = i18n.Textf("waiting for the agent from the service %s", installer)
 	// The state is known even without the tasks.
-	tasks, _ := s.tasks(ctx, client.Filters{}.Add("service", installer))
+	tasks, _ := s.listTasks(ctx, client.Filters{}.Add("service", installer))
 	for _, t := range tasks[:min(len(tasks), 2)] {
 		if t.Status.Err != "" {
 			m.Reason = t.Status.Err
@@ -243,7 +247,7 @@ func (s session) explainAgent(ctx context.Context, m target.Machine, installer s
 
 // checkAliasConflicts returns an error if a machine of another application already has one of this machine's names in
 // the overlay network, because both machines would answer to that name.
-func (s settings) checkNames(services []swarm.Service) error {
+func (s settings) checkAliasConflicts(services []swarm.Service) error {
 	for _, service := range services {
 		task := service.Spec.TaskTemplate
 		other, ours := target.KeyOf(containerOf(task).Labels)

@@ -14,7 +14,7 @@ func imageMachine(t *testing.T, scope string, lines ...string) settings {
 	t.Helper()
 
 	lines = append([]string{"engine.program.image = web:1", "engine.agents = x86_64=01"}, lines...)
-	s, err := read(specWith(scope, lines...))
+	s, err := readSettings(specWith(scope, lines...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestServiceOfAnImage(t *testing.T) {
 	task := s.serviceSpec("net", "secret", "node").TaskTemplate
 	c := task.ContainerSpec
 	if c.Image != "web:1" || len(c.Command) != 1 || c.Hostname != "web" ||
-		c.Labels["team"] != "shop" || !s.owns(task) ||
+		c.Labels["team"] != "shop" || !s.ownsTask(task) ||
 		!slices.Contains(c.Env, "ROBOCONF_INIT_LOCKS="+lockFolder) {
 		t.Errorf("the container is %+v", c)
 	}
@@ -57,11 +57,11 @@ func TestHostNameOutlastsAReplacement(t *testing.T) {
 func TestAnotherAgentIsAnotherInstallerButNoDrift(t *testing.T) {
 	old := imageMachine(t, "/web")
 	now := imageMachine(t, "/web", "engine.agents = x86_64=02")
-	if d := now.differences(old.serviceSpec("", "", "")); d != nil {
+	if d := now.findDrift(old.serviceSpec("", "", "")); d != nil {
 		t.Errorf("the differences are %v", d)
 	}
 
-	idle := idleInstallers([]swarm.Service{
+	idle := unusedInstallers([]swarm.Service{
 		{Spec: old.installerSpec()},
 		{Spec: now.installerSpec()},
 		{Spec: imageMachine(t, "/db").serviceSpec("", "", "")},
@@ -75,13 +75,13 @@ func TestAnotherAgentIsAnotherInstallerButNoDrift(t *testing.T) {
 func TestTwoApplicationsCannotShareAName(t *testing.T) {
 	s := imageMachine(t, "/web", "engine.names = web")
 	other := imageMachine(t, "/web2", "engine.names = web, web2")
-	if err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err != nil {
+	if err := s.checkAliasConflicts([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err != nil {
 		t.Errorf("in one application: %v", err)
 	}
 
 	other.spec.Key.App = "blog"
 
-	err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}})
+	err := s.checkAliasConflicts([]swarm.Service{{Spec: other.serviceSpec("", "", "")}})
 	if want := "/web2 of the application blog has the name web too"; err == nil ||
 		!strings.Contains(err.Error(), want) {
 		t.Errorf("in two applications: got %v, want an error with %q", err, want)
@@ -99,11 +99,12 @@ func TestSuccessorGetsThePortAndTheVolume(t *testing.T) {
 			inv.services = []swarm.Service{{ID: "former", Spec: s.serviceSpec("", "", inv.nodes[0].ID)}}
 			s.spec.Key.Gen++
 
-			if _, err := inv.without(nil).place(s); err == nil || !strings.Contains(err.Error(), c.conflict) {
+			if _, err := inv.withoutReplaced(nil).reserveNode(s); err == nil ||
+				!strings.Contains(err.Error(), c.conflict) {
 				t.Errorf("beside its predecessor: got %v, want an error with %q", err, c.conflict)
 			}
 
-			if _, err := inv.without([]target.Spec{{ID: "former"}}).place(s); err != nil {
+			if _, err := inv.withoutReplaced([]target.Spec{{ID: "former"}}).reserveNode(s); err != nil {
 				t.Errorf("in place of its predecessor: %v", err)
 			}
 		})

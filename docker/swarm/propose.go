@@ -18,7 +18,7 @@ import (
 // settings that follow from the answers so far. It implements target.Proposer.
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target.Proposal, err error) {
 	endpoint := target.Question{Topic: target.TopicEndpoint, Value: answers[target.TopicEndpoint]}
-	for _, address := range h.from.Candidates() {
+	for _, address := range h.discovery.Candidates() {
 		endpoint.Value = cmp.Or(endpoint.Value, address)
 		endpoint.Choices = append(endpoint.Choices, target.Choice{Value: address})
 	}
@@ -35,7 +35,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 			endpoint.Value)
 	}
 
-	err = h.call(ctx, "read the swarm", spec, func(_ context.Context, s session) error {
+	err = h.withSession(ctx, "read the swarm", spec, func(_ context.Context, s session) error {
 		return proposeManager(&p, endpoint.Value, answers[target.TopicManager], s.node)
 	})
 	if err != nil {
@@ -81,8 +81,9 @@ func proposeManager(p *target.Proposal, endpoint, chosen string, node swarm.Info
 		// Dialing UDP sends nothing. It only selects a route.
 		route, err := net.Dial("udp", net.JoinHostPort(node.NodeAddr, target.ManagerPort))
 		if err != nil {
-			return refuse(target.Invalid, "this host has no route to the node at %s, so machines would not reach "+
-				"a manager here; choose ssh://USER@HOST of a manager node for it", node.NodeAddr)
+			return classifiedErrorf(target.Invalid,
+				"this host has no route to the node at %s, so machines would not reach "+
+					"a manager here; choose ssh://USER@HOST of a manager node for it", node.NodeAddr)
 		}
 		defer route.Close()
 		p.ManagerAddress = net.JoinHostPort(route.LocalAddr().(*net.UDPAddr).IP.String(), target.ManagerPort)

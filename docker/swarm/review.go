@@ -25,14 +25,14 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 	for _, spec := range specs {
 		const op = "review the machine"
 
-		if _, err := read(spec); err != nil {
-			return r, failure(op, spec, err)
+		if _, err := readSettings(spec); err != nil {
+			return r, wrapError(op, spec, err)
 		}
 
-		if err := h.call(ctx, op, spec, func(_ context.Context, s session) error {
+		if err := h.withSession(ctx, op, spec, func(_ context.Context, s session) error {
 			machines = append(machines, s)
 			if s.node.Cluster.ID != machines[0].node.Cluster.ID {
-				return refuse(target.Invalid, "it is in another swarm than %s, and would not reach it",
+				return classifiedErrorf(target.Invalid, "it is in another swarm than %s, and would not reach it",
 					specs[0].Key.Scope)
 			}
 			return nil
@@ -48,13 +48,13 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 
-	inv, err := machines[0].inventory(ctx)
+	inv, err := machines[0].loadInventory(ctx)
 	if err == nil {
-		_, err = machines[0].leftovers(ctx) // This only checks permissions, as in Probe.
+		_, err = machines[0].listLeftovers(ctx) // This only checks permissions, as in Probe.
 	}
 
 	if err == nil {
-		inv = inv.without(specs)
+		inv = inv.withoutReplaced(specs)
 		err = machines[0].reviewNetwork(ctx, inv, len(machines), &r)
 	}
 
@@ -62,11 +62,11 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 		reviewMachines(ctx, inv, machines, &r)
 	}
 
-	return r, failure("review the swarm", target.Spec{}, err)
+	return r, wrapError("review the swarm", target.Spec{}, err)
 }
 
 // withoutReplaced returns a new inventory without the services that the successors replace.
-func (inv inventory) without(successors []target.Spec) inventory {
+func (inv inventory) withoutReplaced(successors []target.Spec) inventory {
 	var nodes []swarm.Node
 	for _, n := range inv.nodes {
 		nodes = append(nodes, n.Node)
@@ -76,7 +76,7 @@ func (inv inventory) without(successors []target.Spec) inventory {
 		return slices.ContainsFunc(successors, func(s target.Spec) bool { return s.ID != "" && s.ID == service.ID })
 	})
 
-	return newInventory(nodes, services, slices.Concat(slices.Collect(maps.Values(inv.tasks))...), inv.records)
+	return newInventory(nodes, services, slices.Concat(slices.Collect(maps.Values(inv.tasks))...), inv.volumeRecords)
 }
 
 // reviewMachines checks the images and the placement of the machines, and adds its findings to r. It reorders machines,
@@ -85,9 +85,9 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	choices := map[target.Key]int{}
 	images := map[string]bool{}
 	for _, s := range machines {
-		choices[s.spec.Key] = inv.choices(s.settings)
+		choices[s.spec.Key] = inv.countSuitableNodes(s.settings)
 		r.Notes = append(r.Notes,
-			i18n.Textf("%s becomes the service %s, with a secret of that name", s.spec.Key.Scope, s.name()))
+			i18n.Textf("%s becomes the service %s, with a secret of that name", s.spec.Key.Scope, s.serviceName()))
 		r.Notes = append(r.Notes, s.portNotes()...)
 
 		if use := s.Image + " " + strings.Join(s.constraints, ","); !images[use] {
@@ -113,34 +113,34 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	})
 
 	for _, s := range machines {
-		notes, err := s.reviewPlace(ctx, inv)
+		notes, err := s.reviewPlacement(ctx, inv)
 		r.Notes = append(r.Notes, notes...)
 		if err != nil {
-			r.Blockers = append(r.Blockers, i18n.Textf("%s: %s", s.spec.Key.Scope, reason(err)))
+			r.Blockers = append(r.Blockers, i18n.Textf("%s: %s", s.spec.Key.Scope, errorReason(err)))
 		}
 	}
 }
 
 // reviewPlacement checks that the names of a machine are free, that a node can run it, and that its volumes still
 // exist. It reserves the machine's resources in inv, and returns warnings about the volumes.
-func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.Text, err error) {
+func (s session) reviewPlacement(ctx context.Context, inv inventory) (notes []i18n.Text, err error) {
 	for _, service := range inv.services {
 		switch {
-		case service.Spec.Name != s.name():
-		case s.owns(service.Spec.TaskTemplate): // An interrupted push has created the service.
+		case service.Spec.Name != s.serviceName():
+		case s.ownsTask(service.Spec.TaskTemplate): // An interrupted push has created the service.
 			return nil, nil
 		default:
-			return nil, i18n.Errorf("another service has the name %s; remove it", s.name())
+			return nil, i18n.Errorf("another service has the name %s; remove it", s.serviceName())
 		}
 	}
 
-	if err := s.checkNames(inv.services); err != nil {
+	if err := s.checkAliasConflicts(inv.services); err != nil {
 		return nil, err
 	}
 
-	certain := inv.choices(s.settings) == 1
+	certain := inv.countSuitableNodes(s.settings) == 1
 
-	n, err := inv.place(s.settings)
+	n, err := inv.reserveNode(s.settings)
 	if err != nil || len(s.Volumes) == 0 {
 		return nil, err
 	}
@@ -153,10 +153,10 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.T
 	notes = append(notes, i18n.Textf("warning: %s stays on the node of its volumes, %s, and waits while that is "+
 		"drained or down", s.spec.Key.Scope, where))
 
-	unchecked, err := s.checkVolumes(ctx, inv, n.Node)
+	unchecked, err := s.checkVolumesExist(ctx, inv, n.Node)
 	for _, name := range unchecked {
 		notes = append(notes, i18n.Textf("warning: the swarm does not list the volumes of %s; if %s was removed "+
-			"there, it starts empty; with %s this is checked", n.name(), name, nodeKey(n.Node)))
+			"there, it starts empty; with %s this is checked", n.name(), name, nodeEndpointKey(n.Node)))
 	}
 
 	return notes, err
@@ -167,9 +167,9 @@ func (s settings) portNotes() (notes []i18n.Text) {
 	for _, p := range s.Ports {
 		port := i18n.Textf("the port %d of %s", p.Machine, s.spec.Key.Scope)
 		switch {
-		case isRestricted(p):
+		case isBoundToAddress(p):
 			port = i18n.Textf("warning: %s is not published, because a swarm cannot limit it to %s", port, p.Address)
-		case !s.publishes:
+		case !s.publishesPorts:
 			port = i18n.Textf("%s is not published; %s = %s opens it on its node", port, keyPublish, publishHost)
 		case p.Host == 0:
 			port = i18n.Textf("%s is open to every address, as a free port of its node", port)
@@ -198,11 +198,11 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 		return
 	}
 
-	cause, certain := pullProblem(err)
+	cause, certain := describePullError(err)
 
 	// A built image is pushed after planning, and that push must not change the plan.
 	if s.Program != nil && s.Program.Built {
-		if isDenied(err) && s.registryAuth() == "" {
+		if isAccessDenied(err) && s.registryAuth() == "" {
 			r.Blockers = append(r.Blockers, i18n.Textf("the image %s cannot be pulled (%s)", s.Image, cause))
 		}
 		return
@@ -210,11 +210,11 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 
 	var lacking, unknown []string
 	for _, n := range inv.nodes {
-		if n.obstacle(s.settings) != "" {
+		if n.whyUnsuitable(s.settings) != "" {
 			continue
 		}
 
-		if err := s.findImage(ctx, n); errdefs.IsNotFound(err) || errdefs.IsInvalidArgument(err) {
+		if err := s.checkNodeHasImage(ctx, n); errdefs.IsNotFound(err) || errdefs.IsInvalidArgument(err) {
 			lacking = append(lacking, n.name())
 		} else if err != nil {
 			unknown = append(unknown, n.name())
@@ -232,12 +232,12 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 
 // checkNodeHasImage returns nil if a node has the machine's image. It returns docker.ErrNoEngine if the target names no
 // engine for that node.
-func (s session) findImage(ctx context.Context, n *node) error {
-	if n.ID != s.node.NodeID && s.engines[n.name()] == "" {
+func (s session) checkNodeHasImage(ctx context.Context, n *node) error {
+	if n.ID != s.node.NodeID && s.nodeEndpoints[n.name()] == "" {
 		return docker.ErrNoEngine
 	}
 
-	c, err := s.engineOf(ctx, n.Node)
+	c, err := s.connectToNode(ctx, n.Node)
 	if err == nil {
 		_, err = c.api.ImageInspect(ctx, s.Image)
 	}
@@ -245,16 +245,16 @@ func (s session) findImage(ctx context.Context, n *node) error {
 	return err
 }
 
-func isDenied(err error) bool {
+func isAccessDenied(err error) bool {
 	text := err.Error()
 	return errdefs.IsUnauthorized(err) || strings.Contains(text, "denied") || strings.Contains(text, "auth credentials")
 }
 
 // describePullError returns the cause of a registry error, and whether a pull is certain to fail. It uses fixed
 // wording, because the text of the error may change between two plans.
-func pullProblem(err error) (cause i18n.Text, certain bool) {
+func describePullError(err error) (cause i18n.Text, certain bool) {
 	switch text := err.Error(); {
-	case isDenied(err):
+	case isAccessDenied(err):
 		return "the registry denies access; see " + keyRegistry, true
 	case errdefs.IsNotFound(err), strings.Contains(text, "manifest unknown"):
 		return "the registry does not have it", true

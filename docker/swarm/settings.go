@@ -45,23 +45,23 @@ const (
 )
 
 const (
-	nameLimit   = 63      // the maximum length of the name of a service, secret, config or network
-	secretLimit = 512_000 // a secret must have fewer bytes than this
+	maxNameLength   = 63      // the maximum length of the name of a service, secret, config or network
+	secretSizeLimit = 512_000 // a secret must have fewer bytes than this
 )
 
 // settings contains the spec of a machine and its parsed target properties.
 type settings struct {
 	spec target.Spec
 	cluster.Workload
-	endpoint, id string
-	namesImage   bool
-	publishes    bool
-	subnet       netip.Prefix
+	endpoint, swarmID string
+	hasExplicitImage  bool
+	publishesPorts    bool
+	subnet            netip.Prefix
 	// nodeEndpoints maps the host name of a node to the endpoint of its engine.
-	engines     map[string]string
-	login       registry.AuthConfig
-	driver      mount.Driver
-	constraints []string
+	nodeEndpoints map[string]string
+	registryLogin registry.AuthConfig
+	volumeDriver  mount.Driver
+	constraints   []string
 }
 
 // Describe returns the description of the swarm target and its properties. It implements target.Handler.
@@ -70,24 +70,24 @@ func (h *Handler) Describe() target.Description { return cloud.Describe(Name, 0)
 // Check returns findings about invalid or unknown target properties. It does not contact the swarm. It implements
 // target.Handler.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := parse(properties)
+	_, r := parseProperties(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	unknown := slices.DeleteFunc(r.Unknown(), func(f target.Finding) bool { return cluster.FromPlatform(f.Key) })
 	return slices.Concat(r.Findings(), waits, unknown)
 }
 
 // parseProperties parses the target properties. The returned reader contains the findings about them.
-func parse(properties map[string]string) (settings, *target.Reader) {
+func parseProperties(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(cloud.Describe(Name, 0), properties)
 	s := settings{
-		endpoint:    r.Text(keyEndpoint),
-		id:          r.Text(keyID),
-		engines:     r.Family(keyNode),
-		namesImage:  r.Text(cluster.ImageKey) != "" || cluster.RunsImage(properties),
-		publishes:   r.OneOf(keyPublish, publishNone, publishHost) == publishHost,
-		driver:      mount.Driver{Name: r.Text(keyDriver), Options: r.Family(keyOption)},
-		constraints: r.List(keyConstraint),
-		login: registry.AuthConfig{
+		endpoint:         r.Text(keyEndpoint),
+		swarmID:          r.Text(keyID),
+		nodeEndpoints:    r.Family(keyNode),
+		hasExplicitImage: r.Text(cluster.ImageKey) != "" || cluster.RunsImage(properties),
+		publishesPorts:   r.OneOf(keyPublish, publishNone, publishHost) == publishHost,
+		volumeDriver:     mount.Driver{Name: r.Text(keyDriver), Options: r.Family(keyOption)},
+		constraints:      r.List(keyConstraint),
+		registryLogin: registry.AuthConfig{
 			ServerAddress: r.Text(keyRegistry),
 			Username:      r.Text(keyUser),
 			Password:      r.Text(keyPassword),
@@ -107,25 +107,26 @@ func parse(properties map[string]string) (settings, *target.Reader) {
 
 // readSettings parses and validates the settings of a machine. Even with an error, the result is complete enough to
 // find the machine.
-func read(spec target.Spec) (s settings, err error) {
-	s, r := parse(spec.Properties)
+func readSettings(spec target.Spec) (s settings, err error) {
+	s, r := parseProperties(spec.Properties)
 	s.spec = spec
 
 	s.Workload, err = cluster.WorkloadOf(spec)
 	switch err = cmp.Or(r.Err(i18n.Key("read the target of"), spec.Key.Scope), err); {
 	case err != nil:
 	case strings.Count(spec.Key.Scope, "/") > 1:
-		err = refuse(target.Invalid, "a swarm cannot run a machine inside another one")
-	case len(s.Settings) >= secretLimit:
-		err = refuse(target.Invalid, "its settings and variables have %d bytes, but a secret must have fewer than %d",
-			len(s.Settings), secretLimit)
+		err = classifiedErrorf(target.Invalid, "a swarm cannot run a machine inside another one")
+	case len(s.Settings) >= secretSizeLimit:
+		err = classifiedErrorf(target.Invalid,
+			"its settings and variables have %d bytes, but a secret must have fewer than %d",
+			len(s.Settings), secretSizeLimit)
 	}
 
 	return s, err
 }
 
 // serviceName returns the name of the machine's service, which is also the name of its secret and its host name.
-func (s settings) name() string { return s.spec.Key.Name(nameLimit) }
+func (s settings) serviceName() string { return s.spec.Key.Name(maxNameLength) }
 
 // labels returns the user's labels together with the labels that identify the machine.
 func (s settings) labels() map[string]string {
@@ -145,34 +146,34 @@ func (s settings) sharedLabels() map[string]string {
 }
 
 // registryAuth returns the encoded registry credentials for the image of the machine.
-func (s settings) registryAuth() string { return s.authFor(s.Image) }
+func (s settings) registryAuth() string { return s.registryAuthFor(s.Image) }
 
 // registryAuthFor returns the encoded credentials for pulling an image. It returns "" for an image from any registry
 // other than the configured one, because a model can name any image.
-func (s settings) authFor(image string) string {
+func (s settings) registryAuthFor(image string) string {
 	host, _, hasPath := strings.Cut(image, "/")
 	if !hasPath || (!strings.ContainsAny(host, ".:") && host != "localhost" && host == strings.ToLower(host)) {
 		host = "docker.io" // as in splitDockerDomain of github.com/distribution/reference
 	}
 
-	if !strings.EqualFold(host, s.login.ServerAddress) {
+	if !strings.EqualFold(host, s.registryLogin.ServerAddress) {
 		return ""
 	}
 
-	text, _ := json.Marshal(s.login) // A struct of strings always marshals.
+	text, _ := json.Marshal(s.registryLogin) // A struct of strings always marshals.
 	return base64.URLEncoding.EncodeToString(text)
 }
 
 // isBoundToAddress reports whether a port is meant for one address of the host. A swarm can only open a port on all
 // addresses.
-func isRestricted(p model.PublishedPort) bool {
+func isBoundToAddress(p model.PublishedPort) bool {
 	return p.Address.IsValid() && !p.Address.IsUnspecified()
 }
 
 // publishedPorts returns the ports that are opened on the node.
-func (s settings) ports() (list []swarm.PortConfig) {
+func (s settings) publishedPorts() (list []swarm.PortConfig) {
 	for _, p := range s.Ports {
-		if s.publishes && !isRestricted(p) {
+		if s.publishesPorts && !isBoundToAddress(p) {
 			list = append(list, swarm.PortConfig{
 				Protocol:      network.IPProtocol(p.Protocol),
 				TargetPort:    uint32(p.Machine),
@@ -195,7 +196,7 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 	machine := &swarm.ContainerSpec{
 		Image:    s.Image,
 		Command:  s.Command,
-		Hostname: s.name(),
+		Hostname: s.serviceName(),
 		User:     "0:0",
 		Mounts:   s.mounts(),
 		// These labels omit the expiry, because changing them replaces the task.
@@ -206,7 +207,7 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 		Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
 		Secrets: []*swarm.SecretReference{{
 			SecretID:   secretID,
-			SecretName: s.name(),
+			SecretName: s.serviceName(),
 			File:       &swarm.SecretReferenceFileTarget{Name: cluster.SettingsFile, UID: "0", GID: "0", Mode: 0o400},
 		}},
 	}
@@ -225,9 +226,9 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 	}
 
 	service := swarm.ServiceSpec{
-		Annotations:  swarm.Annotations{Name: s.name(), Labels: s.labels()},
+		Annotations:  swarm.Annotations{Name: s.serviceName(), Labels: s.labels()},
 		Mode:         swarm.ServiceMode{Replicated: &swarm.ReplicatedService{Replicas: new(uint64(1))}},
-		EndpointSpec: &swarm.EndpointSpec{Mode: swarm.ResolutionModeDNSRR, Ports: s.ports()},
+		EndpointSpec: &swarm.EndpointSpec{Mode: swarm.ResolutionModeDNSRR, Ports: s.publishedPorts()},
 		TaskTemplate: swarm.TaskSpec{
 			ContainerSpec: machine,
 			Placement:     placement,
@@ -243,7 +244,7 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 		s.adaptToProgram(&service.TaskTemplate)
 	}
 
-	for what, value := range traits(service) {
+	for what, value := range serviceTraits(service) {
 		machine.Labels[labelCreated+what] = value
 	}
 

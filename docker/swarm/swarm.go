@@ -26,8 +26,8 @@ const Name = "swarm"
 
 // Handler runs machines as swarm services. Its only state is its connections to engines. It implements cluster.Engine.
 type Handler struct {
-	from    docker.Discovery
-	pinning sync.Mutex // serializes the placement of machines with volumes
+	discovery   docker.Discovery
+	placementMu sync.Mutex // serializes the placement of machines with volumes
 
 	mu          sync.Mutex
 	connections map[string]*connection // by endpoint
@@ -36,8 +36,8 @@ type Handler struct {
 var _ cluster.Engine = (*Handler)(nil)
 
 // New returns a handler. It uses discovery to find the engine for targets that set no endpoint.
-func New(from docker.Discovery) *Handler {
-	return &Handler{from: from, connections: map[string]*connection{}}
+func New(discovery docker.Discovery) *Handler {
+	return &Handler{discovery: discovery, connections: map[string]*connection{}}
 }
 
 // Close closes all connections to engines. It implements cluster.Engine.
@@ -70,7 +70,7 @@ func (h *Handler) connect(ctx context.Context, endpoint string, check func(*conn
 		return c, check(c)
 	}
 
-	e, err := docker.Connect(ctx, h.from, endpoint)
+	e, err := docker.Connect(ctx, h.discovery, endpoint)
 	if err != nil {
 		return nil, err
 	}
@@ -95,26 +95,26 @@ func (h *Handler) connect(ctx context.Context, endpoint string, check func(*conn
 
 // checkManagerNode returns an error unless the node is a manager of the swarm with the given ID. An empty ID matches
 // any swarm.
-func checkManager(host string, node swarm.Info, id string) error {
+func checkManagerNode(host string, node swarm.Info, id string) error {
 	switch {
 	case node.LocalNodeState == swarm.LocalNodeStateInactive, node.LocalNodeState == "":
-		return refuse(target.Invalid, "the engine at %s is not part of a swarm; "+
+		return classifiedErrorf(target.Invalid, "the engine at %s is not part of a swarm; "+
 			"run docker swarm init there, or use the engine of a manager node", host)
 	case node.LocalNodeState == swarm.LocalNodeStateLocked:
-		return refuse(target.Unavailable, "the swarm at %s is locked; run docker swarm unlock there", host)
+		return classifiedErrorf(target.Unavailable, "the swarm at %s is locked; run docker swarm unlock there", host)
 	case node.LocalNodeState == swarm.LocalNodeStateActive && !node.ControlAvailable:
 		var managers []string
 		for _, peer := range node.RemoteManagers {
 			address, _, _ := net.SplitHostPort(peer.Addr) // The engine has checked the address.
 			managers = append(managers, address)
 		}
-		return refuse(target.Invalid, "the engine at %s is a worker, which cannot create services; "+
+		return classifiedErrorf(target.Invalid, "the engine at %s is a worker, which cannot create services; "+
 			"use the engine of a manager node: %s", host, strings.Join(managers, ", "))
 	case node.Cluster == nil || node.Cluster.ID == "":
-		return refuse(target.Unavailable, "the swarm at %s is not ready: %s",
+		return classifiedErrorf(target.Unavailable, "the swarm at %s is not ready: %s",
 			host, cmp.Or(node.Error, string(node.LocalNodeState)))
 	case id != "" && id != node.Cluster.ID:
-		return refuse(target.Invalid, "the engine at %s belongs to the swarm %s, not %s; correct %s or %s",
+		return classifiedErrorf(target.Invalid, "the engine at %s belongs to the swarm %s, not %s; correct %s or %s",
 			host, node.Cluster.ID, id, keyEndpoint, keyID)
 	}
 
@@ -133,36 +133,36 @@ const callTimeout = time.Minute
 
 // withSession connects to the manager node of a target, and runs do with a timeout. It classifies any error as a
 // failure of the operation op.
-func (h *Handler) call(
+func (h *Handler) withSession(
 	ctx context.Context, op i18n.Text, s target.Spec, do func(context.Context, session) error,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 
-	with, _ := read(s) // An invalid property must not prevent a removal.
-	c, err := h.connect(ctx, with.endpoint, func(c *connection) error {
-		return checkManager(c.engine.Host(), c.node, with.id)
+	parsed, _ := readSettings(s) // An invalid property must not prevent a removal.
+	c, err := h.connect(ctx, parsed.endpoint, func(c *connection) error {
+		return checkManagerNode(c.engine.Host(), c.node, parsed.swarmID)
 	})
 	if err == nil {
-		err = do(ctx, session{c, with, h})
+		err = do(ctx, session{c, parsed, h})
 	}
 
-	return failure(op, s, err)
+	return wrapError(op, s, err)
 }
 
 // classifiedErrorf returns a target.Error of the given class. wrapError adds the operation and the machine later.
-func refuse(class target.Class, format i18n.Text, args ...any) error {
+func classifiedErrorf(class target.Class, format i18n.Text, args ...any) error {
 	return &target.Error{Class: class, Err: i18n.Errorf(format, args...)}
 }
 
 // concurrentChangePattern matches the errors of SwarmKit after a concurrent change. The engine reports them as invalid
 // or missing.
-var raced = regexp.MustCompile(`is in use by|secrets? not found|network \S+ not found|update out of sequence`)
+var concurrentChangePattern = regexp.MustCompile(`is in use by|secrets? not found|network \S+ not found|update out of sequence`)
 
 var rpcPrefix = regexp.MustCompile(`rpc error: code = \w+ desc = `)
 
 // wrapError converts err into a target.Error with its operation, machine and class. It returns nil for nil.
-func failure(op i18n.Text, s target.Spec, err error) error {
+func wrapError(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -174,7 +174,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 			e.Err = errors.New(rpcPrefix.ReplaceAllString(text, ""))
 		}
 
-		if raced.MatchString(err.Error()) {
+		if concurrentChangePattern.MatchString(err.Error()) {
 			e.Class = target.Conflict
 			e.Retry = true
 		}
@@ -196,15 +196,15 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-func withLabel(label string) client.Filters { return client.Filters{}.Add("label", label) }
+func labelFilter(label string) client.Filters { return client.Filters{}.Add("label", label) }
 
 // Place describes the swarm of a target for users, by its endpoint. It implements cluster.Engine.
 func (h *Handler) Place(properties map[string]string) i18n.Text {
-	with, _ := read(target.Spec{Properties: properties}) // Check reports the errors.
-	if with.endpoint == "" {
+	parsed, _ := readSettings(target.Spec{Properties: properties}) // Check reports the errors.
+	if parsed.endpoint == "" {
 		return "the swarm of the current Docker context"
 	}
-	return i18n.Textf("the swarm at %s", with.endpoint)
+	return i18n.Textf("the swarm at %s", parsed.endpoint)
 }
 
 // Probe checks that the swarm is reachable and usable. It reads each kind of object, because a proxy or a plugin may
@@ -213,21 +213,21 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	const op = "probe the swarm"
 
 	spec := target.Spec{Properties: properties}
-	if _, err := read(spec); err != nil {
-		return failure(op, spec, err)
+	if _, err := readSettings(spec); err != nil {
+		return wrapError(op, spec, err)
 	}
 
-	return h.call(ctx, op, spec, func(ctx context.Context, s session) error {
-		_, err := s.inventory(ctx)
+	return h.withSession(ctx, op, spec, func(ctx context.Context, s session) error {
+		_, err := s.loadInventory(ctx)
 		if err == nil {
-			_, err = s.leftovers(ctx)
+			_, err = s.listLeftovers(ctx)
 		}
 		return err
 	})
 }
 
 // errorReason returns the text of an error without its operation.
-func reason(err error) string {
+func errorReason(err error) string {
 	if e, ok := errors.AsType[*target.Error](err); ok {
 		return e.Reason()
 	}

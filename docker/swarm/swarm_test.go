@@ -14,15 +14,15 @@ import (
 
 func TestWrongPropertiesAreRefused(t *testing.T) {
 	for line, want := range map[string]string{
-		"engine.constraint = disk=ssd":                         "ATTRIBUTE == VALUE",
-		"swarm.subnet = 10.42.0.1/22":                          "10.42.0.0/22",
-		"swarm.node.b = b.example.org":                         "ssh://USER@HOST",
-		"swarm.registry.user = ops":                            "swarm.registry.password is needed",
-		"swarm.volume.option.device = :/srv/data":              "<volume>",
-		"engine.env.BIG = " + strings.Repeat("x", secretLimit): "a secret must have fewer",
+		"engine.constraint = disk=ssd":                             "ATTRIBUTE == VALUE",
+		"swarm.subnet = 10.42.0.1/22":                              "10.42.0.0/22",
+		"swarm.node.b = b.example.org":                             "ssh://USER@HOST",
+		"swarm.registry.user = ops":                                "swarm.registry.password is needed",
+		"swarm.volume.option.device = :/srv/data":                  "<volume>",
+		"engine.env.BIG = " + strings.Repeat("x", secretSizeLimit): "a secret must have fewer",
 	} {
-		_, err := read(specWith("/vm", line))
-		if target.ClassOf(err) != target.Invalid || !strings.Contains(reason(err), want) {
+		_, err := readSettings(specWith("/vm", line))
+		if target.ClassOf(err) != target.Invalid || !strings.Contains(errorReason(err), want) {
 			t.Errorf("%.50s: %v, want %q", line, err, want)
 		}
 	}
@@ -38,7 +38,7 @@ func TestOnlyAManagerNodeIsAccepted(t *testing.T) {
 			Error:            "no leader",
 		},
 	} {
-		if err := checkManager("unix:///s", node, ""); err == nil || !strings.Contains(reason(err), want) {
+		if err := checkManagerNode("unix:///s", node, ""); err == nil || !strings.Contains(errorReason(err), want) {
 			t.Errorf("%+v: %v, want %q", node, err, want)
 		}
 	}
@@ -46,9 +46,9 @@ func TestOnlyAManagerNodeIsAccepted(t *testing.T) {
 
 func TestNothingIsPublicUnlessTheTargetSaysSo(t *testing.T) {
 	const ports = "machine.ports = 8080:80, 127.0.0.1:5432:5432, 53/udp"
-	for publish, want := range map[string]string{"": unset, "host": "0:53/udp, 8080:80/tcp"} {
+	for publish, want := range map[string]string{"": unsetTrait, "host": "0:53/udp, 8080:80/tcp"} {
 		service := machineWith(t, "/vm", ports, "swarm.publish = "+publish).serviceSpec("", "", "")
-		if got := traits(service)["ports"]; got != want {
+		if got := serviceTraits(service)["ports"]; got != want {
 			t.Errorf("with %q, the ports are %s, want %s", publish, got, want)
 		}
 	}
@@ -79,7 +79,8 @@ func TestAServiceWithoutARunningTaskIsCreating(t *testing.T) {
 		"No such image":        {task("ready", "preparing", ""), task("shutdown", "rejected", "No such image")},
 		"no suitable node":     {task("running", "pending", "no suitable node"), task("shutdown", "running", "")},
 	} {
-		if m := stateOf(service, tasks); m.Phase != target.Creating || !strings.Contains(m.Waiting.String(), want) {
+		if m := machineState(service, tasks); m.Phase != target.Creating ||
+			!strings.Contains(m.Waiting.String(), want) {
 			t.Errorf("%+v, want %q", m, want)
 		}
 	}
@@ -91,9 +92,9 @@ func TestDriftNeedsNoModel(t *testing.T) {
 	service.TaskTemplate.ContainerSpec.Image = "debian:latest"
 	service.TaskTemplate.Placement = nil
 
-	want := []target.Difference{{What: "constraints", Want: "node.id == id-a", Has: unset}}
+	want := []target.Difference{{What: "constraints", Want: "node.id == id-a", Has: unsetTrait}}
 	for _, s := range []settings{whole, machineWith(t, "/vm")} {
-		if got := s.differences(service); !slices.Equal(got, want) {
+		if got := s.findDrift(service); !slices.Equal(got, want) {
 			t.Errorf("with %v: %+v", s.spec.Properties, got)
 		}
 	}
@@ -122,13 +123,13 @@ func TestTheManagerFollowsTheEngine(t *testing.T) {
 func TestTheEngineOfAnotherNode(t *testing.T) {
 	nodes := threeNodes()
 	with := machineWith(t, "/vm", "swarm.endpoint = ssh://ops@a:2222", "swarm.node.c = unix://"+t.TempDir()+"/none")
-	if got := with.endpointOf(nodes[1]); got != "ssh://ops@10.1.0.1:2222" {
+	if got := with.nodeEndpoint(nodes[1]); got != "ssh://ops@10.1.0.1:2222" {
 		t.Errorf("the engine of b is %s", got)
 	}
 
 	s := session{&connection{}, with, New(docker.HostDiscovery())}
-	if _, err := s.engineOf(t.Context(), nodes[2]); err == nil ||
-		!strings.Contains(reason(err), "set swarm.node.c = ") {
+	if _, err := s.connectToNode(t.Context(), nodes[2]); err == nil ||
+		!strings.Contains(errorReason(err), "set swarm.node.c = ") {
 		t.Errorf("the error does not say what to set: %v", err)
 	}
 }

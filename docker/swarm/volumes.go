@@ -47,7 +47,7 @@ var lockScript string
 // see target.Spec.Owns.
 func (s settings) volumeName(v targetkeys.Volume) string {
 	owner := cmp.Or(s.spec.Origin.Environment, s.spec.Key.Domain)
-	return target.Key{Domain: owner, App: s.spec.Key.App, Scope: s.spec.Key.Scope + "/" + v.Name}.Name(nameLimit)
+	return target.Key{Domain: owner, App: s.spec.Key.App, Scope: s.spec.Key.Scope + "/" + v.Name}.Name(maxNameLength)
 }
 
 // mounts returns the mounts for the machine's volumes and their lock volumes. The node creates the volumes that it
@@ -55,8 +55,8 @@ func (s settings) volumeName(v targetkeys.Volume) string {
 func (s settings) mounts() (list []mount.Mount) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
-		driver := mount.Driver{Name: s.driver.Name, Options: map[string]string{}}
-		for option, value := range s.driver.Options {
+		driver := mount.Driver{Name: s.volumeDriver.Name, Options: map[string]string{}}
+		for option, value := range s.volumeDriver.Options {
 			driver.Options[option] = strings.ReplaceAll(value, "<volume>", name)
 		}
 
@@ -77,8 +77,8 @@ func (s settings) mounts() (list []mount.Mount) {
 }
 
 // listVolumeRecords returns the records of all volumes, by name.
-func (s session) records(ctx context.Context) (map[string]swarm.Config, error) {
-	found, err := s.api.ConfigList(ctx, client.ConfigListOptions{Filters: withLabel(labelFormat)})
+func (s session) listVolumeRecords(ctx context.Context) (map[string]swarm.Config, error) {
+	found, err := s.api.ConfigList(ctx, client.ConfigListOptions{Filters: labelFilter(labelFormat)})
 	all := map[string]swarm.Config{}
 	for _, c := range found.Items {
 		if _, ours := target.KeyOf(c.Spec.Labels); ours && c.Spec.Labels[labelFormat] != "" {
@@ -89,7 +89,7 @@ func (s session) records(ctx context.Context) (map[string]swarm.Config, error) {
 	return all, err
 }
 
-func checkFormat(record swarm.Config) error {
+func checkRecordFormat(record swarm.Config) error {
 	if format := record.Spec.Labels[labelFormat]; format != recordFormat {
 		return i18n.Errorf("the config %s has the format %s; use a later roboconf", record.Spec.Name, format)
 	}
@@ -97,7 +97,7 @@ func checkFormat(record swarm.Config) error {
 }
 
 // serviceUsingVolume returns the name of a service that mounts a volume, or "" if there is none.
-func userOf(services []swarm.Service, volume string) string {
+func serviceUsingVolume(services []swarm.Service, volume string) string {
 	for _, service := range services {
 		for _, m := range containerOf(service.Spec.TaskTemplate).Mounts {
 			if m.Source == volume {
@@ -111,22 +111,22 @@ func userOf(services []swarm.Service, volume string) string {
 
 // pinVolumes chooses the node for the volumes of the machine, creates the missing volume records, and returns the ID of
 // the node. It returns "" if the machine has no volumes.
-func (s session) pin(ctx context.Context) (string, error) {
+func (s session) pinVolumes(ctx context.Context) (string, error) {
 	if len(s.Volumes) == 0 {
 		return "", nil
 	}
 
-	inv, err := s.inventory(ctx)
+	inv, err := s.loadInventory(ctx)
 	if err != nil {
 		return "", err
 	}
 
-	n, err := inv.place(s.settings)
+	n, err := inv.reserveNode(s.settings)
 	if err != nil {
 		return "", &target.Error{Class: target.Conflict, Retry: true, Err: err}
 	}
 
-	if _, err := s.checkVolumes(ctx, inv, n.Node); err != nil {
+	if _, err := s.checkVolumesExist(ctx, inv, n.Node); err != nil {
 		return "", err
 	}
 
@@ -136,7 +136,7 @@ func (s session) pin(ctx context.Context) (string, error) {
 	labels[labelFormat] = recordFormat
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
-		if _, recorded := inv.records[name]; recorded {
+		if _, recorded := inv.volumeRecords[name]; recorded {
 			continue
 		}
 
@@ -156,8 +156,8 @@ func (s session) pin(ctx context.Context) (string, error) {
 const labelUsed = "rbc.used"
 
 // markVolumesUsed records that the volumes of a running machine exist.
-func markUsed(ctx context.Context, s session) error {
-	records, err := s.records(ctx)
+func markVolumesUsed(ctx context.Context, s session) error {
+	records, err := s.listVolumeRecords(ctx)
 	for _, v := range s.Volumes {
 		if c, recorded := records[s.volumeName(v)]; err == nil && recorded && c.Spec.Labels[labelUsed] == "" {
 			c.Spec.Labels[labelUsed] = "true"
@@ -170,21 +170,21 @@ func markUsed(ctx context.Context, s session) error {
 
 // checkVolumesExist returns an error if a volume that was in use has been removed from its node. It returns the names
 // of the volumes that it could not check, because the engine of the node is unreachable.
-func (s session) checkVolumes(ctx context.Context, inv inventory, n swarm.Node) (unchecked []string, err error) {
+func (s session) checkVolumesExist(ctx context.Context, inv inventory, n swarm.Node) (unchecked []string, err error) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
-		if inv.records[name].Spec.Labels[labelUsed] == "" {
+		if inv.volumeRecords[name].Spec.Labels[labelUsed] == "" {
 			continue
 		}
 
-		c, err := s.engineOf(ctx, n)
+		c, err := s.connectToNode(ctx, n)
 		if err != nil {
 			unchecked = append(unchecked, name)
 			continue
 		}
 
 		if _, err = c.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{}); errdefs.IsNotFound(err) {
-			err = refuse(target.NotFound, "the volume %s was removed from the node %s; restore it, "+
+			err = classifiedErrorf(target.NotFound, "the volume %s was removed from the node %s; restore it, "+
 				"or start with an empty one after docker config rm %[1]s", name, n.Description.Hostname)
 		}
 
@@ -203,8 +203,8 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 		return plan, nil
 	}
 
-	err = h.call(ctx, "list the volumes of", spec, func(ctx context.Context, s session) error {
-		records, err := s.records(ctx)
+	err = h.withSession(ctx, "list the volumes of", spec, func(ctx context.Context, s session) error {
+		records, err := s.listVolumeRecords(ctx)
 		names := slices.Sorted(maps.Keys(records))
 		for _, name := range names {
 			plan.Stored = append(plan.Stored, target.Volume{
@@ -237,7 +237,7 @@ func volumeID(record swarm.Config) string {
 
 // removeVolume removes a volume from its node, then its record. A node that has left the swarm keeps the volume.
 func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
-	if err := checkFormat(record); err != nil {
+	if err := checkRecordFormat(record); err != nil {
 		return &target.Error{Class: target.Invalid, Err: err}
 	}
 
@@ -247,17 +247,18 @@ func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 	}
 
 	if name := record.Spec.Name; err == nil {
-		c, err := s.engineOf(ctx, found.Node)
+		c, err := s.connectToNode(ctx, found.Node)
 		if err != nil {
-			return refuse(target.Invalid, "%s, or run docker volume rm %s %[2]s%s there, then docker config rm %[2]s",
-				reason(err), name, lockSuffix)
+			return classifiedErrorf(target.Invalid,
+				"%s, or run docker volume rm %s %[2]s%s there, then docker config rm %[2]s",
+				errorReason(err), name, lockSuffix)
 		}
 
-		if err := c.removeReleased(ctx, name); err != nil {
+		if err := c.removeVolumeWhenUnused(ctx, name); err != nil {
 			return err // The lock volume must stay too.
 		}
 
-		if err := c.removeReleased(ctx, name+lockSuffix); err != nil {
+		if err := c.removeVolumeWhenUnused(ctx, name+lockSuffix); err != nil {
 			return err
 		}
 	}
@@ -268,10 +269,10 @@ func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 
 // removeVolumeWhenUnused removes a volume from this node. It retries while the volume is in use, because the node
 // removes a container some time after its task.
-func (c *connection) removeReleased(ctx context.Context, name string) error {
+func (c *connection) removeVolumeWhenUnused(ctx context.Context, name string) error {
 	for {
 		_, err := c.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
-		if !errdefs.IsConflict(err) || retry.Sleep(ctx, pollPause) != nil {
+		if !errdefs.IsConflict(err) || retry.Sleep(ctx, pollInterval) != nil {
 			return ignoreMissing(err)
 		}
 	}
