@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/build/mirrors"
 )
 
-// chooseBases gets the images whose FROM has a fallback. Where no registry answers, it puts the fallback into the text
-// of the Dockerfile.
+// chooseBases pulls the base images whose FROM has a fallback comment. If no registry answers for an image, it prepares
+// the fallback and substitutes it in j.Text.
 func (j *job) chooseBases(ctx context.Context) error {
 	bases := slices.DeleteFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
 		return b.Fallback == nil || docker.CheckName(b.Image) != nil || j.Contexts[b.Image] != "" ||
@@ -40,7 +40,7 @@ func (j *job) chooseBases(ctx context.Context) error {
 
 	replaced := map[int]string{}
 	for _, b := range bases {
-		// The stages of a language change together, because one runs what another has built.
+		// All stages of a language switch to their fallbacks together, because one stage runs what another has built.
 		if !missing[b.Image] && (!language || len(b.Fallback) == 0) {
 			j.notes = append(j.notes, fmt.Sprintf("%s is built on %s", j.label, b.Image))
 			continue
@@ -60,8 +60,8 @@ func (j *job) chooseBases(ctx context.Context) error {
 	return nil
 }
 
-// baseHasTriggers reports whether a base has ONBUILD instructions, which may read any file of the context. BuildKit
-// may keep a base to itself; the engine knows nothing about that one.
+// baseHasTriggers reports whether a base image has ONBUILD instructions, which may read any file of the context. It
+// cannot check a base that only BuildKit has stored, because the engine does not know that image.
 func (j *job) baseHasTriggers(ctx context.Context) bool {
 	return slices.ContainsFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
 		config, err := j.engine.ConfigFor(ctx, b.Image, j.Platform)
@@ -70,7 +70,8 @@ func (j *job) baseHasTriggers(ctx context.Context) bool {
 	})
 }
 
-// noteFallback tells the plan, and the report of a failure, what has replaced a base.
+// noteFallback records that a fallback has replaced a base image, as a note for the plan and as a hint in case the
+// build fails. description says what the fallback contains.
 func (j *job) noteFallback(has string, b dockerfile.Base) {
 	what := i18n.Textf("%s in place of %s, because no registry answers", has, b.Image)
 	j.notes = append(j.notes, j.label+" is built on "+what.String())
@@ -79,16 +80,19 @@ func (j *job) noteFallback(has string, b dockerfile.Base) {
 	}
 }
 
-// silentFor is how long a registry that did not answer is not asked again.
+// registryRetryDelay is how long a registry that did not answer is not asked again.
 const silentFor = time.Hour
 
-// pullBase reports whether the engine has a base, or gets it. It returns an error if a registry refuses it.
+// pullBase pulls a base image unless the engine has it, and returns whether the image is now available. If the registry
+// does not answer, it writes a marker file so that builds skip that registry for registryRetryDelay. It returns an
+// error if the registry refuses the image.
 func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err error) {
 	if id, err := j.engine.Find(ctx, b.Image, j.Platform); err != nil || id != "" {
 		return true, err
 	}
 
-	named, _ := reference.ParseNormalizedNamed(b.Image) // the caller has checked it
+	// The caller has checked the name.
+	named, _ := reference.ParseNormalizedNamed(b.Image)
 	sum := sha256.Sum256([]byte(j.engine.Host() + " " + reference.Domain(named)))
 	mark := filepath.Join(j.project.Cache, "silent", fmt.Sprintf("%x", sum[:12]))
 	if info, err := os.Stat(mark); err == nil && time.Since(info.ModTime()).Abs() < silentFor {
@@ -116,10 +120,11 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 	return false, os.WriteFile(mark, []byte(reference.Domain(named)+"\n"), 0o600)
 }
 
-// fallbackPause separates two lines of the progress of a fallback.
+// fallbackProgressInterval is the minimum time between two progress lines while a fallback is prepared.
 const fallbackPause = 5 * time.Second
 
-// prepareFallback returns the name of the image that replaces a base, and what it has.
+// prepareFallback creates the image that replaces a base if necessary. It returns the name of that image and a
+// description of its contents.
 func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has string, err error) {
 	f := fallbackFor(b)
 	f.Files = func(dir string) (map[string][]byte, []string, error) {

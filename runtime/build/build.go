@@ -1,6 +1,9 @@
 // Package build turns the components that are images into the lock that a plan needs.
 //
-// It runs in the process of the user, because the project, the variables of the shell and the logins are there.
+// The lock records the image and the container settings of each component. The package runs in the user's process,
+// because that process has the project, the shell variables and the registry credentials.
+//
+// A kit is a set of images that lets builds run without network access.
 package build
 
 import (
@@ -25,7 +28,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// Engine has the images; docker.Builder is one.
+// Engine builds, pulls and stores images. docker.Builder implements it.
 type Engine interface {
 	Build(ctx context.Context, b docker.Build, tags func(id string) []string, progress docker.Progress) (string, error)
 	IsClassic(ctx context.Context) bool
@@ -38,57 +41,61 @@ type Engine interface {
 	KeepTags(ctx context.Context, prefix string, limit int) error
 }
 
-// Request describes the images of an application in an environment.
+// Request describes which images to build for an application in an environment.
 type Request struct {
 	Template    *template.Template
-	Source      string // the absolute folder of the model
-	Project     string // the absolute folder that paths start at
+	Source      string // the absolute path of the folder with the model
+	Project     string // the absolute path that relative paths start from
 	Environment string // "" for the lab
-	// Variables are those that the environment or the lab sets.
+	// Variables contains the variables that the environment or the lab sets.
 	Variables config.Variables
-	// Shell returns a variable of the user.
+	// Shell looks up a variable in the user's shell.
 	Shell func(name string) (string, bool)
-	// Mirrors says where the user's settings for downloads are.
+	// Mirrors says where to find the user's download settings.
 	Mirrors mirrors.Host
-	// Online reports whether one of some servers answers; nil if that is assumed. Only builds from a kit ask.
+	// Online reports whether any of the servers answers. If it is nil, the network is assumed to work. Only builds from
+	// a kit call it.
 	Online func(ctx context.Context, servers []string) bool
-	// Cache is a folder for what makes the next build faster.
+	// Cache is a folder for data that makes the next build faster.
 	Cache string
-	// Previous is the file with the lock of the last build; "" for none.
+	// Previous is the path of the lock file of the previous build, or "" if there is none.
 	Previous string
-	// SeesFiles reports whether a container of an image can mount a path; nil if it always can.
+	// SeesFiles reports whether a container of an image can mount a path of this host. If it is nil, every path can be
+	// mounted.
 	SeesFiles func(ctx context.Context, path, image string) (bool, error)
-	// CopiesMounts means that no path of the project is mounted, even if the engine sees it.
+	// CopiesMounts means that project paths are copied into the image instead of being mounted, even if the engine
+	// could mount them.
 	CopiesMounts bool
-	// LosesWrites means that the next container does not get what a program has written to such a copy.
+	// LosesWrites means that the next container does not get what a program has written to a copied mount.
 	LosesWrites bool
 	// Seal encrypts a value, see secret.Store.Seal.
 	Seal func(value string) (string, error)
-	// Allow returns an error unless builds may use this host in these ways.
+	// Allow returns an error unless the user permits builds to use this host in the given ways.
 	Allow func([]trust.Use) error
-	// Progress gets short lines, from any goroutine.
+	// Progress receives short progress lines. It may be called from any goroutine.
 	Progress func(i18n.Text)
-	// Observer may be nil.
+	// Observer is told how files reach the components. It may be nil.
 	Observer Observer
-	// Track gets the states of the builds of components, from any goroutine; it may be nil.
+	// Track receives each change in the build state of a component. It may be called from any goroutine, and may be
+	// nil.
 	Track func(component string, s State)
 }
 
-// State is that of the build of a component.
+// State is the state of a component's build.
 type State int
 
-// The states. A build that was cancelled is Idle.
+// These are the states of a build. A build that has succeeded or was canceled is Idle.
 const (
 	Idle State = iota
 	Running
 	Failed
 )
 
-// ErrInterrupted is the error of a build whose context has ended.
+// ErrInterrupted is returned when the context of a build is canceled or expires.
 var ErrInterrupted = i18n.Errorf("the build was interrupted; nothing was changed")
 
-// Run builds or pulls the images that have an instance, and returns their lock. Without images, it needs no
-// engine, and the lock only has the variables of source folders.
+// Run builds or pulls the images of the components that have an instance, and returns their lock. An application
+// without images needs no engine, and its lock contains only the variables of components with a source folder.
 func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	p, err := load(q)
 	if err != nil {
@@ -154,7 +161,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	return lock, p.err()
 }
 
-// Uses returns what Run would ask Request.Allow for. It builds nothing.
+// Uses returns the permissions that Run would request through Request.Allow. It builds nothing.
 func Uses(q Request) ([]trust.Use, error) {
 	p, err := load(q)
 	if err != nil {
@@ -163,7 +170,7 @@ func Uses(q Request) ([]trust.Use, error) {
 	return p.uses(), nil
 }
 
-// Write replaces a file with a lock. Only its user can read it.
+// Write saves a lock to a file atomically. Only the owner can read the file.
 func Write(file string, lock template.Lock) error {
 	text, err := json.MarshalIndent(lock, "", "  ")
 	if err == nil {
@@ -180,24 +187,29 @@ func Write(file string, lock template.Lock) error {
 	return nil
 }
 
-// project has the components of one Run.
+// project contains the components and the findings of one Run.
 type project struct {
 	Request
-	tree       string // the work tree of git, else Project; without links
-	dotenv     map[string]string
-	components map[string]*component // those with an instance, and those that their builds need
-	ofModel    []string              // see modelPaths; nil until it is needed
-	notes      []string
-	problems   []error
+	// workTree is the git work tree, or Project outside of git. Its symbolic links are resolved.
+	tree   string
+	dotenv map[string]string
+	// components contains the components that have an instance, and the components that their builds need.
+	components map[string]*component
+	// cachedModelPaths is the result of modelPaths. It is nil until the first call.
+	ofModel  []string
+	notes    []string
+	problems []error
 
-	sources    []*component // those with a source folder
-	envFiles   map[string]template.EnvFile
-	withDotenv sync.Map // its keys are the contexts in which git sees a .env
+	// sourceComponents lists the components that have a source folder instead of an image.
+	sources  []*component
+	envFiles map[string]template.EnvFile
+	// contextsWithDotenv has a key for each build context in which git sees a .env file.
+	withDotenv sync.Map
 }
 
 func (p *project) err() error { return errors.Join(p.problems...) }
 
-// sorted returns the components by name.
+// sortedComponents returns the image components sorted by name.
 func (p *project) sorted() (list []*component) {
 	for _, name := range slices.Sorted(maps.Keys(p.components)) {
 		list = append(list, p.components[name])
@@ -205,7 +217,8 @@ func (p *project) sorted() (list []*component) {
 	return list
 }
 
-// load resolves all that needs no image, so that mistakes are reported before a build takes time.
+// loadProject reads everything in the recipes that needs no image, so that mistakes are reported before a slow build
+// starts. Unless .env cannot be read, it returns the project even with an error.
 func load(q Request) (*project, error) {
 	p, err := loadImages(q)
 	if p == nil {
@@ -227,7 +240,8 @@ func (p *project) newComponent(name string, spec *image.Spec) *component {
 	return &component{project: p, name: name, spec: spec, settings: settings, done: make(chan struct{})}
 }
 
-// add returns a component with those that its build needs. path has the components that wait for it.
+// addComponent adds a component to the project, together with the components that its build needs, and returns it.
+// dependents is the chain of components that wait for it, which reveals cycles.
 func (p *project) add(name string, path []string) *component {
 	if c := p.components[name]; c != nil {
 		return c
@@ -253,8 +267,8 @@ func (p *project) add(name string, path []string) *component {
 	return c
 }
 
-// uses returns the builds that read outside of the project. Their lines are those of the machines, so one permission
-// serves the build and the plan.
+// requiredPermissions returns a trust.Use for each component that reads outside of the project. The Line of a build
+// matches the property of its machine, so one permission covers both the build and the plan.
 func (p *project) uses() (list []trust.Use) {
 	for _, name := range p.Template.UsedImages() {
 		if c := p.components[name]; len(c.buildReads) > 0 {
@@ -268,7 +282,7 @@ func (p *project) uses() (list []trust.Use) {
 	}
 
 	for _, c := range p.sources {
-		source := realPath(c.sourceDir) // it has a permission of its own
+		source := realPath(c.sourceDir) // The source folder needs a separate permission.
 		if reads := slices.DeleteFunc(c.reads,
 			func(file string) bool { return isBelow(source, file) }); len(reads) > 0 {
 			list = append(list, trust.Use{

@@ -16,53 +16,78 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// component is a component that is an image. Its methods collect problems in the project, so that all are reported.
+// component is a component of the model that runs an image, or that has a source folder. Its methods add problems to
+// the project instead of returning errors, so that all problems are reported together.
 type component struct {
 	*project
 	name string
 	spec *image.Spec
 
-	// What the recipe says.
-	image, platform     string
-	build               *docker.Build // nil if it has none
-	options             options
-	contexts            map[string]string // the components among its build contexts, by the name of the context
-	needs               []*component
-	program             program.Program   // without the image
-	entrypoint, command []string          // nil for those of the image
-	env                 map[string]string // of the program
-	health              docker.HealthCheck
-	container           map[string]string // the properties of its machine that need no image
-	folders             []string          // of its anonymous volumes
-	named               []string          // the folders of its named volumes
-	covered             []string          // the folders with any mount
-	copied              map[string]bool   // the targets of mounts that the engine does not see; false for a volume
+	// These fields come from the recipe.
+	image, platform string
+	// build is nil if the component does not build its image.
+	build   *docker.Build
+	options options
+	// contextComponents maps the name of a build context to the component whose image provides it.
+	contexts map[string]string
+	needs    []*component
+	// program has the settings from the recipe, without the defaults of the image.
+	program program.Program
+	// entrypoint and command are nil if the values of the image apply.
+	entrypoint, command []string
+	// env contains the environment variables of the program.
+	env    map[string]string
+	health docker.HealthCheck
+	// containerProperties contains the machine properties that do not depend on the image.
+	container map[string]string
+	// anonymousVolumes lists the container folders that get an anonymous volume.
+	folders []string
+	// namedVolumeTargets lists the container folders that get a named volume.
+	named []string
+	// mountTargets lists the container folders that have any kind of mount.
+	covered []string
+	// replacedMounts has the targets of the bind mounts that were replaced. The value is true if a copy replaced the
+	// mount, and false if a volume did.
+	copied map[string]bool
 
-	binds        []image.Volume // its mounts of this host, with absolute paths
+	// bindMounts lists the mounts of host paths, with absolute sources.
+	binds        []image.Volume
 	rules        []route.Rule
-	repeatsSetup bool     // see image.KeyWatchSetup
-	ports        []uint16 // those of the container that it publishes
-	inputs       []string // the files of variables and the like that it reads, or would if they existed
+	repeatsSetup bool // see image.KeyWatchSetup
+	// publishedPorts lists the TCP ports of the container that are published.
+	ports []uint16
+	// inputFiles lists the env files and similar files that the component reads, or would read if they existed.
+	inputs []string
 
-	reads, buildReads []string          // see model.DockerReads
-	outside           map[string]string // the values that it got from outside of the recipe, by name
-	private           bool              // the program has such a value, or a file
+	// externalReads and externalBuildReads list what the container and the build read outside of the project. See
+	// model.DockerReads.
+	reads, buildReads []string
+	// externalValues contains the values that came from outside of the recipe, by name.
+	outside map[string]string
+	// hasPrivateValues is set if the program gets an external value or a file from this host.
+	private bool
 
-	variables map[string]string // of image.KeyVariableFiles; nil until they are needed
+	// fileVariables contains the variables from image.KeyVariableFiles. It is nil until they are needed.
+	variables map[string]string
 
-	settings       map[string]template.Setting // of the environment or the lab
-	inProgram      bool                        // the keys of the program are being read, in which the agent fills in secrets
-	programOutside map[string]string           // outside, for those keys
-	origins        map[string]string           // of env, see Variable.Origin
-	unread         []string                    // the files of variables that an environment leaves to the lab
+	// settings contains the variables that the environment or the lab sets.
+	settings map[string]template.Setting
+	// readingProgram is set while the keys of the program are read. In those keys, the agent fills in secrets.
+	inProgram bool
+	// programExternalValues contains the externalValues that the keys of the program use.
+	programOutside map[string]string
+	// envOrigins says where each variable in env comes from. See Variable.Origin.
+	origins map[string]string
+	// skippedLabFiles lists the env files that an environment does not read, because they are for the lab.
+	unread []string
 
-	// For a component with a source folder, whose spec only has image.KeyEnvFiles.
+	// These fields are for a component with a source folder. Its spec only has image.KeyEnvFiles.
 	sourceDir string
 	modelSets map[string]bool // see modelVariables
 
-	// These are set when done is closed.
+	// These fields are valid once done is closed.
 	done       chan struct{}
-	tag        string // the name for its machines
+	tag        string // the image name that its machines use
 	built      bool
 	buildNotes []string
 	config     docker.ImageConfig
@@ -70,12 +95,12 @@ type component struct {
 	baseHasTriggers bool // see job.baseHasTriggers
 }
 
-// place returns the file and the line of a key.
+// keyPosition returns the position of a key in the recipe, as "file:line".
 func (c *component) place(key string) string {
 	return fmt.Sprintf("%s:%d", c.shown(filepath.Join(c.Source, c.spec.File)), cmp.Or(c.spec.Lines[key], 1))
 }
 
-// fail records a problem at the line of a key.
+// addProblem records a problem at the line of a key, unless the same problem is already recorded.
 func (c *component) fail(key string, format i18n.Text, args ...any) {
 	err := i18n.Errorf("%s: %s: %w", c.place(key), key, i18n.Errorf(format, args...))
 	if !slices.ContainsFunc(c.problems, func(known error) bool { return known.Error() == err.Error() }) {
@@ -102,15 +127,15 @@ func (c *component) list(key string) (items []string) {
 	return items
 }
 
-// names returns the names in the keys with a prefix, sorted.
+// keySuffixes returns the rest of each key that starts with prefix, sorted.
 func (c *component) names(prefix string) []string {
 	return slices.Sorted(maps.Keys(c.spec.Family(prefix)))
 }
 
-// allReads returns the value of model.DockerReads.
+// readsProperty returns the value of the property model.DockerReads.
 func (c *component) allReads() string { return joinSorted(slices.Concat(c.reads, c.buildReads), "\n") }
 
-// joinSorted joins items in their order, each once.
+// joinSorted sorts items, removes duplicates and joins the rest.
 func joinSorted(items []string, separator string) string {
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(items))), separator)
 }

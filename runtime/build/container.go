@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// The prefixes of the options and the variables of a machine.
+// These are the prefixes of the machine properties for run options and for environment variables.
 const (
 	optionPrefix   = "docker.option.run."
 	variablePrefix = "docker.option.env."
@@ -22,7 +22,7 @@ const (
 
 var hostName = regexp.MustCompile(`^\w[\w.-]*$`)
 
-// readContainer reads the keys of the container.
+// readContainer reads the recipe keys that configure the container into c.containerProperties.
 func (c *component) readContainer() {
 	hostname := c.value(image.KeyHostname)
 	aliases := c.list(image.KeyAliases)
@@ -60,6 +60,7 @@ func (c *component) readContainer() {
 	}
 }
 
+// sealValue encrypts a value. It records a failure as a problem of the key.
 func (c *component) sealed(key, value string) string {
 	value, err := c.Seal(value)
 	if err != nil {
@@ -68,6 +69,7 @@ func (c *component) sealed(key, value string) string {
 	return value
 }
 
+// readPorts reads the published ports. It also adds the TCP ports to the ports of the program.
 func (c *component) readPorts() {
 	var all []string
 	for _, text := range c.list(image.KeyPorts) {
@@ -77,7 +79,8 @@ func (c *component) readPorts() {
 		}
 
 		for _, item := range items {
-			if p, _ := model.ParsePublishedPort(item); p.Protocol == "tcp" { // ParsePorts has checked it
+			// ParsePorts has checked the item.
+			if p, _ := model.ParsePublishedPort(item); p.Protocol == "tcp" {
 				c.program.Ports = append(c.program.Ports, p.Machine)
 				c.ports = append(c.ports, p.Machine)
 			}
@@ -91,7 +94,7 @@ func (c *component) readPorts() {
 	c.container[model.DockerPorts] = strings.Join(all, ", ")
 }
 
-// readVolumes reads the mounts. Of two for one folder the later one counts, as in Compose.
+// readVolumes reads the mounts. If two mounts have the same target, the later one wins, as in Compose.
 func (c *component) readVolumes() {
 	volumes := map[string]image.Volume{}
 	for _, text := range c.list(image.KeyVolumes) {
@@ -138,6 +141,7 @@ func (c *component) readVolumes() {
 	}
 }
 
+// readOption validates the run option with the given name, and adds it to the container properties.
 func (c *component) readOption(name string) {
 	text := c.value(image.KeyOption + name)
 	if text == "" {
@@ -158,7 +162,8 @@ func (c *component) readOption(name string) {
 	c.container[optionPrefix+name] = text
 }
 
-// machineVolumes returns the value of model.DockerVolumes: the anonymous volumes, and the other ones of the image.
+// machineVolumes returns the value of model.DockerVolumes. It lists the anonymous volumes of the recipe, and the
+// volumes of the image that no mount covers.
 func (c *component) machineVolumes() string {
 	folders := slices.Clone(c.folders)
 	for _, folder := range c.config.Volumes {
@@ -180,7 +185,7 @@ func (c *component) machineVolumes() string {
 	return joinSorted(items, ", ")
 }
 
-// properties returns the properties of the machine, once the image exists.
+// machineProperties returns all properties of the component's machine. The image must exist.
 func (c *component) properties() map[string]string {
 	encoded, err := program.Encode(c.mergedProgram())
 	if err != nil {
@@ -198,7 +203,8 @@ func (c *component) properties() map[string]string {
 	all[variablePrefix+program.Variable(c.name)] = encoded
 	all[variablePrefix+program.HeldVariable] = c.heldPorts().String()
 	maps.DeleteFunc(all, func(key, value string) bool {
-		return value == "" && !strings.HasPrefix(key, model.DockerLabelPrefix) // an empty label is a label
+		// A label is kept even if it is empty.
+		return value == "" && !strings.HasPrefix(key, model.DockerLabelPrefix)
 	})
 
 	return all

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// debugSettings returns what makes the program run as for development.
+// debugSettings returns the settings that make the program run in development mode.
 func (c *component) debugSettings() []string {
 	runs := c.mergedProgram()
 	found := template.DebugSettings(runs.Env, runs.Args)

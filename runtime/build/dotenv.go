@@ -12,11 +12,11 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// errorLine matches the start of the errors in dotenv/parser.go of compose-go, which have no type.
+// dotenvErrorPattern matches the start of the errors in dotenv/parser.go of compose-go, which have no type.
 var errorLine = regexp.MustCompile(`^line (\d+): (unterminated)?`)
 
-// ParseDotenv returns the values that Compose reads in a file of variables. Unlike those of Compose, its errors quote
-// nothing of the file, because that has secrets.
+// ParseDotenv parses an env file as Compose does. Unlike the errors of Compose, its errors never quote the file,
+// because the file may contain secrets.
 func ParseDotenv(text string, lookup func(string) (string, bool)) (map[string]string, error) {
 	silenceCompose()
 

@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// labFiles returns the files of variables that only the lab reads, of all components, so that their builds stay equal.
+// labFiles returns the env files that only the lab reads. It covers all components, so that equal builds of different
+// components stay equal.
 func (p *project) labFiles() (files []string) {
 	for _, spec := range p.Template.Images {
 		files = append(files, p.labFilesOf(spec)...)
@@ -23,6 +24,7 @@ func (p *project) labFiles() (files []string) {
 	return slices.Compact(slices.Sorted(slices.Values(files)))
 }
 
+// labFilesOf returns the absolute paths of the env files in spec that only the lab reads.
 func (p *project) labFilesOf(spec *image.Spec) (files []string) {
 	for _, name := range image.LabFiles(spec.Values[image.KeyEnvFiles]) {
 		files = append(files, p.absolute(strings.ReplaceAll(name, "$$", "$")))
@@ -30,8 +32,9 @@ func (p *project) labFilesOf(spec *image.Spec) (files []string) {
 	return files
 }
 
-// labDigest identifies the variables of a component that reads such a file, so that a plan can say that they changed.
-// It is a digest of their sealed form, which allows no guessing.
+// labFilesDigest returns a digest of the variables of a component that reads a lab env file, so that a plan can say
+// that they changed. It returns "" for other components. The digest is taken of the sealed form, so the values cannot
+// be guessed from it.
 func (c *component) labDigest() string {
 	if len(c.env) == 0 || image.LabFiles(c.spec.Values[image.KeyEnvFiles]) == nil || !c.private {
 		return ""
@@ -39,14 +42,14 @@ func (c *component) labDigest() string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(c.sealed(image.KeyEnvFiles, fmt.Sprintf("%q", c.env)))))
 }
 
-// peek returns the variables of a file that no process gets, so its mistakes do not count.
+// peekEnvFile returns the variables in an env file that no process receives. It therefore ignores errors.
 func peek(file string) map[string]string {
 	text, _ := readText(file)
 	values, _ := ParseDotenv(text, func(string) (string, bool) { return "", false })
 	return values
 }
 
-// noteEnvFile changes what the plan says about a file.
+// noteEnvFile applies change to the entry from which the plan describes an env file.
 func (p *project) noteEnvFile(file string, change func(*template.EnvFile)) {
 	if p.envFiles == nil {
 		p.envFiles = map[string]template.EnvFile{}
@@ -57,7 +60,8 @@ func (p *project) noteEnvFile(file string, change func(*template.EnvFile)) {
 	p.envFiles[p.shown(file)] = note
 }
 
-// noteLacking records the names in the files of the lab that a component has no value for.
+// noteMissingVariables records the variables that the lab's env files define, but for which the component has no value
+// in this environment.
 func (c *component) noteLacking() {
 	for _, file := range c.unread {
 		for name := range peek(file) {
@@ -70,7 +74,7 @@ func (c *component) noteLacking() {
 	}
 }
 
-// noteCopiedDotenv records that the image of a component has a .env with secrets.
+// noteCopiedDotenv adds a note for the plan if the build copies a .env file with secrets into the image.
 func (c *component) noteCopiedDotenv() {
 	if c.build == nil || !filepath.IsAbs(c.build.Context) {
 		return

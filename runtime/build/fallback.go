@@ -12,13 +12,16 @@ import (
 	"github.com/roboconf/workbench/runtime/build/mirrors"
 )
 
-// goTag matches the version in a tag of the image golang: the minor release, and the rest if it names one release.
+// goTagPattern matches the version in a tag of the golang image. The groups are the minor release, and the patch or
+// pre-release suffix if there is one.
 var goTag = regexp.MustCompile(`^1\.(\d+)(\.\d+|(?:rc|beta)\d+)?(?:-|$)`)
 
-// firstToolchain is the first minor release of Go that is complete as a module ("Go Toolchains").
+// firstToolchainMinor is the first minor release of Go whose complete toolchain is available as a module ("Go
+// Toolchains").
 const firstToolchain = 21
 
-// fallbackFor returns the image that replaces a base. Its script adds what a Dockerfile expects of the official image.
+// fallbackFor describes the image that replaces a base. Its script adds what a Dockerfile expects from the official
+// image.
 func fallbackFor(b dockerfile.Base) docker.Fallback {
 	f := docker.Fallback{Debian: b.Debian, Packages: b.Fallback, Env: []string{"LANG=C.UTF-8"}}
 	f.Script = "set -e\n. $FILES/" + mirrors.Script + "\nhas=\n"
@@ -31,7 +34,8 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 	if repository, tag, _ := strings.Cut(path.Base(name), ":"); repository == "golang" {
 		release := `1\.[0-9]+\.[0-9]+`
 		if found := goTag.FindStringSubmatch(tag); found != nil {
-			minor, _ := strconv.Atoi(found[1]) // a number that is too large is in no list
+			// A number that is too large matches no release.
+			minor, _ := strconv.Atoi(found[1])
 			release = `1\.` + found[1] + regexp.QuoteMeta(found[2])
 			if minor < firstToolchain || found[2] == "" {
 				release = fmt.Sprintf(`1\.%d\.[0-9]+`, max(minor, firstToolchain))
@@ -52,14 +56,14 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 const versionScript = `has=" with %[1]s $(dpkg-query -W -f '${Version}' %[1]s | sed -E 's/^[0-9]+://; s/[-+~].*//')"
 `
 
-// languagesScript lets pip install for the whole system (PEP 668), and adds Yarn, which the image node has.
+// languagesScript lets pip install for the whole system (PEP 668), and adds Yarn, which the official node image has.
 const languagesScript = `rm -f /usr/lib/python3*/EXTERNALLY-MANAGED
 if command -v npm >/dev/null && ! command -v yarn >/dev/null; then npm install --global yarn@1 </dev/null; fi
 `
 
-// goScript replaces the Go of Debian with the newest release that matches a pattern. The command go downloads it, and
-// verifies it with the checksum database. A module has no modes and no further go.mod, so the script restores them as
-// Exec in cmd/go/internal/toolchain does.
+// goScript replaces Debian's Go with the newest release that matches a pattern. The go command downloads the release
+// and verifies it against the checksum database. A module has no file modes and no nested go.mod files, so the script
+// restores them, as Exec in cmd/go/internal/toolchain does.
 const goScript = `export GOPATH=/usr/local/download GOFLAGS=-modcacherw GONOSUMDB=none GONOPROXY=none
 [ "${GOSUMDB-}" != off ] || unset GOSUMDB
 cd "$HOME"
@@ -78,6 +82,7 @@ install -d -m 1777 /go /go/bin /go/src
 has=" with Go $(/usr/local/go/bin/go env GOVERSION | cut -c 3-)"
 `
 
+// finishScript removes temporary files and prints the description of the image.
 const lastScript = `rm -rf /var/lib/apt/lists/* /var/log/dpkg.log /tmp/*
 . /etc/os-release
 echo "${NAME%% *} $VERSION_ID$has"

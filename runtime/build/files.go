@@ -23,7 +23,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// realPath returns a path without links; the same path if it does not exist.
+// realPath resolves the symbolic links in a path. It returns the path unchanged if that fails, as it does for a missing
+// file.
 func realPath(name string) string {
 	if real, err := filepath.EvalSymlinks(name); err == nil {
 		return real
@@ -31,12 +32,14 @@ func realPath(name string) string {
 	return name
 }
 
+// isWithin reports whether name is dir or a path below it.
 func isBelow(dir, name string) bool {
 	rest, err := filepath.Rel(dir, name)
 	return err == nil && filepath.IsLocal(rest)
 }
 
-// absolute returns a path of a recipe as a clean, absolute one.
+// absolutePath turns a path from a recipe into a clean absolute path. It expands ~, and resolves a relative path
+// against the project folder.
 func (p *project) absolute(name string) string {
 	if home, set := p.Shell("HOME"); set && (name == "~" || strings.HasPrefix(name, "~/")) {
 		name = home + name[1:]
@@ -49,7 +52,8 @@ func (p *project) absolute(name string) string {
 	return filepath.Join(p.Project, name)
 }
 
-// path is absolute for something that is read. It adds what is outside of the project to a list.
+// resolveReadPath returns the absolute path of something that will be read. If the path leads outside of the work tree,
+// it also appends the real path to *outside.
 func (p *project) path(name string, outside *[]string) string {
 	name = p.absolute(name)
 	if real := realPath(name); !isBelow(p.tree, real) {
@@ -58,7 +62,7 @@ func (p *project) path(name string, outside *[]string) string {
 	return name
 }
 
-// shown returns a path for messages: from the project, if it is inside.
+// displayPath returns a path for messages. A path inside the project becomes relative to the project.
 func (p *project) shown(name string) string {
 	if rest, err := filepath.Rel(p.Project, name); err == nil && filepath.IsLocal(rest) {
 		return rest
@@ -77,9 +81,10 @@ func (p *project) modelPaths() []string {
 	return p.ofModel
 }
 
-// largestFile limits a file with variables or for a program, because a recipe may name a device.
+// maxFileSize limits the size of an env file or of a file for a program, because a recipe may name a device.
 const largestFile = 1 << 20
 
+// readFile reads a regular file, or the null device, of at most maxFileSize bytes.
 func readFile(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() && name != os.DevNull {
 		return nil, i18n.Errorf("%s is not a regular file", name)
@@ -99,14 +104,16 @@ func readFile(name string) ([]byte, error) {
 	return text, err
 }
 
-// readText reads a file of variables in the encodings and with the line ends that editors save.
+// readText reads a text file such as an env file. It accepts the encodings and line endings that editors save, and
+// normalizes them.
 func readText(name string) (string, error) {
 	data, err := readFile(name)
 	text, form := textfile.Decode(data)
 	return strings.TrimPrefix(textfile.EndLines(text), "\ufeff"), cmp.Or(err, form.Err())
 }
 
-// missing says that a file does not exist, and offers a sample of it.
+// missingFileMessage returns the message for a file that does not exist. If the project has a sample of the file, the
+// message suggests copying it.
 func (p *project) missing(file string) i18n.Text {
 	dir, name := filepath.Split(file)
 	extension := filepath.Ext(name)
@@ -125,10 +132,11 @@ func (p *project) missing(file string) i18n.Text {
 	return i18n.Textf("%s does not exist; create it", p.shown(file))
 }
 
-// maxIgnored is how many files a note names.
+// maxIgnoredInNote is how many files a note names.
 const maxIgnored = 5
 
-// noteIgnoredFiles names the files that git ignores and that an image would take, because they often have secrets.
+// noteIgnoredFiles adds a note about files that git ignores but that a build copies into its image, because they often
+// contain secrets.
 func (p *project) noteIgnoredFiles(ctx context.Context) {
 	for _, c := range p.sorted() {
 		if c.build == nil || c.options.git || !filepath.IsAbs(c.build.Context) {
@@ -137,7 +145,7 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 
 		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden...)
 		if err != nil {
-			continue // it was there for the build
+			continue // The Dockerfile was readable during the build.
 		}
 
 		names := takenFiles(files, ignoredByGit(ctx, files.Dir))
@@ -159,8 +167,8 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 
 var sourceFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|rb|php)$`)
 
-// noteHiddenSource names source files below a named volume. The volume keeps their first version, so old code would
-// run.
+// noteHiddenSource adds a warning about source files below a named volume. The volume keeps their first version, so old
+// code would run.
 func (p *project) noteHiddenSource(ctx context.Context) {
 	for _, c := range p.sorted() {
 		for _, folder := range c.named {
@@ -169,7 +177,8 @@ func (p *project) noteHiddenSource(ctx context.Context) {
 				continue
 			}
 
-			names, _ := gitfiles.List(ctx, filepath.Join(c.build.Context, inner)) // the project may lack that folder
+			// The project may not have that folder.
+			names, _ := gitfiles.List(ctx, filepath.Join(c.build.Context, inner))
 			if at := slices.IndexFunc(names, sourceFile.MatchString); at >= 0 {
 				p.notes = append(p.notes, template.WarningMark+fmt.Sprintf(
 					"%s runs the first version of %s, because the volume at %s hides its changes; "+
@@ -180,25 +189,26 @@ func (p *project) noteHiddenSource(ctx context.Context) {
 	}
 }
 
-// ignoredByGit returns the ignored files and folders below a folder; nil without git.
+// ignoredByGit returns the ignored files and folders below a folder. The result is empty if git is unavailable.
 func ignoredByGit(ctx context.Context, dir string) []string {
 	return listedByGit(ctx, dir, "--others", "--ignored", "--exclude-standard", "--directory")
 }
 
-// listedByGit returns what git ls-files prints in a folder; nothing without git.
+// listedByGit returns what git ls-files prints in a folder. The result is empty if git is unavailable.
 func listedByGit(ctx context.Context, dir string, args ...string) []string {
-	// core.fsmonitor may name a program (git-config(1)).
+	// Turn off core.fsmonitor, because it may name a program to run (git-config(1)).
 	args = append([]string{"-C", dir, "-c", "core.fsmonitor=false", "ls-files", "-z"}, args...)
 	out, _ := exec.CommandContext(ctx, "git", args...).Output()
 	return strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })
 }
 
-// takenFiles returns those of some paths from which a Dockerfile copies a file.
+// filterCopiedPaths returns the paths at or below which the Dockerfile copies at least one file.
 func takenFiles(files *dockerfile.Context, paths []string) (taken []string) {
 	instructions := dockerfile.Parse(files.Text)
 	for _, start := range paths {
 		start = filepath.Clean(start)
-		_ = files.Walk(start, func(name string, d fs.DirEntry) error { // the builder got no file that cannot be read
+		// Errors are ignored, because the builder did not get the unreadable files either.
+		_ = files.Walk(start, func(name string, d fs.DirEntry) error {
 			switch copied := instructions.Copies(name); {
 			case !copied && d.IsDir():
 				return fs.SkipDir

@@ -20,18 +20,19 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// KeptImages is how many built images of a component stay in an environment. That is more than the kept releases,
-// because a plan builds too.
+// KeptImages is how many built images of a component are kept in an environment. That is more than the number of kept
+// releases, because a plan also builds images.
 const KeptImages = 25
 
-// need is a component whose image must exist first, with the key that says so.
+// imageDependency names a component whose image must exist first, and the recipe key that requires it.
 type need struct{ key, component string }
 
-// remoteContext matches the contexts that a builder fetches (IsGitURL and IsURL in builder/remotecontext/urlutil of
-// moby).
+// remoteContextPattern matches the build contexts that a builder fetches itself (IsGitURL and IsURL in
+// builder/remotecontext/urlutil of moby).
 var remoteContext = regexp.MustCompile(`^([a-z][a-z0-9+-]*://|git@|github\.com/)`)
 
-// readImage reads where the image comes from.
+// readImage reads the recipe keys that say how to build or pull the image. It returns the components whose images must
+// exist first.
 func (c *component) readImage() (needs []need) {
 	c.image, c.platform = c.value(image.KeyImage), c.value(image.KeyPlatform)
 	if err := docker.CheckName(c.image); err != nil && (c.image != "" || !c.has(image.KeyBuild)) {
@@ -94,10 +95,10 @@ func (c *component) readImage() (needs []need) {
 	return append(needs, c.readContexts()...)
 }
 
-// builderOf returns the component that builds an image with a name; "" for none.
+// builderOf returns the component that builds the image with the given name, or "" if there is none.
 func (p *project) builderOf(name string) string {
 	for _, other := range slices.Sorted(maps.Keys(p.Template.Images)) {
-		// Its problems count only if it is needed.
+		// Use a scratch project, because the problems of a component only count if it is needed.
 		c := (&project{Request: p.Request, dotenv: p.dotenv}).newComponent(other, p.Template.Images[other])
 		if c.has(image.KeyBuild) && docker.FamiliarName(c.value(image.KeyImage)) == docker.FamiliarName(name) {
 			return other
@@ -107,7 +108,7 @@ func (p *project) builderOf(name string) string {
 	return ""
 }
 
-// readOptions reads which files the build gets, and what builds them.
+// readOptions reads which files the build gets, whether it uses the user's mirrors, and which builder runs it.
 func (c *component) readOptions() {
 	choice := func(key string, values ...string) string {
 		value := cmp.Or(strings.ToLower(c.value(key)), values[0])
@@ -134,6 +135,7 @@ func (c *component) readOptions() {
 	}
 }
 
+// readDockerfile resolves the paths of the build context and the Dockerfile into c.build, and checks that they exist.
 func (c *component) readDockerfile() {
 	b := c.build
 	b.Context, b.Dockerfile = c.value(image.KeyBuild), c.value(image.KeyDockerfile)
@@ -162,7 +164,8 @@ func (c *component) readDockerfile() {
 
 	key := image.KeyDockerfile
 	names := []string{b.Dockerfile}
-	if b.Dockerfile == "" { // the defaults of Docker, then of Podman
+	// Try the default names of Docker, then the default of Podman.
+	if b.Dockerfile == "" {
 		key = image.KeyBuild
 		names = []string{"Dockerfile", "dockerfile", "Containerfile"}
 	}
@@ -181,10 +184,12 @@ func (c *component) readDockerfile() {
 	c.fail(key, "%s does not exist", c.shown(names[0]))
 }
 
+// readBuildSecret reads a recipe key that takes a build secret from a variable or a file.
 func (c *component) buildSecret(key string) (s docker.BuildSecret) {
 	source := c.value(key)
 	if name, ok := strings.CutPrefix(source, image.FromVariable); ok {
-		s.Value, _ = c.lookup(name) // RUN --mount=type=secret,required reports an empty one
+		// RUN --mount=type=secret,required reports an empty secret.
+		s.Value, _ = c.lookup(name)
 	} else if file, ok := strings.CutPrefix(source, image.FromFile); ok {
 		s.File = c.path(file, &c.buildReads)
 		if _, err := os.Stat(s.File); err != nil {
@@ -197,6 +202,7 @@ func (c *component) buildSecret(key string) (s docker.BuildSecret) {
 	return s
 }
 
+// readContexts reads the additional build contexts, and returns the components whose images they name.
 func (c *component) readContexts() (needs []need) {
 	const layout = "oci-layout://"
 	c.contexts = map[string]string{}
@@ -219,7 +225,7 @@ func (c *component) readContexts() (needs []need) {
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 
-// slug returns a text as a part of the name of an image or a volume. Different texts give different results.
+// slug converts a text into a valid part of the name of an image or a volume. Different texts give different results.
 func slug(text string) string {
 	plain := strings.Trim(notInName.ReplaceAllString(strings.ToLower(text), "-"), "-")
 	if plain == text && len(plain) <= 40 && plain != "" {
@@ -230,14 +236,15 @@ func slug(text string) string {
 	return strings.TrimPrefix(fmt.Sprintf("%s-%x", strings.TrimRight(plain[:min(40, len(plain))], "-"), sum[:3]), "-")
 }
 
-// tagPrefix returns the name of a built image without its id. Each environment has its own tags, so that the builds of
-// a lab remove no image of a release.
+// tagPrefix returns the name of a built image without its ID. Each environment has its own tags, so that the builds of
+// a lab never remove the image of a release.
 func (c *component) tagPrefix() string {
 	return "roboconf/" + slug(c.Template.Name) + "." + slug(c.name) + ":" + slug(cmp.Or(c.Environment, "lab")) + "-"
 }
 
-// ownPrefix is tagPrefix for this folder and user alone. Such a second tag keeps an image while the builds of a project
-// with the same name remove the first one. Locks have the first one, because it is the same for all who push.
+// privateTagPrefix is like tagPrefix, but specific to this folder and user. This second tag keeps an image alive when
+// the builds of another project with the same name remove the shared tag. Locks contain the shared tag, because it is
+// the same for everyone who pushes.
 func (c *component) ownPrefix() string {
 	sum := sha256.Sum256([]byte(c.Cache + "\x00" + c.Source))
 	return fmt.Sprintf("%s%x-", c.tagPrefix(), sum[:3])
@@ -245,11 +252,13 @@ func (c *component) ownPrefix() string {
 
 func (c *component) tagFor(id string) string { return withID(c.tagPrefix(), id) }
 
+// tagWithID appends the first 12 digits of an image ID to a tag prefix.
 func withID(prefix, id string) string {
 	return fmt.Sprintf("%s%.12s", prefix, strings.TrimPrefix(id, "sha256:"))
 }
 
-// groups returns the components, with those together whose builds are equal and wait for the same ones.
+// groupByBuild groups the components that can share one build, because their builds are equal and depend on the same
+// components.
 func (p *project) groups() (groups [][]*component) {
 	known := map[string]int{}
 	for _, c := range p.sorted() {
@@ -272,7 +281,7 @@ func (p *project) groups() (groups [][]*component) {
 	return groups
 }
 
-// getImages builds and pulls in parallel. The first failure ends the others.
+// getImages builds and pulls all images in parallel. The first failure cancels the others.
 func (p *project) getImages(ctx context.Context, e Engine) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -295,6 +304,8 @@ func (p *project) getImages(ctx context.Context, e Engine) error {
 	return context.Cause(ctx)
 }
 
+// getImage waits for the images that a group depends on, and then builds, reuses or pulls the image of the group. It
+// stores the tag and the image configuration in the components.
 func (p *project) getImage(ctx context.Context, e Engine, group []*component) (err error) {
 	c := group[0]
 	for _, other := range c.needs {
@@ -331,6 +342,7 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 	return err
 }
 
+// reportState passes the build state of each component in a group to Request.Track.
 func (p *project) track(group []*component, s State) {
 	for _, c := range group {
 		if p.Track != nil {
@@ -339,6 +351,8 @@ func (p *project) track(group []*component, s State) {
 	}
 }
 
+// buildImage runs one build for a group of components, and stores the result in each of them. It then removes their
+// oldest tags.
 func (p *project) buildImage(ctx context.Context, e Engine, group []*component) error {
 	var names []string
 	for _, c := range group {
@@ -391,7 +405,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 
 		err := cmp.Or(e.KeepTags(ctx, c.tagPrefix(), KeptImages), e.KeepTags(ctx, c.ownPrefix(), KeptImages))
 		if err != nil && ctx.Err() == nil {
-			p.Progress(i18n.FromError(err)) // the next build tries again
+			p.Progress(i18n.FromError(err)) // The next build tries again.
 		}
 	}
 
@@ -402,5 +416,6 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	return nil
 }
 
-// indent begins the progress within a build. It is an argument, so that the terminal can leave it out.
+// progressIndent is the prefix of progress lines within a build. It is passed as a format argument, so that the
+// terminal can leave it out.
 const indent = "  "

@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/build/snapshot"
 )
 
-// job is one build. Its methods adapt the request to this host.
+// job is a single image build. Its methods adapt the request to this host.
 type job struct {
 	docker.Build
 	options
@@ -29,19 +29,24 @@ type job struct {
 	label    string // the names of its components
 	tags     func(id string) []string
 	progress docker.Progress
-	needs    []*component // they are built
+	// dependencies lists the components whose images this build needs. They are already built.
+	needs []*component
 
-	offline func() bool       // asks the network once; nil without a kit
-	left    []dockerfile.Left // the steps that a kit lacks; nil without a kit
-	notes   []string          // for the plan
-	hints   []i18n.Text       // what may explain a failure
-	skipped bool              // no builder ran, because nothing has changed
+	// isOffline checks the network once and caches the answer. It is nil without a kit.
+	offline func() bool
+	// remainingSteps lists the steps that the kit does not cover. It is nil without a kit.
+	left  []dockerfile.Left
+	notes []string    // notes for the plan
+	hints []i18n.Text // messages that may explain a failure
+	// skipped is set if no builder ran, because nothing has changed.
+	skipped bool
 }
 
-// options are the keys of a build that no builder knows.
+// buildOptions contains the build keys that this package handles itself, because no builder knows them.
 type options struct{ git, mirrors bool }
 
-// run returns the id of the image.
+// run adapts the Dockerfile to kits, fallbacks and the images of other components. It then builds the image and returns
+// its ID.
 func (j *job) run(ctx context.Context) (id string, err error) {
 	if j.Program == "" && filepath.IsAbs(j.Context) {
 		text, err := os.ReadFile(j.Dockerfile)
@@ -66,8 +71,9 @@ func (j *job) run(ctx context.Context) (id string, err error) {
 	return j.buildText(ctx)
 }
 
-// builtAs returns the tag with the id for the name that one of some builds gives its image; "" for none. Another user
-// of the engine can move the name itself at any moment.
+// pinnedTagFor returns the tag, including the image ID, of the image that one of the components or their dependencies
+// builds under name. It returns "" if none does. The name itself is not safe to use, because another user of the engine
+// can move it at any moment.
 func (j *job) builtAs(name string, among []*component) string {
 	for _, c := range among {
 		if c.build != nil && j.Contexts[name] == "" && docker.FamiliarName(c.image) == docker.FamiliarName(name) {
@@ -80,7 +86,7 @@ func (j *job) builtAs(name string, among []*component) string {
 	return ""
 }
 
-// buildText builds once the text of the Dockerfile is final.
+// buildFinalText builds the image once the text of the Dockerfile is final, and returns its ID.
 func (j *job) buildText(ctx context.Context) (id string, err error) {
 	if j.git {
 		return j.buildSnapshot(ctx)
@@ -88,7 +94,8 @@ func (j *job) buildText(ctx context.Context) (id string, err error) {
 	return j.build(ctx, j.Build)
 }
 
-// buildSnapshot builds a copy of what git sees, unless an image of the same files and bases is still there.
+// buildSnapshot builds from a copy of the files that git sees. It skips the build if the engine still has an image from
+// the same files and bases.
 func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 	root := filepath.Join(j.project.Cache, "sources")
 	s, err := snapshot.Open(ctx, root, j.Context, func() { j.progress("waiting for another build of these files") })
@@ -133,18 +140,20 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 
-	if after, _ := j.inputs(ctx); inputs != "" && after == inputs { // a base may have been pulled meanwhile
+	// A base may have been pulled in the meantime.
+	if after, _ := j.inputs(ctx); inputs != "" && after == inputs {
 		err = s.Remember(inputs+s.Digest(), id)
 	}
 
 	if err = errors.Join(err, snapshot.RemoveUnused(root)); err != nil {
-		j.progress(i18n.FromError(err)) // the image is good, and the next build tries again
+		// The image is fine, and the next build tries again.
+		j.progress(i18n.FromError(err))
 	}
 
 	return id, nil
 }
 
-// gitQuery selects the files of a build that git sees.
+// gitQuery returns the query for the files of a build that git sees. It excludes the cache and the hidden paths.
 func (p *project) gitQuery(b docker.Build) gitfiles.Query {
 	var without []string
 	for _, dir := range append([]string{realPath(p.Cache)}, b.Hidden...) {
@@ -161,8 +170,8 @@ func (p *project) gitQuery(b docker.Build) gitfiles.Query {
 	return query
 }
 
-// inputs returns a hash of all that the image depends on, except the files of the context. It is "" if only the builder
-// can tell. Secrets and mirrors do not count, as in the cache of a builder.
+// hashInputs returns a hash of everything that the image depends on, except the files of the context. It returns "" if
+// only the builder can tell. As in the cache of a builder, secrets and the settings of mirrors do not count.
 func (j *job) inputs(ctx context.Context) (string, error) {
 	if j.Program != "" || len(j.Contexts) > 0 || dockerfile.Parse(j.Text).MayDownload() {
 		return "", nil
@@ -186,7 +195,8 @@ func (j *job) inputs(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%x", h.Sum(nil)), nil
 }
 
-// reuse tags an image of an earlier build, and returns its id; "" if the engine does not have it.
+// reuseImage tags the image of an earlier build, marks the job as skipped, and returns the ID of the image. It returns
+// "" if the engine no longer has that image.
 func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
 	if known == "" {
 		return "", nil
@@ -200,7 +210,7 @@ func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
 	return id, j.engine.Tag(ctx, id, j.tags(id))
 }
 
-// build builds with the mirrors of the user.
+// buildWithMirrors runs the build b. If the recipe asks for it, the build uses the user's mirrors.
 func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
 	j.project.Progress(i18n.Textf("building %s", j.label))
 
@@ -219,11 +229,13 @@ func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
 	return j.runBuilder(ctx, b)
 }
 
-// mountDir has the files of the mirrors in a step. A mount below /dev leaves no folder in a layer.
+// mirrorMountDir is the folder in which a build step finds the mirror files. A mount below /dev leaves no folder in a
+// layer.
 const mountDir = "/dev/.roboconf"
 
-// addMirrors makes the settings of the user secrets of each RUN, which are neither in the image nor in the key of the
-// cache ("Build secrets" in Docker's manual). It writes them into a folder that only the user can read.
+// addMirrors changes b so that each RUN gets the user's mirror settings as build secrets. Secrets are neither in the
+// image nor in the cache key ("Build secrets" in Docker's manual). It writes the files into dir, which only the user
+// can read.
 func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error {
 	s, err := mirrors.Read(ctx, j.project.Mirrors, j.Context)
 	if err != nil {
@@ -240,7 +252,7 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 	if j.engine.IsClassic(ctx) {
 		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no " +
 			"secrets; install the docker command with buildx")
-		// no history has these ("Build variables")
+		// Proxy arguments never appear in the history of an image ("Build variables").
 		b.Text = dockerfile.WithoutCacheMounts(b.Text)
 		b.Args = s.Proxy
 		maps.Copy(b.Args, j.Args)
@@ -275,7 +287,7 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 	return nil
 }
 
-// masks returns pairs of a credential and what is shown in its place.
+// credentialMasks returns pairs of a credential and the text that is shown in its place.
 func masks(s *mirrors.Settings) (pairs []string) {
 	for _, credential := range s.Credentials {
 		pairs = append(pairs, credential, "***")
@@ -283,7 +295,7 @@ func masks(s *mirrors.Settings) (pairs []string) {
 	return pairs
 }
 
-// warn says something now, and again if the build fails.
+// warn shows a warning now, and keeps it as a hint to show again if the build fails.
 func (j *job) warn(format i18n.Text, args ...any) {
 	j.hints = append(j.hints, i18n.Textf(format, args...))
 	j.progress(j.hints[len(j.hints)-1])

@@ -20,19 +20,20 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// largestHashed is the size above which a mounted file is compared by its size and time, not by its content.
+// maxHashedFileSize is the size above which a mounted file is compared by its size and time, not by its content.
 const largestHashed = 4 << 20
 
 // mountedFile is a file of this host that a job reads through a mount.
 type mountedFile struct {
-	path  string // on this host
-	place string // in the container
+	path  string
+	place string
 	info  fs.FileInfo
 }
 
 func (c *component) isJob() bool { return c.Template.App.Graph.Policy(c.name).Job }
 
-// useOf says what a mounted folder is for. hasWorkDir reports whether the working folder of the program is in it.
+// mountUse classifies a mounted folder as code, as the input of a job, or as a job's own folder. hasWorkDir says
+// whether the folder contains the working directory of the program.
 func (c *component) useOf(v image.Volume, hasWorkDir bool) route.Use {
 	dir := realPath(v.Source)
 	mountsIt := func(other *component) bool {
@@ -53,13 +54,14 @@ func (c *component) useOf(v image.Volume, hasWorkDir bool) route.Use {
 	}
 }
 
-// isInputFile reports whether the mount of a single file is an input of a job. A writable one may be its database.
+// isInputFile reports whether the mount of a single file is an input of a job. A writable file only counts if it is
+// code, because it may be the job's database.
 func (c *component) isInputFile(v image.Volume) bool {
 	return c.isJob() && c.mayHaveInputs(v) && (v.ReadOnly || route.IsCode(v.Source))
 }
 
-// mayHaveInputs reports whether a mount is live, and belongs to the project or has its migrations. Other paths of the
-// host, such as /etc or a socket, change for reasons of their own.
+// mayHaveInputs reports whether a mount is a real bind mount of a path that belongs to the project or contains its
+// migrations. Other paths of the host, such as /etc or a socket, change for unrelated reasons.
 func (c *component) mayHaveInputs(v image.Volume) bool {
 	if _, replaced := c.copied[v.Target]; replaced {
 		return false
@@ -72,8 +74,8 @@ func (c *component) isJobWithMountedInputs() bool {
 	return c.isJob() && slices.ContainsFunc(c.binds, c.mayHaveInputs)
 }
 
-// lockMountedFiles adds the digest of the files that a job mounts, so that the job runs again when they change. A job
-// that seems to delete data is left alone, as it is by live reload; noteDeletions says so.
+// lockMountedFiles adds the digest of the files that a job mounts to locked, so that the job runs again when they
+// change. As in live reload, a job that seems to delete data is left alone, and noteDeletions warns about it.
 func (c *component) lockMountedFiles(ctx context.Context, locked *template.Locked) {
 	if !c.isJobWithMountedInputs() {
 		return
@@ -96,8 +98,8 @@ func (c *component) lockMountedFiles(ctx context.Context, locked *template.Locke
 	locked.Properties[template.MountsKey] = digest
 }
 
-// ranWithoutDigest reports whether the job is locked without a digest, as earlier versions did, and its files have not
-// changed since.
+// ranWithoutDigest reports whether the previous lock has the job without a digest, as earlier versions wrote it, and
+// the files of the job have not changed since.
 func (c *component) ranWithoutDigest(files []mountedFile, digest string) bool {
 	info, err := os.Stat(c.Previous)
 	if err != nil {
@@ -121,7 +123,7 @@ func (c *component) ranWithoutDigest(files []mountedFile, digest string) bool {
 	return !slices.ContainsFunc(files, func(f mountedFile) bool { return f.info.ModTime().After(info.ModTime()) })
 }
 
-// mountedFiles returns the inputs of a job, sorted by their place.
+// mountedFiles returns the input files of a job, sorted by their path in the container.
 func (c *component) mountedFiles(ctx context.Context, r *route.Route) []mountedFile {
 	var files []mountedFile
 	for _, v := range c.binds {
@@ -129,7 +131,8 @@ func (c *component) mountedFiles(ctx context.Context, r *route.Route) []mountedF
 		info, err := os.Stat(source)
 
 		switch {
-		case err != nil || !c.mayHaveInputs(v): // the engine creates a missing folder
+		// Skip the mount. The engine creates a folder that is missing.
+		case err != nil || !c.mayHaveInputs(v):
 		case info.IsDir():
 			files = append(files, c.filesBelow(ctx, v, r)...)
 		case info.Mode().IsRegular() && c.isInputFile(v):
@@ -142,11 +145,13 @@ func (c *component) mountedFiles(ctx context.Context, r *route.Route) []mountedF
 	return files
 }
 
-// filesBelow returns the inputs in a mounted folder: the files that git sees, without those that programs may write.
+// inputFilesInFolder returns the input files in a mounted folder. These are the files that git sees, except files that
+// programs may write.
 func (c *component) filesBelow(ctx context.Context, v image.Volume, r *route.Route) []mountedFile {
 	dir := realPath(v.Source)
 
-	// A listing of an ignored folder has its files. If the job can write to that folder, they are its output.
+	// Listing an ignored folder directly would return its files. If the job can write to that folder, they are its
+	// output, so the listing starts at the work tree.
 	root := dir
 	if !v.ReadOnly && isBelow(c.tree, dir) {
 		root = c.tree
@@ -178,20 +183,22 @@ func (c *component) filesBelow(ctx context.Context, v image.Volume, r *route.Rou
 	return files
 }
 
-// digestOf returns a digest of the places and the contents of files.
+// digestMountedFiles returns a digest of the container paths and the contents of files.
 func digestOf(files []mountedFile) string {
 	sum := sha256.New()
 	for _, f := range files {
-		_, _ = io.WriteString(sum, f.place+"\x00"+f.version()+"\x00") // a hash never fails
+		// Writing to a hash never fails.
+		_, _ = io.WriteString(sum, f.place+"\x00"+f.version()+"\x00")
 	}
 
 	return fmt.Sprintf("%.8x", sum.Sum(nil))
 }
 
-// version returns a text that changes with the content of a file, or with the target of a link.
+// fingerprint returns a text that changes with the content of a file, or with the target of a link.
 func (f mountedFile) version() string {
 	if f.info.Mode()&fs.ModeSymlink != 0 {
-		target, _ := os.Readlink(f.path) // a link that is gone has another version too
+		// A link that has disappeared also gets a different fingerprint.
+		target, _ := os.Readlink(f.path)
 
 		return target
 	}

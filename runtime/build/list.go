@@ -17,19 +17,21 @@ type Variable struct {
 	Component, Name string
 	Value           string // "" for a secret
 	Secret          bool
-	Origin          string // the file that has it, from the project, or OriginModel or OriginShell
-	// Fixed means that the model sets it, whatever a file of variables says.
+	// Origin is the file that defines the variable, relative to the project, or OriginModel or OriginShell.
+	Origin string
+	// Fixed means that the model sets the variable, whatever an env file says.
 	Fixed bool
 }
 
-// Origins of a Variable that are no file.
+// These are the values of Variable.Origin that are not files.
 const (
 	OriginModel = "model"
 	OriginShell = "shell"
 )
 
-// List returns the variables of all components, except those of their images, in any order. It builds nothing. With an
-// error, which has the mistakes that a plan would report, it still returns all that is known.
+// List returns the variables of all components in any order, except the variables that their images define. It builds
+// nothing. The error contains the mistakes that a plan would report. Even with an error, List returns everything that
+// is known.
 func List(q Request) (list []Variable, err error) {
 	q.Seal = func(string) (string, error) { return "", nil }
 
@@ -55,6 +57,8 @@ func List(q Request) (list []Variable, err error) {
 	return list, err
 }
 
+// listVariables returns the variables that the component gets from the model, its recipe, its env files and the
+// environment. The values of secrets are left out.
 func (c *component) listed() []Variable {
 	all := map[string]Variable{}
 	g := c.Template.App.Graph
@@ -76,7 +80,7 @@ func (c *component) listed() []Variable {
 			continue
 		}
 
-		value := "{{" + name + "}}" // only its agent knows it
+		value := "{{" + name + "}}" // Only the agent knows the value.
 		if at := model.Referred(c.name, exports, name); at >= 0 && exports[at].Value.Set {
 			value = exports[at].Value.Text
 		}
@@ -97,7 +101,7 @@ func (c *component) listed() []Variable {
 	return slices.Collect(maps.Values(all))
 }
 
-// outsideSecrets returns the values from the shell and from files of variables that look like secrets, sorted.
+// externalSecrets returns the values from the shell and from env files that look like secrets, sorted.
 func (c *component) outsideSecrets() (secrets []string) {
 	for name, value := range c.programOutside {
 		if secret.IsLikely(name, value) {
@@ -110,7 +114,7 @@ func (c *component) outsideSecrets() (secrets []string) {
 	return slices.Compact(secrets)
 }
 
-// isSecret reports whether a variable is a secret, or was made from one of secrets.
+// isSecret reports whether a variable looks like a secret, refers to one, or contains one of the given secrets.
 func isSecret(name, value string, secrets []string) bool {
 	if secret.IsLikely(name, value) || model.HasSecretRef(value) || strings.Contains(value, model.EnvInterpolated) {
 		return true
@@ -119,7 +123,7 @@ func isSecret(name, value string, secrets []string) bool {
 	return slices.ContainsFunc(secrets, func(part string) bool { return strings.Contains(value, part) })
 }
 
-// originOf returns where a variable of the recipe has its value from.
+// originOf returns where a variable of the recipe gets its value: the shell, .env or the recipe file.
 func (c *component) originOf(name string, isInterpolated bool) string {
 	_, inShell := c.Shell(name)
 	_, inDotenv := c.dotenv[name]

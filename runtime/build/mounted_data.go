@@ -11,16 +11,18 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// The lab writes its data into mounted folders, and git does not always ignore them. A release must not get them.
+// The lab writes its data into mounted folders, and git does not always ignore those files. A release must not get
+// them.
 var (
-	// The endings after the dash are in "Temporary Files Used By SQLite".
+	// The suffixes after the dash are listed in "Temporary Files Used By SQLite".
 	databaseFile = regexp.MustCompile(`\.(sqlite3?|db)(-wal|-shm|-journal)?$`)
 	dataFolder   = regexp.MustCompile(`(data|uploads?|media|storage|logs?)$`)
 )
 
 func isLabDatabase(f gitfiles.File) bool { return !f.Tracked && databaseFile.MatchString(f.Name) }
 
-// isLabData reports whether a folder with some files has data of the lab. All that mount it get the same answer.
+// isLabData reports whether the mounted folder source, which contains files, holds data that the lab has written. All
+// components that mount the folder get the same answer.
 func (p *project) isLabData(source string, files []gitfiles.File) bool {
 	isOfProject := func(f gitfiles.File) bool { return (f.Tracked && hasContent(f)) || sourceFile.MatchString(f.Name) }
 	if source == p.Project || slices.ContainsFunc(files, isOfProject) {
@@ -43,7 +45,8 @@ func (c *component) isImageVolume(target string) bool {
 	return slices.ContainsFunc(c.config.Volumes, func(folder string) bool { return path.Join("/", folder) == target })
 }
 
-// keepWritten makes what the program writes to a copy outlive its container.
+// keepWrittenFiles makes the files that the program writes to a copied mount outlive its container.
+// The engine does not list changes below a volume of the image.
 func (c *component) keepWritten(l *mountLayer, v image.Volume) {
 	if c.isImageVolume(v.Target) { // the engine lists no changes there
 		c.folders = append(c.folders, v.Target)
@@ -52,7 +55,8 @@ func (c *component) keepWritten(l *mountLayer, v image.Volume) {
 	}
 }
 
-// builtInDatabases returns where a Dockerfile may have put databases of the lab, below the target of a mount.
+// builtInDatabases returns the paths below the target of a mount to which a Dockerfile may have copied databases of the
+// lab.
 func (c *component) builtInDatabases(ctx context.Context, v image.Volume, all []gitfiles.File) (list []string) {
 	if !c.built {
 		return nil

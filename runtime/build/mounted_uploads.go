@@ -14,11 +14,11 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// uploadFolder matches the path of a folder for uploads, without patterns.
+// uploadFolderPattern matches the path of a folder for uploads. It does not match paths with wildcards.
 var uploadFolder = regexp.MustCompile(`^([\w-]+/)*(uploads?|media|mediafiles|attachments)$`)
 
 // addUploadVolumes gives a volume to each upload folder inside a copied mount, such as .:/app. Otherwise uploads would
-// be files of one container, which no backup has and no temporary copy can share.
+// exist only in one container, so that no backup would contain them and no temporary replica could share them.
 func (c *component) addUploadVolumes(layer *mountLayer, mount image.Volume, files []gitfiles.File) {
 	for _, name := range uploadFolders(c.tree, files) {
 		source := filepath.Join(c.tree, filepath.FromSlash(name))
@@ -37,13 +37,14 @@ func (c *component) addUploadVolumes(layer *mountLayer, mount image.Volume, file
 		c.container[model.DockerMountPrefix+target] = volume + ":" + target
 		c.covered = append(c.covered, target)
 		layer.copies = append(layer.copies, [2]string{emptyFolder, target})
-		layer.hidden = append(layer.hidden, target) // a Dockerfile may have copied the uploads of the lab
+		// A Dockerfile may have copied the uploads of the lab.
+		layer.hidden = append(layer.hidden, target)
 		c.notes = append(c.notes, fmt.Sprintf("the volume %s keeps the uploads in %s", volume, c.shown(source)))
 	}
 }
 
-// uploadFolders returns the upload folders that have no committed content: those that a .gitignore names, and those
-// with only a placeholder. It only reads tracked files, so that each clone gets the same volumes.
+// uploadFolders returns the upload folders that have no committed content: folders that a .gitignore names, and folders
+// that contain only a placeholder. It only reads tracked files, so that each clone gets the same volumes.
 func uploadFolders(tree string, files []gitfiles.File) []string {
 	var folders []string
 	for _, f := range files {
@@ -56,7 +57,8 @@ func uploadFolders(tree string, files []gitfiles.File) []string {
 			continue
 		}
 
-		text, _ := os.ReadFile(filepath.Join(tree, filepath.FromSlash(f.Name))) // the copy of the file reports errors
+		// A read error is reported later, when the file is copied.
+		text, _ := os.ReadFile(filepath.Join(tree, filepath.FromSlash(f.Name)))
 		for line := range strings.Lines(string(text)) {
 			pattern := strings.Trim(strings.TrimRight(strings.TrimSpace(line), "*"), "/")
 			folders = append(folders, path.Join(path.Dir(f.Name), pattern))

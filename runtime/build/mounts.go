@@ -23,18 +23,25 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// emptyFolder is in the context of a mountLayer. A new volume gets the owner of the folder that the image has there.
+// emptyFolder is the name of an empty folder in the build context of a mountLayer. It is copied to the target of each
+// new volume, because a volume gets the owner of the folder that the image has at its target.
 const emptyFolder = ".roboconf-empty"
 
-// mountLayer is what an image gets in place of its mounts.
+// mountLayer describes the layer that an image gets in place of its bind mounts.
 type mountLayer struct {
-	files  map[string]gitfiles.File // by their names in the work tree
-	copies [][2]string              // source and target, outer folders first
-	hidden []string                 // what a mount would hide, and the databases of the lab
-	kept   []string                 // the copies in which written files outlive the container
+	// files contains the files to copy, by their names in the work tree.
+	files map[string]gitfiles.File
+	// copies lists pairs of a source and a target, outer folders first.
+	copies [][2]string
+	// removedPaths lists what to delete from the image first: paths that a mount would hide, and the databases of the
+	// lab.
+	hidden []string
+	// keptTargets lists the copied folders in which written files outlive the container.
+	kept []string
 }
 
-// replaceMounts copies the mounted files of the project into the images, on request or if the engine does not see them.
+// replaceMounts copies the mounted files of the project into the images, if Request.CopiesMounts is set or the engine
+// cannot mount them.
 func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 	mounting := slices.DeleteFunc(p.sorted(), func(c *component) bool { return c.projectMounts() == nil })
 	if len(mounting) == 0 || (p.SeesFiles == nil && !p.CopiesMounts) {
@@ -42,7 +49,9 @@ func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 	}
 
 	if !p.CopiesMounts {
-		first := mounting[0] // a file is asked for, because docker run -v leaves empty folders on such an engine
+		// Check a file rather than a folder, because docker run -v leaves empty folders on an engine that does not see
+		// the project.
+		first := mounting[0]
 		sees, err := p.SeesFiles(ctx, filepath.Join(p.Source, first.spec.File), first.config.ID)
 		if sees || err != nil {
 			return err
@@ -82,7 +91,8 @@ func (c *component) projectMounts() (list []image.Volume) {
 	return list
 }
 
-// filesAt returns the files that a mount of a path copies. Those of the model and secrets in .env are left out.
+// filesAt returns the files to copy for a mount of source. It leaves out the model, the cache, and untracked .env
+// files, which contain secrets.
 func (p *project) filesAt(source string, all []gitfiles.File) []gitfiles.File {
 	return slices.DeleteFunc(slices.Clone(all), func(f gitfiles.File) bool {
 		file := filepath.Join(p.tree, f.Name)
@@ -91,17 +101,18 @@ func (p *project) filesAt(source string, all []gitfiles.File) []gitfiles.File {
 	})
 }
 
-// hasContent reports whether a file does more than keep its folder in git.
+// hasContent reports whether a file is more than a placeholder that keeps its folder in git.
 func hasContent(f gitfiles.File) bool {
 	return !slices.Contains([]string{".gitkeep", ".keep", ".gitignore"}, path.Base(f.Name))
 }
 
-// planLayer turns each mount of the project into a copy or a volume, and says so in the plan.
+// planLayer replaces each mount of a project path with a copy or a volume, and returns the layer that the image needs
+// for that. It updates the container properties, and adds notes for the plan.
 func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLayer {
 	layer := mountLayer{files: map[string]gitfiles.File{}}
 	c.copied = map[string]bool{}
 	for _, v := range c.projectMounts() {
-		name, _ := filepath.Rel(c.tree, v.Source) // it is below
+		name, _ := filepath.Rel(c.tree, v.Source) // The source is inside the work tree.
 		key := model.DockerMountPrefix + v.Target
 
 		files := c.filesAt(v.Source, all)
@@ -138,7 +149,7 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 				layer.files[f.Name] = f
 			}
 
-			// What a build installs there stays, because the project's own dependencies are not copied.
+			// Files that a build installs at the target stay, because the project's own dependencies are not copied.
 			if !isFile && !c.built &&
 				!slices.ContainsFunc(c.folders, func(f string) bool { return isBelow(v.Target, f) }) {
 				layer.hidden = append(layer.hidden, v.Target)
@@ -151,7 +162,8 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 
 			c.notes = append(c.notes, c.copyNote(v))
 
-			if ownData && !c.LosesWrites { // a cluster refuses a volume of several machines
+			// A cluster refuses a volume that several machines share.
+			if ownData && !c.LosesWrites {
 				c.addUploadVolumes(&layer, v, files)
 			}
 		}
@@ -160,7 +172,7 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 	return layer
 }
 
-// volumeNote says that a volume replaces a mount.
+// volumeNote returns the note for the plan that says that a volume replaces a mount.
 func (c *component) volumeNote(v image.Volume, volume string) string {
 	source := c.shown(v.Source)
 	if c.CopiesMounts {
@@ -169,7 +181,7 @@ func (c *component) volumeNote(v image.Volume, volume string) string {
 	return fmt.Sprintf("the engine does not see %s, which git lacks: the volume %s replaces it", source, volume)
 }
 
-// copyNote says how a copy differs from a mount.
+// copyNote returns the note for the plan that says how a copy behaves differently from the mount that it replaces.
 func (c *component) copyNote(v image.Volume) string {
 	source := c.shown(v.Source)
 	for _, folder := range slices.Concat(c.named, c.folders, c.config.Volumes) {
@@ -199,11 +211,12 @@ func (c *component) copyNote(v image.Volume) string {
 		"what it writes there is not shared, and ends with its container", source, c.name)
 }
 
-// dockerfile returns the instructions that add the layer to an image with a user. COPY expands variables and quotes
-// also in JSON, and its source is a pattern ("COPY" in the Dockerfile reference).
+// renderDockerfile returns a Dockerfile that adds the layer to the image from, which runs as user. It escapes the
+// paths, because COPY expands variables and quotes even in JSON form, and treats its source as a pattern ("COPY" in the
+// Dockerfile reference).
 func (l mountLayer) dockerfile(from, user string) string {
 	list := func(items ...string) string {
-		text, _ := json.Marshal(items) // strings have no error
+		text, _ := json.Marshal(items) // Strings always marshal.
 		return string(text) + "\n"
 	}
 
@@ -228,7 +241,8 @@ func (l mountLayer) dockerfile(from, user string) string {
 	return text
 }
 
-// addLayer replaces the image of the component. The same files give the same image.
+// addLayer builds an image with the layer on top, and makes it the image of the component. The same files give the same
+// image.
 func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error {
 	root := filepath.Join(c.Cache, "mounts", slug(c.name))
 	s, err := snapshot.Open(ctx, root, c.tree, func() {})
@@ -246,7 +260,7 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 	j := &job{project: c.project, engine: e, label: c.name, progress: func(i18n.Text) {}}
 	j.tags = func(id string) []string { return []string{ownName(c.tagFor(id)), ownName(withID(c.ownPrefix(), id))} }
 
-	// an id may stand for several platforms
+	// The platform counts too, because one image ID may stand for several platforms.
 	inputs := l.dockerfile(c.config.ID, c.config.User) + s.Digest() + c.platform
 	fingerprint := fmt.Sprintf("%x", sha256.Sum256([]byte(inputs)))
 	id, err := j.reuse(ctx, s.Image(fingerprint))
@@ -265,12 +279,15 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 	err = errors.Join(s.Remember(fingerprint, id), snapshot.RemoveUnused(root),
 		e.KeepTags(ctx, ownName(c.tagPrefix()), KeptImages), e.KeepTags(ctx, ownName(c.ownPrefix()), KeptImages))
 	if err != nil {
-		c.Progress(i18n.FromError(err)) // the image is good, and the next build tries again
+		// The image is fine, and the next build tries again.
+		c.Progress(i18n.FromError(err))
 	}
 
 	return nil
 }
 
+// buildLayer builds the image with the layer from the files in dir. If the build fails, it tries again without removing
+// any paths.
 func (c *component) buildLayer(ctx context.Context, j *job, l mountLayer, dir string) (id string, err error) {
 	if err := os.MkdirAll(filepath.Join(dir, emptyFolder), 0o755); err != nil {
 		return "", err
@@ -279,10 +296,11 @@ func (c *component) buildLayer(ctx context.Context, j *job, l mountLayer, dir st
 	defer os.Remove(filepath.Join(dir, emptyFolder))
 
 	b := docker.Build{Context: dir, Whole: true, Platform: c.platform, Text: l.dockerfile(c.tag, c.config.User)}
-	b.Dockerfile = filepath.Join(dir, "Dockerfile") // the name for Text
+	b.Dockerfile = filepath.Join(dir, "Dockerfile") // only a name for b.Text
 
 	id, err = j.engine.Build(ctx, b, j.tags, j.progress)
-	if _, failed := errors.AsType[*docker.BuildError](err); failed && l.hidden != nil { // the image may have no rm
+	// The image may have no rm command.
+	if _, failed := errors.AsType[*docker.BuildError](err); failed && l.hidden != nil {
 		l.hidden = nil
 		return c.buildLayer(ctx, j, l, dir)
 	}

@@ -17,7 +17,8 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// loadImages is load for the images alone, which need no variables of their programs.
+// loadImages is like loadProject, but reads only what the images need. It does not read the variables of their
+// programs.
 func loadImages(q Request) (*project, error) {
 	q.Project = realPath(q.Project)
 	q.Source = realPath(q.Source)
@@ -34,7 +35,8 @@ func loadImages(q Request) (*project, error) {
 	return p, p.err()
 }
 
-// plan returns the build of a component with its checkpoints.
+// planCheckpoints returns the build job of a component and the checkpoints of its Dockerfile. It fails unless the build
+// uses a Dockerfile in a local folder.
 func (c *component) plan(ctx context.Context, e Engine) (*job, *dockerfile.Steps, error) {
 	j := &job{Build: *c.build, options: c.options, project: c.project, engine: e, label: c.name}
 	j.progress = func(text i18n.Text) { c.Progress(i18n.Textf("%s%s: %s", indent, c.name, text)) }
@@ -53,7 +55,7 @@ func (c *component) plan(ctx context.Context, e Engine) (*job, *dockerfile.Steps
 	return j, steps, err
 }
 
-// pulls returns the images that a builder would pull. The frontend has no line.
+// imagesToPull returns the images that a builder would pull. They include the Dockerfile frontend, whose Line is 0.
 func (j *job) pulls(steps *dockerfile.Steps) []dockerfile.Base {
 	list := slices.DeleteFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
 		return j.varies(b.Image) || (!steps.Needs(b.Line) && b.Fallback == nil)
@@ -64,8 +66,8 @@ func (j *job) pulls(steps *dockerfile.Steps) []dockerfile.Base {
 	return list
 }
 
-// Lacks returns what Run may need a network for: images, and lines of Dockerfiles. It changes nothing. The cache of
-// the builder does not count, because it cannot be asked.
+// Lacks returns the images and the Dockerfile lines for which Run may need a network. It changes nothing. It ignores
+// the cache of the builder, because that cache cannot be queried.
 func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) {
 	p, err := loadImages(q)
 	if err != nil {
@@ -111,9 +113,10 @@ func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) 
 
 // Collection gathers the images with which another engine runs applications without network.
 type Collection struct {
-	// Images has a name on this engine for each name on that one.
+	// Images maps the name that each image will have on the other engine to its name on this engine.
 	Images map[string]string
-	// Draft returns a name for an image that is built. It is not that of a step, so builds here stay as they are.
+	// Draft returns the name on this engine for a built image. It must not be the name of a step image, so that builds
+	// on this engine do not start to use it.
 	Draft func(id string) string
 }
 
@@ -144,6 +147,8 @@ func (to Collection) Add(ctx context.Context, e Engine, q Request) error {
 	return nil
 }
 
+// addBuild adds the base images of a component's build, and builds an image for each checkpoint that the collection
+// lacks.
 func (to Collection) addBuild(ctx context.Context, e Engine, c *component) error {
 	j, steps, err := c.plan(ctx, e)
 	if err != nil {
@@ -186,7 +191,8 @@ func (to Collection) addBuild(ctx context.Context, e Engine, c *component) error
 	return nil
 }
 
-// addBases adds the images that a build pulls, and puts fallbacks into its text.
+// addBases pulls the base images of a build and adds them to the collection. It substitutes fallbacks in the Dockerfile
+// text of the job.
 func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Steps) error {
 	wanted := j.pulls(steps)
 
@@ -220,7 +226,8 @@ func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Ste
 	return nil
 }
 
-// remove builds an image without some files.
+// buildWithoutFiles builds an image that equals the image from, except that the given files are removed. It returns the
+// ID of the new image.
 func (j *job) remove(ctx context.Context, from string, files []string) (id string, err error) {
 	config, err := j.engine.ConfigFor(ctx, from, j.Platform)
 	if err != nil {
@@ -233,8 +240,10 @@ func (j *job) remove(ctx context.Context, from string, files []string) (id strin
 		b.Text += "USER 0\n"
 	}
 
-	for some := range slices.Chunk(files, 300) { // a line has at most 64 KiB
-		words, _ := json.Marshal(append([]string{"rm", "-f", "--"}, some...)) // strings have no error
+	// A line of a Dockerfile has at most 64 KiB.
+	for some := range slices.Chunk(files, 300) {
+		// Strings always marshal.
+		words, _ := json.Marshal(append([]string{"rm", "-f", "--"}, some...))
 		b.Text += "RUN " + string(words) + "\n"
 	}
 

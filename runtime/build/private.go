@@ -14,8 +14,9 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// hidePrivateFiles keeps the lab's files of variables from the user's own Dockerfile, unless git tracks them or the
-// project asks for them. Only those of the component count, because it gets their values in place of the file.
+// hidePrivateFiles hides the lab's env files from a build with the user's own Dockerfile, unless git tracks them or the
+// project needs them. It only hides the env files of this component, because the component gets their values in place
+// of the files.
 func (c *component) hidePrivateFiles() {
 	b := c.build
 	for _, file := range c.labFilesOf(c.spec) {
@@ -24,7 +25,8 @@ func (c *component) hidePrivateFiles() {
 			continue
 		}
 
-		files, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...) // the build reports a failure
+		// The build reports a failure to open the Dockerfile.
+		files, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...)
 		if err != nil || takenFiles(files, []string{name}) == nil || c.asksFor(files, file) ||
 			len(listedByGit(context.Background(), filepath.Dir(file), "--", filepath.Base(file))) > 0 {
 			continue
@@ -37,11 +39,11 @@ func (c *component) hidePrivateFiles() {
 
 var (
 	commentLine = regexp.MustCompile(`(?m)^\s*#.*`)
-	// strictLoader matches the libraries whose usual call fails without the file.
+	// strictLoaderPattern matches the libraries whose usual call fails if the env file is missing.
 	strictLoader = regexp.MustCompile(`joho/godotenv|symfony/dotenv|vlucas/phpdotenv`)
 )
 
-// asksFor reports whether a build or its program seems to need a file of variables itself, not only its values.
+// needsEnvFile reports whether a build or its program seems to need an env file itself, not only its values.
 func (c *component) asksFor(files *dockerfile.Context, file string) bool {
 	texts := []string{files.Text, c.spec.Values[image.KeyCommand], c.spec.Values[image.KeyEntrypoint]}
 	for _, name := range c.names(image.KeyBuildArg) {
@@ -55,15 +57,16 @@ func (c *component) asksFor(files *dockerfile.Context, file string) bool {
 	}
 
 	readers := []string{"package.json", "go.mod"}
-	if _, err := os.Stat(filepath.Join(files.Dir, "artisan")); err != nil { // Laravel names the file, but runs without
+	// Laravel names the file, but runs without it.
+	if _, err := os.Stat(filepath.Join(files.Dir, "artisan")); err != nil {
 		readers = append(readers, "composer.json")
 	}
 
-	scripts, _ := fs.Glob(os.DirFS(files.Dir), "*.sh") // the pattern is valid
+	scripts, _ := fs.Glob(os.DirFS(files.Dir), "*.sh") // The pattern is valid.
 	commands := strings.Join(texts, "\n")
 	scripts = slices.DeleteFunc(scripts, func(name string) bool { return !strings.Contains(commands, name) })
 	for _, name := range append(readers, scripts...) {
-		text, _ := readText(filepath.Join(files.Dir, name)) // most are missing
+		text, _ := readText(filepath.Join(files.Dir, name)) // Most of these files are missing.
 		texts = append(texts, text)
 	}
 

@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// The first word of the test of a health check (HealthConfig in the API of Docker).
+// These are the possible first words of the test of a health check (HealthConfig in the API of Docker).
 const (
 	testNone  = "NONE"
 	testExec  = "CMD"
@@ -34,11 +34,11 @@ var (
 	signalName   = regexp.MustCompile(`^[A-Za-z0-9+-]*$`)
 )
 
-// readProgram reads the keys of the program.
+// readProgram reads the recipe keys that describe the program: its command, user, variables, health check and files.
 func (c *component) readProgram() {
 	defer func() { c.inProgram = false }()
 
-	// those of the build are not for the program
+	// Forget the external values of the build, because the program does not get them.
 	c.outside = nil
 	c.inProgram = true
 	c.entrypoint, c.command = c.words(image.KeyEntrypoint), c.words(image.KeyCommand)
@@ -67,7 +67,8 @@ func (c *component) readProgram() {
 	c.private = c.private || len(c.outside) > 0
 }
 
-// parsed returns the value of a key as a type; the zero value if it is empty.
+// parseValue parses the interpolated value of a key, and records an error as a problem. It returns the zero value if
+// the value is empty.
 func parsed[T any](c *component, key string, parse func(string) (T, error)) (value T) {
 	text := c.value(key)
 	if text == "" {
@@ -82,6 +83,7 @@ func parsed[T any](c *component, key string, parse func(string) (T, error)) (val
 	return value
 }
 
+// readUser returns the value of a key, and records a problem unless it is USER or USER:GROUP.
 func (c *component) user(key string) string {
 	user := c.value(key)
 	if !account.MatchString(user) {
@@ -90,8 +92,8 @@ func (c *component) user(key string) string {
 	return user
 }
 
-// words returns a command; nil if the key is missing. A line is split after interpolation, as by ShellCommand of
-// compose-go.
+// readCommand returns the words of the command in a key, or nil if the key is missing. The value is a JSON array or a
+// line. A line is split after interpolation, as ShellCommand of compose-go does.
 func (c *component) words(key string) []string {
 	if !c.has(key) {
 		return nil
@@ -135,6 +137,7 @@ func (c *component) readHealth() {
 	h.Retries = parsed(c, image.KeyHealthRetries, func(text string) (int, error) { return number(text, 10, 30) })
 }
 
+// readWeb reads the port, path and host name at which the program serves web pages.
 func (c *component) readWeb() {
 	text := c.value(image.KeyWeb)
 	if text == "" {
@@ -146,7 +149,8 @@ func (c *component) readWeb() {
 		c.fail(image.KeyWeb, "%q %w", text, err)
 	}
 
-	host := cmp.Or(c.value(image.KeyWebHost), fmt.Sprint("127.0.0.1:", port)) // as in the address that a lab prints
+	// The default is the host in the address that a lab prints.
+	host := cmp.Or(c.value(image.KeyWebHost), fmt.Sprint("127.0.0.1:", port))
 	if !webHost.MatchString(host) {
 		c.fail(image.KeyWebHost, "%q is no host name, such as shop.example.com", host)
 	}
@@ -155,6 +159,7 @@ func (c *component) readWeb() {
 	c.program.Ports = append(c.program.Ports, port)
 }
 
+// readLocalhost reads the ports on the container's localhost that are forwarded to another address.
 func (c *component) readLocalhost() {
 	for _, item := range c.list(image.KeyLocalhost) {
 		port, to, err := image.ParseForward(item)
@@ -172,13 +177,14 @@ func (c *component) readLocalhost() {
 	}
 }
 
-// number parses a number without a sign that has at most some bits.
+// parseUnsigned parses an unsigned number that fits into the given number of bits.
 func number(text string, base, bits int) (int, error) {
 	n, err := strconv.ParseUint(text, base, bits)
 	return int(n), errors.Unwrap(err)
 }
 
-// file returns a file of the program.
+// readProgramFile reads the keys of a file that the program gets at the path name. The content comes from a text, a
+// variable or a file of this host.
 func (c *component) file(name string) program.File {
 	f := program.File{Path: path.Clean(name), Owner: c.user(image.KeyFileOwner + name), Mode: 0o444}
 	if c.value(image.KeyFileMode+name) != "" {
@@ -213,7 +219,8 @@ func (c *component) file(name string) program.File {
 		}
 
 		if content := strings.TrimSpace(string(f.Content)); !strings.Contains(content, "\n") {
-			c.recordExternalValue(name, content) // a path such as /run/secrets/db says that it is a secret
+			// A path such as /run/secrets/db shows that the content is a secret.
+			c.recordExternalValue(name, content)
 		}
 	} else {
 		c.fail(key, "begin with %s, %s or %s", image.FromFile, image.FromVariable, image.FromText)
@@ -225,7 +232,8 @@ func (c *component) file(name string) program.File {
 // s6Init is the entry point of s6-overlay, which exits unless it is process 1 (s6-overlay-suexec.c).
 const s6Init = "/init"
 
-// mergedProgram returns the program with what the image says.
+// mergedProgram returns the program of the recipe, completed with the defaults of the image. It records a problem if
+// the result cannot run.
 func (c *component) mergedProgram() program.Program {
 	p := c.program
 	of := c.config
@@ -251,7 +259,7 @@ func (c *component) mergedProgram() program.Program {
 	}
 
 	switch {
-	case c.has("run"): // the recipe has its own program
+	case c.has("run"): // The recipe has its own program.
 	case len(p.Args) == 0:
 		c.fail(key, "the image has no ENTRYPOINT and no CMD; set %s", image.KeyCommand)
 	case p.Args[0] == s6Init:
@@ -262,7 +270,7 @@ func (c *component) mergedProgram() program.Program {
 	return p
 }
 
-// addEnv gives a program the variables of the image and of the recipe, which win.
+// addEnv adds the variables of the image and of the recipe to p. The recipe takes precedence.
 func (c *component) addEnv(p *program.Program) {
 	p.TextTags = maps.Clone(p.TextTags)
 
@@ -285,8 +293,9 @@ func (c *component) addEnv(p *program.Program) {
 	}
 }
 
-// args returns the entry point and the command. An entry point of the recipe drops the command of the image, unless it
-// has no words (merge in daemon/commit.go of moby). One empty word stands for none (mergeAndVerifyConfig there).
+// mergedArgs returns the entry point followed by the command. An entry point in the recipe drops the command of the
+// image, unless that entry point has no words (merge in daemon/commit.go of moby). A single empty word means no entry
+// point (mergeAndVerifyConfig in moby).
 func (c *component) args() []string {
 	entrypoint := c.entrypoint
 	command := c.command
@@ -303,8 +312,9 @@ func (c *component) args() []string {
 	return slices.Concat(entrypoint, command)
 }
 
-// runsUsualProgram reports whether the EXPOSE of the image can be trusted. A built image may have it from its base, and
-// another command may be a client or a worker.
+// runsDefaultProgram reports whether the component runs the default program of a pulled image, so that the image's
+// EXPOSE can be trusted. A built image may inherit EXPOSE from its base, and another command may be a client or a
+// worker.
 func (c *component) runsUsualProgram() bool {
 	if c.built || (c.entrypoint != nil && !slices.Equal(c.entrypoint, c.config.Entrypoint)) {
 		return false
@@ -314,7 +324,8 @@ func (c *component) runsUsualProgram() bool {
 		(len(own) > 0 && path.Base(c.command[0]) == path.Base(own[0]))
 }
 
-// mergedHealth returns the health check; nil for none. Each empty field comes from the image, as in merge of moby.
+// mergedHealth returns the health check, or nil if there is none. Each field that the recipe leaves empty comes from
+// the image, as in merge of moby.
 func (c *component) mergedHealth() *program.Health {
 	own := c.health
 	of := c.config.Health

@@ -25,15 +25,16 @@ import (
 	"github.com/roboconf/workbench/runtime/build/mirrors"
 )
 
-// StepPrefix and a key name the image of a dockerfile.Checkpoint. Only a kit brings such images.
+// StepPrefix, followed by a key, is the name of the image of a dockerfile.Checkpoint. Such images only come from kits.
 const StepPrefix = "roboconf/step:"
 
-// varies reports whether a name in the Dockerfile stands for a further context, or for the image of a component.
+// variesWithProject reports whether an image name in the Dockerfile is not a fixed image: it is an additional build
+// context, the image of a component, or not a valid name.
 func (j *job) varies(name string) bool {
 	return j.Contexts[name] != "" || docker.CheckName(name) != nil || j.project.builderOf(name) != ""
 }
 
-// steps returns the checkpoints for the files as they are.
+// findCheckpoints returns the checkpoints of the Dockerfile for the current files of the context.
 func (j *job) steps(ctx context.Context) (*dockerfile.Steps, error) {
 	in := dockerfile.Inputs{Platform: j.Platform, Varies: j.varies}
 	add := func(name string, kind fs.FileMode) {
@@ -67,27 +68,30 @@ func (j *job) steps(ctx context.Context) (*dockerfile.Steps, error) {
 }
 
 var (
-	// localInput matches a hook of npm, and packages that pip or npm take from the project.
+	// localInputPattern matches npm's preinstall hook, and packages that pip or npm take from the project.
 	localInput = regexp.MustCompile(`(?m)"preinstall"\s*:|"file:|^(-f|--find-links)\b|^\.\.?/|^[\w./-]+\.(whl|tar\.gz)`)
-	// included matches a further list of pip ("Requirements File Format" in its manual).
+	// requirementsIncludePattern matches a line that includes another requirements file ("Requirements File Format" in
+	// the manual of pip).
 	included = regexp.MustCompile(`(?m)^(?:-[rc]|--requirement|--constraint)[ =]*(\S+)`)
 )
 
-// readsMore reports whether a file makes an installation read more than lists of dependencies.
+// makesInstallReadSource reports whether a manifest makes the installation of dependencies read more than manifests.
 func (j *job) readsMore(f dockerfile.Input) bool {
 	if !dockerfile.IsManifest(f.Name) {
 		return false
 	}
 
 	file := filepath.Join(j.Context, f.Name)
-	text, _ := readFile(file) // then it has no sum either
+	// A file that cannot be read has no checksum either.
+	text, _ := readFile(file)
 	unknown := func(found []string) bool { return !dockerfile.IsManifest(path.Join(path.Dir(f.Name), found[1])) }
 
 	return installBuilds(filepath.Dir(file)) || localInput.Match(text) ||
 		slices.ContainsFunc(included.FindAllStringSubmatch(string(text), -1), unknown)
 }
 
-// fileSum identifies a file whatever the umask of its user is; "" if it cannot be read.
+// fileChecksum returns a checksum of a file that depends neither on the user's umask nor on the white space in common
+// manifests. It returns "" if the file cannot be read.
 func fileSum(name string) string {
 	if target, err := os.Readlink(name); err == nil {
 		return "link " + target
@@ -118,8 +122,8 @@ func fileSum(name string) string {
 
 var requirementsName = regexp.MustCompile(`(requirements/?|/constraints)[^/]*\.(txt|in)$`)
 
-// copyRequirements copies a file of pip with uniform line ends, and without blank lines except those that end a
-// continued one ("Requirements File Format" in its manual).
+// copyRequirements copies a requirements file of pip with uniform line endings. It drops blank lines, unless they end a
+// continued line ("Requirements File Format" in the manual of pip).
 func copyRequirements(to io.Writer, from io.Reader) (int64, error) {
 	text, err := io.ReadAll(from)
 	if err != nil {
@@ -136,7 +140,7 @@ func copyRequirements(to io.Writer, from io.Reader) (int64, error) {
 	return kept.WriteTo(to)
 }
 
-// copyJSON copies JSON without the blanks between its tokens, and other text as it is.
+// copyJSON copies JSON without the white space between its tokens. It copies any other text unchanged.
 func copyJSON(to io.Writer, from io.Reader) (int64, error) {
 	text, err := io.ReadAll(from)
 	if err != nil {
@@ -151,7 +155,8 @@ func copyJSON(to io.Writer, from io.Reader) (int64, error) {
 	return bytes.NewReader(text).WriteTo(to)
 }
 
-// stepImage returns the name of the image for a key; "" if the engine lacks it. The build reports a broken engine.
+// stepImage returns the name of the image for a checkpoint key, or "" if the engine lacks it. It ignores engine errors,
+// because the build reports them.
 func (j *job) stepImage(ctx context.Context, key string) string {
 	if id, _ := j.engine.Find(ctx, StepPrefix+key, ""); id == "" {
 		return ""
@@ -159,8 +164,8 @@ func (j *job) stepImage(ctx context.Context, key string) string {
 	return StepPrefix + key
 }
 
-// resume lets the build begin at the images of a kit, if one has brought its base. With a network, only a lab does
-// that, and only where the cache of a builder would.
+// resumeFromKit rewrites j.Text to start from the images of a kit, if a kit has provided one of its bases. While the
+// network is available, only a lab does that, and only where the cache of a builder would give the same result.
 func (j *job) resume(ctx context.Context) {
 	if !slices.ContainsFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
 		return j.stepImage(ctx, dockerfile.BaseKey(b.Image, j.Platform)) != ""
@@ -169,7 +174,8 @@ func (j *job) resume(ctx context.Context) {
 	}
 
 	steps, err := j.steps(ctx)
-	if err != nil { // the builder reports the file, if it needs it
+	// The builder reports the unreadable file if it needs it.
+	if err != nil {
 		return
 	}
 
@@ -191,10 +197,11 @@ func (j *job) resume(ctx context.Context) {
 	j.left = r.Left
 }
 
-// noteFallbacksOfKit names the bases that the maker of a kit could not pull.
+// noteFallbacksOfKit adds a note for each base that the kit replaces with a fallback, because its creator could not
+// pull the base.
 func (j *job) noteFallbacksOfKit(ctx context.Context, steps *dockerfile.Steps) {
 	for _, b := range j.pulls(steps) {
-		// the kit may lack it
+		// The kit may lack this base.
 		ofKit, _ := j.engine.ConfigFor(ctx, StepPrefix+dockerfile.BaseKey(b.Image, j.Platform), "")
 		if b.Fallback != nil && ofKit.Fallback != "" {
 			j.noteFallback(ofKit.Fallback, b)
@@ -202,8 +209,8 @@ func (j *job) noteFallbacksOfKit(ctx context.Context, steps *dockerfile.Steps) {
 	}
 }
 
-// resumed returns the build with all that kits have for it. It takes all bases from them or none, because one stage
-// runs what another has built.
+// rewriteForKits returns the Dockerfile rewritten to use every image that kits have for it. It takes either all bases
+// from kits or none, because one stage runs what another has built.
 func (j *job) resumed(ctx context.Context, steps *dockerfile.Steps) dockerfile.Resumed {
 	r := steps.Resume(func(key string) string { return j.stepImage(ctx, key) })
 	others := map[string]string{}
@@ -225,23 +232,26 @@ func (j *job) resumed(ctx context.Context, steps *dockerfile.Steps) dockerfile.R
 	return r
 }
 
-// usualSources are where builds download from, unless the user has mirrors.
+// defaultDownloadServers lists the servers that builds download from, unless the user has mirrors.
 const usualSources = "https://pypi.org https://registry.npmjs.org https://repo.maven.apache.org http://deb.debian.org"
 
-// namesMirror matches a line that chooses another source.
+// mirrorSettingPattern matches a line that selects another download server.
 var namesMirror = regexp.MustCompile(`(?im)^[^#\n]*(index.url|registry|(https?_|go)proxy|mirror)[= "']+\w+://\S+`)
 
-// noRetries spares a minute for npm, and seconds for pip (npm-config(7); "Configuration" in the manual of pip).
+// noRetries turns off download retries, which saves a minute for npm and seconds for pip (npm-config(7);
+// "Configuration" in the manual of pip).
 const noRetries = "export PIP_RETRIES=0 npm_config_fetch_retries=0 UV_HTTP_RETRIES=0; "
 
-// sources returns the servers that tell whether there is a network.
+// downloadServers returns the servers that the build downloads from. Whether they answer shows whether there is a
+// network.
 func (j *job) sources(ctx context.Context) []string {
 	settings := namesMirror.FindAllString(j.Text, -1)
 	for name, value := range j.Args {
 		settings = append(settings, namesMirror.FindString(name+"="+value))
 	}
 
-	if s, _ := mirrors.Read(ctx, j.project.Mirrors, j.Context); s != nil { // addMirrors reports errors
+	// addMirrors reports the errors.
+	if s, _ := mirrors.Read(ctx, j.project.Mirrors, j.Context); s != nil {
 		settings = append(settings, s.Servers...)
 	}
 
@@ -252,8 +262,9 @@ func (j *job) sources(ctx context.Context) []string {
 	return online.Servers(usualSources)
 }
 
-// runBuilder runs the builder. Without network a download is tried once, because the engine may reach more than this
-// process: it can have a proxy, or be on another host.
+// runBuilder runs the builder, and returns the ID of the image. If a build from a kit has steps left and there is no
+// network, each download is still tried once. The engine may reach more than this process, because it can have a proxy
+// or be on another host.
 func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 	if strings.Contains(b.Text, StepPrefix) {
 		j.progress("using the images of a kit, until roboconf kit remove")
@@ -278,6 +289,7 @@ func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 	return id, err
 }
 
+// offlineHint returns the message that explains why the step at a line may fail without a network.
 func (j *job) offlineHint(line int) i18n.Text {
 	at := slices.IndexFunc(j.left, func(l dockerfile.Left) bool { return l.Line == line && l.Downloads })
 	if at < 0 {

@@ -23,7 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
-// Observer learns how files reach the components.
+// Observer is told how the files of this host reach the components.
 type Observer interface {
 	// Building is called before a builder reads any file.
 	Building([]*route.Route)
@@ -39,6 +39,7 @@ func Routes(q Request) []*route.Route {
 	return []*route.Route{{Files: []string{filepath.Join(realPath(q.Project), dotenvFile)}}}
 }
 
+// routes returns the Route of each image component, sorted by component.
 func (p *project) routes() (list []*route.Route) {
 	var shared []string
 	for _, c := range p.sorted() {
@@ -53,7 +54,8 @@ func (p *project) routes() (list []*route.Route) {
 		r := &route.Route{Component: c.name, Image: c.config.ID, Shared: shared}
 		r.Files = append(slices.Clone(c.inputs), filepath.Join(p.Project, dotenvFile))
 
-		if c.build == nil && len(c.needs) > 0 { // it has the image of another component
+		// The component uses the image of another component.
+		if c.build == nil && len(c.needs) > 0 {
 			c.needs[0].routeBuild(r)
 		}
 
@@ -65,8 +67,9 @@ func (p *project) routes() (list []*route.Route) {
 	return list
 }
 
-// heldPorts returns the published ports that the agent relays. The relay hides the addresses of clients, so it is only
-// used where a save may restart the program, or one behind it.
+// heldPorts returns the published ports that the agent relays, so that it can hold connections during a restart. The
+// relay hides the addresses of clients, so it is only used where a save may restart this program, or a program behind
+// it.
 func (c *component) heldPorts() program.HeldPorts {
 	if c.Environment != "" || len(c.ports) == 0 {
 		return nil
@@ -84,7 +87,7 @@ func (c *component) heldPorts() program.HeldPorts {
 	return held
 }
 
-// routeBuild adds the files of the build.
+// addBuildToRoute adds the context, the Dockerfile and the flow of the component's build to r.
 func (c *component) routeBuild(r *route.Route) {
 	b := c.build
 	if b == nil || !filepath.IsAbs(b.Context) {
@@ -113,12 +116,14 @@ func (c *component) routeBuild(r *route.Route) {
 		return
 	}
 
-	if c.Source == c.Project || !isBelow(c.Source, b.Dockerfile) { // otherwise it is watched with the model
+	// A Dockerfile inside a separate model folder is already watched with the model.
+	if c.Source == c.Project || !isBelow(c.Source, b.Dockerfile) {
 		r.Files = append(r.Files, b.Dockerfile)
 	}
 
 	if c.baseHasTriggers || slices.ContainsFunc(c.sorted(), func(other *component) bool { return other.buildsOn(c) }) {
-		return // steps that are not in this Dockerfile may do anything with the files
+		// Steps outside of this Dockerfile may do anything with the files, so the route gets no flow.
+		return
 	}
 
 	r.Flow = dockerfile.NewFlow(string(text), dockerfile.Settings{
@@ -133,8 +138,8 @@ func (c *component) routeBuild(r *route.Route) {
 	})
 }
 
-// buildsOn reports whether the build may read the image of another component. Most often build.after only comes from
-// depends_on of Compose.
+// mayBuildOn reports whether the component's build may read the image of base. A dependency alone does not imply that,
+// because build.after usually just comes from depends_on in Compose.
 func (c *component) buildsOn(base *component) bool {
 	if c.build == nil || !slices.Contains(c.needs, base) {
 		return false
@@ -152,7 +157,7 @@ func (c *component) buildsOn(base *component) bool {
 	})
 }
 
-// noteDeletions warns of start scripts that seem to delete data.
+// noteDeletions adds a warning for each start script that seems to delete data.
 func (p *project) noteDeletions() {
 	for _, r := range p.routes() {
 		if !r.Setup.Deletes {
@@ -170,7 +175,7 @@ func (p *project) noteDeletions() {
 	}
 }
 
-// imageDir returns the folder of the image; "" before its build.
+// imageWorkDir returns the working directory of the image, or "" if the image is not built yet.
 func (c *component) imageDir() string {
 	if c.config.ID == "" {
 		return ""
@@ -178,7 +183,8 @@ func (c *component) imageDir() string {
 	return path.Join("/", c.config.Dir)
 }
 
-// routeProgram adds the rules, and the mounts that may have the program's code: not those of a database.
+// addProgramToRoute adds the watch rules to r, and the mounts that may contain the program's code, which excludes the
+// mounts of a database. It also sets r.Reloads and r.Setup.
 func (c *component) routeProgram(r *route.Route) {
 	dir := cmp.Or(c.program.Dir, c.config.Dir, "/")
 	code := r.Context
@@ -241,7 +247,8 @@ func (c *component) routeProgram(r *route.Route) {
 	}
 }
 
-// projectFile returns the text of the file of this host that a word of a command names; "" for none.
+// readFileNamedBy returns the content of the host file that a word of the container's command refers to, or "" if there
+// is none. dir is the working directory of the program.
 func (c *component) projectFile(r *route.Route, dir, word string) string {
 	for _, folder := range []string{dir, "/", "/usr/local/bin", "/usr/bin"} {
 		var files []string
@@ -266,7 +273,7 @@ func (c *component) projectFile(r *route.Route, dir, word string) string {
 	return ""
 }
 
-// contextHas reports whether a path is surely watched with the context of a route.
+// isWatchedWithContext reports whether a path is certain to be watched as part of the route's build context.
 func (c *component) contextHas(r *route.Route, file string) bool {
 	name, inside := route.Inside(r.Context, file)
 	if !inside || name == "." || c.options.git || c.build == nil {
@@ -277,11 +284,11 @@ func (c *component) contextHas(r *route.Route, file string) bool {
 	return err == nil && !files.Ignores(name)
 }
 
-// scriptsIn returns those of the package.json in a folder.
+// readNpmScripts returns the scripts of the package.json in a folder.
 func scriptsIn(dir string) map[string]string {
 	var manifest struct{ Scripts map[string]string }
 	text, _ := readFile(filepath.Join(dir, "package.json"))
-	_ = json.Unmarshal(text, &manifest) // a build reports that
+	_ = json.Unmarshal(text, &manifest) // A build reports an invalid file.
 	return manifest.Scripts
 }
 
@@ -290,8 +297,8 @@ var (
 	localPackage = regexp.MustCompile(`(?m)^\s*\.|file:`)
 )
 
-// installBuilds reports whether the installation of a project's dependencies may read its source: by a hook ("Life
-// Cycle Scripts" in npm's manual), or as a package.
+// installMayReadSource reports whether installing a project's dependencies may read its source, either in a hook ("Life
+// Cycle Scripts" in npm's manual) or because the project installs itself as a package.
 func installBuilds(dir string) bool {
 	scripts := scriptsIn(dir)
 	builds := func(hook string) bool { return !harmlessHook.MatchString(scripts[hook]) }
@@ -300,7 +307,7 @@ func installBuilds(dir string) bool {
 		localPackage.Match(requirements)
 }
 
-// readRules reads the keys watch.NAME.
+// readWatchRules reads the watch.NAME keys of the recipe.
 func (c *component) readRules() {
 	c.repeatsSetup = parsed(c, image.KeyWatchSetup, scalar.Bool)
 
@@ -342,11 +349,12 @@ func (c *component) readRules() {
 	}
 }
 
-// labCompiler stands for the environment of a Stage, so that it has its own tags. No environment has such a name.
+// labCompilerEnvironment is the environment name that Stage uses, so that its images have their own tags. No real
+// environment can have this name.
 const labCompiler = "compiler of the lab"
 
-// Stage builds an earlier stage of the Dockerfile of a component, and returns the id of its image. Only the last one
-// stays.
+// Stage builds an earlier stage of a component's Dockerfile, and returns the ID of its image. Only the most recent such
+// image is kept.
 func Stage(ctx context.Context, e Engine, q Request, component, stage string) (string, error) {
 	p, err := load(q)
 	if err != nil {
@@ -365,7 +373,7 @@ func Stage(ctx context.Context, e Engine, q Request, component, stage string) (s
 
 	id, err := j.run(ctx)
 	if err == nil {
-		_ = e.KeepTags(ctx, c.ownPrefix(), 1) // the next build tries again
+		_ = e.KeepTags(ctx, c.ownPrefix(), 1) // The next build tries again.
 	}
 
 	return id, err

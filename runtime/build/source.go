@@ -13,15 +13,17 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// imported are the variables that a program gets for an imported facet (environment.sh of the package base).
+// facetVariables maps an imported facet to the variables that a program gets for it (environment.sh of the package
+// base).
 var imported = map[string][]string{
 	"sql": {"DATABASE_URL"}, "postgres": {"DATABASE_URL"}, "mysql": {"DATABASE_URL"},
 	"cache": {"CACHE_URL", "REDIS_URL"}, "redis": {"CACHE_URL", "REDIS_URL"}, "memcached": {"CACHE_URL"},
 	"amqp": {"AMQP_URL"}, "mqtt": {"MQTT_URL"}, "ldap": {"LDAP_URL", "LDAP_USER", "LDAP_PASSWORD"},
 }
 
-// readSources reads the variables of the components that have a source folder in place of an image. As for an image,
-// the model wins over the files, so that a DATABASE_URL in .env does not lead away from the database of the lab.
+// readSourceComponents reads the variables of the components that have a source folder in place of an image. As for an
+// image, the model takes precedence over env files, so that a DATABASE_URL in .env does not lead away from the database
+// of the lab.
 func (p *project) readSources() {
 	for _, name := range slices.Sorted(maps.Keys(p.Template.Sources)) {
 		if isAbstract(p.Template.App, name) {
@@ -43,7 +45,7 @@ func (p *project) readSources() {
 	}
 }
 
-// isAbstract reports whether a component only has what others that extend it have in common.
+// isAbstract reports whether a component has no instance, and only exists so that other components can extend it.
 func isAbstract(app *model.Application, component string) bool {
 	for _, i := range model.Walk(app.Instances) {
 		if i.Component == component {
@@ -53,7 +55,7 @@ func isAbstract(app *model.Application, component string) bool {
 	return len(app.Graph.Subs(app.Graph.Component(component))) > 0
 }
 
-// modelVariables returns the names that the exports and imports of a component give to its program.
+// modelVariables returns the names of the variables that a component's program gets from its exports and imports.
 func modelVariables(g *model.Graph, component string) map[string]bool {
 	c := g.Component(component)
 	names := map[string]bool{}
@@ -74,8 +76,8 @@ func modelVariables(g *model.Graph, component string) map[string]bool {
 
 func (c *component) appJSON() string { return filepath.Join(c.sourceDir, "app.json") }
 
-// readAppJSON adds the defaults of an app.json (Heroku, "app.json Schema"). Other tools use that name too, so a file or
-// an entry of another form sets nothing.
+// readAppJSON adds the default variables of an app.json (Heroku, "app.json Schema"). Other tools use that file name
+// too, so it ignores a file or an entry with another structure.
 func (c *component) readAppJSON() {
 	file := c.appJSON()
 	text, _ := readText(file)
@@ -94,7 +96,8 @@ func (c *component) readAppJSON() {
 	}
 }
 
-// sealedSources returns template.Lock.Variables.
+// sealSourceVariables returns the value of template.Lock.Variables: the variables of the source components, encrypted
+// unless they come from app.json.
 func (p *project) sealedSources() (all map[string]model.Env) {
 	for _, c := range p.sources {
 		values := map[string]string{}
@@ -103,7 +106,8 @@ func (p *project) sealedSources() (all map[string]model.Env) {
 				continue
 			}
 
-			public := c.origins[name] == c.shown(c.appJSON()) // the source has that file in clear
+			// The source contains app.json in clear text anyway.
+			public := c.origins[name] == c.shown(c.appJSON())
 			if public || !secret.IsLikely(name, value) || len(value) < shortestSecret {
 				value = base64.StdEncoding.EncodeToString([]byte(name + "=" + value))
 				name = model.EnvEncoded + name

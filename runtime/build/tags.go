@@ -8,11 +8,12 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// The agent only fills in a {{name}} that is written in a line of the recipe. One that comes from the shell, a file of
-// variables or the image is text. To tell them apart after interpolation, the tags of the recipe get a mark first.
+// A tag is a placeholder such as {{name}}. The agent only fills in a tag that is written in a line of the recipe. A tag
+// that comes from the shell, an env file or the image is literal text. To tell the two kinds apart after interpolation,
+// the tags of the recipe are marked first.
 
-// The marks stand for the braces of a tag of the recipe. They have none themselves, because Compose would miscount
-// those of ${NAME:-{{name}}}, and append one to the value of NAME. No environment variable can contain NUL.
+// The marks replace the braces of a tag of the recipe. They contain no braces, because Compose would miscount the
+// braces of ${NAME:-{{name}}}, and append one to the value of NAME. No environment variable can contain NUL.
 const (
 	openingMark = "\x00open\x00"
 	closingMark = "\x00close\x00"
@@ -20,7 +21,8 @@ const (
 
 var withoutMarks = strings.NewReplacer(openingMark, "{{", closingMark, "}}").Replace
 
-// markedEnv returns the interpolated value of a variable of the recipe, with marks.
+// markedEnv returns the interpolated value of a variable of the recipe, with its tags marked. The tags of a variable in
+// literalNames stay unmarked.
 func (c *component) markedEnv(name string, literalNames []string) string {
 	key := image.KeyEnv + name
 	line := c.spec.Values[key]
@@ -36,7 +38,8 @@ func (c *component) markedEnv(name string, literalNames []string) string {
 	return c.interpolate(key, line)
 }
 
-// textTags returns the indexes of the tags that are text, among all tags of a value without its marks.
+// literalTagIndexes returns the indexes of the tags that are literal text. The indexes count all tags of the value
+// after its marks are removed.
 func textTags(marked string) (indexes []int) {
 	markedAt := map[int]bool{}
 	offset := 0
@@ -48,7 +51,7 @@ func textTags(marked string) (indexes []int) {
 
 	for index, tag := range model.VariableTags(withoutMarks(marked)) {
 		isOfRecipe := markedAt[tag.Start]
-		isSecret := strings.HasPrefix(tag.Name, model.EnvInterpolated) // see lookup
+		isSecret := strings.HasPrefix(tag.Name, model.EnvInterpolated) // see lookupVariable
 		if !isOfRecipe && !isSecret {
 			indexes = append(indexes, index)
 		}
@@ -57,7 +60,7 @@ func textTags(marked string) (indexes []int) {
 	return indexes
 }
 
-// unmarkEnv removes the marks from the variables of the program, and records which of their tags are text.
+// unmarkEnv removes the marks from the variables of the program, and records which of their tags are literal text.
 func (c *component) unmarkEnv() {
 	for name, marked := range c.env { // any order: each has its own name
 		c.env[name] = withoutMarks(marked)

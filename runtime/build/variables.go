@@ -29,12 +29,13 @@ const dotenvFile = ".env"
 // silenceCompose discards the warnings of compose-go, which would overwrite the screen. Notes replace them.
 var silenceCompose = sync.OnceFunc(func() { logrus.SetOutput(io.Discard) })
 
-// readDotenv reads the .env of the project, for a lab.
+// readDotenv reads the .env file of the project into p.dotenv. Only a lab reads that file.
 func (p *project) readDotenv() error {
 	silenceCompose()
 
 	file := filepath.Join(p.Project, dotenvFile)
-	if info, err := os.Stat(file); p.Environment != "" || err != nil || info.IsDir() { // it may be a virtualenv
+	// A folder named .env may be a virtualenv.
+	if info, err := os.Stat(file); p.Environment != "" || err != nil || info.IsDir() {
 		return nil
 	}
 
@@ -50,7 +51,8 @@ func (p *project) readDotenv() error {
 	return nil
 }
 
-// variable returns a variable of the shell, else of .env. PWD is the project, where Compose would have been run.
+// projectVariable looks up a variable in the shell, and then in .env. PWD is the project folder, where Compose would
+// have been run.
 func (p *project) variable(name string) (string, bool) {
 	if name == "PWD" {
 		return p.Project, true
@@ -64,7 +66,10 @@ func (p *project) variable(name string) (string, bool) {
 	return value, set
 }
 
-// lookup returns a value of roboconf config. Otherwise it is variable, and records that the component got the value.
+// lookupVariable returns the value of a variable for interpolation. It tries the values from roboconf config, then
+// projectVariable, then the variable files of the recipe. A value from the last two is recorded as an external value.
+// For a configured secret, it returns a tag that the agent fills in. Outside of the keys of the program, the user must
+// export the secret, or a problem is recorded.
 func (c *component) lookup(name string) (string, bool) {
 	value, set := c.variable(name)
 	switch s, configured := c.settings[name]; {
@@ -84,7 +89,8 @@ func (c *component) lookup(name string) (string, bool) {
 	}
 
 	if _, inShell := c.Shell(name); set && !inShell && name != "PWD" {
-		c.path(dotenvFile, &c.reads) // it may be a link
+		// .env may be a link to a file outside of the project.
+		c.path(dotenvFile, &c.reads)
 	}
 
 	if !set {
@@ -97,8 +103,8 @@ func (c *component) lookup(name string) (string, bool) {
 	return value, set
 }
 
-// ownVariables returns the variables of the files that the recipe names for interpolation. Like .env, they count in a
-// lab only.
+// loadFileVariables reads and caches the variables of the files that the recipe names for interpolation. Like .env,
+// these files only apply in a lab.
 func (c *component) ownVariables() map[string]string {
 	if c.variables != nil || c.Environment != "" {
 		return c.variables
@@ -134,7 +140,7 @@ func (c *component) recordExternalValue(name, value string) {
 	c.outside[name] = value
 }
 
-// interpolate replaces the variables in a text of a key, as Compose does.
+// interpolate replaces the variables in a text, as Compose does. It records problems and notes at the position of key.
 func (c *component) interpolate(key, text string) string {
 	out, err := compose.SubstituteWithOptions(text, func(name string) (string, bool) {
 		value, set := c.lookup(name)
@@ -153,6 +159,7 @@ func (c *component) interpolate(key, text string) string {
 	return out
 }
 
+// whereToSet returns the advice on how to set a missing variable, for use in an error message.
 func (p *project) whereToSet() i18n.Text {
 	if p.Environment != "" {
 		return i18n.Textf("export it or use roboconf config set --at %s, because an environment does not read .env",
@@ -161,14 +168,15 @@ func (p *project) whereToSet() i18n.Text {
 	return "export it, or set it in " + dotenvFile
 }
 
-// hasNoDefault reports whether a text has a variable as $NAME or ${NAME}.
+// hasNoDefault reports whether a text uses a variable without a default value, as $NAME or ${NAME}.
 func hasNoDefault(text, name string) bool {
 	name = regexp.QuoteMeta(name)
 	plain, _ := regexp.MatchString(`\$(`+name+`\b|\{`+name+`\})`, strings.ReplaceAll(text, "$$", ""))
 	return plain
 }
 
-// readEnv reads the variables of the program. The recipe wins over its files, and a later file over an earlier one.
+// readEnv reads the variables of the program. The recipe takes precedence over its env files, and a later file over an
+// earlier one.
 func (c *component) readEnv() {
 	own := map[string]string{}
 	for _, name := range c.list(image.KeyEnvPass) {
@@ -201,8 +209,8 @@ func (c *component) readEnv() {
 	c.program.Unset = slices.Compact(slices.Sorted(slices.Values(c.program.Unset)))
 }
 
-// readEnvFile adds the variables of an item of env-files. Its values see the variables of the project, then those of
-// the recipe, then those of earlier files (resolveEnvironment in compose-go).
+// readEnvFile adds the variables of one item of env-files to c.env. Its values can refer to the variables of the
+// project, then of the recipe, then of earlier files (resolveEnvironment in compose-go).
 func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 	if c.sourceDir != "" && !filepath.IsAbs(item.Path) {
 		item.Path = filepath.Join(c.sourceDir, item.Path)
@@ -211,7 +219,8 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 	var reads []string
 	file := c.path(item.Path, &reads)
 	c.inputs = append(c.inputs, file)
-	if info, err := os.Stat(file); err == nil && info.IsDir() && item.Optional { // it may be a virtualenv
+	// A folder with this name may be a virtualenv.
+	if info, err := os.Stat(file); err == nil && info.IsDir() && item.Optional {
 		return
 	}
 
@@ -265,7 +274,8 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 	}
 }
 
-// parseRaw parses a file as docker run --env-file does (pkg/kvfile of docker/cli): quotes and dollar signs stay.
+// parseRawEnvFile parses a file as docker run --env-file does (pkg/kvfile of docker/cli). Quotes and dollar signs are
+// kept literally.
 func parseRaw(text string, lookup func(string) (string, bool)) map[string]string {
 	values := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -285,10 +295,10 @@ func parseRaw(text string, lookup func(string) (string, bool)) map[string]string
 	return values
 }
 
-// shortestSecret keeps common words from being masked.
+// minSecretLength keeps common words from being masked.
 const shortestSecret = 8
 
-// secretsIn returns the values that look like secrets by their names, and the passwords in addresses, sorted.
+// secretsIn returns the values whose names suggest a secret, and the passwords in URLs, sorted.
 func secretsIn(values map[string]string) (list []string) {
 	for name, value := range values {
 		if address, err := url.Parse(value); err == nil && address.User != nil && address.Host != "" {

@@ -39,8 +39,8 @@ func (c *component) defineVolume(name string) {
 	maps.Copy(c.container, definition.Properties(name))
 }
 
-// forEnvironment returns what a definition means in an environment. A fixed name and a folder of the project are the
-// lab's, because all environments on one engine would share their data.
+// adaptVolumeToEnvironment returns the definition that a volume gets in an environment. A fixed name and a folder of
+// the project apply only to the lab, because all environments on one engine would otherwise share their data.
 func (c *component) forEnvironment(name string, d image.VolumeDefinition) image.VolumeDefinition {
 	if d.External {
 		return d
@@ -62,7 +62,8 @@ func (c *component) forEnvironment(name string, d image.VolumeDefinition) image.
 	return d
 }
 
-// checkSameDefinition fails if another component mounts a volume with another definition, which would split its data.
+// checkSameDefinition records a problem if another component mounts the volume with a different definition, which would
+// split its data.
 func (c *component) checkSameDefinition(name string) {
 	key := image.KeyVolume + name
 	if !c.has(key) {
@@ -70,7 +71,8 @@ func (c *component) checkSameDefinition(name string) {
 	}
 
 	mountsIt := func(item string) bool {
-		v, _ := image.ParseVolume(item) // its own component reports errors
+		// The other component reports its own errors.
+		v, _ := image.ParseVolume(item)
 		return v.Kind == image.Named && v.Source == name
 	}
 	for _, other := range c.Template.UsedImages() {
@@ -82,7 +84,7 @@ func (c *component) checkSameDefinition(name string) {
 	}
 }
 
-// checkDefinitionsAreUsed fails for the definition of a volume that the component does not mount.
+// checkDefinitionsAreUsed records a problem for each volume that the component defines but does not mount.
 func (c *component) checkDefinitionsAreUsed() {
 	mounts := image.Mounts(c.container)
 	for _, name := range c.names(image.KeyVolume) {

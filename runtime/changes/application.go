@@ -23,8 +23,8 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// Application compares the models in two folders, with the source folders of their recipes. Each is the folder of a
-// user or a copy of it. folder is api.Origin.Folder.
+// Application compares the models in two folders, including the source folders of their recipes. Each folder is a
+// user's application or a copy of one. folder is api.Origin.Folder.
 func Application(ctx context.Context, oldDir, newDir, environment, folder string) ([]api.FileDiff, error) {
 	old := version{folder: folder}
 	next := version{folder: folder}
@@ -39,7 +39,7 @@ func Application(ctx context.Context, oldDir, newDir, environment, folder string
 	return Compare(old.files, next.files), nil
 }
 
-// version has the files of an application.
+// version contains the files of one version of an application.
 type version struct {
 	folder string
 	files  Tree
@@ -48,6 +48,8 @@ type version struct {
 
 type packKey struct{ source, digest string }
 
+// readApplication collects the files of the application in dir. It lists the packs of large sources without unpacking
+// them.
 func (v *version) read(ctx context.Context, dir, environment string) error {
 	v.files = Tree{}
 
@@ -71,8 +73,10 @@ func (v *version) read(ctx context.Context, dir, environment string) error {
 	return v.readModel(os.DirFS(filepath.Join(dir, loaded.Base)), deployed(loaded, environment))
 }
 
+// addFile adds a file under its path in the project. name is relative to the model.
 func (v *version) add(name string, f File) { v.files[api.Origin{Folder: v.folder}.Path(name)] = f }
 
+// contentReader returns a function that reads the content of a part.
 func contentOf(p sources.Part) func() ([]byte, error) {
 	return func() ([]byte, error) {
 		var b bytes.Buffer
@@ -81,10 +85,11 @@ func contentOf(p sources.Part) func() ([]byte, error) {
 	}
 }
 
-// SettingsFolder has environments and targets. The latter may have credentials, and are no part of a release.
+// SettingsFolder is the folder with the environments and targets. Targets may contain credentials, and are not part of
+// a release.
 const SettingsFolder = ".roboconf"
 
-// deployed returns a function that reports whether a file or folder of a model counts in an environment.
+// deployedFilter returns a function that reports whether a file or folder of a model is deployed to an environment.
 func deployed(loaded *load.Result, environment string) func(name string, folder bool) bool {
 	stored := loaded.Stored()
 	plain := loaded.PlainSources()
@@ -100,6 +105,7 @@ func deployed(loaded *load.Result, environment string) func(name string, folder 
 	}
 }
 
+// readModel adds the regular files of the model that wanted accepts and that the ignore file does not exclude.
 func (v *version) readModel(fsys fs.FS, wanted func(name string, folder bool) bool) error {
 	rules, err := recipe.ReadIgnore(fsys)
 	if err != nil {
@@ -125,13 +131,15 @@ func (v *version) readModel(fsys fs.FS, wanted func(name string, folder bool) bo
 		sum := sha256.New()
 		size, err := io.Copy(sum, f)
 		read := func() ([]byte, error) { return fs.ReadFile(fsys, name) }
-		v.add(name, File{ID: fmt.Sprintf("%x", sum.Sum(nil)), Size: size, Read: read}) // copies do not keep modes
+		// The mode is left out, because copies of an application do not keep it.
+		v.add(name, File{ID: fmt.Sprintf("%x", sum.Sum(nil)), Size: size, Read: read})
 
 		return err
 	})
 }
 
-// unpack adds the files of the packs that another version lacks. Beyond a limit it keeps only their digests.
+// unpackChanged adds the files of the packs that the other version does not have. After the first 64 MiB, it keeps only
+// their digests.
 func (v *version) unpack(other version) error {
 	room := 64 << 20
 	for key, p := range v.packs {

@@ -1,6 +1,6 @@
-// Package changes compares two versions of the files of a project, for users.
+// Package changes compares two versions of the files of a project, for display to users.
 //
-// What looks like a secret is masked, so a result is no patch.
+// Anything that looks like a secret is masked, so the result cannot be applied as a patch.
 package changes
 
 import (
@@ -14,22 +14,23 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// The limits of a diff. Beyond them it has only the names of files.
+// These are the limits of a diff. Beyond them, it lists only the names of files.
 const (
-	MaxFile  = 256 << 10 // bytes of one file
-	maxHunks = 2 << 20   // bytes of all hunks
-	maxRead  = 300       // files that are read
+	MaxFile  = 256 << 10 // the size of one file, in bytes
+	maxHunks = 2 << 20   // the total size of all hunks, in bytes
+	maxRead  = 300       // the number of files that are read
 )
 
 // File is one version of a file.
 type File struct {
-	ID         string // files with the same one have the same content
+	// ID identifies the content. Files with the same ID have the same content.
+	ID         string
 	Size       int64
 	Executable bool
 	Read       func() ([]byte, error) // nil if the content was not kept
 }
 
-// Tree has files by their path.
+// Tree maps paths to files.
 type Tree map[string]File
 
 // Compare returns the files that differ, sorted.
@@ -74,7 +75,7 @@ func Compare(old, next Tree) (list []api.FileDiff) {
 	return list
 }
 
-// content returns the text of a file, which is empty for the zero value.
+// content returns the text of a file, and false if it is unavailable. The text of the zero value is empty.
 func (f File) content() (string, bool) {
 	if f.Read == nil {
 		return "", f.ID == ""
@@ -83,6 +84,8 @@ func (f File) content() (string, bool) {
 	return string(data), err == nil
 }
 
+// addLineDiff fills d with the masked differences between two versions of a file, or with the reason why they are
+// omitted.
 func addLines(d *api.FileDiff, a, b File) {
 	before, hasBefore := a.content()
 	after, hasAfter := b.content()
@@ -99,8 +102,8 @@ func addLines(d *api.FileDiff, a, b File) {
 	}
 }
 
-// addHunks copies a unified diff with the masked lines in place of the real ones. So a line shows as changed even if
-// only its secret has changed.
+// addHunks stores a unified diff in d, with the masked lines in place of the real ones, and counts the changed lines. A
+// line therefore shows as changed even if only its secret has changed.
 func addHunks(d *api.FileDiff, unified string, old, next []string) {
 	var out strings.Builder
 	var a, b int // the numbers of the next lines, from 1
@@ -108,7 +111,7 @@ func addHunks(d *api.FileDiff, unified string, old, next []string) {
 		switch line[0] {
 		case '@':
 			ranges := strings.Fields(line)
-			_, _ = fmt.Sscanf(ranges[1], "-%d", &a) // text.Unified has written them
+			_, _ = fmt.Sscanf(ranges[1], "-%d", &a) // text.Unified has written the ranges.
 			_, _ = fmt.Sscanf(ranges[2], "+%d", &b)
 		case '-':
 			line = "-" + old[a-1] + "\n"
@@ -120,7 +123,8 @@ func addHunks(d *api.FileDiff, unified string, old, next []string) {
 			d.Added++
 		case ' ':
 			line = " " + next[b-1] + "\n"
-			if old[a-1] != next[b-1] { // it continues a secret in one version
+			// The line continues a secret in one of the versions.
+			if old[a-1] != next[b-1] {
 				line = " " + mask + "\n"
 			}
 			a++
@@ -133,7 +137,7 @@ func addHunks(d *api.FileDiff, unified string, old, next []string) {
 	d.Hunks = out.String()
 }
 
-// WithoutLines removes the hunks, for a user who may not read files.
+// WithoutLines removes the hunks from the list in place, for a user who is not allowed to read files.
 func WithoutLines(list []api.FileDiff) {
 	for i := range list {
 		if list[i].Hunks != "" {

@@ -20,29 +20,29 @@ var (
 	literal   = regexp.MustCompile(`"(\\.|[^"\\])*("|$)|'(\\.|[^'\\])*('|$)|` + "`[^`]*(`|$)")
 	reference = regexp.MustCompile(`^["']?(\$\{(secret:|env:)?[\w.-]+\}|\{\{[\w .]+\}\}|true|false|)["']?[;,]?$`)
 	inAddress = regexp.MustCompile(`(://)[^/\s]+(@)|(\$\{sealed:)[^}]*(\})|(?i:([?&]sig(?:nature)?=|bearer ))[^&\s"']+`)
-	inDSN     = regexp.MustCompile(`:[^\s"']+(@(tcp|unix)\()`) // of go-sql-driver/mysql
+	inDSN     = regexp.MustCompile(`:[^\s"']+(@(tcp|unix)\()`) // a DSN of go-sql-driver/mysql
 	longWord  = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
 )
 
-// IsPrivate reports whether the name of a file says that it has keys or passwords.
+// IsPrivate reports whether the name of a file suggests that it contains keys or passwords.
 func IsPrivate(name string) bool {
 	base := path.Base(name)
 	return !codeFile.MatchString(name) &&
 		(privateFile.MatchString(name) || secret.IsName(strings.TrimSuffix(base, path.Ext(base))))
 }
 
-// HasPrivateKey reports whether a text has a key in the format of PEM or PGP.
+// HasPrivateKey reports whether a text contains a private key in PEM or PGP format.
 func HasPrivateKey(text string) bool {
 	return strings.Contains(text, "PRIVATE KEY-----") || strings.Contains(text, "PRIVATE KEY BLOCK-----")
 }
 
-// maskedLines returns the lines of a file without what looks like a secret. After a name such as PASSWORD, a program
-// loses its string literals, and any other file the whole value. A value continues in the lines that are indented
-// further, after a backslash, within triple quotes, and in a next line "value:".
+// maskedLines returns the lines of a file, with everything masked that looks like a secret. After a name such as
+// PASSWORD, it masks the string literals in source code, and the whole value in any other file. A value continues in
+// lines that are indented further, after a backslash, within triple quotes, and in a following line "value:".
 func maskedLines(name, content string) (lines []string) {
 	code := codeFile.MatchString(name)
 
-	// depth is the indentation of the line with such a name
+	// depth is the indentation of the line that has the name of a secret, or -1 outside of its value.
 	depth := -1
 	joined := false
 	quoted := false
@@ -77,7 +77,8 @@ func maskedLines(name, content string) (lines []string) {
 	return lines
 }
 
-// valueAfterName returns where the value after the first name of a secret begins; -1 if the line has no such name.
+// secretValueIndex returns the index of the value that follows the first name of a secret in a line, or -1 if the line
+// has no such name.
 func valueAfterName(line string) int {
 	for _, at := range word.FindAllStringIndex(line, -1) {
 		name := line[at[0]:at[1]]
@@ -93,12 +94,14 @@ func valueAfterName(line string) int {
 
 var underscores = strings.NewReplacer(".", "_", "-", "_")
 
-// isInText reports whether the start of a line of a program ends in a string literal or a comment.
+// endsInStringOrComment reports whether the start of a line of source code ends inside a string literal or a comment.
 func isInText(start string) bool {
 	open := func(quote string) bool { return strings.Count(start, quote)%2 == 1 }
 	return open(`"`) || open("'") || open("`") || strings.Contains(start, "#") || strings.Contains(start, "//")
 }
 
+// maskValue masks the value of a secret. It keeps references to variables, booleans and empty values. In source code,
+// it masks only string literals.
 func maskValue(value string, code bool) string {
 	switch {
 	case reference.MatchString(value):
@@ -109,7 +112,7 @@ func maskValue(value string, code bool) string {
 	return mask
 }
 
-// maskByShape masks accounts in addresses, sealed values and long random words.
+// maskByShape masks text whose form suggests a secret: credentials in URLs, sealed values and long random words.
 func maskByShape(line string) string {
 	line = inAddress.ReplaceAllString(line, "${1}${3}${5}"+mask+"${2}${4}")
 	line = inDSN.ReplaceAllString(line, ":"+mask+"${1}")

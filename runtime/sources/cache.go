@@ -17,22 +17,22 @@ import (
 const (
 	cacheFormat = 1
 	cacheLife   = 30 * 24 * time.Hour
-	// minCached is the weight below which a source is read faster than its cache is written.
+	// minCachedWeight is the weight below which reading a source is faster than writing its cache.
 	minCached = 8 << 20
 )
 
-// timePrecision is how old a file must be, so that a later change gives it another time. Some file systems store
-// times with a precision of two seconds. See Documentation/technical/racy-git.txt of git.
+// timePrecision is how old a file must be before any further change is certain to give it a different timestamp. Some
+// file systems store times with a precision of two seconds. See Documentation/technical/racy-git.txt of git.
 var timePrecision = 2 * time.Second
 
-// content is what a cache knows of a part.
+// cacheEntry is what the cache stores about a part.
 type content struct {
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
 }
 
-// cache has the digests of the parts of one source, by the stamps of their files. It is in the cache folder of the
-// user. Without it the files are read again, so its errors are ignored.
+// cache stores the digests of the parts of one source, keyed by the stamps of their files. It lives in the user's cache
+// folder. Its errors are ignored, because without it the files are simply read again.
 type cache struct {
 	file     string // "" if nothing is cached
 	settled  time.Time
@@ -40,7 +40,8 @@ type cache struct {
 	now      map[string]content
 }
 
-// openCache reads the cache for parts whose files were listed after a time.
+// openCache reads the cache of the source. listed is the time just before the files of the parts were listed. A small
+// source gets a cache that stores nothing.
 func (s source) openCache(parts []Part, listed time.Time) *cache {
 	var weight int64
 	for _, p := range parts {
@@ -68,7 +69,8 @@ func (s source) openCache(parts []Part, listed time.Time) *cache {
 	return c
 }
 
-// stamp returns a digest of what the file system says about the files of a part; "" if one of them is too new.
+// stampOf returns a digest of the metadata of a part's files. It returns "" if one of them changed too recently for its
+// metadata to be trusted, or if nothing is cached.
 func (c *cache) stamp(p Part) string {
 	if c.file == "" {
 		return ""
@@ -93,7 +95,8 @@ func (c *cache) stamp(p Part) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// complete sets the size and digest of a part, and reports whether they were known.
+// fillFromCache sets the size and digest of p if the cache has them, and keeps that entry for the next save. It returns
+// whether the cache had them.
 func (c *cache) complete(p *Part) bool {
 	stamp := c.stamp(*p)
 	found, known := c.previous[stamp]
@@ -113,14 +116,15 @@ func (c *cache) add(p Part) {
 	}
 }
 
-// save writes the cache if it has changed, and removes those of other sources that have not changed for long.
+// save writes the cache if it has changed. It then removes the caches of other sources that have not changed for
+// cacheMaxAge.
 func (c *cache) save() {
 	dir := filepath.Dir(c.file)
 	if maps.Equal(c.previous, c.now) || os.MkdirAll(dir, 0o700) != nil {
 		return
 	}
 
-	text, _ := json.Marshal(c.now) // it has only texts and numbers
+	text, _ := json.Marshal(c.now) // The entries always marshal.
 	_ = atomicfile.Write(c.file, text, 0o600)
 
 	entries, _ := os.ReadDir(dir)

@@ -14,9 +14,9 @@ import (
 	"github.com/roboconf/workbench/model/recipe"
 )
 
-// Disk is the check.Disk of the application in a folder.
+// Disk implements check.Disk for the application in a folder.
 type Disk struct {
-	Context context.Context // limits the runs of git
+	Context context.Context // cancels the git commands
 	Dir     string
 }
 
@@ -26,12 +26,14 @@ func (d Disk) Open(name string) (fs.File, error) { return os.Open(d.path(name)) 
 // Stat describes a file. Its name may begin with "..".
 func (d Disk) Stat(name string) (fs.FileInfo, error) { return os.Stat(d.path(name)) }
 
-// path leaves ".." to the system, because the folder may be a link.
+// hostPath joins Dir and name without cleaning the result. The operating system must resolve "..", because Dir may be a
+// symbolic link.
 func (d Disk) path(name string) string {
 	return d.Dir + string(filepath.Separator) + filepath.FromSlash(name)
 }
 
-// Problems returns what a deployment would refuse in a source, and the ignored files that it would send.
+// Problems returns the problems for which a deployment would refuse a source, and a finding about files that it would
+// send although git ignores them.
 func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 	s := open(d.Dir, r, dir)
 
@@ -51,11 +53,11 @@ func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 
 	view, err := s.query().View(d.Context)
 	if err != nil {
-		return found // the source does not depend on git
+		return found // This source works without git.
 	}
 
 	if ignored := slices.DeleteFunc(names, view.HasFile); len(ignored) > 0 {
-		// The one with the shortest path is more often a secret than a file in node_modules.
+		// Name the file with the shortest path, which is more likely to be a secret than a file in node_modules.
 		first := slices.MinFunc(ignored, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 		found = append(found, diag.Problem{Code: diag.XSourceIgnored, Details: []diag.Detail{
 			s.fileDetail(first), {Kind: diag.KindValue, Text: strconv.Itoa(len(ignored))},
@@ -65,12 +67,13 @@ func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 	return found
 }
 
-// walkPlain returns the regular files that a source without load.KeySourceFiles sends, their size, and the findings
-// about their names. It ends above the limit of an application.
+// walkPlain returns the regular files that a source without load.KeySourceFiles sends, their total size, and the
+// findings about their names. It stops once it has more files than an application may have.
 func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 	fsys := os.DirFS(s.model)
-	rules, _ := recipe.ReadIgnore(fsys)                                              // check reports an invalid pattern
-	_ = fs.WalkDir(fsys, s.name, func(name string, d fs.DirEntry, err error) error { // and what cannot be read
+	// Package check reports invalid patterns and unreadable files.
+	rules, _ := recipe.ReadIgnore(fsys)
+	_ = fs.WalkDir(fsys, s.name, func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil || name == s.name:
 			return nil
@@ -100,7 +103,8 @@ func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 	return names, size, found
 }
 
-// maxOwnFiles returns the largest number of files that a recipe has besides those of the source.
+// maxOwnFiles returns the largest number of files that any recipe using this source has besides the files of the
+// source.
 func (s source) maxOwnFiles() (maximum int) {
 	for component, o := range s.loaded.Overlays { // the result does not depend on the order
 		if !o.Git && o.Source == s.name {

@@ -12,21 +12,22 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// buildScripts are those that deploy.sh of the package app runs.
+// buildScripts lists the scripts that deploy.sh of the package app runs.
 var buildScripts = []string{"build", "roboconf-build"}
 
-// Copied is the source of a component that runs its files as they are, so that a lab can copy single ones.
+// Copied is the source of a component that runs its files as they are, so that a lab can copy individual files.
 type Copied struct {
 	Component string
 	Query     gitfiles.Query
-	// Planned are the absolute paths of the files whose change needs a plan.
+	// Planned lists the absolute paths of the files whose change needs a plan.
 	Planned []string
 	// OfModel reports whether a name in the source belongs to the model, and so reaches no machine.
 	OfModel func(name string) bool
 }
 
-// CopiedOf returns the sources that git sees of the application in a folder. It returns nil if one needs a release for
-// each change: a script builds it, or a process without an instance, such as a scheduled one, would keep older files.
+// CopiedOf returns the git sources of the application in a folder. It returns nil if any of them needs a release for
+// each change. That is the case if a script builds it, or if a process without an instance, such as a scheduled one,
+// would keep older files.
 func CopiedOf(app string) (list []Copied) {
 	fsys := os.DirFS(app)
 	if !load.MayHaveGitSources(fsys) {
@@ -68,7 +69,8 @@ func CopiedOf(app string) (list []Copied) {
 	return list
 }
 
-// isBuiltFor reports whether the deployment of a component may make something of the source.
+// isBuiltFor reports whether deploying a component may build something from the source, instead of running its files as
+// they are.
 func (s source) isBuiltFor(component string) bool {
 	from := s.loaded.PackageOf(s.loaded.RecipePath(component, "scripts/deploy.sh"))
 	return from == nil || from.Name != "app" || slices.ContainsFunc(buildScripts, func(name string) bool {

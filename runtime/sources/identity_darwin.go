@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// identity returns the time of the last change of a file, which no program can set back, and its inode.
+// changeTimeAndInode returns the ctime of a file, which no program can set back, and its inode.
 func identity(info fs.FileInfo) (changed time.Time, inode uint64) {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return time.Unix(st.Ctimespec.Unix()), st.Ino

@@ -7,5 +7,6 @@ import (
 	"time"
 )
 
-// identity returns the time of the last change of a file. Its inode is not known.
+// changeTimeAndInode returns the modification time of a file, and no inode, because this system provides neither ctime
+// nor inode.
 func identity(info fs.FileInfo) (changed time.Time, inode uint64) { return info.ModTime(), 0 }

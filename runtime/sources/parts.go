@@ -23,28 +23,32 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Part is a file, a link or a pack. See message.File for its fields.
+// Part is a file, a symbolic link or a pack, which is a tar archive of several files. See message.File for its fields.
 type Part struct {
-	Name   string `json:"name"` // in the source; of a pack, that of its first file
+	// Name is the path in the source. A pack has the name of its first file.
+	Name   string `json:"name"`
 	Mode   string `json:"mode"`
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
 
-	dir   string          // the source folder, or the one of stored parts
+	// dir is the source folder, or the folder of the stored parts.
+	dir   string
 	files []gitfiles.File // nil for a stored part
 }
 
-// How files are put into packs. A change of these numbers changes the version of all large sources.
+// These numbers control how files are grouped into packs. The weight of a file is its size plus fileWeight. Changing
+// them changes the version of every large source.
 const (
-	maxSingle  = 2000    // files of a source without packs
-	packSize   = 1 << 20 // the mean weight of a pack; a larger file is a part of its own
-	fileWeight = 8 << 10 // what a file weighs besides its bytes
+	maxSingle  = 2000    // a source with at most this many files has no packs
+	packSize   = 1 << 20 // the mean weight of a pack; a larger file is a separate part
+	fileWeight = 8 << 10 // the weight of a file besides its bytes
 )
 
-// errChanged means that the files differ from their list, or from their digests.
+// errChanged means that files changed after they were listed or hashed.
 var errChanged = i18n.Errorf("it changed while it was read; try again")
 
-// again repeats a reading during which the user has saved a file.
+// retryIfChanged calls read up to three times while it fails with errChanged, which happens when the user saves a file
+// in the meantime.
 func again(read func() error) (err error) {
 	for range 3 {
 		if err = read(); !errors.Is(err, errChanged) {
@@ -81,11 +85,12 @@ func Read(ctx context.Context, app string, loaded *load.Result, name string) (pa
 	return parts, err
 }
 
-// divide returns the parts of sorted files. Where a pack ends depends only on the name and size of its last file, so a
-// new or changed file changes one pack, seldom two.
+// splitIntoParts groups sorted files into parts. Where a pack ends depends only on the name and size of its last file,
+// so a new or changed file changes one pack, and rarely two.
 func (s source) divide(files []gitfiles.File) (parts []Part) {
 	classOf := s.classes()
-	open := map[string]int{} // the index of the pack that takes the next file, by class
+	// openPacks maps each class to the index of the pack that takes its next file.
+	open := map[string]int{}
 	for i, f := range files {
 		one := files[i : i+1 : i+1]
 
@@ -111,8 +116,8 @@ func (s source) divide(files []gitfiles.File) (parts []Part) {
 	return parts
 }
 
-// classes returns a function whose result is the same for files that may share a pack. The patterns of the key sync
-// then say the same about the name of a pack as about all its files.
+// packClassifier returns a function whose result is equal for files that may share a pack. The patterns of the sync key
+// then match the name of a pack exactly if they match all of its files.
 func (s source) classes() func(name string) string {
 	var patterns []string
 	for component, o := range s.loaded.Overlays { // sorted below
@@ -131,7 +136,8 @@ func (s source) classes() func(name string) string {
 	}
 }
 
-// permissions leaves out that others may write, because that comes from the umask of the user.
+// normalizedPermissions returns the permissions of a file, readable for its owner and not writable for anyone else.
+// Write access for others only comes from the user's umask.
 func permissions(info fs.FileInfo) fs.FileMode { return info.Mode().Perm()&^0o022 | 0o400 }
 
 func modeOf(info fs.FileInfo) string {
@@ -141,7 +147,8 @@ func modeOf(info fs.FileInfo) string {
 	return message.ModeOf(permissions(info))
 }
 
-// digest sets the sizes and digests of parts whose files were listed after a time.
+// computeDigests sets the size and digest of each part in place, and updates the cache. listed is the time just before
+// the files were listed.
 func (s source) digest(ctx context.Context, parts []Part, listed time.Time) error {
 	known := s.openCache(parts, listed)
 	var unknown []*Part
@@ -165,7 +172,7 @@ func (s source) digest(ctx context.Context, parts []Part, listed time.Time) erro
 	return nil
 }
 
-// counter counts the bytes that are written to it.
+// byteCounter counts the bytes that are written to it.
 type counter struct{ n int64 }
 
 func (c *counter) Write(data []byte) (int, error) {
@@ -173,7 +180,7 @@ func (c *counter) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// copyTo writes the content of a part, and returns its digest and size.
+// writeAndHash writes the content of a part to w, and returns its digest and size.
 func (p Part) copyTo(w io.Writer) (digest string, size int64, err error) {
 	sum := sha256.New()
 	count := &counter{}
@@ -207,7 +214,7 @@ func (p Part) Write(w io.Writer) error {
 	return pack.Close()
 }
 
-// addTo adds a file to a pack. Times and owners are left out, so that equal files give an equal pack everywhere.
+// addToPack adds a file to a pack. Times and owners are left out, so that equal files give an equal pack everywhere.
 func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error) {
 	header := tar.Header{Name: load.SourceFiles + "/" + f.Name, Format: tar.FormatPAX}
 
@@ -238,7 +245,7 @@ func (p Part) target(link gitfiles.File) (string, error) {
 	return filepath.ToSlash(target), err
 }
 
-// copyFile writes a file that is expected to have a size.
+// copyFile copies a file to w. It returns errChanged if the file is missing or does not have the expected size.
 func copyFile(w io.Writer, name string, size int64, buffer []byte) error {
 	f, err := os.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -12,20 +12,23 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// Scope is the watch.Scope of an application with sources that git sees.
+// Scope implements watch.Scope for an application with git sources. It says which files and folders to watch.
 type Scope struct {
 	model  string
 	stored func(name string, folder bool) bool // see load.Result.Stored
 	views  []view
 }
 
+// sourceView is git's view of one source folder.
 type view struct {
 	*gitfiles.View
-	dir      string
-	envFiles []string // they count although no machine gets them
+	dir string
+	// envFiles lists the env files of the lab. They are watched although no machine gets them.
+	envFiles []string
 }
 
-// ScopeOf returns the present scope of the application in a folder; false if it has no source that git sees.
+// ScopeOf returns the current scope of the application in a folder. It returns false if the application has no git
+// source.
 func ScopeOf(ctx context.Context, app string) (*Scope, bool) {
 	fsys := os.DirFS(app)
 	if !load.MayHaveGitSources(fsys) {
@@ -34,14 +37,15 @@ func ScopeOf(ctx context.Context, app string) (*Scope, bool) {
 
 	loaded := load.Dir(fsys, load.Options{}, nil)
 	scope := scopeOf(ctx, app, loaded)
-	if len(loaded.Images) > 0 { // an editor shows the files in the context of a build
+	// Watch every file, because an editor shows the files in the context of a build.
+	if len(loaded.Images) > 0 {
 		scope.stored = func(string, bool) bool { return true }
 	}
 
 	return scope, scope.views != nil
 }
 
-// ScopeWithoutImages is ScopeOf without the files that only images get.
+// ScopeWithoutImages is like ScopeOf, but leaves out the files that only images get.
 func ScopeWithoutImages(ctx context.Context, app string) (*Scope, bool) {
 	if filepath.Base(app) == image.ModelFolder {
 		return ScopeOf(ctx, app)
@@ -55,7 +59,8 @@ func ScopeWithoutImages(ctx context.Context, app string) (*Scope, bool) {
 	return scopeOf(ctx, app, load.Dir(fsys, load.Options{}, nil)), true
 }
 
-// OnlyOfImages reports whether a file in the folder of an application reaches it only by a build.
+// OnlyOfImages reports whether a file in the folder of an application affects the application only through an image
+// build.
 func OnlyOfImages(app string, loaded *load.Result, name string) bool {
 	return len(loaded.Images) > 0 && filepath.Clean(loaded.Base) == "." && filepath.Base(app) != image.ModelFolder &&
 		!loaded.Stored()(name, false)
@@ -66,7 +71,8 @@ func scopeOf(ctx context.Context, app string, loaded *load.Result) *Scope {
 	for _, name := range loaded.GitSources() {
 		s := open(app, loaded, name)
 		v, err := s.query().View(ctx)
-		if err != nil { // plans report it; the correction is probably at the top
+		// Plans report the error. Watch the top folder, where the user will probably correct it.
+		if err != nil {
 			v = gitfiles.TopView()
 		}
 		scope.views = append(scope.views, view{v, s.dir, s.labFiles()})
@@ -112,13 +118,13 @@ func (s *Scope) InSource(path string, created bool) bool {
 	})
 }
 
-// InModel reports whether a path may be a file or folder of the model. Those of the project are not.
+// InModel reports whether a path may be a file or folder of the model, as opposed to the rest of the project.
 func (s *Scope) InModel(path string, folder bool) bool {
 	name, inside := below(s.model, path)
 	return (inside && (name == "." || s.stored(name, folder))) || (!inside && folder && s.above(path))
 }
 
-// above reports whether the model is below a folder, as in a Maven project.
+// containsModel reports whether the model is inside a folder, as it is in a Maven project.
 func (s *Scope) above(dir string) bool {
 	_, inside := below(dir, s.model)
 	return inside

@@ -1,8 +1,9 @@
 // Package sources turns a source folder that git sees into the parts that agents get.
 //
-// A part is a file or a link of the source. In a large source, most parts are packs of neighbouring files, so that
-// the manager, its messages and its releases deal with a few thousand parts at most. A copy of an application has the
-// parts in load.StoredSources, and needs neither git nor the source folder.
+// A git source is a source folder whose files are selected by git. A part is a file or a link of the source. In a large
+// source, most parts are packs of neighboring files, so that the manager, its messages and its releases deal with a few
+// thousand parts at most. A copy of an application has the parts in load.StoredSources, and needs neither git nor the
+// source folder.
 package sources
 
 import (
@@ -28,23 +29,27 @@ import (
 // source is a source folder on the disk.
 type source struct {
 	loaded *load.Result
-	name   string // as the recipe has it
-	model  string // the folder of the model; absolute and without links, as dir
-	dir    string
+	// name is the path of the source as the recipe writes it.
+	name string
+	// modelDir is the folder of the model. Like dir, it is absolute and has no symbolic links.
+	model string
+	dir   string
 }
 
-// open finds a source of the application in a folder.
+// newSource resolves the folders of a source of the application in the folder app.
 func open(app string, loaded *load.Result, name string) source {
 	model := trust.Folder(filepath.Join(app, loaded.Base))
 	return source{loaded, name, model, trust.Folder(filepath.Join(model, filepath.FromSlash(name)))}
 }
 
-// below returns the name of a path in a folder, with slashes; false if it is outside.
+// relativePath returns the slash-separated path of name relative to dir. It returns false if name is outside of dir.
 func below(dir, name string) (string, bool) {
 	inner, err := filepath.Rel(dir, name)
 	return filepath.ToSlash(inner), err == nil && filepath.IsLocal(inner)
 }
 
+// gitQuery returns the query for the files of the source. It excludes a model folder inside the source, and the env
+// files of the lab.
 func (s source) query() gitfiles.Query {
 	q := gitfiles.Query{Dir: s.dir}
 	if s.model != s.dir {
@@ -58,7 +63,7 @@ func (s source) query() gitfiles.Query {
 	return q
 }
 
-// labFiles returns the files with the variables of the lab, in any order.
+// labFiles returns the env files that only the lab reads, in any order.
 func (s source) labFiles() (names []string) {
 	for _, o := range s.loaded.Overlays {
 		if o.Source == s.name {
@@ -71,7 +76,7 @@ func (s source) labFiles() (names []string) {
 	return names
 }
 
-// ofModel returns a function that reports whether a file of the source belongs to a model in the same folder.
+// modelFileFilter returns a function that reports whether a file of the source belongs to a model in the same folder.
 func (s source) ofModel() func(gitfiles.File) bool {
 	writes := s.loaded.WritesOutput()
 	return func(f gitfiles.File) bool {
@@ -83,7 +88,7 @@ func (s source) ofModel() func(gitfiles.File) bool {
 // maxRefused limits the findings about files, because a folder may have thousands of links.
 const maxRefused = 20
 
-// list returns the files of the source, or why they cannot be sent.
+// listFiles returns the files of the source, and the problems that prevent them from being sent.
 func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag.Problem) {
 	files, err := s.query().Files(ctx)
 	if err != nil {
@@ -117,30 +122,33 @@ func (s source) fileDetail(name string) diag.Detail {
 	return diag.Detail{Kind: diag.KindFile, Text: escaped(path.Join(s.name, name))}
 }
 
-// escaped returns a name without control characters.
+// escapeName escapes the control characters in a name, as in a Go string.
 func escaped(name string) string {
 	quoted := strconv.Quote(name)
 	return quoted[1 : len(quoted)-1]
 }
 
-// leaves returns the target of a link that would lead out of the source on a machine. An absolute one always does.
+// linkEscapes returns the target of a symbolic link, and whether the link would lead out of the source on a machine. An
+// absolute link always does.
 func (s source) leaves(f gitfiles.File) (target string, leaves bool) {
 	if f.Info.Mode()&fs.ModeSymlink == 0 {
 		return "", false
 	}
 
 	link := filepath.Join(s.dir, f.Name)
-	target, _ = os.Readlink(link) // reading the part reports it
+	// An error is reported later, when the part is read.
+	target, _ = os.Readlink(link)
 	if filepath.IsAbs(target) || !filepath.IsLocal(filepath.Join(filepath.Dir(f.Name), target)) {
 		return target, true
 	}
 
-	real, err := filepath.EvalSymlinks(link) // through other links; a target that a build creates is missing
+	// The target may lead through other links. A target that a build creates does not exist yet, which is fine.
+	real, err := filepath.EvalSymlinks(link)
 	_, inside := below(s.dir, real)
 	return target, err == nil && !inside
 }
 
-// refusal returns the error for the findings of list.
+// refusalError returns the first problem from listFiles as an error, or nil if there is none.
 func refusal(refused []diag.Problem) error {
 	if len(refused) == 0 {
 		return nil
@@ -149,8 +157,9 @@ func refusal(refused []diag.Problem) error {
 	return i18n.Errorf(diag.Translatable(refused[0].Message).MapRaw(withoutStop))
 }
 
-// Uses returns those of some sources that need the consent of the user, because they are outside of the project: the
-// work tree of git that has the application, else its folder, or the one above a folder roboconf.
+// Uses returns a trust.Use for each named source that needs the user's consent because it is outside of the project.
+// The project is the git work tree that contains the application. Without git, it is the folder of the application, or
+// its parent if that folder is named roboconf.
 func Uses(app string, names []string) (uses []trust.Use) {
 	if len(names) == 0 {
 		return nil

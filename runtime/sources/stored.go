@@ -18,29 +18,30 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// The folder load.StoredSources has an index, and the content of each part under its digest.
+// The folder load.StoredSources contains an index, and the content of each part in a file named after its digest.
 const (
 	indexFile   = "index.json"
 	indexFormat = 1
 )
 
-// MaxStored is the size of the parts of the largest source: a pack has up to 2 KiB for each file besides its content.
+// MaxStored is the largest total size of the parts of a source. A pack needs up to 2 KiB for each file besides its
+// content.
 const MaxStored = gitfiles.MaxBytes + gitfiles.MaxFiles<<11
 
 type index struct {
 	Format  int               `json:"format"`
-	Sources map[string][]Part `json:"sources"` // by the folder that recipes name
+	Sources map[string][]Part `json:"sources"` // keyed by the folder that recipes name
 }
 
 var isDigest = message.IsSHA256
 
-// isStored reports whether the folder of a model is a copy that has the parts of its sources.
+// isStored reports whether the folder of a model is a copy that contains the parts of its sources.
 func isStored(model string) bool {
 	info, err := os.Lstat(filepath.Join(model, load.StoredSources))
 	return err == nil && info.IsDir()
 }
 
-// Stored returns the parts in the folder of a model, by source; nil if it is no copy.
+// Stored returns the stored parts in the folder of a model, by source. It returns nil if the folder is not such a copy.
 func Stored(model string) (map[string][]Part, error) {
 	if !isStored(model) {
 		return nil, nil
@@ -74,7 +75,8 @@ func Stored(model string) (map[string][]Part, error) {
 	return all.Sources, nil
 }
 
-// StoredAt returns the path of the content of a part in the folder of its model; "" if the part is not stored.
+// StoredAt returns the path of a part's content, relative to the folder of its model. It returns "" if the part is not
+// stored.
 func (p Part) StoredAt() string {
 	if p.files != nil {
 		return ""
@@ -93,8 +95,8 @@ func readStored(model, name string) ([]Part, error) {
 	return parts, err
 }
 
-// Store writes the sources that git sees from the application in a folder to a copy of its model. It shares contents
-// with a former copy, which may be missing or "".
+// Store writes the git sources of the application in the folder app to the copy of its model in the folder to. It
+// hard-links unchanged content from a previous copy, which may be missing or "".
 func Store(ctx context.Context, app string, loaded *load.Result, to, previous string) error {
 	names := loaded.GitSources()
 	if len(names) == 0 {
@@ -123,10 +125,12 @@ func Store(ctx context.Context, app string, loaded *load.Result, to, previous st
 		return err
 	}
 
-	text, _ := json.Marshal(all) // it has only texts and numbers
+	text, _ := json.Marshal(all) // The index always marshals.
 	return atomicfile.Write(filepath.Join(dir, indexFile), text, 0o600)
 }
 
+// storeContents puts the content of each distinct part into dir. It hard-links content that the previous copy has, and
+// writes the rest.
 func storeContents(ctx context.Context, parts []Part, dir, previous string) error {
 	done := map[string]bool{}
 	parts = slices.DeleteFunc(parts, func(p Part) bool {
@@ -146,6 +150,8 @@ func storeContents(ctx context.Context, parts []Part, dir, previous string) erro
 	return nil
 }
 
+// store writes the content of a part to a file in dir that is named after its digest. It returns errChanged if the
+// content no longer has that digest.
 func (p Part) store(dir string) (err error) {
 	f, err := os.OpenFile(filepath.Join(dir, p.SHA256), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -163,5 +169,6 @@ func (p Part) store(dir string) (err error) {
 		return err
 	}
 
-	return errors.Join(buffered.Flush(), f.Sync()) // the journal of the manager refers to it after a power failure
+	// Sync the file, because the journal of the manager refers to it after a power failure.
+	return errors.Join(buffered.Flush(), f.Sync())
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// Unpack passes each file of a pack to take, with its path in the source. The content of a link is its target.
+// Unpack calls visit for each file in a pack, with its path in the source. The content of a link is its target.
 func (p Part) Unpack(take func(name string, executable bool, content []byte)) error {
 	var whole bytes.Buffer
 	if err := p.Write(&whole); err != nil {
@@ -24,7 +24,7 @@ func (p Part) Unpack(take func(name string, executable bool, content []byte)) er
 			return err
 		}
 
-		const largest = 1 << 20 // larger files are in no pack
+		const largest = 1 << 20 // Larger files are never in a pack.
 		data, err := io.ReadAll(io.LimitReader(pack, largest))
 		if err != nil {
 			return err
@@ -38,6 +38,6 @@ func (p Part) Unpack(take func(name string, executable bool, content []byte)) er
 
 // Executable reports whether a part is a single file that may be executed.
 func (p Part) Executable() bool {
-	mode, _ := strconv.ParseUint(p.Mode, 8, 32) // links and packs have no number
+	mode, _ := strconv.ParseUint(p.Mode, 8, 32) // Links and packs have no numeric mode.
 	return mode&0o100 != 0
 }

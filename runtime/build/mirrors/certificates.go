@@ -11,14 +11,16 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// certificates are authorities, each once.
+// certificates is a list of CA certificates without duplicates.
 type certificates []*x509.Certificate
 
-// systemBundles are the files of Debian, Fedora, openSUSE, Alpine and macOS (certFiles in crypto/x509 of Go).
+// systemBundles lists the CA bundles of Debian, Fedora, openSUSE, Alpine and macOS (certFiles in crypto/x509 of Go).
 var systemBundles = []string{
 	"etc/ssl/certs/ca-certificates.crt", "etc/pki/tls/certs/ca-bundle.crt", "etc/ssl/ca-bundle.pem", "etc/ssl/cert.pem",
 }
 
+// readCertificates collects the CA certificates of the system, and the ones that the usual environment variables point
+// to.
 func (s *Settings) readCertificates() {
 	for _, name := range systemBundles {
 		s.trust(s.system(name))
@@ -35,10 +37,11 @@ func (s *Settings) readCertificates() {
 	}
 }
 
-// trust adds the certificates of a file, or those of a folder as openssl-rehash(1) names them.
+// addCertificatesFrom adds the certificates in a file. For a folder, it adds the files that are named as by
+// openssl-rehash(1).
 func (s *Settings) trust(name string) {
 	s.certs.add(s.text(name))
-	entries, _ := os.ReadDir(name) // none for a file
+	entries, _ := os.ReadDir(name) // A file has no entries.
 	for _, e := range entries {
 		if hashed, _ := filepath.Match("????????.[0-9]", e.Name()); hashed {
 			s.certs.add(s.text(filepath.Join(name, e.Name())))
@@ -46,7 +49,7 @@ func (s *Settings) trust(name string) {
 	}
 }
 
-// add adds the certificates in a text, and nothing else of it, such as a private key.
+// addPEM adds the certificates in a PEM text. It ignores everything else, such as a private key.
 func (c *certificates) add(text string) {
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil && !slices.ContainsFunc(*c, cert.Equal) {
@@ -63,10 +66,10 @@ func (c certificates) pem() []byte {
 	return text
 }
 
-// storePassword is the usual one of Java. It protects nothing.
+// storePassword is the default password of Java trust stores. It protects nothing.
 const storePassword = "changeit"
 
-// trustStore returns the certificates for Java, in the form of PKCS #12 that all releases since 8 read.
+// trustStore encodes the certificates for Java, in the PKCS #12 variant that every release since Java 8 reads.
 func (c certificates) trustStore() ([]byte, error) {
 	var entries []pkcs12.TrustStoreEntry
 	for n, cert := range c {

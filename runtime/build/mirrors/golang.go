@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// goProxy matches an item of GOPROXY with its separator.
+// goProxyItemPattern matches an item of GOPROXY with its separator.
 var goProxy = regexp.MustCompile(`([^,|]+)([,|]?)`)
 
-// readGo reads the variables for downloads, which win over the file of go env -w (go help environment).
+// readGo reads Go's download settings. Environment variables take precedence over the file that go env -w writes (go
+// help environment).
 func (s *Settings) readGo() {
 	values := map[string]string{}
 	file := cmp.Or(s.text(s.config("go/env")), s.text(s.home("Library/Application Support/go/env")))
@@ -31,9 +32,10 @@ func (s *Settings) readGo() {
 	for _, item := range goProxy.FindAllStringSubmatch(cmp.Or(s.env["GOPROXY"], values["GOPROXY"]), -1) {
 		address := strings.TrimSpace(item[1])
 		if strings.Contains(address, ".") && !strings.Contains(address, ":/") && address[0] != '/' {
-			address = "https://" + address // as proxyList in cmd/go/internal/modfetch
+			address = "https://" + address // as proxyList in cmd/go/internal/modfetch does
 		}
-		if address == "direct" || s.mirrors(address) != nil { // "off" is for a host that has all in its cache
+		// "off" is dropped, because it only suits a host that has every module in its cache.
+		if address == "direct" || s.mirrors(address) != nil {
 			proxies += address + item[2]
 		}
 	}

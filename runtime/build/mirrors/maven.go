@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
-// mavenSettings has the parts of settings.xml that count ("Settings Reference" of Maven).
+// mavenSettings contains the parts of settings.xml that affect downloads ("Settings Reference" of Maven).
 type mavenSettings struct {
 	XMLName  xml.Name       `xml:"settings"`
 	Mirrors  []repository   `xml:"mirrors>mirror"`
@@ -24,7 +24,7 @@ type mavenSettings struct {
 	Active   []string       `xml:"activeProfiles>activeProfile"`
 }
 
-// inner is the content of an element as it is written.
+// rawXML is the content of an element as it is written.
 type inner struct {
 	XML string `xml:",innerxml"`
 }
@@ -56,13 +56,14 @@ type mavenServer struct {
 	Configuration *inner `xml:"configuration"` // such as a header with a token
 }
 
-// tokens returns the values of the headers of a server, without a scheme such as Bearer.
+// headerTokens returns the values of the HTTP headers of a server, without a scheme such as Bearer.
 func (v mavenServer) tokens() (list []string) {
 	var headers struct {
 		Values []string `xml:"httpHeaders>property>value"`
 	}
 	if v.Configuration != nil {
-		_ = parseXML("<configuration>"+v.Configuration.XML+"</configuration>", &headers) // it was parsed with its file
+		// This XML has already been parsed as part of its file.
+		_ = parseXML("<configuration>"+v.Configuration.XML+"</configuration>", &headers)
 	}
 
 	for _, value := range headers.Values {
@@ -73,7 +74,7 @@ func (v mavenServer) tokens() (list []string) {
 	return list
 }
 
-// mavenProfile is a profile of the settings, or a pom.xml.
+// mavenProfile is a profile in settings.xml. It is also used to read the repositories of a pom.xml.
 type mavenProfile struct {
 	ID           string       `xml:"id,omitempty"`
 	Activation   *inner       `xml:"activation"`
@@ -83,20 +84,22 @@ type mavenProfile struct {
 
 var mavenVariable = regexp.MustCompile(`\$\{env\.(\w+)\}`)
 
-// parseXML parses a text that is decoded already, whatever its declaration says.
+// parseXML parses a text that is already decoded, and ignores the encoding in its declaration.
 func parseXML(text string, into any) error {
 	d := xml.NewDecoder(strings.NewReader(text))
 	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 	return d.Decode(into)
 }
 
-// readMaven reads the user's settings. Of the servers it keeps those of repositories, and not those for deployments.
+// readMaven reads the user's settings.xml. It keeps the servers that belong to a repository, and drops the servers for
+// deployments.
 func (s *Settings) readMaven(project string) {
 	var m mavenSettings
 	name := s.home(".m2/settings.xml")
 	text := mavenVariable.ReplaceAllStringFunc(s.text(name), func(found string) string {
 		var escaped strings.Builder
-		_ = xml.EscapeText(&escaped, []byte(s.env[found[len("${env."):len(found)-1]])) // a Builder takes everything
+		// Writing to a Builder never fails.
+		_ = xml.EscapeText(&escaped, []byte(s.env[found[len("${env."):len(found)-1]]))
 		return escaped.String()
 	})
 
@@ -105,7 +108,8 @@ func (s *Settings) readMaven(project string) {
 	}
 
 	var pom mavenProfile
-	_ = parseXML(s.text(filepath.Join(project, "pom.xml")), &pom) // Maven reports an invalid one
+	// Maven reports an invalid file.
+	_ = parseXML(s.text(filepath.Join(project, "pom.xml")), &pom)
 
 	var ids []string
 	for _, r := range slices.Concat(pom.Repositories, pom.Plugins) {
@@ -145,16 +149,18 @@ func (s *Settings) readMaven(project string) {
 		}
 	}
 
-	written, _ := xml.Marshal(m) // its types all have a form
+	written, _ := xml.Marshal(m) // These types always marshal.
 	s.write("maven/.m2/settings.xml", string(written))
 	s.lines = append(s.lines, mavenLines)
 }
 
-// mavenLines move the home folder for Maven and its wrapper, but not their downloads. MAVEN_ARGS needs 3.9.
+// mavenLines changes the home folder for Maven and its wrapper, but leaves their downloads in place. MAVEN_ARGS would
+// need Maven 3.9.
 const mavenLines = `export MAVEN_USER_HOME="${MAVEN_USER_HOME:-${HOME-}/.m2}"
 export MAVEN_OPTS="-Duser.home=` + memory + `/maven -Dmaven.repo.local=${HOME-}/.m2/repository ${MAVEN_OPTS-}"`
 
-// mavenProxies returns the active proxies, or else those of the variables, which Java does not read.
+// mavenProxies returns the active proxies in list, and records their addresses and passwords. If there are none, it
+// returns the proxies from the environment variables, which Java does not read itself.
 func (s *Settings) mavenProxies(list []mavenProxy) []mavenProxy {
 	list = slices.DeleteFunc(list, func(p mavenProxy) bool { return strings.TrimSpace(p.Active) == "false" })
 	for _, p := range list {
@@ -190,7 +196,7 @@ func (s *Settings) mavenProxies(list []mavenProxy) []mavenProxy {
 	return list
 }
 
-// deriveFromMaven gives the wrapper of Maven and Gradle the mirror of Maven Central, and Java the proxy.
+// deriveFromMaven passes the mirror of Maven Central on to the Maven wrapper and to Gradle, and the proxy to Java.
 func (s *Settings) deriveFromMaven(m mavenSettings) {
 	var script, options string
 	groovy := strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`)
@@ -210,7 +216,7 @@ func (s *Settings) deriveFromMaven(m mavenSettings) {
 			options += " -Dhttp.nonProxyHosts=" + except
 		}
 
-		// Java prints this variable, so the password is in the script.
+		// Java prints this variable, so the password goes into the Gradle script instead.
 		s.lines = append(s.lines, "export JAVA_TOOL_OPTIONS="+shellword.Join(options[1:])+`" ${JAVA_TOOL_OPTIONS-}"`)
 	}
 
@@ -232,14 +238,14 @@ func (s *Settings) deriveFromMaven(m mavenSettings) {
 	}
 }
 
-// isOfCentral reports whether a mirror stands for Maven Central ("Using Mirrors for Repositories").
+// mirrorsCentral reports whether a mirror replaces Maven Central ("Using Mirrors for Repositories").
 func isOfCentral(r repository) bool {
 	patterns := strings.Fields(strings.ReplaceAll(r.MirrorOf, ",", " "))
 	return r.Blocked == "" && !slices.Contains(patterns, "!central") &&
 		slices.ContainsFunc(patterns, func(p string) bool { return p == "*" || p == "external:*" || p == "central" })
 }
 
-// gradleMirror is an initialization script that replaces Maven Central.
+// gradleMirrorScript is a Gradle initialization script that replaces Maven Central.
 const gradleMirror = `def address = %s, name = %s, secret = %s
 def mirror = { list -> list.withType(MavenArtifactRepository).all { r ->
 	if (r.url?.host in ['repo.maven.apache.org', 'repo1.maven.org']) {
@@ -255,8 +261,8 @@ settingsEvaluated { s ->
 allprojects { p -> mirror(p.buildscript.repositories); mirror(p.repositories) }
 `
 
-// gradleLines link that script for the time of a step, because no variable names one. A generated Dockerfile mounts the
-// home of Gradle at /var/cache/gradle.
+// gradleLines links the initialization script into Gradle's init.d folder while a step runs, because no variable can
+// name such a script. A generated Dockerfile mounts the home of Gradle at /var/cache/gradle.
 const gradleLines = `roboconf_gradle=${GRADLE_USER_HOME:-${HOME-}/.gradle}/init.d
 [ ! -d /var/cache/gradle ] || roboconf_gradle=/var/cache/gradle/init.d
 if { [ -d gradle ] || command -v gradle >/dev/null; } && mkdir -p "$roboconf_gradle" 2>/dev/null; then

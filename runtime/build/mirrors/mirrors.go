@@ -1,8 +1,8 @@
-// Package mirrors turns the settings with which the user's tools download packages into files for a step of a build.
+// Package mirrors turns the download settings of the user's package managers into files for a build step.
 //
-// Those are mirrors, proxies, credentials and certificates. One of the files is a script that the shell of the step
-// reads. It exports variables, and writes the files of the tools into memory. Settings about anything else, such as
-// paths of this host, are left out.
+// The settings are mirrors, proxies, credentials and certificates. One of the files is a script that the shell of the
+// step sources. It exports variables, and writes the configuration files of the tools into memory. All other settings,
+// such as paths of this host, are left out.
 package mirrors
 
 import (
@@ -24,41 +24,45 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// Host says where the settings are.
+// Host says where to find the user's settings.
 type Host struct {
 	Env  []string // as NAME=VALUE
-	Root string   // the folder that has etc
-	// Apt returns the settings of apt for a folder of the container; nil for none.
+	Root string   // the folder that contains etc
+	// Apt returns the apt settings for a folder in the container. If it is nil, apt is not configured.
 	Apt func(ctx context.Context, dir string) (*aptconfig.Config, error)
 }
 
-// ThisHost returns where this process finds the settings.
+// ThisHost returns the Host for the environment and the file system of this process.
 func ThisHost() Host { return Host{Env: os.Environ(), Root: "/", Apt: aptconfig.FromHost} }
 
-// Settings are those of one user.
+// Settings contains the download settings of one user.
 type Settings struct {
-	// Proxy has the usual variables for proxies, in both letter cases.
+	// Proxy contains the usual proxy variables, in both lower and upper case.
 	Proxy map[string]string
-	// Loopback has the mirrors and proxies that only this host reaches, such as "127.0.0.1:3128".
+	// Loopback lists the mirrors and proxies that only this host can reach, such as "127.0.0.1:3128".
 	Loopback []string
-	// Servers has SCHEME://HOST of all mirrors and proxies.
+	// Servers lists all mirrors and proxies as SCHEME://HOST.
 	Servers []string
-	// Credentials are the passwords and tokens, which no log may show.
+	// Credentials lists the passwords and tokens, which must not appear in any log.
 	Credentials []string
 
-	root   string
-	env    map[string]string
-	vars   map[string]string // for the step
-	files  map[string]string // below memory
-	lines  []string          // further commands of the script
-	hosts  []string          // of the mirrors
+	root string
+	env  map[string]string
+	// exports contains the variables that the script exports in the build step.
+	vars map[string]string
+	// files maps each path below memoryDir to the content that the script writes there.
+	files map[string]string
+	// scriptLines contains further commands for the script.
+	lines  []string
+	hosts  []string
 	logins []login
 	certs  certificates
 	apt    *aptconfig.Config
 	errs   []error
 }
 
-// Read returns the settings of a host for the project in a folder. A file that its tool would refuse is an error.
+// Read collects the settings of a host for the project in a folder. It returns an error for a configuration file that
+// its own tool would reject.
 func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 	s := &Settings{
 		Proxy: map[string]string{},
@@ -92,11 +96,13 @@ func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 	}
 
 	s.Loopback = slices.Compact(slices.Sorted(slices.Values(s.Loopback)))
-	slices.SortFunc(s.Credentials, func(a, b string) int { return len(b) - len(a) }) // one may begin with another
+	// Longer credentials come first, because one may start with another.
+	slices.SortFunc(s.Credentials, func(a, b string) int { return len(b) - len(a) })
 	return s, errors.Join(s.errs...)
 }
 
-// readProxy reads the variables of proxies. Tools differ in the letter case that they read.
+// readProxy reads the proxy variables. It sets each one in lower and in upper case, because tools differ in which they
+// read.
 func (s *Settings) readProxy() {
 	for _, name := range []string{"http_proxy", "https_proxy", "all_proxy", "no_proxy"} {
 		upper := strings.ToUpper(name)
@@ -116,7 +122,7 @@ func (s *Settings) readProxy() {
 	maps.Copy(s.vars, s.Proxy)
 }
 
-// proxy returns the URL of a proxy, whose scheme may be left out, and notes its address.
+// recordProxy records the address of a proxy, and returns its URL. The scheme defaults to http.
 func (s *Settings) proxy(value string) string {
 	if !strings.Contains(value, "://") {
 		value = "http://" + value
@@ -125,7 +131,7 @@ func (s *Settings) proxy(value string) string {
 	return value
 }
 
-// first returns the first of some variables that is not empty.
+// firstEnv returns the value of the first named environment variable that is not empty.
 func (s *Settings) first(names ...string) string {
 	for _, name := range names {
 		if s.env[name] != "" {
@@ -135,14 +141,14 @@ func (s *Settings) first(names ...string) string {
 	return ""
 }
 
-// set exports a variable unless its value is empty.
+// exportVariable makes the script export a variable, unless the value is empty.
 func (s *Settings) set(name, value string) {
 	if value != "" {
 		s.vars[name] = value
 	}
 }
 
-// home returns a path below the home folder; "" without one.
+// homePath returns a path below the home folder, or "" if HOME is not set.
 func (s *Settings) home(name string) string {
 	if s.env["HOME"] == "" {
 		return ""
@@ -150,7 +156,7 @@ func (s *Settings) home(name string) string {
 	return filepath.Join(s.env["HOME"], name)
 }
 
-// config returns a path below the folder for the settings of the user.
+// configPath returns a path below the user's configuration folder.
 func (s *Settings) config(name string) string {
 	if dir := s.env["XDG_CONFIG_HOME"]; dir != "" {
 		return filepath.Join(dir, name)
@@ -158,10 +164,11 @@ func (s *Settings) config(name string) string {
 	return s.home(filepath.Join(".config", name))
 }
 
-// system returns an absolute path of the host.
+// systemPath returns a path below the root folder of the host.
 func (s *Settings) system(name string) string { return filepath.Join(s.root, name) }
 
-// text returns the content of a file; "" if the name is empty, or the user has no such file to read.
+// readText returns the content of a file. It returns "" if the name is empty, or if the file is missing or not readable
+// for the user. It records any other read error in s.errs.
 func (s *Settings) text(name string) string {
 	if rest, ok := strings.CutPrefix(name, "~/"); ok {
 		name = s.home(rest)
@@ -180,12 +187,14 @@ func (s *Settings) text(name string) string {
 	return strings.TrimPrefix(textfile.EndLines(text), "\ufeff")
 }
 
-// invalid records that a file cannot be parsed. The error of a parser is left out, because it may quote a password.
+// recordParseError records that a file cannot be parsed. The error of the parser is left out, because it may quote a
+// password.
 func (s *Settings) invalid(name, format string) {
 	s.errs = append(s.errs, i18n.Errorf("%s is not valid %s; correct it", name, format))
 }
 
-// bring copies a file of the host, such as the certificate of a client, and returns its path in the step.
+// copyHostFile adds a file of the host to the step, such as a client certificate, and returns its path in the step. It
+// returns "" if the file is missing or empty.
 func (s *Settings) bring(name string) string {
 	if text := s.text(name); text != "" {
 		return s.write(fmt.Sprintf("file-%d", len(s.files)), text)
@@ -193,16 +202,16 @@ func (s *Settings) bring(name string) string {
 	return ""
 }
 
-// write adds a file for the step, and returns its path there.
+// addFile adds a file for the step, and returns its path there.
 func (s *Settings) write(name, text string) string {
 	s.files[name] = text
 	return memory + "/" + name
 }
 
-// shortestCredential keeps usual words of a log from being masked.
+// minCredentialLength keeps common words in a log from being masked.
 const shortestCredential = 4
 
-// credential notes a password or token, and returns it.
+// recordCredential records a password or token for masking, and returns it unchanged.
 func (s *Settings) credential(value string) string {
 	if len(value) >= shortestCredential {
 		s.Credentials = append(s.Credentials, value)
@@ -210,10 +219,10 @@ func (s *Settings) credential(value string) string {
 	return value
 }
 
-// userInfo matches the scheme of a URL, and its name and password.
+// userInfoPattern matches the scheme of a URL, and its user name and password.
 var userInfo = regexp.MustCompile(`^([\w+.-]+://)([^@]*(?:@[^@/]*)*)@`)
 
-// parseURL is url.Parse for a password that may have characters such as ^ or %, which pip and npm accept.
+// parseURL is like url.Parse, but accepts a password with characters such as ^ or %, as pip and npm do.
 func parseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	found := userInfo.FindStringSubmatch(text)
@@ -230,7 +239,8 @@ func parseURL(text string) (*url.URL, error) {
 	return url.Parse(found[1] + escaped + "@" + text[len(found[0]):])
 }
 
-// addresses notes the credentials in URLs, and whether a build can reach them. It returns those of servers.
+// recordURLs records the server and the credentials of each URL, and whether the server is on the loopback interface.
+// It returns the parsed URLs, and skips texts that name no server.
 func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 	for _, text := range texts {
 		u, err := parseURL(text)
@@ -244,7 +254,7 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 			s.credential(password)
 			s.credential(written)
 		} else {
-			s.credential(u.User.Username()) // a token
+			s.credential(u.User.Username()) // A user name alone is a token.
 		}
 
 		ip, _ := netip.ParseAddr(u.Hostname())
@@ -259,7 +269,8 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 	return servers
 }
 
-// mirrors notes the URLs of mirrors, and returns them without paths of this host. A name and = may precede a URL.
+// recordMirrors records the URLs of mirrors with their hosts and logins. It returns the texts that name a server, which
+// drops paths of this host. A URL may have the prefix "NAME=".
 func (s *Settings) mirrors(texts ...string) (kept []string) {
 	for _, text := range texts {
 		address := text
@@ -270,7 +281,8 @@ func (s *Settings) mirrors(texts ...string) (kept []string) {
 		for _, u := range s.addresses(address) {
 			kept = append(kept, text)
 			s.hosts = append(s.hosts, u.Host, u.Hostname())
-			if password, ok := u.User.Password(); ok { // lock files have the URL without them
+			// Lock files contain the URL without credentials, so the tools need them in .netrc.
+			if password, ok := u.User.Password(); ok {
 				s.logins = append(s.logins, login{u.Hostname(), u.User.Username(), password})
 			}
 		}

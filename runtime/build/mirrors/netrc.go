@@ -11,11 +11,12 @@ import (
 // login is an entry of .netrc, which pip, uv, Poetry, Pipenv and Go read from the file in NETRC.
 type login struct{ machine, name, password string }
 
-// readNetrc takes the entries for the mirrors that were read before. The default entry is for no certain host.
+// readNetrc writes a .netrc for the step with the logins for the mirrors that were recorded so far. It drops the
+// default entry of the user's file, because that entry applies to any host.
 func (s *Settings) readNetrc() {
 	var text strings.Builder
 	for _, l := range append(s.logins, parseNetrc(s.text(cmp.Or(s.env["NETRC"], s.home(".netrc"))))...) {
-		// Go reads no quotes. A URL still has such a password.
+		// Go does not understand quotes in .netrc. A password that needs them remains in its URL.
 		plain := l.name != "" && l.password != "" && !strings.ContainsAny(l.name+l.password, " \t\n")
 		if plain && slices.Contains(s.hosts, l.machine) {
 			fmt.Fprintf(&text, "machine %s login %s password %s\n", l.machine, l.name, s.credential(l.password))
@@ -27,7 +28,7 @@ func (s *Settings) readNetrc() {
 	}
 }
 
-// netrcNoise matches comments, and macros, which end at an empty line ("The .netrc file" of GNU Inetutils).
+// netrcIgnoredPattern matches comments and macros. A macro ends at an empty line ("The .netrc file" of GNU Inetutils).
 var netrcNoise = regexp.MustCompile(`(?m)^[ \t]*#.*|(^|\s)macdef[ \t].*(\n.+)*`)
 
 func parseNetrc(text string) (list []login) {

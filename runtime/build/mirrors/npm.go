@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// The keys of .npmrc that count ("config" and "npmrc" in the manual of npm).
+// These patterns match the keys of .npmrc that affect downloads ("config" and "npmrc" in the manual of npm).
 var (
-	// npmAddress matches registries, and the mirrors from which packages download programs.
+	// npmAddressKeyPattern matches the keys for registries, and for the mirrors from which packages download programs.
 	npmAddress = regexp.MustCompile(`^((@[^:]+:)?registry|disturl|[\w-]+[_-](mirror|binary[_-]host|binary[_-]site))$`)
 	npmSecret  = regexp.MustCompile(`^(//.+:)?(_authToken|_auth|_password)$`)
 	npmFile    = regexp.MustCompile(`^//.+:(certfile|keyfile)$`)
@@ -24,14 +24,15 @@ var (
 	npmVariable = regexp.MustCompile(`\$\{(\w+)\??\}`)
 )
 
-// readNpm reads the global file, the user's file and the variables, and writes one file. pnpm and Yarn 1 read it too.
+// readNpm merges the global .npmrc, the user's .npmrc and the npm_config_ variables into one file for the step. pnpm
+// and Yarn 1 read that file too.
 func (s *Settings) readNpm() {
 	own := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(s.env)) {
 		const prefix = "npm_config_"
 		if strings.HasPrefix(strings.ToLower(name), prefix) && len(name) > len(prefix) && s.env[name] != "" {
 			key := name[len(prefix):]
-			if !strings.HasPrefix(key, "//") { // as loadEnv in @npmcli/config
+			if !strings.HasPrefix(key, "//") { // as loadEnv in @npmcli/config does
 				key = strings.ToLower(key[:1] + strings.ReplaceAll(key[1:], "_", "-"))
 			}
 			own[key] = s.env[name]
@@ -52,7 +53,7 @@ func (s *Settings) readNpm() {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		values[key] = s.npmValue(key, values[key])
 		if values[key] != "" {
-			quoted, _ := json.Marshal(values[key]) // any string has one
+			quoted, _ := json.Marshal(values[key]) // A string always marshals.
 			fmt.Fprintf(&text, "%s=%s\n", key, quoted)
 		}
 	}
@@ -60,7 +61,8 @@ func (s *Settings) readNpm() {
 	s.deriveFromNpm(values)
 
 	if s.vars["YARN_NPM_ALWAYS_AUTH"] != "" && values["always-auth"] == "" {
-		text.WriteString("always-auth=true\n") // otherwise Yarn 1 sends a token only for packages with a scope
+		// Otherwise Yarn 1 sends a token only for scoped packages.
+		text.WriteString("always-auth=true\n")
 	}
 
 	if text.Len() > 0 {
@@ -70,7 +72,7 @@ func (s *Settings) readNpm() {
 	}
 }
 
-// globalNpmrc returns the file etc/npmrc beside the folder of the program node; "" for none.
+// globalNpmrc returns the path of etc/npmrc in the installation of node, or "" if node is not in PATH.
 func (s *Settings) globalNpmrc() string {
 	for _, dir := range filepath.SplitList(s.env["PATH"]) {
 		if node, err := filepath.EvalSymlinks(filepath.Join(dir, "node")); err == nil && filepath.IsAbs(node) {
@@ -80,7 +82,8 @@ func (s *Settings) globalNpmrc() string {
 	return ""
 }
 
-// npmValue returns the value of a key in a build; "" if it has none there.
+// convertNpmValue returns the value that an .npmrc key gets in a build, or "" to drop the key. It also records the
+// mirror, credential, file or certificate that the value names.
 func (s *Settings) npmValue(key, value string) string {
 	switch {
 	case value == "":
@@ -103,7 +106,8 @@ func (s *Settings) npmValue(key, value string) string {
 	return ""
 }
 
-// parseNpmrc returns the values of a file. Those of a key with [] are joined by line ends (the package ini of npm).
+// parseNpmrc returns the values in an .npmrc file. The values of a key that ends in [] are joined with newlines (npm's
+// package ini).
 func parseNpmrc(text string) map[string]string {
 	values := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -132,10 +136,12 @@ func parseNpmrc(text string) map[string]string {
 }
 
 // deriveFromNpm sets the variables of Corepack (its README) and of Yarn 2 and later ("Settings (.yarnrc.yml)"), which
-// do not read .npmrc. Each gets the registry of npm with its credentials, unless the user names another one.
+// do not read .npmrc. Each tool gets the registry of npm with its credentials, unless the user names another registry
+// for it.
 func (s *Settings) deriveFromNpm(values map[string]string) {
 	registry := strings.TrimSuffix(values["registry"], "/")
-	auth := func(key string) string { // npm takes the longest path that has the key
+	// npm uses the longest registry path that has the key.
+	auth := func(key string) string {
 		_, place, _ := strings.Cut(registry, ":")
 		for ; len(place) > 1; place = place[:max(0, strings.LastIndex(place, "/"))] {
 			if value := cmp.Or(values[place+"/:"+key], values[place+":"+key]); value != "" {
@@ -145,7 +151,8 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 		return values[key]
 	}
 
-	pair, _ := base64.StdEncoding.DecodeString(auth("_auth")) // npm reports an invalid one
+	// npm reports an invalid value.
+	pair, _ := base64.StdEncoding.DecodeString(auth("_auth"))
 	if password, _ := base64.StdEncoding.DecodeString(auth("_password")); len(password) > 0 {
 		pair = fmt.Appendf(nil, "%s:%s", auth("username"), password)
 	}
@@ -182,12 +189,14 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 		s.set("YARN_NPM_ALWAYS_AUTH", "true")
 	}
 
-	if s.Proxy["no_proxy"] == "" || registry == "" { // Yarn knows no exceptions
+	// Yarn has no setting for proxy exceptions.
+	if s.Proxy["no_proxy"] == "" || registry == "" {
 		s.set("YARN_HTTP_PROXY", cmp.Or(values["proxy"], s.Proxy["http_proxy"]))
 		s.set("YARN_HTTPS_PROXY", cmp.Or(values["https-proxy"], s.Proxy["https_proxy"]))
 	}
 
-	if keys, set := s.env["COREPACK_INTEGRITY_KEYS"]; set { // it is empty for a mirror without signatures
+	// The variable is set but empty for a mirror without signatures.
+	if keys, set := s.env["COREPACK_INTEGRITY_KEYS"]; set {
 		s.vars["COREPACK_INTEGRITY_KEYS"] = keys
 	}
 }

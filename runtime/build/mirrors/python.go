@@ -10,8 +10,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// readPip reads the files of pip in their order, then its variables ("Configuration" in the manual of pip). Pipenv and
-// Poetry get what they can use of it.
+// readPip reads pip's configuration files in pip's order, and then its environment variables ("Configuration" in the
+// manual of pip). Pipenv and Poetry get the settings that they can use.
 func (s *Settings) readPip() {
 	files := []string{s.system("etc/xdg/pip/pip.conf"), s.system("etc/pip.conf")}
 	if own := s.env["PIP_CONFIG_FILE"]; own == "/dev/null" {
@@ -50,7 +50,8 @@ func (s *Settings) readPip() {
 	s.set("PIP_CLIENT_CERT", s.bring(value("CLIENT_CERT")))
 	s.trust(value("CERT"))
 
-	for _, name := range []string{"PIPENV_PYPI_MIRROR", "POETRY_PYPI_MIRROR_URL"} { // the latter is that of a plug-in
+	// The second variable belongs to a Poetry plugin.
+	for _, name := range []string{"PIPENV_PYPI_MIRROR", "POETRY_PYPI_MIRROR_URL"} {
 		s.set(name, cmp.Or(strings.Join(s.mirrors(s.env[name]), ""), s.vars["PIP_INDEX_URL"]))
 	}
 
@@ -64,11 +65,12 @@ func (s *Settings) readPip() {
 	}
 }
 
-// indexLogin matches the variables in which Poetry and uv find the credentials for an index that a project names.
+// indexLoginPattern matches the variables in which Poetry and uv find the credentials for an index that a project
+// names.
 var indexLogin = regexp.MustCompile(`^(POETRY_HTTP_BASIC|UV_INDEX)_\w+_(USERNAME|PASSWORD)$`)
 
-// parsePipConf returns the options of a section, by the names of their variables without PIP_. An indented line
-// continues a value (configparser of Python).
+// parsePipConf returns the options of a section, keyed by the name of the matching environment variable without PIP_.
+// An indented line continues a value (configparser of Python).
 func parsePipConf(text, section string) map[string]string {
 	values := map[string]string{}
 	inside := false
@@ -94,7 +96,7 @@ func parsePipConf(text, section string) map[string]string {
 	return values
 }
 
-// uvFile has the settings of uv.toml that name indexes ("Settings" in the manual of uv).
+// uvFile contains the settings of uv.toml that name indexes ("Settings" in the manual of uv).
 type uvFile struct {
 	Index []struct {
 		Name, URL         string
@@ -106,7 +108,7 @@ type uvFile struct {
 	Pip      *uvFile
 }
 
-// readUV reads the settings of uv. Without any, it gets the index of pip.
+// readUV reads the settings of uv. If they name no default index, a project without uv.lock gets the index of pip.
 func (s *Settings) readUV() {
 	files := []string{s.config("uv/uv.toml"), s.system("etc/uv/uv.toml")}
 	if own := s.env["UV_CONFIG_FILE"]; own != "" {
@@ -148,7 +150,8 @@ func (s *Settings) readUV() {
 	s.set("UV_INDEX_STRATEGY", s.env["UV_INDEX_STRATEGY"])
 	s.set("SSL_CLIENT_CERT", s.bring(s.env["SSL_CLIENT_CERT"]))
 
-	if unlocked != "" { // with another index than that of its lock file, uv sync --locked fails
+	// uv sync --locked fails if the index differs from the index in the lock file.
+	if unlocked != "" {
 		s.lines = append(s.lines, "[ -e uv.lock ] || "+export("UV_DEFAULT_INDEX", unlocked))
 	}
 }

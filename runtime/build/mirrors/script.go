@@ -16,28 +16,30 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
-// The names of the files of a step.
+// These are the names of the files that a build step gets.
 const (
-	Script     = "env" // for the command "." of a shell
+	Script     = "env" // the script that the shell sources with "."
 	pemFile    = "ca.pem"
 	storeFile  = "ca.p12"
 	aptArchive = "apt.tgz"
 )
 
-// Names returns the names of Files. They are the same on each host, because a builder's cache depends on them.
+// Names returns the names of the files that Files returns. They are the same on every host, because a builder's cache
+// depends on them.
 func Names() []string { return []string{Script, pemFile, storeFile, aptArchive} }
 
-// Paths in a step. Each step has its own /dev/shm, which any user can write, and which is no part of an image.
+// These are paths inside a build step. Each step has its own /dev/shm, which any user can write to, and which does not
+// become part of an image.
 const (
 	memory     = "/dev/shm/roboconf"
 	aptDir     = memory + "/apt"
 	bundleFile = memory + "/ca.pem"
 )
 
-// largestFile is MaxSecretSize in session/secrets/secretsprovider of BuildKit.
+// maxSecretSize is the size limit of a build secret (MaxSecretSize in session/secrets/secretsprovider of BuildKit).
 const largestFile = 500 << 10
 
-// Files returns the files for a folder of a step, by name. None is empty.
+// Files returns the files to mount at dir in a build step, by name. None of them is empty.
 func (s *Settings) Files(dir string) (map[string][]byte, error) {
 	store, err := s.certs.trustStore()
 	apt, aptErr := s.aptArchive()
@@ -63,7 +65,7 @@ func (s *Settings) aptArchive() ([]byte, error) {
 
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(plain) // a Buffer takes everything
+	_, _ = w.Write(plain) // Writing to a Buffer never fails.
 	err = errors.Join(err, w.Close())
 
 	return packed.Bytes(), err
@@ -71,8 +73,8 @@ func (s *Settings) aptArchive() ([]byte, error) {
 
 var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 
-// script returns commands for any POSIX shell, also with set -eu. Credentials are only arguments of its built-in
-// commands, so no list of processes shows them.
+// renderScript returns the script for a step that has the files in dir. It works in any POSIX shell, also with set -eu.
+// Credentials are only passed to built-in commands, so they never appear in a process list.
 func (s *Settings) script(dir string) string {
 	lines := []string{"mkdir -p " + memory}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
@@ -101,12 +103,13 @@ func (s *Settings) script(dir string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// export returns a command that sets a variable, unless the Dockerfile has set it.
+// exportCommand returns a shell command that exports a variable, unless the Dockerfile has already set it.
 func export(name, value string) string {
 	return fmt.Sprintf(`[ "${%[1]s+set}" ] || export %[1]s=%s`, name, shellword.Join(value))
 }
 
-// bundleLine adds the authorities of the image to those of the host, because the variables below replace them.
+// bundleLine combines the CA certificates of the image and of the host, because the variables in certificateLines
+// replace the bundle of the image.
 const bundleLine = `cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" %s >` + bundleFile + ` 2>/dev/null || :`
 
 const certificateLines = `for roboconf_name in SSL_CERT_FILE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE \

@@ -6,17 +6,18 @@ import (
 	"strings"
 )
 
-// Reloads says which changed files a program notices by itself.
+// Reloads says which changed files a program reloads by itself.
 type Reloads int
 
-// A needless restart costs a moment, and a missing one shows old code. So only well-known programs are above Nothing.
+// A needless restart costs a moment, but a missing restart shows old code. So only well-known programs get a value
+// other than Nothing.
 const (
 	Nothing    Reloads = iota
-	Python             // its modules, but maybe not templates
-	JavaScript         // the same
+	Python             // its modules, but maybe not its templates
+	JavaScript         // its modules, but maybe not its templates
 	Django             // its modules, templates and static files
-	Jinja              // the same, for Flask and FastAPI
-	Pages              // all but its configuration
+	Jinja              // like Django, for Flask and FastAPI
+	Pages              // everything except its configuration
 	Everything
 )
 
@@ -43,7 +44,8 @@ var (
 	configuration = regexp.MustCompile(`\.(conf|ini|template|sh)$`)
 )
 
-// ReloadsOf recognises a program by its command and its variables. scripts are those of its package.json.
+// ReloadsOf recognizes a program by its command and its variables, and returns what it reloads. scripts contains the
+// scripts of its package.json.
 func ReloadsOf(args, env []string, scripts map[string]string) Reloads {
 	line := strings.Join(args, " ")
 	if found := runsScript.FindStringSubmatch(line); found != nil {
@@ -63,6 +65,7 @@ func ReloadsOf(args, env []string, scripts map[string]string) Reloads {
 	return Nothing
 }
 
+// coversFile reports whether the program picks up a change of the named file without a restart.
 func (r Reloads) covers(name string) bool {
 	switch r {
 	case Python:
@@ -78,7 +81,8 @@ func (r Reloads) covers(name string) bool {
 	return r == Everything
 }
 
-// later reports whether the program takes a file by itself, at a time that nobody else knows.
+// reloadsAsynchronously reports whether the program reloads the named file by itself, at a time that cannot be observed
+// from outside.
 func (r Reloads) later(name string) bool {
 	return r != Pages && r.covers(name) && !aboutProject.MatchString(name)
 }

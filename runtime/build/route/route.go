@@ -13,24 +13,27 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// Route has the ways in which the files of this host reach a component. Its paths are absolute.
+// Route describes how the files of this host reach a component. Its paths are absolute.
 type Route struct {
 	Component string
-	// Files need a new plan when they change, such as the Dockerfile or .env.
+	// Files lists the files that need a new plan when they change, such as the Dockerfile or .env.
 	Files []string
-	// Sources are the folders with all other files.
+	// Sources lists the folders that contain all other relevant files.
 	Sources []Source
-	Context string           // of its build; "" for none
-	Flow    *dockerfile.Flow // nil if each file of Context needs a build
-	Mounts  []Mount
-	Rules   []Rule
-	// MountsCode means that the working folder is in one of Mounts.
+	// Context is the build context of the component, or "" if it has none.
+	Context string
+	// Flow says what the build does with each file. It is nil if any change in Context needs a build.
+	Flow   *dockerfile.Flow
+	Mounts []Mount
+	Rules  []Rule
+	// MountsCode means that the working directory of the program is inside one of Mounts.
 	MountsCode bool
-	// Shared are the folders in which any component of the application can write.
+	// Shared lists the folders that any component of the application can write to.
 	Shared []string
-	// Recipe is set if machines have the files of Context in a recipe, not in an image. Places are relative then.
+	// Recipe is set if machines get the files of Context through a recipe, not through an image. The paths in
+	// Effect.Places are then relative.
 	Recipe *Recipe
-	// Image, Reloads and Setup are known after a build.
+	// Image, Reloads and Setup are only known after a build.
 	Image   string
 	Reloads Reloads
 	Setup   Setup
@@ -41,22 +44,25 @@ type Recipe struct {
 	Lacks func(name string) bool // reports whether a file is left out
 }
 
-// Source is a folder with the files that count in it.
+// Source is a watched folder, with the rules that select its relevant files.
 type Source struct {
 	Dir string
-	// Git means that these are the files that git sees, with Also as in gitfiles.Query.
+	// Git means that the relevant files are the files that git sees. Also then has the same meaning as in
+	// gitfiles.Query.
 	Git  bool
 	Also string
-	// Dockerfile is the one whose ignore file applies otherwise; "" for none.
+	// Dockerfile is the Dockerfile whose ignore file applies if Git is not set, or "" for none.
 	Dockerfile string
-	Without    []string // relative, with slashes
+	// Without lists the excluded paths, relative to Dir and with slashes.
+	Without []string
 }
 
 // Mount is a folder of this host in a container.
 type Mount struct {
 	Dir, Target string
-	Copied      bool // the engine does not see it, so the image has a copy
-	Use         Use
+	// Copied is set if the engine cannot mount the folder, so that the image has a copy.
+	Copied bool
+	Use    Use
 }
 
 // Use says what a mounted folder is for.
@@ -67,28 +73,37 @@ const (
 	Code Use = iota
 	// JobInput is a folder that only jobs mount, read-only. Each file in it makes them run again.
 	JobInput
-	// JobFolder is a folder that only jobs mount, and can write to.
+	// JobFolder is a folder that only jobs mount, and that they can write to.
 	JobFolder
 )
 
-// Rule is a key watch.NAME with those that go with it.
+// Rule is a watch.NAME key of a recipe, together with its include, ignore and exec keys.
 type Rule struct {
 	image.Watch
 	Include, Ignore *patternmatcher.PatternMatcher // nil for none
 	Exec            []string
 }
 
-// Effect is what a save needs. The zero value is nothing.
+// Effect describes what must happen after a file is saved. The zero value means that nothing must happen.
 type Effect struct {
-	Rebuild  bool // then the rest is empty
-	Places   []dockerfile.ImageFile
-	Mounted  bool                   // the container has the file already
-	Compiled []dockerfile.ImageFile // see dockerfile.Fate
-	Restart  bool                   // of a program that is no job
-	Left     bool                   // to the program, which reloads by itself
-	Withheld bool                   // it needs a restart, which would run the Setup again
-	Migrate  bool                   // a job runs again
-	Exec     []string               // runs in the container after the copy
+	// Rebuild means that the image must be built again. All other fields are then empty.
+	Rebuild bool
+	// Places lists the paths in the container to copy the file to.
+	Places []dockerfile.ImageFile
+	// Mounted means that the container already has the file through a mount.
+	Mounted bool
+	// Compiled lists the copies of the file in the compiler stage. See dockerfile.Fate.
+	Compiled []dockerfile.ImageFile
+	// Restart means that the program must restart, unless it is a job.
+	Restart bool
+	// Left means that reloading is left to the program.
+	Left bool
+	// Withheld means that the file needs a restart, which is not done because it would run the Setup again.
+	Withheld bool
+	// Migrate means that a job must run again.
+	Migrate bool
+	// Exec is a command to run in the container after the copy.
+	Exec []string
 	// MayBeOutput limits Migrate to a file that is newer than the last run, because the job may have written it.
 	MayBeOutput bool
 }
@@ -101,24 +116,25 @@ func (e Effect) None() bool {
 var (
 	code = regexp.MustCompile(`\.(py|[cm]?[jt]sx?|go|java|kt|rb|php|rs|cs|exs?|sh|vue|svelte|html?|s?css|` +
 		`ejs|pug|jade|hbs|handlebars|erb|j2|jinja2?|twig|tmpl|toml|ya?ml|ini|sql|conf|proto|prisma|graphql|properties)$`)
-	// output matches what a terminal may write, as with up --watch | tee up.log.
+	// logFilePattern matches files that a terminal may write, as with up --watch | tee up.log.
 	output = regexp.MustCompile(`(\.log|nohup\.out)$`)
-	// aboutProject matches files that programs hardly read.
+	// projectMetadataPattern matches files that programs hardly ever read, such as a README.
 	aboutProject = regexp.MustCompile(`^((README|LICEN[CS]E|CHANGELOG|CONTRIBUTING)(\.\w+)?|\.git\w+|` +
 		`\.(github|vscode|idea)/.*)$`)
 	migration = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
 )
 
-// IsMigration reports whether the name of a file, with slashes, is that of a migration.
+// IsMigration reports whether a slash-separated path looks like the path of a database migration.
 func IsMigration(name string) bool { return migration.MatchString(name) }
 
-// Inside returns the path of a file from a folder, with slashes.
+// Inside returns the slash-separated path of a file relative to dir, and whether the file is dir or below it.
 func Inside(dir, file string) (name string, ok bool) {
 	name, err := filepath.Rel(dir, file)
 	return filepath.ToSlash(name), dir != "" && err == nil && filepath.IsLocal(name)
 }
 
-// Of returns the effect of a file of the Sources, or of one of Files. Rules count first, then mounts, then the build.
+// Of returns the effect of saving a file that is in one of Sources or listed in Files. Watch rules take precedence over
+// mounts, and mounts over the build.
 func (r *Route) Of(file string) Effect {
 	if output.MatchString(file) {
 		return Effect{}
@@ -148,10 +164,12 @@ func (r *Route) Of(file string) Effect {
 	return e
 }
 
-// SourceOf returns the file of this host that the build would copy to a place, if its name is that of source.
+// SourceOf returns the file of this host that the build would copy to a path in the container. It returns false if
+// there is none, or if the path does not look like source code.
 func (r *Route) SourceOf(place string) (file string, ok bool) {
 	switch path.Ext(place) {
-	case ".sql", ".json", ".xml", ".mako": // elsewhere they may be dumps
+	// Outside of migrations and package.json, these files may be data dumps.
+	case ".sql", ".json", ".xml", ".mako":
 		ok = migration.MatchString(place) || path.Base(place) == "package.json"
 	default:
 		ok = code.MatchString(place) || path.Ext(place) == ".po"
@@ -165,7 +183,7 @@ func (r *Route) SourceOf(place string) (file string, ok bool) {
 	return filepath.Join(r.Context, name), name != ""
 }
 
-// IsCode reports whether the name of a file is that of source code, a template or settings.
+// IsCode reports whether a file name looks like source code, a template or a configuration file.
 func IsCode(name string) bool { return code.MatchString(name) }
 
 // IsInput reports whether a job may depend on a file in a folder that it mounts. name is relative, with slashes.
@@ -189,12 +207,15 @@ func (r *Route) mayBeWritten(file string) bool {
 	return slices.ContainsFunc(r.Shared, hasFile) && !isJobInput && !code.MatchString(file)
 }
 
+// effectByMounts returns the effect of a file, taking the mounts into account. e is the effect that the file has
+// through the build.
 func (r *Route) byMounts(file string, e Effect) Effect {
 	if e.Rebuild && dockerfile.IsManifest(filepath.ToSlash(file)) {
 		return e
 	}
 	if r.mayBeWritten(file) {
-		return Effect{} // a program may have written it, and would write it again after a restart
+		// A program may have written the file, and would write it again after a restart.
+		return Effect{}
 	}
 
 	for _, m := range r.Mounts {
@@ -228,6 +249,7 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 	return e
 }
 
+// effectByBuild returns the effect that a file has through the build context or the recipe.
 func (r *Route) byBuild(file string) Effect {
 	name, ok := Inside(r.Context, file)
 	if !ok || (r.Recipe != nil && r.Recipe.Lacks(name)) {
@@ -257,7 +279,8 @@ func (r *Route) byBuild(file string) Effect {
 	}
 }
 
-// byRules applies all rules that match, as Compose does. A file that a rule ignores and no other takes has no effect.
+// effectByRules applies all watch rules that match a file, as Compose does, and returns false if none matches. A file
+// that one rule ignores and no other rule accepts has no effect.
 func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 	for _, rule := range r.Rules {
 		name, found := Inside(rule.Path, file)
@@ -275,7 +298,7 @@ func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 			place := dockerfile.ImageFile{Path: path.Join(rule.Target, name)}
 			if at := slices.IndexFunc(built.Places,
 				func(p dockerfile.ImageFile) bool { return p.Path == place.Path }); at >= 0 {
-				place = built.Places[at] // with its owner
+				place = built.Places[at] // This keeps the owner from the build.
 			}
 			e.Places = append(e.Places, place)
 			e.Left = r.Reloads.later(place.Path)
@@ -296,6 +319,6 @@ func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 }
 
 func matches(m *patternmatcher.PatternMatcher, name string) bool {
-	is, _ := m.MatchesOrParentMatches(name) // its patterns were checked
+	is, _ := m.MatchesOrParentMatches(name) // The patterns were checked.
 	return is
 }

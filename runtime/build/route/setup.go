@@ -8,10 +8,13 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// Setup is what the start of a component runs before its program. The zero value is nothing.
+// Setup describes what a component runs at each start, before its main program. The zero value means that it runs
+// nothing.
 type Setup struct {
-	Name    string // of a script of the project, or a command
-	Deletes bool   // it seems to delete data
+	// Name is the name of a script of the project, or of a command.
+	Name string
+	// Deletes is set if the setup seems to delete data.
+	Deletes bool
 }
 
 var (
@@ -24,8 +27,8 @@ var (
 		`(db|migrate|schema|database)[: ](drop|reset|(re)?fresh|wipe)|force-reset|drop table \w+)\b`)
 )
 
-// SetupOf finds the setup in a command. scripts are those of package.json. read returns the text of the project's file
-// that a word of the command names; "" if there is none.
+// SetupOf finds the setup in a command. scripts contains the scripts of package.json. read returns the text of the
+// project file that a word of the command names, or "" if there is none.
 func SetupOf(args []string, scripts map[string]string, read func(word string) string) (s Setup) {
 	add := func(name, text string) {
 		if deletes := deletion.MatchString(text); s.Name == "" || (deletes && !s.Deletes) {
@@ -62,7 +65,8 @@ func SetupOf(args []string, scripts map[string]string, read func(word string) st
 
 var firstWords = regexp.MustCompile(`^(?:\w+=\S* +)*([\w./-]+(?: [\w./-]+\.\w{2,3}(?: \w+)?)?)`)
 
-// plainWords returns the program of a command, without the values that may be secrets.
+// commandSummary returns the first words of a command, which name its program. It leaves out values that may be
+// secrets.
 func plainWords(command string) string {
 	if found := firstWords.FindStringSubmatch(command); found != nil {
 		return found[1]
@@ -70,7 +74,7 @@ func plainWords(command string) string {
 	return "sh"
 }
 
-// KeepsRunning reports whether no save of its code restarts the program.
+// KeepsRunning reports whether saving the program's code never restarts the program.
 func (r *Route) KeepsRunning() bool {
 	restarts := func(rule Rule) bool {
 		return rule.Action == image.WatchRestart || rule.Action == image.WatchSyncRestart
@@ -78,7 +82,9 @@ func (r *Route) KeepsRunning() bool {
 	return (r.Reloads == Django || r.withholds(r.MountsCode)) && !slices.ContainsFunc(r.Rules, restarts)
 }
 
-// withholds reports whether a restart is left to the user. Compose never runs the setup again for a mounted file.
+// leavesRestartToUser reports whether a save must not restart the program automatically. That is the case if the setup
+// deletes data, or if there is a setup and the file is mounted, because Compose never reruns the setup for a mounted
+// file.
 func (r *Route) withholds(mounted bool) bool {
 	return r.Setup.Deletes || (mounted && r.Setup.Name != "")
 }

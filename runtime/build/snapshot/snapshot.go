@@ -1,7 +1,7 @@
-// Package snapshot keeps a copy of the files of a project for builders, with the ids of its images.
+// Package snapshot keeps a copy of the files of a project for builders, with the IDs of the images built from it.
 //
-// A builder takes a folder with patterns, and no list of files. The copy has exactly the listed files, whatever their
-// names are. Its unchanged files keep their times, so BuildKit sends only the other ones.
+// A builder accepts a folder with ignore patterns, but not a list of files. The copy contains exactly the listed files,
+// whatever their names are. Unchanged files keep their modification times, so BuildKit sends only the changed files.
 package snapshot
 
 import (
@@ -21,7 +21,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
-// The files of a snapshot. Those with another format need another name; one that cannot be read counts as empty.
+// These are the bookkeeping files of a snapshot. A new format needs a new file name. A file that cannot be read counts
+// as empty.
 const (
 	lockFile   = "lock"
 	sourceFile = "source"
@@ -31,18 +32,19 @@ const (
 
 const (
 	keptImages = 25
-	keptFor    = 30 * 24 * time.Hour // after its last use
+	keptFor    = 30 * 24 * time.Hour // how long a snapshot is kept after its last use
 	lockPause  = 100 * time.Millisecond
 )
 
-// Snapshot is the copy of a folder. One caller at a time has it open.
+// Snapshot is the copy of a folder. Only one caller at a time can have it open.
 type Snapshot struct {
 	source, dir string
 	lock        *filelock.File
 	index       []entry // sorted by name
 }
 
-// Open returns the snapshot of a source that is kept below root. It calls waiting once if another build has it open.
+// Open locks and returns the snapshot of the folder source, which is kept below root. If another build has it open,
+// Open calls waiting once, and blocks until the lock is free.
 func Open(ctx context.Context, root, source string, waiting func()) (*Snapshot, error) {
 	sum := sha256.Sum256([]byte(source))
 	s := &Snapshot{source: source, dir: filepath.Join(root, fmt.Sprintf("%x", sum[:12]))}
@@ -80,12 +82,13 @@ func (s *Snapshot) Close() error { return s.lock.Close() }
 
 func (s *Snapshot) file(name string) string { return filepath.Join(s.dir, name) }
 
-// Dir returns the folder with the copies. Its last name differs between snapshots, because BuildKit keeps the files of
-// a context under that name (sharedKey in build/opt.go of buildx).
+// Dir returns the folder with the copied files. Its base name differs between snapshots, because BuildKit caches the
+// files of a context under that name (sharedKey in build/opt.go of buildx).
 func (s *Snapshot) Dir() string { return s.file("files-" + filepath.Base(s.dir)) }
 
+// loadList decodes a list from a gob file. It returns nil if the file is missing or damaged.
 func load[T any](file string) (list []T) {
-	data, _ := os.ReadFile(file) // then the list is empty
+	data, _ := os.ReadFile(file) // An error leads to an empty list.
 	if gob.NewDecoder(bytes.NewReader(data)).Decode(&list) != nil {
 		return nil
 	}
@@ -102,7 +105,7 @@ func save[T any](file string, list []T) error {
 
 type built struct{ Fingerprint, Image string }
 
-// Image returns what Remember got for a fingerprint; "" for nothing.
+// Image returns the image ID that Remember has stored for a fingerprint, or "" if there is none.
 func (s *Snapshot) Image(fingerprint string) string {
 	for _, b := range load[built](s.file(imagesFile)) {
 		if b.Fingerprint == fingerprint {
@@ -112,7 +115,8 @@ func (s *Snapshot) Image(fingerprint string) string {
 	return ""
 }
 
-// Remember stores the id of an image with the fingerprint of all that its build read.
+// Remember stores the ID of an image under the fingerprint of everything that its build read. It keeps the last
+// keptImages entries.
 func (s *Snapshot) Remember(fingerprint, image string) error {
 	list := load[built](s.file(imagesFile))
 	list = slices.DeleteFunc(list, func(b built) bool { return b.Fingerprint == fingerprint })
@@ -125,13 +129,14 @@ func RemoveUnused(root string) error {
 	for _, e := range entries {
 		dir := filepath.Join(root, e.Name())
 		used, unknown := os.Stat(filepath.Join(dir, sourceFile))
-		source, _ := os.ReadFile(filepath.Join(dir, sourceFile)) // then it counts as gone
+		// If this file cannot be read, the source counts as gone.
+		source, _ := os.ReadFile(filepath.Join(dir, sourceFile))
 		if _, gone := os.Stat(string(source)); unknown != nil || (gone == nil && time.Since(used.ModTime()) < keptFor) {
 			continue
 		}
 
 		if lock, inUse := filelock.Open(filepath.Join(dir, lockFile)); inUse == nil {
-			// The name is free at once, so that a build which begins now gets a new folder.
+			// Renaming frees the name immediately, so that a build that starts now gets a new folder.
 			old := fmt.Sprintf("%s-%d", dir, time.Now().UnixNano())
 			err = errors.Join(err, os.Rename(dir, old), lock.Close(), os.RemoveAll(old))
 		}

@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// identity returns the inode of a file, and the time of its last change in nanoseconds, which no program can set.
+// inodeAndChangeTime returns the inode of a file and its ctime in nanoseconds. No program can set the ctime.
 func identity(info fs.FileInfo) (inode uint64, changed int64) {
 	s := info.Sys().(*syscall.Stat_t)
 	return s.Ino, s.Ctimespec.Nano()

@@ -4,5 +4,6 @@ package snapshot
 
 import "io/fs"
 
-// identity returns the time of the last modification in nanoseconds, for lack of a better one.
+// inodeAndChangeTime returns no inode, and the modification time in nanoseconds, because the ctime is not available on
+// this system.
 func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }

@@ -21,24 +21,27 @@ import (
 	"github.com/roboconf/workbench/internal/gitfiles"
 )
 
-// entry is a file that was copied.
+// entry describes a file that was copied.
 type entry struct {
 	Name   string
 	Source stat
 	// Racy is set if the file was read so soon after a change that a further one may have left Source the same (see
 	// racy-git in the documentation of git).
-	Racy   bool
-	Sum    string // of the content, or of the target of a link
-	Copied int64  // the time of the copy in nanoseconds
+	Racy bool
+	// Sum is the hash of the content, or of the target of a link.
+	Sum string
+	// Copied is the modification time of the copy, in nanoseconds.
+	Copied int64
 }
 
+// stat contains the metadata that shows whether a file has changed.
 type stat struct {
 	Mode                    fs.FileMode
 	Size, Modified, Changed int64
 	Inode                   uint64
 }
 
-// racyTime is more than the coarsest clock of a file system, the 2 s of FAT.
+// racyTime is longer than the coarsest timestamp resolution of any file system, which is the 2 s of FAT.
 const racyTime = 2100 * time.Millisecond
 
 func statOf(info fs.FileInfo) stat {
@@ -46,14 +49,15 @@ func statOf(info fs.FileInfo) stat {
 	return stat{info.Mode(), info.Size(), info.ModTime().UnixNano(), changed, inode}
 }
 
-// Matches reports whether files, sorted by name, are surely those of the last Update. It reads none of them.
+// Matches reports whether the files are certainly unchanged since the last Update. They must be sorted by name. It
+// reads none of them.
 func (s *Snapshot) Matches(files []gitfiles.File) bool {
 	return slices.EqualFunc(s.index, files, func(e entry, f gitfiles.File) bool {
 		return e.Name == f.Name && !e.Racy && e.Source == statOf(f.Info)
 	})
 }
 
-// Digest returns a hash of the names, modes and contents of the last Update.
+// Digest returns a hash of the names, modes and contents of the files from the last Update.
 func (s *Snapshot) Digest() string {
 	h := sha256.New()
 	var line []byte
@@ -66,7 +70,7 @@ func (s *Snapshot) Digest() string {
 	return fmt.Sprintf("%x", h.Sum(nil))
 }
 
-// Update makes Dir have exactly some files of the source, which are sorted by name.
+// Update makes Dir contain exactly the given files of the source. They must be sorted by name.
 func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
 	if err := s.makeFolders(files); err != nil {
 		return err
@@ -104,7 +108,8 @@ func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
 	return save(s.file(indexFile), index)
 }
 
-// makeFolders makes the folders of some files, and removes all else but these files. So no link leads out of Dir.
+// prepareFolders creates the folders that the files need, and removes everything except those folders and files. As a
+// result, no symbolic link can redirect a copy out of Dir.
 func (s *Snapshot) makeFolders(files []gitfiles.File) error {
 	isFolder := map[string]bool{".": true}
 	for _, f := range files {
@@ -126,7 +131,8 @@ func (s *Snapshot) makeFolders(files []gitfiles.File) error {
 		dir := filepath.Join(s.Dir(), name)
 		entries, err := os.ReadDir(dir)
 		if errors.Is(err, fs.ErrNotExist) {
-			err = errors.Join(os.Mkdir(dir, 0o755), os.Chmod(dir, 0o755)) // whatever the umask is
+			// Chmod makes the mode independent of the umask.
+			err = errors.Join(os.Mkdir(dir, 0o755), os.Chmod(dir, 0o755))
 		}
 
 		for _, e := range entries {
@@ -143,7 +149,7 @@ func (s *Snapshot) makeFolders(files []gitfiles.File) error {
 	return nil
 }
 
-// update copies a file unless its copy is the same.
+// updateFile copies a file unless its copy is up to date, and returns its index entry.
 func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 	from := filepath.Join(s.source, f.Name)
 	to := filepath.Join(s.Dir(), f.Name)
@@ -179,7 +185,7 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 		return e, err
 	}
 
-	// The copy has the time of now, because BuildKit takes a file with its old size and time for unchanged.
+	// The copy keeps the current time, because BuildKit assumes that a file with the same size and time is unchanged.
 	if copied, err = os.Lstat(to); err == nil {
 		e.Copied = copied.ModTime().UnixNano()
 	}
@@ -187,7 +193,7 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 	return e, err
 }
 
-// read writes the content of a file or the target of a link, and returns its hash.
+// readAndHash writes the content of a file, or the target of a link, to a writer, and returns its hash.
 func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, error) {
 	h := sha256.New()
 	to = io.MultiWriter(h, to)
@@ -206,11 +212,12 @@ func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, e
 	}
 	defer f.Close()
 
-	_, err = io.CopyBuffer(to, struct{ io.Reader }{f}, buffer) // WriteTo of a file would allocate its own buffer
+	// Hide the file's WriteTo method, which would allocate its own buffer.
+	_, err = io.CopyBuffer(to, struct{ io.Reader }{f}, buffer)
 	return string(h.Sum(nil)), err
 }
 
-// write copies a file or a link, and returns its hash.
+// copyAndHash copies a file or a link, and returns its hash.
 func write(from, to string, mode fs.FileMode, buffer []byte) (string, error) {
 	if mode&fs.ModeSymlink != 0 {
 		var target strings.Builder

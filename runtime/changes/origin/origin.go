@@ -1,7 +1,8 @@
-// Package origin adds what only a client knows of its project to releases.
+// Package origin adds the facts about a project that only the client knows to releases.
 //
-// That is the commit, and the source of images, which never reaches a manager. Committed source is read from git. The
-// rest is kept as a snapshot on the host of the client. Nothing is written to the repository, and no plan fails for it.
+// These facts are the commit, and the source of images, which never reaches a manager. Committed source is read from
+// git. The rest is kept as a snapshot on the host of the client. The package writes nothing to the repository, and
+// never makes a plan fail.
 package origin
 
 import (
@@ -22,23 +23,27 @@ import (
 	"github.com/roboconf/workbench/runtime/changes"
 )
 
-// Project is the project of a user, for one deployment. Its paths are absolute.
+// Project is a user's project, as one deployment uses it. Its paths are absolute.
 type Project struct {
 	Dir      string
 	Model    string // Dir, or a folder in it
 	Store    string // the folder of the snapshots
 	LockFile string // the file of a release that lists its images
 
-	planned atomic.Pointer[state] // when the last plan was asked for, which is just after its build
+	// plannedState is the state of the project when the last plan was requested, which is just after its build.
+	planned atomic.Pointer[state]
 }
 
+// projectState is the commit and the uncommitted source of a project at one moment.
 type state struct {
 	origin   api.Origin
 	snapshot snapshot
-	builds   bool // an image is built from the project
+	// buildsImages is set if an image is built from the project.
+	builds bool
 }
 
-// read returns the state of the project. A save that needs no build gets none, because it must be fast.
+// readState returns the current state of the project. For a live save of a project that builds no image, it skips git
+// and the snapshot, because such a save must be fast.
 func (p *Project) read(ctx context.Context, live bool) *state {
 	var s state
 	if p.Model != p.Dir {
@@ -95,6 +100,8 @@ func (p *Project) Wrap(next client.Transport) client.Transport {
 	}
 }
 
+// withOrigin returns a context whose caller carries the origin for an apply request. It also stores the snapshot that
+// the origin refers to.
 func (p *Project) withOrigin(ctx context.Context, q api.ApplyRequest) context.Context {
 	s := p.planned.Load()
 	if s == nil || q.Shown == "" {
@@ -103,7 +110,8 @@ func (p *Project) withOrigin(ctx context.Context, q api.ApplyRequest) context.Co
 
 	o := s.origin
 	if o.Snapshot != "" && s.snapshot.store(p.Store) != nil {
-		o.Snapshot = "" // its diff says that the source was not recorded
+		// The diff of this release will say that the source was not recorded.
+		o.Snapshot = ""
 	}
 
 	caller := api.CallerOf(ctx)
@@ -111,17 +119,20 @@ func (p *Project) withOrigin(ctx context.Context, q api.ApplyRequest) context.Co
 	return api.WithCaller(ctx, caller)
 }
 
+// withDiffCompletion wraps a response handler, so that complete can change each diff before take receives it.
 func completing(take client.Take, complete func(*api.Diff)) client.Take {
 	return func(text json.RawMessage) error {
 		var d api.Diff
-		if json.Unmarshal(text, &d) == nil { // otherwise take reports it
+		if json.Unmarshal(text, &d) == nil { // Otherwise take reports the error.
 			complete(&d)
-			text, _ = json.Marshal(d) // it has only texts and numbers
+			text, _ = json.Marshal(d) // A Diff always marshals.
 		}
 		return take(text)
 	}
 }
 
+// completeDiff adds the changes in the source of images to d, if this host has both versions. For a diff against the
+// last plan, it also sets the origin of that plan.
 func (p *Project) completeDiff(ctx context.Context, d *api.Diff) {
 	if last := p.planned.Load(); d.To == 0 && last != nil {
 		d.New = last.origin
@@ -146,7 +157,8 @@ func (p *Project) completeDiff(ctx context.Context, d *api.Diff) {
 	d.Files = append(changes.Compare(old, next), d.Files...)
 }
 
-// NameSources replaces the list of images among the changes of releases by the files of the project that differ.
+// NameSources changes the releases in place. In the changes of each release, it replaces the lock file, which lists the
+// images, with the project files that differ from the previous release.
 func (p *Project) NameSources(ctx context.Context, list []api.Release) {
 	for i := 1; p != nil && i < len(list); i++ {
 		r := &list[i]
@@ -180,8 +192,8 @@ func (p *Project) NameSources(ctx context.Context, list []api.Release) {
 	}
 }
 
-// SourceDiffers reports whether the source of images, as of the last plan, is known to differ from that of a release.
-// It leaves out the folder of the model, which the plan compares.
+// SourceDiffers reports whether the source of images, as of the last plan, is known to differ from the source of a
+// release. It leaves out the folder of the model, which the plan compares.
 func (p *Project) SourceDiffers(ctx context.Context, release api.Origin) bool {
 	if p == nil {
 		return false

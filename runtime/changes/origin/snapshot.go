@@ -26,17 +26,17 @@ import (
 
 const (
 	snapshotFormat = 1
-	maxBytes       = 8 << 20 // of the contents in one snapshot
-	maxSnapshots   = 30      // of a deployment; well above the number of its releases
+	maxBytes       = 8 << 20 // the total size of the contents in one snapshot
+	maxSnapshots   = 30      // per deployment; well above the number of its releases
 )
 
-// snapshot has the files of a project that differ from its commit; all of them if it has none.
+// snapshot contains the files of a project that differ from its commit, or all files if it has no commit.
 type snapshot struct {
 	Format int              `json:"format"`
 	Files  map[string]entry `json:"files"`
 }
 
-// entry is a file. The zero value is one that was deleted.
+// entry is a file in a snapshot. The zero value stands for a deleted file.
 type entry struct {
 	ID         string `json:"id,omitempty"`
 	Size       int64  `json:"size,omitempty"`
@@ -44,9 +44,12 @@ type entry struct {
 	Content    []byte `json:"content,omitempty"` // missing for a private or large file
 }
 
-// isSetting reports whether a file is a target or an environment. A manager compares what counts of these.
+// isSettingsFile reports whether a file defines a target or an environment. The manager compares the relevant ones
+// itself.
 func isSetting(name string) bool { return strings.Contains("/"+name, "/"+changes.SettingsFolder+"/") }
 
+// takeSnapshot reads the named files below dir, except settings files. It leaves out the content of private files, and
+// of files that would exceed maxSnapshotBytes.
 func takeSnapshot(dir string, names []string) snapshot {
 	s := snapshot{snapshotFormat, map[string]entry{}}
 	room := maxBytes
@@ -62,7 +65,7 @@ func takeSnapshot(dir string, names []string) snapshot {
 	return s
 }
 
-// readEntry reads a file. What is too large or cannot be read is identified by its size and time.
+// readEntry reads a file into an entry. A file that is too large or cannot be read is identified by its size and time.
 func readEntry(file string) entry {
 	info, err := os.Lstat(file)
 	if err != nil {
@@ -83,7 +86,8 @@ func readEntry(file string) entry {
 		return e
 	}
 
-	// it has the name that git gives it, so a commit of the same content is no change (git-hash-object(1))
+	// Use the ID that git would give the file, so that committing the same content is not a change
+	// (git-hash-object(1)).
 	if err == nil {
 		e.ID = fmt.Sprintf("%x", sha1.Sum(fmt.Appendf(nil, "blob %d\x00%s", len(content), content)))
 		e.Content = content
@@ -101,18 +105,19 @@ func (s snapshot) id() string {
 	return fmt.Sprintf("%x", sum.Sum(nil))
 }
 
-// store writes a snapshot to a folder, and removes the oldest ones.
+// store writes the snapshot to a folder, and removes the oldest snapshots beyond maxSnapshots.
 func (s snapshot) store(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 
 	err := atomicfile.WriteFunc(filepath.Join(dir, s.id()), 0o600, func(w io.Writer) error {
-		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // The level is valid.
 		return errors.Join(json.NewEncoder(z).Encode(s), z.Close())
 	})
 
-	entries, _ := os.ReadDir(dir) // then the next call removes them
+	// If this fails, the next call removes the old snapshots.
+	entries, _ := os.ReadDir(dir)
 	written := map[string]time.Time{}
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil {
@@ -128,9 +133,10 @@ func (s snapshot) store(dir string) error {
 	return err
 }
 
-// loadSnapshot returns false for one that is missing, damaged or of a newer format.
+// loadSnapshot reads a stored snapshot. It returns false if the snapshot is missing, damaged or has a newer format.
 func loadSnapshot(dir, id string) (s snapshot, there bool) {
-	data, _ := os.ReadFile(filepath.Join(dir, id)) // then it has no header
+	// A read error shows up below as a missing gzip header.
+	data, _ := os.ReadFile(filepath.Join(dir, id))
 	z, err := gzip.NewReader(bytes.NewReader(data))
 	if err == nil {
 		err = json.NewDecoder(z).Decode(&s)
@@ -139,9 +145,11 @@ func loadSnapshot(dir, id string) (s snapshot, there bool) {
 	return s, err == nil && s.Format == snapshotFormat
 }
 
-// tree returns the files that the project had; false if this host does not have all of them.
+// filesAtOrigin returns the files that the project had at an origin. It returns false if this host does not have all of
+// them.
 func (p *Project) tree(ctx context.Context, o api.Origin) (changes.Tree, bool) {
-	o = api.ParseOrigin(o.Encode()) // it comes from a server
+	// Validate the origin, because it comes from a server.
+	o = api.ParseOrigin(o.Encode())
 	s := snapshot{}
 	there := o.Commit != "" && !o.Modified
 	if last := p.planned.Load(); last != nil && o.Snapshot != "" && last.origin.Snapshot == o.Snapshot {
