@@ -28,32 +28,32 @@ func (j *job) chooseBases(ctx context.Context) error {
 	})
 
 	missing := map[string]bool{}
-	language := false
+	lacksLanguageBase := false
 	for _, b := range bases {
-		there, err := j.pullBase(ctx, b)
+		available, err := j.pullBase(ctx, b)
 		if err != nil {
 			return err
 		}
-		missing[b.Image] = !there
-		language = language || (!there && len(b.Fallback) > 0)
+		missing[b.Image] = !available
+		lacksLanguageBase = lacksLanguageBase || (!available && len(b.Fallback) > 0)
 	}
 
 	replaced := map[int]string{}
 	for _, b := range bases {
 		// All stages of a language switch to their fallbacks together, because one stage runs what another has built.
-		if !missing[b.Image] && (!language || len(b.Fallback) == 0) {
+		if !missing[b.Image] && (!lacksLanguageBase || len(b.Fallback) == 0) {
 			j.notes = append(j.notes, fmt.Sprintf("%s is built on %s", j.label, b.Image))
 			continue
 		}
 
-		name, has, err := j.prepareFallback(ctx, b)
+		name, description, err := j.prepareFallback(ctx, b)
 		if err != nil {
 			reason := i18n.Textf("no registry answers for %s, and its fallback failed: %v", b.Image, err)
 			return &docker.BuildError{Line: b.Line, Reason: reason}
 		}
 
 		replaced[b.Line] = name
-		j.noteFallback(has, b)
+		j.noteFallback(description, b)
 	}
 
 	j.Text = dockerfile.WithBases(j.Text, replaced)
@@ -72,8 +72,8 @@ func (j *job) baseHasTriggers(ctx context.Context) bool {
 
 // noteFallback records that a fallback has replaced a base image, as a note for the plan and as a hint in case the
 // build fails. description says what the fallback contains.
-func (j *job) noteFallback(has string, b dockerfile.Base) {
-	what := i18n.Textf("%s in place of %s, because no registry answers", has, b.Image)
+func (j *job) noteFallback(description string, b dockerfile.Base) {
+	what := i18n.Textf("%s in place of %s, because no registry answers", description, b.Image)
 	j.notes = append(j.notes, j.label+" is built on "+what.String())
 	if hint := i18n.Textf("the build ran on the fallback, %s", what); !slices.Contains(j.hints, hint) {
 		j.hints = append(j.hints, hint)
@@ -81,12 +81,12 @@ func (j *job) noteFallback(has string, b dockerfile.Base) {
 }
 
 // registryRetryDelay is how long a registry that did not answer is not asked again.
-const silentFor = time.Hour
+const registryRetryDelay = time.Hour
 
 // pullBase pulls a base image unless the engine has it, and returns whether the image is now available. If the registry
 // does not answer, it writes a marker file so that builds skip that registry for registryRetryDelay. It returns an
 // error if the registry refuses the image.
-func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err error) {
+func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (available bool, err error) {
 	if id, err := j.engine.Find(ctx, b.Image, j.Platform); err != nil || id != "" {
 		return true, err
 	}
@@ -95,7 +95,7 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 	named, _ := reference.ParseNormalizedNamed(b.Image)
 	sum := sha256.Sum256([]byte(j.engine.Host() + " " + reference.Domain(named)))
 	mark := filepath.Join(j.project.Cache, "silent", fmt.Sprintf("%x", sum[:12]))
-	if info, err := os.Stat(mark); err == nil && time.Since(info.ModTime()).Abs() < silentFor {
+	if info, err := os.Stat(mark); err == nil && time.Since(info.ModTime()).Abs() < registryRetryDelay {
 		return false, nil
 	}
 
@@ -121,11 +121,11 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 }
 
 // fallbackProgressInterval is the minimum time between two progress lines while a fallback is prepared.
-const fallbackPause = 5 * time.Second
+const fallbackProgressInterval = 5 * time.Second
 
 // prepareFallback creates the image that replaces a base if necessary. It returns the name of that image and a
 // description of its contents.
-func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has string, err error) {
+func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, description string, err error) {
 	f := fallbackFor(b)
 	f.Files = func(dir string) (map[string][]byte, []string, error) {
 		s, err := mirrors.Read(ctx, j.project.Mirrors, j.Context)
@@ -134,7 +134,7 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 		}
 
 		files, err := s.Files(dir)
-		return files, masks(s), err
+		return files, credentialMasks(s), err
 	}
 
 	var mu sync.Mutex
@@ -145,7 +145,7 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 
 		if last.IsZero() {
 			j.progress(i18n.Textf("making a Debian image in place of %s; this is needed once", b.Image))
-		} else if time.Since(last) < fallbackPause {
+		} else if time.Since(last) < fallbackProgressInterval {
 			return
 		}
 
@@ -153,8 +153,8 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 		j.progress(i18n.Textf("  %s", text))
 	}
 
-	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil || j.Platform == "" {
-		return name, has, err
+	if name, description, err = j.engine.PrepareFallback(ctx, f, progress); err != nil || j.Platform == "" {
+		return name, description, err
 	}
 
 	id, err := j.engine.Find(ctx, name, j.Platform)
@@ -162,5 +162,5 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 		err = i18n.Errorf("it is only made for the platform of the engine, not for %s", j.Platform)
 	}
 
-	return name, has, err
+	return name, description, err
 }

@@ -97,12 +97,12 @@ var ErrInterrupted = i18n.Errorf("the build was interrupted; nothing was changed
 // Run builds or pulls the images of the components that have an instance, and returns their lock. An application
 // without images needs no engine, and its lock contains only the variables of components with a source folder.
 func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
-	p, err := load(q)
+	p, err := loadProject(q)
 	if err != nil {
 		return template.Lock{}, err
 	}
 
-	if uses := p.uses(); len(uses) > 0 {
+	if uses := p.requiredPermissions(); len(uses) > 0 {
 		if err := q.Allow(uses); err != nil {
 			return template.Lock{}, err
 		}
@@ -130,7 +130,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		p.notes = append(p.notes, c.buildNotes...)
 		locked := template.Locked{
 			Recipe:     template.SpecDigest(c.spec),
-			Properties: c.properties(),
+			Properties: c.machineProperties(),
 			Debug:      c.debugSettings(),
 		}
 
@@ -138,12 +138,12 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		lock.Components[name] = locked
 	}
 
-	for _, c := range append(p.sorted(), p.sources...) {
-		c.noteLacking()
+	for _, c := range append(p.sortedComponents(), p.sourceComponents...) {
+		c.noteMissingVariables()
 		c.noteCopiedDotenv()
 	}
 
-	lock.Variables = p.sealedSources()
+	lock.Variables = p.sealSourceVariables()
 	lock.EnvFiles = p.envFiles
 	p.noteHiddenSource(ctx)
 	p.noteDeletions()
@@ -163,11 +163,11 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 
 // Uses returns the permissions that Run would request through Request.Allow. It builds nothing.
 func Uses(q Request) ([]trust.Use, error) {
-	p, err := load(q)
+	p, err := loadProject(q)
 	if err != nil {
 		return nil, err
 	}
-	return p.uses(), nil
+	return p.requiredPermissions(), nil
 }
 
 // Write saves a lock to a file atomically. Only the owner can read the file.
@@ -191,26 +191,26 @@ func Write(file string, lock template.Lock) error {
 type project struct {
 	Request
 	// workTree is the git work tree, or Project outside of git. Its symbolic links are resolved.
-	tree   string
-	dotenv map[string]string
+	workTree string
+	dotenv   map[string]string
 	// components contains the components that have an instance, and the components that their builds need.
 	components map[string]*component
 	// cachedModelPaths is the result of modelPaths. It is nil until the first call.
-	ofModel  []string
-	notes    []string
-	problems []error
+	cachedModelPaths []string
+	notes            []string
+	problems         []error
 
 	// sourceComponents lists the components that have a source folder instead of an image.
-	sources  []*component
-	envFiles map[string]template.EnvFile
+	sourceComponents []*component
+	envFiles         map[string]template.EnvFile
 	// contextsWithDotenv has a key for each build context in which git sees a .env file.
-	withDotenv sync.Map
+	contextsWithDotenv sync.Map
 }
 
 func (p *project) err() error { return errors.Join(p.problems...) }
 
 // sortedComponents returns the image components sorted by name.
-func (p *project) sorted() (list []*component) {
+func (p *project) sortedComponents() (list []*component) {
 	for _, name := range slices.Sorted(maps.Keys(p.components)) {
 		list = append(list, p.components[name])
 	}
@@ -219,7 +219,7 @@ func (p *project) sorted() (list []*component) {
 
 // loadProject reads everything in the recipes that needs no image, so that mistakes are reported before a slow build
 // starts. Unless .env cannot be read, it returns the project even with an error.
-func load(q Request) (*project, error) {
+func loadProject(q Request) (*project, error) {
 	p, err := loadImages(q)
 	if p == nil {
 		return nil, err
@@ -228,10 +228,10 @@ func load(q Request) (*project, error) {
 	for _, name := range q.Template.UsedImages() {
 		p.components[name].readProgram()
 		p.components[name].readContainer()
-		p.components[name].readRules()
+		p.components[name].readWatchRules()
 	}
 
-	p.readSources()
+	p.readSourceComponents()
 	return p, p.err()
 }
 
@@ -242,7 +242,7 @@ func (p *project) newComponent(name string, spec *image.Spec) *component {
 
 // addComponent adds a component to the project, together with the components that its build needs, and returns it.
 // dependents is the chain of components that wait for it, which reveals cycles.
-func (p *project) add(name string, path []string) *component {
+func (p *project) addComponent(name string, dependents []string) *component {
 	if c := p.components[name]; c != nil {
 		return c
 	}
@@ -250,17 +250,17 @@ func (p *project) add(name string, path []string) *component {
 	c := p.newComponent(name, p.Template.Images[name])
 	p.components[name] = c
 
-	path = append(path, name)
+	dependents = append(dependents, name)
 	for _, n := range c.readImage() {
 		switch {
 		case p.Template.Images[n.component] == nil:
-			c.fail(n.key, "%s is no component with an image", n.component)
-		case slices.Contains(path, n.component):
-			c.fail(n.key, "the builds of %s and %s need each other", name, n.component)
+			c.addProblem(n.key, "%s is no component with an image", n.component)
+		case slices.Contains(dependents, n.component):
+			c.addProblem(n.key, "the builds of %s and %s need each other", name, n.component)
 		default:
-			other := p.add(n.component, path)
-			c.needs = append(c.needs, other)
-			c.buildReads = append(c.buildReads, other.buildReads...)
+			other := p.addComponent(n.component, dependents)
+			c.dependencies = append(c.dependencies, other)
+			c.externalBuildReads = append(c.externalBuildReads, other.externalBuildReads...)
 		}
 	}
 
@@ -269,22 +269,22 @@ func (p *project) add(name string, path []string) *component {
 
 // requiredPermissions returns a trust.Use for each component that reads outside of the project. The Line of a build
 // matches the property of its machine, so one permission covers both the build and the plan.
-func (p *project) uses() (list []trust.Use) {
+func (p *project) requiredPermissions() (list []trust.Use) {
 	for _, name := range p.Template.UsedImages() {
-		if c := p.components[name]; len(c.buildReads) > 0 {
+		if c := p.components[name]; len(c.externalBuildReads) > 0 {
 			list = append(list, trust.Use{
 				What: i18n.Textf("build %s with more of this host than the project: %s",
-					name, joinSorted(c.buildReads, ", ")),
-				Line:  model.DockerReads + " = " + c.allReads(),
+					name, joinSorted(c.externalBuildReads, ", ")),
+				Line:  model.DockerReads + " = " + c.readsProperty(),
 				Where: c.spec.File,
 			})
 		}
 	}
 
-	for _, c := range p.sources {
+	for _, c := range p.sourceComponents {
 		source := realPath(c.sourceDir) // The source folder needs a separate permission.
-		if reads := slices.DeleteFunc(c.reads,
-			func(file string) bool { return isBelow(source, file) }); len(reads) > 0 {
+		if reads := slices.DeleteFunc(c.externalReads,
+			func(file string) bool { return isWithin(source, file) }); len(reads) > 0 {
 			list = append(list, trust.Use{
 				What: i18n.Textf("give %s the variables of %s, outside of the project",
 					c.name, joinSorted(reads, ", ")),

@@ -89,7 +89,7 @@ func TestFilesOfVariablesAsEditorsSaveThem(t *testing.T) {
 		"UTF-16":       "\xff\xfeA\x00=\x001\x00\n\x00B\x00=\x00\xe9\x00",
 	} {
 		f := newFixture(t, texts{"web": "image = web\nenv.L = $A$B\nenv-files = .env"}, texts{".env": text})
-		p, err := load(f.Request)
+		p, err := loadProject(f.Request)
 		if err != nil {
 			t.Fatal(form, err)
 		}
@@ -180,7 +180,7 @@ func TestBuildsAreSharedAndOrdered(t *testing.T) {
 		{Source: "/a", Cache: "/ann"}, {Source: "/b", Cache: "/ann"}, {Source: "/a", Cache: "/bob"},
 	} {
 		q.Template = f.Template
-		prefixes[(&component{project: &project{Request: q}}).ownPrefix()] = true
+		prefixes[(&component{project: &project{Request: q}}).privateTagPrefix()] = true
 	}
 
 	same(t, "prefixes of folders and users", len(prefixes), 3)
@@ -279,7 +279,8 @@ func TestIgnoredFilesThatAnImageTakes(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	same(t, "taken", takenFiles(files, []string{".env", "dist/", "logs/", "roboconf/"}), []string{".env", "dist"})
+	same(t, "taken", filterCopiedPaths(files, []string{".env", "dist/", "logs/", "roboconf/"}),
+		[]string{".env", "dist"})
 }
 
 func TestVariableFilesComeAfterDotenv(t *testing.T) {
@@ -295,7 +296,7 @@ func FuzzVariableFiles(f *testing.F) {
 	f.Add("\ufeff# a\nA=1\r\nexport B=\"${A:-x}\\n\" # b\nC='$A'\nD\nE=${F:?}\n")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		for name, value := range parseRaw(text, func(string) (string, bool) { return "", true }) {
+		for name, value := range parseRawEnvFile(text, func(string) (string, bool) { return "", true }) {
 			if name == "" || strings.Contains(name, "=") || strings.Contains(name+value, "\n") {
 				t.Errorf("%q has the value %q", name, value)
 			}

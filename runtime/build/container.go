@@ -20,23 +20,23 @@ const (
 	variablePrefix = "docker.option.env."
 )
 
-var hostName = regexp.MustCompile(`^\w[\w.-]*$`)
+var hostNamePattern = regexp.MustCompile(`^\w[\w.-]*$`)
 
 // readContainer reads the recipe keys that configure the container into c.containerProperties.
 func (c *component) readContainer() {
 	hostname := c.value(image.KeyHostname)
-	aliases := c.list(image.KeyAliases)
-	if hostname != "" && !hostName.MatchString(hostname) {
-		c.fail(image.KeyHostname, "%q is no host name", hostname)
+	aliases := c.listValue(image.KeyAliases)
+	if hostname != "" && !hostNamePattern.MatchString(hostname) {
+		c.addProblem(image.KeyHostname, "%q is no host name", hostname)
 	}
 
 	for _, alias := range aliases {
-		if !hostName.MatchString(alias) {
-			c.fail(image.KeyAliases, "%q is no host name", alias)
+		if !hostNamePattern.MatchString(alias) {
+			c.addProblem(image.KeyAliases, "%q is no host name", alias)
 		}
 	}
 
-	c.container = map[string]string{
+	c.containerProperties = map[string]string{
 		model.DockerPlatform: c.platform,
 		model.DockerHostname: hostname,
 		model.DockerAliases:  joinSorted(aliases, ", "),
@@ -46,25 +46,25 @@ func (c *component) readContainer() {
 	c.readVolumes()
 	c.checkDefinitionsAreUsed()
 
-	for _, name := range c.names(image.KeyOption) {
+	for _, name := range c.keySuffixes(image.KeyOption) {
 		c.readOption(name)
 	}
 
-	for _, name := range c.names(image.KeyLabel) {
-		c.outside = nil
+	for _, name := range c.keySuffixes(image.KeyLabel) {
+		c.externalValues = nil
 		value := c.value(image.KeyLabel + name)
-		if len(secretsIn(c.outside)) > 0 {
-			value = c.sealed(image.KeyLabel+name, value)
+		if len(secretsIn(c.externalValues)) > 0 {
+			value = c.sealValue(image.KeyLabel+name, value)
 		}
-		c.container[model.DockerLabelPrefix+name] = value
+		c.containerProperties[model.DockerLabelPrefix+name] = value
 	}
 }
 
 // sealValue encrypts a value. It records a failure as a problem of the key.
-func (c *component) sealed(key, value string) string {
+func (c *component) sealValue(key, value string) string {
 	value, err := c.Seal(value)
 	if err != nil {
-		c.fail(key, "%w", err)
+		c.addProblem(key, "%w", err)
 	}
 	return value
 }
@@ -72,17 +72,17 @@ func (c *component) sealed(key, value string) string {
 // readPorts reads the published ports. It also adds the TCP ports to the ports of the program.
 func (c *component) readPorts() {
 	var all []string
-	for _, text := range c.list(image.KeyPorts) {
+	for _, text := range c.listValue(image.KeyPorts) {
 		items, err := image.ParsePorts(text)
 		if err != nil {
-			c.fail(image.KeyPorts, "%q %w", text, err)
+			c.addProblem(image.KeyPorts, "%q %w", text, err)
 		}
 
 		for _, item := range items {
 			// ParsePorts has checked the item.
 			if p, _ := model.ParsePublishedPort(item); p.Protocol == "tcp" {
 				c.program.Ports = append(c.program.Ports, p.Machine)
-				c.ports = append(c.ports, p.Machine)
+				c.publishedPorts = append(c.publishedPorts, p.Machine)
 			}
 
 			if !slices.Contains(all, item) {
@@ -91,37 +91,37 @@ func (c *component) readPorts() {
 		}
 	}
 
-	c.container[model.DockerPorts] = strings.Join(all, ", ")
+	c.containerProperties[model.DockerPorts] = strings.Join(all, ", ")
 }
 
 // readVolumes reads the mounts. If two mounts have the same target, the later one wins, as in Compose.
 func (c *component) readVolumes() {
 	volumes := map[string]image.Volume{}
-	for _, text := range c.list(image.KeyVolumes) {
+	for _, text := range c.listValue(image.KeyVolumes) {
 		if v, err := image.ParseVolume(text); err != nil {
-			c.fail(image.KeyVolumes, "%q %w", text, err)
+			c.addProblem(image.KeyVolumes, "%q %w", text, err)
 		} else {
 			volumes[v.Target] = v
 		}
 	}
 
 	for folder, v := range volumes {
-		c.covered = append(c.covered, folder)
+		c.mountTargets = append(c.mountTargets, folder)
 
 		if v.Kind == image.Anonymous {
-			c.folders = append(c.folders, folder)
+			c.anonymousVolumes = append(c.anonymousVolumes, folder)
 			continue
 		}
 
 		if v.Kind == image.Named {
-			c.named = append(c.named, folder)
+			c.namedVolumeTargets = append(c.namedVolumeTargets, folder)
 			c.defineVolume(v.Source)
 		} else {
-			v.Source = c.absolute(v.Source)
+			v.Source = c.absolutePath(v.Source)
 			if strings.Contains(v.Source, ":") {
-				c.fail(image.KeyVolumes, "the path %s has a colon, so it cannot be mounted", v.Source)
+				c.addProblem(image.KeyVolumes, "the path %s has a colon, so it cannot be mounted", v.Source)
 			}
-			c.binds = append(c.binds, v)
+			c.bindMounts = append(c.bindMounts, v)
 		}
 
 		var options []string
@@ -137,7 +137,7 @@ func (c *component) readVolumes() {
 		}
 
 		item := v.Source + ":" + folder + ":" + strings.Join(options, ",")
-		c.container[model.DockerMountPrefix+folder] = strings.TrimSuffix(item, ":")
+		c.containerProperties[model.DockerMountPrefix+folder] = strings.TrimSuffix(item, ":")
 	}
 }
 
@@ -150,25 +150,25 @@ func (c *component) readOption(name string) {
 
 	value, err := targetkeys.ParseOption(name, text)
 	if err != nil {
-		c.fail(image.KeyOption+name, "%w", err)
+		c.addProblem(image.KeyOption+name, "%w", err)
 	}
 
 	if mounts, ok := value.(map[string]string); ok && targetkeys.OptionName(name) == "tmpfs" {
 		for folder := range mounts {
-			c.covered = append(c.covered, path.Clean(folder))
+			c.mountTargets = append(c.mountTargets, path.Clean(folder))
 		}
 	}
 
-	c.container[optionPrefix+name] = text
+	c.containerProperties[optionPrefix+name] = text
 }
 
 // machineVolumes returns the value of model.DockerVolumes. It lists the anonymous volumes of the recipe, and the
 // volumes of the image that no mount covers.
 func (c *component) machineVolumes() string {
-	folders := slices.Clone(c.folders)
-	for _, folder := range c.config.Volumes {
+	folders := slices.Clone(c.anonymousVolumes)
+	for _, folder := range c.imageConfig.Volumes {
 		folder = path.Join("/", folder)
-		if !slices.Contains(c.covered, folder) {
+		if !slices.Contains(c.mountTargets, folder) {
 			folders = append(folders, folder)
 		}
 	}
@@ -177,7 +177,7 @@ func (c *component) machineVolumes() string {
 	for _, folder := range folders {
 		item := slug(folder[1:]) + ":" + folder
 		if _, _, err := targetkeys.ParseVolume(item); err != nil {
-			c.fail(image.KeyVolumes, "the folder %s cannot be a volume: %w", folder, err)
+			c.addProblem(image.KeyVolumes, "the folder %s cannot be a volume: %w", folder, err)
 		}
 		items = append(items, item)
 	}
@@ -186,20 +186,20 @@ func (c *component) machineVolumes() string {
 }
 
 // machineProperties returns all properties of the component's machine. The image must exist.
-func (c *component) properties() map[string]string {
+func (c *component) machineProperties() map[string]string {
 	encoded, err := program.Encode(c.mergedProgram())
 	if err != nil {
-		c.fail(image.KeyEnvFiles, "%w", err)
-	} else if c.private {
-		encoded = c.sealed(image.KeyEnvFiles, encoded)
+		c.addProblem(image.KeyEnvFiles, "%w", err)
+	} else if c.hasPrivateValues {
+		encoded = c.sealValue(image.KeyEnvFiles, encoded)
 	}
 
-	all := maps.Clone(c.container)
+	all := maps.Clone(c.containerProperties)
 	all[model.DockerImage] = c.tag
-	all[model.DockerImageID] = c.config.ID
+	all[model.DockerImageID] = c.imageConfig.ID
 	all[model.DockerVolumes] = c.machineVolumes()
-	all[model.DockerReads] = c.allReads()
-	all[template.VariablesKey+"_FILES"] = c.labDigest()
+	all[model.DockerReads] = c.readsProperty()
+	all[template.VariablesKey+"_FILES"] = c.labFilesDigest()
 	all[variablePrefix+program.Variable(c.name)] = encoded
 	all[variablePrefix+program.HeldVariable] = c.heldPorts().String()
 	maps.DeleteFunc(all, func(key, value string) bool {

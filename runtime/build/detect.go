@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-var imageKey = regexp.MustCompile(`(?m)(^|\r)\W*(image|build|env-files)\b`)
+var imageKeyPattern = regexp.MustCompile(`(?m)(^|\r)\W*(image|build|env-files)\b`)
 
 // MayHaveImages reports whether a recipe in the folder of an application seems to name an image or env files. It is
 // much faster than loading the model, so that a save in any other application costs nothing.
@@ -19,7 +19,7 @@ func MayHaveImages(dir string) (found bool) {
 		_ = fs.WalkDir(fsys, start, func(name string, d fs.DirEntry, err error) error {
 			if err == nil && d.Name() == "recipe.properties" {
 				text, _ := fs.ReadFile(fsys, name)
-				found = found || imageKey.Match(text)
+				found = found || imageKeyPattern.Match(text)
 			}
 			return nil
 		})

@@ -13,7 +13,7 @@ import (
 )
 
 // dotenvErrorPattern matches the start of the errors in dotenv/parser.go of compose-go, which have no type.
-var errorLine = regexp.MustCompile(`^line (\d+): (unterminated)?`)
+var dotenvErrorPattern = regexp.MustCompile(`^line (\d+): (unterminated)?`)
 
 // ParseDotenv parses an env file as Compose does. Unlike the errors of Compose, its errors never quote the file,
 // because the file may contain secrets.
@@ -25,7 +25,7 @@ func ParseDotenv(text string, lookup func(string) (string, bool)) (map[string]st
 		return values, err
 	}
 
-	switch m := errorLine.FindStringSubmatch(err.Error()); {
+	switch m := dotenvErrorPattern.FindStringSubmatch(err.Error()); {
 	case m == nil:
 		return nil, i18n.Errorf("a line is incomplete; write NAME=VALUE, with single quotes around a value that has a $")
 	case m[2] != "":

@@ -27,7 +27,7 @@ func (p *project) labFiles() (files []string) {
 // labFilesOf returns the absolute paths of the env files in spec that only the lab reads.
 func (p *project) labFilesOf(spec *image.Spec) (files []string) {
 	for _, name := range image.LabFiles(spec.Values[image.KeyEnvFiles]) {
-		files = append(files, p.absolute(strings.ReplaceAll(name, "$$", "$")))
+		files = append(files, p.absolutePath(strings.ReplaceAll(name, "$$", "$")))
 	}
 	return files
 }
@@ -35,15 +35,15 @@ func (p *project) labFilesOf(spec *image.Spec) (files []string) {
 // labFilesDigest returns a digest of the variables of a component that reads a lab env file, so that a plan can say
 // that they changed. It returns "" for other components. The digest is taken of the sealed form, so the values cannot
 // be guessed from it.
-func (c *component) labDigest() string {
-	if len(c.env) == 0 || image.LabFiles(c.spec.Values[image.KeyEnvFiles]) == nil || !c.private {
+func (c *component) labFilesDigest() string {
+	if len(c.env) == 0 || image.LabFiles(c.spec.Values[image.KeyEnvFiles]) == nil || !c.hasPrivateValues {
 		return ""
 	}
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(c.sealed(image.KeyEnvFiles, fmt.Sprintf("%q", c.env)))))
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(c.sealValue(image.KeyEnvFiles, fmt.Sprintf("%q", c.env)))))
 }
 
 // peekEnvFile returns the variables in an env file that no process receives. It therefore ignores errors.
-func peek(file string) map[string]string {
+func peekEnvFile(file string) map[string]string {
 	text, _ := readText(file)
 	values, _ := ParseDotenv(text, func(string) (string, bool) { return "", false })
 	return values
@@ -55,17 +55,17 @@ func (p *project) noteEnvFile(file string, change func(*template.EnvFile)) {
 		p.envFiles = map[string]template.EnvFile{}
 	}
 
-	note := p.envFiles[p.shown(file)]
+	note := p.envFiles[p.displayPath(file)]
 	change(&note)
-	p.envFiles[p.shown(file)] = note
+	p.envFiles[p.displayPath(file)] = note
 }
 
 // noteMissingVariables records the variables that the lab's env files define, but for which the component has no value
 // in this environment.
-func (c *component) noteLacking() {
-	for _, file := range c.unread {
-		for name := range peek(file) {
-			if _, ok := c.env[name]; !ok && !c.settings[name].Passed && !c.modelSets[name] {
+func (c *component) noteMissingVariables() {
+	for _, file := range c.skippedLabFiles {
+		for name := range peekEnvFile(file) {
+			if _, ok := c.env[name]; !ok && !c.settings[name].Passed && !c.isSetByModel[name] {
 				c.noteEnvFile(file, func(f *template.EnvFile) {
 					f.Lacking = slices.Compact(slices.Sorted(slices.Values(append(f.Lacking, name))))
 				})
@@ -83,17 +83,17 @@ func (c *component) noteCopiedDotenv() {
 	file := filepath.Join(c.build.Context, dotenvFile)
 	ignore := gitfiles.IgnoreFile
 
-	values := peek(file)
+	values := peekEnvFile(file)
 	maps.DeleteFunc(values,
 		func(name, value string) bool { return !secret.IsLikely(name, value) })
 	if len(values) == 0 {
 		return
 	}
 
-	_, copied := c.withDotenv.Load(c.build.Context)
-	if !c.options.git {
+	_, copied := c.contextsWithDotenv.Load(c.build.Context)
+	if !c.options.useGitFiles {
 		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden...)
-		copied = err == nil && takenFiles(files, []string{dotenvFile}) != nil
+		copied = err == nil && filterCopiedPaths(files, []string{dotenvFile}) != nil
 		ignore = ".dockerignore"
 	}
 

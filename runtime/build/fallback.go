@@ -14,11 +14,11 @@ import (
 
 // goTagPattern matches the version in a tag of the golang image. The groups are the minor release, and the patch or
 // pre-release suffix if there is one.
-var goTag = regexp.MustCompile(`^1\.(\d+)(\.\d+|(?:rc|beta)\d+)?(?:-|$)`)
+var goTagPattern = regexp.MustCompile(`^1\.(\d+)(\.\d+|(?:rc|beta)\d+)?(?:-|$)`)
 
 // firstToolchainMinor is the first minor release of Go whose complete toolchain is available as a module ("Go
 // Toolchains").
-const firstToolchain = 21
+const firstToolchainMinor = 21
 
 // fallbackFor describes the image that replaces a base. Its script adds what a Dockerfile expects from the official
 // image.
@@ -33,12 +33,12 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 	name, _, _ := strings.Cut(b.Image, "@")
 	if repository, tag, _ := strings.Cut(path.Base(name), ":"); repository == "golang" {
 		release := `1\.[0-9]+\.[0-9]+`
-		if found := goTag.FindStringSubmatch(tag); found != nil {
+		if found := goTagPattern.FindStringSubmatch(tag); found != nil {
 			// A number that is too large matches no release.
 			minor, _ := strconv.Atoi(found[1])
 			release = `1\.` + found[1] + regexp.QuoteMeta(found[2])
-			if minor < firstToolchain || found[2] == "" {
-				release = fmt.Sprintf(`1\.%d\.[0-9]+`, max(minor, firstToolchain))
+			if minor < firstToolchainMinor || found[2] == "" {
+				release = fmt.Sprintf(`1\.%d\.[0-9]+`, max(minor, firstToolchainMinor))
 			}
 		}
 
@@ -48,7 +48,7 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 			"PATH=/go/bin:/usr/local/go/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 	}
 
-	f.Script += lastScript
+	f.Script += finishScript
 	return f
 }
 
@@ -83,7 +83,7 @@ has=" with Go $(/usr/local/go/bin/go env GOVERSION | cut -c 3-)"
 `
 
 // finishScript removes temporary files and prints the description of the image.
-const lastScript = `rm -rf /var/lib/apt/lists/* /var/log/dpkg.log /tmp/*
+const finishScript = `rm -rf /var/lib/apt/lists/* /var/log/dpkg.log /tmp/*
 . /etc/os-release
 echo "${NAME%% *} $VERSION_ID$has"
 `

@@ -33,14 +33,14 @@ func realPath(name string) string {
 }
 
 // isWithin reports whether name is dir or a path below it.
-func isBelow(dir, name string) bool {
+func isWithin(dir, name string) bool {
 	rest, err := filepath.Rel(dir, name)
 	return err == nil && filepath.IsLocal(rest)
 }
 
 // absolutePath turns a path from a recipe into a clean absolute path. It expands ~, and resolves a relative path
 // against the project folder.
-func (p *project) absolute(name string) string {
+func (p *project) absolutePath(name string) string {
 	if home, set := p.Shell("HOME"); set && (name == "~" || strings.HasPrefix(name, "~/")) {
 		name = home + name[1:]
 	}
@@ -54,16 +54,16 @@ func (p *project) absolute(name string) string {
 
 // resolveReadPath returns the absolute path of something that will be read. If the path leads outside of the work tree,
 // it also appends the real path to *outside.
-func (p *project) path(name string, outside *[]string) string {
-	name = p.absolute(name)
-	if real := realPath(name); !isBelow(p.tree, real) {
+func (p *project) resolveReadPath(name string, outside *[]string) string {
+	name = p.absolutePath(name)
+	if real := realPath(name); !isWithin(p.workTree, real) {
 		*outside = append(*outside, real)
 	}
 	return name
 }
 
 // displayPath returns a path for messages. A path inside the project becomes relative to the project.
-func (p *project) shown(name string) string {
+func (p *project) displayPath(name string) string {
 	if rest, err := filepath.Rel(p.Project, name); err == nil && filepath.IsLocal(rest) {
 		return rest
 	}
@@ -72,17 +72,17 @@ func (p *project) shown(name string) string {
 
 // modelPaths returns the files and folders of a model that shares its folder with a project.
 func (p *project) modelPaths() []string {
-	if p.ofModel == nil {
+	if p.cachedModelPaths == nil {
 		fsys := os.DirFS(p.Source)
 		for _, name := range modelload.Dir(fsys, modelload.Options{}, nil).OwnPaths(fsys) {
-			p.ofModel = append(p.ofModel, filepath.Join(p.Source, name))
+			p.cachedModelPaths = append(p.cachedModelPaths, filepath.Join(p.Source, name))
 		}
 	}
-	return p.ofModel
+	return p.cachedModelPaths
 }
 
 // maxFileSize limits the size of an env file or of a file for a program, because a recipe may name a device.
-const largestFile = 1 << 20
+const maxFileSize = 1 << 20
 
 // readFile reads a regular file, or the null device, of at most maxFileSize bytes.
 func readFile(name string) ([]byte, error) {
@@ -96,9 +96,9 @@ func readFile(name string) ([]byte, error) {
 	}
 	defer f.Close()
 
-	text, err := io.ReadAll(io.LimitReader(f, largestFile+1))
-	if len(text) > largestFile {
-		return nil, i18n.Errorf("%s has more than %d KiB", name, largestFile>>10)
+	text, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
+	if len(text) > maxFileSize {
+		return nil, i18n.Errorf("%s has more than %d KiB", name, maxFileSize>>10)
 	}
 
 	return text, err
@@ -114,7 +114,7 @@ func readText(name string) (string, error) {
 
 // missingFileMessage returns the message for a file that does not exist. If the project has a sample of the file, the
 // message suggests copying it.
-func (p *project) missing(file string) i18n.Text {
+func (p *project) missingFileMessage(file string) i18n.Text {
 	dir, name := filepath.Split(file)
 	extension := filepath.Ext(name)
 	for _, word := range []string{"example", "sample", "template", "dist", "default", "defaults", "tpl"} {
@@ -123,23 +123,23 @@ func (p *project) missing(file string) i18n.Text {
 			strings.TrimPrefix(name, ".") + "." + word, strings.TrimSuffix(name, extension) + "." + word + extension,
 		} {
 			if info, err := os.Stat(dir + sample); err == nil && !info.IsDir() {
-				return i18n.Textf("%s does not exist; begin with the sample of the project: %s", p.shown(file),
-					shellword.Join("cp", p.shown(dir+sample), p.shown(file)))
+				return i18n.Textf("%s does not exist; begin with the sample of the project: %s", p.displayPath(file),
+					shellword.Join("cp", p.displayPath(dir+sample), p.displayPath(file)))
 			}
 		}
 	}
 
-	return i18n.Textf("%s does not exist; create it", p.shown(file))
+	return i18n.Textf("%s does not exist; create it", p.displayPath(file))
 }
 
 // maxIgnoredInNote is how many files a note names.
-const maxIgnored = 5
+const maxIgnoredInNote = 5
 
 // noteIgnoredFiles adds a note about files that git ignores but that a build copies into its image, because they often
 // contain secrets.
 func (p *project) noteIgnoredFiles(ctx context.Context) {
-	for _, c := range p.sorted() {
-		if c.build == nil || c.options.git || !filepath.IsAbs(c.build.Context) {
+	for _, c := range p.sortedComponents() {
+		if c.build == nil || c.options.useGitFiles || !filepath.IsAbs(c.build.Context) {
 			continue
 		}
 
@@ -148,13 +148,13 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 			continue // The Dockerfile was readable during the build.
 		}
 
-		names := takenFiles(files, ignoredByGit(ctx, files.Dir))
+		names := filterCopiedPaths(files, ignoredByGit(ctx, files.Dir))
 		for n := range names {
-			names[n] = p.shown(filepath.Join(files.Dir, names[n]))
+			names[n] = p.displayPath(filepath.Join(files.Dir, names[n]))
 		}
 
-		if more := len(names) - maxIgnored; more > 0 {
-			names = append(names[:maxIgnored], fmt.Sprintf("and %d more", more))
+		if more := len(names) - maxIgnoredInNote; more > 0 {
+			names = append(names[:maxIgnoredInNote], fmt.Sprintf("and %d more", more))
 		}
 
 		if len(names) > 0 {
@@ -165,25 +165,25 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 	}
 }
 
-var sourceFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|rb|php)$`)
+var sourceFilePattern = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|rb|php)$`)
 
 // noteHiddenSource adds a warning about source files below a named volume. The volume keeps their first version, so old
 // code would run.
 func (p *project) noteHiddenSource(ctx context.Context) {
-	for _, c := range p.sorted() {
-		for _, folder := range c.named {
-			inner, below := strings.CutPrefix(folder, c.config.Dir+"/")
-			if !below || !c.options.git {
+	for _, c := range p.sortedComponents() {
+		for _, folder := range c.namedVolumeTargets {
+			inner, below := strings.CutPrefix(folder, c.imageConfig.Dir+"/")
+			if !below || !c.options.useGitFiles {
 				continue
 			}
 
 			// The project may not have that folder.
 			names, _ := gitfiles.List(ctx, filepath.Join(c.build.Context, inner))
-			if at := slices.IndexFunc(names, sourceFile.MatchString); at >= 0 {
+			if at := slices.IndexFunc(names, sourceFilePattern.MatchString); at >= 0 {
 				p.notes = append(p.notes, template.WarningMark+fmt.Sprintf(
 					"%s runs the first version of %s, because the volume at %s hides its changes; "+
 						"keep only the files with data, as with: roboconf init --keep FILE  %s",
-					c.name, filepath.Join(inner, names[at]), folder, c.place(image.KeyVolumes)))
+					c.name, filepath.Join(inner, names[at]), folder, c.keyPosition(image.KeyVolumes)))
 			}
 		}
 	}
@@ -203,7 +203,7 @@ func listedByGit(ctx context.Context, dir string, args ...string) []string {
 }
 
 // filterCopiedPaths returns the paths at or below which the Dockerfile copies at least one file.
-func takenFiles(files *dockerfile.Context, paths []string) (taken []string) {
+func filterCopiedPaths(files *dockerfile.Context, paths []string) (taken []string) {
 	instructions := dockerfile.Parse(files.Text)
 	for _, start := range paths {
 		start = filepath.Clean(start)

@@ -25,23 +25,23 @@ import (
 const KeptImages = 25
 
 // imageDependency names a component whose image must exist first, and the recipe key that requires it.
-type need struct{ key, component string }
+type imageDependency struct{ key, component string }
 
 // remoteContextPattern matches the build contexts that a builder fetches itself (IsGitURL and IsURL in
 // builder/remotecontext/urlutil of moby).
-var remoteContext = regexp.MustCompile(`^([a-z][a-z0-9+-]*://|git@|github\.com/)`)
+var remoteContextPattern = regexp.MustCompile(`^([a-z][a-z0-9+-]*://|git@|github\.com/)`)
 
 // readImage reads the recipe keys that say how to build or pull the image. It returns the components whose images must
 // exist first.
-func (c *component) readImage() (needs []need) {
+func (c *component) readImage() (needs []imageDependency) {
 	c.image, c.platform = c.value(image.KeyImage), c.value(image.KeyPlatform)
-	if err := docker.CheckName(c.image); err != nil && (c.image != "" || !c.has(image.KeyBuild)) {
-		c.fail(image.KeyImage, "%q is not the name of an image: %w", c.image, err)
+	if err := docker.CheckName(c.image); err != nil && (c.image != "" || !c.hasKey(image.KeyBuild)) {
+		c.addProblem(image.KeyImage, "%q is not the name of an image: %w", c.image, err)
 	}
 
-	if !c.has(image.KeyBuild) {
+	if !c.hasKey(image.KeyBuild) {
 		if other := c.builderOf(c.image); other != "" {
-			return []need{{image.KeyImage, other}}
+			return []imageDependency{{image.KeyImage, other}}
 		}
 		return nil
 	}
@@ -57,39 +57,39 @@ func (c *component) readImage() (needs []need) {
 	}
 
 	if c.build.Network == "host" {
-		c.buildReads = append(c.buildReads, "the network")
+		c.externalBuildReads = append(c.externalBuildReads, "the network")
 	}
 
 	c.readOptions()
 	c.readDockerfile()
 
-	withoutModel := c.options.git || strings.EqualFold(c.value(image.KeyBuildFiles), image.FilesProject)
+	withoutModel := c.options.useGitFiles || strings.EqualFold(c.value(image.KeyBuildFiles), image.FilesProject)
 	if withoutModel && c.build.Context == c.Source {
 		c.build.Hidden = c.modelPaths()
 	}
 
-	if c.options.git {
+	if c.options.useGitFiles {
 		c.build.Hidden = slices.Concat(c.build.Hidden, c.labFiles())
 	} else {
 		c.hidePrivateFiles()
 	}
 
-	for _, name := range c.list(image.KeyBuildPass) {
-		if value, set := c.lookup(name); set {
+	for _, name := range c.listValue(image.KeyBuildPass) {
+		if value, set := c.lookupVariable(name); set {
 			c.build.Args[name] = value
 		}
 	}
 
-	for _, name := range c.names(image.KeyBuildArg) {
+	for _, name := range c.keySuffixes(image.KeyBuildArg) {
 		c.build.Args[name] = c.value(image.KeyBuildArg + name)
 	}
 
-	for _, name := range c.names(image.KeyBuildSecret) {
-		c.build.Secrets[name] = c.buildSecret(image.KeyBuildSecret + name)
+	for _, name := range c.keySuffixes(image.KeyBuildSecret) {
+		c.build.Secrets[name] = c.readBuildSecret(image.KeyBuildSecret + name)
 	}
 
-	for _, other := range c.list(image.KeyBuildAfter) {
-		needs = append(needs, need{image.KeyBuildAfter, other})
+	for _, other := range c.listValue(image.KeyBuildAfter) {
+		needs = append(needs, imageDependency{image.KeyBuildAfter, other})
 	}
 
 	return append(needs, c.readContexts()...)
@@ -100,7 +100,7 @@ func (p *project) builderOf(name string) string {
 	for _, other := range slices.Sorted(maps.Keys(p.Template.Images)) {
 		// Use a scratch project, because the problems of a component only count if it is needed.
 		c := (&project{Request: p.Request, dotenv: p.dotenv}).newComponent(other, p.Template.Images[other])
-		if c.has(image.KeyBuild) && docker.FamiliarName(c.value(image.KeyImage)) == docker.FamiliarName(name) {
+		if c.hasKey(image.KeyBuild) && docker.FamiliarName(c.value(image.KeyImage)) == docker.FamiliarName(name) {
 			return other
 		}
 	}
@@ -113,23 +113,24 @@ func (c *component) readOptions() {
 	choice := func(key string, values ...string) string {
 		value := cmp.Or(strings.ToLower(c.value(key)), values[0])
 		if !slices.Contains(values, value) {
-			c.fail(key, "write one of %s", strings.Join(values, ", "))
+			c.addProblem(key, "write one of %s", strings.Join(values, ", "))
 		}
 		return value
 	}
 
-	c.options.git = choice(image.KeyBuildFiles, image.FilesDocker, image.FilesGit, image.FilesProject) == image.FilesGit
-	c.options.mirrors = choice(image.KeyBuildMirrors, "false", "true") == "true"
+	c.options.useGitFiles = choice(image.KeyBuildFiles, image.FilesDocker,
+		image.FilesGit, image.FilesProject) == image.FilesGit
+	c.options.useMirrors = choice(image.KeyBuildMirrors, "false", "true") == "true"
 
 	builder := choice(image.KeyBuildBuilder, image.BuilderDockerfile, image.BuilderRailpack, image.BuilderPack)
 	if builder != image.BuilderDockerfile {
 		c.build.Program = builder
-		c.options = options{git: true}
+		c.options = buildOptions{useGitFiles: true}
 
 		for _, key := range slices.Sorted(maps.Keys(c.spec.Values)) {
 			if key == image.KeyTarget || (key == image.KeyBuildNetwork && builder == image.BuilderRailpack) ||
 				strings.HasPrefix(key, image.KeyBuildSecret) || strings.HasPrefix(key, image.KeyBuildContext) {
-				c.fail(key, "%s cannot use this key; remove it", builder)
+				c.addProblem(key, "%s cannot use this key; remove it", builder)
 			}
 		}
 	}
@@ -139,22 +140,22 @@ func (c *component) readOptions() {
 func (c *component) readDockerfile() {
 	b := c.build
 	b.Context, b.Dockerfile = c.value(image.KeyBuild), c.value(image.KeyDockerfile)
-	if remoteContext.MatchString(b.Context) {
-		if c.options != (options{}) {
-			c.fail(image.KeyBuild, "%s, %s and %s need a folder, not an address",
+	if remoteContextPattern.MatchString(b.Context) {
+		if c.options != (buildOptions{}) {
+			c.addProblem(image.KeyBuild, "%s, %s and %s need a folder, not an address",
 				image.KeyBuildFiles, image.KeyBuildMirrors, image.KeyBuildBuilder)
 		}
 
 		if filepath.IsAbs(b.Dockerfile) {
-			c.path(b.Dockerfile, &c.buildReads)
+			c.resolveReadPath(b.Dockerfile, &c.externalBuildReads)
 		}
 
 		return
 	}
 
-	b.Context = realPath(c.path(b.Context, &c.buildReads))
+	b.Context = realPath(c.resolveReadPath(b.Context, &c.externalBuildReads))
 	if info, err := os.Stat(b.Context); err != nil || !info.IsDir() {
-		c.fail(image.KeyBuild, "%s is no folder", c.shown(b.Context))
+		c.addProblem(image.KeyBuild, "%s is no folder", c.displayPath(b.Context))
 		return
 	}
 
@@ -176,45 +177,45 @@ func (c *component) readDockerfile() {
 		}
 
 		if info, err := os.Stat(names[n]); err == nil && info.Mode().IsRegular() {
-			b.Dockerfile = c.path(names[n], &c.buildReads)
+			b.Dockerfile = c.resolveReadPath(names[n], &c.externalBuildReads)
 			return
 		}
 	}
 
-	c.fail(key, "%s does not exist", c.shown(names[0]))
+	c.addProblem(key, "%s does not exist", c.displayPath(names[0]))
 }
 
 // readBuildSecret reads a recipe key that takes a build secret from a variable or a file.
-func (c *component) buildSecret(key string) (s docker.BuildSecret) {
+func (c *component) readBuildSecret(key string) (s docker.BuildSecret) {
 	source := c.value(key)
 	if name, ok := strings.CutPrefix(source, image.FromVariable); ok {
 		// RUN --mount=type=secret,required reports an empty secret.
-		s.Value, _ = c.lookup(name)
+		s.Value, _ = c.lookupVariable(name)
 	} else if file, ok := strings.CutPrefix(source, image.FromFile); ok {
-		s.File = c.path(file, &c.buildReads)
+		s.File = c.resolveReadPath(file, &c.externalBuildReads)
 		if _, err := os.Stat(s.File); err != nil {
-			c.fail(key, "%s", c.missing(s.File))
+			c.addProblem(key, "%s", c.missingFileMessage(s.File))
 		}
 	} else {
-		c.fail(key, "begin with %s or %s", image.FromFile, image.FromVariable)
+		c.addProblem(key, "begin with %s or %s", image.FromFile, image.FromVariable)
 	}
 
 	return s
 }
 
 // readContexts reads the additional build contexts, and returns the components whose images they name.
-func (c *component) readContexts() (needs []need) {
+func (c *component) readContexts() (needs []imageDependency) {
 	const layout = "oci-layout://"
-	c.contexts = map[string]string{}
-	for _, name := range c.names(image.KeyBuildContext) {
+	c.contextComponents = map[string]string{}
+	for _, name := range c.keySuffixes(image.KeyBuildContext) {
 		value := c.value(image.KeyBuildContext + name)
 		if other, ok := strings.CutPrefix(value, image.FromComponent); ok {
-			c.contexts[name] = other
-			needs = append(needs, need{image.KeyBuildContext + name, other})
+			c.contextComponents[name] = other
+			needs = append(needs, imageDependency{image.KeyBuildContext + name, other})
 		} else if folder, ok := strings.CutPrefix(value, layout); ok {
-			value = layout + c.path(folder, &c.buildReads)
-		} else if !remoteContext.MatchString(value) {
-			value = c.path(value, &c.buildReads)
+			value = layout + c.resolveReadPath(folder, &c.externalBuildReads)
+		} else if !remoteContextPattern.MatchString(value) {
+			value = c.resolveReadPath(value, &c.externalBuildReads)
 		}
 
 		c.build.Contexts[name] = value
@@ -223,11 +224,11 @@ func (c *component) readContexts() (needs []need) {
 	return needs
 }
 
-var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+var invalidNameCharsPattern = regexp.MustCompile(`[^a-z0-9]+`)
 
 // slug converts a text into a valid part of the name of an image or a volume. Different texts give different results.
 func slug(text string) string {
-	plain := strings.Trim(notInName.ReplaceAllString(strings.ToLower(text), "-"), "-")
+	plain := strings.Trim(invalidNameCharsPattern.ReplaceAllString(strings.ToLower(text), "-"), "-")
 	if plain == text && len(plain) <= 40 && plain != "" {
 		return plain
 	}
@@ -245,27 +246,27 @@ func (c *component) tagPrefix() string {
 // privateTagPrefix is like tagPrefix, but specific to this folder and user. This second tag keeps an image alive when
 // the builds of another project with the same name remove the shared tag. Locks contain the shared tag, because it is
 // the same for everyone who pushes.
-func (c *component) ownPrefix() string {
+func (c *component) privateTagPrefix() string {
 	sum := sha256.Sum256([]byte(c.Cache + "\x00" + c.Source))
 	return fmt.Sprintf("%s%x-", c.tagPrefix(), sum[:3])
 }
 
-func (c *component) tagFor(id string) string { return withID(c.tagPrefix(), id) }
+func (c *component) tagFor(id string) string { return tagWithID(c.tagPrefix(), id) }
 
 // tagWithID appends the first 12 digits of an image ID to a tag prefix.
-func withID(prefix, id string) string {
+func tagWithID(prefix, id string) string {
 	return fmt.Sprintf("%s%.12s", prefix, strings.TrimPrefix(id, "sha256:"))
 }
 
 // groupByBuild groups the components that can share one build, because their builds are equal and depend on the same
 // components.
-func (p *project) groups() (groups [][]*component) {
+func (p *project) groupByBuild() (groups [][]*component) {
 	known := map[string]int{}
-	for _, c := range p.sorted() {
+	for _, c := range p.sortedComponents() {
 		identity := c.name
 		if c.build != nil {
 			identity = fmt.Sprintf("%#v %v", *c.build, c.options)
-			for _, other := range c.needs {
+			for _, other := range c.dependencies {
 				identity += " " + other.name
 			}
 		}
@@ -287,7 +288,7 @@ func (p *project) getImages(ctx context.Context, e Engine) error {
 	defer fail(nil)
 
 	var work sync.WaitGroup
-	for _, group := range p.groups() {
+	for _, group := range p.groupByBuild() {
 		work.Go(func() {
 			if err := p.getImage(ctx, e, group); err != nil {
 				fail(err)
@@ -308,7 +309,7 @@ func (p *project) getImages(ctx context.Context, e Engine) error {
 // stores the tag and the image configuration in the components.
 func (p *project) getImage(ctx context.Context, e Engine, group []*component) (err error) {
 	c := group[0]
-	for _, other := range c.needs {
+	for _, other := range c.dependencies {
 		select {
 		case <-other.done:
 		case <-ctx.Done():
@@ -318,32 +319,32 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 
 	switch {
 	case c.build != nil:
-		p.track(group, Running)
+		p.reportState(group, Running)
 		if err = p.buildImage(ctx, e, group); err != nil && ctx.Err() == nil {
-			p.track(group, Failed)
+			p.reportState(group, Failed)
 		} else {
-			p.track(group, Idle)
+			p.reportState(group, Idle)
 		}
 		return err
-	case len(c.needs) > 0:
-		c.tag = c.needs[0].tag
-		c.config = c.needs[0].config
+	case len(c.dependencies) > 0:
+		c.tag = c.dependencies[0].tag
+		c.imageConfig = c.dependencies[0].imageConfig
 		c.built = true
 		return nil
 	}
 
 	if err := e.Pull(ctx, c.image, c.platform, p.Progress); err != nil {
 		return i18n.Errorf("%s: the image %s is not on the engine, and could not be pulled; "+
-			"check its name, the network and docker login\n  | %w", c.place(image.KeyImage), c.image, err)
+			"check its name, the network and docker login\n  | %w", c.keyPosition(image.KeyImage), c.image, err)
 	}
 
 	c.tag = c.image
-	c.config, err = e.ConfigFor(ctx, c.image, c.platform)
+	c.imageConfig, err = e.ConfigFor(ctx, c.image, c.platform)
 	return err
 }
 
 // reportState passes the build state of each component in a group to Request.Track.
-func (p *project) track(group []*component, s State) {
+func (p *project) reportState(group []*component, s State) {
 	for _, c := range group {
 		if p.Track != nil {
 			p.Track(c.name, s)
@@ -363,15 +364,22 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	label := strings.Join(names, ", ")
 	begun := time.Now()
 
-	for name, other := range first.contexts {
+	for name, other := range first.contextComponents {
 		first.build.Contexts[name] = "docker-image://" + p.components[other].tag
 	}
 
-	j := &job{Build: *first.build, options: first.options, project: p, engine: e, label: label, needs: first.needs}
-	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("%s%s: %s", indent, first.name, text)) }
+	j := &job{
+		Build:        *first.build,
+		buildOptions: first.options,
+		project:      p,
+		engine:       e,
+		label:        label,
+		dependencies: first.dependencies,
+	}
+	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("%s%s: %s", progressIndent, first.name, text)) }
 	j.tags = func(id string) (tags []string) {
 		for _, c := range group {
-			tags = append(tags, c.tagFor(id), withID(c.ownPrefix(), id))
+			tags = append(tags, c.tagFor(id), tagWithID(c.privateTagPrefix(), id))
 			if c.image != "" {
 				tags = append(tags, c.image)
 			}
@@ -385,9 +393,9 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 
 	if failed, ok := errors.AsType[*docker.BuildError](err); ok && failed.Line > 0 {
-		return i18n.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
+		return i18n.Errorf("%s:%d: build %s: %w", p.displayPath(first.build.Dockerfile), failed.Line, label, err)
 	} else if err != nil {
-		return i18n.Errorf("%s: build %s: %w", first.place(image.KeyBuild), label, err)
+		return i18n.Errorf("%s: build %s: %w", first.keyPosition(image.KeyBuild), label, err)
 	}
 
 	config, err := e.ConfigFor(ctx, id, first.platform)
@@ -398,12 +406,12 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	hasTriggers := j.baseHasTriggers(ctx)
 	for _, c := range group {
 		c.tag = c.tagFor(id)
-		c.config = config
+		c.imageConfig = config
 		c.built = true
 		c.buildNotes = j.notes
 		c.baseHasTriggers = hasTriggers
 
-		err := cmp.Or(e.KeepTags(ctx, c.tagPrefix(), KeptImages), e.KeepTags(ctx, c.ownPrefix(), KeptImages))
+		err := cmp.Or(e.KeepTags(ctx, c.tagPrefix(), KeptImages), e.KeepTags(ctx, c.privateTagPrefix(), KeptImages))
 		if err != nil && ctx.Err() == nil {
 			p.Progress(i18n.FromError(err)) // The next build tries again.
 		}
@@ -418,4 +426,4 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 
 // progressIndent is the prefix of progress lines within a build. It is passed as a format argument, so that the
 // terminal can leave it out.
-const indent = "  "
+const progressIndent = "  "

@@ -23,27 +23,27 @@ import (
 // job is a single image build. Its methods adapt the request to this host.
 type job struct {
 	docker.Build
-	options
+	buildOptions
 	project  *project
 	engine   Engine
 	label    string // the names of its components
 	tags     func(id string) []string
 	progress docker.Progress
 	// dependencies lists the components whose images this build needs. They are already built.
-	needs []*component
+	dependencies []*component
 
 	// isOffline checks the network once and caches the answer. It is nil without a kit.
-	offline func() bool
+	isOffline func() bool
 	// remainingSteps lists the steps that the kit does not cover. It is nil without a kit.
-	left  []dockerfile.Left
-	notes []string    // notes for the plan
-	hints []i18n.Text // messages that may explain a failure
+	remainingSteps []dockerfile.Left
+	notes          []string    // notes for the plan
+	hints          []i18n.Text // messages that may explain a failure
 	// skipped is set if no builder ran, because nothing has changed.
 	skipped bool
 }
 
 // buildOptions contains the build keys that this package handles itself, because no builder knows them.
-type options struct{ git, mirrors bool }
+type buildOptions struct{ useGitFiles, useMirrors bool }
 
 // run adapts the Dockerfile to kits, fallbacks and the images of other components. It then builds the image and returns
 // its ID.
@@ -59,26 +59,28 @@ func (j *job) run(ctx context.Context) (id string, err error) {
 			return "", &docker.BuildError{Line: 1, Reason: "the Dockerfile is empty"}
 		}
 
-		j.resume(ctx)
+		j.resumeFromKit(ctx)
 
 		if err := j.chooseBases(ctx); err != nil {
 			return "", err
 		}
 
-		j.Text = dockerfile.Renamed(j.Text, j.Args, func(name string) string { return j.builtAs(name, j.needs) })
+		j.Text = dockerfile.Renamed(j.Text, j.Args, func(name string) string {
+			return j.pinnedTagFor(name, j.dependencies)
+		})
 	}
 
-	return j.buildText(ctx)
+	return j.buildFinalText(ctx)
 }
 
 // pinnedTagFor returns the tag, including the image ID, of the image that one of the components or their dependencies
 // builds under name. It returns "" if none does. The name itself is not safe to use, because another user of the engine
 // can move it at any moment.
-func (j *job) builtAs(name string, among []*component) string {
-	for _, c := range among {
+func (j *job) pinnedTagFor(name string, components []*component) string {
+	for _, c := range components {
 		if c.build != nil && j.Contexts[name] == "" && docker.FamiliarName(c.image) == docker.FamiliarName(name) {
 			return c.tag
-		} else if tag := j.builtAs(name, c.needs); tag != "" {
+		} else if tag := j.pinnedTagFor(name, c.dependencies); tag != "" {
 			return tag
 		}
 	}
@@ -87,11 +89,11 @@ func (j *job) builtAs(name string, among []*component) string {
 }
 
 // buildFinalText builds the image once the text of the Dockerfile is final, and returns its ID.
-func (j *job) buildText(ctx context.Context) (id string, err error) {
-	if j.git {
+func (j *job) buildFinalText(ctx context.Context) (id string, err error) {
+	if j.useGitFiles {
 		return j.buildSnapshot(ctx)
 	}
-	return j.build(ctx, j.Build)
+	return j.buildWithMirrors(ctx, j.Build)
 }
 
 // buildSnapshot builds from a copy of the files that git sees. It skips the build if the engine still has an image from
@@ -110,16 +112,16 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 	}
 
 	if slices.ContainsFunc(files, func(f gitfiles.File) bool { return f.Name == dotenvFile }) {
-		j.project.withDotenv.Store(j.Context, true)
+		j.project.contextsWithDotenv.Store(j.Context, true)
 	}
 
-	inputs, err := j.inputs(ctx)
+	inputs, err := j.hashInputs(ctx)
 	if err != nil {
 		return "", err
 	}
 
 	if s.Matches(files) {
-		if id, err = j.reuse(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
+		if id, err = j.reuseImage(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
 			return id, err
 		}
 	}
@@ -128,7 +130,7 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		return "", i18n.Errorf("copy the files of the project: %w", err)
 	}
 
-	if id, err = j.reuse(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
+	if id, err = j.reuseImage(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
 		return id, err
 	}
 
@@ -136,12 +138,12 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 	b.Context = s.Dir()
 	b.Whole = true
 
-	if id, err = j.build(ctx, b); err != nil {
+	if id, err = j.buildWithMirrors(ctx, b); err != nil {
 		return "", err
 	}
 
 	// A base may have been pulled in the meantime.
-	if after, _ := j.inputs(ctx); inputs != "" && after == inputs {
+	if after, _ := j.hashInputs(ctx); inputs != "" && after == inputs {
 		err = s.Remember(inputs+s.Digest(), id)
 	}
 
@@ -172,13 +174,13 @@ func (p *project) gitQuery(b docker.Build) gitfiles.Query {
 
 // hashInputs returns a hash of everything that the image depends on, except the files of the context. It returns "" if
 // only the builder can tell. As in the cache of a builder, secrets and the settings of mirrors do not count.
-func (j *job) inputs(ctx context.Context) (string, error) {
+func (j *job) hashInputs(ctx context.Context) (string, error) {
 	if j.Program != "" || len(j.Contexts) > 0 || dockerfile.Parse(j.Text).MayDownload() {
 		return "", nil
 	}
 
 	h := sha256.New()
-	fmt.Fprintf(h, "%q %q %q %q %q %v", j.Text, j.Args, j.Target, j.Platform, j.Network, j.mirrors)
+	fmt.Fprintf(h, "%q %q %q %q %q %v", j.Text, j.Args, j.Target, j.Platform, j.Network, j.useMirrors)
 	for _, b := range dockerfile.Bases(j.Text, j.Args) {
 		if docker.CheckName(b.Image) != nil {
 			return "", nil
@@ -197,12 +199,12 @@ func (j *job) inputs(ctx context.Context) (string, error) {
 
 // reuseImage tags the image of an earlier build, marks the job as skipped, and returns the ID of the image. It returns
 // "" if the engine no longer has that image.
-func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
-	if known == "" {
+func (j *job) reuseImage(ctx context.Context, previousID string) (id string, err error) {
+	if previousID == "" {
 		return "", nil
 	}
 
-	if id, err = j.engine.Find(ctx, known, ""); id == "" || err != nil {
+	if id, err = j.engine.Find(ctx, previousID, ""); id == "" || err != nil {
 		return "", err
 	}
 
@@ -211,10 +213,10 @@ func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
 }
 
 // buildWithMirrors runs the build b. If the recipe asks for it, the build uses the user's mirrors.
-func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
+func (j *job) buildWithMirrors(ctx context.Context, b docker.Build) (string, error) {
 	j.project.Progress(i18n.Textf("building %s", j.label))
 
-	if j.mirrors {
+	if j.useMirrors {
 		dir, err := os.MkdirTemp("", "roboconf-mirrors-")
 		if err != nil {
 			return "", err
@@ -231,7 +233,7 @@ func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
 
 // mirrorMountDir is the folder in which a build step finds the mirror files. A mount below /dev leaves no folder in a
 // layer.
-const mountDir = "/dev/.roboconf"
+const mirrorMountDir = "/dev/.roboconf"
 
 // addMirrors changes b so that each RUN gets the user's mirror settings as build secrets. Secrets are neither in the
 // image nor in the cache key ("Build secrets" in Docker's manual). It writes the files into dir, which only the user
@@ -247,7 +249,7 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 			strings.Join(s.Loopback, ", "), image.KeyBuildNetwork)
 	}
 
-	b.Replace = append(b.Replace, masks(s)...)
+	b.Replace = append(b.Replace, credentialMasks(s)...)
 
 	if j.engine.IsClassic(ctx) {
 		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no " +
@@ -259,19 +261,19 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 		return nil
 	}
 
-	files, err := s.Files(mountDir)
+	files, err := s.Files(mirrorMountDir)
 	if err != nil {
 		return err
 	}
 
 	b.Secrets = maps.Clone(b.Secrets)
 	flags := ""
-	command := ". " + mountDir + "/" + mirrors.Script + "; "
+	command := ". " + mirrorMountDir + "/" + mirrors.Script + "; "
 	for _, name := range mirrors.Names() {
 		id := "roboconf-" + name
 		file := filepath.Join(dir, name)
 		b.Secrets[id] = docker.BuildSecret{File: file}
-		flags += fmt.Sprintf(" --mount=type=secret,id=%s,target=%s/%s,mode=0444", id, mountDir, name)
+		flags += fmt.Sprintf(" --mount=type=secret,id=%s,target=%s/%s,mode=0444", id, mirrorMountDir, name)
 		if err := os.WriteFile(file, files[name], 0o600); err != nil {
 			return err
 		}
@@ -288,7 +290,7 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 }
 
 // credentialMasks returns pairs of a credential and the text that is shown in its place.
-func masks(s *mirrors.Settings) (pairs []string) {
+func credentialMasks(s *mirrors.Settings) (pairs []string) {
 	for _, credential := range s.Credentials {
 		pairs = append(pairs, credential, "***")
 	}

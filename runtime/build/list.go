@@ -35,22 +35,22 @@ const (
 func List(q Request) (list []Variable, err error) {
 	q.Seal = func(string) (string, error) { return "", nil }
 
-	p, err := load(q)
+	p, err := loadProject(q)
 	if p == nil {
 		return nil, err
 	}
 
 	read := maps.Clone(p.components)
-	for _, c := range p.sources {
+	for _, c := range p.sourceComponents {
 		read[c.name] = c
 	}
 
 	g := q.Template.App.Graph
-	for _, of := range g.Components() {
-		if c := read[of.Name]; c != nil {
-			list = append(list, c.listed()...)
-		} else if !g.IsMachine(of) && !isAbstract(q.Template.App, of.Name) {
-			list = append(list, p.newComponent(of.Name, &image.Spec{}).listed()...)
+	for _, modelComponent := range g.Components() {
+		if c := read[modelComponent.Name]; c != nil {
+			list = append(list, c.listVariables()...)
+		} else if !g.IsMachine(modelComponent) && !isAbstract(q.Template.App, modelComponent.Name) {
+			list = append(list, p.newComponent(modelComponent.Name, &image.Spec{}).listVariables()...)
 		}
 	}
 
@@ -59,11 +59,11 @@ func List(q Request) (list []Variable, err error) {
 
 // listVariables returns the variables that the component gets from the model, its recipe, its env files and the
 // environment. The values of secrets are left out.
-func (c *component) listed() []Variable {
+func (c *component) listVariables() []Variable {
 	all := map[string]Variable{}
 	g := c.Template.App.Graph
 
-	secrets := c.outsideSecrets()
+	secrets := c.externalSecrets()
 	interpolated := c.spec.InterpolatedNames()
 	add := func(name, value, origin string, fixed bool) {
 		v := Variable{Component: c.name, Name: name, Value: value, Origin: origin, Fixed: fixed || all[name].Fixed}
@@ -75,7 +75,7 @@ func (c *component) listed() []Variable {
 	}
 
 	exports := g.Exports(g.Component(c.name))
-	for name, set := range c.modelSets {
+	for name, set := range c.isSetByModel {
 		if !set || name != strings.ToUpper(name) || !config.IsVariableName(name) {
 			continue
 		}
@@ -89,12 +89,12 @@ func (c *component) listed() []Variable {
 	}
 
 	for name, value := range c.env {
-		add(name, value, c.origins[name], c.has(image.KeyEnv+name) && !interpolated[name])
+		add(name, value, c.envOrigins[name], c.hasKey(image.KeyEnv+name) && !interpolated[name])
 	}
 
 	for name, s := range c.settings {
 		if s.Passed || (interpolated[name] && !all[name].Fixed) {
-			add(name, s.Value, c.shown(filepath.Join(c.Source, config.VariablesFile(c.Environment))), false)
+			add(name, s.Value, c.displayPath(filepath.Join(c.Source, config.VariablesFile(c.Environment))), false)
 		}
 	}
 
@@ -102,8 +102,8 @@ func (c *component) listed() []Variable {
 }
 
 // externalSecrets returns the values from the shell and from env files that look like secrets, sorted.
-func (c *component) outsideSecrets() (secrets []string) {
-	for name, value := range c.programOutside {
+func (c *component) externalSecrets() (secrets []string) {
+	for name, value := range c.programExternalValues {
 		if secret.IsLikely(name, value) {
 			secrets = append(secrets, value)
 		}
@@ -134,5 +134,5 @@ func (c *component) originOf(name string, isInterpolated bool) string {
 		return dotenvFile
 	}
 
-	return c.shown(filepath.Join(c.Source, c.spec.File))
+	return c.displayPath(filepath.Join(c.Source, c.spec.File))
 }

@@ -15,23 +15,28 @@ import (
 // them.
 var (
 	// The suffixes after the dash are listed in "Temporary Files Used By SQLite".
-	databaseFile = regexp.MustCompile(`\.(sqlite3?|db)(-wal|-shm|-journal)?$`)
-	dataFolder   = regexp.MustCompile(`(data|uploads?|media|storage|logs?)$`)
+	databaseFilePattern = regexp.MustCompile(`\.(sqlite3?|db)(-wal|-shm|-journal)?$`)
+	dataFolderPattern   = regexp.MustCompile(`(data|uploads?|media|storage|logs?)$`)
 )
 
-func isLabDatabase(f gitfiles.File) bool { return !f.Tracked && databaseFile.MatchString(f.Name) }
+func isLabDatabase(f gitfiles.File) bool {
+	return !f.Tracked && databaseFilePattern.MatchString(f.Name)
+}
 
 // isLabData reports whether the mounted folder source, which contains files, holds data that the lab has written. All
 // components that mount the folder get the same answer.
 func (p *project) isLabData(source string, files []gitfiles.File) bool {
-	isOfProject := func(f gitfiles.File) bool { return (f.Tracked && hasContent(f)) || sourceFile.MatchString(f.Name) }
+	isOfProject := func(f gitfiles.File) bool {
+		return (f.Tracked && hasContent(f)) ||
+			sourceFilePattern.MatchString(f.Name)
+	}
 	if source == p.Project || slices.ContainsFunc(files, isOfProject) {
 		return false
 	}
 
-	for _, c := range p.sorted() {
-		for _, v := range c.binds {
-			forData := dataFolder.MatchString(source) || c.isImageVolume(v.Target)
+	for _, c := range p.sortedComponents() {
+		for _, v := range c.bindMounts {
+			forData := dataFolderPattern.MatchString(source) || c.isImageVolume(v.Target)
 			if forData && !v.ReadOnly && realPath(v.Source) == source {
 				return true
 			}
@@ -42,16 +47,18 @@ func (p *project) isLabData(source string, files []gitfiles.File) bool {
 }
 
 func (c *component) isImageVolume(target string) bool {
-	return slices.ContainsFunc(c.config.Volumes, func(folder string) bool { return path.Join("/", folder) == target })
+	return slices.ContainsFunc(c.imageConfig.Volumes, func(folder string) bool {
+		return path.Join("/", folder) == target
+	})
 }
 
 // keepWrittenFiles makes the files that the program writes to a copied mount outlive its container.
 // The engine does not list changes below a volume of the image.
-func (c *component) keepWritten(l *mountLayer, v image.Volume) {
+func (c *component) keepWrittenFiles(l *mountLayer, v image.Volume) {
 	if c.isImageVolume(v.Target) { // the engine lists no changes there
-		c.folders = append(c.folders, v.Target)
+		c.anonymousVolumes = append(c.anonymousVolumes, v.Target)
 	} else {
-		l.kept = append(l.kept, v.Target)
+		l.keptTargets = append(l.keptTargets, v.Target)
 	}
 }
 
@@ -64,13 +71,13 @@ func (c *component) builtInDatabases(ctx context.Context, v image.Volume, all []
 
 	names := ignoredByGit(ctx, v.Source)
 	for _, f := range c.filesAt(v.Source, all) {
-		if name, err := filepath.Rel(v.Source, filepath.Join(c.tree, f.Name)); err == nil && !f.Tracked {
+		if name, err := filepath.Rel(v.Source, filepath.Join(c.workTree, f.Name)); err == nil && !f.Tracked {
 			names = append(names, filepath.ToSlash(name))
 		}
 	}
 
 	for _, name := range names {
-		if databaseFile.MatchString(name) {
+		if databaseFilePattern.MatchString(name) {
 			list = append(list, path.Join(v.Target, name))
 		}
 	}

@@ -15,31 +15,31 @@ import (
 )
 
 // uploadFolderPattern matches the path of a folder for uploads. It does not match paths with wildcards.
-var uploadFolder = regexp.MustCompile(`^([\w-]+/)*(uploads?|media|mediafiles|attachments)$`)
+var uploadFolderPattern = regexp.MustCompile(`^([\w-]+/)*(uploads?|media|mediafiles|attachments)$`)
 
 // addUploadVolumes gives a volume to each upload folder inside a copied mount, such as .:/app. Otherwise uploads would
 // exist only in one container, so that no backup would contain them and no temporary replica could share them.
 func (c *component) addUploadVolumes(layer *mountLayer, mount image.Volume, files []gitfiles.File) {
-	for _, name := range uploadFolders(c.tree, files) {
-		source := filepath.Join(c.tree, filepath.FromSlash(name))
+	for _, name := range uploadFolders(c.workTree, files) {
+		source := filepath.Join(c.workTree, filepath.FromSlash(name))
 		below, err := filepath.Rel(mount.Source, source)
 		if err != nil || below == "." || !filepath.IsLocal(below) {
 			continue
 		}
 
 		target := path.Join(mount.Target, filepath.ToSlash(below))
-		isOtherMount := func(folder string) bool { return isBelow(folder, target) && !isBelow(folder, mount.Target) }
-		if slices.ContainsFunc(c.covered, isOtherMount) {
+		isOtherMount := func(folder string) bool { return isWithin(folder, target) && !isWithin(folder, mount.Target) }
+		if slices.ContainsFunc(c.mountTargets, isOtherMount) {
 			continue
 		}
 
 		volume := "project-" + slug(name)
-		c.container[model.DockerMountPrefix+target] = volume + ":" + target
-		c.covered = append(c.covered, target)
+		c.containerProperties[model.DockerMountPrefix+target] = volume + ":" + target
+		c.mountTargets = append(c.mountTargets, target)
 		layer.copies = append(layer.copies, [2]string{emptyFolder, target})
 		// A Dockerfile may have copied the uploads of the lab.
-		layer.hidden = append(layer.hidden, target)
-		c.notes = append(c.notes, fmt.Sprintf("the volume %s keeps the uploads in %s", volume, c.shown(source)))
+		layer.removedPaths = append(layer.removedPaths, target)
+		c.notes = append(c.notes, fmt.Sprintf("the volume %s keeps the uploads in %s", volume, c.displayPath(source)))
 	}
 }
 
@@ -70,7 +70,7 @@ func uploadFolders(tree string, files []gitfiles.File) []string {
 			return f.Tracked &&
 				hasContent(f) && strings.HasPrefix(f.Name, folder+"/")
 		}
-		return !uploadFolder.MatchString(folder) || slices.ContainsFunc(files, isCommitted)
+		return !uploadFolderPattern.MatchString(folder) || slices.ContainsFunc(files, isCommitted)
 	})
 
 	return slices.Compact(slices.Sorted(slices.Values(folders)))

@@ -35,15 +35,15 @@ type mountLayer struct {
 	copies [][2]string
 	// removedPaths lists what to delete from the image first: paths that a mount would hide, and the databases of the
 	// lab.
-	hidden []string
+	removedPaths []string
 	// keptTargets lists the copied folders in which written files outlive the container.
-	kept []string
+	keptTargets []string
 }
 
 // replaceMounts copies the mounted files of the project into the images, if Request.CopiesMounts is set or the engine
 // cannot mount them.
 func (p *project) replaceMounts(ctx context.Context, e Engine) error {
-	mounting := slices.DeleteFunc(p.sorted(), func(c *component) bool { return c.projectMounts() == nil })
+	mounting := slices.DeleteFunc(p.sortedComponents(), func(c *component) bool { return c.projectMounts() == nil })
 	if len(mounting) == 0 || (p.SeesFiles == nil && !p.CopiesMounts) {
 		return nil
 	}
@@ -52,13 +52,13 @@ func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 		// Check a file rather than a folder, because docker run -v leaves empty folders on an engine that does not see
 		// the project.
 		first := mounting[0]
-		sees, err := p.SeesFiles(ctx, filepath.Join(p.Source, first.spec.File), first.config.ID)
+		sees, err := p.SeesFiles(ctx, filepath.Join(p.Source, first.spec.File), first.imageConfig.ID)
 		if sees || err != nil {
 			return err
 		}
 	}
 
-	files, err := gitfiles.Query{Dir: p.tree, Also: p.Source}.Files(ctx)
+	files, err := gitfiles.Query{Dir: p.workTree, Also: p.Source}.Files(ctx)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 		}
 
 		if err := c.addLayer(ctx, e, layer); err != nil {
-			return i18n.Errorf("%s: copy the mounted files into the image: %w", c.place(image.KeyVolumes), err)
+			return i18n.Errorf("%s: copy the mounted files into the image: %w", c.keyPosition(image.KeyVolumes), err)
 		}
 	}
 
@@ -80,10 +80,10 @@ func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 
 // projectMounts returns the mounts of paths in the work tree, sorted by target.
 func (c *component) projectMounts() (list []image.Volume) {
-	for _, folder := range slices.Sorted(slices.Values(c.covered)) {
-		v, err := image.ParseVolume(c.container[model.DockerMountPrefix+folder])
+	for _, folder := range slices.Sorted(slices.Values(c.mountTargets)) {
+		v, err := image.ParseVolume(c.containerProperties[model.DockerMountPrefix+folder])
 		v.Source = realPath(v.Source)
-		if err == nil && v.Kind == image.Bind && isBelow(c.tree, v.Source) {
+		if err == nil && v.Kind == image.Bind && isWithin(c.workTree, v.Source) {
 			list = append(list, v)
 		}
 	}
@@ -95,9 +95,9 @@ func (c *component) projectMounts() (list []image.Volume) {
 // files, which contain secrets.
 func (p *project) filesAt(source string, all []gitfiles.File) []gitfiles.File {
 	return slices.DeleteFunc(slices.Clone(all), func(f gitfiles.File) bool {
-		file := filepath.Join(p.tree, f.Name)
-		return !isBelow(source, file) || (path.Base(f.Name) == ".env" && !f.Tracked) || isBelow(p.Cache, file) ||
-			(p.Source != p.Project && isBelow(p.Source, file) && !isBelow(p.Source, source))
+		file := filepath.Join(p.workTree, f.Name)
+		return !isWithin(source, file) || (path.Base(f.Name) == ".env" && !f.Tracked) || isWithin(p.Cache, file) ||
+			(p.Source != p.Project && isWithin(p.Source, file) && !isWithin(p.Source, source))
 	})
 }
 
@@ -110,9 +110,9 @@ func hasContent(f gitfiles.File) bool {
 // for that. It updates the container properties, and adds notes for the plan.
 func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLayer {
 	layer := mountLayer{files: map[string]gitfiles.File{}}
-	c.copied = map[string]bool{}
+	c.replacedMounts = map[string]bool{}
 	for _, v := range c.projectMounts() {
-		name, _ := filepath.Rel(c.tree, v.Source) // The source is inside the work tree.
+		name, _ := filepath.Rel(c.workTree, v.Source) // The source is inside the work tree.
 		key := model.DockerMountPrefix + v.Target
 
 		files := c.filesAt(v.Source, all)
@@ -124,25 +124,25 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 		info, err := os.Stat(v.Source)
 		switch isFile := err == nil && !info.IsDir(); {
 		case isFile && len(files) == 0 && c.CopiesMounts:
-			c.fail(image.KeyVolumes, "a release gets no copy of %s, because git lacks it; "+
-				"mount a folder for data, or pass the file with a key file.PATH", c.shown(v.Source))
+			c.addProblem(image.KeyVolumes, "a release gets no copy of %s, because git lacks it; "+
+				"mount a folder for data, or pass the file with a key file.PATH", c.displayPath(v.Source))
 
 		case isFile && len(files) == 0:
-			c.fail(image.KeyVolumes, "the engine does not see %s, and it is not copied because git lacks it; "+
-				"share the project with the engine, or pass the file with a key file.PATH", c.shown(v.Source))
+			c.addProblem(image.KeyVolumes, "the engine does not see %s, and it is not copied because git lacks it; "+
+				"share the project with the engine, or pass the file with a key file.PATH", c.displayPath(v.Source))
 
 		case !isFile && (!slices.ContainsFunc(files, hasContent) || (c.CopiesMounts && c.isLabData(v.Source, files))):
-			c.copied[v.Target] = false
+			c.replacedMounts[v.Target] = false
 			volume := "project-" + slug(name)
-			_, rest, _ := strings.Cut(c.container[key], ":")
-			c.container[key] = volume + ":" + rest
-			c.named = append(c.named, v.Target)
+			_, rest, _ := strings.Cut(c.containerProperties[key], ":")
+			c.containerProperties[key] = volume + ":" + rest
+			c.namedVolumeTargets = append(c.namedVolumeTargets, v.Target)
 			layer.copies = append(layer.copies, [2]string{emptyFolder, v.Target})
 			c.notes = append(c.notes, c.volumeNote(v, volume))
 
 		default:
-			delete(c.container, key)
-			c.copied[v.Target] = true
+			delete(c.containerProperties, key)
+			c.replacedMounts[v.Target] = true
 			layer.copies = append(layer.copies, [2]string{filepath.ToSlash(name), v.Target})
 
 			for _, f := range files {
@@ -151,13 +151,13 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 
 			// Files that a build installs at the target stay, because the project's own dependencies are not copied.
 			if !isFile && !c.built &&
-				!slices.ContainsFunc(c.folders, func(f string) bool { return isBelow(v.Target, f) }) {
-				layer.hidden = append(layer.hidden, v.Target)
+				!slices.ContainsFunc(c.anonymousVolumes, func(f string) bool { return isWithin(v.Target, f) }) {
+				layer.removedPaths = append(layer.removedPaths, v.Target)
 			}
 
 			if ownData {
-				c.keepWritten(&layer, v)
-				layer.hidden = append(layer.hidden, c.builtInDatabases(ctx, v, all)...)
+				c.keepWrittenFiles(&layer, v)
+				layer.removedPaths = append(layer.removedPaths, c.builtInDatabases(ctx, v, all)...)
 			}
 
 			c.notes = append(c.notes, c.copyNote(v))
@@ -174,7 +174,7 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 
 // volumeNote returns the note for the plan that says that a volume replaces a mount.
 func (c *component) volumeNote(v image.Volume, volume string) string {
-	source := c.shown(v.Source)
+	source := c.displayPath(v.Source)
 	if c.CopiesMounts {
 		return fmt.Sprintf("git lacks %s: the volume %s replaces it, and starts empty", source, volume)
 	}
@@ -183,12 +183,12 @@ func (c *component) volumeNote(v image.Volume, volume string) string {
 
 // copyNote returns the note for the plan that says how a copy behaves differently from the mount that it replaces.
 func (c *component) copyNote(v image.Volume) string {
-	source := c.shown(v.Source)
-	for _, folder := range slices.Concat(c.named, c.folders, c.config.Volumes) {
-		if isBelow(folder, v.Target) && c.CopiesMounts {
+	source := c.displayPath(v.Source)
+	for _, folder := range slices.Concat(c.namedVolumeTargets, c.anonymousVolumes, c.imageConfig.Volumes) {
+		if isWithin(folder, v.Target) && c.CopiesMounts {
 			return template.WarningMark + fmt.Sprintf(
 				"%s gets a copy of %s, and the volume at %s keeps its first version", c.name, source, folder)
-		} else if isBelow(folder, v.Target) {
+		} else if isWithin(folder, v.Target) {
 			return template.WarningMark + fmt.Sprintf(
 				"the engine does not see %s: %s gets a copy, and the volume at %s keeps its first version",
 				source, c.name, folder)
@@ -214,7 +214,7 @@ func (c *component) copyNote(v image.Volume) string {
 // renderDockerfile returns a Dockerfile that adds the layer to the image from, which runs as user. It escapes the
 // paths, because COPY expands variables and quotes even in JSON form, and treats its source as a pattern ("COPY" in the
 // Dockerfile reference).
-func (l mountLayer) dockerfile(from, user string) string {
+func (l mountLayer) renderDockerfile(from, user string) string {
 	list := func(items ...string) string {
 		text, _ := json.Marshal(items) // Strings always marshal.
 		return string(text) + "\n"
@@ -225,16 +225,16 @@ func (l mountLayer) dockerfile(from, user string) string {
 
 	text := "FROM " + from + "\n"
 	user = cmp.Or(user, "0")
-	if l.hidden != nil {
-		text += "USER 0\nRUN " + list(append([]string{"rm", "-rf", "--"}, l.hidden...)...) + "USER " + user + "\n"
+	if l.removedPaths != nil {
+		text += "USER 0\nRUN " + list(append([]string{"rm", "-rf", "--"}, l.removedPaths...)...) + "USER " + user + "\n"
 	}
 
 	for _, c := range l.copies {
 		text += "COPY --chown=" + user + " " + list(word(pattern(c[0])), word(c[1]))
 	}
 
-	if l.kept != nil {
-		quoted := strings.NewReplacer(`\`, `\\`, `$`, `\$`, `"`, `\"`).Replace(strings.Join(l.kept, ":"))
+	if l.keptTargets != nil {
+		quoted := strings.NewReplacer(`\`, `\\`, `$`, `\$`, `"`, `\"`).Replace(strings.Join(l.keptTargets, ":"))
 		text += "LABEL " + image.LabelKeepFiles + "=true " + image.LabelWritable + `="` + quoted + "\"\n"
 	}
 
@@ -245,7 +245,7 @@ func (l mountLayer) dockerfile(from, user string) string {
 // image.
 func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error {
 	root := filepath.Join(c.Cache, "mounts", slug(c.name))
-	s, err := snapshot.Open(ctx, root, c.tree, func() {})
+	s, err := snapshot.Open(ctx, root, c.workTree, func() {})
 	if err != nil {
 		return err
 	}
@@ -258,12 +258,14 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 
 	ownName := func(tag string) string { return strings.Replace(tag, ":", ".files:", 1) }
 	j := &job{project: c.project, engine: e, label: c.name, progress: func(i18n.Text) {}}
-	j.tags = func(id string) []string { return []string{ownName(c.tagFor(id)), ownName(withID(c.ownPrefix(), id))} }
+	j.tags = func(id string) []string {
+		return []string{ownName(c.tagFor(id)), ownName(tagWithID(c.privateTagPrefix(), id))}
+	}
 
 	// The platform counts too, because one image ID may stand for several platforms.
-	inputs := l.dockerfile(c.config.ID, c.config.User) + s.Digest() + c.platform
+	inputs := l.renderDockerfile(c.imageConfig.ID, c.imageConfig.User) + s.Digest() + c.platform
 	fingerprint := fmt.Sprintf("%x", sha256.Sum256([]byte(inputs)))
-	id, err := j.reuse(ctx, s.Image(fingerprint))
+	id, err := j.reuseImage(ctx, s.Image(fingerprint))
 	if id == "" && err == nil {
 		c.Progress(i18n.Textf("copying the mounted files of %s into its image", c.name))
 		id, err = c.buildLayer(ctx, j, l, s.Dir())
@@ -274,10 +276,10 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 	}
 
 	c.tag = j.tags(id)[0]
-	c.config.ID = id
+	c.imageConfig.ID = id
 
 	err = errors.Join(s.Remember(fingerprint, id), snapshot.RemoveUnused(root),
-		e.KeepTags(ctx, ownName(c.tagPrefix()), KeptImages), e.KeepTags(ctx, ownName(c.ownPrefix()), KeptImages))
+		e.KeepTags(ctx, ownName(c.tagPrefix()), KeptImages), e.KeepTags(ctx, ownName(c.privateTagPrefix()), KeptImages))
 	if err != nil {
 		// The image is fine, and the next build tries again.
 		c.Progress(i18n.FromError(err))
@@ -295,13 +297,18 @@ func (c *component) buildLayer(ctx context.Context, j *job, l mountLayer, dir st
 
 	defer os.Remove(filepath.Join(dir, emptyFolder))
 
-	b := docker.Build{Context: dir, Whole: true, Platform: c.platform, Text: l.dockerfile(c.tag, c.config.User)}
+	b := docker.Build{
+		Context:  dir,
+		Whole:    true,
+		Platform: c.platform,
+		Text:     l.renderDockerfile(c.tag, c.imageConfig.User),
+	}
 	b.Dockerfile = filepath.Join(dir, "Dockerfile") // only a name for b.Text
 
 	id, err = j.engine.Build(ctx, b, j.tags, j.progress)
 	// The image may have no rm command.
-	if _, failed := errors.AsType[*docker.BuildError](err); failed && l.hidden != nil {
-		l.hidden = nil
+	if _, failed := errors.AsType[*docker.BuildError](err); failed && l.removedPaths != nil {
+		l.removedPaths = nil
 		return c.buildLayer(ctx, j, l, dir)
 	}
 

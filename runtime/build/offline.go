@@ -23,13 +23,13 @@ func loadImages(q Request) (*project, error) {
 	q.Project = realPath(q.Project)
 	q.Source = realPath(q.Source)
 
-	p := &project{Request: q, tree: gitfiles.WorkTree(q.Project), components: map[string]*component{}}
+	p := &project{Request: q, workTree: gitfiles.WorkTree(q.Project), components: map[string]*component{}}
 	if err := p.readDotenv(); err != nil {
 		return nil, err
 	}
 
 	for _, name := range q.Template.UsedImages() {
-		p.add(name, nil)
+		p.addComponent(name, nil)
 	}
 
 	return p, p.err()
@@ -37,12 +37,12 @@ func loadImages(q Request) (*project, error) {
 
 // planCheckpoints returns the build job of a component and the checkpoints of its Dockerfile. It fails unless the build
 // uses a Dockerfile in a local folder.
-func (c *component) plan(ctx context.Context, e Engine) (*job, *dockerfile.Steps, error) {
-	j := &job{Build: *c.build, options: c.options, project: c.project, engine: e, label: c.name}
-	j.progress = func(text i18n.Text) { c.Progress(i18n.Textf("%s%s: %s", indent, c.name, text)) }
+func (c *component) planCheckpoints(ctx context.Context, e Engine) (*job, *dockerfile.Steps, error) {
+	j := &job{Build: *c.build, buildOptions: c.options, project: c.project, engine: e, label: c.name}
+	j.progress = func(text i18n.Text) { c.Progress(i18n.Textf("%s%s: %s", progressIndent, c.name, text)) }
 	if j.Program != "" || !filepath.IsAbs(j.Context) {
 		return nil, nil, i18n.Errorf("%s: only a Dockerfile in a folder can be built without network",
-			c.place(image.KeyBuild))
+			c.keyPosition(image.KeyBuild))
 	}
 
 	text, err := os.ReadFile(j.Dockerfile)
@@ -51,14 +51,14 @@ func (c *component) plan(ctx context.Context, e Engine) (*job, *dockerfile.Steps
 	}
 
 	j.Text = string(text)
-	steps, err := j.steps(ctx)
+	steps, err := j.findCheckpoints(ctx)
 	return j, steps, err
 }
 
 // imagesToPull returns the images that a builder would pull. They include the Dockerfile frontend, whose Line is 0.
-func (j *job) pulls(steps *dockerfile.Steps) []dockerfile.Base {
+func (j *job) imagesToPull(steps *dockerfile.Steps) []dockerfile.Base {
 	list := slices.DeleteFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
-		return j.varies(b.Image) || (!steps.Needs(b.Line) && b.Fallback == nil)
+		return j.variesWithProject(b.Image) || (!steps.Needs(b.Line) && b.Fallback == nil)
 	})
 	if name := dockersyntax.Frontend(j.Text); name != "" {
 		list = append(list, dockerfile.Base{Image: name})
@@ -74,28 +74,28 @@ func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) 
 		return nil, err
 	}
 
-	for _, group := range p.groups() {
+	for _, group := range p.groupByBuild() {
 		c := group[0]
 		var pulls []dockerfile.Base
 		if c.build != nil {
-			j, steps, err := c.plan(ctx, e)
+			j, steps, err := c.planCheckpoints(ctx, e)
 			if err != nil {
 				return nil, err
 			}
 
 			original := j.Text
 
-			r := j.resumed(ctx, steps)
+			r := j.rewriteForKits(ctx, steps)
 			j.Text = r.Text
-			j.left = r.Left
+			j.remainingSteps = r.Left
 
 			doubtful := func(l dockerfile.Left) bool { return l.Downloads || j.Text == original }
-			if at := slices.IndexFunc(j.left, doubtful); at >= 0 {
-				list = append(list, fmt.Sprintf("%s:%d", p.shown(j.Dockerfile), j.left[at].Line))
+			if at := slices.IndexFunc(j.remainingSteps, doubtful); at >= 0 {
+				list = append(list, fmt.Sprintf("%s:%d", p.displayPath(j.Dockerfile), j.remainingSteps[at].Line))
 			}
 
-			pulls = j.pulls(steps)
-		} else if len(c.needs) == 0 {
+			pulls = j.imagesToPull(steps)
+		} else if len(c.dependencies) == 0 {
 			pulls = []dockerfile.Base{{Image: c.image}}
 		}
 
@@ -121,22 +121,22 @@ type Collection struct {
 }
 
 // Add pulls the images of an application, and builds the checkpoints of its Dockerfiles.
-func (to Collection) Add(ctx context.Context, e Engine, q Request) error {
+func (kit Collection) Add(ctx context.Context, e Engine, q Request) error {
 	p, err := loadImages(q)
 	if err != nil {
 		return err
 	}
 
-	for _, group := range p.groups() {
+	for _, group := range p.groupByBuild() {
 		c := group[0]
 		switch {
-		case len(c.buildReads) > 0:
+		case len(c.externalBuildReads) > 0:
 			err = i18n.Errorf("%s: a kit cannot hold a build that uses more than its project: %s",
-				c.place(image.KeyBuild), joinSorted(c.buildReads, ", "))
+				c.keyPosition(image.KeyBuild), joinSorted(c.externalBuildReads, ", "))
 		case c.build != nil:
-			err = to.addBuild(ctx, e, c)
-		case len(c.needs) == 0:
-			to.Images[docker.FamiliarName(c.image)], err = c.image, p.getImage(ctx, e, group)
+			err = kit.addBuild(ctx, e, c)
+		case len(c.dependencies) == 0:
+			kit.Images[docker.FamiliarName(c.image)], err = c.image, p.getImage(ctx, e, group)
 		}
 
 		if err != nil {
@@ -149,8 +149,8 @@ func (to Collection) Add(ctx context.Context, e Engine, q Request) error {
 
 // addBuild adds the base images of a component's build, and builds an image for each checkpoint that the collection
 // lacks.
-func (to Collection) addBuild(ctx context.Context, e Engine, c *component) error {
-	j, steps, err := c.plan(ctx, e)
+func (kit Collection) addBuild(ctx context.Context, e Engine, c *component) error {
+	j, steps, err := c.planCheckpoints(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -158,34 +158,34 @@ func (to Collection) addBuild(ctx context.Context, e Engine, c *component) error
 	all := steps.Resume(func(key string) string { return StepPrefix + key })
 	if at := slices.IndexFunc(all.Left, func(l dockerfile.Left) bool { return l.Downloads }); at >= 0 {
 		return i18n.Errorf("%s:%d: a kit cannot hold this step, because it depends on another build or context",
-			c.shown(j.Dockerfile), all.Left[at].Line)
+			c.displayPath(j.Dockerfile), all.Left[at].Line)
 	}
 
-	if err := to.addBases(ctx, j, steps); err != nil {
+	if err := kit.addBases(ctx, j, steps); err != nil {
 		return err
 	}
 
 	text := j.Text
 	j.Target = ""
 	j.Contexts = nil
-	j.tags = func(id string) []string { return []string{to.Draft(id)} }
+	j.tags = func(id string) []string { return []string{kit.Draft(id)} }
 
 	for _, point := range steps.Checkpoints() {
-		if to.Images[StepPrefix+point.Key] != "" {
+		if kit.Images[StepPrefix+point.Key] != "" {
 			continue
 		}
 
 		j.Text = point.Dockerfile(text)
-		id, err := j.buildText(ctx)
+		id, err := j.buildFinalText(ctx)
 		if err == nil && point.Remove != nil {
-			id, err = j.remove(ctx, to.Draft(id), point.Remove)
+			id, err = j.buildWithoutFiles(ctx, kit.Draft(id), point.Remove)
 		}
 
 		if err != nil {
-			return i18n.Errorf("%s: build %s: %w", c.shown(j.Dockerfile), c.name, err)
+			return i18n.Errorf("%s: build %s: %w", c.displayPath(j.Dockerfile), c.name, err)
 		}
 
-		to.Images[StepPrefix+point.Key] = to.Draft(id)
+		kit.Images[StepPrefix+point.Key] = kit.Draft(id)
 	}
 
 	return nil
@@ -193,8 +193,8 @@ func (to Collection) addBuild(ctx context.Context, e Engine, c *component) error
 
 // addBases pulls the base images of a build and adds them to the collection. It substitutes fallbacks in the Dockerfile
 // text of the job.
-func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Steps) error {
-	wanted := j.pulls(steps)
+func (kit Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Steps) error {
+	wanted := j.imagesToPull(steps)
 
 	if err := j.chooseBases(ctx); err != nil {
 		return err
@@ -204,7 +204,7 @@ func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Ste
 		j.progress(fallback)
 	}
 
-	for n, b := range j.pulls(steps) {
+	for n, b := range j.imagesToPull(steps) {
 		if err := j.engine.Pull(ctx, b.Image, j.Platform, j.progress); err != nil {
 			return err
 		}
@@ -216,10 +216,10 @@ func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Ste
 
 		from := dockerfile.WithBases(j.Text, map[int]string{b.Line: "-"}) != j.Text
 		if from {
-			to.Images[StepPrefix+dockerfile.BaseKey(wanted[n].Image, j.Platform)] = b.Image
+			kit.Images[StepPrefix+dockerfile.BaseKey(wanted[n].Image, j.Platform)] = b.Image
 		}
 		if !from || docker.IsTag(b.Image) {
-			to.Images[docker.FamiliarName(b.Image)] = b.Image
+			kit.Images[docker.FamiliarName(b.Image)] = b.Image
 		}
 	}
 
@@ -228,7 +228,7 @@ func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Ste
 
 // buildWithoutFiles builds an image that equals the image from, except that the given files are removed. It returns the
 // ID of the new image.
-func (j *job) remove(ctx context.Context, from string, files []string) (id string, err error) {
+func (j *job) buildWithoutFiles(ctx context.Context, from string, files []string) (id string, err error) {
 	config, err := j.engine.ConfigFor(ctx, from, j.Platform)
 	if err != nil {
 		return "", err

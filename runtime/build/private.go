@@ -27,7 +27,7 @@ func (c *component) hidePrivateFiles() {
 
 		// The build reports a failure to open the Dockerfile.
 		files, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...)
-		if err != nil || takenFiles(files, []string{name}) == nil || c.asksFor(files, file) ||
+		if err != nil || filterCopiedPaths(files, []string{name}) == nil || c.needsEnvFile(files, file) ||
 			len(listedByGit(context.Background(), filepath.Dir(file), "--", filepath.Base(file))) > 0 {
 			continue
 		}
@@ -38,15 +38,15 @@ func (c *component) hidePrivateFiles() {
 }
 
 var (
-	commentLine = regexp.MustCompile(`(?m)^\s*#.*`)
+	commentLinePattern = regexp.MustCompile(`(?m)^\s*#.*`)
 	// strictLoaderPattern matches the libraries whose usual call fails if the env file is missing.
-	strictLoader = regexp.MustCompile(`joho/godotenv|symfony/dotenv|vlucas/phpdotenv`)
+	strictLoaderPattern = regexp.MustCompile(`joho/godotenv|symfony/dotenv|vlucas/phpdotenv`)
 )
 
 // needsEnvFile reports whether a build or its program seems to need an env file itself, not only its values.
-func (c *component) asksFor(files *dockerfile.Context, file string) bool {
+func (c *component) needsEnvFile(files *dockerfile.Context, file string) bool {
 	texts := []string{files.Text, c.spec.Values[image.KeyCommand], c.spec.Values[image.KeyEntrypoint]}
-	for _, name := range c.names(image.KeyBuildArg) {
+	for _, name := range c.keySuffixes(image.KeyBuildArg) {
 		texts = append(texts, c.spec.Values[image.KeyBuildArg+name])
 	}
 
@@ -70,10 +70,10 @@ func (c *component) asksFor(files *dockerfile.Context, file string) bool {
 		texts = append(texts, text)
 	}
 
-	all := commentLine.ReplaceAllString(strings.Join(texts, "\n"), "")
+	all := commentLinePattern.ReplaceAllString(strings.Join(texts, "\n"), "")
 	named, _ := regexp.MatchString(`(^|\W)`+regexp.QuoteMeta(filepath.Base(file))+`($|[^\w.-])`, all)
 	values, _ := readText(file)
 
-	return named || strictLoader.MatchString(all) ||
-		(scriptsIn(files.Dir)["build"] != "" && image.PublicAssignment.MatchString(values))
+	return named || strictLoaderPattern.MatchString(all) ||
+		(readNpmScripts(files.Dir)["build"] != "" && image.PublicAssignment.MatchString(values))
 }

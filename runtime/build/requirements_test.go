@@ -12,7 +12,7 @@ func TestLayoutOfRequirementsDoesNotCount(t *testing.T) {
 		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		return fileSum(name)
+		return fileChecksum(name)
 	}
 
 	for _, tt := range []struct {

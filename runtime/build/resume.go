@@ -30,21 +30,21 @@ const StepPrefix = "roboconf/step:"
 
 // variesWithProject reports whether an image name in the Dockerfile is not a fixed image: it is an additional build
 // context, the image of a component, or not a valid name.
-func (j *job) varies(name string) bool {
+func (j *job) variesWithProject(name string) bool {
 	return j.Contexts[name] != "" || docker.CheckName(name) != nil || j.project.builderOf(name) != ""
 }
 
 // findCheckpoints returns the checkpoints of the Dockerfile for the current files of the context.
-func (j *job) steps(ctx context.Context) (*dockerfile.Steps, error) {
-	in := dockerfile.Inputs{Platform: j.Platform, Varies: j.varies}
+func (j *job) findCheckpoints(ctx context.Context) (*dockerfile.Steps, error) {
+	in := dockerfile.Inputs{Platform: j.Platform, Varies: j.variesWithProject}
 	add := func(name string, kind fs.FileMode) {
-		sum := sync.OnceValue(func() string { return fileSum(filepath.Join(j.Context, name)) })
+		sum := sync.OnceValue(func() string { return fileChecksum(filepath.Join(j.Context, name)) })
 		if kind&^fs.ModeSymlink == 0 {
 			in.Files = append(in.Files, dockerfile.Input{Name: name, Link: kind != 0, Sum: sum})
 		}
 	}
 
-	if j.git {
+	if j.useGitFiles {
 		files, err := j.project.gitQuery(j.Build).Files(ctx)
 		if err != nil {
 			return nil, err
@@ -63,20 +63,24 @@ func (j *job) steps(ctx context.Context) (*dockerfile.Steps, error) {
 	}
 
 	slices.SortFunc(in.Files, func(a, b dockerfile.Input) int { return strings.Compare(a.Name, b.Name) })
-	o := dockerfile.Settings{Target: j.Target, Args: j.Args, InstallBuilds: slices.ContainsFunc(in.Files, j.readsMore)}
+	o := dockerfile.Settings{
+		Target:        j.Target,
+		Args:          j.Args,
+		InstallBuilds: slices.ContainsFunc(in.Files, j.makesInstallReadSource),
+	}
 	return dockerfile.NewSteps(j.Text, o, in), nil
 }
 
 var (
 	// localInputPattern matches npm's preinstall hook, and packages that pip or npm take from the project.
-	localInput = regexp.MustCompile(`(?m)"preinstall"\s*:|"file:|^(-f|--find-links)\b|^\.\.?/|^[\w./-]+\.(whl|tar\.gz)`)
+	localInputPattern = regexp.MustCompile(`(?m)"preinstall"\s*:|"file:|^(-f|--find-links)\b|^\.\.?/|^[\w./-]+\.(whl|tar\.gz)`)
 	// requirementsIncludePattern matches a line that includes another requirements file ("Requirements File Format" in
 	// the manual of pip).
-	included = regexp.MustCompile(`(?m)^(?:-[rc]|--requirement|--constraint)[ =]*(\S+)`)
+	requirementsIncludePattern = regexp.MustCompile(`(?m)^(?:-[rc]|--requirement|--constraint)[ =]*(\S+)`)
 )
 
 // makesInstallReadSource reports whether a manifest makes the installation of dependencies read more than manifests.
-func (j *job) readsMore(f dockerfile.Input) bool {
+func (j *job) makesInstallReadSource(f dockerfile.Input) bool {
 	if !dockerfile.IsManifest(f.Name) {
 		return false
 	}
@@ -86,13 +90,13 @@ func (j *job) readsMore(f dockerfile.Input) bool {
 	text, _ := readFile(file)
 	unknown := func(found []string) bool { return !dockerfile.IsManifest(path.Join(path.Dir(f.Name), found[1])) }
 
-	return installBuilds(filepath.Dir(file)) || localInput.Match(text) ||
-		slices.ContainsFunc(included.FindAllStringSubmatch(string(text), -1), unknown)
+	return installMayReadSource(filepath.Dir(file)) || localInputPattern.Match(text) ||
+		slices.ContainsFunc(requirementsIncludePattern.FindAllStringSubmatch(string(text), -1), unknown)
 }
 
 // fileChecksum returns a checksum of a file that depends neither on the user's umask nor on the white space in common
 // manifests. It returns "" if the file cannot be read.
-func fileSum(name string) string {
+func fileChecksum(name string) string {
 	if target, err := os.Readlink(name); err == nil {
 		return "link " + target
 	}
@@ -107,7 +111,7 @@ func fileSum(name string) string {
 	info, err := f.Stat()
 
 	write := io.Copy
-	if requirementsName.MatchString(filepath.ToSlash(name)) {
+	if requirementsNamePattern.MatchString(filepath.ToSlash(name)) {
 		write = copyRequirements
 	} else if base := filepath.Base(name); base == "package.json" || base == "package-lock.json" {
 		write = copyJSON
@@ -120,7 +124,7 @@ func fileSum(name string) string {
 	return fmt.Sprintf("%x %o", h.Sum(nil), info.Mode()&0o100)
 }
 
-var requirementsName = regexp.MustCompile(`(requirements/?|/constraints)[^/]*\.(txt|in)$`)
+var requirementsNamePattern = regexp.MustCompile(`(requirements/?|/constraints)[^/]*\.(txt|in)$`)
 
 // copyRequirements copies a requirements file of pip with uniform line endings. It drops blank lines, unless they end a
 // continued line ("Requirements File Format" in the manual of pip).
@@ -166,23 +170,27 @@ func (j *job) stepImage(ctx context.Context, key string) string {
 
 // resumeFromKit rewrites j.Text to start from the images of a kit, if a kit has provided one of its bases. While the
 // network is available, only a lab does that, and only where the cache of a builder would give the same result.
-func (j *job) resume(ctx context.Context) {
+func (j *job) resumeFromKit(ctx context.Context) {
 	if !slices.ContainsFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
 		return j.stepImage(ctx, dockerfile.BaseKey(b.Image, j.Platform)) != ""
 	}) {
 		return
 	}
 
-	steps, err := j.steps(ctx)
+	steps, err := j.findCheckpoints(ctx)
 	// The builder reports the unreadable file if it needs it.
 	if err != nil {
 		return
 	}
 
-	r := j.resumed(ctx, steps)
-	j.offline = sync.OnceValue(func() bool { return j.project.Online != nil && !j.project.Online(ctx, j.sources(ctx)) })
-	if r.Text != j.Text && (r.Inexact || (j.project.Environment != "" && j.project.Environment != labCompiler)) {
-		if !j.offline() {
+	r := j.rewriteForKits(ctx, steps)
+	j.isOffline = sync.OnceValue(func() bool {
+		return j.project.Online != nil &&
+			!j.project.Online(ctx, j.downloadServers(ctx))
+	})
+	if r.Text != j.Text &&
+		(r.Inexact || (j.project.Environment != "" && j.project.Environment != labCompilerEnvironment)) {
+		if !j.isOffline() {
 			return
 		}
 		note := i18n.Textf("%s has the dependencies of a kit, because no mirror answers", j.label)
@@ -194,13 +202,13 @@ func (j *job) resume(ctx context.Context) {
 	}
 
 	j.Text = r.Text
-	j.left = r.Left
+	j.remainingSteps = r.Left
 }
 
 // noteFallbacksOfKit adds a note for each base that the kit replaces with a fallback, because its creator could not
 // pull the base.
 func (j *job) noteFallbacksOfKit(ctx context.Context, steps *dockerfile.Steps) {
-	for _, b := range j.pulls(steps) {
+	for _, b := range j.imagesToPull(steps) {
 		// The kit may lack this base.
 		ofKit, _ := j.engine.ConfigFor(ctx, StepPrefix+dockerfile.BaseKey(b.Image, j.Platform), "")
 		if b.Fallback != nil && ofKit.Fallback != "" {
@@ -211,11 +219,11 @@ func (j *job) noteFallbacksOfKit(ctx context.Context, steps *dockerfile.Steps) {
 
 // rewriteForKits returns the Dockerfile rewritten to use every image that kits have for it. It takes either all bases
 // from kits or none, because one stage runs what another has built.
-func (j *job) resumed(ctx context.Context, steps *dockerfile.Steps) dockerfile.Resumed {
+func (j *job) rewriteForKits(ctx context.Context, steps *dockerfile.Steps) dockerfile.Resumed {
 	r := steps.Resume(func(key string) string { return j.stepImage(ctx, key) })
 	others := map[string]string{}
 	needed := r.Text != j.Text
-	for _, b := range j.pulls(steps) {
+	for _, b := range j.imagesToPull(steps) {
 		name := StepPrefix + dockerfile.BaseKey(b.Image, j.Platform)
 		ofKit, _ := j.engine.Find(ctx, name, "")
 		if own, _ := j.engine.Find(ctx, b.Image, j.Platform); ofKit != "" && own != ofKit {
@@ -233,10 +241,10 @@ func (j *job) resumed(ctx context.Context, steps *dockerfile.Steps) dockerfile.R
 }
 
 // defaultDownloadServers lists the servers that builds download from, unless the user has mirrors.
-const usualSources = "https://pypi.org https://registry.npmjs.org https://repo.maven.apache.org http://deb.debian.org"
+const defaultDownloadServers = "https://pypi.org https://registry.npmjs.org https://repo.maven.apache.org http://deb.debian.org"
 
 // mirrorSettingPattern matches a line that selects another download server.
-var namesMirror = regexp.MustCompile(`(?im)^[^#\n]*(index.url|registry|(https?_|go)proxy|mirror)[= "']+\w+://\S+`)
+var mirrorSettingPattern = regexp.MustCompile(`(?im)^[^#\n]*(index.url|registry|(https?_|go)proxy|mirror)[= "']+\w+://\S+`)
 
 // noRetries turns off download retries, which saves a minute for npm and seconds for pip (npm-config(7);
 // "Configuration" in the manual of pip).
@@ -244,10 +252,10 @@ const noRetries = "export PIP_RETRIES=0 npm_config_fetch_retries=0 UV_HTTP_RETRI
 
 // downloadServers returns the servers that the build downloads from. Whether they answer shows whether there is a
 // network.
-func (j *job) sources(ctx context.Context) []string {
-	settings := namesMirror.FindAllString(j.Text, -1)
+func (j *job) downloadServers(ctx context.Context) []string {
+	settings := mirrorSettingPattern.FindAllString(j.Text, -1)
 	for name, value := range j.Args {
-		settings = append(settings, namesMirror.FindString(name+"="+value))
+		settings = append(settings, mirrorSettingPattern.FindString(name+"="+value))
 	}
 
 	// addMirrors reports the errors.
@@ -259,7 +267,7 @@ func (j *job) sources(ctx context.Context) []string {
 		return own
 	}
 
-	return online.Servers(usualSources)
+	return online.Servers(defaultDownloadServers)
 }
 
 // runBuilder runs the builder, and returns the ID of the image. If a build from a kit has steps left and there is no
@@ -270,12 +278,12 @@ func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 		j.progress("using the images of a kit, until roboconf kit remove")
 	}
 
-	if len(j.left) == 0 || !j.offline() {
+	if len(j.remainingSteps) == 0 || !j.isOffline() {
 		return j.engine.Build(ctx, b, j.tags, j.progress)
 	}
 
-	if at := slices.IndexFunc(j.left, func(l dockerfile.Left) bool { return l.Downloads }); at >= 0 {
-		j.progress(j.offlineHint(j.left[at].Line))
+	if at := slices.IndexFunc(j.remainingSteps, func(l dockerfile.Left) bool { return l.Downloads }); at >= 0 {
+		j.progress(j.offlineHint(j.remainingSteps[at].Line))
 	}
 
 	b.Text, _ = dockerfile.PrefixRuns(b.Text, "", noRetries)
@@ -291,11 +299,11 @@ func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 
 // offlineHint returns the message that explains why the step at a line may fail without a network.
 func (j *job) offlineHint(line int) i18n.Text {
-	at := slices.IndexFunc(j.left, func(l dockerfile.Left) bool { return l.Line == line && l.Downloads })
+	at := slices.IndexFunc(j.remainingSteps, func(l dockerfile.Left) bool { return l.Line == line && l.Downloads })
 	if at < 0 {
 		return "there is no network, so a build cannot download what the kit lacks"
 	}
 	return i18n.Textf("there is no network, and the kit lacks these dependencies; undo your change of %s, "+
 		"or connect to a network; for the original, use roboconf kit load FILE --into DIR, or r in an exercise",
-		cmp.Or(strings.Join(j.left[at].Manifests, ", "), j.project.shown(j.Dockerfile)))
+		cmp.Or(strings.Join(j.remainingSteps[at].Manifests, ", "), j.project.displayPath(j.Dockerfile)))
 }

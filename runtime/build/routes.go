@@ -33,7 +33,7 @@ type Observer interface {
 
 // Routes returns what Observer.Building would get. It builds nothing, and leaves mistakes to a build.
 func Routes(q Request) []*route.Route {
-	if p, _ := load(q); p != nil {
+	if p, _ := loadProject(q); p != nil {
 		return p.routes()
 	}
 	return []*route.Route{{Files: []string{filepath.Join(realPath(q.Project), dotenvFile)}}}
@@ -42,25 +42,25 @@ func Routes(q Request) []*route.Route {
 // routes returns the Route of each image component, sorted by component.
 func (p *project) routes() (list []*route.Route) {
 	var shared []string
-	for _, c := range p.sorted() {
-		for _, v := range c.binds {
-			if _, unseen := c.copied[v.Target]; !v.ReadOnly && !unseen {
+	for _, c := range p.sortedComponents() {
+		for _, v := range c.bindMounts {
+			if _, unseen := c.replacedMounts[v.Target]; !v.ReadOnly && !unseen {
 				shared = append(shared, realPath(v.Source))
 			}
 		}
 	}
 
-	for _, c := range p.sorted() {
-		r := &route.Route{Component: c.name, Image: c.config.ID, Shared: shared}
-		r.Files = append(slices.Clone(c.inputs), filepath.Join(p.Project, dotenvFile))
+	for _, c := range p.sortedComponents() {
+		r := &route.Route{Component: c.name, Image: c.imageConfig.ID, Shared: shared}
+		r.Files = append(slices.Clone(c.inputFiles), filepath.Join(p.Project, dotenvFile))
 
 		// The component uses the image of another component.
-		if c.build == nil && len(c.needs) > 0 {
-			c.needs[0].routeBuild(r)
+		if c.build == nil && len(c.dependencies) > 0 {
+			c.dependencies[0].addBuildToRoute(r)
 		}
 
-		c.routeBuild(r)
-		c.routeProgram(r)
+		c.addBuildToRoute(r)
+		c.addProgramToRoute(r)
 		list = append(list, r)
 	}
 
@@ -71,7 +71,7 @@ func (p *project) routes() (list []*route.Route) {
 // relay hides the addresses of clients, so it is only used where a save may restart this program, or a program behind
 // it.
 func (c *component) heldPorts() program.HeldPorts {
-	if c.Environment != "" || len(c.ports) == 0 {
+	if c.Environment != "" || len(c.publishedPorts) == 0 {
 		return nil
 	}
 
@@ -80,7 +80,7 @@ func (c *component) heldPorts() program.HeldPorts {
 		if r.Component == c.name && r.KeepsRunning() {
 			return nil
 		} else if len(r.Sources) > 0 && (r.Context != "" || !c.components[r.Component].isJob()) {
-			held = program.HeldPortsFor(c.ports)
+			held = program.HeldPortsFor(c.publishedPorts)
 		}
 	}
 
@@ -88,14 +88,14 @@ func (c *component) heldPorts() program.HeldPorts {
 }
 
 // addBuildToRoute adds the context, the Dockerfile and the flow of the component's build to r.
-func (c *component) routeBuild(r *route.Route) {
+func (c *component) addBuildToRoute(r *route.Route) {
 	b := c.build
 	if b == nil || !filepath.IsAbs(b.Context) {
 		return
 	}
 
 	query := c.gitQuery(*b)
-	source := route.Source{Dir: b.Context, Git: c.options.git, Also: query.Also, Without: query.Without}
+	source := route.Source{Dir: b.Context, Git: c.options.useGitFiles, Also: query.Also, Without: query.Without}
 	if !source.Git {
 		source.Dockerfile = b.Dockerfile
 		r.Files = append(r.Files, b.Dockerfile+dockerfile.IgnoreSuffix,
@@ -104,7 +104,7 @@ func (c *component) routeBuild(r *route.Route) {
 
 	r.Context = b.Context
 	r.Sources = append(r.Sources, source)
-	for _, name := range c.names(image.KeyBuildContext) {
+	for _, name := range c.keySuffixes(image.KeyBuildContext) {
 		if dir := realPath(b.Contexts[name]); filepath.IsAbs(dir) {
 			r.Rules = append(r.Rules, route.Rule{Watch: image.Watch{Action: image.WatchRebuild, Path: dir}})
 			r.Sources = append(r.Sources, route.Source{Dir: dir})
@@ -117,11 +117,12 @@ func (c *component) routeBuild(r *route.Route) {
 	}
 
 	// A Dockerfile inside a separate model folder is already watched with the model.
-	if c.Source == c.Project || !isBelow(c.Source, b.Dockerfile) {
+	if c.Source == c.Project || !isWithin(c.Source, b.Dockerfile) {
 		r.Files = append(r.Files, b.Dockerfile)
 	}
 
-	if c.baseHasTriggers || slices.ContainsFunc(c.sorted(), func(other *component) bool { return other.buildsOn(c) }) {
+	if c.baseHasTriggers ||
+		slices.ContainsFunc(c.sortedComponents(), func(other *component) bool { return other.mayBuildOn(c) }) {
 		// Steps outside of this Dockerfile may do anything with the files, so the route gets no flow.
 		return
 	}
@@ -129,8 +130,8 @@ func (c *component) routeBuild(r *route.Route) {
 	r.Flow = dockerfile.NewFlow(string(text), dockerfile.Settings{
 		Target:        b.Target,
 		Args:          b.Args,
-		Dir:           c.imageDir(),
-		InstallBuilds: installBuilds(b.Context),
+		Dir:           c.imageWorkDir(),
+		InstallBuilds: installMayReadSource(b.Context),
 		Exists: func(name string) bool {
 			info, err := os.Lstat(filepath.Join(b.Context, name))
 			return err == nil && !info.IsDir()
@@ -140,8 +141,8 @@ func (c *component) routeBuild(r *route.Route) {
 
 // mayBuildOn reports whether the component's build may read the image of base. A dependency alone does not imply that,
 // because build.after usually just comes from depends_on in Compose.
-func (c *component) buildsOn(base *component) bool {
-	if c.build == nil || !slices.Contains(c.needs, base) {
+func (c *component) mayBuildOn(base *component) bool {
+	if c.build == nil || !slices.Contains(c.dependencies, base) {
 		return false
 	}
 
@@ -176,17 +177,17 @@ func (p *project) noteDeletions() {
 }
 
 // imageWorkDir returns the working directory of the image, or "" if the image is not built yet.
-func (c *component) imageDir() string {
-	if c.config.ID == "" {
+func (c *component) imageWorkDir() string {
+	if c.imageConfig.ID == "" {
 		return ""
 	}
-	return path.Join("/", c.config.Dir)
+	return path.Join("/", c.imageConfig.Dir)
 }
 
 // addProgramToRoute adds the watch rules to r, and the mounts that may contain the program's code, which excludes the
 // mounts of a database. It also sets r.Reloads and r.Setup.
-func (c *component) routeProgram(r *route.Route) {
-	dir := cmp.Or(c.program.Dir, c.config.Dir, "/")
+func (c *component) addProgramToRoute(r *route.Route) {
+	dir := cmp.Or(c.program.Dir, c.imageConfig.Dir, "/")
 	code := r.Context
 
 	watch := func(source route.Source) {
@@ -201,14 +202,14 @@ func (c *component) routeProgram(r *route.Route) {
 		r.Sources = append(r.Sources, source)
 	}
 
-	for _, v := range c.binds {
-		copied, unseen := c.copied[v.Target]
+	for _, v := range c.bindMounts {
+		copied, unseen := c.replacedMounts[v.Target]
 		m := route.Mount{Dir: realPath(v.Source), Target: v.Target, Copied: copied}
 		_, hasDir := route.Inside(m.Target, dir)
-		m.Use = c.useOf(v, hasDir)
+		m.Use = c.mountUse(v, hasDir)
 
 		named := strings.Contains(strings.Join(slices.Concat(c.entrypoint, c.command), " "), m.Target)
-		if info, err := os.Stat(m.Dir); err != nil || !info.IsDir() || !isBelow(c.tree, m.Dir) ||
+		if info, err := os.Stat(m.Dir); err != nil || !info.IsDir() || !isWithin(c.workTree, m.Dir) ||
 			(!copied && (unseen || (r.Context == "" && !hasDir && !named && !c.isJob()))) {
 			if copied || (err == nil && info.Mode().IsRegular() && c.isInputFile(v)) {
 				r.Files = append(r.Files, m.Dir)
@@ -226,35 +227,37 @@ func (c *component) routeProgram(r *route.Route) {
 		watch(route.Source{Dir: m.Dir, Git: true})
 	}
 
-	for _, rule := range c.rules {
+	for _, rule := range c.watchRules {
 		if rule.Target != "" && !path.IsAbs(rule.Target) {
 			rule.Target = path.Join(dir, rule.Target)
 		}
 
 		r.Rules = append(r.Rules, rule)
 
-		if rule.Action != image.WatchNothing && !c.contextHas(r, rule.Path) {
+		if rule.Action != image.WatchNothing && !c.isWatchedWithContext(r, rule.Path) {
 			watch(route.Source{Dir: rule.Path})
 		}
 	}
 
-	env := append([]string{"FLASK_DEBUG=" + c.env["FLASK_DEBUG"]}, c.config.Env...)
-	scripts := scriptsIn(cmp.Or(code, c.Project))
-	r.Reloads = route.ReloadsOf(c.args(), env, scripts)
+	env := append([]string{"FLASK_DEBUG=" + c.env["FLASK_DEBUG"]}, c.imageConfig.Env...)
+	scripts := readNpmScripts(cmp.Or(code, c.Project))
+	r.Reloads = route.ReloadsOf(c.mergedArgs(), env, scripts)
 
 	if !c.repeatsSetup {
-		r.Setup = route.SetupOf(c.args(), scripts, func(word string) string { return c.projectFile(r, dir, word) })
+		r.Setup = route.SetupOf(c.mergedArgs(), scripts, func(word string) string {
+			return c.readFileNamedBy(r, dir, word)
+		})
 	}
 }
 
 // readFileNamedBy returns the content of the host file that a word of the container's command refers to, or "" if there
 // is none. dir is the working directory of the program.
-func (c *component) projectFile(r *route.Route, dir, word string) string {
+func (c *component) readFileNamedBy(r *route.Route, dir, word string) string {
 	for _, folder := range []string{dir, "/", "/usr/local/bin", "/usr/bin"} {
 		var files []string
 		place := path.Join(folder, word)
-		for _, v := range c.binds {
-			if name, ok := route.Inside(v.Target, place); ok && isBelow(c.tree, realPath(v.Source)) {
+		for _, v := range c.bindMounts {
+			if name, ok := route.Inside(v.Target, place); ok && isWithin(c.workTree, realPath(v.Source)) {
 				files = append(files, filepath.Join(v.Source, name))
 			}
 		}
@@ -274,9 +277,9 @@ func (c *component) projectFile(r *route.Route, dir, word string) string {
 }
 
 // isWatchedWithContext reports whether a path is certain to be watched as part of the route's build context.
-func (c *component) contextHas(r *route.Route, file string) bool {
+func (c *component) isWatchedWithContext(r *route.Route, file string) bool {
 	name, inside := route.Inside(r.Context, file)
-	if !inside || name == "." || c.options.git || c.build == nil {
+	if !inside || name == "." || c.options.useGitFiles || c.build == nil {
 		return inside && name == "."
 	}
 
@@ -285,7 +288,7 @@ func (c *component) contextHas(r *route.Route, file string) bool {
 }
 
 // readNpmScripts returns the scripts of the package.json in a folder.
-func scriptsIn(dir string) map[string]string {
+func readNpmScripts(dir string) map[string]string {
 	var manifest struct{ Scripts map[string]string }
 	text, _ := readFile(filepath.Join(dir, "package.json"))
 	_ = json.Unmarshal(text, &manifest) // A build reports an invalid file.
@@ -293,87 +296,88 @@ func scriptsIn(dir string) map[string]string {
 }
 
 var (
-	harmlessHook = regexp.MustCompile(`^((npx )?(husky( install)?|patch-package|prisma generate))?$`)
-	localPackage = regexp.MustCompile(`(?m)^\s*\.|file:`)
+	harmlessHookPattern = regexp.MustCompile(`^((npx )?(husky( install)?|patch-package|prisma generate))?$`)
+	localPackagePattern = regexp.MustCompile(`(?m)^\s*\.|file:`)
 )
 
 // installMayReadSource reports whether installing a project's dependencies may read its source, either in a hook ("Life
 // Cycle Scripts" in npm's manual) or because the project installs itself as a package.
-func installBuilds(dir string) bool {
-	scripts := scriptsIn(dir)
-	builds := func(hook string) bool { return !harmlessHook.MatchString(scripts[hook]) }
+func installMayReadSource(dir string) bool {
+	scripts := readNpmScripts(dir)
+	builds := func(hook string) bool { return !harmlessHookPattern.MatchString(scripts[hook]) }
 	requirements, _ := readFile(filepath.Join(dir, "requirements.txt"))
 	return slices.ContainsFunc([]string{"install", "postinstall", "prepare", "prepublish"}, builds) ||
-		localPackage.Match(requirements)
+		localPackagePattern.Match(requirements)
 }
 
 // readWatchRules reads the watch.NAME keys of the recipe.
-func (c *component) readRules() {
-	c.repeatsSetup = parsed(c, image.KeyWatchSetup, scalar.Bool)
+func (c *component) readWatchRules() {
+	c.repeatsSetup = parseValue(c, image.KeyWatchSetup, scalar.Bool)
 
 	patterns := func(key string) *patternmatcher.PatternMatcher {
-		if !c.has(key) {
+		if !c.hasKey(key) {
 			return nil
 		}
 
-		m, err := patternmatcher.New(c.list(key))
+		m, err := patternmatcher.New(c.listValue(key))
 		if err != nil {
-			c.fail(key, "%w", err)
+			c.addProblem(key, "%w", err)
 		}
 
 		return m
 	}
 
-	for _, name := range c.names(image.KeyWatch) {
+	for _, name := range c.keySuffixes(image.KeyWatch) {
 		text := c.value(image.KeyWatch + name)
 		w, err := image.ParseWatch(text)
 		if err != nil {
-			c.fail(image.KeyWatch+name, "%q %w", text, err)
+			c.addProblem(image.KeyWatch+name, "%q %w", text, err)
 			continue
 		}
 
-		w.Path = realPath(c.path(w.Path, &c.reads))
+		w.Path = realPath(c.resolveReadPath(w.Path, &c.externalReads))
 
 		rule := route.Rule{
 			Watch:   w,
 			Include: patterns(image.KeyWatchInclude + name),
 			Ignore:  patterns(image.KeyWatchIgnore + name),
-			Exec:    c.words(image.KeyWatchExec + name),
+			Exec:    c.readCommand(image.KeyWatchExec + name),
 		}
 
 		if w.Action == image.WatchSyncExec && len(rule.Exec) == 0 {
-			c.fail(image.KeyWatch+name, "%s needs its command in %s", w.Action, image.KeyWatchExec+name)
+			c.addProblem(image.KeyWatch+name, "%s needs its command in %s", w.Action, image.KeyWatchExec+name)
 		}
 
-		c.rules = append(c.rules, rule)
+		c.watchRules = append(c.watchRules, rule)
 	}
 }
 
 // labCompilerEnvironment is the environment name that Stage uses, so that its images have their own tags. No real
 // environment can have this name.
-const labCompiler = "compiler of the lab"
+const labCompilerEnvironment = "compiler of the lab"
 
 // Stage builds an earlier stage of a component's Dockerfile, and returns the ID of its image. Only the most recent such
 // image is kept.
 func Stage(ctx context.Context, e Engine, q Request, component, stage string) (string, error) {
-	p, err := load(q)
+	p, err := loadProject(q)
 	if err != nil {
 		return "", err
 	}
 
 	c := p.components[component]
-	if c == nil || c.build == nil || len(c.buildReads) > 0 || slices.ContainsFunc(c.needs, c.buildsOn) {
+	if c == nil || c.build == nil || len(c.externalBuildReads) > 0 ||
+		slices.ContainsFunc(c.dependencies, c.mayBuildOn) {
 		return "", i18n.Errorf("%s cannot be built by itself", component)
 	}
 
-	p.Environment = labCompiler
-	j := &job{Build: *c.build, options: c.options, project: p, engine: e, label: component, progress: q.Progress}
+	p.Environment = labCompilerEnvironment
+	j := &job{Build: *c.build, buildOptions: c.options, project: p, engine: e, label: component, progress: q.Progress}
 	j.Target = stage
-	j.tags = func(id string) []string { return []string{withID(c.ownPrefix(), id)} }
+	j.tags = func(id string) []string { return []string{tagWithID(c.privateTagPrefix(), id)} }
 
 	id, err := j.run(ctx)
 	if err == nil {
-		_ = e.KeepTags(ctx, c.ownPrefix(), 1) // The next build tries again.
+		_ = e.KeepTags(ctx, c.privateTagPrefix(), 1) // The next build tries again.
 	}
 
 	return id, err

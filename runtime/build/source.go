@@ -15,7 +15,7 @@ import (
 
 // facetVariables maps an imported facet to the variables that a program gets for it (environment.sh of the package
 // base).
-var imported = map[string][]string{
+var facetVariables = map[string][]string{
 	"sql": {"DATABASE_URL"}, "postgres": {"DATABASE_URL"}, "mysql": {"DATABASE_URL"},
 	"cache": {"CACHE_URL", "REDIS_URL"}, "redis": {"CACHE_URL", "REDIS_URL"}, "memcached": {"CACHE_URL"},
 	"amqp": {"AMQP_URL"}, "mqtt": {"MQTT_URL"}, "ldap": {"LDAP_URL", "LDAP_USER", "LDAP_PASSWORD"},
@@ -24,7 +24,7 @@ var imported = map[string][]string{
 // readSourceComponents reads the variables of the components that have a source folder in place of an image. As for an
 // image, the model takes precedence over env files, so that a DATABASE_URL in .env does not lead away from the database
 // of the lab.
-func (p *project) readSources() {
+func (p *project) readSourceComponents() {
 	for _, name := range slices.Sorted(maps.Keys(p.Template.Sources)) {
 		if isAbstract(p.Template.App, name) {
 			continue
@@ -33,15 +33,18 @@ func (p *project) readSources() {
 		s := p.Template.Sources[name]
 		c := p.newComponent(name, &image.Spec{File: s.Recipe, Values: map[string]string{image.KeyEnvFiles: s.EnvFiles}})
 		c.sourceDir = filepath.Join(p.Source, s.Dir)
-		c.modelSets = modelVariables(p.Template.App.Graph, name)
+		c.isSetByModel = modelVariables(p.Template.App.Graph, name)
 		c.readEnv()
 
 		if s.EnvFiles != "" {
 			c.readAppJSON()
 		}
 
-		maps.DeleteFunc(c.env, func(name, _ string) bool { return c.modelSets[name] || !config.IsVariableName(name) })
-		p.sources = append(p.sources, c)
+		maps.DeleteFunc(c.env, func(name, _ string) bool {
+			return c.isSetByModel[name] ||
+				!config.IsVariableName(name)
+		})
+		p.sourceComponents = append(p.sourceComponents, c)
 	}
 }
 
@@ -66,7 +69,7 @@ func modelVariables(g *model.Graph, component string) map[string]bool {
 
 	names["PORT"] = names["PORT"] || names["port"]
 	for _, i := range g.Imports(c) {
-		for _, name := range append([]string{i.Name}, imported[i.Prefix]...) {
+		for _, name := range append([]string{i.Name}, facetVariables[i.Prefix]...) {
 			names[name] = true
 		}
 	}
@@ -74,12 +77,12 @@ func modelVariables(g *model.Graph, component string) map[string]bool {
 	return names
 }
 
-func (c *component) appJSON() string { return filepath.Join(c.sourceDir, "app.json") }
+func (c *component) appJSONPath() string { return filepath.Join(c.sourceDir, "app.json") }
 
 // readAppJSON adds the default variables of an app.json (Heroku, "app.json Schema"). Other tools use that file name
 // too, so it ignores a file or an entry with another structure.
 func (c *component) readAppJSON() {
-	file := c.appJSON()
+	file := c.appJSONPath()
 	text, _ := readText(file)
 
 	var app struct{ Env map[string]any }
@@ -89,17 +92,17 @@ func (c *component) readAppJSON() {
 			entry = described["value"]
 		}
 
-		if value, ok := entry.(string); ok && c.origins[name] == "" {
+		if value, ok := entry.(string); ok && c.envOrigins[name] == "" {
 			c.env[name] = value
-			c.origins[name] = c.shown(file)
+			c.envOrigins[name] = c.displayPath(file)
 		}
 	}
 }
 
 // sealSourceVariables returns the value of template.Lock.Variables: the variables of the source components, encrypted
 // unless they come from app.json.
-func (p *project) sealedSources() (all map[string]model.Env) {
-	for _, c := range p.sources {
+func (p *project) sealSourceVariables() (all map[string]model.Env) {
+	for _, c := range p.sourceComponents {
 		values := map[string]string{}
 		for name, value := range c.env {
 			if c.settings[name].Passed {
@@ -107,14 +110,14 @@ func (p *project) sealedSources() (all map[string]model.Env) {
 			}
 
 			// The source contains app.json in clear text anyway.
-			public := c.origins[name] == c.shown(c.appJSON())
-			if public || !secret.IsLikely(name, value) || len(value) < shortestSecret {
+			public := c.envOrigins[name] == c.displayPath(c.appJSONPath())
+			if public || !secret.IsLikely(name, value) || len(value) < minSecretLength {
 				value = base64.StdEncoding.EncodeToString([]byte(name + "=" + value))
 				name = model.EnvEncoded + name
 			}
 
 			if !public {
-				value = c.sealed(image.KeyEnvFiles, value)
+				value = c.sealValue(image.KeyEnvFiles, value)
 			}
 
 			values[name] = value

@@ -40,7 +40,7 @@ func (c *component) markedEnv(name string, literalNames []string) string {
 
 // literalTagIndexes returns the indexes of the tags that are literal text. The indexes count all tags of the value
 // after its marks are removed.
-func textTags(marked string) (indexes []int) {
+func literalTagIndexes(marked string) (indexes []int) {
 	markedAt := map[int]bool{}
 	offset := 0
 	for part := range strings.SplitSeq(marked, openingMark) {
@@ -64,6 +64,6 @@ func textTags(marked string) (indexes []int) {
 func (c *component) unmarkEnv() {
 	for name, marked := range c.env { // any order: each has its own name
 		c.env[name] = withoutMarks(marked)
-		c.program.KeepTags(name, textTags(marked))
+		c.program.KeepTags(name, literalTagIndexes(marked))
 	}
 }

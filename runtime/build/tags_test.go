@@ -59,7 +59,7 @@ env.OVERRIDDEN = ${PASSED:-{{ip}}}
 
 func TestTagsInTheImageAreText(t *testing.T) {
 	c := component{env: map[string]string{"OWN": "{{ip}}"}}
-	c.config.Env = []string{"OF_IMAGE={{ip}}", "OWN={{ip}}"}
+	c.imageConfig.Env = []string{"OF_IMAGE={{ip}}", "OWN={{ip}}"}
 
 	var p program.Program
 	c.addEnv(&p)
@@ -70,14 +70,14 @@ func TestTagsInTheImageAreText(t *testing.T) {
 }
 
 func BenchmarkListOfALongDotenv(b *testing.B) {
-	c := component{programOutside: map[string]string{}}
+	c := component{programExternalValues: map[string]string{}}
 	for i := range 5000 {
-		c.programOutside[fmt.Sprint("NAME_", i)] = fmt.Sprint("value ", i)
+		c.programExternalValues[fmt.Sprint("NAME_", i)] = fmt.Sprint("value ", i)
 	}
 
 	for b.Loop() {
-		secrets := c.outsideSecrets()
-		for name, value := range c.programOutside {
+		secrets := c.externalSecrets()
+		for name, value := range c.programExternalValues {
 			isSecret(name, value, secrets)
 		}
 	}

@@ -41,11 +41,11 @@ func (p *project) readDotenv() error {
 
 	text, err := readText(file)
 	if err == nil {
-		p.dotenv, err = ParseDotenv(text, p.variable)
+		p.dotenv, err = ParseDotenv(text, p.projectVariable)
 	}
 
 	if err != nil {
-		return i18n.Errorf("read %s: %w", p.shown(file), err)
+		return i18n.Errorf("read %s: %w", p.displayPath(file), err)
 	}
 
 	return nil
@@ -53,7 +53,7 @@ func (p *project) readDotenv() error {
 
 // projectVariable looks up a variable in the shell, and then in .env. PWD is the project folder, where Compose would
 // have been run.
-func (p *project) variable(name string) (string, bool) {
+func (p *project) projectVariable(name string) (string, bool) {
 	if name == "PWD" {
 		return p.Project, true
 	}
@@ -70,13 +70,13 @@ func (p *project) variable(name string) (string, bool) {
 // projectVariable, then the variable files of the recipe. A value from the last two is recorded as an external value.
 // For a configured secret, it returns a tag that the agent fills in. Outside of the keys of the program, the user must
 // export the secret, or a problem is recorded.
-func (c *component) lookup(name string) (string, bool) {
-	value, set := c.variable(name)
+func (c *component) lookupVariable(name string) (string, bool) {
+	value, set := c.projectVariable(name)
 	switch s, configured := c.settings[name]; {
 	case !configured:
 	case !model.HasSecretRef(s.Value):
 		return s.Value, true
-	case c.inProgram && c.spec.Interpolates(name):
+	case c.readingProgram && c.spec.Interpolates(name):
 		return "{{" + model.EnvInterpolated + name + "}}", true
 	case !set:
 		c.problems = append(c.problems,
@@ -90,11 +90,11 @@ func (c *component) lookup(name string) (string, bool) {
 
 	if _, inShell := c.Shell(name); set && !inShell && name != "PWD" {
 		// .env may be a link to a file outside of the project.
-		c.path(dotenvFile, &c.reads)
+		c.resolveReadPath(dotenvFile, &c.externalReads)
 	}
 
 	if !set {
-		value, set = c.ownVariables()[name]
+		value, set = c.loadFileVariables()[name]
 		if set {
 			c.recordExternalValue(name, value)
 		}
@@ -105,55 +105,56 @@ func (c *component) lookup(name string) (string, bool) {
 
 // loadFileVariables reads and caches the variables of the files that the recipe names for interpolation. Like .env,
 // these files only apply in a lab.
-func (c *component) ownVariables() map[string]string {
-	if c.variables != nil || c.Environment != "" {
-		return c.variables
+func (c *component) loadFileVariables() map[string]string {
+	if c.fileVariables != nil || c.Environment != "" {
+		return c.fileVariables
 	}
 
-	c.variables = map[string]string{}
-	for _, item := range slices.Backward(c.list(image.KeyVariableFiles)) {
-		file := c.path(item, &c.reads)
-		c.inputs = append(c.inputs, file)
+	c.fileVariables = map[string]string{}
+	for _, item := range slices.Backward(c.listValue(image.KeyVariableFiles)) {
+		file := c.resolveReadPath(item, &c.externalReads)
+		c.inputFiles = append(c.inputFiles, file)
 
 		text, err := readText(file)
 		var values map[string]string
 		if err == nil {
-			values, err = ParseDotenv(text, c.lookup)
+			values, err = ParseDotenv(text, c.lookupVariable)
 		}
 
 		if errors.Is(err, fs.ErrNotExist) {
-			c.fail(image.KeyVariableFiles, "%s", c.missing(file))
+			c.addProblem(image.KeyVariableFiles, "%s", c.missingFileMessage(file))
 		} else if err != nil {
-			c.fail(image.KeyVariableFiles, "read %s: %w", c.shown(file), err)
+			c.addProblem(image.KeyVariableFiles, "read %s: %w", c.displayPath(file), err)
 		}
 
-		maps.Copy(c.variables, values)
+		maps.Copy(c.fileVariables, values)
 	}
 
-	return c.variables
+	return c.fileVariables
 }
 
 func (c *component) recordExternalValue(name, value string) {
-	if c.outside == nil {
-		c.outside = map[string]string{}
+	if c.externalValues == nil {
+		c.externalValues = map[string]string{}
 	}
-	c.outside[name] = value
+	c.externalValues[name] = value
 }
 
 // interpolate replaces the variables in a text, as Compose does. It records problems and notes at the position of key.
 func (c *component) interpolate(key, text string) string {
 	out, err := compose.SubstituteWithOptions(text, func(name string) (string, bool) {
-		value, set := c.lookup(name)
+		value, set := c.lookupVariable(name)
 		if !set && hasNoDefault(text, name) {
-			c.notes = append(c.notes, fmt.Sprintf("the variable %s is not set, so it is empty  %s", name, c.place(key)))
+			c.notes = append(c.notes,
+				fmt.Sprintf("the variable %s is not set, so it is empty  %s", name, c.keyPosition(key)))
 		}
 		return value, set
 	})
 
 	if _, invalid := errors.AsType[*compose.InvalidTemplateError](err); invalid {
-		c.fail(key, "write a variable as ${NAME} or ${NAME:-DEFAULT}, and a dollar sign as $$")
+		c.addProblem(key, "write a variable as ${NAME} or ${NAME:-DEFAULT}, and a dollar sign as $$")
 	} else if err != nil {
-		c.fail(key, "%w; %s", err, c.whereToSet())
+		c.addProblem(key, "%w; %s", err, c.whereToSet())
 	}
 
 	return out
@@ -178,47 +179,47 @@ func hasNoDefault(text, name string) bool {
 // readEnv reads the variables of the program. The recipe takes precedence over its env files, and a later file over an
 // earlier one.
 func (c *component) readEnv() {
-	own := map[string]string{}
-	for _, name := range c.list(image.KeyEnvPass) {
-		if value, set := c.lookup(name); set {
-			own[name] = value
-		} else if !c.has(image.KeyEnv + name) {
+	recipeEnv := map[string]string{}
+	for _, name := range c.listValue(image.KeyEnvPass) {
+		if value, set := c.lookupVariable(name); set {
+			recipeEnv[name] = value
+		} else if !c.hasKey(image.KeyEnv + name) {
 			c.program.Unset = append(c.program.Unset, name)
 		}
 	}
 
-	literalNames := c.list(image.KeyEnvLiteral)
-	for _, name := range c.names(image.KeyEnv) {
-		own[name] = c.markedEnv(name, literalNames)
+	literalNames := c.listValue(image.KeyEnvLiteral)
+	for _, name := range c.keySuffixes(image.KeyEnv) {
+		recipeEnv[name] = c.markedEnv(name, literalNames)
 	}
 
 	c.env = map[string]string{}
-	c.origins = map[string]string{}
+	c.envOrigins = map[string]string{}
 
-	for _, item := range c.list(image.KeyEnvFiles) {
-		c.readEnvFile(image.ParseEnvFile(item), own)
+	for _, item := range c.listValue(image.KeyEnvFiles) {
+		c.readEnvFile(image.ParseEnvFile(item), recipeEnv)
 	}
 
 	interpolated := c.spec.InterpolatedNames()
-	for name, value := range own {
-		c.env[name], c.origins[name] = value, c.originOf(name, interpolated[name])
+	for name, value := range recipeEnv {
+		c.env[name], c.envOrigins[name] = value, c.originOf(name, interpolated[name])
 	}
 
 	c.unmarkEnv()
-	c.programOutside = c.outside
+	c.programExternalValues = c.externalValues
 	c.program.Unset = slices.Compact(slices.Sorted(slices.Values(c.program.Unset)))
 }
 
 // readEnvFile adds the variables of one item of env-files to c.env. Its values can refer to the variables of the
 // project, then of the recipe, then of earlier files (resolveEnvironment in compose-go).
-func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
+func (c *component) readEnvFile(item image.EnvFile, recipeEnv map[string]string) {
 	if c.sourceDir != "" && !filepath.IsAbs(item.Path) {
 		item.Path = filepath.Join(c.sourceDir, item.Path)
 	}
 
 	var reads []string
-	file := c.path(item.Path, &reads)
-	c.inputs = append(c.inputs, file)
+	file := c.resolveReadPath(item.Path, &reads)
+	c.inputFiles = append(c.inputFiles, file)
 	// A folder with this name may be a virtualenv.
 	if info, err := os.Stat(file); err == nil && info.IsDir() && item.Optional {
 		return
@@ -226,7 +227,7 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 
 	if item.Lab && c.Environment != "" {
 		if reads == nil {
-			c.unread = append(c.unread, file)
+			c.skippedLabFiles = append(c.skippedLabFiles, file)
 		}
 		return
 	}
@@ -234,21 +235,21 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 	text, err := readText(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if !item.Optional {
-			c.fail(image.KeyEnvFiles, "%s", c.missing(file))
+			c.addProblem(image.KeyEnvFiles, "%s", c.missingFileMessage(file))
 		}
 		return
 	}
 
 	var values map[string]string
 	if err == nil && item.Raw {
-		values = parseRaw(text, c.lookup)
+		values = parseRawEnvFile(text, c.lookupVariable)
 	} else if err == nil {
 		values, err = ParseDotenv(text, func(name string) (string, bool) {
-			if value, set := c.lookup(name); set {
+			if value, set := c.lookupVariable(name); set {
 				return value, true
 			}
 
-			value, set := own[name]
+			value, set := recipeEnv[name]
 			if !set {
 				value, set = c.env[name]
 			}
@@ -258,25 +259,25 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 	}
 
 	if err != nil {
-		c.fail(image.KeyEnvFiles, "read %s: %w", c.shown(file), err)
+		c.addProblem(image.KeyEnvFiles, "read %s: %w", c.displayPath(file), err)
 	}
 
-	c.reads = append(c.reads, reads...)
+	c.externalReads = append(c.externalReads, reads...)
 
 	if c.Environment != "" && filepath.Base(file) == dotenvFile && len(values) > 0 {
-		c.noteEnvFile(file, func(f *template.EnvFile) { f.ReadAt = c.place(image.KeyEnvFiles) })
+		c.noteEnvFile(file, func(f *template.EnvFile) { f.ReadAt = c.keyPosition(image.KeyEnvFiles) })
 	}
 
 	for name, value := range values {
 		c.env[name] = value
-		c.origins[name] = c.shown(file)
+		c.envOrigins[name] = c.displayPath(file)
 		c.recordExternalValue(name, withoutMarks(value))
 	}
 }
 
 // parseRawEnvFile parses a file as docker run --env-file does (pkg/kvfile of docker/cli). Quotes and dollar signs are
 // kept literally.
-func parseRaw(text string, lookup func(string) (string, bool)) map[string]string {
+func parseRawEnvFile(text string, lookup func(string) (string, bool)) map[string]string {
 	values := map[string]string{}
 	for line := range strings.Lines(text) {
 		name, value, set := strings.Cut(strings.TrimLeft(strings.TrimRight(line, "\r\n"), " \t"), "=")
@@ -296,7 +297,7 @@ func parseRaw(text string, lookup func(string) (string, bool)) map[string]string
 }
 
 // minSecretLength keeps common words from being masked.
-const shortestSecret = 8
+const minSecretLength = 8
 
 // secretsIn returns the values whose names suggest a secret, and the passwords in URLs, sorted.
 func secretsIn(values map[string]string) (list []string) {
@@ -307,7 +308,7 @@ func secretsIn(values map[string]string) (list []string) {
 			continue
 		}
 
-		if len(value) >= shortestSecret {
+		if len(value) >= minSecretLength {
 			list = append(list, value)
 		}
 	}

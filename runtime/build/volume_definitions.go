@@ -15,42 +15,42 @@ func (c *component) defineVolume(name string) {
 	key := image.KeyVolume + name
 	c.checkSameDefinition(name)
 
-	c.outside = nil
-	definition, err := image.ParseVolumeDefinition(name, c.list(key))
+	c.externalValues = nil
+	definition, err := image.ParseVolumeDefinition(name, c.listValue(key))
 	if err != nil {
-		c.fail(key, "%w", err)
+		c.addProblem(key, "%w", err)
 		return
 	}
 
 	if folder := definition.BindPath(); folder != "" {
-		definition.Options[image.DeviceOption] = c.absolute(folder)
+		definition.Options[image.DeviceOption] = c.absolutePath(folder)
 	}
 	if c.Environment != "" {
-		definition = c.forEnvironment(name, definition)
+		definition = c.adaptVolumeToEnvironment(name, definition)
 	}
 
-	secrets := secretsIn(c.outside)
+	secrets := secretsIn(c.externalValues)
 	for option, value := range definition.Options {
 		if slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(value, secret) }) {
-			definition.Options[option] = c.sealed(key, value)
+			definition.Options[option] = c.sealValue(key, value)
 		}
 	}
 
-	maps.Copy(c.container, definition.Properties(name))
+	maps.Copy(c.containerProperties, definition.Properties(name))
 }
 
 // adaptVolumeToEnvironment returns the definition that a volume gets in an environment. A fixed name and a folder of
 // the project apply only to the lab, because all environments on one engine would otherwise share their data.
-func (c *component) forEnvironment(name string, d image.VolumeDefinition) image.VolumeDefinition {
+func (c *component) adaptVolumeToEnvironment(name string, d image.VolumeDefinition) image.VolumeDefinition {
 	if d.External {
 		return d
 	}
 
 	folder := d.BindPath()
-	if folder != "" && c.CopiesMounts && isBelow(c.tree, realPath(folder)) {
+	if folder != "" && c.CopiesMounts && isWithin(c.workTree, realPath(folder)) {
 		c.notes = append(c.notes,
 			fmt.Sprintf("only the lab keeps the volume %s in %s: here it is a volume of the environment",
-				name, c.shown(folder)))
+				name, c.displayPath(folder)))
 		return image.VolumeDefinition{}
 	}
 
@@ -66,7 +66,7 @@ func (c *component) forEnvironment(name string, d image.VolumeDefinition) image.
 // split its data.
 func (c *component) checkSameDefinition(name string) {
 	key := image.KeyVolume + name
-	if !c.has(key) {
+	if !c.hasKey(key) {
 		return
 	}
 
@@ -79,18 +79,18 @@ func (c *component) checkSameDefinition(name string) {
 		spec := c.Template.Images[other]
 		if slices.ContainsFunc(spec.List(image.KeyVolumes), mountsIt) &&
 			!slices.Equal(spec.List(key), c.spec.List(key)) {
-			c.fail(key, "%s mounts this volume too, so it needs the same line", other)
+			c.addProblem(key, "%s mounts this volume too, so it needs the same line", other)
 		}
 	}
 }
 
 // checkDefinitionsAreUsed records a problem for each volume that the component defines but does not mount.
 func (c *component) checkDefinitionsAreUsed() {
-	mounts := image.Mounts(c.container)
-	for _, name := range c.names(image.KeyVolume) {
+	mounts := image.Mounts(c.containerProperties)
+	for _, name := range c.keySuffixes(image.KeyVolume) {
 		isMounted := slices.ContainsFunc(mounts, func(v image.Volume) bool { return v.Source == name })
 		if !isMounted {
-			c.fail(image.KeyVolume+name, "the key volumes has no volume %s", name)
+			c.addProblem(image.KeyVolume+name, "the key volumes has no volume %s", name)
 		}
 	}
 }

@@ -28,11 +28,12 @@ import (
 func Application(ctx context.Context, oldDir, newDir, environment, folder string) ([]api.FileDiff, error) {
 	old := version{folder: folder}
 	next := version{folder: folder}
-	if err := errors.Join(old.read(ctx, oldDir, environment), next.read(ctx, newDir, environment)); err != nil {
+	if err := errors.Join(old.readApplication(ctx, oldDir, environment),
+		next.readApplication(ctx, newDir, environment)); err != nil {
 		return nil, err
 	}
 
-	if err := errors.Join(old.unpack(next), next.unpack(old)); err != nil {
+	if err := errors.Join(old.unpackChanged(next), next.unpackChanged(old)); err != nil {
 		return nil, err
 	}
 
@@ -50,7 +51,7 @@ type packKey struct{ source, digest string }
 
 // readApplication collects the files of the application in dir. It lists the packs of large sources without unpacking
 // them.
-func (v *version) read(ctx context.Context, dir, environment string) error {
+func (v *version) readApplication(ctx context.Context, dir, environment string) error {
 	v.files = Tree{}
 
 	v.packs = map[packKey]sources.Part{}
@@ -66,18 +67,18 @@ func (v *version) read(ctx context.Context, dir, environment string) error {
 				v.packs[packKey{source, p.SHA256}] = p
 				continue
 			}
-			v.add(path.Join(source, p.Name), File{p.SHA256, p.Size, p.Executable(), contentOf(p)})
+			v.addFile(path.Join(source, p.Name), File{p.SHA256, p.Size, p.Executable(), contentReader(p)})
 		}
 	}
 
-	return v.readModel(os.DirFS(filepath.Join(dir, loaded.Base)), deployed(loaded, environment))
+	return v.readModel(os.DirFS(filepath.Join(dir, loaded.Base)), deployedFilter(loaded, environment))
 }
 
 // addFile adds a file under its path in the project. name is relative to the model.
-func (v *version) add(name string, f File) { v.files[api.Origin{Folder: v.folder}.Path(name)] = f }
+func (v *version) addFile(name string, f File) { v.files[api.Origin{Folder: v.folder}.Path(name)] = f }
 
 // contentReader returns a function that reads the content of a part.
-func contentOf(p sources.Part) func() ([]byte, error) {
+func contentReader(p sources.Part) func() ([]byte, error) {
 	return func() ([]byte, error) {
 		var b bytes.Buffer
 		err := p.Write(&b)
@@ -90,7 +91,7 @@ func contentOf(p sources.Part) func() ([]byte, error) {
 const SettingsFolder = ".roboconf"
 
 // deployedFilter returns a function that reports whether a file or folder of a model is deployed to an environment.
-func deployed(loaded *load.Result, environment string) func(name string, folder bool) bool {
+func deployedFilter(loaded *load.Result, environment string) func(name string, folder bool) bool {
 	stored := loaded.Stored()
 	plain := loaded.PlainSources()
 	own := config.VariablesFile(environment)
@@ -132,7 +133,7 @@ func (v *version) readModel(fsys fs.FS, wanted func(name string, folder bool) bo
 		size, err := io.Copy(sum, f)
 		read := func() ([]byte, error) { return fs.ReadFile(fsys, name) }
 		// The mode is left out, because copies of an application do not keep it.
-		v.add(name, File{ID: fmt.Sprintf("%x", sum.Sum(nil)), Size: size, Read: read})
+		v.addFile(name, File{ID: fmt.Sprintf("%x", sum.Sum(nil)), Size: size, Read: read})
 
 		return err
 	})
@@ -140,7 +141,7 @@ func (v *version) readModel(fsys fs.FS, wanted func(name string, folder bool) bo
 
 // unpackChanged adds the files of the packs that the other version does not have. After the first 64 MiB, it keeps only
 // their digests.
-func (v *version) unpack(other version) error {
+func (v *version) unpackChanged(other version) error {
 	room := 64 << 20
 	for key, p := range v.packs {
 		if _, same := other.packs[key]; same {
@@ -154,7 +155,7 @@ func (v *version) unpack(other version) error {
 				f.Read = func() ([]byte, error) { return data, nil }
 			}
 
-			v.add(path.Join(key.source, name), f)
+			v.addFile(path.Join(key.source, name), f)
 		})
 		if err != nil {
 			return err

@@ -16,9 +16,9 @@ import (
 
 // These are the limits of a diff. Beyond them, it lists only the names of files.
 const (
-	MaxFile  = 256 << 10 // the size of one file, in bytes
-	maxHunks = 2 << 20   // the total size of all hunks, in bytes
-	maxRead  = 300       // the number of files that are read
+	MaxFile      = 256 << 10 // the size of one file, in bytes
+	maxHunkBytes = 2 << 20   // the total size of all hunks, in bytes
+	maxFilesRead = 300       // the number of files that are read
 )
 
 // File is one version of a file.
@@ -54,10 +54,10 @@ func Compare(old, next Tree) (list []api.FileDiff) {
 		case a.ID == b.ID:
 		case IsPrivate(name):
 			d.Omitted = api.OmitPrivate
-		case max(a.Size, b.Size) > MaxFile, size > maxHunks, read >= maxRead:
+		case max(a.Size, b.Size) > MaxFile, size > maxHunkBytes, read >= maxFilesRead:
 			d.Omitted = api.OmitLarge
 		default:
-			addLines(&d, a, b)
+			addLineDiff(&d, a, b)
 			size += len(d.Hunks)
 			read++
 		}
@@ -86,7 +86,7 @@ func (f File) content() (string, bool) {
 
 // addLineDiff fills d with the masked differences between two versions of a file, or with the reason why they are
 // omitted.
-func addLines(d *api.FileDiff, a, b File) {
+func addLineDiff(d *api.FileDiff, a, b File) {
 	before, hasBefore := a.content()
 	after, hasAfter := b.content()
 	switch both := before + "\n" + after; {

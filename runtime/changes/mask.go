@@ -11,24 +11,24 @@ import (
 const mask = "***"
 
 var (
-	privateFile = regexp.MustCompile(`(?i)(^|/)(\.env(rc|\..*)?|[^/]*\.(env|pem|key|p12|pfx|jks|keystore|tfvars|secret)|` +
+	privateFilePattern = regexp.MustCompile(`(?i)(^|/)(\.env(rc|\..*)?|[^/]*\.(env|pem|key|p12|pfx|jks|keystore|tfvars|secret)|` +
 		`id_(rsa|dsa|ecdsa|ed25519)|\.(netrc|npmrc|pypirc|pgpass|htpasswd)|kubeconfig)$|(^|/)\.?secrets?/`)
-	codeFile = regexp.MustCompile(`\.(py|rb|go|rs|java|kt|scala|cs|php|[cm]?[jt]sx?|vue|exs?|c|cc|cpp|h|swift)$`)
+	codeFilePattern = regexp.MustCompile(`\.(py|rb|go|rs|java|kt|scala|cs|php|[cm]?[jt]sx?|vue|exs?|c|cc|cpp|h|swift)$`)
 
-	word      = regexp.MustCompile(`[A-Za-z_][\w.-]*`)
-	separator = regexp.MustCompile(`^["'\])]*[\s=:,>]*`)
-	literal   = regexp.MustCompile(`"(\\.|[^"\\])*("|$)|'(\\.|[^'\\])*('|$)|` + "`[^`]*(`|$)")
-	reference = regexp.MustCompile(`^["']?(\$\{(secret:|env:)?[\w.-]+\}|\{\{[\w .]+\}\}|true|false|)["']?[;,]?$`)
-	inAddress = regexp.MustCompile(`(://)[^/\s]+(@)|(\$\{sealed:)[^}]*(\})|(?i:([?&]sig(?:nature)?=|bearer ))[^&\s"']+`)
-	inDSN     = regexp.MustCompile(`:[^\s"']+(@(tcp|unix)\()`) // a DSN of go-sql-driver/mysql
-	longWord  = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
+	identifierPattern    = regexp.MustCompile(`[A-Za-z_][\w.-]*`)
+	separatorPattern     = regexp.MustCompile(`^["'\])]*[\s=:,>]*`)
+	stringLiteralPattern = regexp.MustCompile(`"(\\.|[^"\\])*("|$)|'(\\.|[^'\\])*('|$)|` + "`[^`]*(`|$)")
+	harmlessValuePattern = regexp.MustCompile(`^["']?(\$\{(secret:|env:)?[\w.-]+\}|\{\{[\w .]+\}\}|true|false|)["']?[;,]?$`)
+	inlineSecretPattern  = regexp.MustCompile(`(://)[^/\s]+(@)|(\$\{sealed:)[^}]*(\})|(?i:([?&]sig(?:nature)?=|bearer ))[^&\s"']+`)
+	dsnPasswordPattern   = regexp.MustCompile(`:[^\s"']+(@(tcp|unix)\()`) // a DSN of go-sql-driver/mysql
+	longWordPattern      = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
 )
 
 // IsPrivate reports whether the name of a file suggests that it contains keys or passwords.
 func IsPrivate(name string) bool {
 	base := path.Base(name)
-	return !codeFile.MatchString(name) &&
-		(privateFile.MatchString(name) || secret.IsName(strings.TrimSuffix(base, path.Ext(base))))
+	return !codeFilePattern.MatchString(name) &&
+		(privateFilePattern.MatchString(name) || secret.IsName(strings.TrimSuffix(base, path.Ext(base))))
 }
 
 // HasPrivateKey reports whether a text contains a private key in PEM or PGP format.
@@ -40,7 +40,7 @@ func HasPrivateKey(text string) bool {
 // PASSWORD, it masks the string literals in source code, and the whole value in any other file. A value continues in
 // lines that are indented further, after a backslash, within triple quotes, and in a following line "value:".
 func maskedLines(name, content string) (lines []string) {
-	code := codeFile.MatchString(name)
+	isCode := codeFilePattern.MatchString(name)
 
 	// depth is the indentation of the line that has the name of a secret, or -1 outside of its value.
 	depth := -1
@@ -56,11 +56,11 @@ func maskedLines(name, content string) (lines []string) {
 		case quoted:
 			masked = line[:indent] + mask
 		case depth >= 0 && (indent > depth || joined || strings.HasPrefix(strings.TrimLeft(body, `"<`), "value")):
-			masked = line[:indent] + maskValue(body, code)
+			masked = line[:indent] + maskValue(body, isCode)
 		default:
 			depth = -1
-			if at := valueAfterName(line); at >= 0 {
-				masked = line[:at] + maskValue(line[at:], code && !isInText(line[:at]))
+			if at := secretValueIndex(line); at >= 0 {
+				masked = line[:at] + maskValue(line[at:], isCode && !endsInStringOrComment(line[:at]))
 				depth = indent
 			}
 		}
@@ -79,44 +79,44 @@ func maskedLines(name, content string) (lines []string) {
 
 // secretValueIndex returns the index of the value that follows the first name of a secret in a line, or -1 if the line
 // has no such name.
-func valueAfterName(line string) int {
-	for _, at := range word.FindAllStringIndex(line, -1) {
+func secretValueIndex(line string) int {
+	for _, at := range identifierPattern.FindAllStringIndex(line, -1) {
 		name := line[at[0]:at[1]]
 		ofLanguage := name == "secret" &&
 			(strings.HasSuffix(line[:at[0]], "${") || strings.HasSuffix(line[:at[0]], "random["))
-		if !ofLanguage && secret.IsLikely(underscores.Replace(name), "value") {
-			return at[1] + len(separator.FindString(line[at[1]:]))
+		if !ofLanguage && secret.IsLikely(underscoreReplacer.Replace(name), "value") {
+			return at[1] + len(separatorPattern.FindString(line[at[1]:]))
 		}
 	}
 
 	return -1
 }
 
-var underscores = strings.NewReplacer(".", "_", "-", "_")
+var underscoreReplacer = strings.NewReplacer(".", "_", "-", "_")
 
 // endsInStringOrComment reports whether the start of a line of source code ends inside a string literal or a comment.
-func isInText(start string) bool {
+func endsInStringOrComment(start string) bool {
 	open := func(quote string) bool { return strings.Count(start, quote)%2 == 1 }
 	return open(`"`) || open("'") || open("`") || strings.Contains(start, "#") || strings.Contains(start, "//")
 }
 
 // maskValue masks the value of a secret. It keeps references to variables, booleans and empty values. In source code,
 // it masks only string literals.
-func maskValue(value string, code bool) string {
+func maskValue(value string, isCode bool) string {
 	switch {
-	case reference.MatchString(value):
+	case harmlessValuePattern.MatchString(value):
 		return value
-	case code:
-		return literal.ReplaceAllString(value, `"`+mask+`"`)
+	case isCode:
+		return stringLiteralPattern.ReplaceAllString(value, `"`+mask+`"`)
 	}
 	return mask
 }
 
 // maskByShape masks text whose form suggests a secret: credentials in URLs, sealed values and long random words.
 func maskByShape(line string) string {
-	line = inAddress.ReplaceAllString(line, "${1}${3}${5}"+mask+"${2}${4}")
-	line = inDSN.ReplaceAllString(line, ":"+mask+"${1}")
-	return longWord.ReplaceAllStringFunc(line, func(w string) string {
+	line = inlineSecretPattern.ReplaceAllString(line, "${1}${3}${5}"+mask+"${2}${4}")
+	line = dsnPasswordPattern.ReplaceAllString(line, ":"+mask+"${1}")
+	return longWordPattern.ReplaceAllStringFunc(line, func(w string) string {
 		if strings.ContainsAny(w, "0123456789") {
 			return mask
 		}

@@ -16,9 +16,9 @@ import (
 
 const (
 	cacheFormat = 1
-	cacheLife   = 30 * 24 * time.Hour
+	cacheMaxAge = 30 * 24 * time.Hour
 	// minCachedWeight is the weight below which reading a source is faster than writing its cache.
-	minCached = 8 << 20
+	minCachedWeight = 8 << 20
 )
 
 // timePrecision is how old a file must be before any further change is certain to give it a different timestamp. Some
@@ -26,7 +26,7 @@ const (
 var timePrecision = 2 * time.Second
 
 // cacheEntry is what the cache stores about a part.
-type content struct {
+type cacheEntry struct {
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
 }
@@ -34,10 +34,10 @@ type content struct {
 // cache stores the digests of the parts of one source, keyed by the stamps of their files. It lives in the user's cache
 // folder. Its errors are ignored, because without it the files are simply read again.
 type cache struct {
-	file     string // "" if nothing is cached
-	settled  time.Time
-	previous map[string]content
-	now      map[string]content
+	file          string // "" if nothing is cached
+	trustedBefore time.Time
+	previous      map[string]cacheEntry
+	current       map[string]cacheEntry
 }
 
 // openCache reads the cache of the source. listed is the time just before the files of the parts were listed. A small
@@ -51,15 +51,15 @@ func (s source) openCache(parts []Part, listed time.Time) *cache {
 	}
 
 	dir, err := os.UserCacheDir()
-	if err != nil || weight < minCached {
+	if err != nil || weight < minCachedWeight {
 		return &cache{}
 	}
 
-	name := fmt.Sprintf("%x.json", sha256.Sum256(fmt.Appendf(nil, "%d %q %q", cacheFormat, s.model, s.dir)))
+	name := fmt.Sprintf("%x.json", sha256.Sum256(fmt.Appendf(nil, "%d %q %q", cacheFormat, s.modelDir, s.dir)))
 	c := &cache{
-		file:    filepath.Join(dir, "roboconf", "sources", name),
-		settled: listed.Add(-timePrecision),
-		now:     map[string]content{},
+		file:          filepath.Join(dir, "roboconf", "sources", name),
+		trustedBefore: listed.Add(-timePrecision),
+		current:       map[string]cacheEntry{},
 	}
 
 	if text, err := os.ReadFile(c.file); err != nil || json.Unmarshal(text, &c.previous) != nil {
@@ -71,15 +71,15 @@ func (s source) openCache(parts []Part, listed time.Time) *cache {
 
 // stampOf returns a digest of the metadata of a part's files. It returns "" if one of them changed too recently for its
 // metadata to be trusted, or if nothing is cached.
-func (c *cache) stamp(p Part) string {
+func (c *cache) stampOf(p Part) string {
 	if c.file == "" {
 		return ""
 	}
 
 	data := []byte(p.Mode)
 	for _, f := range p.files {
-		changed, inode := identity(f.Info)
-		if !changed.Before(c.settled) {
+		changed, inode := changeTimeAndInode(f.Info)
+		if !changed.Before(c.trustedBefore) {
 			return ""
 		}
 
@@ -97,22 +97,22 @@ func (c *cache) stamp(p Part) string {
 
 // fillFromCache sets the size and digest of p if the cache has them, and keeps that entry for the next save. It returns
 // whether the cache had them.
-func (c *cache) complete(p *Part) bool {
-	stamp := c.stamp(*p)
+func (c *cache) fillFromCache(p *Part) bool {
+	stamp := c.stampOf(*p)
 	found, known := c.previous[stamp]
 	known = known && isDigest(found.SHA256)
 	if known {
 		p.Size = found.Size
 		p.SHA256 = found.SHA256
-		c.now[stamp] = found
+		c.current[stamp] = found
 	}
 
 	return known
 }
 
 func (c *cache) add(p Part) {
-	if stamp := c.stamp(p); stamp != "" {
-		c.now[stamp] = content{p.Size, p.SHA256}
+	if stamp := c.stampOf(p); stamp != "" {
+		c.current[stamp] = cacheEntry{p.Size, p.SHA256}
 	}
 }
 
@@ -120,16 +120,16 @@ func (c *cache) add(p Part) {
 // cacheMaxAge.
 func (c *cache) save() {
 	dir := filepath.Dir(c.file)
-	if maps.Equal(c.previous, c.now) || os.MkdirAll(dir, 0o700) != nil {
+	if maps.Equal(c.previous, c.current) || os.MkdirAll(dir, 0o700) != nil {
 		return
 	}
 
-	text, _ := json.Marshal(c.now) // The entries always marshal.
+	text, _ := json.Marshal(c.current) // The entries always marshal.
 	_ = atomicfile.Write(c.file, text, 0o600)
 
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > cacheLife {
+		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > cacheMaxAge {
 			_ = os.Remove(filepath.Join(dir, e.Name()))
 		}
 	}

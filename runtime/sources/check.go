@@ -21,24 +21,24 @@ type Disk struct {
 }
 
 // Open opens a file. Its name may begin with "..".
-func (d Disk) Open(name string) (fs.File, error) { return os.Open(d.path(name)) }
+func (d Disk) Open(name string) (fs.File, error) { return os.Open(d.hostPath(name)) }
 
 // Stat describes a file. Its name may begin with "..".
-func (d Disk) Stat(name string) (fs.FileInfo, error) { return os.Stat(d.path(name)) }
+func (d Disk) Stat(name string) (fs.FileInfo, error) { return os.Stat(d.hostPath(name)) }
 
 // hostPath joins Dir and name without cleaning the result. The operating system must resolve "..", because Dir may be a
 // symbolic link.
-func (d Disk) path(name string) string {
+func (d Disk) hostPath(name string) string {
 	return d.Dir + string(filepath.Separator) + filepath.FromSlash(name)
 }
 
 // Problems returns the problems for which a deployment would refuse a source, and a finding about files that it would
 // send although git ignores them.
 func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
-	s := open(d.Dir, r, dir)
+	s := newSource(d.Dir, r, dir)
 
 	if git {
-		_, refused := s.list(d.Context)
+		_, refused := s.listFiles(d.Context)
 		return refused
 	}
 
@@ -51,7 +51,7 @@ func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 		}})
 	}
 
-	view, err := s.query().View(d.Context)
+	view, err := s.gitQuery().View(d.Context)
 	if err != nil {
 		return found // This source works without git.
 	}
@@ -70,7 +70,7 @@ func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 // walkPlain returns the regular files that a source without load.KeySourceFiles sends, their total size, and the
 // findings about their names. It stops once it has more files than an application may have.
 func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
-	fsys := os.DirFS(s.model)
+	fsys := os.DirFS(s.modelDir)
 	// Package check reports invalid patterns and unreadable files.
 	rules, _ := recipe.ReadIgnore(fsys)
 	_ = fs.WalkDir(fsys, s.name, func(name string, d fs.DirEntry, err error) error {

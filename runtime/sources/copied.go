@@ -52,13 +52,13 @@ func CopiedOf(app string) (list []Copied) {
 			continue
 		}
 
-		s := open(app, loaded, o.Source)
+		s := newSource(app, loaded, o.Source)
 		if !used[name] || s.isBuiltFor(name) {
 			return nil
 		}
 
-		ofModel := s.ofModel()
-		c := Copied{name, s.query(), nil, func(name string) bool { return ofModel(gitfiles.File{Name: name}) }}
+		ofModel := s.modelFileFilter()
+		c := Copied{name, s.gitQuery(), nil, func(name string) bool { return ofModel(gitfiles.File{Name: name}) }}
 		for _, file := range slices.Concat(buildScripts, s.labFiles(), []string{packages.Procfile, packages.Aptfile}) {
 			c.Planned = append(c.Planned, filepath.Join(s.dir, file))
 		}

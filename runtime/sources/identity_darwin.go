@@ -7,7 +7,7 @@ import (
 )
 
 // changeTimeAndInode returns the ctime of a file, which no program can set back, and its inode.
-func identity(info fs.FileInfo) (changed time.Time, inode uint64) {
+func changeTimeAndInode(info fs.FileInfo) (changed time.Time, inode uint64) {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return time.Unix(st.Ctimespec.Unix()), st.Ino
 	}

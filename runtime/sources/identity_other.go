@@ -9,4 +9,4 @@ import (
 
 // changeTimeAndInode returns the modification time of a file, and no inode, because this system provides neither ctime
 // nor inode.
-func identity(info fs.FileInfo) (changed time.Time, inode uint64) { return info.ModTime(), 0 }
+func changeTimeAndInode(info fs.FileInfo) (changed time.Time, inode uint64) { return info.ModTime(), 0 }

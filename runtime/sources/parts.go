@@ -39,9 +39,9 @@ type Part struct {
 // These numbers control how files are grouped into packs. The weight of a file is its size plus fileWeight. Changing
 // them changes the version of every large source.
 const (
-	maxSingle  = 2000    // a source with at most this many files has no packs
-	packSize   = 1 << 20 // the mean weight of a pack; a larger file is a separate part
-	fileWeight = 8 << 10 // the weight of a file besides its bytes
+	maxUnpackedFiles = 2000    // a source with at most this many files has no packs
+	packSize         = 1 << 20 // the mean weight of a pack; a larger file is a separate part
+	fileWeight       = 8 << 10 // the weight of a file besides its bytes
 )
 
 // errChanged means that files changed after they were listed or hashed.
@@ -49,7 +49,7 @@ var errChanged = i18n.Errorf("it changed while it was read; try again")
 
 // retryIfChanged calls read up to three times while it fails with errChanged, which happens when the user saves a file
 // in the meantime.
-func again(read func() error) (err error) {
+func retryIfChanged(read func() error) (err error) {
 	for range 3 {
 		if err = read(); !errors.Is(err, errChanged) {
 			break
@@ -61,25 +61,25 @@ func again(read func() error) (err error) {
 // Read returns the parts of a source of the application in a folder, sorted by name. It does not read the files of a
 // large source that have not changed since the last call.
 func Read(ctx context.Context, app string, loaded *load.Result, name string) (parts []Part, err error) {
-	s := open(app, loaded, name)
-	if isStored(s.model) {
-		return readStored(s.model, name)
+	s := newSource(app, loaded, name)
+	if isStored(s.modelDir) {
+		return readStored(s.modelDir, name)
 	}
 
 	if info, err := os.Stat(s.dir); err != nil || !info.IsDir() {
 		return nil, i18n.Errorf("there is no source folder %s", s.dir)
 	}
 
-	err = again(func() error {
+	err = retryIfChanged(func() error {
 		begun := time.Now()
 
-		files, refused := s.list(ctx)
-		if err := refusal(refused); err != nil {
+		files, refused := s.listFiles(ctx)
+		if err := refusalError(refused); err != nil {
 			return err
 		}
 
-		parts = s.divide(files)
-		return s.digest(ctx, parts, begun)
+		parts = s.splitIntoParts(files)
+		return s.computeDigests(ctx, parts, begun)
 	})
 
 	return parts, err
@@ -87,29 +87,29 @@ func Read(ctx context.Context, app string, loaded *load.Result, name string) (pa
 
 // splitIntoParts groups sorted files into parts. Where a pack ends depends only on the name and size of its last file,
 // so a new or changed file changes one pack, and rarely two.
-func (s source) divide(files []gitfiles.File) (parts []Part) {
-	classOf := s.classes()
+func (s source) splitIntoParts(files []gitfiles.File) (parts []Part) {
+	classOf := s.packClassifier()
 	// openPacks maps each class to the index of the pack that takes its next file.
-	open := map[string]int{}
+	openPacks := map[string]int{}
 	for i, f := range files {
 		one := files[i : i+1 : i+1]
 
-		if len(files) <= maxSingle || f.Info.Size() >= packSize {
+		if len(files) <= maxUnpackedFiles || f.Info.Size() >= packSize {
 			parts = append(parts, Part{Name: f.Name, Mode: modeOf(f.Info), dir: s.dir, files: one})
 			continue
 		}
 
 		class := classOf(f.Name)
-		if at, ok := open[class]; ok {
+		if at, ok := openPacks[class]; ok {
 			parts[at].files = append(parts[at].files, f)
 		} else {
-			open[class] = len(parts)
+			openPacks[class] = len(parts)
 			parts = append(parts, Part{Name: f.Name, Mode: message.ModePack, dir: s.dir, files: one})
 		}
 
 		if sum := sha256.Sum256([]byte(f.Name)); int64(binary.BigEndian.Uint32(sum[:])%packSize) < f.Info.Size()+
 			fileWeight {
-			delete(open, class)
+			delete(openPacks, class)
 		}
 	}
 
@@ -118,7 +118,7 @@ func (s source) divide(files []gitfiles.File) (parts []Part) {
 
 // packClassifier returns a function whose result is equal for files that may share a pack. The patterns of the sync key
 // then match the name of a pack exactly if they match all of its files.
-func (s source) classes() func(name string) string {
+func (s source) packClassifier() func(name string) string {
 	var patterns []string
 	for component, o := range s.loaded.Overlays { // sorted below
 		if sync := s.loaded.App.Graph.Policy(component).Sync; o.Git && o.Source == s.name && sync != "" {
@@ -138,28 +138,28 @@ func (s source) classes() func(name string) string {
 
 // normalizedPermissions returns the permissions of a file, readable for its owner and not writable for anyone else.
 // Write access for others only comes from the user's umask.
-func permissions(info fs.FileInfo) fs.FileMode { return info.Mode().Perm()&^0o022 | 0o400 }
+func normalizedPermissions(info fs.FileInfo) fs.FileMode { return info.Mode().Perm()&^0o022 | 0o400 }
 
 func modeOf(info fs.FileInfo) string {
 	if info.Mode()&fs.ModeSymlink != 0 {
 		return message.ModeLink
 	}
-	return message.ModeOf(permissions(info))
+	return message.ModeOf(normalizedPermissions(info))
 }
 
 // computeDigests sets the size and digest of each part in place, and updates the cache. listed is the time just before
 // the files were listed.
-func (s source) digest(ctx context.Context, parts []Part, listed time.Time) error {
+func (s source) computeDigests(ctx context.Context, parts []Part, listed time.Time) error {
 	known := s.openCache(parts, listed)
 	var unknown []*Part
 	for i := range parts {
-		if !known.complete(&parts[i]) {
+		if !known.fillFromCache(&parts[i]) {
 			unknown = append(unknown, &parts[i])
 		}
 	}
 
 	for p, err := range parallel.Map(unknown, func(p *Part) (err error) {
-		p.SHA256, p.Size, err = p.copyTo(io.Discard)
+		p.SHA256, p.Size, err = p.writeAndHash(io.Discard)
 		return err
 	}) {
 		if err = errors.Join(err, ctx.Err()); err != nil {
@@ -173,17 +173,17 @@ func (s source) digest(ctx context.Context, parts []Part, listed time.Time) erro
 }
 
 // byteCounter counts the bytes that are written to it.
-type counter struct{ n int64 }
+type byteCounter struct{ n int64 }
 
-func (c *counter) Write(data []byte) (int, error) {
+func (c *byteCounter) Write(data []byte) (int, error) {
 	c.n += int64(len(data))
 	return len(data), nil
 }
 
 // writeAndHash writes the content of a part to w, and returns its digest and size.
-func (p Part) copyTo(w io.Writer) (digest string, size int64, err error) {
+func (p Part) writeAndHash(w io.Writer) (digest string, size int64, err error) {
 	sum := sha256.New()
-	count := &counter{}
+	count := &byteCounter{}
 	err = p.Write(io.MultiWriter(w, sum, count))
 	return hex.EncodeToString(sum.Sum(nil)), count.n, err
 }
@@ -195,7 +195,7 @@ func (p Part) Write(w io.Writer) error {
 	case p.files == nil:
 		return copyFile(w, filepath.Join(p.dir, p.SHA256), p.Size, buffer)
 	case p.Mode == message.ModeLink:
-		target, err := p.target(p.files[0])
+		target, err := p.linkTarget(p.files[0])
 		if err == nil {
 			_, err = io.WriteString(w, target)
 		}
@@ -206,7 +206,7 @@ func (p Part) Write(w io.Writer) error {
 
 	pack := tar.NewWriter(w)
 	for _, f := range p.files {
-		if err := p.addTo(pack, f, buffer); err != nil {
+		if err := p.addToPack(pack, f, buffer); err != nil {
 			return err
 		}
 	}
@@ -215,12 +215,12 @@ func (p Part) Write(w io.Writer) error {
 }
 
 // addToPack adds a file to a pack. Times and owners are left out, so that equal files give an equal pack everywhere.
-func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error) {
+func (p Part) addToPack(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error) {
 	header := tar.Header{Name: load.SourceFiles + "/" + f.Name, Format: tar.FormatPAX}
 
 	if f.Info.Mode()&fs.ModeSymlink != 0 {
 		header.Typeflag = tar.TypeSymlink
-		header.Linkname, err = p.target(f)
+		header.Linkname, err = p.linkTarget(f)
 		if err != nil {
 			return err
 		}
@@ -228,7 +228,7 @@ func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error
 	}
 
 	header.Size = f.Info.Size()
-	header.Mode = int64(permissions(f.Info))
+	header.Mode = int64(normalizedPermissions(f.Info))
 
 	if err := pack.WriteHeader(&header); err != nil {
 		return err
@@ -237,7 +237,7 @@ func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error
 	return copyFile(pack, filepath.Join(p.dir, f.Name), header.Size, buffer)
 }
 
-func (p Part) target(link gitfiles.File) (string, error) {
+func (p Part) linkTarget(link gitfiles.File) (string, error) {
 	target, err := os.Readlink(filepath.Join(p.dir, link.Name))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = i18n.Errorf("read %s: %w", link.Name, errChanged)

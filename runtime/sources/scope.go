@@ -14,13 +14,13 @@ import (
 
 // Scope implements watch.Scope for an application with git sources. It says which files and folders to watch.
 type Scope struct {
-	model  string
-	stored func(name string, folder bool) bool // see load.Result.Stored
-	views  []view
+	modelDir string
+	stored   func(name string, folder bool) bool // see load.Result.Stored
+	views    []sourceView
 }
 
 // sourceView is git's view of one source folder.
-type view struct {
+type sourceView struct {
 	*gitfiles.View
 	dir string
 	// envFiles lists the env files of the lab. They are watched although no machine gets them.
@@ -67,15 +67,15 @@ func OnlyOfImages(app string, loaded *load.Result, name string) bool {
 }
 
 func scopeOf(ctx context.Context, app string, loaded *load.Result) *Scope {
-	scope := &Scope{model: trust.Folder(filepath.Join(app, loaded.Base)), stored: loaded.Stored()}
+	scope := &Scope{modelDir: trust.Folder(filepath.Join(app, loaded.Base)), stored: loaded.Stored()}
 	for _, name := range loaded.GitSources() {
-		s := open(app, loaded, name)
-		v, err := s.query().View(ctx)
+		s := newSource(app, loaded, name)
+		v, err := s.gitQuery().View(ctx)
 		// Plans report the error. Watch the top folder, where the user will probably correct it.
 		if err != nil {
 			v = gitfiles.TopView()
 		}
-		scope.views = append(scope.views, view{v, s.dir, s.labFiles()})
+		scope.views = append(scope.views, sourceView{v, s.dir, s.labFiles()})
 	}
 
 	return scope
@@ -93,16 +93,16 @@ func (s *Scope) Folders() (list []string) {
 
 // HasFolder reports whether a path is among Folders.
 func (s *Scope) HasFolder(path string) bool {
-	return slices.ContainsFunc(s.views, func(v view) bool {
-		name, inside := below(v.dir, path)
+	return slices.ContainsFunc(s.views, func(v sourceView) bool {
+		name, inside := relativePath(v.dir, path)
 		return inside && v.HasFolder(name)
 	})
 }
 
 // InSource reports whether a path is a file or folder of a source, or would be one now that it was created.
 func (s *Scope) InSource(path string, created bool) bool {
-	return slices.ContainsFunc(s.views, func(v view) bool {
-		name, inside := below(v.dir, path)
+	return slices.ContainsFunc(s.views, func(v sourceView) bool {
+		name, inside := relativePath(v.dir, path)
 		switch base := filepath.Base(path); {
 		case !inside:
 			return false
@@ -120,12 +120,12 @@ func (s *Scope) InSource(path string, created bool) bool {
 
 // InModel reports whether a path may be a file or folder of the model, as opposed to the rest of the project.
 func (s *Scope) InModel(path string, folder bool) bool {
-	name, inside := below(s.model, path)
-	return (inside && (name == "." || s.stored(name, folder))) || (!inside && folder && s.above(path))
+	name, inside := relativePath(s.modelDir, path)
+	return (inside && (name == "." || s.stored(name, folder))) || (!inside && folder && s.containsModel(path))
 }
 
 // containsModel reports whether the model is inside a folder, as it is in a Maven project.
-func (s *Scope) above(dir string) bool {
-	_, inside := below(dir, s.model)
+func (s *Scope) containsModel(dir string) bool {
+	_, inside := relativePath(dir, s.modelDir)
 	return inside
 }

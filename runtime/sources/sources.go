@@ -32,29 +32,29 @@ type source struct {
 	// name is the path of the source as the recipe writes it.
 	name string
 	// modelDir is the folder of the model. Like dir, it is absolute and has no symbolic links.
-	model string
-	dir   string
+	modelDir string
+	dir      string
 }
 
 // newSource resolves the folders of a source of the application in the folder app.
-func open(app string, loaded *load.Result, name string) source {
+func newSource(app string, loaded *load.Result, name string) source {
 	model := trust.Folder(filepath.Join(app, loaded.Base))
 	return source{loaded, name, model, trust.Folder(filepath.Join(model, filepath.FromSlash(name)))}
 }
 
 // relativePath returns the slash-separated path of name relative to dir. It returns false if name is outside of dir.
-func below(dir, name string) (string, bool) {
+func relativePath(dir, name string) (string, bool) {
 	inner, err := filepath.Rel(dir, name)
 	return filepath.ToSlash(inner), err == nil && filepath.IsLocal(inner)
 }
 
 // gitQuery returns the query for the files of the source. It excludes a model folder inside the source, and the env
 // files of the lab.
-func (s source) query() gitfiles.Query {
+func (s source) gitQuery() gitfiles.Query {
 	q := gitfiles.Query{Dir: s.dir}
-	if s.model != s.dir {
-		q.Also = s.model
-		if inner, inside := below(s.dir, s.model); inside {
+	if s.modelDir != s.dir {
+		q.Also = s.modelDir
+		if inner, inside := relativePath(s.dir, s.modelDir); inside {
 			q.Without = []string{inner}
 		}
 	}
@@ -77,11 +77,11 @@ func (s source) labFiles() (names []string) {
 }
 
 // modelFileFilter returns a function that reports whether a file of the source belongs to a model in the same folder.
-func (s source) ofModel() func(gitfiles.File) bool {
+func (s source) modelFileFilter() func(gitfiles.File) bool {
 	writes := s.loaded.WritesOutput()
 	return func(f gitfiles.File) bool {
 		written := writes && !f.Tracked && strings.HasPrefix(f.Name, recipe.Output+"/")
-		return s.model == s.dir && (written || s.loaded.Owns(f.Name))
+		return s.modelDir == s.dir && (written || s.loaded.Owns(f.Name))
 	}
 }
 
@@ -89,24 +89,24 @@ func (s source) ofModel() func(gitfiles.File) bool {
 const maxRefused = 20
 
 // listFiles returns the files of the source, and the problems that prevent them from being sent.
-func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag.Problem) {
-	files, err := s.query().Files(ctx)
+func (s source) listFiles(ctx context.Context) (files []gitfiles.File, refused []diag.Problem) {
+	files, err := s.gitQuery().Files(ctx)
 	if err != nil {
 		return nil, []diag.Problem{{Code: diag.XSourceFiles, Details: []diag.Detail{
 			{Kind: diag.KindDirectory, Text: s.name}, {Kind: diag.KindException, Text: err.Error()},
 		}}}
 	}
 
-	files = slices.DeleteFunc(files, s.ofModel())
+	files = slices.DeleteFunc(files, s.modelFileFilter())
 	for _, f := range files {
 		if !recipe.ValidName(load.SourceFiles+"/"+f.Name) || strings.ContainsFunc(f.Name, unicode.IsControl) {
 			refused = append(refused, diag.Problem{
 				Code:    diag.XRecipeFileName,
 				Details: []diag.Detail{s.fileDetail(f.Name)},
 			})
-		} else if target, leaves := s.leaves(f); leaves {
+		} else if target, leaves := s.linkEscapes(f); leaves {
 			refused = append(refused, diag.Problem{Code: diag.XSourceLink, Details: []diag.Detail{
-				s.fileDetail(f.Name), {Kind: diag.KindValue, Text: escaped(target)},
+				s.fileDetail(f.Name), {Kind: diag.KindValue, Text: escapeName(target)},
 			}})
 		}
 
@@ -119,18 +119,18 @@ func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag
 }
 
 func (s source) fileDetail(name string) diag.Detail {
-	return diag.Detail{Kind: diag.KindFile, Text: escaped(path.Join(s.name, name))}
+	return diag.Detail{Kind: diag.KindFile, Text: escapeName(path.Join(s.name, name))}
 }
 
 // escapeName escapes the control characters in a name, as in a Go string.
-func escaped(name string) string {
+func escapeName(name string) string {
 	quoted := strconv.Quote(name)
 	return quoted[1 : len(quoted)-1]
 }
 
 // linkEscapes returns the target of a symbolic link, and whether the link would lead out of the source on a machine. An
 // absolute link always does.
-func (s source) leaves(f gitfiles.File) (target string, leaves bool) {
+func (s source) linkEscapes(f gitfiles.File) (target string, escapes bool) {
 	if f.Info.Mode()&fs.ModeSymlink == 0 {
 		return "", false
 	}
@@ -144,12 +144,12 @@ func (s source) leaves(f gitfiles.File) (target string, leaves bool) {
 
 	// The target may lead through other links. A target that a build creates does not exist yet, which is fine.
 	real, err := filepath.EvalSymlinks(link)
-	_, inside := below(s.dir, real)
+	_, inside := relativePath(s.dir, real)
 	return target, err == nil && !inside
 }
 
 // refusalError returns the first problem from listFiles as an error, or nil if there is none.
-func refusal(refused []diag.Problem) error {
+func refusalError(refused []diag.Problem) error {
 	if len(refused) == 0 {
 		return nil
 	}
@@ -177,8 +177,8 @@ func Uses(app string, names []string) (uses []trust.Use) {
 
 	project = gitfiles.WorkTree(project)
 	for _, name := range names {
-		s := open(app, loaded, name)
-		if _, inside := below(project, s.dir); !inside {
+		s := newSource(app, loaded, name)
+		if _, inside := relativePath(project, s.dir); !inside {
 			uses = append(uses, trust.Use{
 				What:  i18n.Textf("send the files of %s, which is outside of the project", s.dir),
 				Line:  load.KeySource + " = " + s.dir,
@@ -198,7 +198,7 @@ func Confined(app string) error {
 	}
 
 	for _, name := range loaded.GitSources() {
-		if _, inside := below(trust.Folder(app), open(app, loaded, name).dir); !inside {
+		if _, inside := relativePath(trust.Folder(app), newSource(app, loaded, name).dir); !inside {
 			return i18n.Errorf("the source %s is not among the files; send them with roboconf push", name)
 		}
 	}

@@ -105,7 +105,7 @@ func Store(ctx context.Context, app string, loaded *load.Result, to, previous st
 
 	dir := filepath.Join(to, load.StoredSources)
 	all := index{indexFormat, map[string][]Part{}}
-	err := again(func() (err error) {
+	err := retryIfChanged(func() (err error) {
 		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
 			return err
 		}
@@ -160,7 +160,7 @@ func (p Part) store(dir string) (err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
 
 	buffered := bufio.NewWriterSize(f, 256<<10)
-	digest, _, err := p.copyTo(buffered)
+	digest, _, err := p.writeAndHash(buffered)
 	if err == nil && digest != p.SHA256 {
 		err = i18n.Errorf("read %s: %w", p.Name, errChanged)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // Unpack calls visit for each file in a pack, with its path in the source. The content of a link is its target.
-func (p Part) Unpack(take func(name string, executable bool, content []byte)) error {
+func (p Part) Unpack(visit func(name string, executable bool, content []byte)) error {
 	var whole bytes.Buffer
 	if err := p.Write(&whole); err != nil {
 		return err
@@ -30,7 +30,7 @@ func (p Part) Unpack(take func(name string, executable bool, content []byte)) er
 			return err
 		}
 
-		take(strings.TrimPrefix(h.Name, load.SourceFiles+"/"), h.Mode&0o100 != 0, append(data, h.Linkname...))
+		visit(strings.TrimPrefix(h.Name, load.SourceFiles+"/"), h.Mode&0o100 != 0, append(data, h.Linkname...))
 	}
 
 	return nil

@@ -23,34 +23,34 @@ var systemBundles = []string{
 // to.
 func (s *Settings) readCertificates() {
 	for _, name := range systemBundles {
-		s.trust(s.system(name))
+		s.addCertificatesFrom(s.systemPath(name))
 	}
 
 	for _, name := range []string{
 		"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS", "GIT_SSL_CAINFO",
 	} {
-		s.trust(s.env[name])
+		s.addCertificatesFrom(s.env[name])
 	}
 
 	for _, dir := range filepath.SplitList(s.env["SSL_CERT_DIR"]) {
-		s.trust(dir)
+		s.addCertificatesFrom(dir)
 	}
 }
 
 // addCertificatesFrom adds the certificates in a file. For a folder, it adds the files that are named as by
 // openssl-rehash(1).
-func (s *Settings) trust(name string) {
-	s.certs.add(s.text(name))
+func (s *Settings) addCertificatesFrom(name string) {
+	s.certs.addPEM(s.readText(name))
 	entries, _ := os.ReadDir(name) // A file has no entries.
 	for _, e := range entries {
 		if hashed, _ := filepath.Match("????????.[0-9]", e.Name()); hashed {
-			s.certs.add(s.text(filepath.Join(name, e.Name())))
+			s.certs.addPEM(s.readText(filepath.Join(name, e.Name())))
 		}
 	}
 }
 
 // addPEM adds the certificates in a PEM text. It ignores everything else, such as a private key.
-func (c *certificates) add(text string) {
+func (c *certificates) addPEM(text string) {
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil && !slices.ContainsFunc(*c, cert.Equal) {
 			*c = append(*c, cert)
@@ -58,7 +58,7 @@ func (c *certificates) add(text string) {
 	}
 }
 
-func (c certificates) pem() []byte {
+func (c certificates) encodePEM() []byte {
 	text := []byte("\n")
 	for _, cert := range c {
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})...)

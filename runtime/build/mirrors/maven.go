@@ -25,17 +25,17 @@ type mavenSettings struct {
 }
 
 // rawXML is the content of an element as it is written.
-type inner struct {
+type rawXML struct {
 	XML string `xml:",innerxml"`
 }
 
 type repository struct {
-	ID        string `xml:"id"`
-	URL       string `xml:"url"`
-	MirrorOf  string `xml:"mirrorOf,omitempty"`
-	Blocked   string `xml:"blocked,omitempty"`
-	Releases  *inner `xml:"releases"`
-	Snapshots *inner `xml:"snapshots"`
+	ID        string  `xml:"id"`
+	URL       string  `xml:"url"`
+	MirrorOf  string  `xml:"mirrorOf,omitempty"`
+	Blocked   string  `xml:"blocked,omitempty"`
+	Releases  *rawXML `xml:"releases"`
+	Snapshots *rawXML `xml:"snapshots"`
 }
 
 type mavenProxy struct {
@@ -50,14 +50,14 @@ type mavenProxy struct {
 }
 
 type mavenServer struct {
-	ID            string `xml:"id"`
-	Username      string `xml:"username,omitempty"`
-	Password      string `xml:"password,omitempty"`
-	Configuration *inner `xml:"configuration"` // such as a header with a token
+	ID            string  `xml:"id"`
+	Username      string  `xml:"username,omitempty"`
+	Password      string  `xml:"password,omitempty"`
+	Configuration *rawXML `xml:"configuration"` // such as a header with a token
 }
 
 // headerTokens returns the values of the HTTP headers of a server, without a scheme such as Bearer.
-func (v mavenServer) tokens() (list []string) {
+func (v mavenServer) headerTokens() (list []string) {
 	var headers struct {
 		Values []string `xml:"httpHeaders>property>value"`
 	}
@@ -77,12 +77,12 @@ func (v mavenServer) tokens() (list []string) {
 // mavenProfile is a profile in settings.xml. It is also used to read the repositories of a pom.xml.
 type mavenProfile struct {
 	ID           string       `xml:"id,omitempty"`
-	Activation   *inner       `xml:"activation"`
+	Activation   *rawXML      `xml:"activation"`
 	Repositories []repository `xml:"repositories>repository"`
 	Plugins      []repository `xml:"pluginRepositories>pluginRepository"`
 }
 
-var mavenVariable = regexp.MustCompile(`\$\{env\.(\w+)\}`)
+var mavenVariablePattern = regexp.MustCompile(`\$\{env\.(\w+)\}`)
 
 // parseXML parses a text that is already decoded, and ignores the encoding in its declaration.
 func parseXML(text string, into any) error {
@@ -95,8 +95,8 @@ func parseXML(text string, into any) error {
 // deployments.
 func (s *Settings) readMaven(project string) {
 	var m mavenSettings
-	name := s.home(".m2/settings.xml")
-	text := mavenVariable.ReplaceAllStringFunc(s.text(name), func(found string) string {
+	name := s.homePath(".m2/settings.xml")
+	text := mavenVariablePattern.ReplaceAllStringFunc(s.readText(name), func(found string) string {
 		var escaped strings.Builder
 		// Writing to a Builder never fails.
 		_ = xml.EscapeText(&escaped, []byte(s.env[found[len("${env."):len(found)-1]]))
@@ -104,12 +104,12 @@ func (s *Settings) readMaven(project string) {
 	})
 
 	if text != "" && parseXML(text, &m) != nil {
-		s.invalid(name, "XML")
+		s.recordParseError(name, "XML")
 	}
 
 	var pom mavenProfile
 	// Maven reports an invalid file.
-	_ = parseXML(s.text(filepath.Join(project, "pom.xml")), &pom)
+	_ = parseXML(s.readText(filepath.Join(project, "pom.xml")), &pom)
 
 	var ids []string
 	for _, r := range slices.Concat(pom.Repositories, pom.Plugins) {
@@ -119,7 +119,7 @@ func (s *Settings) readMaven(project string) {
 	served := func(list []repository) []repository {
 		return slices.DeleteFunc(list, func(r repository) bool {
 			ids = append(ids, strings.TrimSpace(r.ID))
-			return r.Blocked == "" && s.mirrors(strings.TrimSpace(r.URL)) == nil
+			return r.Blocked == "" && s.recordMirrors(strings.TrimSpace(r.URL)) == nil
 		})
 	}
 
@@ -140,32 +140,32 @@ func (s *Settings) readMaven(project string) {
 	}
 
 	for _, v := range m.Servers {
-		for _, token := range v.tokens() {
-			s.credential(token)
+		for _, token := range v.headerTokens() {
+			s.recordCredential(token)
 		}
 
-		if strings.Contains(s.credential(strings.TrimSpace(v.Password)), "{") { // "Password Encryption" of Maven
-			s.write("maven/.m2/settings-security.xml", s.text(s.home(".m2/settings-security.xml")))
+		if strings.Contains(s.recordCredential(strings.TrimSpace(v.Password)), "{") { // "Password Encryption" of Maven
+			s.addFile("maven/.m2/settings-security.xml", s.readText(s.homePath(".m2/settings-security.xml")))
 		}
 	}
 
 	written, _ := xml.Marshal(m) // These types always marshal.
-	s.write("maven/.m2/settings.xml", string(written))
-	s.lines = append(s.lines, mavenLines)
+	s.addFile("maven/.m2/settings.xml", string(written))
+	s.scriptLines = append(s.scriptLines, mavenLines)
 }
 
 // mavenLines changes the home folder for Maven and its wrapper, but leaves their downloads in place. MAVEN_ARGS would
 // need Maven 3.9.
 const mavenLines = `export MAVEN_USER_HOME="${MAVEN_USER_HOME:-${HOME-}/.m2}"
-export MAVEN_OPTS="-Duser.home=` + memory + `/maven -Dmaven.repo.local=${HOME-}/.m2/repository ${MAVEN_OPTS-}"`
+export MAVEN_OPTS="-Duser.home=` + memoryDir + `/maven -Dmaven.repo.local=${HOME-}/.m2/repository ${MAVEN_OPTS-}"`
 
 // mavenProxies returns the active proxies in list, and records their addresses and passwords. If there are none, it
 // returns the proxies from the environment variables, which Java does not read itself.
 func (s *Settings) mavenProxies(list []mavenProxy) []mavenProxy {
 	list = slices.DeleteFunc(list, func(p mavenProxy) bool { return strings.TrimSpace(p.Active) == "false" })
 	for _, p := range list {
-		s.proxy(net.JoinHostPort(strings.TrimSpace(p.Host), cmp.Or(strings.TrimSpace(p.Port), "8080")))
-		s.credential(strings.TrimSpace(p.Password))
+		s.recordProxy(net.JoinHostPort(strings.TrimSpace(p.Host), cmp.Or(strings.TrimSpace(p.Port), "8080")))
+		s.recordCredential(strings.TrimSpace(p.Password))
 	}
 
 	if len(list) > 0 {
@@ -217,36 +217,37 @@ func (s *Settings) deriveFromMaven(m mavenSettings) {
 		}
 
 		// Java prints this variable, so the password goes into the Gradle script instead.
-		s.lines = append(s.lines, "export JAVA_TOOL_OPTIONS="+shellword.Join(options[1:])+`" ${JAVA_TOOL_OPTIONS-}"`)
+		s.scriptLines = append(s.scriptLines,
+			"export JAVA_TOOL_OPTIONS="+shellword.Join(options[1:])+`" ${JAVA_TOOL_OPTIONS-}"`)
 	}
 
-	if at := slices.IndexFunc(m.Mirrors, isOfCentral); at >= 0 {
+	if at := slices.IndexFunc(m.Mirrors, mirrorsCentral); at >= 0 {
 		mirror := m.Mirrors[at]
 		server := mavenServer{}
 		if at := slices.IndexFunc(m.Servers, func(v mavenServer) bool { return v.ID == mirror.ID }); at >= 0 {
 			server = m.Servers[at]
 		}
 
-		s.set("MVNW_REPOURL", strings.TrimSuffix(strings.TrimSpace(mirror.URL), "/")) // "Maven Wrapper"
-		s.set("MVNW_USERNAME", strings.TrimSpace(server.Username))
-		s.set("MVNW_PASSWORD", strings.TrimSpace(server.Password))
-		script += fmt.Sprintf(gradleMirror, quote(mirror.URL), quote(server.Username), quote(server.Password))
+		s.exportVariable("MVNW_REPOURL", strings.TrimSuffix(strings.TrimSpace(mirror.URL), "/")) // "Maven Wrapper"
+		s.exportVariable("MVNW_USERNAME", strings.TrimSpace(server.Username))
+		s.exportVariable("MVNW_PASSWORD", strings.TrimSpace(server.Password))
+		script += fmt.Sprintf(gradleMirrorScript, quote(mirror.URL), quote(server.Username), quote(server.Password))
 	}
 
 	if script != "" {
-		s.lines = append(s.lines, fmt.Sprintf(gradleLines, s.write("init.gradle", script)))
+		s.scriptLines = append(s.scriptLines, fmt.Sprintf(gradleLines, s.addFile("init.gradle", script)))
 	}
 }
 
 // mirrorsCentral reports whether a mirror replaces Maven Central ("Using Mirrors for Repositories").
-func isOfCentral(r repository) bool {
+func mirrorsCentral(r repository) bool {
 	patterns := strings.Fields(strings.ReplaceAll(r.MirrorOf, ",", " "))
 	return r.Blocked == "" && !slices.Contains(patterns, "!central") &&
 		slices.ContainsFunc(patterns, func(p string) bool { return p == "*" || p == "external:*" || p == "central" })
 }
 
 // gradleMirrorScript is a Gradle initialization script that replaces Maven Central.
-const gradleMirror = `def address = %s, name = %s, secret = %s
+const gradleMirrorScript = `def address = %s, name = %s, secret = %s
 def mirror = { list -> list.withType(MavenArtifactRepository).all { r ->
 	if (r.url?.host in ['repo.maven.apache.org', 'repo1.maven.org']) {
 		r.url = address

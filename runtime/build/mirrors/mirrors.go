@@ -49,27 +49,27 @@ type Settings struct {
 	root string
 	env  map[string]string
 	// exports contains the variables that the script exports in the build step.
-	vars map[string]string
+	exports map[string]string
 	// files maps each path below memoryDir to the content that the script writes there.
 	files map[string]string
 	// scriptLines contains further commands for the script.
-	lines  []string
-	hosts  []string
-	logins []login
-	certs  certificates
-	apt    *aptconfig.Config
-	errs   []error
+	scriptLines []string
+	mirrorHosts []string
+	logins      []login
+	certs       certificates
+	apt         *aptconfig.Config
+	errs        []error
 }
 
 // Read collects the settings of a host for the project in a folder. It returns an error for a configuration file that
 // its own tool would reject.
 func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 	s := &Settings{
-		Proxy: map[string]string{},
-		root:  h.Root,
-		env:   map[string]string{},
-		vars:  map[string]string{},
-		files: map[string]string{},
+		Proxy:   map[string]string{},
+		root:    h.Root,
+		env:     map[string]string{},
+		exports: map[string]string{},
+		files:   map[string]string{},
 	}
 
 	for _, item := range h.Env {
@@ -92,7 +92,7 @@ func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 			return nil, err
 		}
 		s.apt = apt.ForBuild(bundleFile)
-		s.addresses(s.apt.Addresses()...)
+		s.recordURLs(s.apt.Addresses()...)
 	}
 
 	s.Loopback = slices.Compact(slices.Sorted(slices.Values(s.Loopback)))
@@ -106,33 +106,33 @@ func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 func (s *Settings) readProxy() {
 	for _, name := range []string{"http_proxy", "https_proxy", "all_proxy", "no_proxy"} {
 		upper := strings.ToUpper(name)
-		value := s.first(name, upper)
+		value := s.firstEnv(name, upper)
 		if value == "" {
 			continue
 		}
 
 		if name != "no_proxy" {
-			value = s.proxy(value)
+			value = s.recordProxy(value)
 		}
 
 		s.Proxy[name] = value
 		s.Proxy[upper] = value
 	}
 
-	maps.Copy(s.vars, s.Proxy)
+	maps.Copy(s.exports, s.Proxy)
 }
 
 // recordProxy records the address of a proxy, and returns its URL. The scheme defaults to http.
-func (s *Settings) proxy(value string) string {
+func (s *Settings) recordProxy(value string) string {
 	if !strings.Contains(value, "://") {
 		value = "http://" + value
 	}
-	s.addresses(value)
+	s.recordURLs(value)
 	return value
 }
 
 // firstEnv returns the value of the first named environment variable that is not empty.
-func (s *Settings) first(names ...string) string {
+func (s *Settings) firstEnv(names ...string) string {
 	for _, name := range names {
 		if s.env[name] != "" {
 			return s.env[name]
@@ -142,14 +142,14 @@ func (s *Settings) first(names ...string) string {
 }
 
 // exportVariable makes the script export a variable, unless the value is empty.
-func (s *Settings) set(name, value string) {
+func (s *Settings) exportVariable(name, value string) {
 	if value != "" {
-		s.vars[name] = value
+		s.exports[name] = value
 	}
 }
 
 // homePath returns a path below the home folder, or "" if HOME is not set.
-func (s *Settings) home(name string) string {
+func (s *Settings) homePath(name string) string {
 	if s.env["HOME"] == "" {
 		return ""
 	}
@@ -157,21 +157,21 @@ func (s *Settings) home(name string) string {
 }
 
 // configPath returns a path below the user's configuration folder.
-func (s *Settings) config(name string) string {
+func (s *Settings) configPath(name string) string {
 	if dir := s.env["XDG_CONFIG_HOME"]; dir != "" {
 		return filepath.Join(dir, name)
 	}
-	return s.home(filepath.Join(".config", name))
+	return s.homePath(filepath.Join(".config", name))
 }
 
 // systemPath returns a path below the root folder of the host.
-func (s *Settings) system(name string) string { return filepath.Join(s.root, name) }
+func (s *Settings) systemPath(name string) string { return filepath.Join(s.root, name) }
 
 // readText returns the content of a file. It returns "" if the name is empty, or if the file is missing or not readable
 // for the user. It records any other read error in s.errs.
-func (s *Settings) text(name string) string {
+func (s *Settings) readText(name string) string {
 	if rest, ok := strings.CutPrefix(name, "~/"); ok {
-		name = s.home(rest)
+		name = s.homePath(rest)
 	}
 
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
@@ -189,43 +189,43 @@ func (s *Settings) text(name string) string {
 
 // recordParseError records that a file cannot be parsed. The error of the parser is left out, because it may quote a
 // password.
-func (s *Settings) invalid(name, format string) {
+func (s *Settings) recordParseError(name, format string) {
 	s.errs = append(s.errs, i18n.Errorf("%s is not valid %s; correct it", name, format))
 }
 
 // copyHostFile adds a file of the host to the step, such as a client certificate, and returns its path in the step. It
 // returns "" if the file is missing or empty.
-func (s *Settings) bring(name string) string {
-	if text := s.text(name); text != "" {
-		return s.write(fmt.Sprintf("file-%d", len(s.files)), text)
+func (s *Settings) copyHostFile(name string) string {
+	if text := s.readText(name); text != "" {
+		return s.addFile(fmt.Sprintf("file-%d", len(s.files)), text)
 	}
 	return ""
 }
 
 // addFile adds a file for the step, and returns its path there.
-func (s *Settings) write(name, text string) string {
+func (s *Settings) addFile(name, text string) string {
 	s.files[name] = text
-	return memory + "/" + name
+	return memoryDir + "/" + name
 }
 
 // minCredentialLength keeps common words in a log from being masked.
-const shortestCredential = 4
+const minCredentialLength = 4
 
 // recordCredential records a password or token for masking, and returns it unchanged.
-func (s *Settings) credential(value string) string {
-	if len(value) >= shortestCredential {
+func (s *Settings) recordCredential(value string) string {
+	if len(value) >= minCredentialLength {
 		s.Credentials = append(s.Credentials, value)
 	}
 	return value
 }
 
 // userInfoPattern matches the scheme of a URL, and its user name and password.
-var userInfo = regexp.MustCompile(`^([\w+.-]+://)([^@]*(?:@[^@/]*)*)@`)
+var userInfoPattern = regexp.MustCompile(`^([\w+.-]+://)([^@]*(?:@[^@/]*)*)@`)
 
 // parseURL is like url.Parse, but accepts a password with characters such as ^ or %, as pip and npm do.
 func parseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
-	found := userInfo.FindStringSubmatch(text)
+	found := userInfoPattern.FindStringSubmatch(text)
 	if err == nil || found == nil {
 		return u, err
 	}
@@ -241,7 +241,7 @@ func parseURL(text string) (*url.URL, error) {
 
 // recordURLs records the server and the credentials of each URL, and whether the server is on the loopback interface.
 // It returns the parsed URLs, and skips texts that name no server.
-func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
+func (s *Settings) recordURLs(texts ...string) (servers []*url.URL) {
 	for _, text := range texts {
 		u, err := parseURL(text)
 		if err != nil || u.Host == "" {
@@ -251,10 +251,10 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 		if password, _ := u.User.Password(); password != "" {
 			_, written, _ := strings.Cut(text[:strings.LastIndex(text, "@")], "://")
 			_, written, _ = strings.Cut(written, ":")
-			s.credential(password)
-			s.credential(written)
+			s.recordCredential(password)
+			s.recordCredential(written)
 		} else {
-			s.credential(u.User.Username()) // A user name alone is a token.
+			s.recordCredential(u.User.Username()) // A user name alone is a token.
 		}
 
 		ip, _ := netip.ParseAddr(u.Hostname())
@@ -271,16 +271,16 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 
 // recordMirrors records the URLs of mirrors with their hosts and logins. It returns the texts that name a server, which
 // drops paths of this host. A URL may have the prefix "NAME=".
-func (s *Settings) mirrors(texts ...string) (kept []string) {
+func (s *Settings) recordMirrors(texts ...string) (kept []string) {
 	for _, text := range texts {
 		address := text
 		if name, rest, _ := strings.Cut(text, "="); !strings.Contains(name, "/") {
 			address = rest
 		}
 
-		for _, u := range s.addresses(address) {
+		for _, u := range s.recordURLs(address) {
 			kept = append(kept, text)
-			s.hosts = append(s.hosts, u.Host, u.Hostname())
+			s.mirrorHosts = append(s.mirrorHosts, u.Host, u.Hostname())
 			// Lock files contain the URL without credentials, so the tools need them in .netrc.
 			if password, ok := u.User.Password(); ok {
 				s.logins = append(s.logins, login{u.Hostname(), u.User.Username(), password})

@@ -149,7 +149,7 @@ func TestWhatABuildGets(t *testing.T) {
 			t.Fatal(name, err)
 		}
 
-		script := s.script("/in")
+		script := s.renderScript("/in")
 		for _, part := range slices.Concat(c.has, c.lacks) {
 			if want := slices.Contains(c.has,
 				part); strings.Contains(strings.ReplaceAll(script, "'", ""), part) != want {
@@ -208,10 +208,10 @@ func FuzzSettings(f *testing.F) {
 		parsePipConf(text, "global")
 		parseNetrc(text)
 
-		s := &Settings{vars: texts{}}
+		s := &Settings{exports: texts{}}
 		values := parseNpmrc(text)
 		s.deriveFromNpm(values)
-		if kept := s.mirrors(text); len(kept) > 0 && !strings.Contains(text, "//") {
+		if kept := s.recordMirrors(text); len(kept) > 0 && !strings.Contains(text, "//") {
 			t.Errorf("%q is no address of a server", text)
 		}
 	})

@@ -15,24 +15,24 @@ type login struct{ machine, name, password string }
 // default entry of the user's file, because that entry applies to any host.
 func (s *Settings) readNetrc() {
 	var text strings.Builder
-	for _, l := range append(s.logins, parseNetrc(s.text(cmp.Or(s.env["NETRC"], s.home(".netrc"))))...) {
+	for _, l := range append(s.logins, parseNetrc(s.readText(cmp.Or(s.env["NETRC"], s.homePath(".netrc"))))...) {
 		// Go does not understand quotes in .netrc. A password that needs them remains in its URL.
 		plain := l.name != "" && l.password != "" && !strings.ContainsAny(l.name+l.password, " \t\n")
-		if plain && slices.Contains(s.hosts, l.machine) {
-			fmt.Fprintf(&text, "machine %s login %s password %s\n", l.machine, l.name, s.credential(l.password))
+		if plain && slices.Contains(s.mirrorHosts, l.machine) {
+			fmt.Fprintf(&text, "machine %s login %s password %s\n", l.machine, l.name, s.recordCredential(l.password))
 		}
 	}
 
 	if text.Len() > 0 {
-		s.set("NETRC", s.write("netrc", text.String()))
+		s.exportVariable("NETRC", s.addFile("netrc", text.String()))
 	}
 }
 
 // netrcIgnoredPattern matches comments and macros. A macro ends at an empty line ("The .netrc file" of GNU Inetutils).
-var netrcNoise = regexp.MustCompile(`(?m)^[ \t]*#.*|(^|\s)macdef[ \t].*(\n.+)*`)
+var netrcIgnoredPattern = regexp.MustCompile(`(?m)^[ \t]*#.*|(^|\s)macdef[ \t].*(\n.+)*`)
 
 func parseNetrc(text string) (list []login) {
-	words := strings.Fields(netrcNoise.ReplaceAllString(text, " "))
+	words := strings.Fields(netrcIgnoredPattern.ReplaceAllString(text, " "))
 	for n := 0; n+1 < len(words) && words[n] != "default"; n++ {
 		key := words[n]
 		value := words[n+1]

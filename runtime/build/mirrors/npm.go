@@ -15,19 +15,19 @@ import (
 // These patterns match the keys of .npmrc that affect downloads ("config" and "npmrc" in the manual of npm).
 var (
 	// npmAddressKeyPattern matches the keys for registries, and for the mirrors from which packages download programs.
-	npmAddress = regexp.MustCompile(`^((@[^:]+:)?registry|disturl|[\w-]+[_-](mirror|binary[_-]host|binary[_-]site))$`)
-	npmSecret  = regexp.MustCompile(`^(//.+:)?(_authToken|_auth|_password)$`)
-	npmFile    = regexp.MustCompile(`^//.+:(certfile|keyfile)$`)
-	npmPlain   = regexp.MustCompile(
+	npmAddressKeyPattern = regexp.MustCompile(`^((@[^:]+:)?registry|disturl|[\w-]+[_-](mirror|binary[_-]host|binary[_-]site))$`)
+	npmSecretKeyPattern  = regexp.MustCompile(`^(//.+:)?(_authToken|_auth|_password)$`)
+	npmFileKeyPattern    = regexp.MustCompile(`^//.+:(certfile|keyfile)$`)
+	npmPlainKeyPattern   = regexp.MustCompile(
 		`^((//.+:)?(username|always-auth)|noproxy|strict-ssl|replace-registry-host|fetch-[a-z-]+)$`)
 
-	npmVariable = regexp.MustCompile(`\$\{(\w+)\??\}`)
+	npmVariablePattern = regexp.MustCompile(`\$\{(\w+)\??\}`)
 )
 
 // readNpm merges the global .npmrc, the user's .npmrc and the npm_config_ variables into one file for the step. pnpm
 // and Yarn 1 read that file too.
 func (s *Settings) readNpm() {
-	own := map[string]string{}
+	fromEnv := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(s.env)) {
 		const prefix = "npm_config_"
 		if strings.HasPrefix(strings.ToLower(name), prefix) && len(name) > len(prefix) && s.env[name] != "" {
@@ -35,23 +35,25 @@ func (s *Settings) readNpm() {
 			if !strings.HasPrefix(key, "//") { // as loadEnv in @npmcli/config does
 				key = strings.ToLower(key[:1] + strings.ReplaceAll(key[1:], "_", "-"))
 			}
-			own[key] = s.env[name]
+			fromEnv[key] = s.env[name]
 		}
 	}
 
 	values := map[string]string{}
-	global := cmp.Or(own["globalconfig"], s.globalNpmrc())
-	user := cmp.Or(own["userconfig"], s.home(".npmrc"))
+	global := cmp.Or(fromEnv["globalconfig"], s.globalNpmrc())
+	user := cmp.Or(fromEnv["userconfig"], s.homePath(".npmrc"))
 	for _, file := range []string{global, user} {
-		maps.Copy(values, parseNpmrc(npmVariable.ReplaceAllStringFunc(s.text(file), func(found string) string {
+		maps.Copy(values, parseNpmrc(npmVariablePattern.ReplaceAllStringFunc(s.readText(file), func(
+			found string,
+		) string {
 			return s.env[strings.Trim(found, "${?}")]
 		})))
 	}
 
-	maps.Copy(values, own)
+	maps.Copy(values, fromEnv)
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		values[key] = s.npmValue(key, values[key])
+		values[key] = s.convertNpmValue(key, values[key])
 		if values[key] != "" {
 			quoted, _ := json.Marshal(values[key]) // A string always marshals.
 			fmt.Fprintf(&text, "%s=%s\n", key, quoted)
@@ -60,7 +62,7 @@ func (s *Settings) readNpm() {
 
 	s.deriveFromNpm(values)
 
-	if s.vars["YARN_NPM_ALWAYS_AUTH"] != "" && values["always-auth"] == "" {
+	if s.exports["YARN_NPM_ALWAYS_AUTH"] != "" && values["always-auth"] == "" {
 		// Otherwise Yarn 1 sends a token only for scoped packages.
 		text.WriteString("always-auth=true\n")
 	}
@@ -68,7 +70,7 @@ func (s *Settings) readNpm() {
 	if text.Len() > 0 {
 		// Otherwise the address of the mirror stays in node_modules/.package-lock.json and in logs.
 		text.WriteString("omit-lockfile-registry-resolved=true\nlogs-max=0\n")
-		s.set("NPM_CONFIG_USERCONFIG", s.write("npmrc", text.String()))
+		s.exportVariable("NPM_CONFIG_USERCONFIG", s.addFile("npmrc", text.String()))
 	}
 }
 
@@ -84,23 +86,23 @@ func (s *Settings) globalNpmrc() string {
 
 // convertNpmValue returns the value that an .npmrc key gets in a build, or "" to drop the key. It also records the
 // mirror, credential, file or certificate that the value names.
-func (s *Settings) npmValue(key, value string) string {
+func (s *Settings) convertNpmValue(key, value string) string {
 	switch {
 	case value == "":
-	case npmAddress.MatchString(key):
-		return strings.Join(s.mirrors(value), "")
-	case npmSecret.MatchString(key):
-		return s.credential(value)
-	case npmFile.MatchString(key):
-		return s.bring(value)
-	case npmPlain.MatchString(key):
+	case npmAddressKeyPattern.MatchString(key):
+		return strings.Join(s.recordMirrors(value), "")
+	case npmSecretKeyPattern.MatchString(key):
+		return s.recordCredential(value)
+	case npmFileKeyPattern.MatchString(key):
+		return s.copyHostFile(value)
+	case npmPlainKeyPattern.MatchString(key):
 		return value
 	case (key == "proxy" || key == "https-proxy") && value != "null" && value != "false":
-		return s.proxy(value)
+		return s.recordProxy(value)
 	case key == "cafile":
-		s.trust(value)
+		s.addCertificatesFrom(value)
 	case key == "ca":
-		s.certs.add(value)
+		s.certs.addPEM(value)
 	}
 
 	return ""
@@ -158,15 +160,15 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 	}
 
 	name, password, _ := strings.Cut(string(pair), ":")
-	s.credential(password)
+	s.recordCredential(password)
 	for address, derived := range map[string]map[string]string{
 		"COREPACK_NPM_REGISTRY": {
 			"COREPACK_NPM_TOKEN": auth("_authToken"), "COREPACK_NPM_USERNAME": name, "COREPACK_NPM_PASSWORD": password,
 		},
 		"YARN_NPM_REGISTRY_SERVER": {"YARN_NPM_AUTH_TOKEN": auth("_authToken"), "YARN_NPM_AUTH_IDENT": string(pair)},
 	} {
-		used := cmp.Or(strings.Join(s.mirrors(strings.TrimSuffix(s.env[address], "/")), ""), registry)
-		s.set(address, used)
+		used := cmp.Or(strings.Join(s.recordMirrors(strings.TrimSuffix(s.env[address], "/")), ""), registry)
+		s.exportVariable(address, used)
 		for variable, value := range derived {
 			if used != registry || registry == "" {
 				value = ""
@@ -174,29 +176,29 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 
 			value = cmp.Or(s.env[variable], value)
 			if !strings.HasSuffix(variable, "USERNAME") {
-				s.credential(value)
+				s.recordCredential(value)
 			}
 
-			s.set(variable, value)
+			s.exportVariable(variable, value)
 		}
 	}
 
-	if u, err := parseURL(s.vars["YARN_NPM_REGISTRY_SERVER"]); err == nil && u.Scheme == "http" {
-		s.set("YARN_UNSAFE_HTTP_WHITELIST", u.Hostname())
+	if u, err := parseURL(s.exports["YARN_NPM_REGISTRY_SERVER"]); err == nil && u.Scheme == "http" {
+		s.exportVariable("YARN_UNSAFE_HTTP_WHITELIST", u.Hostname())
 	}
 
-	if s.vars["YARN_NPM_AUTH_TOKEN"]+s.vars["YARN_NPM_AUTH_IDENT"] != "" {
-		s.set("YARN_NPM_ALWAYS_AUTH", "true")
+	if s.exports["YARN_NPM_AUTH_TOKEN"]+s.exports["YARN_NPM_AUTH_IDENT"] != "" {
+		s.exportVariable("YARN_NPM_ALWAYS_AUTH", "true")
 	}
 
 	// Yarn has no setting for proxy exceptions.
 	if s.Proxy["no_proxy"] == "" || registry == "" {
-		s.set("YARN_HTTP_PROXY", cmp.Or(values["proxy"], s.Proxy["http_proxy"]))
-		s.set("YARN_HTTPS_PROXY", cmp.Or(values["https-proxy"], s.Proxy["https_proxy"]))
+		s.exportVariable("YARN_HTTP_PROXY", cmp.Or(values["proxy"], s.Proxy["http_proxy"]))
+		s.exportVariable("YARN_HTTPS_PROXY", cmp.Or(values["https-proxy"], s.Proxy["https_proxy"]))
 	}
 
 	// The variable is set but empty for a mirror without signatures.
 	if keys, set := s.env["COREPACK_INTEGRITY_KEYS"]; set {
-		s.vars["COREPACK_INTEGRITY_KEYS"] = keys
+		s.exports["COREPACK_INTEGRITY_KEYS"] = keys
 	}
 }

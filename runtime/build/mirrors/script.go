@@ -31,32 +31,37 @@ func Names() []string { return []string{Script, pemFile, storeFile, aptArchive} 
 // These are paths inside a build step. Each step has its own /dev/shm, which any user can write to, and which does not
 // become part of an image.
 const (
-	memory     = "/dev/shm/roboconf"
-	aptDir     = memory + "/apt"
-	bundleFile = memory + "/ca.pem"
+	memoryDir  = "/dev/shm/roboconf"
+	aptDir     = memoryDir + "/apt"
+	bundleFile = memoryDir + "/ca.pem"
 )
 
 // maxSecretSize is the size limit of a build secret (MaxSecretSize in session/secrets/secretsprovider of BuildKit).
-const largestFile = 500 << 10
+const maxSecretSize = 500 << 10
 
 // Files returns the files to mount at dir in a build step, by name. None of them is empty.
 func (s *Settings) Files(dir string) (map[string][]byte, error) {
 	store, err := s.certs.trustStore()
-	apt, aptErr := s.aptArchive()
-	files := map[string][]byte{Script: []byte(s.script(dir)), pemFile: s.certs.pem(), storeFile: store, aptArchive: apt}
+	apt, aptErr := s.compressAptSettings()
+	files := map[string][]byte{
+		Script:     []byte(s.renderScript(dir)),
+		pemFile:    s.certs.encodePEM(),
+		storeFile:  store,
+		aptArchive: apt,
+	}
 	for name, what := range map[string]string{
 		Script: "the settings of mirrors", aptArchive: "the settings of apt",
 		pemFile: "the certificates", storeFile: "the certificates",
 	} {
-		if len(files[name]) > largestFile {
-			return nil, i18n.Errorf("%s of this host exceed the %d KiB that a builder takes", what, largestFile>>10)
+		if len(files[name]) > maxSecretSize {
+			return nil, i18n.Errorf("%s of this host exceed the %d KiB that a builder takes", what, maxSecretSize>>10)
 		}
 	}
 
 	return files, errors.Join(err, aptErr)
 }
 
-func (s *Settings) aptArchive() ([]byte, error) {
+func (s *Settings) compressAptSettings() ([]byte, error) {
 	var plain []byte
 	var err error
 	if s.apt != nil {
@@ -71,26 +76,26 @@ func (s *Settings) aptArchive() ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+var variableNamePattern = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 
 // renderScript returns the script for a step that has the files in dir. It works in any POSIX shell, also with set -eu.
 // Credentials are only passed to built-in commands, so they never appear in a process list.
-func (s *Settings) script(dir string) string {
-	lines := []string{"mkdir -p " + memory}
+func (s *Settings) renderScript(dir string) string {
+	lines := []string{"mkdir -p " + memoryDir}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		if folder := path.Dir(name); folder != "." {
-			lines = append(lines, "mkdir -p "+memory+"/"+folder)
+			lines = append(lines, "mkdir -p "+memoryDir+"/"+folder)
 		}
-		lines = append(lines, fmt.Sprintf("printf %%s %s >%s/%s", shellword.Join(s.files[name]), memory, name))
+		lines = append(lines, fmt.Sprintf("printf %%s %s >%s/%s", shellword.Join(s.files[name]), memoryDir, name))
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
-		if variableName.MatchString(name) {
-			lines = append(lines, export(name, s.vars[name]))
+	for _, name := range slices.Sorted(maps.Keys(s.exports)) {
+		if variableNamePattern.MatchString(name) {
+			lines = append(lines, exportCommand(name, s.exports[name]))
 		}
 	}
 
-	lines = append(lines, s.lines...)
+	lines = append(lines, s.scriptLines...)
 	lines = append(lines, fmt.Sprintf(bundleLine, dir+"/"+pemFile))
 	if len(s.certs) > 0 {
 		lines = append(lines, fmt.Sprintf(certificateLines, dir+"/"+storeFile))
@@ -104,7 +109,7 @@ func (s *Settings) script(dir string) string {
 }
 
 // exportCommand returns a shell command that exports a variable, unless the Dockerfile has already set it.
-func export(name, value string) string {
+func exportCommand(name, value string) string {
 	return fmt.Sprintf(`[ "${%[1]s+set}" ] || export %[1]s=%s`, name, shellword.Join(value))
 }
 

@@ -38,17 +38,17 @@ var (
 		{regexp.MustCompile(`(^|[ /])(nodemon|ts-node-dev|tsx watch|(node|nest) .*--watch)( |$)`), JavaScript},
 		{regexp.MustCompile(`^(\S*entrypoint\S* )?(nginx|php-fpm|(apache2|httpd)-foreground)( |$)`), Pages},
 	}
-	runsScript    = regexp.MustCompile(`(?:^| )(?:p?npm|yarn)(?: run)? ([\w:-]+)`)
-	script        = regexp.MustCompile(`\.[cm]?[jt]s$`)
-	page          = regexp.MustCompile(`(^|/)(templates|static)/`)
-	configuration = regexp.MustCompile(`\.(conf|ini|template|sh)$`)
+	npmRunPattern     = regexp.MustCompile(`(?:^| )(?:p?npm|yarn)(?: run)? ([\w:-]+)`)
+	scriptFilePattern = regexp.MustCompile(`\.[cm]?[jt]s$`)
+	pageFilePattern   = regexp.MustCompile(`(^|/)(templates|static)/`)
+	configFilePattern = regexp.MustCompile(`\.(conf|ini|template|sh)$`)
 )
 
 // ReloadsOf recognizes a program by its command and its variables, and returns what it reloads. scripts contains the
 // scripts of its package.json.
 func ReloadsOf(args, env []string, scripts map[string]string) Reloads {
 	line := strings.Join(args, " ")
-	if found := runsScript.FindStringSubmatch(line); found != nil {
+	if found := npmRunPattern.FindStringSubmatch(line); found != nil {
 		line += " " + scripts[found[1]]
 	}
 
@@ -66,16 +66,16 @@ func ReloadsOf(args, env []string, scripts map[string]string) Reloads {
 }
 
 // coversFile reports whether the program picks up a change of the named file without a restart.
-func (r Reloads) covers(name string) bool {
+func (r Reloads) coversFile(name string) bool {
 	switch r {
 	case Python:
 		return strings.HasSuffix(name, ".py")
 	case Django, Jinja:
-		return Python.covers(name) || page.MatchString(name)
+		return Python.coversFile(name) || pageFilePattern.MatchString(name)
 	case JavaScript:
-		return script.MatchString(name)
+		return scriptFilePattern.MatchString(name)
 	case Pages:
-		return !configuration.MatchString(name)
+		return !configFilePattern.MatchString(name)
 	}
 
 	return r == Everything
@@ -83,6 +83,6 @@ func (r Reloads) covers(name string) bool {
 
 // reloadsAsynchronously reports whether the program reloads the named file by itself, at a time that cannot be observed
 // from outside.
-func (r Reloads) later(name string) bool {
-	return r != Pages && r.covers(name) && !aboutProject.MatchString(name)
+func (r Reloads) reloadsAsynchronously(name string) bool {
+	return r != Pages && r.coversFile(name) && !projectMetadataPattern.MatchString(name)
 }

@@ -114,18 +114,18 @@ func (e Effect) None() bool {
 }
 
 var (
-	code = regexp.MustCompile(`\.(py|[cm]?[jt]sx?|go|java|kt|rb|php|rs|cs|exs?|sh|vue|svelte|html?|s?css|` +
+	codeFilePattern = regexp.MustCompile(`\.(py|[cm]?[jt]sx?|go|java|kt|rb|php|rs|cs|exs?|sh|vue|svelte|html?|s?css|` +
 		`ejs|pug|jade|hbs|handlebars|erb|j2|jinja2?|twig|tmpl|toml|ya?ml|ini|sql|conf|proto|prisma|graphql|properties)$`)
 	// logFilePattern matches files that a terminal may write, as with up --watch | tee up.log.
-	output = regexp.MustCompile(`(\.log|nohup\.out)$`)
+	logFilePattern = regexp.MustCompile(`(\.log|nohup\.out)$`)
 	// projectMetadataPattern matches files that programs hardly ever read, such as a README.
-	aboutProject = regexp.MustCompile(`^((README|LICEN[CS]E|CHANGELOG|CONTRIBUTING)(\.\w+)?|\.git\w+|` +
+	projectMetadataPattern = regexp.MustCompile(`^((README|LICEN[CS]E|CHANGELOG|CONTRIBUTING)(\.\w+)?|\.git\w+|` +
 		`\.(github|vscode|idea)/.*)$`)
-	migration = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
+	migrationPattern = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
 )
 
 // IsMigration reports whether a slash-separated path looks like the path of a database migration.
-func IsMigration(name string) bool { return migration.MatchString(name) }
+func IsMigration(name string) bool { return migrationPattern.MatchString(name) }
 
 // Inside returns the slash-separated path of a file relative to dir, and whether the file is dir or below it.
 func Inside(dir, file string) (name string, ok bool) {
@@ -136,20 +136,20 @@ func Inside(dir, file string) (name string, ok bool) {
 // Of returns the effect of saving a file that is in one of Sources or listed in Files. Watch rules take precedence over
 // mounts, and mounts over the build.
 func (r *Route) Of(file string) Effect {
-	if output.MatchString(file) {
+	if logFilePattern.MatchString(file) {
 		return Effect{}
 	}
 
-	built := r.byBuild(file)
-	e, ruled := r.byRules(file, built)
+	built := r.effectByBuild(file)
+	e, ruled := r.effectByRules(file, built)
 	if !ruled {
 		inMount := slices.ContainsFunc(r.Mounts, func(m Mount) bool {
 			_, ok := Inside(m.Dir, file)
 			return ok
 		})
 
-		e = r.byMounts(file, built)
-		if e.Restart && r.withholds(inMount) {
+		e = r.effectByMounts(file, built)
+		if e.Restart && r.leavesRestartToUser(inMount) {
 			e.Restart = false
 			e.Withheld = true
 		}
@@ -166,30 +166,30 @@ func (r *Route) Of(file string) Effect {
 
 // SourceOf returns the file of this host that the build would copy to a path in the container. It returns false if
 // there is none, or if the path does not look like source code.
-func (r *Route) SourceOf(place string) (file string, ok bool) {
-	switch path.Ext(place) {
+func (r *Route) SourceOf(containerPath string) (file string, ok bool) {
+	switch path.Ext(containerPath) {
 	// Outside of migrations and package.json, these files may be data dumps.
 	case ".sql", ".json", ".xml", ".mako":
-		ok = migration.MatchString(place) || path.Base(place) == "package.json"
+		ok = migrationPattern.MatchString(containerPath) || path.Base(containerPath) == "package.json"
 	default:
-		ok = code.MatchString(place) || path.Ext(place) == ".po"
+		ok = codeFilePattern.MatchString(containerPath) || path.Ext(containerPath) == ".po"
 	}
 
 	if !ok || r.Flow == nil {
 		return "", false
 	}
 
-	name := r.Flow.Origin(place)
+	name := r.Flow.Origin(containerPath)
 	return filepath.Join(r.Context, name), name != ""
 }
 
 // IsCode reports whether a file name looks like source code, a template or a configuration file.
-func IsCode(name string) bool { return code.MatchString(name) }
+func IsCode(name string) bool { return codeFilePattern.MatchString(name) }
 
 // IsInput reports whether a job may depend on a file in a folder that it mounts. name is relative, with slashes.
 // committed means that the file is known to come from the user.
 func (r *Route) IsInput(dir, name string, committed bool) bool {
-	if output.MatchString(name) || aboutProject.MatchString(name) || path.Base(name) == ".env" {
+	if logFilePattern.MatchString(name) || projectMetadataPattern.MatchString(name) || path.Base(name) == ".env" {
 		return false
 	}
 
@@ -204,12 +204,12 @@ func (r *Route) mayBeWritten(file string) bool {
 	}
 	isJobInput := slices.ContainsFunc(r.Mounts, func(m Mount) bool { return m.Use == JobInput && hasFile(m.Dir) })
 
-	return slices.ContainsFunc(r.Shared, hasFile) && !isJobInput && !code.MatchString(file)
+	return slices.ContainsFunc(r.Shared, hasFile) && !isJobInput && !codeFilePattern.MatchString(file)
 }
 
 // effectByMounts returns the effect of a file, taking the mounts into account. e is the effect that the file has
 // through the build.
-func (r *Route) byMounts(file string, e Effect) Effect {
+func (r *Route) effectByMounts(file string, e Effect) Effect {
 	if e.Rebuild && dockerfile.IsManifest(filepath.ToSlash(file)) {
 		return e
 	}
@@ -228,12 +228,12 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 		e = Effect{
 			Places:  slices.DeleteFunc(e.Places, func(p dockerfile.ImageFile) bool { return p.Path == place.Path }),
 			Mounted: !m.Copied,
-			Migrate: migration.MatchString(place.Path),
-			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name),
-			Left:    r.Reloads.later(name),
+			Migrate: migrationPattern.MatchString(place.Path),
+			Restart: !projectMetadataPattern.MatchString(name) && !r.Reloads.coversFile(name),
+			Left:    r.Reloads.reloadsAsynchronously(name),
 		}
 
-		if !e.Migrate && m.Use != Code && !aboutProject.MatchString(name) {
+		if !e.Migrate && m.Use != Code && !projectMetadataPattern.MatchString(name) {
 			e.Migrate = true
 			e.MayBeOutput = m.Use == JobFolder
 		}
@@ -250,7 +250,7 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 }
 
 // effectByBuild returns the effect that a file has through the build context or the recipe.
-func (r *Route) byBuild(file string) Effect {
+func (r *Route) effectByBuild(file string) Effect {
 	name, ok := Inside(r.Context, file)
 	if !ok || (r.Recipe != nil && r.Recipe.Lacks(name)) {
 		return Effect{}
@@ -264,7 +264,7 @@ func (r *Route) byBuild(file string) Effect {
 	}
 
 	switch {
-	case aboutProject.MatchString(name):
+	case projectMetadataPattern.MatchString(name):
 		return Effect{Places: fate.Places}
 	case fate.Read:
 		return Effect{Rebuild: true, Places: fate.Places}
@@ -273,24 +273,24 @@ func (r *Route) byBuild(file string) Effect {
 	return Effect{
 		Places:   fate.Places,
 		Compiled: fate.Compiled,
-		Migrate:  migration.MatchString(name),
-		Restart:  len(fate.Places) > 0 && !r.Reloads.covers(name),
-		Left:     r.Reloads.later(name),
+		Migrate:  migrationPattern.MatchString(name),
+		Restart:  len(fate.Places) > 0 && !r.Reloads.coversFile(name),
+		Left:     r.Reloads.reloadsAsynchronously(name),
 	}
 }
 
 // effectByRules applies all watch rules that match a file, as Compose does, and returns false if none matches. A file
 // that one rule ignores and no other rule accepts has no effect.
-func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
+func (r *Route) effectByRules(file string, built Effect) (e Effect, ok bool) {
 	for _, rule := range r.Rules {
 		name, found := Inside(rule.Path, file)
-		if !found || (rule.Include != nil && !matches(rule.Include, name)) {
+		if !found || (rule.Include != nil && !matchesPatterns(rule.Include, name)) {
 			continue
 		}
 
 		ok = true
 
-		if rule.Ignore != nil && matches(rule.Ignore, name) {
+		if rule.Ignore != nil && matchesPatterns(rule.Ignore, name) {
 			continue
 		}
 
@@ -301,7 +301,7 @@ func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 				place = built.Places[at] // This keeps the owner from the build.
 			}
 			e.Places = append(e.Places, place)
-			e.Left = r.Reloads.later(place.Path)
+			e.Left = r.Reloads.reloadsAsynchronously(place.Path)
 		}
 
 		switch rule.Action {
@@ -318,7 +318,7 @@ func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 	return e, ok
 }
 
-func matches(m *patternmatcher.PatternMatcher, name string) bool {
+func matchesPatterns(m *patternmatcher.PatternMatcher, name string) bool {
 	is, _ := m.MatchesOrParentMatches(name) // The patterns were checked.
 	return is
 }

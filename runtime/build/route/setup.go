@@ -18,57 +18,59 @@ type Setup struct {
 }
 
 var (
-	sequence    = regexp.MustCompile(`&&|;|\n`)
-	shellOption = regexp.MustCompile(`(?s)sh -\w*c (.*)`)
-	harmless    = regexp.MustCompile(`^((cd|set|export|echo|sleep|p?npm (install|ci|i)|yarn install|pip3? install)( |$)|$)`)
-	shellScript = regexp.MustCompile(`^#!.*sh\b`)
-	comment     = regexp.MustCompile(`(?m)^\s*#.*`)
-	deletion    = regexp.MustCompile(`(?i)\b((py|admin) flush|flush(all|db)|dropdb|(reset|drop|(re)?create|init)[_-]db|drop_all|` +
-		`(db|migrate|schema|database)[: ](drop|reset|(re)?fresh|wipe)|force-reset|drop table \w+)\b`)
+	commandSeparatorPattern = regexp.MustCompile(`&&|;|\n`)
+	shellCommandPattern     = regexp.MustCompile(`(?s)sh -\w*c (.*)`)
+	harmlessCommandPattern  = regexp.MustCompile(
+		`^((cd|set|export|echo|sleep|p?npm (install|ci|i)|yarn install|pip3? install)( |$)|$)`)
+	shellShebangPattern = regexp.MustCompile(`^#!.*sh\b`)
+	commentPattern      = regexp.MustCompile(`(?m)^\s*#.*`)
+	deletionPattern     = regexp.MustCompile(
+		`(?i)\b((py|admin) flush|flush(all|db)|dropdb|(reset|drop|(re)?create|init)[_-]db|drop_all|` +
+			`(db|migrate|schema|database)[: ](drop|reset|(re)?fresh|wipe)|force-reset|drop table \w+)\b`)
 )
 
 // SetupOf finds the setup in a command. scripts contains the scripts of package.json. read returns the text of the
 // project file that a word of the command names, or "" if there is none.
 func SetupOf(args []string, scripts map[string]string, read func(word string) string) (s Setup) {
 	add := func(name, text string) {
-		if deletes := deletion.MatchString(text); s.Name == "" || (deletes && !s.Deletes) {
+		if deletes := deletionPattern.MatchString(text); s.Name == "" || (deletes && !s.Deletes) {
 			s = Setup{name, deletes}
 		}
 	}
 
 	line := strings.Join(args, " ")
 	shell := ""
-	if found := shellOption.FindStringSubmatch(line); found != nil {
+	if found := shellCommandPattern.FindStringSubmatch(line); found != nil {
 		shell = found[1]
 	}
 
-	if found := runsScript.FindStringSubmatch(line); found != nil {
+	if found := npmRunPattern.FindStringSubmatch(line); found != nil {
 		shell = strings.Replace(shell, found[0], "", 1) + "\n" + scripts["pre"+found[1]] + "\n" + scripts[found[1]]
 	}
 
-	commands := sequence.Split(strings.TrimRight(shell, "; \n"), -1)
+	commands := commandSeparatorPattern.Split(strings.TrimRight(shell, "; \n"), -1)
 	for _, command := range commands[:len(commands)-1] {
 		command = strings.TrimSpace(command)
-		if !harmless.MatchString(command) {
-			add(plainWords(command), command)
+		if !harmlessCommandPattern.MatchString(command) {
+			add(commandSummary(command), command)
 		}
 	}
 
-	for word := range strings.FieldsSeq(sequence.ReplaceAllString(line+" "+shell, " ")) {
-		if text := read(word); shellScript.MatchString(text) || (text != "" && strings.HasSuffix(word, ".sh")) {
-			add(word, comment.ReplaceAllString(text, ""))
+	for word := range strings.FieldsSeq(commandSeparatorPattern.ReplaceAllString(line+" "+shell, " ")) {
+		if text := read(word); shellShebangPattern.MatchString(text) || (text != "" && strings.HasSuffix(word, ".sh")) {
+			add(word, commentPattern.ReplaceAllString(text, ""))
 		}
 	}
 
 	return s
 }
 
-var firstWords = regexp.MustCompile(`^(?:\w+=\S* +)*([\w./-]+(?: [\w./-]+\.\w{2,3}(?: \w+)?)?)`)
+var firstWordsPattern = regexp.MustCompile(`^(?:\w+=\S* +)*([\w./-]+(?: [\w./-]+\.\w{2,3}(?: \w+)?)?)`)
 
 // commandSummary returns the first words of a command, which name its program. It leaves out values that may be
 // secrets.
-func plainWords(command string) string {
-	if found := firstWords.FindStringSubmatch(command); found != nil {
+func commandSummary(command string) string {
+	if found := firstWordsPattern.FindStringSubmatch(command); found != nil {
 		return found[1]
 	}
 	return "sh"
@@ -79,12 +81,12 @@ func (r *Route) KeepsRunning() bool {
 	restarts := func(rule Rule) bool {
 		return rule.Action == image.WatchRestart || rule.Action == image.WatchSyncRestart
 	}
-	return (r.Reloads == Django || r.withholds(r.MountsCode)) && !slices.ContainsFunc(r.Rules, restarts)
+	return (r.Reloads == Django || r.leavesRestartToUser(r.MountsCode)) && !slices.ContainsFunc(r.Rules, restarts)
 }
 
 // leavesRestartToUser reports whether a save must not restart the program automatically. That is the case if the setup
 // deletes data, or if there is a setup and the file is mounted, because Compose never reruns the setup for a mounted
 // file.
-func (r *Route) withholds(mounted bool) bool {
+func (r *Route) leavesRestartToUser(mounted bool) bool {
 	return r.Setup.Deletes || (mounted && r.Setup.Name != "")
 }

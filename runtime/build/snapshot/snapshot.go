@@ -31,9 +31,9 @@ const (
 )
 
 const (
-	keptImages = 25
-	keptFor    = 30 * 24 * time.Hour // how long a snapshot is kept after its last use
-	lockPause  = 100 * time.Millisecond
+	keptImages        = 25
+	maxUnusedAge      = 30 * 24 * time.Hour // how long a snapshot is kept after its last use
+	lockRetryInterval = 100 * time.Millisecond
 )
 
 // Snapshot is the copy of a folder. Only one caller at a time can have it open.
@@ -51,7 +51,7 @@ func Open(ctx context.Context, root, source string, waiting func()) (*Snapshot, 
 	for tries := 0; ; tries++ {
 		err := os.MkdirAll(s.dir, 0o700)
 		if err == nil {
-			s.lock, err = filelock.Open(s.file(lockFile))
+			s.lock, err = filelock.Open(s.filePath(lockFile))
 		}
 
 		if err == nil {
@@ -64,30 +64,30 @@ func Open(ctx context.Context, root, source string, waiting func()) (*Snapshot, 
 			waiting()
 		}
 
-		if err := retry.Sleep(ctx, lockPause); err != nil {
+		if err := retry.Sleep(ctx, lockRetryInterval); err != nil {
 			return nil, err
 		}
 	}
 
-	if err := os.WriteFile(s.file(sourceFile), []byte(source), 0o600); err != nil {
+	if err := os.WriteFile(s.filePath(sourceFile), []byte(source), 0o600); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 
-	s.index = load[entry](s.file(indexFile))
+	s.index = loadList[entry](s.filePath(indexFile))
 	return s, nil
 }
 
 // Close lets other builds open the snapshot.
 func (s *Snapshot) Close() error { return s.lock.Close() }
 
-func (s *Snapshot) file(name string) string { return filepath.Join(s.dir, name) }
+func (s *Snapshot) filePath(name string) string { return filepath.Join(s.dir, name) }
 
 // Dir returns the folder with the copied files. Its base name differs between snapshots, because BuildKit caches the
 // files of a context under that name (sharedKey in build/opt.go of buildx).
-func (s *Snapshot) Dir() string { return s.file("files-" + filepath.Base(s.dir)) }
+func (s *Snapshot) Dir() string { return s.filePath("files-" + filepath.Base(s.dir)) }
 
 // loadList decodes a list from a gob file. It returns nil if the file is missing or damaged.
-func load[T any](file string) (list []T) {
+func loadList[T any](file string) (list []T) {
 	data, _ := os.ReadFile(file) // An error leads to an empty list.
 	if gob.NewDecoder(bytes.NewReader(data)).Decode(&list) != nil {
 		return nil
@@ -95,7 +95,7 @@ func load[T any](file string) (list []T) {
 	return list
 }
 
-func save[T any](file string, list []T) error {
+func saveList[T any](file string, list []T) error {
 	var data bytes.Buffer
 	if err := gob.NewEncoder(&data).Encode(list); err != nil {
 		return err
@@ -103,11 +103,12 @@ func save[T any](file string, list []T) error {
 	return atomicfile.Write(file, data.Bytes(), 0o600)
 }
 
+// built records which image a build with a fingerprint has produced.
 type built struct{ Fingerprint, Image string }
 
 // Image returns the image ID that Remember has stored for a fingerprint, or "" if there is none.
 func (s *Snapshot) Image(fingerprint string) string {
-	for _, b := range load[built](s.file(imagesFile)) {
+	for _, b := range loadList[built](s.filePath(imagesFile)) {
 		if b.Fingerprint == fingerprint {
 			return b.Image
 		}
@@ -118,9 +119,10 @@ func (s *Snapshot) Image(fingerprint string) string {
 // Remember stores the ID of an image under the fingerprint of everything that its build read. It keeps the last
 // keptImages entries.
 func (s *Snapshot) Remember(fingerprint, image string) error {
-	list := load[built](s.file(imagesFile))
+	list := loadList[built](s.filePath(imagesFile))
 	list = slices.DeleteFunc(list, func(b built) bool { return b.Fingerprint == fingerprint })
-	return save(s.file(imagesFile), append(list[max(0, len(list)+1-keptImages):], built{fingerprint, image}))
+	return saveList(s.filePath(imagesFile),
+		append(list[max(0, len(list)+1-keptImages):], built{fingerprint, image}))
 }
 
 // RemoveUnused removes the snapshots below root whose source is gone, or that were not opened for a month.
@@ -128,14 +130,15 @@ func RemoveUnused(root string) error {
 	entries, err := os.ReadDir(root)
 	for _, e := range entries {
 		dir := filepath.Join(root, e.Name())
-		used, unknown := os.Stat(filepath.Join(dir, sourceFile))
+		used, markerErr := os.Stat(filepath.Join(dir, sourceFile))
 		// If this file cannot be read, the source counts as gone.
 		source, _ := os.ReadFile(filepath.Join(dir, sourceFile))
-		if _, gone := os.Stat(string(source)); unknown != nil || (gone == nil && time.Since(used.ModTime()) < keptFor) {
+		if _, sourceErr := os.Stat(string(source)); markerErr != nil ||
+			(sourceErr == nil && time.Since(used.ModTime()) < maxUnusedAge) {
 			continue
 		}
 
-		if lock, inUse := filelock.Open(filepath.Join(dir, lockFile)); inUse == nil {
+		if lock, lockErr := filelock.Open(filepath.Join(dir, lockFile)); lockErr == nil {
 			// Renaming frees the name immediately, so that a build that starts now gets a new folder.
 			old := fmt.Sprintf("%s-%d", dir, time.Now().UnixNano())
 			err = errors.Join(err, os.Rename(dir, old), lock.Close(), os.RemoveAll(old))

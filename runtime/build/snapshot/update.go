@@ -45,7 +45,7 @@ type stat struct {
 const racyTime = 2100 * time.Millisecond
 
 func statOf(info fs.FileInfo) stat {
-	inode, changed := identity(info)
+	inode, changed := inodeAndChangeTime(info)
 	return stat{info.Mode(), info.Size(), info.ModTime().UnixNano(), changed, inode}
 }
 
@@ -72,7 +72,7 @@ func (s *Snapshot) Digest() string {
 
 // Update makes Dir contain exactly the given files of the source. They must be sorted by name.
 func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
-	if err := s.makeFolders(files); err != nil {
+	if err := s.prepareFolders(files); err != nil {
 		return err
 	}
 
@@ -87,7 +87,7 @@ func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
 			buffer := make([]byte, 128<<10)
 			for n := int(next.Add(1)) - 1; n < len(files) && ctx.Err() == nil; n = int(next.Add(1)) - 1 {
 				var err error
-				index[n], err = s.update(files[n], buffer)
+				index[n], err = s.updateFile(files[n], buffer)
 				if err != nil {
 					fail(err)
 				}
@@ -105,12 +105,12 @@ func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
 	}
 
 	s.index = index
-	return save(s.file(indexFile), index)
+	return saveList(s.filePath(indexFile), index)
 }
 
 // prepareFolders creates the folders that the files need, and removes everything except those folders and files. As a
 // result, no symbolic link can redirect a copy out of Dir.
-func (s *Snapshot) makeFolders(files []gitfiles.File) error {
+func (s *Snapshot) prepareFolders(files []gitfiles.File) error {
 	isFolder := map[string]bool{".": true}
 	for _, f := range files {
 		isFolder[f.Name] = false
@@ -150,7 +150,7 @@ func (s *Snapshot) makeFolders(files []gitfiles.File) error {
 }
 
 // updateFile copies a file unless its copy is up to date, and returns its index entry.
-func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
+func (s *Snapshot) updateFile(f gitfiles.File, buffer []byte) (e entry, err error) {
 	from := filepath.Join(s.source, f.Name)
 	to := filepath.Join(s.Dir(), f.Name)
 	e = entry{Name: f.Name, Source: statOf(f.Info)}
@@ -159,28 +159,28 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 	at, known := slices.BinarySearchFunc(s.index, f.Name, func(e entry, name string) int {
 		return strings.Compare(e.Name, name)
 	})
-	copied, absent := os.Lstat(to)
-	if known && absent == nil && copied.ModTime().UnixNano() == s.index[at].Copied && copied.Size() == e.Source.Size &&
+	copied, statErr := os.Lstat(to)
+	if known && statErr == nil && copied.ModTime().UnixNano() == s.index[at].Copied && copied.Size() == e.Source.Size &&
 		s.index[at].Source.Mode == e.Source.Mode {
 		old := s.index[at]
 		if old.Source == e.Source && !old.Racy {
 			return old, nil
 		}
 
-		e.Sum, err = read(from, e.Source.Mode, io.Discard, buffer)
+		e.Sum, err = readAndHash(from, e.Source.Mode, io.Discard, buffer)
 		if err != nil || e.Sum == old.Sum {
 			e.Copied = old.Copied
 			return e, err
 		}
 	}
 
-	if absent == nil {
+	if statErr == nil {
 		if err := os.Remove(to); err != nil {
 			return e, err
 		}
 	}
 
-	e.Sum, err = write(from, to, e.Source.Mode, buffer)
+	e.Sum, err = copyAndHash(from, to, e.Source.Mode, buffer)
 	if err != nil {
 		return e, err
 	}
@@ -194,7 +194,7 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 }
 
 // readAndHash writes the content of a file, or the target of a link, to a writer, and returns its hash.
-func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, error) {
+func readAndHash(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, error) {
 	h := sha256.New()
 	to = io.MultiWriter(h, to)
 
@@ -218,10 +218,10 @@ func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, e
 }
 
 // copyAndHash copies a file or a link, and returns its hash.
-func write(from, to string, mode fs.FileMode, buffer []byte) (string, error) {
+func copyAndHash(from, to string, mode fs.FileMode, buffer []byte) (string, error) {
 	if mode&fs.ModeSymlink != 0 {
 		var target strings.Builder
-		sum, err := read(from, mode, &target, buffer)
+		sum, err := readAndHash(from, mode, &target, buffer)
 		if err != nil {
 			return "", err
 		}
@@ -233,6 +233,6 @@ func write(from, to string, mode fs.FileMode, buffer []byte) (string, error) {
 		return "", err
 	}
 
-	sum, err := read(from, mode, f, buffer)
+	sum, err := readAndHash(from, mode, f, buffer)
 	return sum, errors.Join(err, f.Chmod(mode.Perm()), f.Close())
 }

@@ -31,21 +31,21 @@ type Project struct {
 	LockFile string // the file of a release that lists its images
 
 	// plannedState is the state of the project when the last plan was requested, which is just after its build.
-	planned atomic.Pointer[state]
+	plannedState atomic.Pointer[projectState]
 }
 
 // projectState is the commit and the uncommitted source of a project at one moment.
-type state struct {
+type projectState struct {
 	origin   api.Origin
 	snapshot snapshot
 	// buildsImages is set if an image is built from the project.
-	builds bool
+	buildsImages bool
 }
 
 // readState returns the current state of the project. For a live save of a project that builds no image, it skips git
 // and the snapshot, because such a save must be fast.
-func (p *Project) read(ctx context.Context, live bool) *state {
-	var s state
+func (p *Project) readState(ctx context.Context, live bool) *projectState {
+	var s projectState
 	if p.Model != p.Dir {
 		s.origin.Folder = filepath.Base(p.Model)
 	}
@@ -54,7 +54,7 @@ func (p *Project) read(ctx context.Context, live bool) *state {
 	images := load.Dir(os.DirFS(p.Model), load.Options{}, nil).Images
 
 	builds := slices.ContainsFunc(slices.Collect(maps.Values(images)), isBuilt)
-	s.builds = builds
+	s.buildsImages = builds
 	if live && !builds {
 		return &s
 	}
@@ -86,14 +86,14 @@ func (p *Project) Wrap(next client.Transport) client.Transport {
 		switch q := r.Parameters.(type) {
 		case *api.PlanQuery:
 			if !q.Back {
-				p.planned.Store(p.read(ctx, q.Live))
+				p.plannedState.Store(p.readState(ctx, q.Live))
 			}
 		case *api.ApplyRequest:
 			if !q.Back {
 				ctx = p.withOrigin(ctx, *q)
 			}
 		case *api.DiffQuery:
-			take = completing(take, func(d *api.Diff) { p.completeDiff(ctx, d) })
+			take = withDiffCompletion(take, func(d *api.Diff) { p.completeDiff(ctx, d) })
 		}
 
 		return next(ctx, r, take)
@@ -103,9 +103,9 @@ func (p *Project) Wrap(next client.Transport) client.Transport {
 // withOrigin returns a context whose caller carries the origin for an apply request. It also stores the snapshot that
 // the origin refers to.
 func (p *Project) withOrigin(ctx context.Context, q api.ApplyRequest) context.Context {
-	s := p.planned.Load()
+	s := p.plannedState.Load()
 	if s == nil || q.Shown == "" {
-		s = p.read(ctx, q.Live)
+		s = p.readState(ctx, q.Live)
 	}
 
 	o := s.origin
@@ -120,7 +120,7 @@ func (p *Project) withOrigin(ctx context.Context, q api.ApplyRequest) context.Co
 }
 
 // withDiffCompletion wraps a response handler, so that complete can change each diff before take receives it.
-func completing(take client.Take, complete func(*api.Diff)) client.Take {
+func withDiffCompletion(take client.Take, complete func(*api.Diff)) client.Take {
 	return func(text json.RawMessage) error {
 		var d api.Diff
 		if json.Unmarshal(text, &d) == nil { // Otherwise take reports the error.
@@ -134,7 +134,7 @@ func completing(take client.Take, complete func(*api.Diff)) client.Take {
 // completeDiff adds the changes in the source of images to d, if this host has both versions. For a diff against the
 // last plan, it also sets the origin of that plan.
 func (p *Project) completeDiff(ctx context.Context, d *api.Diff) {
-	if last := p.planned.Load(); d.To == 0 && last != nil {
+	if last := p.plannedState.Load(); d.To == 0 && last != nil {
 		d.New = last.origin
 	}
 
@@ -142,8 +142,8 @@ func (p *Project) completeDiff(ctx context.Context, d *api.Diff) {
 		return
 	}
 
-	old, hasOld := p.tree(ctx, d.Old)
-	next, hasNext := p.tree(ctx, d.New)
+	old, hasOld := p.filesAtOrigin(ctx, d.Old)
+	next, hasNext := p.filesAtOrigin(ctx, d.New)
 	d.Source = hasOld && hasNext
 	if !d.Source {
 		return
@@ -167,9 +167,9 @@ func (p *Project) NameSources(ctx context.Context, list []api.Release) {
 			continue
 		}
 
-		old, hasOld := p.tree(ctx, list[i-1].Origin)
+		old, hasOld := p.filesAtOrigin(ctx, list[i-1].Origin)
 
-		next, hasNext := p.tree(ctx, r.Origin)
+		next, hasNext := p.filesAtOrigin(ctx, r.Origin)
 		both := maps.Clone(old)
 		maps.Copy(both, next)
 
@@ -199,13 +199,13 @@ func (p *Project) SourceDiffers(ctx context.Context, release api.Origin) bool {
 		return false
 	}
 
-	now := p.planned.Load()
-	if now == nil || !now.builds {
+	now := p.plannedState.Load()
+	if now == nil || !now.buildsImages {
 		return false
 	}
 
-	old, hasOld := p.tree(ctx, release)
-	next, hasNext := p.tree(ctx, now.origin)
+	old, hasOld := p.filesAtOrigin(ctx, release)
+	next, hasNext := p.filesAtOrigin(ctx, now.origin)
 	differs := func(name string) bool {
 		return old[name].ID != next[name].ID && !strings.HasPrefix(name, now.origin.Folder+"/")
 	}

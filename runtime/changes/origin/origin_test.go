@@ -191,10 +191,10 @@ func TestSourceDiffersFromARelease(t *testing.T) {
 	u.commit("first")
 
 	p := u.project()
-	release := p.read(t.Context(), true).origin
+	release := p.readState(t.Context(), true).origin
 	for _, file := range []string{"roboconf/notes.txt", "app.py"} {
 		u.write(file, "two\n")
-		p.planned.Store(p.read(t.Context(), true))
+		p.plannedState.Store(p.readState(t.Context(), true))
 		if got := p.SourceDiffers(t.Context(), release); got != (file == "app.py") {
 			t.Errorf("after a change of %s: %t", file, got)
 		}

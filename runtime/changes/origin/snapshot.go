@@ -25,9 +25,9 @@ import (
 )
 
 const (
-	snapshotFormat = 1
-	maxBytes       = 8 << 20 // the total size of the contents in one snapshot
-	maxSnapshots   = 30      // per deployment; well above the number of its releases
+	snapshotFormat   = 1
+	maxSnapshotBytes = 8 << 20 // the total size of the contents in one snapshot
+	maxSnapshots     = 30      // per deployment; well above the number of its releases
 )
 
 // snapshot contains the files of a project that differ from its commit, or all files if it has no commit.
@@ -46,14 +46,16 @@ type entry struct {
 
 // isSettingsFile reports whether a file defines a target or an environment. The manager compares the relevant ones
 // itself.
-func isSetting(name string) bool { return strings.Contains("/"+name, "/"+changes.SettingsFolder+"/") }
+func isSettingsFile(name string) bool {
+	return strings.Contains("/"+name, "/"+changes.SettingsFolder+"/")
+}
 
 // takeSnapshot reads the named files below dir, except settings files. It leaves out the content of private files, and
 // of files that would exceed maxSnapshotBytes.
 func takeSnapshot(dir string, names []string) snapshot {
 	s := snapshot{snapshotFormat, map[string]entry{}}
-	room := maxBytes
-	for _, name := range slices.DeleteFunc(names, isSetting) {
+	room := maxSnapshotBytes
+	for _, name := range slices.DeleteFunc(names, isSettingsFile) {
 		e := readEntry(filepath.Join(dir, name))
 		if changes.IsPrivate(name) || len(e.Content) > room || changes.HasPrivateKey(string(e.Content)) {
 			e.Content = nil
@@ -134,7 +136,7 @@ func (s snapshot) store(dir string) error {
 }
 
 // loadSnapshot reads a stored snapshot. It returns false if the snapshot is missing, damaged or has a newer format.
-func loadSnapshot(dir, id string) (s snapshot, there bool) {
+func loadSnapshot(dir, id string) (s snapshot, ok bool) {
 	// A read error shows up below as a missing gzip header.
 	data, _ := os.ReadFile(filepath.Join(dir, id))
 	z, err := gzip.NewReader(bytes.NewReader(data))
@@ -147,22 +149,22 @@ func loadSnapshot(dir, id string) (s snapshot, there bool) {
 
 // filesAtOrigin returns the files that the project had at an origin. It returns false if this host does not have all of
 // them.
-func (p *Project) tree(ctx context.Context, o api.Origin) (changes.Tree, bool) {
+func (p *Project) filesAtOrigin(ctx context.Context, o api.Origin) (changes.Tree, bool) {
 	// Validate the origin, because it comes from a server.
 	o = api.ParseOrigin(o.Encode())
 	s := snapshot{}
-	there := o.Commit != "" && !o.Modified
-	if last := p.planned.Load(); last != nil && o.Snapshot != "" && last.origin.Snapshot == o.Snapshot {
+	ok := o.Commit != "" && !o.Modified
+	if last := p.plannedState.Load(); last != nil && o.Snapshot != "" && last.origin.Snapshot == o.Snapshot {
 		s = last.snapshot
-		there = true
+		ok = true
 	} else if o.Snapshot != "" {
-		s, there = loadSnapshot(p.Store, o.Snapshot)
+		s, ok = loadSnapshot(p.Store, o.Snapshot)
 	}
 
 	files := changes.Tree{}
-	if there && o.Commit != "" {
+	if ok && o.Commit != "" {
 		objects, err := gitfiles.Objects(ctx, p.Dir, o.Commit)
-		there = err == nil && len(objects) > 0
+		ok = err == nil && len(objects) > 0
 		for name, object := range objects {
 			read := func() ([]byte, error) { return object.Read(ctx, p.Dir) }
 			files[name] = changes.File{ID: object.ID, Size: object.Size, Executable: object.Executable, Read: read}
@@ -177,6 +179,6 @@ func (p *Project) tree(ctx context.Context, o api.Origin) (changes.Tree, bool) {
 		files[name] = f
 	}
 
-	maps.DeleteFunc(files, func(name string, f changes.File) bool { return f.ID == "" || isSetting(name) })
-	return files, there
+	maps.DeleteFunc(files, func(name string, f changes.File) bool { return f.ID == "" || isSettingsFile(name) })
+	return files, ok
 }
