@@ -37,13 +37,14 @@ func (r Rect) Intersect(o Rect) Rect {
 // 0, 0.
 type Grid struct {
 	lines []uv.Line
-	at    Rect // the visible rectangle, in coordinates of lines; its origin may be outside of clip
-	clip  Rect // the cells that may be changed, in coordinates of lines
+	// area is the rectangle of this view, in the coordinates of lines. Its origin may be outside of clip.
+	at   Rect
+	clip Rect // the cells that may be changed, in coordinates of lines
 
 	observer Observer // nil for none
 }
 
-// Observer receives what is drawn on a grid and on its parts, in coordinates of the whole grid.
+// Observer is told what is drawn on a grid and on its views, in the coordinates of the whole grid.
 type Observer interface {
 	// Put receives a text, of which only the part inside of clip is drawn.
 	Put(x, y int, text string, clip Rect)
@@ -51,7 +52,7 @@ type Observer interface {
 	Fill(area Rect)
 }
 
-// Observe sets the observer of the grid and of the parts that Sub returns afterwards; nil removes it.
+// Observe sets the observer of the grid and of the views that Sub returns afterwards. Passing nil removes the observer.
 func (g *Grid) Observe(o Observer) { g.observer = o }
 
 // New returns an empty grid.
@@ -65,11 +66,11 @@ func New(w, h int) *Grid {
 // Size returns width and height.
 func (g *Grid) Size() (w, h int) { return g.at.W, g.at.H }
 
-// Bounds returns the rectangle of the whole grid, from 0, 0.
+// Bounds returns the rectangle of the whole grid, starting at 0, 0.
 func (g *Grid) Bounds() Rect { return Rect{0, 0, g.at.W, g.at.H} }
 
-// Buffer returns the whole grid for the terminal library, with some lines marked as changed; all if changed is nil. It
-// is valid until the next drawing.
+// Buffer returns the whole grid for the terminal library, with the given lines marked as changed. If changed is nil, it
+// marks all lines. The result is valid until something is drawn again.
 func (g *Grid) Buffer(changed []int) *uv.RenderBuffer {
 	b := &uv.RenderBuffer{Buffer: &uv.Buffer{Lines: g.lines}, Touched: make([]*uv.LineData, len(g.lines))}
 	every := uv.LineData{LastCell: g.at.W}
@@ -82,7 +83,8 @@ func (g *Grid) Buffer(changed []int) *uv.RenderBuffer {
 	return b
 }
 
-// CopyFrom copies a whole grid of the same size. It returns the lines that were different, never nil.
+// CopyFrom overwrites g with another whole grid of the same size. It returns the indexes of the lines that differed.
+// The result is never nil.
 func (g *Grid) CopyFrom(other *Grid) []int {
 	changed := []int{}
 	for y, line := range other.lines {
@@ -104,7 +106,7 @@ func (g *Grid) Sub(r Rect) *Grid {
 // Clear replaces all cells by spaces without style.
 func (g *Grid) Clear() { g.Fill(g.Bounds(), " ", Style{}) }
 
-// At returns the text and the style of a cell. The second half of a wide character returns "".
+// At returns the text and the style of a cell. The text is "" for the second half of a wide character.
 func (g *Grid) At(x, y int) (string, Style) {
 	x += g.at.X
 	y += g.at.Y
@@ -151,10 +153,11 @@ func (g *Grid) Put(x, y int, text string, s Style) int {
 	return col - g.at.X
 }
 
-// plainNext reports whether the first byte is a grapheme of its own, because the next one cannot combine with it.
+// isFirstByteStandalone reports whether the first byte is a grapheme by itself, because the next byte cannot combine
+// with it.
 func plainNext(text string) bool { return len(text) < 2 || text[1] < 0x80 }
 
-// setPlain writes an ASCII character. If it overwrites half of a wide character, the other half becomes blank.
+// setASCII writes an ASCII character. If it overwrites half of a wide character, the other half becomes blank.
 func setPlain(line uv.Line, x int, b byte, s Style) {
 	if line[x].Width == 1 {
 		line[x] = uv.Cell{Content: ascii[b : b+1], Style: s, Width: 1}
@@ -163,7 +166,8 @@ func setPlain(line uv.Line, x int, b byte, s Style) {
 	line.Set(x, &uv.Cell{Content: ascii[b : b+1], Style: s, Width: 1})
 }
 
-// place writes a grapheme. A wide one that is only partly visible becomes blank.
+// setGrapheme writes a grapheme at column x, clipped to the columns from left up to right. A wide grapheme that is only
+// partly visible becomes blank.
 func place(line uv.Line, x, left, right int, shown string, width int, s Style) {
 	if width == 0 {
 		join(line, x-1, left, right, shown)
@@ -180,14 +184,14 @@ func place(line uv.Line, x, left, right int, shown string, width int, s Style) {
 	}
 }
 
-// join adds a combining character to the character before it.
+// appendCombiningMark adds a combining character to the cell at column x.
 func join(line uv.Line, x, left, right int, mark string) {
 	if x >= left && x < right && line[x].Width == 1 {
 		line[x].Content += mark
 	}
 }
 
-// Fill sets all cells of a rectangle.
+// Fill sets all cells of a rectangle to a grapheme. It uses a space unless the grapheme is one column wide.
 func (g *Grid) Fill(r Rect, grapheme string, s Style) {
 	part, shown, width := next(grapheme)
 	if part == "" || width != 1 {

@@ -23,7 +23,7 @@ func (g *Grid) Render() string {
 	return b.String()
 }
 
-// row returns the part of a row that belongs to the grid; nil if it is outside.
+// row returns the part of a row that belongs to the grid, or nil if the row is outside of it.
 func (g *Grid) row(y int) uv.Line {
 	at := y + g.at.Y
 	if at < g.clip.Y || at >= g.clip.Y+g.clip.H {
@@ -53,7 +53,7 @@ func renderRow(b *strings.Builder, row uv.Line) {
 	}
 }
 
-// filled returns the length of a row without trailing blanks.
+// trimmedLength returns the length of a row without its trailing unstyled spaces.
 func filled(row uv.Line) int {
 	n := len(row)
 	for n > 0 && row[n-1].Content == " " && row[n-1].Style == (Style{}) {
@@ -81,8 +81,9 @@ func (g *Grid) Plain() string {
 	return b.String()
 }
 
-// Styles returns one letter per cell for its style, a space for none, and a legend. The letters are assigned in the
-// order of the descriptions, so that a small change of the screen is a small change of the output.
+// Styles returns a picture of the grid with one letter for the style of each cell, followed by a legend. A cell without
+// style is a space. The letters are assigned in the order of the style descriptions, so that a small change of the
+// screen causes a small change of the output.
 func (g *Grid) Styles() string {
 	names := map[string]bool{}
 	for y := range g.at.H {
@@ -121,7 +122,7 @@ func (g *Grid) Styles() string {
 
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!$%&()*+,-./:;<=>?@[]^_{|}~#"
 
-// Describe describes a style, such as "fg=#d0d0d0 bold"; "" for none.
+// Describe returns a description of a style, such as "fg=#d0d0d0 bold". It returns "" for the zero style.
 func Describe(s Style) string {
 	var parts []string
 	add := func(name string, c color.Color) {

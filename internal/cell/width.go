@@ -17,11 +17,11 @@ var ascii = func() string {
 	return string(b[:])
 }()
 
-// unreadable replaces characters that must not reach a terminal: control characters, invalid bytes, and marks that
-// change the writing direction. It is ASCII, because every terminal supports it.
+// unprintablePlaceholder replaces characters that must not reach a terminal: control characters, invalid bytes, and
+// marks that change the writing direction. It is ASCII, because every terminal supports that.
 const unreadable = "?"
 
-// next returns the first grapheme of a text, its representation on the screen, and its width.
+// nextGrapheme returns the first grapheme of a text, its representation on the screen, and its width.
 func next(text string) (part, shown string, width int) {
 	if text == "" {
 		return "", "", 0
@@ -50,16 +50,16 @@ func next(text string) (part, shown string, width int) {
 	return cluster, cluster, width
 }
 
-// Prepare builds the table of widths, which go-runewidth otherwise builds during the first frame. Another goroutine can
-// call it while an application is read.
+// Prepare builds the table of character widths, which go-runewidth would otherwise build during the first frame. It can
+// run in another goroutine while an application is loaded.
 func Prepare() { Width("─") }
 
-// readable reports whether a character can be sent to a terminal.
+// isPrintable reports whether a character can safely be sent to a terminal.
 func readable(r rune) bool {
 	return r >= ' ' && (r < 0x7f || r >= 0xa0) && r != utf8.RuneError && !turning(r)
 }
 
-// turning reports whether a character changes the writing direction.
+// isBidiControl reports whether a character changes the writing direction.
 func turning(r rune) bool {
 	return (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) || r == 0x200e || r == 0x200f
 }
@@ -94,7 +94,7 @@ func Graphemes(text string, yield func(offset int, grapheme string, width int) b
 	}
 }
 
-// Cut shortens a text to w columns, and ends it with tail if something is removed.
+// Cut shortens a text to w columns. If it removes something, the result ends with tail.
 func Cut(text string, w int, tail string) string {
 	if Width(text) <= w {
 		return text
@@ -119,7 +119,7 @@ func Cut(text string, w int, tail string) string {
 	return text[:end] + tail
 }
 
-// CutStart shortens a text to w columns, and starts it with head if something is removed.
+// CutStart shortens a text to w columns by removing its start. If it removes something, the result starts with head.
 func CutStart(text string, w int, head string) string {
 	excess := Width(text) - w
 	if excess <= 0 {
@@ -154,8 +154,8 @@ func Wrap(text string, w int) []string {
 	return lines
 }
 
-// Words splits a text at the blanks where a line may break. It does not break at a no-break space, nor at the blanks
-// that French sets before : ; ? ! and inside of « ».
+// Words splits a text at the spaces where a line may break. It does not split at a no-break space, nor at the spaces
+// that French puts before : ; ? ! and inside of « ».
 func Words(text string) (words []string) {
 	isBlank := func(r rune) bool { return unicode.IsSpace(r) && r != '\u00a0' && r != '\u202f' }
 	for word := range strings.FieldsFuncSeq(text, isBlank) {
@@ -169,7 +169,7 @@ func Words(text string) (words []string) {
 	return words
 }
 
-// inseparable reports whether a line must not break between two words.
+// areInseparable reports whether a line must not break between two words.
 func inseparable(before, after string) bool {
 	return strings.HasSuffix(before, "«") || strings.Trim(after, ":;?!»,.)") == ""
 }

@@ -1,7 +1,7 @@
 // Package config reads the properties files in the folder .roboconf of an application.
 //
 // The checks and the commands that deploy get their values and findings from the same functions, so they agree. The
-// tables of keys are those of targetkeys.
+// tables of keys come from package targetkeys.
 package config
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// The files and folders, relative to the application.
+// These are the paths of the configuration files and folders, relative to the application.
 const (
 	Folder          = ".roboconf"
 	Environments    = Folder + "/environments"
@@ -35,14 +35,15 @@ func IsEnvironmental(file string) bool {
 	return slices.Contains([]string{Environments, Targets, Prices}, path.Dir(file))
 }
 
-// Path returns the file with a name in a folder such as Targets.
+// Path returns the path of the properties file with the given name in a folder such as Targets.
 func Path(folder, name string) string { return folder + "/" + name + Ext }
 
 // Names returns the names of the properties files in a folder, sorted and without their extension.
 func Names(fsys fs.FS, folder string) []string { return namesWith(fsys, folder, Ext) }
 
 func namesWith(fsys fs.FS, folder, ext string) (names []string) {
-	entries, _ := fs.ReadDir(fsys, folder) // without the folder there are none
+	// A missing folder has no names.
+	entries, _ := fs.ReadDir(fsys, folder)
 	for _, e := range entries {
 		if name, ok := strings.CutSuffix(e.Name(), ext); ok && !e.IsDir() && !textfile.IsHidden(e.Name()) {
 			names = append(names, name)
@@ -74,14 +75,15 @@ func Preferences(fsys fs.FS) (*properties.Values, error) {
 	return ParsePreferences(f.Text()), nil
 }
 
-// ParsePreferences is Preferences for the text of the file.
+// ParsePreferences is like Preferences, but takes the text of the file.
 func ParsePreferences(text string) *properties.Values {
 	return properties.Schema{Keys: keysOf(targetkeys.Preferences)}.Read(PreferencesFile, properties.Parse(text))
 }
 
-// Strays returns the findings about files and folders that nothing reads.
+// Strays returns findings about the files and folders in .roboconf that nothing reads.
 func Strays(fsys fs.FS) (found []diag.Problem) {
-	entries, _ := fs.ReadDir(fsys, Folder) // without the folder there are none
+	// A missing folder has no strays.
+	entries, _ := fs.ReadDir(fsys, Folder)
 	known := []string{
 		"check", "profile", "init.json", "preferences" + Ext, "lab" + Ext, "environments/", "targets/", "prices/",
 	}
@@ -92,7 +94,8 @@ func Strays(fsys fs.FS) (found []diag.Problem) {
 		case name == "prices/":
 			found = append(found, strayPrices(fsys)...)
 		case slices.Contains(known, name), slices.Contains(known, e.Name()+"/"), isIgnored(name):
-		case strings.Contains(name, ".embedded.agent"): // a push brings these to the host of a manager
+		// A push copies these files to the host of a manager.
+		case strings.Contains(name, ".embedded.agent"):
 		default:
 			found = append(found, stray(Folder, name, nearFiles(name, known)))
 		}
@@ -101,7 +104,7 @@ func Strays(fsys fs.FS) (found []diag.Problem) {
 	return found
 }
 
-// nameOf returns the name of a file, or that of a folder with a slash.
+// entryName returns the name of a directory entry. The name of a folder ends with a slash.
 func nameOf(e fs.DirEntry) string {
 	if e.IsDir() {
 		return e.Name() + "/"
@@ -115,9 +118,11 @@ func isIgnored(name string) bool {
 		strings.HasPrefix(strings.ToUpper(name), "README")
 }
 
-// straysIn reports what is not a properties file in a folder, nor the rollout file of an environment.
+// straysIn returns findings about the entries of a folder that are neither properties files nor rollout files of
+// environments.
 func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
-	entries, _ := fs.ReadDir(fsys, folder) // an unreadable folder has no files for a push either
+	// A push finds no files in an unreadable folder either.
+	entries, _ := fs.ReadDir(fsys, folder)
 	for _, e := range entries {
 		name := nameOf(e)
 		ext := Ext
@@ -137,12 +142,13 @@ func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
 	return found
 }
 
+// stem returns the part of a file or folder name before its first dot.
 func stem(name string) string {
 	stem, _, _ := strings.Cut(strings.TrimSuffix(name, "/"), ".")
 	return stem
 }
 
-// nearFiles returns the known names that are similar to a name. Extensions do not count.
+// similarFileNames returns the known names that are similar to a name, ignoring extensions.
 func nearFiles(name string, known []string) (names []string) {
 	for _, k := range known {
 		if stem(k) == stem(name) || len(near.Names(stem(name), []string{stem(k)})) > 0 {
@@ -152,6 +158,8 @@ func nearFiles(name string, known []string) (names []string) {
 	return names
 }
 
+// strayFinding returns the finding for a file that nothing reads. suggestions lists the names that the user may have
+// meant.
 func stray(folder, name string, meant []string) diag.Problem {
 	r := properties.NewReport(path.Join(folder, name), properties.Parse(""))
 	p := r.Add(diag.XUnknownConfigFile, source.Span{}, detail(diag.KindFile, r.Name))

@@ -11,10 +11,11 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// MountsCopy is the value of KeyMounts with which a release has a copy of the mounted files of the project.
+// MountsCopy is the value of KeyMounts that gives each release a copy of the mounted project files.
 const MountsCopy = "copy"
 
-// The keys of an environment that other files or the model must know. A dot and an element can follow KeyTarget.
+// These are the keys of an environment that other files or the model must know. KeyTarget can be followed by a dot and
+// an element of the model.
 const (
 	KeyTarget     = "target"
 	KeyManager    = "manager"
@@ -35,14 +36,16 @@ const (
 	keyExpired = "expired"
 )
 
-// Environment is the file of an environment.
+// Environment is the parsed file of an environment.
 type Environment struct {
 	*properties.Values
-	// Targets are the names of its targets by element; "" is for all other machines. They all have a file.
+	// Targets maps an element of the model to the name of its target. The key "" stands for all other machines. Each of
+	// these targets has a file.
 	Targets map[string]string
 }
 
-// ReadEnvironment reads the file of an environment. The findings of its targets are not included, see ReadTarget.
+// ReadEnvironment reads and checks the file of an environment. The findings of its targets are not included; see
+// ReadTarget.
 func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 	file := Path(Environments, name)
 	f, err := parse(fsys, file)
@@ -90,7 +93,7 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 
 	e.checkWithoutServer()
 
-	// by target
+	// The keys of these maps are target names.
 	handlers := map[string]string{}
 	joining := map[string]bool{}
 	for _, entry := range entries {
@@ -103,7 +106,8 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 	return e, nil
 }
 
-// findTargets sets Targets, and returns the entries that name them.
+// findTargets fills e.Targets, and returns the entries that name valid targets. It adds a finding for each target that
+// is not among known.
 func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 	among := near.Among(known, nil)
 	for _, entry := range e.File.Entries {
@@ -142,8 +146,8 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 	return entries
 }
 
-// handlerOf returns the handler of a target in lower case; "" if it cannot be read, which ReadTarget reports. joins is
-// set for a cloud whose machines connect to their manager.
+// readHandler returns the handler of a target in lower case. It returns "" if the target cannot be read, which
+// ReadTarget reports. joins is set for a cloud whose machines connect to their manager.
 func handlerOf(fsys fs.FS, target string) (handler string, joins bool) {
 	f, err := parse(fsys, Path(Targets, target))
 	if err != nil {
@@ -155,7 +159,7 @@ func handlerOf(fsys fs.FS, target string) (handler string, joins bool) {
 	return strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler))), joins
 }
 
-// checkHandlers reports targets that do not fit each other, or the place of the manager.
+// checkHandlers adds findings for targets that cannot be combined, or that do not suit the location of the manager.
 func (e Environment) checkHandlers(entries []properties.Entry, handlers map[string]string, joining map[string]bool) {
 	uses := func(is func(handler string) bool) bool {
 		return slices.ContainsFunc(entries, func(entry properties.Entry) bool { return is(handlers[entry.Value]) })
@@ -176,6 +180,7 @@ func (e Environment) checkHandlers(entries []properties.Entry, handlers map[stri
 
 	joins := slices.ContainsFunc(entries, func(entry properties.Entry) bool { return joining[entry.Value] })
 	if joins && !remote && !e.Wrong(KeyManager) && e.Map[keyAddress] == "" && !e.Misspelt(keyAddress) {
-		properties.Soften(e.Missing(keyAddress)) // a simulation with prices does not need it
+		// A simulation with prices does not need the address.
+		properties.Soften(e.Missing(keyAddress))
 	}
 }

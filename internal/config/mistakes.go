@@ -13,15 +13,16 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// isLate reports whether a value is only known when a machine is created, because it has a reference or a placeholder.
+// isResolvedLater reports whether a value is only known when a machine is created, because it has a reference or a
+// placeholder.
 func isLate(value string) bool { return strings.Contains(value, "${") || strings.Contains(value, "{{") }
 
-// isUncertain reports whether the value of a key is not known yet, or has a finding already.
+// isUncertain reports whether the value of a key is not known yet, or already has a finding.
 func isUncertain(v *properties.Values, key string) bool {
 	return isLate(v.Map[key]) || v.Wrong(key) || v.Misspelt(key) || len(v.File.Faults) > 0
 }
 
-// mistakesOf returns the violated rules of a handler, without those that have read an uncertain value.
+// certainMistakes returns the violations of a handler's rules, except where a rule has read an uncertain value.
 func mistakesOf(v *properties.Values, h targetkeys.Handler) []targetkeys.Mistake {
 	all := h.Mistakes(v.Map)
 	if h.IsCloud() {
@@ -34,7 +35,7 @@ func mistakesOf(v *properties.Values, h targetkeys.Handler) []targetkeys.Mistake
 	})
 }
 
-// dataCanFix reports whether the data of an instance replace a value that a rule has read.
+// instanceDataCanFix reports whether the data of an instance override a value that the violated rule has read.
 func dataCanFix(m targetkeys.Mistake, h targetkeys.Handler, instances func() []*model.Instance) bool {
 	return slices.ContainsFunc(append([]string{m.Key}, m.With...), func(key string) bool {
 		k, _ := targetkeys.Known(h.Keys, key)
@@ -42,11 +43,12 @@ func dataCanFix(m targetkeys.Mistake, h targetkeys.Handler, instances func() []*
 	})
 }
 
-// report adds the finding for a mistake: at the line of its key, or else at that of another key of the rule. A missing
-// key is a warning, because a simulation with prices does not need it.
+// reportMistake adds the finding for a mistake to v. The finding is at the line of its key, or else at the line of
+// another key of the rule. A missing key is only a warning, because a simulation with prices does not need it.
 func report(v *properties.Values, m targetkeys.Mistake) {
 	e, written := v.File.Find(m.Key)
-	if written { // a key that is refused is not ignored
+	// Drop the finding that says that the key is ignored, because it is refused instead.
+	if written {
 		ignored := func(p diag.Problem) bool { return p.Code == diag.XSetting && p.Place.Span == e.KeySpan }
 		v.Problems = slices.DeleteFunc(v.Problems, ignored)
 	}
@@ -69,7 +71,8 @@ func report(v *properties.Values, m targetkeys.Mistake) {
 	}
 }
 
-// checkExtra warns of a file for cloud-init that cannot be used. Only a plan with new machines needs it.
+// checkExtraUserData adds a warning if the extra file for cloud-init cannot be used. Only a plan with new machines
+// needs that file.
 func checkExtra(fsys fs.FS, v *properties.Values) {
 	const key = "userdata.extra"
 	if v.Map[key] == "" || isUncertain(v, key) {

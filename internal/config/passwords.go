@@ -10,8 +10,8 @@ import (
 
 var passwordKey = regexp.MustCompile(`(?i)(password|passwd|passphrase|secret|token|(api|secret|private)[-_]?key)$`)
 
-// checkPasswords warns of passwords that an environment sets as plain values, because every reader of its manager
-// sees those.
+// checkPasswords adds a warning for each password that an environment exports as a plain value, because everyone with
+// read access to its manager can see such values.
 func (e Environment) checkPasswords() {
 	for _, entry := range e.File.Entries {
 		plain := entry.Value != "" && entry.Value != "true" && entry.Value != "false" &&

@@ -13,17 +13,17 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// The keys of a price file that are not prices.
+// These are the keys of a price file that are not prices.
 const (
 	KeyDate     = "date"
 	KeyCurrency = "currency"
 )
 
-// priceKinds are the things that have a price. A key is [PLACE.]KIND[.NAME].
+// priceKinds lists the things that have a price. The key of a price is [PLACE.]KIND[.NAME].
 var priceKinds = []string{"machine", "volume", "address"}
 
-// PricesOf reads the prices of a handler. The error is fs.ErrNotExist if it has none. If there is a file that seems to
-// be meant for it, the error names that file instead, because a budget would have no effect.
+// PricesOf reads the prices of a handler. The error is fs.ErrNotExist if the handler has no price file. If a misnamed
+// file seems to be meant for the handler, the error names that file instead, because a budget would have no effect.
 func PricesOf(fsys fs.FS, handler string) (*properties.Values, error) {
 	file := Path(Prices, strings.ToLower(handler))
 	f, err := parse(fsys, file)
@@ -48,7 +48,7 @@ func PricesOf(fsys fs.FS, handler string) (*properties.Values, error) {
 	return v, nil
 }
 
-// checkPrices reports keys of nothing that has a price, invalid prices and missing keys.
+// checkPrices adds findings for unknown keys, invalid prices and missing keys.
 func checkPrices(v *properties.Values) {
 	meant := map[string]bool{}
 	for _, e := range v.File.Entries {
@@ -71,7 +71,7 @@ func checkPrices(v *properties.Values) {
 	}
 }
 
-// nearPriceKeys returns the valid keys that the parts of a wrong one may stand for; at least one.
+// similarPriceKeys returns the valid keys that the parts of an invalid key may stand for. It returns at least one.
 func nearPriceKeys(parts []string) []string {
 	key := strings.Join(parts, ".")
 	if names := near.Names(key, []string{KeyDate, KeyCurrency}); len(names) > 0 {
@@ -87,10 +87,11 @@ func nearPriceKeys(parts []string) []string {
 	return []string{"machine." + key, "volume." + key}
 }
 
-// strayPrices reports the files among the prices that belong to no handler. It is an error if a handler without prices
-// seems to be meant.
+// strayPrices returns findings about the files in the prices folder that belong to no handler. A finding is severe if
+// the file seems to be meant for a handler that has no prices.
 func strayPrices(fsys fs.FS) (found []diag.Problem) {
-	entries, _ := fs.ReadDir(fsys, Prices) // without the folder there are none
+	// A missing folder has no strays.
+	entries, _ := fs.ReadDir(fsys, Prices)
 	have := Names(fsys, Prices)
 	for _, e := range entries {
 		name := nameOf(e)
@@ -117,7 +118,8 @@ func priceFiles() (files []string) {
 	return files
 }
 
-// nearPrices returns the price file that a name probably stands for, such as iaas-ec2.properties for ec2.properties.
+// intendedPriceFile returns the price file that a name probably stands for, such as iaas-ec2.properties for
+// ec2.properties. The result has at most one item.
 func nearPrices(name string) []string {
 	word := strings.ToLower(stem(name))
 	word = strings.NewReplacer("aws", "ec2", "amazon", "ec2", "vsphere", "vmware").Replace(word)

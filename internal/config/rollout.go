@@ -11,8 +11,8 @@ import (
 // RolloutPath returns the file that replaces model.RolloutFile in an environment.
 func RolloutPath(environment string) string { return Environments + "/" + environment + rollout.Ext }
 
-// Rollouts returns the paths of the rollout files: that of the application in the folder base, which may be missing,
-// then those in the folder of environments. fsys may be nil.
+// Rollouts returns the paths of the rollout files. The first is the application's file in the folder base, which may be
+// missing. The files of the environments follow. fsys may be nil.
 func Rollouts(fsys fs.FS, base string) []string {
 	files := []string{path.Join(base, model.RolloutFile)}
 	if fsys != nil {

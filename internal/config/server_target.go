@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// checkWithoutServer reports the keys of one server in an environment that has none.
+// checkWithoutServer adds a finding for each one-server key in an environment that does not set one-server.
 func (e Environment) checkWithoutServer() {
 	if e.Wrong(targetkeys.OneServer) || e.Misspelt(targetkeys.OneServer) {
 		return
@@ -27,7 +27,8 @@ func (e Environment) isInEffect(entry properties.Entry) bool {
 	return entry.Value != "" && strings.EqualFold(e.Valid(entry.Key), entry.Value)
 }
 
-// checkOneServer reports what contradicts the line one-server. targets are the lines that name targets.
+// checkOneServer adds findings for the lines that contradict one-server = true. targets contains the lines that name
+// targets.
 func (e Environment) checkOneServer(fsys fs.FS, targets []properties.Entry) {
 	for _, entry := range e.File.Entries {
 		switch {
@@ -42,17 +43,19 @@ func (e Environment) checkOneServer(fsys fs.FS, targets []properties.Entry) {
 	for _, entry := range targets {
 		if entry.Key != KeyTarget {
 			e.Refuse(entry, diag.Say("one server has one target for all machines; delete this line"))
-		} else if f, err := parse(fsys, Path(Targets, entry.Value)); err == nil { // ReadTarget reports an error
+			// ReadTarget reports a parse error.
+		} else if f, err := parse(fsys, Path(Targets, entry.Value)); err == nil {
 			e.checkServerTarget(entry, f)
 		}
 	}
 }
 
-// checkServerTarget reports a target that does not provide exactly one server.
+// checkServerTarget adds a finding if a target does not provide exactly one server.
 func (e Environment) checkServerTarget(entry properties.Entry, target *properties.File) {
 	name := target.Value(keyHandler)
 	handler, _ := targetkeys.Find(name)
-	hosts, _ := targetkeys.ParseHosts(target.Value("embedded.ip")) // ReadTarget reports an error
+	// ReadTarget reports a parse error.
+	hosts, _ := targetkeys.ParseHosts(target.Value("embedded.ip"))
 	switch {
 	case handler.IsCluster(), strings.EqualFold(name, localHandler):
 		e.Refuse(entry,

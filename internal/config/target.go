@@ -14,10 +14,11 @@ import (
 
 const (
 	keyHandler    = "handler"
-	localHandler  = "local" // only environments have it
+	localHandler  = "local" // only valid in environments
 	dockerHandler = "docker"
 
-	// The ends of the names of keys: the one with the names of volumes, and those of one volume.
+	// These are suffixes of key names. The first key lists the names of volumes. The second kind of key configures one
+	// volume.
 	volumesSuffix = ".use-block-storage"
 	volumeSuffix  = "<volume>"
 )
@@ -42,8 +43,9 @@ func targetKeys(h targetkeys.Handler) []targetkeys.Key {
 	return keys
 }
 
-// ReadTarget reads a target of environments. instances returns those of the application. It is only called for a key
-// of a volume that the file does not name, because the data of an instance can name it.
+// ReadTarget reads and checks a target of the environments. instances returns the instances of the application. It is
+// only called when their data matter: for the key of a volume that the file does not name, and for an invalid value
+// that they may override.
 func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*properties.Values, error) {
 	file := Path(Targets, name)
 	f, err := parse(fsys, file)
@@ -55,13 +57,14 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 	h, _ := targetkeys.Find(handler)
 	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true}
 	switch {
-	case handler == localHandler, handler == dockerHandler: // the rest is in the target.properties of the components
+	// All other keys belong in the target.properties of the components.
+	case handler == localHandler, handler == dockerHandler:
 		allowed := []string{keyHandler, "docker.endpoint", "expires", "network"}
 		schema.Keys = slices.DeleteFunc(keysOf(targetKeys(docker())), func(k properties.Key) bool {
 			return !slices.Contains(allowed, k.Name)
 		})
 		schema.Unknown = diag.XEnvironmentName
-	case !slices.Contains(Handlers(), handler): // its keys are not known
+	case !slices.Contains(Handlers(), handler): // The keys of this handler are unknown.
 		schema.Keys = keysOf(targetkeys.Common)
 		schema.Open = true
 	}
@@ -95,7 +98,8 @@ func docker() targetkeys.Handler {
 	return h
 }
 
-// explainUnknown says where the keys of a handler belong that its target in an environment cannot have.
+// explainMisplacedKeys rewrites the findings about keys that the handler knows, but that its target in an environment
+// cannot have. They then say where the keys belong.
 func explainUnknown(v *properties.Values, h targetkeys.Handler) {
 	keys := targetKeys(h)
 	for i := range v.Problems {
@@ -109,6 +113,7 @@ func explainUnknown(v *properties.Values, h targetkeys.Handler) {
 	}
 }
 
+// checkHandler adds a finding if the handler of a target is missing or unknown.
 func checkHandler(v *properties.Values, handler string) {
 	e, _ := v.File.Find(keyHandler)
 	switch {
@@ -132,7 +137,8 @@ func checkHandler(v *properties.Values, handler string) {
 	}
 }
 
-// checkRequired warns of missing keys. The handler refuses them, unless the data of an instance set them.
+// checkRequired adds a warning for each missing required key. The handler refuses such a target, unless the data of an
+// instance set the key.
 func checkRequired(v *properties.Values, h targetkeys.Handler) {
 	for _, k := range h.Keys {
 		if k.Required && v.Map[k.Name] == "" && !v.Misspelt(k.Name) {
@@ -141,7 +147,7 @@ func checkRequired(v *properties.Values, h targetkeys.Handler) {
 	}
 }
 
-// checkVolumes reports the keys of volumes that neither the file nor the model names.
+// checkVolumes adds a finding for each key of a volume that neither the file nor the model names.
 func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instances func() []*model.Instance) {
 	i := slices.IndexFunc(h.Keys, func(k targetkeys.Key) bool { return strings.HasSuffix(k.Name, volumesSuffix) })
 	if i < 0 {
@@ -181,16 +187,17 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 	}
 }
 
-// modelVolumes returns the names of the volumes that the model has for every target.
+// modelVolumes returns the names of the volumes that the model declares, whatever the target is.
 func modelVolumes(fsys fs.FS, instances []*model.Instance) (names []string) {
 	for _, i := range model.Walk(instances) {
 		names = append(names, targetkeys.VolumeNames(model.WithDockerNames(i.Data)[model.DockerVolumes])...)
 	}
 
 	for _, pattern := range []string{"graph/*/*.properties", "src/main/model/graph/*/*.properties"} {
-		files, _ := fs.Glob(fsys, pattern) // the pattern is valid
+		files, _ := fs.Glob(fsys, pattern) // The pattern is valid.
 		for _, file := range files {
-			if f, err := parse(fsys, file); err == nil { // the checks of the model report errors
+			// The checks of the model report parse errors.
+			if f, err := parse(fsys, file); err == nil {
 				list := f.Value("machine.volumes") + "," + f.Value(model.DockerVolumes)
 				names = append(names, targetkeys.VolumeNames(list)...)
 			}
@@ -200,7 +207,7 @@ func modelVolumes(fsys fs.FS, instances []*model.Instance) (names []string) {
 	return names
 }
 
-// namedBy returns the items that the data of instances have for a key, each once.
+// instanceDataItems returns the list items that the data of any instance have for a key, sorted and without duplicates.
 func namedBy(instances []*model.Instance, key string) (names []string) {
 	for _, i := range model.Walk(instances) {
 		names = append(names, targetkeys.Items(i.Data[key])...)
@@ -209,14 +216,15 @@ func namedBy(instances []*model.Instance, key string) (names []string) {
 	return slices.Compact(names)
 }
 
-// CheckDefinition returns the warnings about a target definition in the folder of a machine. It may have keys of other
-// tools, and it is not used by every deployment.
+// CheckDefinition returns the warnings about a target definition in the folder of a machine. They are only warnings,
+// because such a file may have keys of other tools, and not every deployment uses it.
 func CheckDefinition(name string, f *properties.File) []diag.Problem {
 	h, _ := targetkeys.Find(f.Value(keyHandler))
 	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true, Open: true}
 	v := schema.Read(name, f)
 	for _, m := range mistakesOf(v, h) {
-		if _, written := f.Find(m.Key); written && m.Kind != targetkeys.Missing { // instances can add what is missing
+		// The data of instances can add missing keys.
+		if _, written := f.Find(m.Key); written && m.Kind != targetkeys.Missing {
 			report(v, m)
 		}
 	}
@@ -229,8 +237,8 @@ func CheckDefinition(name string, f *properties.File) []diag.Problem {
 	return found
 }
 
-// CheckDatum returns what is wrong with the value that the data of an instance give to a key of a target; nil if it is
-// valid, or if no handler has the key.
+// CheckDatum returns what is wrong with the value that the data of an instance give to a key of a target. It returns
+// nil if the value is valid, or if no handler has the key.
 func CheckDatum(key, value string) *properties.Invalid {
 	if value == "" || strings.Contains(value, "${") {
 		return nil

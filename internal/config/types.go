@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 )
 
-// keysOf converts tables of keys for the reader.
+// schemaKeys converts tables of keys into the keys of a properties.Schema.
 func keysOf(tables ...[]targetkeys.Key) (keys []properties.Key) {
 	for _, table := range tables {
 		for _, k := range table {
@@ -28,7 +28,7 @@ func keysOf(tables ...[]targetkeys.Key) (keys []properties.Key) {
 	return keys
 }
 
-// typeOf returns the check of the values of a key; nil for any text.
+// validatorFor returns the function that validates the values of a key, or nil if any text is valid.
 func typeOf(k targetkeys.Key) properties.Type {
 	switch {
 	case k.TypeName() == "boolean":
@@ -77,7 +77,8 @@ func invalid(reason diag.Phrase) (string, *properties.Invalid) {
 	return "", &properties.Invalid{Reason: reason}
 }
 
-// lifetime refuses a few capital M, which can mean months. Machines would expire after minutes instead.
+// validateLifetime validates a duration of at least a minute. It rejects a number up to 12 with a capital M, because
+// the user may mean months, and the machines would expire after minutes instead.
 func lifetime(value string) (string, *properties.Invalid) {
 	if n, err := scalar.Number(strings.TrimSuffix(value, "M")); err == nil && n <= 12 && strings.HasSuffix(value, "M") {
 		return invalid(diag.Say("M can mean minutes or months: write min, or a number of days"))
@@ -112,7 +113,7 @@ func hostPort(value string) (string, *properties.Invalid) {
 	return value, nil
 }
 
-// LocalManager is the value of the key manager for the host of the user.
+// LocalManager is the value of the key manager that runs the manager on the user's host.
 const LocalManager = "local"
 
 func manager(value string) (string, *properties.Invalid) {
@@ -139,7 +140,7 @@ func email(value string) (string, *properties.Invalid) {
 	return value, nil
 }
 
-// httpURL checks a URL, unless it has a reference, whose value only the manager knows.
+// validateHTTPURL validates a URL, unless it contains a reference, whose value only the manager knows.
 func httpURL(value string) (string, *properties.Invalid) {
 	u, err := url.Parse(value)
 	if !strings.Contains(value, "${") && (err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "") {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// EnvPrefix begins the key of a variable of the user's program.
+	// EnvPrefix is the prefix of the keys that set variables of the user's program.
 	EnvPrefix = "env."
-	// LabFile has those keys for the lab.
+	// LabFile is the file that contains such keys for the lab.
 	LabFile = Folder + "/lab" + Ext
 )
 
-// Variable names an environment variable of a component; without a component, of the user's whole program.
+// Variable names an environment variable of a component. If Component is empty, it applies to the user's whole program.
 type Variable struct{ Component, Name string }
 
 // Variables are the values that an environment or the lab sets.
@@ -32,7 +32,7 @@ func (v Variable) Key() string {
 	return EnvPrefix + "@" + v.Component + "." + v.Name
 }
 
-// VariableOf reverses Variable.Key.
+// VariableOf is the inverse of Variable.Key. It returns false if the key does not start with EnvPrefix.
 func VariableOf(key string) (v Variable, ok bool) {
 	v.Name, ok = strings.CutPrefix(key, EnvPrefix)
 	if rest, own := strings.CutPrefix(v.Name, "@"); own && !strings.HasPrefix(rest, ".") {
@@ -48,7 +48,7 @@ func IsVariableName(name string) bool {
 	return variableName.MatchString(name) && !strings.HasPrefix(name, "ROBOCONF_")
 }
 
-// VariablesFile returns the file with the variables of an environment; "" is the lab.
+// VariablesFile returns the path of the file with the variables of an environment. The name "" stands for the lab.
 func VariablesFile(environment string) string {
 	if environment == "" {
 		return LabFile
@@ -56,7 +56,7 @@ func VariablesFile(environment string) string {
 	return Path(Environments, environment)
 }
 
-// ReadLab reads LabFile. Without the file it is empty.
+// ReadLab reads LabFile. If the file does not exist, the result is empty.
 func ReadLab(fsys fs.FS) (*properties.Values, error) {
 	f, err := parse(fsys, LabFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -78,7 +78,7 @@ func checkVariables(values *properties.Values) {
 	}
 }
 
-// VariablesIn returns the variables of a file. Their values keep line ends and blanks at their ends.
+// VariablesIn returns the variables of a file. Their values keep line breaks and trailing blanks.
 func VariablesIn(f *properties.File) Variables {
 	all := Variables{}
 	for _, e := range f.Entries {
@@ -89,20 +89,22 @@ func VariablesIn(f *properties.File) Variables {
 	return all
 }
 
-// controlCodes writes control characters so that checks do not take them for the backslashes of a path.
+// controlCharEscaper escapes control characters as \uXXXX, so that the checks do not mistake them for the backslashes
+// of a path.
 var controlCodes = strings.NewReplacer(`\`, `\\`, "\t", `\u0009`, "\n", `\u000a`, "\f", `\u000c`, "\r", `\u000d`)
 
-// keyMarks escapes what would end a key, or make it a comment.
+// keyEscaper escapes the characters that would end a key, or turn it into a comment.
 var keyMarks = strings.NewReplacer(":", `\:`, "=", `\=`, "#", `\#`, "!", `\!`, " ", `\ `)
 
-// CanStore reports whether a file keeps a value as it is. Readers drop some invisible characters, which come with
-// pasted text.
+// CanStore reports whether a value survives being written to a file and read again. Readers drop some invisible
+// characters, which come with pasted text.
 func CanStore(value string) bool {
 	v := Variable{Name: "A"}
 	return VariablesIn(properties.Parse(Line(v.Key(), value)))[v] == value
 }
 
-// Line returns the line of a properties file that gives a key a value, without a finding.
+// Line returns the line of a properties file that sets a key to a value. The line is escaped so that it causes no
+// finding.
 func Line(key, value string) string {
 	written := controlCodes.Replace(value)
 	if strings.HasPrefix(written, " ") {
@@ -110,7 +112,8 @@ func Line(key, value string) string {
 	}
 
 	line := properties.Escape(keyMarks.Replace(controlCodes.Replace(key)) + " = " + written + "\n")
-	if value != "" && strings.HasSuffix(line, " \n") { // editors remove such a blank
+	// Editors remove a trailing blank, so it must be escaped.
+	if value != "" && strings.HasSuffix(line, " \n") {
 		line = strings.TrimSuffix(line, " \n")
 		if value == " " {
 			line = strings.TrimSuffix(line, `\`)
@@ -121,7 +124,7 @@ func Line(key, value string) string {
 	return line
 }
 
-// SetVariable returns the text of a file with a value. All other lines stay.
+// SetVariable returns the text of a file with a variable set to a value. All other lines are unchanged.
 func SetVariable(text string, v Variable, value string) string {
 	line := Line(v.Key(), value)
 	end := "\n"
@@ -137,7 +140,8 @@ func SetVariable(text string, v Variable, value string) string {
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		text += end
 	}
-	if strings.HasSuffix(text, `\`+end) { // it would continue on the new line
+	// Without an empty line, the last value would continue on the new line.
+	if strings.HasSuffix(text, `\`+end) {
 		text += end
 	}
 
@@ -147,7 +151,7 @@ func SetVariable(text string, v Variable, value string) string {
 // UnsetVariable returns the text of a file without a variable.
 func UnsetVariable(text string, v Variable) string { return replaceLines(text, v.Key(), "") }
 
-// replaceLines replaces the last line of a key, and removes its others.
+// replaceLines replaces the last entry for a key with line, and removes all other entries for that key.
 func replaceLines(text, key, line string) string {
 	f := properties.Parse(text)
 	for _, e := range slices.Backward(f.Entries) {

@@ -11,10 +11,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Transport runs a command on a machine, until it ends or ctx does.
+// Transport runs a command on a machine until the command exits or ctx is canceled.
 type Transport func(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error
 
-// Failure is a refusal by the helper.
+// Failure is an error that the helper reports.
 type Failure struct {
 	Code int // as in a shell: 127 for a missing program, 126 for one that cannot run; 0 for other failures
 	Err  error
@@ -28,10 +28,10 @@ func (f *Failure) Words() i18n.Text { return i18n.FromError(f.Err) }
 // Session is the client's end of a helper that has accepted its request.
 type Session struct {
 	Sender
-	Info   Info // for Describe
+	Info   Info // only set in the mode Describe
 	frames *bufio.Reader
 	closed <-chan struct{}
-	// Close disconnects.
+	// Close disconnects from the helper.
 	Close func()
 }
 
@@ -50,7 +50,8 @@ func Open(ctx context.Context, run Transport, q Request) (*Session, error) {
 
 	s := &Session{Sender: Sender{To: toHelper}, frames: bufio.NewReader(fromHelper), closed: ctx.Done(), Close: cancel}
 	noise, err := s.awaitGreeting()
-	if err == io.EOF { // the transport has returned; Docker prints its complaint as output
+	// The transport has returned without a greeting. Docker prints its error message as normal output.
+	if err == io.EOF {
 		err = i18n.Errorf("no agent answers on its machine; roboconf status shows its state, and roboconf up or push "+
 			"replaces an agent of an earlier release (%s)", strings.TrimSpace(string(noise)+string(complaint)))
 	}
@@ -67,6 +68,8 @@ func Open(ctx context.Context, run Transport, q Request) (*Session, error) {
 	return s, nil
 }
 
+// awaitGreeting reads until the helper's Greeting. If that fails, it returns the beginning of the output that it got
+// instead.
 func (s *Session) awaitGreeting() (noise firstBytes, err error) {
 	for {
 		line, err := s.frames.ReadSlice('\n')
@@ -82,6 +85,7 @@ func (s *Session) awaitGreeting() (noise firstBytes, err error) {
 	}
 }
 
+// awaitReady reads the Ready frame, and stores its payload in s.Info if it has one.
 func (s *Session) awaitReady() error {
 	switch kind, payload, err := s.next(); {
 	case err != nil:
@@ -97,7 +101,7 @@ func (s *Session) awaitReady() error {
 
 var errLost = i18n.Errorf("the connection to the machine was lost")
 
-// next returns a frame, or the failure in it.
+// nextFrame reads the next frame. It converts an Exit frame that carries a failure into an error.
 func (s *Session) next() (Kind, []byte, error) {
 	kind, payload, err := ReadFrame(s.frames)
 	switch {
@@ -110,8 +114,8 @@ func (s *Session) next() (Kind, []byte, error) {
 	return kind, payload, err
 }
 
-// Run copies the streams until the session ends, and returns the exit code. A read of in may be pending then. If out
-// is a connection, its writing half is closed at the end of the output.
+// Run copies the streams until the session ends, and returns the exit code. A read from in may still be pending when it
+// returns. If out is a connection, Run closes its writing half at the end of the output.
 func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	defer s.Close()
 
@@ -121,10 +125,12 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	go func() {
 		if err := s.sendInput(in, unanswered); err != nil && !isConnection {
 			broken <- err
-			s.Close() // the program must not take half of its input for the whole
+			// Disconnect, so that the program does not mistake half of its input for all of it.
+			s.Close()
 			return
 		}
-		_ = s.Send(InputEnd, nil) // the loop below reports a lost connection
+		// The loop below reports a lost connection.
+		_ = s.Send(InputEnd, nil)
 	}()
 
 	for {
@@ -151,7 +157,8 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	}
 }
 
-// sendInput returns an error if the input breaks off. One that was never readable, as under nohup(1), counts as empty.
+// sendInput sends in as Input frames, within the limit of Window. It returns an error if reading fails midway. An input
+// that was never readable, as under nohup(1), counts as empty.
 func (s *Session) sendInput(in io.Reader, unanswered chan<- struct{}) error {
 	for buffer, begun := make([]byte, maxPayload), false; ; {
 		select {
@@ -171,7 +178,7 @@ func (s *Session) sendInput(in io.Reader, unanswered chan<- struct{}) error {
 	}
 }
 
-// firstBytes keeps the beginning of an output.
+// firstBytes is a writer that keeps only the first 300 bytes.
 type firstBytes []byte
 
 func (b *firstBytes) Write(p []byte) (int, error) {

@@ -1,7 +1,8 @@
 // Package execwire is the protocol of the helper that serves roboconf exec or forward on a machine.
 //
-// The helper is the program of the agent. A client starts it like any command of roboconf shell, and exchanges frames
-// with it on its input and output. So terminals, signals and disconnections work alike on every platform.
+// The helper is the agent's binary. A client starts it like any command of roboconf shell, and exchanges frames with it
+// over its standard input and output. Terminals, signals and disconnections therefore work the same way on every
+// platform.
 package execwire
 
 import (
@@ -13,29 +14,29 @@ import (
 	"sync"
 )
 
-// Link is where a running agent links to its program, within its folder.
+// Link is the path of the link to a running agent's binary, relative to the agent's folder.
 const Link = "session/roboconf"
 
-// Program is Link in a container. Platforms whose agents have another folder replace it.
+// Program is the absolute path of Link in a container. Platforms whose agents have another folder replace it.
 const Program = "/var/lib/roboconf-agent/" + Link
 
-// Flag makes the program of an agent the helper. Its number is the version of the protocol.
+// Flag makes the agent's binary run as the helper. Its number is the version of the protocol.
 const Flag = "--session-1"
 
 // Greeting precedes the frames of the helper, because the start-up files of an SSH account may print something.
 const Greeting = "roboconf-session\n"
 
-// Mode is what the helper does.
+// Mode selects what the helper does.
 type Mode string
 
-// The modes.
+// These are the modes of the helper.
 const (
-	Describe  Mode = "describe"  // it only sends Info
-	Pipes     Mode = "pipes"     // it runs the arguments
-	Terminal  Mode = "terminal"  // the first argument is a Size; it runs the others in a terminal
-	Connect   Mode = "connect"   // it connects to the TCP port in the argument; 0 stands for Info.Port
-	Multiplex Mode = "multiplex" // it serves the sessions of a Mux
-	Flush     Mode = "flush"     // it makes the servers of a machine save; the arguments are its instances
+	Describe  Mode = "describe"  // only sends Info
+	Pipes     Mode = "pipes"     // runs the arguments as a command
+	Terminal  Mode = "terminal"  // takes a Size as first argument, and runs the rest in a terminal
+	Connect   Mode = "connect"   // connects to the TCP port in the argument; 0 means Info.Port
+	Multiplex Mode = "multiplex" // serves the sessions of a Mux
+	Flush     Mode = "flush"     // makes servers save their data; the arguments are instances
 )
 
 // Request asks for a session with an instance.
@@ -45,18 +46,19 @@ type Request struct {
 	Args []string
 }
 
-// Command returns the command of the helper. Its second word is for agents that are the program roboconf.
+// Command returns the command that starts the helper. Its second word is needed where the agent is the roboconf binary
+// itself.
 func (r Request) Command() []string {
 	return slices.Concat([]string{Program, "__agent", Flag, string(r.Mode), r.Path}, r.Args)
 }
 
-// IsHelper reports whether a command is that of a Request.
+// IsHelper reports whether a command is the result of Request.Command.
 func IsHelper(command []string) bool { return len(command) > 0 && command[0] == Program }
 
 // agentScript is the name under which the shell runs the script of AsAgent.
 const agentScript = "roboconf-as-agent"
 
-// AsAgent returns the command that runs a shell script with the account of the agent, also where that needs sudo.
+// AsAgent returns the command that runs a shell script under the agent's account, even where that needs sudo.
 func AsAgent(script string, args ...string) []string {
 	return append([]string{"sh", "-c", script, agentScript}, args...)
 }
@@ -64,7 +66,7 @@ func AsAgent(script string, args ...string) []string {
 // IsAsAgent reports whether a command is a result of AsAgent.
 func IsAsAgent(command []string) bool { return len(command) > 3 && command[3] == agentScript }
 
-// ParseRequest returns the request in the arguments of an agent's program.
+// ParseRequest returns the request in the command-line arguments of an agent, and false if they contain none.
 func ParseRequest(args []string) (r Request, found bool) {
 	if len(args) < 4 || args[1] != Flag {
 		return r, false
@@ -74,54 +76,57 @@ func ParseRequest(args []string) (r Request, found bool) {
 
 // Info describes how an instance is reached.
 type Info struct {
-	Port    uint16 `json:"port,omitempty"` // its usual one
-	URL     string `json:"url,omitempty"`  // its export url, which may have a password
-	Network string `json:"network"`        // Network of the helper
+	// Port is the default port of the instance.
+	Port uint16 `json:"port,omitempty"`
+	// URL is the value of the instance's export "url". It may contain a password.
+	URL string `json:"url,omitempty"`
+	// Network is the result of the function Network in the helper.
+	Network string `json:"network"`
 }
 
-// Network returns a text that is equal for processes with the same loopback interface (random(4), namespaces(7)).
+// Network returns a text that is equal for processes that share a loopback interface (random(4), namespaces(7)).
 func Network() string {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
-		name, _ := os.Hostname() // such a system has one network
+		name, _ := os.Hostname() // A system without this file has only one network.
 		return name
 	}
 
-	namespace, _ := os.Readlink("/proc/self/ns/net") // a kernel may have none
+	namespace, _ := os.Readlink("/proc/self/ns/net") // The kernel may have no namespaces.
 	return string(boot) + namespace
 }
 
-// Size returns the size of a terminal as it is sent.
+// Size encodes the size of a terminal for the protocol.
 func Size(width, height int) string { return fmt.Sprint(width, " ", height) }
 
-// Kind is the type of a frame. Unknown ones are ignored.
+// Kind is the type of a frame. Frames of an unknown kind are ignored.
 type Kind byte
 
-// The frames of a client. The end of its stream is a disconnection, which ends the program.
+// A client sends these frames. The end of its stream is a disconnection, which stops the program.
 const (
 	Input     Kind = 'i'
 	InputEnd  Kind = 'z'
-	Resize    Kind = 's' // with a Size
+	Resize    Kind = 's' // the payload is a Size
 	Interrupt Kind = 'c'
 )
 
-// The frames of the helper.
+// The helper sends these frames.
 const (
-	Ready     Kind = 'R' // the first one; for Describe with Info as JSON
-	Consumed  Kind = 'A' // answers an Input
+	Ready     Kind = 'R' // the first frame; for Describe, it has Info as JSON
+	Consumed  Kind = 'A' // acknowledges an Input
 	Output    Kind = 'O'
 	ErrOutput Kind = 'E'
 	OutputEnd Kind = 'Z'
-	Exit      Kind = 'X' // the last one, with a byte for the exit code, and the packed text of a failure
+	Exit      Kind = 'X' // the last frame: one byte for the exit code, then the packed text of a failure
 )
 
-// Window limits the Input frames without an answer. So the helper can always read, and sees an Interrupt or a
-// disconnection even if the program reads nothing.
+// Window limits the number of unacknowledged Input frames. The helper can therefore always read, and sees an Interrupt
+// or a disconnection even if the program reads nothing.
 const Window = 64
 
 const maxPayload = 32 << 10
 
-// ReadFrame reads a kind, a length of two bytes, and that many bytes.
+// ReadFrame reads one frame: a kind, a length of two bytes, and a payload of that length.
 func ReadFrame(r io.Reader) (Kind, []byte, error) {
 	var head [3]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -133,7 +138,7 @@ func ReadFrame(r io.Reader) (Kind, []byte, error) {
 	return Kind(head[0]), payload, err
 }
 
-// Sender writes frames for several goroutines.
+// Sender writes frames. It is safe for concurrent use.
 type Sender struct {
 	To io.Writer
 	mu sync.Mutex

@@ -2,21 +2,25 @@ package execwire
 
 import "github.com/roboconf/workbench/internal/i18n"
 
-// NeedsFlush reports whether a process with a name keeps data in memory that the mode Flush writes to the disk.
+// NeedsFlush reports whether the named process keeps data in memory that the mode Flush writes to disk.
 func NeedsFlush(process string) bool {
 	return process == "redis-server" || process == "valkey-server" || process == "keydb-server"
 }
 
-// FlushReport is the output of the mode Flush, see i18n.Marshal.
+// FlushReport is the output of the mode Flush. It is encoded with i18n.Marshal.
 type FlushReport struct {
 	Servers []Flushed `json:"servers"`
 }
 
-// Flushed is the result for one server.
+// Flushed is the result of flushing one server.
 type Flushed struct {
-	Program   string    `json:"program"`
-	Dir       string    `json:"dir,omitempty"`       // has its files
-	Dedicated bool      `json:"dedicated,omitempty"` // Dir has nothing else
-	Volatile  bool      `json:"volatile,omitempty"`  // its settings say that it writes no data
-	Failure   i18n.Text `json:"failure,omitempty"`   // why its files may lack data
+	Program string `json:"program"`
+	// Dir is the folder with the server's files.
+	Dir string `json:"dir,omitempty"`
+	// Dedicated is set if Dir contains nothing else.
+	Dedicated bool `json:"dedicated,omitempty"`
+	// Volatile is set if the server's settings say that it writes no data.
+	Volatile bool `json:"volatile,omitempty"`
+	// Failure says why the server's files may lack data.
+	Failure i18n.Text `json:"failure,omitempty"`
 }

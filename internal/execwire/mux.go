@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 )
 
-// The frames of the mode Multiplex, after Ready. Each payload begins with the number of a channel.
+// These frames follow Ready in the mode Multiplex. Each payload starts with the ID of a channel.
 const (
-	channelOpen  Kind = '(' // with the command of a Request, separated by NUL
+	channelOpen  Kind = '(' // carries the command of a Request, separated by NUL
 	channelData  Kind = '='
-	channelRead  Kind = '+' // answers a channelData
+	channelRead  Kind = '+' // acknowledges a channelData
 	channelClose Kind = ')'
 
 	idSize = 4
@@ -23,7 +23,7 @@ const (
 // Window, so a stalled one does not stop the others.
 type Mux struct {
 	sender   *Sender
-	channels sync.Map // by number
+	channels sync.Map // maps IDs to *channel
 	last     atomic.Uint32
 	ended    chan struct{}
 }
@@ -38,10 +38,12 @@ func NewMux(s *Session) *Mux {
 	return m
 }
 
-// ServeMux is the helper of the mode Multiplex. It calls serve for each session, until its input or ctx ends.
+// ServeMux is the helper's side of the mode Multiplex. It calls serve for each session, until its input ends or ctx is
+// canceled.
 func ServeMux(ctx context.Context, in io.Reader, out io.Writer, serve func(Request, io.ReadWriter)) {
 	m := &Mux{sender: &Sender{To: out}, ended: make(chan struct{})}
-	_, _ = io.WriteString(out, Greeting) // receive notices a client that is gone
+	// dispatchFrames notices if the client is gone.
+	_, _ = io.WriteString(out, Greeting)
 	_ = m.sender.Send(Ready, nil)
 	go m.receive(in, serve)
 
@@ -51,7 +53,7 @@ func ServeMux(ctx context.Context, in io.Reader, out io.Writer, serve func(Reque
 	}
 }
 
-// Ended reports whether the helper is gone.
+// Ended reports whether the connection to the helper is gone.
 func (m *Mux) Ended() bool {
 	select {
 	case <-m.ended:
@@ -61,7 +63,7 @@ func (m *Mux) Ended() bool {
 	}
 }
 
-// Run is a Transport.
+// Run runs a helper command in a new channel, and copies in and out until the channel closes. It is a Transport.
 func (m *Mux) Run(ctx context.Context, command []string, in io.Reader, out, _ io.Writer) error {
 	c := m.add(m.last.Add(1))
 	defer c.close()
@@ -72,12 +74,14 @@ func (m *Mux) Run(ctx context.Context, command []string, in io.Reader, out, _ io
 
 	defer context.AfterFunc(ctx, c.close)()
 
-	go func() { _, _ = io.Copy(c, in) }() // the output tells how it ended
+	// The copy of the output reports how the session ended.
+	go func() { _, _ = io.Copy(c, in) }()
 	_, err := io.Copy(out, c)
 	return err
 }
 
-// receive passes frames on to their channels. It never waits for one.
+// dispatchFrames passes incoming frames to their channels until the input ends or the peer exceeds the Window. It never
+// waits for a channel. If serve is not nil, it calls serve for each new channel.
 func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
 	defer close(m.ended)
 
@@ -92,7 +96,8 @@ func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
 		known, _ := m.channels.Load(id)
 		switch c, open := known.(*channel); {
 		case kind == channelOpen && serve != nil:
-			q, _ := ParseRequest(strings.Split(string(data), "\x00")[1:]) // serve refuses an empty one
+			// serve refuses an empty request.
+			q, _ := ParseRequest(strings.Split(string(data), "\x00")[1:])
 			added := m.add(id)
 			go func() {
 				serve(q, added)
@@ -113,7 +118,7 @@ func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
 	}
 }
 
-// channel is a stream of bytes in both directions.
+// channel is a bidirectional byte stream within a Mux.
 type channel struct {
 	mux              *Mux
 	id               uint32
@@ -146,7 +151,7 @@ func (c *channel) close() {
 	c.once.Do(func() {
 		c.mux.channels.Delete(c.id)
 		close(c.closed)
-		_ = c.send(channelClose, nil) // the peer may be gone
+		_ = c.send(channelClose, nil) // The peer may be gone.
 	})
 }
 
@@ -167,7 +172,8 @@ func (c *channel) Read(p []byte) (int, error) {
 			return 0, io.EOF
 		}
 
-		_ = c.send(channelRead, nil) // what has arrived is still of use
+		// The data that has arrived is useful even if the acknowledgment fails.
+		_ = c.send(channelRead, nil)
 	}
 
 	n := copy(p, c.unread)

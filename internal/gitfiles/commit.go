@@ -9,11 +9,12 @@ import (
 // Head is the commit that a folder has checked out.
 type Head struct {
 	Commit, Subject string
-	// Changed are the files below the folder that differ from it, are gone, or are new and not ignored.
+	// Changed lists the files below the folder that differ from the commit, are deleted, or are new and not ignored.
 	Changed []string
 }
 
-// HeadOf returns the commit of an absolute folder; false if git has none with that folder, or cannot tell.
+// HeadOf returns the commit that is checked out in a folder, whose path must be absolute. It returns false if no commit
+// contains the folder, or if git cannot tell.
 func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 	if repositoryOf(dir) == "" {
 		return h, false
@@ -27,7 +28,8 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 
 	prefix := lines[0]
 	h.Commit = lines[1]
-	object, _ := git(ctx, dir, "cat-file", "commit", h.Commit).Output() // then it has no subject
+	// If this fails, the subject is empty.
+	object, _ := git(ctx, dir, "cat-file", "commit", h.Commit).Output()
 	_, message, _ := strings.Cut(string(object), "\n\n")
 	h.Subject, _, _ = strings.Cut(message, "\n")
 
@@ -48,10 +50,11 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 	return h, err == nil
 }
 
-// withoutFilters returns the options that keep git from running filters to compare a file (gitattributes(5)); false if
-// an option cannot name one of them.
+// disableFilterOptions returns the options that keep git from running filters when it compares a file
+// (gitattributes(5)). It returns false if one of the filters cannot be named in an option.
 func withoutFilters(ctx context.Context, dir string) (options []string, safe bool) {
-	keys, _ := git(ctx, dir, "config", "--name-only", "--get-regexp", `^filter\.`).Output() // it fails for none
+	// The command fails if there are no filters.
+	keys, _ := git(ctx, dir, "config", "--name-only", "--get-regexp", `^filter\.`).Output()
 	for key := range strings.Lines(string(keys)) {
 		options = append(options, "-c", strings.TrimSuffix(key, "\n")+"=")
 	}
@@ -65,14 +68,14 @@ type Object struct {
 	Executable bool
 }
 
-// Objects returns what a commit has below a folder, by name.
+// Objects returns the files that a commit has below a folder, by name.
 func Objects(ctx context.Context, dir, commit string) (map[string]Object, error) {
 	out, err := git(ctx, dir, "ls-tree", "-r", "-z", "--long", commit).Output()
 	all := map[string]Object{}
 	for entry := range strings.SplitSeq(string(out), "\x00") {
 		head, name, _ := strings.Cut(entry, "\t")
 		if fields := strings.Fields(head); len(fields) == 4 { // mode, type, object, size (git-ls-tree(1))
-			size, _ := strconv.ParseInt(fields[3], 10, 64) // a submodule has none
+			size, _ := strconv.ParseInt(fields[3], 10, 64) // A submodule has no size.
 			all[name] = Object{fields[2], size, fields[0] == "100755"}
 		}
 	}
@@ -80,7 +83,7 @@ func Objects(ctx context.Context, dir, commit string) (map[string]Object, error)
 	return all, err
 }
 
-// Read returns the content of an object of the repository that has a folder.
+// Read returns the content of the object. dir is a folder in its repository.
 func (o Object) Read(ctx context.Context, dir string) ([]byte, error) {
 	return git(ctx, dir, "cat-file", "blob", o.ID).Output()
 }

@@ -18,7 +18,8 @@ func hasRepository(dir string) bool {
 	return err == nil
 }
 
-// repositoryOf returns the nearest folder with .git at or above an absolute dir; "" for none.
+// findRepository returns the nearest folder with .git at or above dir, which must be absolute. It returns "" if there
+// is none.
 func repositoryOf(dir string) string {
 	for !hasRepository(dir) {
 		if filepath.Dir(dir) == dir {
@@ -29,10 +30,12 @@ func repositoryOf(dir string) string {
 	return dir
 }
 
-// WorkTree returns the work tree of git that has a project, else the project. Its path is absolute and has no links. A
-// home folder does not count, because some users keep their settings in git.
+// WorkTree returns the git work tree that contains a project, or the project itself if there is none. The path of the
+// project must be absolute and free of links. The home folder does not count as a work tree, because some users keep
+// their settings in git.
 func WorkTree(project string) string {
-	home, _ := os.UserHomeDir() // then only the root ends the search
+	// Without a home folder, the search only stops at the root.
+	home, _ := os.UserHomeDir()
 	home, _ = filepath.EvalSymlinks(home)
 	for dir := project; dir != filepath.Dir(dir) && dir != home; dir = filepath.Dir(dir) {
 		if hasRepository(dir) {
@@ -43,8 +46,9 @@ func WorkTree(project string) string {
 	return project
 }
 
-// askGit returns the tracked files below a folder, and the untracked ones that are not ignored. The name of a nested
-// repository ends with a slash. known is false if git is not installed or has nothing to say about the folder.
+// listWithGit returns the tracked files below a folder, and the untracked files that are not ignored. The name of a
+// nested repository ends with a slash. known is false if git is not installed, or if the folder is outside of a
+// repository or ignored by it.
 func askGit(ctx context.Context, dir string) (files []File, known bool, err error) {
 	top := repositoryOf(dir)
 	if top == "" {
@@ -89,7 +93,7 @@ func askGit(ctx context.Context, dir string) (files []File, known bool, err erro
 // is a file that names the repository (gitrepository-layout(5)).
 func hasIndex(top string) bool {
 	repository := filepath.Join(top, ".git")
-	text, _ := os.ReadFile(repository) // empty for a folder
+	text, _ := os.ReadFile(repository) // The text is empty if .git is a folder.
 	if named, ok := strings.CutPrefix(strings.TrimSpace(string(text)), "gitdir: "); ok {
 		repository = named
 		if !filepath.IsAbs(named) {
@@ -101,8 +105,8 @@ func hasIndex(top string) bool {
 	return err == nil
 }
 
-// git returns a command that starts no program of the repository's configuration. core.fsmonitor may name one, and so
-// may the transport with which a partial clone fetches what it lacks (git-config(1)).
+// gitCommand returns a git command that never starts a program from the repository's configuration. core.fsmonitor may
+// name such a program, and so may the transport with which a partial clone fetches missing objects (git-config(1)).
 func git(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", dir, "-c", "core.fsmonitor=false"}, args...)...)
 

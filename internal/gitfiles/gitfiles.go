@@ -1,7 +1,7 @@
 // Package gitfiles lists the files of a project as git sees them.
 //
-// Those are the tracked files, and the untracked ones that are not ignored and belong to no editor.
-// A file .rbcignore adds files and takes files away.
+// These are the tracked files, and the untracked files that are not ignored and are not temporary files of an editor. A
+// .rbcignore file can add and remove files.
 package gitfiles
 
 import (
@@ -20,14 +20,15 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// IgnoreFile has patterns in the syntax of .gitignore. They count after those of git, and also for tracked files.
+// IgnoreFile is the name of a file with patterns in the syntax of .gitignore. They take precedence over the patterns of
+// git, and also apply to tracked files.
 const IgnoreFile = ".rbcignore"
 
 // File is a regular file or a symbolic link.
 type File struct {
 	Name string      // relative, with slashes
-	Info fs.FileInfo // of a link, not of its target
-	// Tracked means that the index of git has it.
+	Info fs.FileInfo // describes a link itself, not its target
+	// Tracked means that the file is in the index of git.
 	Tracked bool
 }
 
@@ -42,23 +43,24 @@ func List(ctx context.Context, dir string) ([]string, error) {
 	return names, err
 }
 
-// Files returns the files and links below dir, sorted by name, with those of submodules and nested repositories.
-// Without git, or in a folder that a repository ignores, the files .gitignore are still read. without names files and
-// folders, relative to dir, that are left out. The error for too many or too large files is a [*LimitError].
+// Files returns the files and links below dir, sorted by name. It includes submodules and nested repositories. Without
+// git, or in a folder that a repository ignores, it still reads the .gitignore files. without lists files and folders
+// to leave out, relative to dir. If there are too many files or they are too large, the error is a [*LimitError].
 func Files(ctx context.Context, dir string, without ...string) ([]File, error) {
 	return Query{Dir: dir, Without: without}.Files(ctx)
 }
 
-// Query has the parameters of [Files], and one more.
+// Query has the parameters of [Files], and the additional option Also.
 type Query struct {
 	Dir     string
 	Without []string
-	// Also is another folder whose IgnoreFile counts, before that of Dir; "" for none. Its patterns with a slash
-	// count only if Dir is below it. Outside of a repository, the files .gitignore count from the folder that has both.
+	// Also is another folder whose IgnoreFile applies, or "" for none. The IgnoreFile of Dir takes precedence over it.
+	// Its patterns with a slash only apply if Dir is below it. Outside of a repository, the .gitignore files apply from
+	// the common parent of both folders downward.
 	Also string
 }
 
-// Files is [Files].
+// Files is like the function [Files], with the parameters of the query.
 func (q Query) Files(ctx context.Context) ([]File, error) {
 	l, err := q.run(ctx)
 	if err != nil {
@@ -67,6 +69,7 @@ func (q Query) Files(ctx context.Context) ([]File, error) {
 	return l.files, nil
 }
 
+// run lists the files of the query, and returns the lister that holds them.
 func (q Query) run(ctx context.Context) (*lister, error) {
 	dir, err := filepath.Abs(q.Dir)
 	if err == nil {
@@ -92,13 +95,15 @@ func (q Query) run(ctx context.Context) (*lister, error) {
 	return l, checkLimits(dir, l.files)
 }
 
-// patterns returns those that count after the ones of git.
+// overridePatterns returns the patterns that take precedence over git's patterns. They come from the IgnoreFile of Also
+// and of dir, and from Without.
 func (q Query) patterns(dir string) (list patterns, err error) {
 	if q.Also != "" {
 		if list, err = readOwn(q.Also); err != nil {
 			return nil, err
 		}
-		inner, _ := filepath.Rel(q.Also, dir) // after an error it is not local
+		// After an error, inner is not a local path.
+		inner, _ := filepath.Rel(q.Also, dir)
 		list = list.inside(filepath.ToSlash(inner))
 	}
 
@@ -113,19 +118,20 @@ func (q Query) patterns(dir string) (list patterns, err error) {
 
 // lister collects the files below dir. Its methods take names relative to dir.
 type lister struct {
-	ctx   context.Context
-	dir   string
-	also  string   // see Query.Also
-	own   patterns // of IgnoreFile
+	ctx  context.Context
+	dir  string
+	also string // see Query.Also
+	// overrides contains the result of Query.overridePatterns.
+	own   patterns
 	files []File
-	// visited gets the folders of a walk, with the patterns of .gitignore for their entries; nil if they are not
-	// needed.
+	// visited records each folder that walk visits, with the .gitignore patterns for its entries. It is nil if that is
+	// not needed.
 	visited map[string]patterns
 }
 
 func (l *lister) path(name string) string { return filepath.Join(l.dir, filepath.FromSlash(name)) }
 
-// list adds the files of the top folder or of a nested repository.
+// listRepository adds the files of the top folder or of a nested repository.
 func (l *lister) list(folder string) error {
 	found, known, err := askGit(l.ctx, l.path(folder))
 	if err != nil {
@@ -159,11 +165,11 @@ func (l *lister) list(folder string) error {
 	return nil
 }
 
-// excluder returns a function that reports whether a file from git is left out. That is so if IgnoreFile says it, if a
-// link has replaced one of its folders, and for an untracked file of an editor.
+// excluder returns a function that reports whether a file that git lists must be left out. That is the case if
+// IgnoreFile excludes it, if a link has replaced one of its folders, or if it is an untracked file of an editor.
 func (l *lister) excluder() func(File) bool {
 	type folderState struct {
-		rule  int // the last pattern that matches it or a folder above it
+		rule  int // the last pattern that matches the folder or a parent
 		gone  bool
 		stray bool
 	}
@@ -192,7 +198,8 @@ func (l *lister) excluder() func(File) bool {
 	}
 }
 
-// add adds those of the files from git that exist. A folder among them is a submodule or a nested repository.
+// addExisting adds the files from git that exist on disk. A folder among them is a submodule or a nested repository,
+// and is listed recursively.
 func (l *lister) add(found []File) error {
 	errs := make([]error, len(found))
 	var group sync.WaitGroup
@@ -224,8 +231,8 @@ func (l *lister) add(found []File) error {
 	return nil
 }
 
-// isStray reports whether a name is that of a file of an editor or of the system. The one with which Vim tests a folder
-// is gone at once, and could be a numbered file of the project.
+// isStray reports whether a name belongs to a temporary file of an editor or of the system. The file 4913, with which
+// Vim tests a folder, does not count: it disappears immediately, and could be a numbered file of the project.
 func isStray(name string) bool {
 	base := path.Base(name)
 	return textfile.IsStray(base) && base != "4913"

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// The limits of one source.
+// These are the limits for one source folder.
 const (
 	MaxFiles = 100_000
 	MaxBytes = 2 << 30
@@ -14,10 +14,12 @@ const (
 
 // LimitError is the error for a source above MaxFiles or MaxBytes.
 type LimitError struct {
-	Dir     string
-	BySize  bool   // MaxBytes is exceeded, not MaxFiles
-	Largest string // the folder, with a slash at its end, or the file that has the largest share
-	Share   int64  // its files, or its bytes
+	Dir    string
+	BySize bool // MaxBytes is exceeded, not MaxFiles
+	// Largest is the file or folder with the largest share. The name of a folder ends with a slash.
+	Largest string
+	// Share is the number of files in Largest, or its size in bytes if BySize is set.
+	Share int64
 }
 
 func (e *LimitError) Error() string { return e.Words().String() }
@@ -35,6 +37,7 @@ func (e *LimitError) Words() i18n.Text {
 		e.Dir, limit, e.Largest, share, IgnoreFile)
 }
 
+// checkLimits returns a *LimitError if the files exceed MaxFiles or MaxBytes.
 func checkLimits(dir string, files []File) error {
 	var size int64
 	for _, f := range files {
@@ -47,7 +50,8 @@ func checkLimits(dir string, files []File) error {
 
 	e := &LimitError{Dir: dir, BySize: len(files) <= MaxFiles}
 
-	// It descends as long as one entry has nearly all of its folder, to name web/node_modules/ and not web/.
+	// Descend as long as one entry accounts for nearly all of its folder, so that the error names web/node_modules/ and
+	// not web/.
 	for {
 		shares := map[string]int64{}
 		var largest string

@@ -14,18 +14,22 @@ import (
 
 // pattern is a line in the format of gitignore(5).
 type pattern struct {
-	base    string   // it applies to names with this prefix
-	parts   []string // for path.Match, or "**"; one part that is not anchored matches the last element of a name
+	// base is the prefix of the names that the pattern applies to.
+	base string
+	// parts has a pattern for path.Match, or "**", for each path element. A pattern that is not anchored has one part,
+	// which matches the last element of a name.
+	parts   []string
 	anchor  bool
-	folders bool // it applies to folders only
-	keeps   bool
+	folders bool
+	// negated is set for a pattern that starts with "!", and so keeps the files that it matches.
+	keeps bool
 }
 
 // patterns is a list in which the last pattern that matches decides.
 type patterns []pattern
 
-// readGitignore reads the .gitignore of a folder, which has a name in the list. Like git, it follows no link and skips
-// lines that are no patterns.
+// readGitignore reads the .gitignore in the folder dir. name is the relative path of that folder in the listing. Like
+// git, it does not follow a link, and skips invalid lines.
 func readGitignore(dir, name string) (patterns, error) {
 	file := filepath.Join(dir, ".gitignore")
 	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() {
@@ -53,7 +57,7 @@ func readGitignore(dir, name string) (patterns, error) {
 	return list, nil
 }
 
-// readOwn reads the IgnoreFile of a folder.
+// readIgnoreFile reads the IgnoreFile of a folder. A missing file has no patterns.
 func readOwn(dir string) (patterns, error) {
 	file := filepath.Join(dir, IgnoreFile)
 
@@ -80,12 +84,13 @@ func readOwn(dir string) (patterns, error) {
 	return list, nil
 }
 
-// classes translates the brackets of fnmatch(3) for path.Match.
+// bracketTranslator translates the bracket expressions of fnmatch(3) for path.Match.
 var classes = strings.NewReplacer(`\[`, `\[`, "[!", "[^", "[:digit:]", "0-9", "[:alpha:]", "a-zA-Z",
 	"[:alnum:]", "a-zA-Z0-9", "[:lower:]", "a-z", "[:upper:]", "A-Z", "[:xdigit:]", "0-9a-fA-F", "[:space:]", " \t",
 	"[-", `[\-`, `\-`, `\-`, "-]", `\-]`)
 
-// parse returns the pattern of a line. It has no parts for a comment or an empty line.
+// parsePattern returns the pattern of a line, and false if it is invalid. The pattern of a comment or an empty line has
+// no parts.
 func parse(line string) (p pattern, ok bool) {
 	for strings.HasSuffix(line, " ") && !strings.HasSuffix(line, `\ `) {
 		line = line[:len(line)-1]
@@ -99,7 +104,8 @@ func parse(line string) (p pattern, ok bool) {
 	line, p.folders = strings.CutSuffix(line, "/")
 	p.anchor = strings.Contains(line, "/")
 	p.parts = strings.Split(classes.Replace(strings.TrimPrefix(line, "/")), "/")
-	if last := len(p.parts) - 1; p.anchor && p.parts[last] == "**" { // what is inside, not the folder itself
+	// A trailing ** matches what is inside a folder, not the folder itself.
+	if last := len(p.parts) - 1; p.anchor && p.parts[last] == "**" {
 		p.parts = append(p.parts, "*")
 	}
 
@@ -111,12 +117,13 @@ func parse(line string) (p pattern, ok bool) {
 
 var quote = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
 
-// literal returns the pattern that excludes one name.
+// literalPattern returns the pattern that excludes exactly one name.
 func literal(name string) pattern {
 	return pattern{parts: strings.Split(quote.Replace(name), "/"), anchor: true}
 }
 
-// inside returns the patterns for the names in a subfolder. For any other folder, it returns those without a path.
+// relativeTo rewrites the patterns so that they apply to names relative to a subfolder. If folder is not a subfolder,
+// it returns only the patterns that are not anchored.
 func (list patterns) inside(folder string) (inner patterns) {
 	for _, p := range list {
 		if !p.anchor {
@@ -129,7 +136,7 @@ func (list patterns) inside(folder string) (inner patterns) {
 	return inner
 }
 
-// inside returns what is left of an anchored pattern after the elements of a path.
+// afterElements returns what remains of an anchored pattern after it has matched the given path elements.
 func (p pattern) inside(elements []string) patterns {
 	if len(elements) == 0 {
 		return patterns{p}
@@ -150,7 +157,7 @@ func (p pattern) inside(elements []string) patterns {
 }
 
 func matchPart(part, element string) bool {
-	ok, _ := path.Match(part, element) // parse has checked it
+	ok, _ := path.Match(part, element) // parsePattern has checked the syntax.
 	return ok
 }
 
@@ -164,7 +171,8 @@ func (p pattern) matches(name string, folder bool) bool {
 		return matchPart(p.parts[0], name[strings.LastIndexByte(name, '/')+1:])
 	}
 
-	// After a mismatch, the last ** takes one more element. Earlier ones need not, so the time is not exponential.
+	// After a mismatch, the last ** consumes one more element. Earlier ones never have to, so the time is not
+	// exponential.
 	next := 0
 	star := -1
 	afterStar := ""
@@ -190,7 +198,7 @@ func (p pattern) matches(name string, folder bool) bool {
 	return next == len(p.parts)
 }
 
-// last returns the index of the last pattern that matches a name; -1 for none.
+// lastMatch returns the index of the last pattern that matches a name, or -1 if none does.
 func (list patterns) last(name string, folder bool) int {
 	for i, p := range slices.Backward(list) {
 		if p.matches(name, folder) {
@@ -200,7 +208,7 @@ func (list patterns) last(name string, folder bool) int {
 	return -1
 }
 
-// lastAbove is last for a folder and all folders above it.
+// lastMatchWithParents is like lastMatch, for a folder and all of its parent folders.
 func (list patterns) lastAbove(folder string) int {
 	index := -1
 	for ; folder != "."; folder = path.Dir(folder) {
@@ -209,11 +217,11 @@ func (list patterns) lastAbove(folder string) int {
 	return index
 }
 
-// excludes reports whether a result of last leaves a name out.
+// excludes reports whether the pattern at index, a result of lastMatch, excludes its name.
 func (list patterns) excludes(index int) bool { return index >= 0 && !list[index].keeps }
 
-// keepBelow reports whether a pattern that keeps files has a path into a folder. Other patterns do not apply in
-// folders that are left out, so that !*.js does not add node_modules.
+// mayKeepBelow reports whether a negated pattern names a path inside a folder. Other patterns do not apply in excluded
+// folders, so that !*.js does not add node_modules.
 func (list patterns) keepBelow(folder string) bool {
 	elements := strings.Split(folder, "/")
 	return slices.ContainsFunc(list, func(p pattern) bool {

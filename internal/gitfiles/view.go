@@ -9,13 +9,14 @@ import (
 
 // View is what a watcher needs to know about a folder. Its names are relative, with slashes.
 type View struct {
-	// Files are those of [Query.Files].
+	// Files is the result of [Query.Files].
 	Files []File
-	// Folders are those that have files or may get some, sorted. "." is among them.
+	// Folders lists the folders that contain files or may get some, sorted. It includes ".".
 	Folders []string
 
-	own    patterns
-	ignore map[string]patterns // by folder: those of its .gitignore and of the ones above
+	own patterns
+	// gitignores maps each folder to the patterns of its .gitignore and of the .gitignore files above it.
+	ignore map[string]patterns
 }
 
 // View lists the files, and the folders that are not ignored.
@@ -33,7 +34,8 @@ func (q Query) View(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 
-	for _, f := range v.Files { // tracked ones may be in ignored folders
+	// Tracked files may be in ignored folders.
+	for _, f := range v.Files {
 		for dir := path.Dir(f.Name); !v.HasFolder(dir); dir = path.Dir(dir) {
 			v.ignore[dir] = patterns{{parts: []string{"*"}}}
 		}
@@ -64,7 +66,7 @@ func (v *View) HasFolder(name string) bool {
 }
 
 // Admits reports whether a new file or folder would be listed. It does not know the patterns that git has outside of
-// the folder, so it may be wrong when it is true.
+// the folder, so a result of true may be wrong.
 func (v *View) Admits(name string, folder bool) bool {
 	dir := path.Dir(name)
 	ignore, known := v.ignore[dir]
@@ -79,8 +81,8 @@ func (v *View) Admits(name string, folder bool) bool {
 	return !ignore.excludes(ignore.last(name, folder)) || (folder && v.own.keepBelow(name))
 }
 
-// Ignored returns a function that reports whether git ignores a file of a folder. Neither the file nor the folders
-// between them need exist.
+// Ignored returns a function that reports whether git ignores a file below dir. Neither the file nor its parent folders
+// have to exist.
 func Ignored(ctx context.Context, dir string) (func(name string) bool, error) {
 	v, err := Query{Dir: dir}.View(ctx)
 	if err != nil {

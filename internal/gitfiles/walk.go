@@ -9,14 +9,17 @@ import (
 	"strings"
 )
 
-// state is what a walk knows about a folder.
+// walkState is what a walk knows about the current folder.
 type state struct {
-	all     bool // files that .gitignore does not match are added; otherwise only those that IgnoreFile keeps
-	ignored bool // .gitignore matches the folder or one above it
+	// addAll means that every file that .gitignore does not match is added. Otherwise only the files that IgnoreFile
+	// keeps are added.
+	all bool
+	// ignored is set if .gitignore matches the folder or one of its parents.
+	ignored bool
 }
 
-// inherited returns the patterns that the files .gitignore above dir have for its entries. Those that ignore a whole
-// folder on the way do not count, because the user has chosen that folder.
+// inheritedPatterns returns the patterns from .gitignore files above l.dir that apply to its entries. Patterns that
+// ignore a whole folder on the way down do not count, because the user has chosen that folder.
 func (l *lister) inherited() (patterns, error) {
 	top := repositoryOf(l.dir)
 	if top == "" && filepath.IsAbs(l.also) {
@@ -34,7 +37,8 @@ func (l *lister) inherited() (patterns, error) {
 	return nil, nil
 }
 
-// readGitignores is inherited for the way from a folder down to another one.
+// readGitignores reads the .gitignore files from dir down along the relative path subPath. It returns the patterns that
+// apply inside the last folder.
 func readGitignores(dir, way string) (list patterns, err error) {
 	for name := range strings.SplitSeq(way, "/") {
 		more, err := readGitignore(dir, ".")
@@ -47,7 +51,7 @@ func readGitignores(dir, way string) (list patterns, err error) {
 
 		ignored := list.excludes(list.last(name, true))
 		list = list.inside(name)
-		if ignored || list.excludes(list.last("*", false)) { // as by dist/*
+		if ignored || list.excludes(list.last("*", false)) { // as dist/* does
 			list = nil
 		}
 	}
@@ -55,14 +59,16 @@ func readGitignores(dir, way string) (list patterns, err error) {
 	return list, nil
 }
 
-// walk adds the files below a folder without git. ignore has the patterns of the files .gitignore above it.
+// walk adds the files below a folder without running git. ignore contains the patterns of the .gitignore files above
+// the folder.
 func (l *lister) walk(folder string, ignore patterns, s state) error {
 	if err := l.ctx.Err(); err != nil {
 		return err
 	}
 
 	if len(l.files) > 2*MaxFiles {
-		return checkLimits(l.dir, l.files) // it may be a whole disk
+		// Stop early, because the folder may be a whole disk.
+		return checkLimits(l.dir, l.files)
 	}
 
 	entries, err := os.ReadDir(l.path(folder))

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// IsLinkedWorktree reports whether a folder was made by git worktree add. A submodule has a file .git too, but the
-// folder that this file names has no commondir, see gitrepository-layout(5).
+// IsLinkedWorktree reports whether a folder was created by git worktree add. A submodule also has a .git file, but the
+// folder that this file names has no commondir; see gitrepository-layout(5).
 func IsLinkedWorktree(dir string) bool {
 	text, err := os.ReadFile(filepath.Join(dir, ".git"))
 	if err != nil {

@@ -39,7 +39,7 @@ func (e *textError) Error() string { return e.text.String() }
 func (e *textError) Words() Text   { return e.text }
 func (e *textError) Unwrap() error { return e.cause }
 
-// The usual errors of the system, as the standard library words them on Linux.
+// These are the common system errors, as the standard library words them on Linux.
 var (
 	systemErrors = map[syscall.Errno]Text{
 		syscall.ENOENT: "no such file or directory", syscall.EACCES: "permission denied",
@@ -64,7 +64,7 @@ var (
 	fileOperations = map[string]Text{"open": "open %s: %w", "read": "read %s: %w", "write": "write %s: %w"}
 )
 
-// Formats returns those that FromError uses for errors of the system.
+// Formats returns the formats that FromError uses for system errors.
 func Formats() []Text {
 	formats := slices.AppendSeq(slices.Collect(maps.Values(systemErrors)), maps.Values(fileOperations))
 	for _, known := range libraryErrors {
@@ -75,8 +75,9 @@ func Formats() []Text {
 
 var joinType = reflect.TypeOf(errors.Join(errors.ErrUnsupported))
 
-// FromError returns the text of an error; "" for nil. It can be translated if the error is Worded or a usual error of
-// the system, or joins such errors. Of one from fmt.Errorf, only such a usual cause can be.
+// FromError returns the text of an error, or "" for nil. The text can be translated if the error is Worded, is a common
+// system error, or joins such errors. For an error from fmt.Errorf, only a common system error at its end can be
+// translated.
 func FromError(err error) Text {
 	switch e := err.(type) {
 	case nil:
@@ -97,7 +98,8 @@ func FromError(err error) Text {
 	return withUsualCause(err)
 }
 
-// withUsualCause returns the text of a foreign error. If it ends with a usual cause, that part can be translated.
+// textWithKnownCause returns the text of an error that is not Worded. If the text ends with a common system error, that
+// part can be translated.
 func withUsualCause(err error) Text {
 	var cause Text
 	for _, known := range libraryErrors {

@@ -15,13 +15,13 @@ import (
 // MarshalText returns the text in English.
 func (t Text) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// UnmarshalText reads a finished text, which cannot be translated any more.
+// UnmarshalText reads a plain string as a Raw text, which can no longer be translated.
 func (t *Text) UnmarshalText(text []byte) error {
 	*t = Raw(string(text))
 	return nil
 }
 
-// tree is a Text in JSON. It has one of Format, Raw and Join.
+// jsonText is the JSON form of a Text. Only one of Format, Raw and Join is set.
 type tree struct {
 	Format string `json:"format,omitempty"`
 	Raw    string `json:"raw,omitempty"`
@@ -53,8 +53,9 @@ func (t tree) text() Text {
 
 const member = `"texts":`
 
-// Marshal is json.Marshal that keeps texts translatable. Their fields stay English strings, for readers that know
-// nothing else. The object, or each object of an array, gets the member "texts" with their values by JSON Pointer.
+// Marshal is like json.Marshal, but keeps texts translatable. Text fields are still written as English strings, for
+// readers that know nothing else. In addition, the object, or each object of an array, gets a member "texts" with the
+// structure of each text, keyed by JSON Pointer.
 func Marshal(value any) ([]byte, error) {
 	data, err := json.Marshal(value)
 	v := reflect.Indirect(reflect.ValueOf(value))
@@ -77,6 +78,8 @@ func Marshal(value any) ([]byte, error) {
 	return json.Marshal(items)
 }
 
+// addTexts appends the member "texts" to object, which is the JSON of v. It returns object unchanged if v has no
+// translatable text.
 func addTexts(object []byte, v reflect.Value) []byte {
 	texts := map[string]tree{}
 	walk(v, "", false, func(pointer string, field reflect.Value) {
@@ -89,11 +92,11 @@ func addTexts(object []byte, v reflect.Value) []byte {
 		return object
 	}
 
-	values, _ := json.Marshal(texts) // they have only strings
+	values, _ := json.Marshal(texts) // These values always marshal.
 	return slices.Concat(object[:len(object)-1], []byte(","+member), values, []byte("}"))
 }
 
-// Unmarshal is the inverse of Marshal. Texts that came without their values are Raw.
+// Unmarshal is the inverse of Marshal. A text without an entry in the member "texts" becomes Raw.
 func Unmarshal(data []byte, value any) error {
 	if err := json.Unmarshal(data, value); err != nil {
 		return err
@@ -116,6 +119,7 @@ func Unmarshal(data []byte, value any) error {
 	return err
 }
 
+// restoreTexts sets the Text fields of v from the member "texts" of its JSON object.
 func setTexts(object []byte, v reflect.Value) error {
 	if reflect.Indirect(v).Kind() != reflect.Struct {
 		return nil
@@ -142,7 +146,8 @@ var (
 	escapeKey = strings.NewReplacer("~", "~0", "/", "~1") // RFC 6901, section 3
 )
 
-// walk visits each Text that package json writes, except for those in interfaces.
+// walkTexts calls visit for each Text that package json writes, except for texts inside interfaces. If modifies is set,
+// changes that visit makes to map values are stored back.
 func walk(v reflect.Value, pointer string, writes bool, visit func(pointer string, field reflect.Value)) {
 	switch v.Kind() {
 	case reflect.String:
@@ -169,10 +174,11 @@ func walk(v reflect.Value, pointer string, writes bool, visit func(pointer strin
 	}
 }
 
-// textField is a field of a struct that has texts.
+// textField is a struct field that contains texts.
 type textField struct {
 	index int
-	step  string // of the pointer; "" for an embedded struct
+	// pointerStep is what the field adds to the JSON Pointer. It is "" for an embedded struct.
+	step string
 }
 
 // These caches have a reflect.Type as key.
@@ -198,6 +204,7 @@ func textFields(t reflect.Type) []textField {
 	return fields
 }
 
+// hasTexts reports whether a value of a type can contain a Text. It caches the result.
 func hasTexts(t reflect.Type) bool {
 	known, found := textsByType.Load(t)
 	if !found {

@@ -5,13 +5,14 @@ const (
 	aside        = "[[aside]]%s"
 )
 
-// Progress returns a text that is reported again and again, with an amount that grows: "pulling web: 3 of 9 MB".
+// Progress returns a text that is reported repeatedly with a growing amount, such as "pulling web: 3 of 9 MB".
 func Progress(stage, amount Text) Text { return Join(beforeAmount, stage, amount) }
 
 // Aside marks a part that differs between reports of the same thing, such as a number of tries.
 func Aside(part Text) Text { return Textf(aside, part) }
 
-// Stage returns the text without the amount of a Progress in it, and without any Aside.
+// Stage returns the part of a text that stays the same between reports. It removes the amount of a Progress, and every
+// Aside.
 func (t Text) Stage() Text {
 	switch form, head, parts := t.unpack(); {
 	case len(parts) == 0:

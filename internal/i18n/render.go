@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// Translation returns a format or a constant in another language. It gets the finished arguments, because words agree
-// with numbers. It returns a format that it does not know as it is.
+// Translation returns a format or a constant in another language. It receives the rendered arguments, because words
+// must agree with numbers. It returns an unknown format unchanged.
 type Translation func(format string, args []string) string
 
-// longest limits a finished text, because a format from a peer can repeat its arguments at each level.
+// maxRenderedSize limits the size of a rendered text, because a format from a peer can repeat its arguments at each
+// level.
 const longest = 4 << 20
 
 // String returns the text in English.
@@ -21,7 +22,7 @@ func (t Text) String() string {
 	return t.Translate(func(format string, _ []string) string { return format })
 }
 
-// Translate returns the finished text.
+// Translate renders the text, with each format translated by translate.
 func (t Text) Translate(translate Translation) string {
 	form, head, parts := t.unpack()
 	if form == verbatim {
@@ -53,6 +54,7 @@ func (t Text) Translate(translate Translation) string {
 	return out.String()
 }
 
+// withoutContext removes the translator's context, such as "[[recipe]]", from the start of a format.
 func withoutContext(format string) string {
 	if strings.HasPrefix(format, "[[") {
 		if _, rest, found := strings.Cut(format, "]]"); found {
@@ -62,10 +64,12 @@ func withoutContext(format string) string {
 	return format
 }
 
-// pseudoLocale is set by the linker, for the program with which tests show that no decision depends on wording.
+// pseudoLocale is set by the linker. It is used for the binary with which tests show that no decision depends on
+// wording.
 var pseudoLocale string
 
-// nonsense replaces the letters and the signs of a format by Braille patterns, from which a test can restore them.
+// pseudoTranslate replaces the letters and the signs of a format with Braille patterns, from which a test can restore
+// them.
 func nonsense(format string, args []string) string {
 	hide := func(r rune) rune {
 		if r <= ' ' || r > '~' {
@@ -90,7 +94,7 @@ func nonsense(format string, args []string) string {
 	return out.String()
 }
 
-// Arguments returns the index of the argument of each verb of a format, from 0.
+// Arguments returns, for each verb of a format, the zero-based index of its argument.
 func Arguments(format string) (indexes []int) {
 	for p := range pieces(format) {
 		if p.arg >= 0 {
@@ -100,13 +104,13 @@ func Arguments(format string) (indexes []int) {
 	return indexes
 }
 
-// piece is a part of a format.
+// formatPiece is a verb or a run of literal text in a format.
 type piece struct {
-	text string // of a verb, without its index
-	arg  int    // -1 for literal text
+	text string // the literal text, or the verb without its index
+	arg  int    // the index of the argument; -1 for literal text
 }
 
-// pieces splits a format as package fmt documents it, but knows no width that is an argument.
+// splitFormat splits a format as package fmt documents it. It does not support a width that is given as an argument.
 func pieces(format string) iter.Seq[piece] {
 	return func(yield func(piece) bool) {
 		for rest, next := format, 0; rest != ""; {
@@ -124,6 +128,8 @@ func pieces(format string) iter.Seq[piece] {
 	}
 }
 
+// firstPiece returns the first piece of a format and its length in bytes. nextArg is the argument that a verb without
+// an index gets.
 func firstPiece(format string, next int) (p piece, size int) {
 	if literal, _, _ := strings.Cut(format, "%"); literal != "" {
 		return piece{literal, -1}, len(literal)

@@ -1,6 +1,7 @@
 package i18n
 
-// Split returns a text for a released string field and for the field beside it. The value is "" if it adds nothing.
+// Split prepares a text for a released format that has a plain string field, and a newer Text field beside it. It
+// returns the values for both fields. The Text is "" if it adds nothing to the string.
 func Split(t Text) (english string, value Text) {
 	if t == "" || t[0] == verbatim {
 		return t.String(), ""
@@ -8,8 +9,8 @@ func Split(t Text) (english string, value Text) {
 	return t.String(), t
 }
 
-// Merge is the inverse of Split. If the two differ, the string counts, because code that knows only the string may have
-// changed it.
+// Merge is the inverse of Split. If the two values differ, the string wins, because code that only knows the string may
+// have changed it.
 func Merge(english string, value Text) Text {
 	if value != "" && value.String() == english {
 		return value
@@ -17,5 +18,5 @@ func Merge(english string, value Text) Text {
 	return Raw(english)
 }
 
-// Mask hides secrets in a text. The result cannot be translated if a secret reaches beyond one of its arguments.
+// Mask hides secrets in a text. The result cannot be translated if a secret extends beyond a single argument.
 func (t Text) Mask(mask func(string) string) Text { return Merge(mask(t.String()), t.MapRaw(mask)) }

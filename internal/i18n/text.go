@@ -13,23 +13,25 @@ import (
 // without arguments. A format may begin with a context for the translator, which users do not see: "[[recipe]]start".
 //
 // A Text is packed into a string, so that it can be a constant, is comparable and takes one allocation. Its bytes are
-// not for users: do not add, slice or convert it, and compare it only with "". A test of package locale checks that.
-// Code that decides needs a kind of its own beside the text. Packages fmt and json write a Text in English.
+// not meant for users: do not concatenate, slice or convert it, and compare it only with "". A test in package locale
+// checks that. Code that makes decisions needs a separate kind value beside the text. Packages fmt and json write a
+// Text in English.
 type Text string
 
 // Worded is a value that describes itself for users.
 type Worded interface{ Words() Text }
 
-// The first byte of a Text that is no constant. Stores keep these forms, see Text.Pack. A part is "LENGTH:BYTES".
+// The first byte of a Text that is not a constant gives its form. These forms are stored; see Text.Pack. Each part is
+// encoded as "LENGTH:BYTES".
 const (
 	formatted = '\x01' // parts: the format, then its arguments
 	verbatim  = '\x02' // the bytes themselves
 	joined    = '\x03' // parts: the separator, then the items
 )
 
-// Textf is like fmt.Sprintf. An argument of %s, %v or %w that is a Text, an error or Worded is translated with the
-// format; all others are formatted at once. An argument that is repeated needs the same verb. Without arguments, it
-// returns the format as it is.
+// Textf is like fmt.Sprintf. An argument of %s, %v or %w that is a Text, an error or Worded is translated together with
+// the format. All other arguments are formatted immediately. An argument that is used twice needs the same verb both
+// times. Without arguments, Textf returns the format unchanged.
 func Textf(format Text, args ...any) Text {
 	if len(args) == 0 {
 		return format
@@ -45,6 +47,7 @@ func Textf(format Text, args ...any) Text {
 	return pack(formatted, format, parts)
 }
 
+// argumentText converts an argument of Textf into a Text. It keeps the argument translatable where possible.
 func argument(verb string, value any) Text {
 	if verb != "%s" && verb != "%v" && verb != "%w" {
 		return Raw(fmt.Sprintf(verb, value))
@@ -64,7 +67,7 @@ func argument(verb string, value any) Text {
 	return Raw(fmt.Sprintf(verb, value))
 }
 
-// Plural returns one or many, depending on the number, which is the first argument of both.
+// Plural formats one if n is 1, and many otherwise. n is the first argument of both formats.
 func Plural(n int, one, many Text, args ...any) Text {
 	if n == 1 {
 		many = one
@@ -80,8 +83,8 @@ func Raw(s string) Text {
 	return Text(string(verbatim) + s)
 }
 
-// Key returns a constant for a field that has to be a string, such as one of a released type. It gets a translation
-// like any text. A text with arguments is finished in English.
+// Key converts a constant Text for a field that has to be a string, such as a field of a released type. The constant
+// gets a translation like any other text. A text with arguments is rendered in English.
 func Key(constant Text) string {
 	if form, _, _ := constant.unpack(); form != 0 {
 		return constant.String()
@@ -89,7 +92,7 @@ func Key(constant Text) string {
 	return string(constant)
 }
 
-// FromKey is the inverse of Key. Any other string stays as it is in all languages.
+// FromKey is the inverse of Key. A string that is not a known key is the same in all languages.
 func FromKey(key string) Text { return Text(key) }
 
 // RawAll applies Raw to each string.
@@ -111,7 +114,7 @@ func convert[From, To any](list []From, one func(From) To) []To {
 	return out
 }
 
-// Join returns those of the items that are not empty, with a separator between them.
+// Join joins the items that are not empty, with a separator between them.
 func Join(separator Text, items ...Text) Text {
 	kept := make([]Text, 0, len(items))
 	for _, item := range items {
@@ -130,7 +133,8 @@ func Join(separator Text, items ...Text) Text {
 	return pack(joined, separator, kept)
 }
 
-// MapRaw replaces each part that is not translated, for example to mask secrets or to limit its length.
+// MapRaw applies replace to each part of the text that is never translated, for example to mask secrets or to limit its
+// length.
 func (t Text) MapRaw(replace func(string) string) Text {
 	switch form, head, parts := t.unpack(); form {
 	case verbatim:
@@ -141,7 +145,7 @@ func (t Text) MapRaw(replace func(string) string) Text {
 	return t
 }
 
-// Pack returns the form of the text in a binary store.
+// Pack returns the encoding of the text for a binary store.
 func (t Text) Pack() string { return string(t) }
 
 // Unpack is the inverse of Text.Pack. It accepts any bytes.
@@ -158,7 +162,8 @@ func pack(form byte, head Text, parts []Text) Text {
 	return Text(b)
 }
 
-// unpack returns the form 0 for a constant. Damaged bytes count as verbatim.
+// unpack decodes a Text into its form, its format or separator, and its parts. The form of a constant is 0. Damaged
+// bytes count as verbatim.
 func (t Text) unpack() (form byte, head string, parts []Text) {
 	if t == "" || t[0] < formatted || t[0] > joined {
 		return 0, string(t), nil
@@ -181,10 +186,12 @@ func (t Text) unpack() (form byte, head string, parts []Text) {
 	return t[0], string(parts[0]), parts[1:]
 }
 
-// BilingualFormat is the format of Bilingual. Its second argument is the French, which older programs ignore.
+// BilingualFormat is the format that Bilingual uses. Its second argument is the French text, which older programs
+// ignore.
 const BilingualFormat = "[[bilingual]]%[1]s"
 
-// Bilingual returns a text whose French is not a translation of the catalogue, such as that of a finding or a package.
+// Bilingual returns a text that carries its own French version instead of using the catalogue, such as the text of a
+// finding or of a package.
 func Bilingual(english, french Text) Text {
 	if french == "" || french == english {
 		return english

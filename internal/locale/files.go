@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// Files that the program writes or copies are English in its sources. french/files has their comments, line by line.
+// lineCatalogueFiles matches the catalogues with the French versions of comment lines. The files that the program
+// writes or copies are in English in its sources.
 const lineFiles = "french/files/*.txt"
 
 var frenchLines = sync.OnceValues(func() (patterns, map[string]string) {
@@ -22,10 +23,11 @@ var frenchLines = sync.OnceValues(func() (patterns, map[string]string) {
 	return newPatterns(formats), translations
 })
 
-// File returns a generated file or one of a sample with our comments in a language. All lines keep their numbers.
+// File translates the comments that this program has put into a generated file or a sample. All lines keep their
+// numbers.
 func File(lang diag.Language, text string) string { return Additions(lang, "", text) }
 
-// Additions is File for the lines that an earlier version of the file lacks.
+// Additions is like File, but only translates the lines that are not in before, an earlier version of the file.
 func Additions(lang diag.Language, before, text string) string {
 	if lang == diag.English {
 		return text
@@ -43,7 +45,8 @@ func Additions(lang diag.Language, before, text string) string {
 	return b.String()
 }
 
-// LanguageOfFile returns the language in which a user's file was made from an English original.
+// LanguageOfFile returns the language that a user's file was translated into, by comparing it with its English
+// original.
 func LanguageOfFile(own, original string) diag.Language {
 	has := lineSet(own)
 	for line := range lineSet(original) { // any order

@@ -5,10 +5,11 @@ import (
 	"sync"
 )
 
-// FrenchHelp returns the French of the help of commands, by its English. The caller must not change the map.
+// FrenchHelp returns the French help texts of the commands, keyed by their English texts. The caller must not change
+// the map.
 //
-// The help has a catalogue of its own, in french/help, because only a request for help has to read it, and because
-// its texts are no constants: a test of cmd/roboconf compares it with the tree of commands.
+// The help has a separate catalogue, in french/help. Only a request for help has to read it, and its texts are not
+// constants: a test in cmd/roboconf compares it with the tree of commands.
 var FrenchHelp = sync.OnceValue(func() map[string]string { return maps.Collect(entriesOf(helpFiles)) })
 
 const helpFiles = "french/help/*.txt"

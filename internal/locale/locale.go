@@ -1,4 +1,4 @@
-// Package locale finishes texts in the language of the user.
+// Package locale renders texts in the user's language.
 package locale
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// In returns a text in a language. With arguments, the text is a format, see i18n.Textf.
+// In renders a text in a language. If there are arguments, the text is a format; see i18n.Textf.
 func In(lang diag.Language, text i18n.Text, args ...any) string {
 	text = i18n.Textf(text, args...)
 	if lang == diag.French {
@@ -24,12 +24,14 @@ func In(lang diag.Language, text i18n.Text, args ...any) string {
 	return text.String()
 }
 
-// contract joins a preposition with the article of the lab, which stands where the name of an environment can.
+// contractArticles contracts "de le labo" and "à le labo", as French requires. They arise because "le labo" can take
+// the place of the name of an environment.
 func contract(french string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(french, " de le labo", " du labo"), " à le labo", " au labo")
 }
 
-// Count returns one or many, depending on the number, which is the first argument of both.
+// Count renders one or many, depending on n, which is the first argument of both formats. French also uses the singular
+// for 0.
 func Count(lang diag.Language, n int, one, many i18n.Text, args ...any) string {
 	if n == 0 && lang == diag.French {
 		many = one
@@ -37,7 +39,7 @@ func Count(lang diag.Language, n int, one, many i18n.Text, args ...any) string {
 	return In(lang, i18n.Plural(n, one, many, args...))
 }
 
-// Lower changes the first letter of a finished text to lower case, for use inside a sentence.
+// Lower changes the first letter of a rendered text to lower case, for use inside a sentence.
 func Lower(s string) string {
 	if s == "" {
 		return s
@@ -46,7 +48,8 @@ func Lower(s string) string {
 	return string(unicode.ToLower(first)) + s[size:]
 }
 
-// toFrench keeps the blanks around a format. One without words needs no entry: it only gets French punctuation.
+// toFrench translates a format, and keeps the white space around it. A format without words needs no entry in the
+// catalogue, and only gets French punctuation.
 func toFrench(format string, args []string) string {
 	key := strings.TrimSpace(format)
 	french, found := frenchTexts()[key]
@@ -75,8 +78,8 @@ func hasWords(format string) bool {
 	return strings.ContainsFunc(verb.ReplaceAllString(format, ""), unicode.IsLetter)
 }
 
-// agree chooses in each {one|many} by the last number before it, or else by the first argument. French has the singular
-// for 0 and 1.
+// choosePlurals resolves each {one|many} in a format, by the last number before it, or else by the first argument.
+// French uses the singular for 0 and 1.
 func agree(format string, args []string) string {
 	for len(args) > 0 && strings.Contains(format, "|") {
 		at := forms.FindStringSubmatchIndex(format)
@@ -115,11 +118,12 @@ var frenchTexts = sync.OnceValue(func() map[string]string {
 
 func frenchEntries() iter.Seq2[string, string] { return entriesOf("french/*.txt") }
 
-// entriesOf reads a catalogue. An English format is a line, followed by its translation after a tab. In both, ¶
-// stands for a line break. Other lines are comments.
+// readCatalogue yields the entries of the catalogue files that match a pattern. An entry is a line with the English
+// format, followed by a line with a tab and its translation. In both, ¶ stands for a line break. Other lines are
+// comments.
 func entriesOf(files string) iter.Seq2[string, string] {
 	return func(yield func(english, french string) bool) {
-		names, _ := fs.Glob(frenchFiles, files) // the files are in the program
+		names, _ := fs.Glob(frenchFiles, files) // The files are embedded.
 		for _, name := range names {
 			text, _ := frenchFiles.ReadFile(name)
 			english := ""

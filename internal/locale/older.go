@@ -10,10 +10,11 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// Logs, the lock of a build and the state of a machine have finished English in released formats. This file finds the
-// texts again, only to show them. What it does not find stays English. A test holds the lists against the sources.
+// Logs, the lock of a build and the state of a machine contain plain English in released formats. This file recovers
+// the texts from that English, only to display them. Anything that it does not recognize stays English. A test checks
+// the lists against the source code.
 
-// logFormats are the lines that agents add to the output of recipes.
+// logFormats lists the lines that agents add to the output of recipes.
 var logFormats = []i18n.Text{
 	"[not ready yet: %s]",
 	"[listens on %s; port %d is relayed to it]",
@@ -34,7 +35,7 @@ var logFormats = []i18n.Text{
 	"warning: the agent may not install packages; run there: sudo apt-get install %s",
 }
 
-// storedFormats are the texts for Restore that their writers do not have as values.
+// storedFormats lists the formats that Restore needs, but that their writers do not define as i18n.Text values.
 var storedFormats = []i18n.Text{
 	"listens on %s; port %d is relayed to it",
 	"its agent ended with exit code %d",
@@ -75,10 +76,11 @@ var (
 	})
 )
 
-// deepest limits how many texts Restore finds inside each other.
+// maxNestingDepth limits how deeply Restore looks for texts inside other texts.
 const deepest = 4
 
-// Restore returns the text of a sentence that we have stored in English. Its English is that sentence.
+// Restore recovers a translatable text from a sentence that this program has stored in English. In English, the result
+// is always that same sentence.
 func Restore(english string) i18n.Text { return restore(allPatterns(), english, deepest) }
 
 // LogLine returns a line of the output of a recipe, translated if an agent has added it.
@@ -89,7 +91,8 @@ func LogLine(lang diag.Language, line string) string {
 	return In(lang, restore(logPatterns(), line, deepest))
 }
 
-// Finding returns a finding with the usual errors of the system translated. Its details have only their English.
+// Finding returns a copy of a finding with its common system errors translated. The details of a finding only store
+// English.
 func Finding(lang diag.Language, p diag.Problem) diag.Problem {
 	p.Details = slices.Clone(p.Details)
 	for i, d := range p.Details {
@@ -100,12 +103,14 @@ func Finding(lang diag.Language, p diag.Problem) diag.Problem {
 	return p
 }
 
-// FindingLine is diag.Problem.Text for people: the level is translated too.
+// FindingLine is like diag.Problem.Text, but for people rather than tools: it also translates the level.
 func FindingLine(lang diag.Language, p diag.Problem) string {
 	code := " " + string(p.Code)
 	return strings.Replace(Finding(lang, p).Text(lang), p.Level().String()+code, p.Level().Word(lang)+code, 1)
 }
 
+// restoreSystemError recovers a translatable text from the English of a common system error. Any other text becomes
+// Raw.
 func systemError(english string) i18n.Text {
 	for _, reason := range i18n.Formats() {
 		if english == reason.String() {
@@ -121,8 +126,10 @@ func systemError(english string) i18n.Text {
 	return i18n.Raw(english)
 }
 
+// restoreText recovers a text from a sentence that matches one of the patterns. It restores the arguments recursively,
+// up to depth levels.
 func restore(among patterns, english string, depth int) i18n.Text {
-	if depth == 0 || !strings.Contains(english, " ") { // a single word may be a name
+	if depth == 0 || !strings.Contains(english, " ") { // A single word may be a name.
 		return i18n.Raw(english)
 	}
 

@@ -12,13 +12,13 @@ import (
 type pattern struct {
 	format          i18n.Text
 	literals, verbs []string
-	size            int // of all literals
+	size            int // the total length of all literals
 }
 
-// patterns are sorted, the most specific first.
+// patterns is a list that is sorted with the most specific pattern first.
 type patterns []pattern
 
-// shortest is the size below which a format with arguments would match by chance.
+// minLiteralSize is the length of literal text below which a format with arguments would match by chance.
 const shortest = 10
 
 func newPatterns(formats []i18n.Text) (list patterns) {
@@ -35,7 +35,8 @@ func newPatterns(formats []i18n.Text) (list patterns) {
 	return list
 }
 
-// find returns the first format that gives a sentence, with its arguments; "" if there is none.
+// findText returns the first format that produces a sentence, together with its arguments. It returns "" if there is
+// none. convert turns each string argument into a Text.
 func (list patterns) find(sentence string, convert func(arg string) i18n.Text) i18n.Text {
 	for _, p := range list {
 		found, matches := p.match(sentence)
@@ -57,7 +58,8 @@ func (list patterns) find(sentence string, convert func(arg string) i18n.Text) i
 	return ""
 }
 
-// match returns the arguments with which the format gives a sentence. Each but the last is as short as possible.
+// match returns the arguments with which the format produces a sentence. Each argument except the last is as short as
+// possible.
 func (p pattern) match(sentence string) (args []string, matches bool) {
 	rest, matches := strings.CutPrefix(sentence, p.literals[0])
 	for i := 0; matches && i < len(p.verbs); i++ {
@@ -78,7 +80,7 @@ func (p pattern) match(sentence string) (args []string, matches bool) {
 	return args, matches && rest == ""
 }
 
-// finished is an argument that is formatted already, whatever its verb.
+// preformatted is an argument that is already formatted, and prints unchanged with any verb.
 type finished string
 
 func (f finished) Format(s fmt.State, _ rune) { fmt.Fprint(s, string(f)) }

@@ -9,9 +9,10 @@ import (
 	"sync"
 )
 
-// Map yields each item with its result, in the order of the list. The results of the next items are computed meanwhile,
-// one for each core, so f must be safe for concurrent use. If the loop ends early, it waits for those and drops them:
-// the caller sees the same with any number of cores. A panic of f is passed on to the caller.
+// Map yields each item with its result, in the order of the list. Meanwhile it computes the results of the next items,
+// one for each core, so f must be safe for concurrent use. If the loop stops early, Map waits for those calls and drops
+// their results, so the caller sees the same behavior with any number of cores. A panic in f is passed on to the
+// caller.
 func Map[T, R any](list []T, f func(T) R) iter.Seq2[T, R] {
 	type result struct {
 		value R

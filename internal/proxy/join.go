@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// Join passes data between two connections until one of them or ctx ends. It closes both.
+// Join copies data between two connections until one of them closes or ctx is canceled. It then closes both.
 func Join(ctx context.Context, a, b net.Conn) {
 	end := func() {
 		_ = a.Close()
@@ -19,7 +19,8 @@ func Join(ctx context.Context, a, b net.Conn) {
 	var work sync.WaitGroup
 	for _, way := range [][2]net.Conn{{a, b}, {b, a}} {
 		work.Go(func() {
-			_, _ = io.Copy(way[0], way[1]) // both ends notice it
+			// Both peers notice an error, because their connections close.
+			_, _ = io.Copy(way[0], way[1])
 			end()
 		})
 	}

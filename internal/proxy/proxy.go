@@ -25,14 +25,15 @@ type Trouble struct {
 	// Loss is the probability that a piece of data is lost, from 0 to 1. As in TCP, it is then sent again after
 	// ResendDelay.
 	Loss float64
-	// Silent blocks everything, including the end of a connection. The data waits, and neither side gets an error.
+	// Silent blocks everything, including the closing of a connection. The data waits, and neither side gets an error.
 	Silent bool
 }
 
 // ResendDelay is the time after which a lost piece is sent again.
 const ResendDelay = time.Second
 
-// blocked reports whether all traffic is blocked, because a piece that is always lost never arrives.
+// blocksAll reports whether all traffic is blocked. A loss of 1 counts, because a piece that is always lost never
+// arrives.
 func (t Trouble) blocked() bool { return t.Silent || t.Loss >= 1 }
 
 // Dial opens a connection to the server.
@@ -49,7 +50,7 @@ func TCP(address string) Dial {
 type Link struct {
 	listener net.Listener
 	dial     Dial
-	ctx      context.Context // ends with Close
+	ctx      context.Context // canceled by Close
 	stop     context.CancelFunc
 	work     sync.WaitGroup
 
@@ -60,13 +61,13 @@ type Link struct {
 	ended bool
 }
 
-// state contains the current faults.
+// faultState contains the faults that are in effect for one period of time.
 type state struct {
 	Trouble
 	over chan struct{} // closed when the faults change
 }
 
-// New creates a link without faults for the clients of l. The link takes over the listener.
+// New creates a link without faults, and starts to accept clients on l. The link takes over the listener.
 func New(l net.Listener, dial Dial) *Link {
 	ctx, stop := context.WithCancel(context.Background())
 	k := &Link{listener: l, dial: dial, ctx: ctx, stop: stop, ends: map[net.Conn]struct{}{}}
@@ -81,26 +82,27 @@ func (k *Link) Addr() string { return k.listener.Addr().String() }
 // Trouble returns the current faults.
 func (k *Link) Trouble() Trouble { return k.now.Load().Trouble }
 
-// Set replaces the faults immediately. Data that is already delayed keeps its time, unless t is the zero value: then
-// it arrives immediately.
+// Set replaces the faults immediately. Data that is already delayed keeps its delivery time, unless t is the zero
+// value, in which case it is delivered immediately.
 func (k *Link) Set(t Trouble) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
 	k.replace(t)
 
-	for c := range k.ends { // interrupt reads, so that the new faults apply
-		_ = c.SetReadDeadline(past) // an error means that the connection has ended
+	for c := range k.ends { // Interrupt reads, so that the new faults apply.
+		// An error means that the connection is closed.
+		_ = c.SetReadDeadline(past)
 	}
 }
 
-// replace sets new faults. The caller holds mu.
+// replaceFaults sets new faults, and wakes the goroutines that wait for a change. The caller must hold mu.
 func (k *Link) replace(t Trouble) {
 	before := k.now.Swap(&state{Trouble: t, over: make(chan struct{})})
 	close(before.over)
 }
 
-// past is a read deadline that interrupts a read.
+// pastDeadline is a read deadline that interrupts a read.
 var past = time.Unix(1, 0)
 
 // Reset breaks the existing connections with a TCP reset. Clients can reconnect immediately.
@@ -110,11 +112,13 @@ func (k *Link) Reset() {
 
 	for c := range k.ends {
 		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // the other side gets a reset instead of a normal end
+			// The peer gets a reset instead of a normal close.
+			_ = tcp.SetLinger(0)
 		}
 	}
 
-	for c := range k.ends { // in a second loop, because closing one connection makes pump close the other one
+	// This is a second loop, because closing one connection makes its pump close the other one.
+	for c := range k.ends {
 		_ = c.Close() // an error changes nothing
 	}
 }
@@ -126,7 +130,8 @@ func (k *Link) Close() error {
 
 	k.mu.Lock()
 	k.ended = true
-	k.replace(Trouble{}) // waiting goroutines continue and see the end
+	// Waiting goroutines continue, and see that the link is closed.
+	k.replace(Trouble{})
 
 	for c := range k.ends {
 		_ = c.Close() // an error changes nothing
@@ -142,7 +147,7 @@ func (k *Link) Close() error {
 	return err
 }
 
-// accept accepts clients until the link is closed.
+// acceptLoop accepts clients until the link is closed.
 func (k *Link) accept() {
 	for {
 		client, err := k.listener.Accept()
@@ -159,7 +164,7 @@ func (k *Link) accept() {
 	}
 }
 
-// serve forwards one connection until both sides have ended.
+// serve forwards one client connection until both directions are closed.
 func (k *Link) serve(client net.Conn) {
 	if !k.keep(client) {
 		return
@@ -169,7 +174,8 @@ func (k *Link) serve(client net.Conn) {
 
 	server, err := k.reach()
 	if err != nil || !k.keep(server) {
-		return // the client sees the end of its connection, as without a link
+		// The client sees its connection close, as it would without a link.
+		return
 	}
 	defer k.drop(server)
 
@@ -179,7 +185,7 @@ func (k *Link) serve(client net.Conn) {
 	other.Wait()
 }
 
-// reach connects to the server. While all traffic is blocked, it waits.
+// dialServer connects to the server. It first waits while all traffic is blocked.
 func (k *Link) reach() (net.Conn, error) {
 	for s := k.now.Load(); s.blocked(); s = k.now.Load() {
 		<-s.over
@@ -193,14 +199,14 @@ func (k *Link) reach() (net.Conn, error) {
 	return server, nil
 }
 
-// keep registers a connection for Set, Reset and Close. It returns false and closes the connection if the link is
-// closed.
+// trackConn registers a connection for Set, Reset and Close. If the link is closed, it closes the connection and
+// returns false.
 func (k *Link) keep(c net.Conn) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
 	if k.ended {
-		_ = c.Close() // it is not used
+		_ = c.Close()
 		return false
 	}
 
@@ -208,9 +214,10 @@ func (k *Link) keep(c net.Conn) bool {
 	return true
 }
 
+// closeConn unregisters and closes a connection.
 func (k *Link) drop(c net.Conn) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.ends, c)
-	_ = c.Close() // both directions have ended
+	_ = c.Close() // Both directions are done.
 }

@@ -23,20 +23,23 @@ type pump struct {
 	from, to net.Conn
 	buffer   []byte
 	queue    []parcel
-	size     int       // bytes in queue
-	free     time.Time // time from which the limited rate allows the next piece
-	patient  *state    // faults during which reads have no deadline
-	seen     *state    // faults at the last call of next
-	ended    bool      // the source has no more data
+	size     int
+	// nextSendAt is the time from which the rate limit allows the next piece.
+	free time.Time
+	// noDeadlineFor is the state for which the read deadline has already been cleared.
+	patient *state
+	// lastState is the state at the previous call of step.
+	seen  *state
+	ended bool
 }
 
-// parcel is a delayed piece of data.
+// delayedPiece is a piece of data that waits in the queue.
 type parcel struct {
 	data []byte
 	due  time.Time
 }
 
-// pump forwards data until the source has ended or one side fails.
+// runPump forwards data in one direction until the source has no more data or one side fails.
 func (k *Link) pump(from, to net.Conn) {
 	p := &pump{link: k, from: from, to: to, buffer: make([]byte, piece)}
 	var err error
@@ -45,15 +48,16 @@ func (k *Link) pump(from, to net.Conn) {
 	}
 
 	if half, ok := to.(interface{ CloseWrite() error }); ok && err == nil && half.CloseWrite() == nil {
-		return // the other direction may continue
+		return // The other direction may continue.
 	}
 
-	// after an error, or if one direction cannot be closed alone, both end
+	// Close both directions after an error, or if one direction cannot be closed alone.
 	_ = from.Close()
 	_ = to.Close()
 }
 
-// next executes the next action: deliver a piece that is due, read, or wait at most until the faults change.
+// step performs one action: it delivers a piece that is due, or reads, or waits. It waits at most until the faults
+// change.
 func (p *pump) next(s *state) error {
 	if s != p.seen && s.Trouble == (Trouble{}) {
 		p.release()
@@ -80,7 +84,7 @@ func (p *pump) next(s *state) error {
 	return nil
 }
 
-// release makes all delayed data due, because there are no more faults.
+// releaseQueue makes all delayed data due immediately, because there are no more faults.
 func (p *pump) release() {
 	p.free = time.Time{}
 	for i := range p.queue {
@@ -88,6 +92,7 @@ func (p *pump) release() {
 	}
 }
 
+// deliverFirst removes the first piece from the queue and writes it to the destination.
 func (p *pump) deliver() error {
 	first := p.queue[0]
 
@@ -102,8 +107,8 @@ func (p *pump) deliver() error {
 	return err
 }
 
-// ready sets the read deadline to the time of the next delayed piece. It returns false if the faults have changed.
-// Later changes interrupt the read.
+// prepareRead sets the read deadline to the due time of the next delayed piece. It returns false if the faults have
+// changed. A later change interrupts the read.
 func (p *pump) ready(s *state) bool {
 	if p.patient == s && len(p.queue) == 0 {
 		return true
@@ -123,11 +128,12 @@ func (p *pump) ready(s *state) bool {
 		p.patient = nil
 	}
 
-	_ = p.from.SetReadDeadline(until) // if the connection has ended, the read returns the error
+	// If the connection is closed, the read returns the error.
+	_ = p.from.SetReadDeadline(until)
 	return true
 }
 
-// read reads a piece and forwards or delays it.
+// readPiece reads a piece, and forwards or delays it.
 func (p *pump) read(s *state) error {
 	into := p.buffer
 	if s.Rate > 0 {
@@ -156,7 +162,7 @@ func (p *pump) read(s *state) error {
 	return err
 }
 
-// hold adds a piece to the queue.
+// enqueue adds a piece to the queue. Its due time follows from the rate, delay, jitter and loss in t.
 func (p *pump) hold(data []byte, t Trouble) {
 	due := time.Now()
 	if t.Rate > 0 {

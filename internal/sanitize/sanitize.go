@@ -17,7 +17,7 @@ import (
 // its last state.
 func Colored(text string) string { return lines(text, true) }
 
-// Plain also removes colours.
+// Plain is like Colored, but also removes colours.
 func Plain(text string) string { return lines(text, false) }
 
 func lines(text string, colors bool) string {
@@ -33,18 +33,19 @@ func lines(text string, colors bool) string {
 	return strings.Join(all, "\n")
 }
 
-// harmful reports whether a character needs a closer check. U+0080 to U+009F are control characters too, because some
-// terminals read U+009B as the start of a sequence.
+// needsSanitizing reports whether a character is invalid, or a control character other than newline and tab. U+0080 to
+// U+009F are control characters too, because some terminals read U+009B as the start of a sequence.
 func harmful(r rune) bool {
 	return r == unicode.ReplacementChar || (unicode.IsControl(r) && r != '\n' && r != '\t')
 }
 
-// screen is one line as a terminal would show it, with the sequences that progress bars and spinners use.
+// screenLine emulates one line of a terminal. It understands the sequences that progress bars and spinners use.
 type screen struct {
-	text     []string // visible parts and colours, in order
-	visible  []int    // indexes of the visible parts in text
-	returned bool     // the cursor is at the start: the next visible part replaces the line
-	colored  bool     // a colour is set
+	text    []string // visible parts and colours, in order
+	visible []int    // indexes of the visible parts in text
+	// atLineStart is set if the cursor is at the start, so that the next visible part replaces the line.
+	returned bool
+	colored  bool // a colour is set
 }
 
 func line(text string, colors bool) string {
@@ -75,7 +76,8 @@ func line(text string, colors bool) string {
 	return strings.Join(s.text, "")
 }
 
-// sequence keeps colours, and interprets the two sequences that progress bars use instead of a carriage return.
+// applySequence handles an escape sequence. It keeps colours if keepColors is set, interprets the two sequences that
+// progress bars use instead of a carriage return, and drops all others.
 func (s *screen) sequence(part string, c ansi.Cmd, parser *ansi.Parser, colors bool) {
 	if !strings.HasPrefix(part, "\x1b[") || c.Prefix() != 0 || c.Intermediate() != 0 {
 		return
@@ -123,6 +125,7 @@ func (s *screen) erase() {
 	}
 }
 
+// backspace removes the last visible part.
 func (s *screen) back() {
 	if last := len(s.visible) - 1; last >= 0 {
 		s.text[s.visible[last]] = ""

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// plainWord matches words that only look like a part of secretName.
+// falsePositivePattern matches harmless words that would otherwise match secretNamePattern.
 var plainWord = regexp.MustCompile(`(?i)bypass|compass|oldpwd|proxy_pass|key_(prefix|path|size|length|name|header)`)
 
 var secretName = regexp.MustCompile(
@@ -20,7 +20,8 @@ var (
 		`[?&;]([\w-]*(key|signature)|sig|auth|pass)=`)
 )
 
-// IsLikely reports whether a variable seems to have a secret: by its name, a password in it, or a long random word.
+// IsLikely reports whether a variable seems to contain a secret. It looks at the name, and for a password or a long
+// random word in the value.
 func IsLikely(name, value string) bool {
 	if value == "" || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") {
 		return false
@@ -35,7 +36,7 @@ func IsLikely(name, value string) bool {
 		strings.ContainsAny(strings.Join(longWord.FindAllString(value, -1), ""), "0123456789")
 }
 
-// IsName reports whether the name of a variable says that it has a secret.
+// IsName reports whether the name of a variable suggests that it contains a secret.
 func IsName(name string) bool {
 	upper := strings.ToUpper(name)
 	return secretName.MatchString(plainWord.ReplaceAllString(name, "")) &&

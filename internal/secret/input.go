@@ -9,7 +9,7 @@ import (
 // MaxSize is the size of the largest secret, in bytes.
 const MaxSize = 1 << 20
 
-// ReadAll reads a secret from a source that may never end. It fails as soon as that has more than limit bytes.
+// ReadAll reads a secret from a reader that may never end. It fails as soon as it has read more than limit bytes.
 func ReadAll(r io.Reader, limit int) (string, error) {
 	data, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if err != nil {

@@ -17,10 +17,10 @@ import (
 
 var reference = regexp.MustCompile(`\$\{(secret|env|file|exec|sealed):([^}]*)\}`)
 
-// Resolve replaces references in a text by their values (TG-160): ${secret:NAME}, whose value comes from the function
-// value, ${env:NAME}, ${file:PATH}, ${exec:COMMAND}, and the results of Store.Seal. Call it as late as possible, and
-// never print or store the result (TG-161). found contains the secret values, so that the caller can mask them in other
-// output. A nil function means that there is no store of secrets.
+// Resolve replaces the references in a text with their values (TG-160). The references are ${secret:NAME}, whose value
+// comes from getSecret, ${env:NAME}, ${file:PATH}, ${exec:COMMAND}, and the results of Store.Seal. Call it as late as
+// possible, and never print or store the result (TG-161). found contains the secret values, so that the caller can mask
+// them in other output. getSecret may be nil if there is no store of secrets.
 func Resolve(text string, value func(name string) (string, error)) (out string, found []string, err error) {
 	var problem error
 	out = reference.ReplaceAllStringFunc(text, func(tag string) string {
@@ -41,22 +41,25 @@ func Resolve(text string, value func(name string) (string, error)) (out string, 
 	return out, found, nil
 }
 
-// The kinds of references.
+// These are the kinds of references.
 const (
 	Kept     = "secret"
 	Variable = "env"
 	File     = "file"
 	Command  = "exec"
-	Sealed   = "sealed" // it has its value, so it reads nothing of a host that the user would have to allow
+	// A Sealed reference contains its encrypted value, so it reads nothing on a host that the user would have to allow.
+	Sealed = "sealed"
 )
 
 // Reference is a reference that Resolve would replace.
 type Reference struct {
 	Kind string // Kept, Variable, File, Command or Sealed
-	Name string // of the secret, the variable or the key; the path; the command
+	// Name is the name of the secret, the variable or the sealing key. For File it is the path, and for Command the
+	// command.
+	Name string
 }
 
-// Stored reports whether Name is that of a secret in the store.
+// Stored reports whether Name is the name of a secret in the store.
 func (r Reference) Stored() bool { return r.Kind == Kept || (r.Kind == Sealed && IsSealingKey(r.Name)) }
 
 // HostReferences returns the References that read or run something on a host, which its user must allow.
@@ -99,6 +102,8 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 	return value(name)
 }
 
+// readSecretFile returns the content of a file without trailing line breaks. It refuses a file that other users can
+// access.
 func read(name string) (string, error) {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -120,8 +125,8 @@ func read(name string) (string, error) {
 // input.
 const commandTimeout = 30 * time.Second
 
-// output returns the output of a command, for instance of a password manager. Errors do not contain its standard
-// error, because that could contain the secret.
+// runSecretCommand returns the output of a shell command, such as a password manager. Its errors leave out the standard
+// error of the command, because that could contain the secret.
 func output(command string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
-// Scope is a store whose changes are counted, in front of one that has the fallbacks.
+// Scope is a store of secrets that counts changes, backed by a second store with fallback values. The count for a name
+// is called its revision.
 //
 // Invariants:
 //   - The revision of a name grows whenever the name loses a value, also by a change of its fallback. It says nothing
@@ -25,8 +26,8 @@ type Scope struct {
 	Fallback Store // the zero value for none
 }
 
-// revisionsFolder is in the folder of a store. It has a file with a decimal number for each name that has changed. The
-// revision of a name without an own value is the sum of the numbers in both stores.
+// revisionsFolder is a subfolder of a store. It contains a file with a decimal number for each name that has changed.
+// The revision of a name that is not in Scope.Own is the sum of the numbers in both stores.
 const revisionsFolder = ".revisions-1"
 
 // Has reports whether a secret exists.
@@ -35,10 +36,10 @@ func (s Store) Has(name string) bool {
 		return false
 	}
 	_, err := os.Stat(filepath.Join(s.Dir, name))
-	return !errors.Is(err, fs.ErrNotExist) // Value reports other errors
+	return !errors.Is(err, fs.ErrNotExist) // Value reports other errors.
 }
 
-// Value returns the own secret, otherwise its fallback. The error is ErrNone when neither exists.
+// Value returns a secret from Own, or else from Fallback. The error is ErrNone if neither has it.
 func (s Scope) Value(name string) (string, error) {
 	if !s.Own.Has(name) && s.Fallback.Has(name) {
 		return s.Fallback.Value(name)
@@ -46,7 +47,7 @@ func (s Scope) Value(name string) (string, error) {
 	return s.Own.Value(name)
 }
 
-// Set stores an own secret.
+// Set stores a secret in Own. It increments the revision if that replaces a different value.
 func (s Scope) Set(name, value string) error {
 	if err := check(name); err != nil {
 		return err
@@ -68,7 +69,7 @@ func (s Scope) Set(name, value string) error {
 	return s.Own.Set(name, value)
 }
 
-// Remove deletes an own secret. The error is ErrNone when it does not exist.
+// Remove deletes a secret from Own, and increments its revision. The error is ErrNone if the secret does not exist.
 func (s Scope) Remove(name string) error {
 	counts, err := s.Own.counts()
 	if err == nil && s.Own.Has(name) {
@@ -110,7 +111,7 @@ func (s Scope) SetRevision(name string, revision int) error {
 	return s.Own.writeCount(name, revision)
 }
 
-// counts returns the numbers in revisionsFolder. The map is never nil.
+// readRevisionCounts returns the numbers in revisionsFolder, by name. The map is never nil.
 func (s Store) counts() (map[string]int, error) {
 	counts := map[string]int{}
 	dir := filepath.Join(s.Dir, revisionsFolder)
@@ -134,6 +135,7 @@ func (s Store) counts() (map[string]int, error) {
 	return counts, err
 }
 
+// writeRevisionCount stores the number for a name in revisionsFolder. It creates no file for 0.
 func (s Store) writeCount(name string, n int) error {
 	dir := filepath.Join(s.Dir, revisionsFolder)
 	if n == 0 && !(Store{Dir: dir}).Has(name) {
@@ -152,7 +154,7 @@ func (s Store) writeCount(name string, n int) error {
 	return nil
 }
 
-// NamesIn returns the names of ${secret:NAME} in some texts.
+// NamesIn returns the name of each ${secret:NAME} in the texts.
 func NamesIn(texts ...string) (names []string) {
 	for _, text := range texts {
 		for _, r := range References(text) {

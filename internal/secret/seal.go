@@ -15,17 +15,18 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// sealingPrefix begins the names of the secrets that are keys of sealed values.
+// sealingPrefix is the prefix of the names of the secrets that are keys for sealed values.
 const sealingPrefix = "sealing-key-"
 
-// IsSealingKey reports whether a name is that of a key of sealed values. Such a key opens nothing else, so a manager
-// gets it without a question.
+// IsSealingKey reports whether a name is the name of a key for sealed values. Such a key decrypts nothing else, so a
+// manager gets it without the user being asked.
 func IsSealingKey(name string) bool {
 	return strings.HasPrefix(name, sealingPrefix) && check(name) == nil
 }
 
-// Seal returns a reference that Resolve replaces with a value: ${sealed:KEY:CIPHERTEXT}. KEY names a secret of the
-// store, which is created if it is missing. Equal values give equal references, so that a plan sees what has changed.
+// Seal encrypts a value, and returns a reference that Resolve replaces with that value: ${sealed:KEY:CIPHERTEXT}. KEY
+// names a secret of the store, which Seal creates if it is missing. Equal values give equal references, so that a plan
+// sees what has changed.
 func (s Store) Seal(value string) (string, error) {
 	name, key, err := s.sealingKey()
 	if err != nil {
@@ -43,8 +44,9 @@ func (s Store) Seal(value string) (string, error) {
 	return "${" + Sealed + ":" + name + ":" + base64.RawURLEncoding.EncodeToString(sealed) + "}", nil
 }
 
-// sealingKey returns the key of this user. It is derived from the random key of the store, so that processes agree on
-// it without a lock, and so that the keys of several users have different names on the host of a manager.
+// ensureSealingKey returns the sealing key of this user, and saves it in the store if necessary. The key is derived
+// from the random key of the store. Processes thus agree on it without a lock, and the keys of several users have
+// different names on the host of a manager.
 func (s Store) sealingKey() (name, key string, err error) {
 	own, err := os.ReadFile(s.Key)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -78,7 +80,7 @@ func sealingCipher(key string) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// unseal returns the value of KEY:CIPHERTEXT.
+// unseal decrypts a text of the form KEY:CIPHERTEXT. It gets the key from getSecret.
 func unseal(text string, value func(name string) (string, error)) (string, error) {
 	name, encoded, _ := strings.Cut(text, ":")
 	if !IsSealingKey(name) || value == nil {

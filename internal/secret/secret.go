@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
-// Store is a store of secrets. Its folder may be missing, then it is empty.
+// Store is a folder of encrypted secrets. If the folder is missing, the store is empty.
 type Store struct {
 	Dir string // one file for each secret
 	Key string // the file with the key, created with the first secret
@@ -59,7 +59,7 @@ const (
 // ErrNone means that no secret has the given name.
 var ErrNone = i18n.Errorf("there is no such secret")
 
-// check returns an error if a name cannot be used for a file and in ${secret:NAME}.
+// checkName returns an error if a name cannot be used for a file and in ${secret:NAME}.
 func check(name string) error {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 	if name == "" || len(name) > 64 || name[0] == '.' || strings.Trim(name, letters) != "" {
@@ -69,7 +69,7 @@ func check(name string) error {
 	return nil
 }
 
-// Set stores a secret. It replaces one with the same name.
+// Set stores a secret. It replaces any secret with the same name.
 func (s Store) Set(name, value string) error {
 	if err := check(name); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (s Store) Value(name string) (string, error) {
 	}
 
 	sealed, headed := bytes.CutPrefix(sealed, []byte(family))
-	if headed { // earlier versions wrote no header
+	if headed { // Earlier versions wrote no header.
 		number, rest, _ := bytes.Cut(sealed, []byte("\n"))
 		if string(number) != version {
 			return "", i18n.Errorf("read the secret %s: its format is %q, this version reads %s: use a newer "+
@@ -166,7 +166,7 @@ func (s Store) Remove(name string) error {
 	return nil
 }
 
-// cipher reads the key. With create, it generates the key if it is missing.
+// loadCipher reads the key of the store and returns its cipher. If create is set, it generates a missing key.
 func (s Store) cipher(create bool) (cipher.AEAD, error) {
 	key, err := os.ReadFile(s.Key)
 	if errors.Is(err, fs.ErrNotExist) && create {
@@ -190,7 +190,8 @@ func (s Store) cipher(create bool) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// draw generates a key. If two processes do this at the same time, both use the same key.
+// generateKey creates the key file with a random key, and returns the key. If two processes do this at the same time,
+// both get the same key.
 func (s Store) draw() ([]byte, error) {
 	if err := os.MkdirAll(filepath.Dir(s.Key), 0o700); err != nil {
 		return nil, err

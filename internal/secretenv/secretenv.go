@@ -7,14 +7,15 @@ import (
 	"strings"
 )
 
-// Variable lists the places of secrets as START:END:NAME, in bytes, separated by blanks. It does not have the prefix of
-// the agent's settings, because earlier agents refuse unknown ones.
+// Variable is the environment variable that lists the positions of secrets as START:END:NAME, with byte offsets,
+// separated by spaces. It does not have the prefix of the agent's settings, because earlier agents refuse unknown
+// settings.
 const Variable = "ROBOCONF_SECRET_PLACES"
 
-// shortest is the length below which a value is not masked, because it would be found in any text.
+// minMaskedLength is the length below which a value is not masked, because it would be found in any text.
 const shortest = 4
 
-// Mark adds Variable to an environment if that contains one of the secrets.
+// Mark adds Variable to env if any value in env contains one of the secrets.
 func Mark(env map[string]string, secrets []string) {
 	var places []string
 	for name, value := range env {
@@ -31,7 +32,7 @@ func Mark(env map[string]string, secrets []string) {
 	}
 }
 
-// Secrets returns the texts to mask for an environment of "KEY=value": each marked secret, also as set -x prints it.
+// Secrets returns the texts to mask for an environment of "KEY=value" items. These are the Forms of each marked secret.
 func Secrets(environ []string) (secrets []string) {
 	env := map[string]string{}
 	for _, line := range environ {
@@ -52,8 +53,8 @@ func Secrets(environ []string) (secrets []string) {
 	return slices.Compact(secrets)
 }
 
-// Forms returns the texts to mask for a secret: itself, and as set -x prints it. It returns nil for one that is too
-// short.
+// Forms returns the texts to mask for a secret: the secret itself, and the ways in which set -x prints it. It returns
+// nil for a secret that is too short.
 func Forms(secret string) []string {
 	if len(secret) < shortest {
 		return nil
@@ -61,8 +62,8 @@ func Forms(secret string) []string {
 	return []string{secret, strings.ReplaceAll(secret, "'", `'\''`), ansiQuoted(secret)}
 }
 
-// ansiQuoted returns a text as bash writes it between $' and ' in the C locale, which it does for words with bytes that
-// are not printable there (Bash Reference Manual, "ANSI-C Quoting").
+// ansiQuoted returns a text as bash writes it between $' and ' in the C locale. Bash does that for words with bytes
+// that are not printable in that locale (Bash Reference Manual, "ANSI-C Quoting").
 func ansiQuoted(text string) string {
 	const plain, escaped = "\a\b\x1b\f\n\r\t\v\\'", `abEfnrtv\'`
 	var b strings.Builder

@@ -3,7 +3,8 @@ package shellword
 
 import "strings"
 
-// plain are the characters that have no meaning within a word, in the POSIX shell (XCU 2.2), bash, zsh and fish.
+// safeChars lists the characters that have no special meaning within a word in the POSIX shell (XCU 2.2), bash, zsh and
+// fish.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,=@%+"
 
 // Join returns a line that a shell splits into these words. Only words that need quotes get them.
@@ -19,7 +20,7 @@ func Join(words ...string) string {
 	return strings.Join(quoted, " ")
 }
 
-// File returns the path of a file or folder as one word that no command takes for a flag.
+// File quotes the path of a file or folder as one word that no command can mistake for a flag.
 func File(path string) string {
 	if strings.HasPrefix(path, "-") {
 		path = "./" + path
@@ -27,7 +28,8 @@ func File(path string) string {
 	return Join(path)
 }
 
-// Between single quotes, tcsh reads line ends and ! differently from sh, and fish reads \ differently.
+// octalEscaper escapes the characters that shells treat differently between single quotes. There, tcsh reads line
+// breaks and ! differently from sh, and fish reads \ differently.
 var octal = strings.NewReplacer("\n", `\0012`, "!", `\0041`, `\`, `\0134`, "'", `\0047`)
 
 // Remote returns a command for an SSH server, which the login shell of any account splits into these words.

@@ -29,7 +29,7 @@ type Use struct {
 	Where string    `json:"where"` // the file or the instance with the line
 }
 
-// String returns the use as a plan shows it.
+// String returns the line that describes the use in a plan.
 func (u Use) String() string { return "! " + u.Words().String() }
 
 // Words describes the use and its place. Invisible characters are escaped, so that no part of a command can be hidden.
@@ -43,7 +43,7 @@ func (u Use) Key() string {
 	return key
 }
 
-// visible escapes control characters, invisible characters and unusual spaces.
+// escapeInvisible escapes control characters, invisible characters and unusual spaces.
 func visible(text string) string {
 	var b strings.Builder
 	for _, r := range text {
@@ -57,7 +57,7 @@ func visible(text string) string {
 	return b.String()
 }
 
-// Needed is the error of a deployment with uses of the host that the user has not allowed.
+// Needed is the error for a deployment that would use the host in ways that the user has not allowed.
 type Needed struct {
 	Folder string
 	Uses   []Use // the uses that are not allowed
@@ -74,10 +74,10 @@ func (n *Needed) Words() i18n.Text {
 	return text
 }
 
-// Store stores permissions, one file for each folder. Without a directory, it allows nothing.
+// Store stores permissions, in one file for each folder. If Dir is empty, it allows nothing.
 type Store struct {
 	Dir string
-	// Environment is the one whose permissions of AllowThere count too.
+	// Environment is the environment whose permissions from AllowThere also apply.
 	Environment string
 }
 
@@ -112,18 +112,18 @@ func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
 	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool { return slices.Contains(lines, sum(u.Line)) }), nil
 }
 
-// Allowed returns the Lines of a folder, with those that are allowed in the environment.
+// Allowed returns the hashes of the lines that are allowed for a folder, either in general or in the environment.
 func (s Store) Allowed(folder string) ([]string, error) {
 	lines, err := s.Lines(folder)
 	there, failed := s.Lines(s.There(folder))
 	return append(lines, there...), errors.Join(err, failed)
 }
 
-// There returns the name under which the permissions of AllowThere are stored.
+// There returns the name under which AllowThere stores the permissions of a folder for the environment.
 func (s Store) There(folder string) string { return folder + " --at " + s.Environment }
 
-// AllowThere allows more uses for a folder, only in the environment. Earlier ones stay, because the running release
-// may need them.
+// AllowThere allows more uses for a folder, only in the environment. Earlier permissions stay, because the running
+// release may need them.
 func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
 	lines, err := s.Lines(s.There(folder))
 	if err != nil {
@@ -137,7 +137,7 @@ func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
 	return s.AllowLines(s.There(folder), lines, now)
 }
 
-// RemoveThere is Remove for the permissions of AllowThere.
+// RemoveThere is like Remove, for the permissions from AllowThere.
 func (s Store) RemoveThere(folder string) error { return s.Remove(s.There(folder)) }
 
 // Allow allows exactly these uses for a folder. It replaces earlier permissions.
@@ -149,7 +149,7 @@ func (s Store) Allow(folder string, uses []Use, now time.Time) error {
 	return s.AllowLines(folder, lines, now)
 }
 
-// Lines returns Record.Lines of a folder; nil if it is not trusted.
+// Lines returns the Record.Lines of a folder, or nil if the folder is not trusted.
 func (s Store) Lines(folder string) ([]string, error) {
 	r, err := read(s.file(folder))
 	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) || (err == nil && r.Folder != folder) {
@@ -158,7 +158,7 @@ func (s Store) Lines(folder string) ([]string, error) {
 	return r.Lines, err
 }
 
-// AllowLines is Allow for a result of Lines.
+// AllowLines is like Allow, but takes line hashes as Lines returns them.
 func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 	if s.Dir == "" {
 		return i18n.Errorf("save that the folder is trusted: no place for it is known; set HOME or XDG_STATE_HOME")
@@ -241,7 +241,8 @@ func (s Store) Remove(folder string) error {
 	return nil
 }
 
-// Folder returns the path under which a folder is stored. The folder may no longer exist.
+// Folder returns the canonical path under which the permissions of a folder are stored. The folder does not have to
+// exist.
 func Folder(dir string) string {
 	abs, err := filepath.Abs(dir)
 	if err != nil {

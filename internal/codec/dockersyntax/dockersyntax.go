@@ -15,13 +15,13 @@ import (
 
 // Instruction is one instruction of a Dockerfile, with its continued lines joined.
 type Instruction struct {
-	Line    int      // the first one, from 1
+	Line    int      // the first line, counted from 1
 	Keyword string   // in upper case
 	Flags   []string // such as --from=build, without quotes
-	// Args still have their quotes and variables; see Expand. Those of ENV have the form NAME=VALUE, also in the older
-	// syntax. A command for a shell is split at white space.
+	// Args contains the arguments, still with their quotes and variables; see Expand. The arguments of ENV have the
+	// form NAME=VALUE, even in the older syntax. A shell command is split at white space.
 	Args []string
-	// Text has the arguments in one string. Those of a JSON array are separated by spaces.
+	// Text contains the arguments as one string. The items of a JSON array are separated by spaces.
 	Text    string
 	Array   bool // Args were a JSON array
 	Heredoc bool // a here-document follows
@@ -40,7 +40,7 @@ func (e *Error) Error() string { return e.Err.Error() }
 // Unwrap returns the error of the parser.
 func (e *Error) Unwrap() error { return e.Err }
 
-// maxSkipped limits the faulty instructions of a file, because the text is parsed again after each of them.
+// maxSkipped limits how many faulty instructions Parse skips, because it parses the text again after each of them.
 const maxSkipped = 20
 
 // skipMark turns a keyword into an unknown one, whose arguments the parser ignores.
@@ -77,14 +77,14 @@ func Parse(text string) ([]Instruction, error) {
 	return nil, firstErr
 }
 
-// validText removes a byte order mark, and replaces the bytes about which BuildKit's lexer would print a warning.
+// sanitizeText removes a byte order mark, and replaces the bytes about which BuildKit's lexer would print a warning.
 func validText(text string) string {
 	const replacement = string(unicode.ReplacementChar)
 	text = strings.ToValidUTF8(strings.TrimPrefix(text, "\ufeff"), replacement)
 	return strings.ReplaceAll(text, "\x00", replacement)
 }
 
-// errorLine returns the line at which an error of the parser begins; 0 if it has none.
+// errorLine returns the line at which an error of the parser begins, or 0 if the error has no location.
 func errorLine(err error) int {
 	located, ok := errors.AsType[*parser.LocationError](err)
 	if !ok || len(located.Locations) == 0 || len(located.Locations[0]) == 0 {
@@ -107,7 +107,7 @@ func hasInstruction(lines []string) bool {
 	return false
 }
 
-// instructions converts the result of the parser. skipped has the lines that begin with skipMark.
+// convertInstructions converts the result of the parser. skipped contains the lines that were prefixed with skipMark.
 func instructions(result *parser.Result, skipped map[int]bool) []Instruction {
 	var list []Instruction
 	for _, node := range result.AST.Children {
@@ -136,7 +136,7 @@ func instructions(result *parser.Result, skipped map[int]bool) []Instruction {
 	return list
 }
 
-// arguments returns Instruction.Args and Instruction.Text.
+// nodeArguments returns the values of Instruction.Args and Instruction.Text for a node of the parser.
 func arguments(node *parser.Node) (args []string, text string) {
 	var values []string
 	for next := node.Next; next != nil; next = next.Next {
@@ -170,7 +170,7 @@ func (i Instruction) Known() bool {
 	return known
 }
 
-// Flag returns the value of a flag such as --from=VALUE; "" if the instruction has none.
+// Flag returns the value of a flag such as --from=VALUE, or "" if the instruction does not have that flag.
 func (i Instruction) Flag(name string) string {
 	for _, flag := range i.Flags {
 		if value, found := strings.CutPrefix(flag, "--"+name+"="); found {
@@ -180,7 +180,7 @@ func (i Instruction) Flag(name string) string {
 	return ""
 }
 
-// Frontend returns the image that the directive "# syntax=" names; "" for none.
+// Frontend returns the image that the directive "# syntax=" names, or "" if there is no such directive.
 func Frontend(text string) string {
 	image, _, _, _ := parser.DetectSyntax([]byte(text))
 	return image

@@ -28,10 +28,10 @@ func (i Instruction) Expand(word string, lookup Lookup) (value string, exact boo
 	return value, len(unset) == 0
 }
 
-// variables adapts a Lookup to the lexer.
+// lexerEnv adapts a Lookup to the interface that BuildKit's lexer expects.
 type variables Lookup
 
 func (v variables) Get(name string) (string, bool) { return v(name) }
 
-// Keys is only used for BuildKit's suggestions.
+// Keys returns no names, because BuildKit only uses them for suggestions.
 func (variables) Keys() []string { return nil }

@@ -18,9 +18,9 @@ type Entry struct {
 	Line       int // from 1
 }
 
-// Decode returns the properties of a text in order; a key may occur twice. Blanks at the end of a value belong to it.
-// The error is that of the first invalid escape sequence, without its text, which may be part of a password. Invalid
-// sequences are used as they are written, so the properties are complete in any case.
+// Decode returns the properties of a text in order. A key may occur twice, and trailing blanks are part of a value. The
+// error reports the first invalid escape sequence without quoting it, because it may be part of a password. Invalid
+// sequences are kept as they are written, so the properties are complete even with an error.
 func Decode(text string) (entries []Entry, err error) {
 	r := reader{text: strings.TrimPrefix(text, "\uFEFF"), line: 1}
 	for r.at < len(r.text) {
@@ -62,7 +62,7 @@ type reader struct {
 func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\f' }
 func isEnd(c byte) bool   { return c == '\n' || c == '\r' }
 
-// next skips the end of a line: CR, LF or both.
+// skipLineEnd skips the end of a line: CR, LF or both.
 func (r *reader) next() {
 	if strings.HasPrefix(r.text[r.at:], "\r\n") {
 		r.at++
@@ -77,7 +77,7 @@ func (r *reader) blanks() {
 	}
 }
 
-// separator skips spaces and one equals sign or colon.
+// skipSeparator skips spaces and one equals sign or colon.
 func (r *reader) separator() {
 	r.blanks()
 	if r.at < len(r.text) && (r.text[r.at] == '=' || r.text[r.at] == ':') {
@@ -86,7 +86,8 @@ func (r *reader) separator() {
 	}
 }
 
-// word reads a key or a value with escapes, over continued lines.
+// readToken reads and unescapes a key or a value, including continued lines. It stops at the end of the line, or at a
+// byte that isDelimiter accepts.
 func (r *reader) word(ends func(byte) bool) string {
 	var b strings.Builder
 	for r.at < len(r.text) {
@@ -109,9 +110,11 @@ func (r *reader) word(ends func(byte) bool) string {
 	return b.String()
 }
 
-// The characters that have a letter as escape sequence, and these letters.
+// controlChars lists the characters whose escape sequence is a letter. escapeLetters lists those letters in the same
+// order.
 const controls, letters = "\t\n\r\f", "tnrf"
 
+// readEscape decodes the escape sequence or the line continuation after a backslash into b.
 func (r *reader) escape(b *strings.Builder) {
 	if r.at == len(r.text) {
 		return
@@ -140,7 +143,8 @@ func (r *reader) escape(b *strings.Builder) {
 
 var errDigits = errors.New(`\u needs four hexadecimal digits of a character`)
 
-// unicode reads four hexadecimal digits after \u, and a second surrogate if there is one.
+// readUnicodeEscape decodes the four hexadecimal digits after \u into b, together with a second surrogate if there is
+// one. It records an invalid sequence in r.err.
 func (r *reader) unicode(b *strings.Builder) {
 	first, ok := r.digits(r.at)
 	if !ok {
@@ -174,6 +178,7 @@ func (r *reader) unicode(b *strings.Builder) {
 	b.WriteRune(first)
 }
 
+// parseHex4 parses the four hexadecimal digits at an offset. It returns false if they are missing or invalid.
 func (r *reader) digits(at int) (rune, bool) {
 	if at+4 > len(r.text) {
 		return 0, false
@@ -182,8 +187,8 @@ func (r *reader) digits(at int) (rune, bool) {
 	return rune(n), err == nil
 }
 
-// Encode returns the line of a property. In the value, each character of special gets a backslash too, although Decode
-// does not need it.
+// Encode returns the line for a property. In the value, it also puts a backslash before each character of special,
+// although Decode does not need that.
 func Encode(key, value, special string) string {
 	value = escape(value, special)
 	if strings.HasPrefix(value, " ") {
@@ -192,7 +197,8 @@ func Encode(key, value, special string) string {
 	return escape(key, ":=#! ") + " = " + value + "\n"
 }
 
-// escape keeps characters beyond ASCII, and bytes that are not UTF-8.
+// escape escapes backslashes, controlChars and the characters in special. It keeps non-ASCII characters and invalid
+// UTF-8 unchanged.
 func escape(s, special string) string {
 	var b strings.Builder
 	for i := range len(s) {

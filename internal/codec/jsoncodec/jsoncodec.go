@@ -5,7 +5,8 @@
 //		jsoncodec.Int(c, "y", &p.y, jsoncodec.Required)
 //	}
 //
-// So each field is named once, and the two directions cannot differ.
+// Each field is thus named once, and the two directions cannot differ. In this package, to code a field means to write
+// it or to read it, depending on the Coder.
 package jsoncodec
 
 import (
@@ -23,15 +24,15 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Rules are the limits of a JSON text.
+// Rules contains the limits for a JSON text.
 type Rules struct {
 	MaxDepth int // nesting depth
-	// Lenient accepts NUL in texts and any time zone, and replaces what is not UTF-8 when writing. Otherwise these are
+	// Lenient accepts NUL in strings and any time zone, and replaces invalid UTF-8 when writing. Without it, these are
 	// errors.
 	Lenient bool
 }
 
-// Coder writes or reads the fields of an object. Writing does not modify the values. The first error is kept.
+// Coder writes or reads the fields of an object. Writing does not modify the values. A Coder keeps the first error.
 type Coder struct {
 	Reading bool
 
@@ -39,19 +40,22 @@ type Coder struct {
 	err   error
 	at    string // position of the error, such as "body.imports[2].path"
 
-	b     []byte // the output, without the bracket at its end
+	// out is the output so far, without the closing brace.
+	b     []byte
 	depth int
 
-	v    *value // the object that is read
-	next int    // its field after the last one that was found
+	// object is the object that is being read.
+	v *value
+	// nextField is the index of the field after the last one that was found.
+	next int
 }
 
-// Need is the treatment of a field that is missing or empty.
+// Need says how a missing or empty field is treated.
 type Need uint8
 
-// The values of Need.
+// These are the values of Need.
 const (
-	Required  Need = iota // always written; it is an error when it is missing, or an empty text
+	Required  Need = iota // always written; reading fails if it is missing or an empty string
 	Optional              // always written; may be missing
 	OmitEmpty             // only written when it is not empty; may be missing
 )
@@ -61,7 +65,7 @@ func NewWriter(r Rules) Coder {
 	return Coder{rules: r, b: append(make([]byte, 0, 512), '{'), depth: 1}
 }
 
-// NewReader returns a coder that reads an object. The error describes a text that is not a strict JSON object.
+// NewReader returns a coder that reads an object. It returns an error if data is not a strict JSON object.
 func NewReader(r Rules, data []byte) (Coder, error) {
 	v, err := parse(r, string(data))
 	if err == nil && v.kind != isObject {
@@ -73,7 +77,7 @@ func NewReader(r Rules, data []byte) (Coder, error) {
 // JSON returns the text that was written.
 func (c *Coder) JSON() []byte { return append(c.b, '}') }
 
-// Err returns the first error. That of a reader begins with its position.
+// Err returns the first error. The error of a reader starts with the position of the field.
 func (c *Coder) Err() error {
 	if c.err != nil && c.at != "" {
 		return fmt.Errorf("%s: %w", c.at, c.err)
@@ -81,7 +85,7 @@ func (c *Coder) Err() error {
 	return c.err
 }
 
-// Fail rejects the value of a field that was read.
+// Fail records that the value of a field that was read is invalid, unless there is an earlier error.
 func (c *Coder) Fail(name, format string, args ...any) {
 	if c.err == nil {
 		c.at = name
@@ -89,17 +93,19 @@ func (c *Coder) Fail(name, format string, args ...any) {
 	}
 }
 
-// Refuse rejects a value that cannot be written.
+// Refuse records that a value cannot be written, unless there is an earlier error.
 func (c *Coder) Refuse(err error) {
 	if c.err == nil {
 		c.err = err
 	}
 }
 
-// field returns a field of the object that is read; nil when it is missing. null counts as missing.
+// findField returns a field of the object that is being read, or nil if it is missing or null. It records an error if a
+// missing field is Required.
 func (c *Coder) field(name string, n Need) *value {
 	i := c.next
-	if i >= len(c.v.keys) || c.v.keys[i] != name { // fields are usually read in their order
+	// Fields are usually read in the order in which they were written.
+	if i >= len(c.v.keys) || c.v.keys[i] != name {
 		i = slices.Index(c.v.keys, name)
 	}
 
@@ -117,7 +123,7 @@ func (c *Coder) field(name string, n Need) *value {
 	return nil
 }
 
-// find returns a field of a given kind; nil when it is missing or has another kind.
+// findFieldOfKind is like findField, but records an error and returns nil if the field has a different kind.
 func (c *Coder) find(name string, kind byte, n Need) *value {
 	v := c.field(name, n)
 	if v != nil && v.kind != kind {
@@ -127,7 +133,8 @@ func (c *Coder) find(name string, kind byte, n Need) *value {
 	return v
 }
 
-// within calls each with v as the object that is read. v is the value of the field name, or its item i if i is not -1.
+// readNested calls codeFields with v as the object that is being read. v is the value of the field name, or its item i
+// if i is not -1. If there is an error afterwards, it adds that name to the position of the error.
 func (c *Coder) within(v *value, name string, i int, each func()) {
 	outer := c.v
 	next := c.next
@@ -177,20 +184,20 @@ func (c *Coder) close(bracket byte) {
 	c.depth--
 }
 
-// sep writes a comma between two fields or items.
+// writeComma writes a comma if a field or an item precedes the next one.
 func (c *Coder) sep() {
 	if last := c.b[len(c.b)-1]; last != '{' && last != '[' && last != ':' {
 		c.b = append(c.b, ',')
 	}
 }
 
-// key writes the name of a field. Its value follows.
+// writeKey writes the name of a field. Its value must follow.
 func (c *Coder) key(name string) {
 	c.quote(name)
 	c.b = append(c.b, ':')
 }
 
-// begin writes the name of a field, unless it is omitted because it is empty.
+// beginField writes the name of a field and returns true, unless the field is omitted because it is empty.
 func (c *Coder) begin(name string, n Need, empty bool) bool {
 	if empty && n == OmitEmpty {
 		return false
@@ -248,14 +255,14 @@ func (c *Coder) escape(b byte) {
 	}
 }
 
-// Null writes a field without value.
+// Null writes a field with the value null.
 func (c *Coder) Null(name string) {
 	c.key(name)
 	c.b = append(c.b, "null"...)
 }
 
-// Object codes a field that contains an object. each codes the fields of that object; it is not called when the object
-// is missing.
+// Object codes a field that contains an object. codeFields codes the fields of that object. It is not called if the
+// object is missing.
 func (c *Coder) Object(name string, n Need, each func()) {
 	if !c.Reading {
 		c.key(name)
@@ -267,7 +274,8 @@ func (c *Coder) Object(name string, n Need, each func()) {
 	}
 }
 
-// List codes a field that contains an array of objects. Writing also covers items that each appends.
+// List codes a field that contains an array of objects. codeFields codes the fields of one item. When writing, List
+// also covers items that codeFields appends to the list.
 func List[T any](c *Coder, name string, l *[]T, n Need, each func(*T)) {
 	if !c.Reading {
 		if c.begin(name, n, len(*l) == 0) {
@@ -298,8 +306,8 @@ func List[T any](c *Coder, name string, l *[]T, n Need, each func(*T)) {
 	}
 }
 
-// Map codes a field that contains an object with any keys. each codes the value, as the field key. Writing sorts the
-// keys.
+// Map codes a field that contains an object with arbitrary keys. codeValue must code each value as a field named key.
+// Writing sorts the keys.
 func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key string, v *V)) {
 	if !c.Reading && n == OmitEmpty && len(*m) == 0 {
 		return
@@ -322,7 +330,7 @@ func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key st
 	})
 }
 
-// String codes a text.
+// String codes a string.
 func (c *Coder) String(name string, s *string, n Need) {
 	if c.Reading {
 		if v := c.find(name, isString, n); v != nil {
@@ -336,13 +344,13 @@ func (c *Coder) String(name string, s *string, n Need) {
 	}
 }
 
-// Text codes a text that must not be missing or empty.
+// Text codes a string that must not be missing or empty.
 func (c *Coder) Text(name string, s *string) { c.String(name, s, Required) }
 
-// Opt codes a text that is omitted when it is empty.
+// Opt codes a string that is omitted when it is empty.
 func (c *Coder) Opt(name string, s *string) { c.String(name, s, OmitEmpty) }
 
-// Maybe codes a text, or null when it is not set.
+// Maybe codes an optional string. It is null in JSON when *set is false.
 func (c *Coder) Maybe(name string, set *bool, s *string) {
 	switch {
 	case c.Reading:
@@ -358,7 +366,7 @@ func (c *Coder) Maybe(name string, set *bool, s *string) {
 	}
 }
 
-// Texts codes an array of texts that are not empty.
+// Texts codes an array of non-empty strings.
 func (c *Coder) Texts(name string, l *[]string, n Need) {
 	if !c.Reading {
 		if c.begin(name, n, len(*l) == 0) {
@@ -379,7 +387,7 @@ func (c *Coder) Texts(name string, l *[]string, n Need) {
 	}
 }
 
-// Flag codes true or false.
+// Flag codes a boolean.
 func (c *Coder) Flag(name string, on *bool, n Need) {
 	if c.Reading {
 		if v := c.find(name, isBool, n); v != nil {
@@ -390,7 +398,7 @@ func (c *Coder) Flag(name string, on *bool, n Need) {
 	}
 }
 
-// Count codes an integer from 0 on.
+// Count codes an unsigned integer.
 func (c *Coder) Count(name string, count *uint64, n Need) {
 	if c.Reading {
 		if v := c.find(name, isNumber, n); v != nil {
@@ -468,7 +476,7 @@ func (c *Coder) Raw(name string, text *[]byte) {
 	}
 }
 
-// Any codes an object or an array as i18n.Marshal does. v is a pointer to it. An empty one is omitted.
+// Any codes an object or an array as i18n.Marshal does. v is a pointer to the value. An empty value is omitted.
 func (c *Coder) Any(name string, v any) {
 	var text []byte
 	var err error
@@ -489,7 +497,7 @@ func (c *Coder) Any(name string, v any) {
 	}
 }
 
-// Word codes a value by its name. parse returns the value with a name.
+// Word codes a value as its name. parse returns the value for a name. what describes the expected value in an error.
 func Word[T fmt.Stringer](c *Coder, name string, v *T, parse func(string) (T, error), what string) {
 	text := (*v).String()
 	c.Text(name, &text)
@@ -503,7 +511,7 @@ func Word[T fmt.Stringer](c *Coder, name string, v *T, parse func(string) (T, er
 	}
 }
 
-// New returns *p. A reader creates it first.
+// New returns *p. When reading, it first sets *p to a new value.
 func New[T any](c *Coder, p **T) *T {
 	if c.Reading {
 		*p = new(T)

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// The kinds of JSON values.
+// These are the kinds of JSON values.
 const (
 	isNull   = 'n'
 	isBool   = 'b'
@@ -29,12 +29,14 @@ var kindNames = map[byte]string{
 	isObject: "an object",
 }
 
-// value is a parsed JSON value. Its texts may share the memory of the whole JSON text: what is kept must be cloned.
+// value is a parsed JSON value. Its strings may share memory with the whole JSON text, so callers must clone the
+// strings that they keep.
 type value struct {
-	kind  byte
-	text  string   // of a string; the JSON text of any other value but null
-	keys  []string // of an object
-	items []value  // of an array or an object
+	kind byte
+	// text is the content of a string. For any other value except null, it is the JSON text.
+	text  string
+	keys  []string // the keys of an object
+	items []value  // the items of an array, or the values of an object
 }
 
 // parser parses strict JSON: valid UTF-8, no NUL, no duplicate keys, limited nesting, nothing after the value.
@@ -43,8 +45,8 @@ type parser struct {
 	src   string
 	at    int
 	depth int
-	// The keys and items of the arrays and objects that are not complete. Each gets a slice of the right size at its
-	// end.
+	// keys and items are stacks for the arrays and objects that are still open. When one is closed, it gets a slice of
+	// exactly the right size.
 	keys  []string
 	items []value
 }
@@ -76,7 +78,7 @@ func (p *parser) blank() {
 	}
 }
 
-// got consumes a byte if it is the next one.
+// accept skips white space, and consumes the next byte if it is c. It returns whether it did.
 func (p *parser) got(c byte) bool {
 	p.blank()
 	if p.at < len(p.src) && p.src[p.at] == c {
@@ -118,6 +120,7 @@ func (p *parser) value() (value, error) {
 	return value{}, fmt.Errorf("no value begins with %q", p.src[p.at])
 }
 
+// parseNested parses an object or an array, and enforces the depth limit.
 func (p *parser) nested(open byte) (v value, err error) {
 	from := p.at
 	p.at++
@@ -219,7 +222,8 @@ func (p *parser) object() (value, error) {
 	}
 }
 
-// unique rejects a duplicate key. Large objects use a set.
+// checkUniqueKey returns an error if key is among keys. For a large object, it builds and updates the set seen, which
+// it returns for the next call.
 func unique(keys []string, seen map[string]bool, key string) (map[string]bool, error) {
 	const small = 16
 	twice := false
@@ -266,8 +270,8 @@ func (p *parser) number() (value, error) {
 	return value{kind: isNumber, text: text}, nil
 }
 
-// wellFormed rejects numbers that ParseFloat accepts but JSON does not: with leading zeros, or without a digit before
-// or after the point.
+// isJSONNumber reports whether a number that ParseFloat accepts is also valid JSON. JSON forbids leading zeros, and
+// needs a digit before and after the point.
 func wellFormed(s string) bool {
 	if s[0] == '-' {
 		s = s[1:]
@@ -286,7 +290,7 @@ func wellFormed(s string) bool {
 	return true
 }
 
-// str parses a string.
+// parseString parses a string, starting at its opening quote.
 func (p *parser) str() (string, error) {
 	p.at++
 	from := p.at
@@ -308,6 +312,7 @@ func (p *parser) str() (string, error) {
 	return "", errEnd
 }
 
+// validateString returns s, or an error if s is not UTF-8 or contains a forbidden NUL.
 func (p *parser) checked(s string) (string, error) {
 	if !utf8.ValidString(s) {
 		return "", errors.New("a string is not UTF-8")
@@ -319,7 +324,8 @@ func (p *parser) checked(s string) (string, error) {
 	return s, nil
 }
 
-// escaped continues at the first backslash of a string that began at from.
+// parseEscapedString parses the rest of a string, starting at its first backslash. from is the offset at which the
+// content of the string began.
 func (p *parser) escaped(from int) (string, error) {
 	b := append([]byte(nil), p.src[from:p.at]...)
 	for p.at < len(p.src) {

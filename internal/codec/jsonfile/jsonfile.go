@@ -1,4 +1,4 @@
-// Package jsonfile keeps a private JSON file that has the version of its format.
+// Package jsonfile stores a value in a private JSON file with a format version.
 package jsonfile
 
 import (
@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
-// Read returns the value in a file; the zero value if there is no file. It refuses a "version" above newest.
+// Read returns the value in a file, or the zero value if the file does not exist. It fails if the field "version" is
+// greater than newest.
 func Read[T any](file string, newest int) (value T, err error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -34,7 +35,7 @@ func Read[T any](file string, newest int) (value T, err error) {
 	return value, nil
 }
 
-// Write replaces a file atomically, and makes its folder.
+// Write replaces a file atomically. It creates the folder if necessary.
 func Write[T any](file string, value T) error {
 	text, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {

@@ -13,19 +13,21 @@ import (
 
 // Kind says how an argument is read and written.
 type Kind struct {
-	Placeholder string    // in the syntax for users; "" for the name of the field
+	// Placeholder stands for the argument in the syntax for users. If it is "", the name of the field is used.
+	Placeholder string
 	Expected    i18n.Text // the message when the text is wrong
-	Start       string    // of every text, so that a wrong one is noticed early; "" for any
-	Blanks      bool      // the text may contain blanks
-	Compound    bool      // the text may have several words, such as "1 h 30 min", and Read recognises where it ends
-	Read        func(v reflect.Value, text string) bool
-	Write       func(v reflect.Value) string // "" when there is no text for v
+	// Start is the prefix that every valid text has, so that an invalid text is noticed early. It may be "".
+	Start    string
+	Blanks   bool // the text may contain blanks
+	Compound bool // the text may have several words, such as "1 h 30 min", and Read recognises where it ends
+	Read     func(v reflect.Value, text string) bool
+	Write    func(v reflect.Value) string // "" when there is no text for v
 }
 
-// Kinds are kinds by name. A type has the one with its name in lower case.
+// Kinds maps names to kinds. The default kind of a type has the name of that type in lower case.
 type Kinds map[string]Kind
 
-// With returns the kinds of both.
+// With returns a new map with the kinds of both k and more.
 func (k Kinds) With(more Kinds) Kinds {
 	all := maps.Clone(k)
 	maps.Copy(all, more)
@@ -37,7 +39,7 @@ const Longest = 366 * 24 * time.Hour
 
 const needDuration = "a duration is needed here, like 300ms, 40s or 5m, from 1ms to 366d"
 
-// Standard has the kinds of path, text, word, duration, and int.
+// Standard contains the kinds path, text, word, duration and int.
 var Standard = Kinds{
 	"path": {
 		Expected: "an instance path is needed here, like /vm/tomcat",
@@ -77,7 +79,7 @@ func readString(v reflect.Value, text string) bool {
 	return true
 }
 
-// Number returns the kind of whole numbers in a range.
+// Number returns the kind for whole numbers from minimum to maximum, inclusive.
 func Number(minimum, limit int) Kind {
 	return placeholder("N", Of(i18n.Textf("a number from %d to %d is needed here",
 		minimum, limit), func(text string) (int, bool) {
@@ -91,13 +93,13 @@ func placeholder(text string, k Kind) Kind {
 	return k
 }
 
-// Compound returns a kind whose text may have several words.
+// Compound returns a copy of k whose text may have several words.
 func Compound(k Kind) Kind {
 	k.Compound = true
 	return k
 }
 
-// Of returns the kind of a type whose text is one word.
+// Of returns the kind for a type whose text is one word.
 func Of[T any](expected i18n.Text, read func(text string) (T, bool), write func(T) string) Kind {
 	return Kind{
 		Expected: expected,
@@ -110,7 +112,8 @@ func Of[T any](expected i18n.Text, read func(text string) (T, bool), write func(
 	}
 }
 
-// Several returns the kind of a text that sets several fields of T. Its argument names no field: {:kind}.
+// Several returns the kind for a text that sets several fields of T. In a form, such an argument names no field:
+// {:kind}.
 func Several[T any](
 	placeholder string, expected i18n.Text, blanks bool, read func(to *T, text string) bool, write func(T) string,
 ) Kind {
@@ -123,7 +126,7 @@ func Several[T any](
 	}
 }
 
-// kindOf returns the name of the kind of a field.
+// defaultKindName returns the name of the kind that a field has if its form names none.
 func kindOf(f reflect.StructField) string {
 	if f.Type.Kind() != reflect.String {
 		return strings.ToLower(f.Type.Name())

@@ -9,17 +9,19 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 )
 
-// phrase is a form without optional parts.
+// phrase is one variant of a form, either with or without its optional argument.
 type phrase struct {
 	form  *Form
 	parts []part
 	words int
 }
 
-// part is a word or an argument.
+// part is a literal word or an argument in a phrase.
 type part struct {
-	word  string // or the placeholder of an argument
-	field int    // that the argument sets
+	// word is the literal word, or the placeholder of an argument.
+	word string
+	// field is the index of the field that the argument sets, or literalWord or wholeValue.
+	field int
 	kind  Kind
 }
 
@@ -37,12 +39,13 @@ func parse(f *Form, kinds Kinds, text string) phrase {
 	return p
 }
 
-// Values of part.field that are no field.
+// These values of part.field are not field indexes.
 const (
 	fixed = -1 // the part is a word
 	whole = -2 // the argument sets several fields
 )
 
+// parseArgument parses the text between the braces of an argument. It panics if the field or the kind does not exist.
 func argumentOf(f *Form, kinds Kinds, text string) part {
 	name, kind, _ := strings.Cut(text, ":")
 	a := part{word: strings.ToUpper(name), field: whole}
@@ -72,7 +75,7 @@ func argumentOf(f *Form, kinds Kinds, text string) part {
 	return a
 }
 
-// syntax returns the phrase for users.
+// syntax returns the phrase as users see it, with placeholders for the arguments.
 func (p *phrase) syntax() string {
 	words := make([]string, len(p.parts))
 	for i, a := range p.parts {
@@ -81,14 +84,15 @@ func (p *phrase) syntax() string {
 	return strings.Join(words, " ")
 }
 
-// failure is a mistake of one phrase. Without a message, a word of the phrase is missing.
+// readFailure says why a text does not match one phrase. An empty message means that a literal word is missing.
 type failure struct {
-	at       int
-	message  i18n.Text
-	argument bool // an argument is wrong, so the words before it are right
+	at      int
+	message i18n.Text
+	// inArgument is set if an argument is invalid, which implies that the words before it match.
+	argument bool
 }
 
-// span is the part of a text that is not read yet.
+// span is the part of a text that has not been read yet.
 type span struct {
 	text     string
 	from, to int
@@ -108,7 +112,7 @@ func blank(c byte) bool { return c == ' ' || c == '\t' }
 
 func (s *span) rest() string { return s.text[s.from:s.to] }
 
-// first takes the first word.
+// takeFirstWord removes the first word from the span, and returns it with its offset.
 func (s *span) first() (word string, at int) {
 	n := strings.IndexAny(s.rest(), " \t")
 	if n < 0 {
@@ -123,7 +127,7 @@ func (s *span) first() (word string, at int) {
 	return word, at
 }
 
-// last takes the last word.
+// takeLastWord removes the last word from the span, and returns it with its offset.
 func (s *span) last() (word string, at int) {
 	n := strings.LastIndexAny(s.rest(), " \t") + 1
 	word = s.rest()[n:]
@@ -134,7 +138,8 @@ func (s *span) last() (word string, at int) {
 	return word, at
 }
 
-// read takes the words and the arguments of one word from both ends, because other arguments may contain blanks.
+// read parses a text as this phrase, and returns the value. It first consumes literal words and arguments without
+// blanks from both ends, because the remaining arguments may contain blanks.
 func (p *phrase) read(text string) (any, *failure) {
 	value := reflect.New(reflect.TypeOf(p.form.Value)).Elem()
 	value.Set(reflect.ValueOf(p.form.Value))
@@ -171,8 +176,8 @@ func (p *phrase) read(text string) (any, *failure) {
 	return value.Interface(), nil
 }
 
-// fromStart returns the function that takes the text of a part from the start: a word, or the longest valid text of a
-// compound kind.
+// takerFromStart returns a function that removes the text of a part from the start of s. That text is one word, or the
+// longest valid text of a compound kind. Trying out texts overwrites the argument in value.
 func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
 	next := s.first
 	for rest, n := *s, 0; a.kind.Compound && rest.from < rest.to && n < scalar.MaxWords; n++ {
@@ -191,8 +196,9 @@ func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
 	return next
 }
 
-// fromEnd is fromStart for the last of some parts. A compound text reaches back to the word before it in the form.
-// Without such a word it is the shortest valid one, because the end of a path can look like a duration.
+// takerFromEnd is like takerFromStart, for the last of the parts and the end of s. A compound text extends back to the
+// literal word before it in the form. Without such a word, it is the shortest valid text, because the end of a path can
+// look like a duration.
 func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
 	a := parts[len(parts)-1]
 	before := parts[max(len(parts)-2, 0)]
@@ -211,7 +217,8 @@ func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
 	return s.last
 }
 
-// long reads arguments that may contain blanks, separated by words. The last occurrence of a word separates them.
+// readLongArguments reads arguments that may contain blanks, and that are separated by literal words. It splits at the
+// last occurrence of each such word.
 func long(parts []part, value reflect.Value, s *span) *failure {
 	for len(parts) > 1 {
 		between := parts[len(parts)-2]
@@ -240,7 +247,7 @@ func long(parts []part, value reflect.Value, s *span) *failure {
 	return parts[0].take(value, s, s.all)
 }
 
-// all takes everything.
+// takeAll empties the span, and returns its text with its offset.
 func (s *span) all() (text string, at int) {
 	text = s.rest()
 	at = s.from
@@ -248,8 +255,10 @@ func (s *span) all() (text string, at int) {
 	return text, at
 }
 
+// isBlankFree reports whether a part is a literal word, or an argument whose kind does not allow arbitrary blanks.
 func (a part) single() bool { return a.field == fixed || !a.kind.Blanks }
 
+// consume gets the text of a part from next. It compares a literal word, or parses an argument into value.
 func (a part) take(value reflect.Value, s *span, next func() (string, int)) *failure {
 	empty := s.from == s.to
 	text, at := next()
@@ -268,6 +277,7 @@ func (a part) take(value reflect.Value, s *span, next func() (string, int)) *fai
 	return nil
 }
 
+// destination returns what an argument sets: a field of value, or all of value.
 func (a part) of(value reflect.Value) reflect.Value {
 	if a.field == whole {
 		return value
@@ -288,10 +298,11 @@ func (p *phrase) format() string {
 	return strings.Join(words, " ")
 }
 
-// key returns the format as the catalogue of translations has it.
+// translationKey returns the format as it appears in the catalogue of translations.
 func (p *phrase) key() i18n.Text { return i18n.FromKey("[[phrase]]" + p.format()) }
 
-// write returns the arguments of a value if the phrase describes all of it.
+// formatArguments returns the formatted arguments of a value. It returns false unless the phrase describes the whole
+// value.
 func (p *phrase) write(v reflect.Value) (args []any, ok bool) {
 	if v.Type() != reflect.TypeOf(p.form.Value) {
 		return nil, false

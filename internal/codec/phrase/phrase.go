@@ -1,7 +1,7 @@
 // Package phrase converts values to short texts, such as "rename /vm as front".
 //
 // A Form connects a text with a type: "rename {Path} as {Name}" sets the fields Path and Name. A Table reads and writes
-// all values that its forms describe, so each text stands in one place.
+// all values that its forms describe, so each text is defined in one place.
 package phrase
 
 import (
@@ -16,10 +16,12 @@ import (
 
 // Form is one way to write a value.
 type Form struct {
-	// Text has the words, with arguments in braces: {Field}, or {Field:kind} if the type of the field does not tell its
-	// Kind. {:kind} sets several fields. A last argument in brackets is optional: "stop all [{Path}]".
+	// Text contains literal words, and arguments in braces. An argument is {Field}, or {Field:kind} if the type of the
+	// field does not imply its Kind. {:kind} sets several fields. A last argument in brackets is optional: "stop all
+	// [{Path}]".
 	Text string
-	// Value is the result without its arguments. Words stand for what it contains: "remove {Path} later".
+	// Value is the result before its arguments are set. Its other fields are implied by the literal words, as in
+	// "remove {Path} later".
 	Value any
 	// Does describes the effect in a sentence, for users.
 	Does string
@@ -55,7 +57,8 @@ func New(kinds Kinds, forms ...Form) *Table {
 	return t
 }
 
-// Rows returns the syntax of each form that can be read, with arguments in capitals, and what it does.
+// Rows returns a row for each form that can be read. A row has the syntax, with arguments in capitals, and the
+// description.
 func (t *Table) Rows() [][2]string {
 	var rows [][2]string
 	for _, f := range t.forms {
@@ -91,7 +94,7 @@ func (t *Table) Help() string {
 	return b.String()
 }
 
-// Verbs returns the first words, sorted.
+// Verbs returns the first words of the forms that can be read, sorted and without duplicates.
 func (t *Table) Verbs() []string {
 	var verbs []string
 	for _, p := range t.phrases {
@@ -108,7 +111,8 @@ func (t *Table) Verbs() []string {
 type Mistake struct {
 	Offset  int // in bytes
 	Message i18n.Text
-	Syntax  bool // the message only gives the forms of the whole text
+	// Syntax is set if the message only lists the valid forms, instead of naming one mistake.
+	Syntax bool
 }
 
 func (m *Mistake) Error() string { return m.Message.String() }
@@ -116,8 +120,8 @@ func (m *Mistake) Error() string { return m.Message.String() }
 // Words returns the message.
 func (m *Mistake) Words() i18n.Text { return m.Message }
 
-// Read returns the value of a text. If several forms fit, the one with most words counts. It returns a *Mistake if none
-// does.
+// Read parses a text and returns its value. If several forms match, the form with the most literal words wins. If none
+// matches, it returns a *Mistake.
 func (t *Table) Read(text string) (any, error) {
 	verb, _, _ := strings.Cut(strings.TrimSpace(strings.ReplaceAll(text, "\t", " ")), " ")
 
@@ -149,7 +153,8 @@ func (t *Table) Read(text string) (any, error) {
 	return nil, explain(verb, text, problems, slices.Compact(near), t.Verbs())
 }
 
-// explain selects the mistake that was found last in the text. If it is not clear what was meant, it lists the forms.
+// bestMistake returns the mistake that lies furthest into the text. If it is unclear what the user meant, the mistake
+// lists the possible forms.
 func explain(verb, text string, problems []failure, near, verbs []string) *Mistake {
 	if len(problems) == 0 {
 		at := len(text) - len(strings.TrimLeft(text, " \t"))
@@ -198,7 +203,8 @@ func (t *Table) Write(v any) (string, bool) {
 	return "", false
 }
 
-// Text is Write for users: the result can be translated, and is not meant for Read. It is "" if no form fits.
+// Text is like Write, but for display: the result can be translated, and is not meant for Read. It returns "" if no
+// form matches.
 func (t *Table) Text(v any) i18n.Text {
 	if p, args := t.find(v); p != nil {
 		return i18n.Textf(p.key(), args...)
@@ -206,7 +212,7 @@ func (t *Table) Text(v any) i18n.Text {
 	return ""
 }
 
-// Formats returns the formats that Text uses for the types of some values; without values, all.
+// Formats returns the formats that Text uses for the types of the given values. Without values, it returns all formats.
 func (t *Table) Formats(of ...any) (formats []i18n.Text) {
 	for i := range t.phrases {
 		sameType := func(v any) bool { return reflect.TypeOf(v) == reflect.TypeOf(t.phrases[i].form.Value) }
@@ -217,6 +223,8 @@ func (t *Table) Formats(of ...any) (formats []i18n.Text) {
 	return formats
 }
 
+// findPhrase returns the first phrase that describes a value, with the formatted arguments. It returns nil if there is
+// none.
 func (t *Table) find(v any) (*phrase, []any) {
 	for i := range t.phrases {
 		if args, ok := t.phrases[i].write(reflect.ValueOf(v)); ok {

@@ -16,7 +16,7 @@ import (
 // Longest is the maximum duration in a profile.
 const Longest = 24 * time.Hour
 
-// The second words of lines: what a recipe does, and what a target does to a machine.
+// These are the possible second words of a line: the operations of a recipe, and the actions of a target on a machine.
 var (
 	operations = []string{"initialize", "deploy", "start", "update", "stop", "undeploy", "*"}
 	acts       = []string{"create", "configure", "boot", "terminate", "query"}
@@ -34,10 +34,10 @@ type Rule struct {
 	Message  string
 }
 
-// Line is a valid line.
+// Line is a valid line of a profile.
 type Line struct {
 	Subject string
-	What    string // an operation, *, an act of a machine, or Latency
+	What    string // an operation, *, a machine action, or Latency
 	Rule    Rule
 }
 
@@ -47,7 +47,8 @@ type Mistake struct {
 	Reason       diag.Phrase
 }
 
-// Parse returns the valid lines of a text, and the mistakes of the others. docs/guides/simulation.md has the format.
+// Parse returns the valid lines of a text, and a mistake for each other line. docs/guides/simulation.md describes the
+// format.
 func Parse(text string) (lines []Line, mistakes []Mistake) {
 	number := 0
 	for line := range strings.Lines(textfile.Plain(text)) {
@@ -77,7 +78,7 @@ type word struct {
 	quoted bool
 }
 
-// liner reads one line.
+// lineParser parses one line.
 type liner struct {
 	number int
 	text   string
@@ -98,7 +99,7 @@ func (l *liner) read() (Line, *Mistake) {
 	return Line{Subject: l.words[0].text, What: l.words[1].text, Rule: rule}, err
 }
 
-// checkWhat checks that the second word fits the first one.
+// checkOperation checks that the second word is valid for the subject in the first word.
 func (l *liner) checkWhat() *Mistake {
 	subject := l.words[0]
 	name := l.words[1]
@@ -119,7 +120,7 @@ func (l *liner) checkWhat() *Mistake {
 	return nil
 }
 
-// rule reads a duration, then the options for failures.
+// parseRule parses a duration or a range, followed by the failure options.
 func (l *liner) rule(words []word) (Rule, *Mistake) {
 	var r Rule
 	var err *Mistake
@@ -140,8 +141,8 @@ func (l *liner) rule(words []word) (Rule, *Mistake) {
 	return r, nil
 }
 
-// cutTimes makes one word of the longest duration or range at the start, such as "1 min .. 2 min". If there is none,
-// it takes the first word.
+// cutDurationRange joins the longest duration or range at the start of words into one word, such as "1 min .. 2 min".
+// If there is none, it takes the first word.
 func (l *liner) cutTimes(words []word) (times word, rest []word) {
 	for n := min(len(words), 2*scalar.MaxWords+1); n > 1; n-- {
 		first := words[0]
@@ -159,7 +160,8 @@ func (l *liner) cutTimes(words []word) (times word, rest []word) {
 	return words[0], words[1:]
 }
 
-// clause reads one option: fails RATE%, fails first N, exit CODE, or "the message of the failure".
+// parseOption parses one option into r, and returns the remaining words. An option is fails RATE%, fails first N, exit
+// CODE, or "the message of the failure".
 func (l *liner) clause(words []word, r *Rule) ([]word, *Mistake) {
 	w := words[0]
 	switch {
@@ -184,6 +186,7 @@ func (l *liner) clause(words []word, r *Rule) ([]word, *Mistake) {
 		"after the duration, write fails 10%%, fails first 2, exit 3, or the message of the failure in quotes"))
 }
 
+// parseDurationRange parses a range such as 1s..4s. A single duration is both bounds.
 func (l *liner) span(w word) (low, high time.Duration, err *Mistake) {
 	from, to, ranged := strings.Cut(w.text, "..")
 	low, err = l.duration(from, w.at)
@@ -212,6 +215,7 @@ func (l *liner) duration(text string, at int) (time.Duration, *Mistake) {
 	return d.Round(time.Millisecond), nil
 }
 
+// parsePercent parses a percentage, and returns it as a fraction from 0 to 1.
 func (l *liner) percent(w word) (float64, *Mistake) {
 	digits, ok := strings.CutSuffix(w.text, "%")
 	rate, err := scalar.Number(digits)
@@ -223,6 +227,7 @@ func (l *liner) percent(w word) (float64, *Mistake) {
 	return rate / 100, nil
 }
 
+// parseCount parses a number from 1 to maximum, inclusive.
 func (l *liner) count(w word, limit int) (int, *Mistake) {
 	n, err := strconv.Atoi(w.text)
 	if err != nil || n < 1 || n > limit {
@@ -232,7 +237,7 @@ func (l *liner) count(w word, limit int) (int, *Mistake) {
 	return n, nil
 }
 
-// split splits the line into words; # starts a comment.
+// splitWords splits the line into l.words. A # starts a comment.
 func (l *liner) split() *Mistake {
 	for i := 0; i < len(l.text); {
 		switch c := l.text[i]; {

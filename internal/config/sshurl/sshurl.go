@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Parse returns the parts of an address. user and port are "" if it has none. No part can be taken for an option of ssh
-// or for a command of a shell.
+// Parse returns the parts of an address. user and port are "" if the address omits them. It rejects any part that could
+// be mistaken for an option of ssh or for a shell command.
 func Parse(address string) (user, host, port string, err error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "ssh" || u.Hostname() == "" || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "" {

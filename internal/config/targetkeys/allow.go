@@ -11,7 +11,8 @@ import (
 // Anywhere is the default of the key allow.
 const Anywhere = "0.0.0.0/0"
 
-// ParseAllow parses the value of the key allow: IPv4 addresses and networks, separated by commas. They are sorted.
+// ParseAllow parses the value of the key allow: IPv4 addresses and networks, separated by commas. The result is sorted.
+// An empty value means Anywhere.
 func ParseAllow(text string) ([]netip.Prefix, error) {
 	items := Items(text)
 	if items == nil {

@@ -108,7 +108,7 @@ var azure = Handler{
 	},
 }
 
-// azureClassic are the keys of the classic API, with those that take their place.
+// azureClassicKeys pairs each key of the classic API with the keys that replace it.
 var azureClassic = [][2]string{
 	{"azure.key.store.file", "azure.tenant.id, azure.client.id, azure.client.secret"},
 	{"azure.key.store.password", "azure.client.secret"},
@@ -116,7 +116,7 @@ var azureClassic = [][2]string{
 	{"azure.create.deployment.template", "azure.vm.template, azure.vm.size"},
 }
 
-// azureReserved are the names that Azure refuses for an account (OSProfile.AdminUsername of armcompute).
+// azureReservedUsers lists the account names that Azure refuses (OSProfile.AdminUsername of armcompute).
 const azureReserved = `1 123 a actuser adm admin admin1 admin2 administrator aspnet backup console david guest john
 	owner root server sql support support_388945a0 sys test test1 test2 test3 user user1 user2 user3 user4 user5`
 
@@ -159,7 +159,7 @@ func azureRules(t *target) {
 	azureVolumeRules(t)
 }
 
-// AzureImage returns the parts of publisher:offer:sku:version; nil for another text.
+// AzureImage splits publisher:offer:sku:version into its parts. It returns nil for any other text.
 func AzureImage(text string) []string {
 	if parts := strings.Split(text, ":"); len(parts) == 4 && !slices.Contains(parts, "") {
 		return parts
@@ -167,7 +167,7 @@ func AzureImage(text string) []string {
 	return nil
 }
 
-// azureVolumeRules also checks the values of volumes that are not in use.
+// checkAzureVolumes checks the keys of volumes, including the keys of volumes that are not in use.
 func azureVolumeRules(t *target) {
 	for _, key := range t.family("azure.volume-size.") {
 		text := strings.TrimSpace(t.properties[key])

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// The keys that decide how a machine gets its agent.
+// These keys decide how a machine gets its agent.
 const (
 	keyConnect   = "connect"
 	keyFormat    = "userdata.format"
@@ -15,13 +15,14 @@ const (
 	keyGuestUser = "vmware.vmuser"
 )
 
-// AgentReadsUserData reports whether the user data of a target are for an agent of the image, and not for cloud-init.
+// AgentReadsUserData reports whether the user data of a target are meant for an agent in the image, rather than for
+// cloud-init.
 func AgentReadsUserData(properties map[string]string) bool {
 	t := target{keys: Boot, properties: properties}
 	return t.is(keyFormat, "properties") || t.has(keyGuestUser)
 }
 
-// BootMistakes returns the keys of Boot that are invalid or contradict each other.
+// BootMistakes returns a mistake for each key of Boot that is invalid or contradicts another key.
 func BootMistakes(properties map[string]string) []Mistake {
 	t := target{keys: Boot, properties: properties}
 	_, err := ParseAllow(t.text("allow"))
@@ -53,17 +54,19 @@ func BootMistakes(properties map[string]string) []Mistake {
 	return t.mistakes
 }
 
+// cloudInitConflict returns the reason for refusing a key that rules out cloud-init, although setting needs it.
 func withoutCloudInit(setting string) diag.Phrase {
 	return diag.Say("it is set for machines without cloud-init, but %s needs cloud-init", setting)
 }
 
-// is reports whether a key is set to a word. Its default does not count.
+// isSetTo reports whether a key is explicitly set to a word, ignoring case. Its default does not count.
 func (t *target) is(key, word string) bool {
 	return strings.EqualFold(strings.TrimSpace(t.properties[key]), word)
 }
 
-// UserDataHeader returns the words at the start of a file by which cloud-init knows its kind, in lower case; "" if it
-// ignores the file (cloudinit/handlers/__init__.py, INCLUSION_TYPES_MAP). A template has such words in its second line.
+// UserDataHeader returns the header by which cloud-init recognizes the type of a file, in lower case. It returns "" if
+// cloud-init ignores the file (cloudinit/handlers/__init__.py, INCLUSION_TYPES_MAP). A template must have another such
+// header in its second line.
 func UserDataHeader(text string) string {
 	const template = "## template: jinja"
 	text = strings.ToLower(text)

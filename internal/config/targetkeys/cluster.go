@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// The keys of a cluster that env add writes.
+// These are the keys of a cluster that env add writes.
 const (
 	Registry     = "engine.registry"
 	ClusterPorts = "engine.ports"
@@ -16,7 +16,7 @@ const (
 // WebPorts is the item of ClusterPorts for the usual ports of web servers.
 const WebPorts = "web"
 
-// Cluster are the keys that Kubernetes and Swarm share.
+// Cluster lists the keys that Kubernetes and Swarm share.
 var Cluster = []Key{
 	{
 		Name:    "engine.image",
@@ -51,10 +51,10 @@ var Cluster = []Key{
 	VolumeSize,
 }
 
-// IsCluster reports whether an engine places the machines of a handler.
+// IsCluster reports whether the handler is Kubernetes or Swarm, where a scheduler places the machines.
 func (h Handler) IsCluster() bool { return h.Name == "kubernetes" || h.Name == "swarm" }
 
-// clusterRules checks the keys of Cluster.
+// checkCluster checks the keys of Cluster.
 func clusterRules(t *target) {
 	if key := "engine.memory"; t.has(key) {
 		_, err := ParseMemory(t.text(key))
@@ -66,7 +66,7 @@ func clusterRules(t *target) {
 	}
 }
 
-// minMemory is what an agent needs to start. It also catches a number without its unit.
+// minMemory is the memory that an agent needs to start. The limit also catches a number whose unit was forgotten.
 const minMemory = 32 << 20
 
 // ParseMemory parses a size in bytes as Docker or Kubernetes write it. All units are powers of 1024.

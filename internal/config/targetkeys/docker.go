@@ -118,7 +118,7 @@ var docker = Handler{
 	}),
 }
 
-// Machine are the keys with which a model describes a machine for every target.
+// Machine lists the keys with which a model describes a machine, whatever the target is.
 var Machine = []Key{
 	{
 		Name:    "machine.packages",
@@ -144,7 +144,7 @@ var Machine = []Key{
 	VolumeSize,
 }
 
-// VolumeSize is the key of Machine that the target of a cloud can have too.
+// VolumeSize is the one key of Machine that the target of a cloud can also have.
 var VolumeSize = Key{
 	Name:    "machine.volume-size.<NAME>",
 	Type:    Size,
@@ -153,25 +153,26 @@ var VolumeSize = Key{
 	Does:    "The size of a new volume of `machine.volumes` in a cloud, in GB. The target of the cloud overrides the model.",
 }
 
-// NamedTwice returns the reason against a key of Machine whose other name is set too.
+// NamedTwice returns the reason for a warning about a key of Machine whose other name is also set.
 func NamedTwice(other string) diag.Phrase {
 	return diag.Say("it is another name of %s, which is ignored then; keep one of them", other)
 }
 
 var (
-	// packageName matches a Debian package (Debian Policy 5.6.7) with an optional architecture, version or release, as
-	// apt accepts it.
+	// packageNamePattern matches a Debian package (Debian Policy 5.6.7) with an optional architecture, version or
+	// release, as apt accepts it.
 	packageName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+.-]+(:[a-z0-9]+)?([=/][A-Za-z0-9.+:~-]+)?$`)
-	// dockerVolume matches the names that engines accept for volumes. "/" and ":" have another meaning there.
+	// volumeNamePattern matches the names that engines accept for volumes. "/" and ":" have another meaning there.
 	dockerVolume = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
 )
 
-// dockerRules leaves out the ports, which model.ParsePublishedPort parses.
+// checkDocker checks the properties of a Docker target, except for the ports, which model.ParsePublishedPort parses.
 func dockerRules(t *target) {
 	const run, env = "docker.option.run.", "docker.option.env."
 	const endpoint = "docker.endpoint"
 	if _, address, _ := strings.Cut(t.text(endpoint), "://"); t.has(endpoint) && address == "" {
-		t.doubt(endpoint, diag.Say("it must start with unix://, tcp:// or ssh://")) // DOCKER_HOST is tried next
+		// This is only a warning, because DOCKER_HOST is tried next.
+		t.doubt(endpoint, diag.Say("it must start with unix://, tcp:// or ssh://"))
 	}
 
 	machineRules(t)
@@ -188,6 +189,8 @@ func dockerRules(t *target) {
 	}
 }
 
+// checkMachine checks the packages and volumes of a machine, and warns about keys that are set under both of their
+// names.
 func machineRules(t *target) {
 	for _, key := range []string{"machine.packages", "docker.packages"} {
 		for _, name := range Items(t.text(key)) {
@@ -229,7 +232,8 @@ func ParseVolume(text string) (name, folder string, err error) {
 	return name, folder, nil
 }
 
-// CheckPackage refuses an item of machine.packages that is not a package, because apt might take it for an option.
+// CheckPackage returns an error if an item of machine.packages is not a package name, because apt might take it for an
+// option.
 func CheckPackage(name string) error {
 	if packageName.MatchString(name) {
 		return nil
@@ -246,16 +250,16 @@ func ParseVolumeSize(text string) (int, error) {
 	return gb, nil
 }
 
-// defaultVolumeSize is the size of a volume for which neither the model nor the target has one, in GB.
+// defaultVolumeSize is the size of a volume in GB if neither the model nor the target sets it.
 const defaultVolumeSize = 10
 
-// Volume is a folder of a machine whose content should outlive it.
+// Volume is a folder of a machine whose content should outlive the machine.
 type Volume struct {
 	Name, Folder string
 	GB           int
 }
 
-// VolumesOf returns the volumes in machine.volumes, with their sizes.
+// VolumesOf returns the valid volumes in the property machine.volumes, with their sizes.
 func VolumesOf(p map[string]string) (list []Volume) {
 	for _, item := range Items(p["machine.volumes"]) {
 		name, folder, err := ParseVolume(item)

@@ -116,7 +116,7 @@ var (
 	ec2Volume = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
 )
 
-// EC2Region returns the region that the value of ec2.endpoint names; "" for none.
+// EC2Region returns the region in a value of ec2.endpoint, or "" if it names none.
 func EC2Region(endpoint string) string {
 	if strings.HasSuffix("//"+strings.TrimSuffix(endpoint, "/"), "//ec2.amazonaws.com") {
 		return "us-east-1" // as Amazon's list of endpoints says
@@ -124,7 +124,7 @@ func EC2Region(endpoint string) string {
 	return ec2Region.FindString(endpoint)
 }
 
-// EBSLimits returns the least and the most GB of a type of volumes (API reference of EC2, CreateVolume, Size).
+// EBSLimits returns the minimum and maximum size of a volume type, in GB (API reference of EC2, CreateVolume, Size).
 func EBSLimits(kind string) (minimum, maximum int) {
 	switch kind {
 	case "standard":
@@ -166,7 +166,8 @@ func ec2Rules(t *target) {
 				strconv.Quote(name)))
 		}
 
-		deleted, _ := scalar.Bool(t.text(ends + name)) // an invalid value has the wrong type
+		// The type check reports an invalid value.
+		deleted, _ := scalar.Bool(t.text(ends + name))
 		for _, other := range volumes[:i] {
 			if at := t.text(device + name); at == t.text(device+other) {
 				t.refuse(device+name, diag.Say("it is %s, which the volume %s has", at, other), list, device+other)

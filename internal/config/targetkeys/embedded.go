@@ -127,10 +127,10 @@ var embedded = Handler{
 	},
 }
 
-// publicKey matches a line of a file such as ssh_host_ed25519_key.pub. The shortest key has 68 characters.
+// publicKeyPattern matches a line of a file such as ssh_host_ed25519_key.pub. The shortest key has 68 characters.
 var publicKey = regexp.MustCompile(`^[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]{64,}( |$)`)
 
-// addressOrName matches IP addresses and host names without a port.
+// addressOrNamePattern matches IP addresses and host names without a port.
 var addressOrName = regexp.MustCompile(`^(\w[\w.-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$`)
 
 func embeddedRules(t *target) {

@@ -12,19 +12,20 @@ import (
 
 // SSHHost is an item of embedded.ip.
 type SSHHost struct {
-	User    string // "" for the one of the target
-	Name    string // host name or address
-	Port    string
-	HasPort bool // it is written; otherwise the configuration of ssh may have another one
+	User string // "" means the user of the target
+	Name string // host name or address
+	Port string
+	// HasPort is set if the port is explicit. Otherwise the configuration of ssh may select another port.
+	HasPort bool
 	Labels  []string
 }
 
 const sshPort = "22"
 
-// Address returns the address of its SSH server.
+// Address returns the address of the host's SSH server.
 func (h SSHHost) Address() string { return net.JoinHostPort(h.Name, h.Port) }
 
-// ID returns the native id of the machine on the host.
+// ID returns the native ID of the machine on the host. That is the host name, with the port unless it is 22.
 func (h SSHHost) ID() string {
 	if h.Port == sshPort {
 		return h.Name
@@ -32,7 +33,8 @@ func (h SSHHost) ID() string {
 	return h.Address()
 }
 
-// IsNamed reports whether a text names the host: its item of the list, with or without the account.
+// IsNamed reports whether a text refers to the host. The text has the form of an item of embedded.ip, and its account
+// is ignored.
 func (h SSHHost) IsNamed(text string) bool {
 	named, err := ParseHost(text)
 	return err == nil && named.Address() == h.Address()
@@ -43,7 +45,7 @@ func (h SSHHost) Serves(labels []string) bool {
 	return !slices.ContainsFunc(labels, func(l string) bool { return !slices.Contains(h.Labels, l) })
 }
 
-// bracketed matches the beginning of a host whose IPv6 address is in brackets.
+// bracketedIPv6Pattern matches the beginning of a host whose IPv6 address is in brackets.
 var bracketed = regexp.MustCompile(`^([^@,\[]*@)?\[[^\],:]*:[^\],:]*:[^\],]*\]`)
 
 // ParseHosts parses a list such as "10.0.0.1, admin@db.example:2222[ssd,large]".

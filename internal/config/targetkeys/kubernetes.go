@@ -10,7 +10,7 @@ import (
 // Kubeconfig is the key that names a kubeconfig. Such a file can name programs, which then run on this host.
 const Kubeconfig = "kubernetes.kubeconfig"
 
-// ServiceType is the key that says who reaches published ports. It applies to existing machines too.
+// ServiceType is the key that says from where published ports can be reached. It also applies to existing machines.
 const ServiceType = "kubernetes.service"
 
 var kubernetes = Handler{
@@ -78,7 +78,7 @@ var kubernetes = Handler{
 	}),
 }
 
-// The forms of k8s.io/apimachinery/pkg/util/validation. Lengths are left to the API server.
+// These patterns come from k8s.io/apimachinery/pkg/util/validation. Checking lengths is left to the API server.
 const (
 	dnsLabel   = `[a-z0-9]([-a-z0-9]*[a-z0-9])?`
 	dnsName    = dnsLabel + `(\.` + dnsLabel + `)*`
@@ -91,6 +91,7 @@ var (
 	labelForm     = lazyForm(`(` + dnsName + `/)?` + labelValue + `=(` + labelValue + `)?`)
 )
 
+// lazyPattern returns a function that compiles a pattern on first use, anchored at both ends.
 func lazyForm(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + pattern + `$`) })
 }
@@ -116,7 +117,7 @@ func kubernetesRules(t *target) {
 		}
 	}
 
-	// Commands and managers run in different folders.
+	// The path must not be relative, because commands and managers run in different folders.
 	if file := t.text(Kubeconfig); file != "" && !strings.ContainsAny(file[:1], `/~\`) && !strings.Contains(file, ":") {
 		t.parsed(Kubeconfig, notOfForm("/PATH, ~/PATH", "~/.kube/production", file))
 	}

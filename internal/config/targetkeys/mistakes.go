@@ -11,35 +11,37 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// Mistake is a violated rule of a handler. The types of the keys and the required keys are not among these rules.
+// Mistake is a violation of a handler's rule. These rules do not cover the types of keys, nor the keys that are always
+// required.
 type Mistake struct {
 	Key string
 	// Reason starts with "it", which stands for the key.
 	Reason diag.Phrase
-	// With are the other keys that the rule has read.
+	// With lists the other keys that the rule has read.
 	With []string
 	Kind MistakeKind
 }
 
-// MistakeKind says what follows from a Mistake.
+// MistakeKind says what the consequence of a Mistake is.
 type MistakeKind uint8
 
-// The kinds of mistakes.
+// These are the kinds of mistakes.
 const (
 	Invalid  MistakeKind = iota // the handler refuses the value
 	Missing                     // the handler refuses the target without the key
 	Doubtful                    // the handler accepts the value, but it probably does not work
 )
 
-// Text returns the reason in English, to follow the key.
+// Text returns the reason in English, as a phrase that follows the name of the key.
 func (m Mistake) Text() string { return refusal(m.Reason).Error() }
 
-// refusal is the reason of a Mistake as an error.
+// reasonError is the reason of a Mistake as an error.
 type refusal diag.Phrase
 
 func (r refusal) Error() string { return strings.TrimPrefix(diag.Phrase(r).String(), "it ") }
 
-// Mistakes returns the mistakes in the properties of a target. It takes a reference such as ${env:NAME} as text.
+// Mistakes returns the mistakes in the properties of a target. It treats a reference such as ${env:NAME} as literal
+// text.
 func (h Handler) Mistakes(properties map[string]string) []Mistake {
 	t := target{keys: h.Keys, properties: properties}
 	if h.rules != nil {
@@ -48,7 +50,7 @@ func (h Handler) Mistakes(properties map[string]string) []Mistake {
 	return t.mistakes
 }
 
-// Refusals yields the keys for which a handler refuses properties, with the reasons.
+// Refusals yields each key for which a handler refuses the properties, with the reason.
 func Refusals(handler string, properties map[string]string) iter.Seq2[string, string] {
 	return func(yield func(key, text string) bool) {
 		h, _ := Find(handler)
@@ -60,7 +62,7 @@ func Refusals(handler string, properties map[string]string) iter.Seq2[string, st
 	}
 }
 
-// target gives rules the properties of a target, and collects their mistakes.
+// checker gives the rules of a handler access to the properties of a target, and collects their mistakes.
 type target struct {
 	keys       []Key
 	properties map[string]string
@@ -69,34 +71,38 @@ type target struct {
 
 func (t *target) has(key string) bool { return strings.TrimSpace(t.properties[key]) != "" }
 
-// text returns the value of a key without blanks around it, or its default.
+// value returns the trimmed value of a key, or its default if it is empty.
 func (t *target) text(key string) string {
 	return cmp.Or(strings.TrimSpace(t.properties[key]), Default(t.keys, key))
 }
 
-// family returns the keys that consist of a prefix and a name, sorted.
+// keysWithPrefix returns the keys that consist of a prefix and a name, sorted.
 func (t *target) family(prefix string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.properties)), func(key string) bool {
 		return key == prefix || !strings.HasPrefix(key, prefix)
 	})
 }
 
+// addInvalid records that the handler refuses the value of a key. otherKeys lists the other keys that the rule has
+// read.
 func (t *target) refuse(key string, reason diag.Phrase, with ...string) {
 	t.mistakes = append(t.mistakes, Mistake{key, reason, with, Invalid})
 }
 
+// addDoubtful records that the value of a key is accepted, but probably does not work.
 func (t *target) doubt(key string, reason diag.Phrase, with ...string) {
 	t.mistakes = append(t.mistakes, Mistake{key, reason, with, Doubtful})
 }
 
-// parsed reports the error of a parser of this package, if there is one.
+// addParseError records the error of one of this package's parsers as a mistake of a key. It ignores nil and other
+// errors.
 func (t *target) parsed(key string, err error) {
 	if reason, invalid := err.(refusal); invalid {
 		t.refuse(key, diag.Phrase(reason))
 	}
 }
 
-// require reports those of some keys that have no value.
+// requireKeys records a mistake for each of the keys that has no value.
 func (t *target) require(keys []string, reason diag.Phrase, with ...string) {
 	for _, key := range keys {
 		if !t.has(key) {
@@ -105,7 +111,7 @@ func (t *target) require(keys []string, reason diag.Phrase, with ...string) {
 	}
 }
 
-// webAddress reports a value that is not an address of HTTP or HTTPS.
+// checkHTTPURL records a mistake if a key is set to anything other than an HTTP or HTTPS URL.
 func (t *target) webAddress(key string, with ...string) {
 	u, err := url.Parse(t.text(key))
 	if t.has(key) && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")) {
@@ -114,7 +120,7 @@ func (t *target) webAddress(key string, with ...string) {
 	}
 }
 
-// Items returns the items of a list with commas, without empty ones.
+// Items splits a comma-separated list into trimmed items, and drops the empty ones.
 func Items(list string) (items []string) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)

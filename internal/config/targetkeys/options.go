@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 )
 
-// The values of options of containers that have a structure.
+// These types hold the values of container options that have a structure.
 type (
 	// Device is an item of the option devices.
 	Device struct{ OnHost, InContainer, Permissions string }
@@ -27,8 +27,8 @@ type (
 	}
 )
 
-// options are the fields of HostConfig in the API of the engine, by their parser. A test of the package docker compares
-// them with that type, which the checks cannot import.
+// containerOptions lists the fields of HostConfig in the API of the engine, grouped by their parser. A test in package
+// docker compares them with that type, which the checks cannot import.
 var options = []struct {
 	names string
 	parse func(text string) (any, error)
@@ -63,7 +63,7 @@ var options = []struct {
 	},
 }
 
-// OptionName returns the name of an option of a container in lower case without dashes.
+// OptionName normalizes the name of a container option: it converts it to lower case and removes dashes.
 func OptionName(name string) string { return strings.ToLower(strings.ReplaceAll(name, "-", "")) }
 
 // ParseOption parses the value of docker.option.run.NAME, which has the syntax of docker run. The result is a string,
@@ -77,7 +77,7 @@ func ParseOption(name, text string) (any, error) {
 	return nil, refusal(diag.Say("it is not an option of a container"))
 }
 
-// notOfForm returns the error for a text that does not have a form.
+// syntaxError returns the error for a text that does not have the expected form.
 func notOfForm(form, example, text string) error {
 	return refusal(diag.Say("it must be %s such as %s, not %s", form, example, strconv.Quote(text)))
 }
@@ -132,7 +132,8 @@ func parseTmpfs(text string) (any, error) {
 			folders[dir] = how
 		case last == "":
 			return nil, notOfForm("FOLDER[:OPTIONS]", "/run:size=64m", item)
-		default: // the options of a folder are also separated by commas
+		// The options of a folder are also separated by commas.
+		default:
 			folders[last] = strings.TrimPrefix(folders[last]+","+item, ",")
 		}
 	}

@@ -5,10 +5,11 @@ import "slices"
 // OneServer is the key of an environment whose machines are containers on one server.
 const OneServer = "one-server"
 
-// ServerDigest makes the target of a server in a cloud a part of plans, although its manager does not get that.
+// ServerDigest is the key with a digest of the target of a cloud server. It makes that target part of plans, although
+// the manager on the server does not receive the target.
 const ServerDigest = "server.digest"
 
-// Server are the keys of such an environment. All others of them need OneServer.
+// Server lists the keys of a one-server environment. All the other keys in it require OneServer.
 var Server = slices.Concat([]Key{{
 	Name:    OneServer,
 	Default: "false",

@@ -1,6 +1,6 @@
 package targetkeys
 
-// The keys that say where and when the backups of one server are made.
+// These keys say where and when a one-server environment is backed up.
 const (
 	Backup          = "backup"
 	BackupSchedule  = "backup.schedule"

@@ -1,6 +1,6 @@
 package targetkeys
 
-// The keys that say how visitors reach one server.
+// These keys say how HTTP clients reach a one-server environment.
 const (
 	Domain         = "domain"
 	Publish        = "publish"

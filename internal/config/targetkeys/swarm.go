@@ -94,7 +94,7 @@ type Constraint struct {
 	Equal            bool
 }
 
-// constraint matches what the package manager/constraint of SwarmKit accepts and knows.
+// constraintPattern matches the constraints that SwarmKit's package manager/constraint accepts and understands.
 var constraint = regexp.MustCompile(`^(node\.(?:id|hostname|ip|role|platform\.(?:os|arch))|` +
 	`(?:node|engine)\.labels\.[\w.-]+)\s*([=!])=\s*([\w\s:.*()?+\[\]\\^$|/-]+)$`)
 

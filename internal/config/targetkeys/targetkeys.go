@@ -17,7 +17,7 @@ type Handler struct {
 	Does  i18n.Text
 	// Missing is true if this version cannot create such machines.
 	Missing bool
-	// Refused is true if no version will: the reason is in Does.
+	// Refused is true if no future version will support such machines either. Does gives the reason.
 	Refused bool
 	Keys    []Key
 	rules   func(*target) // see Mistakes
@@ -26,41 +26,44 @@ type Handler struct {
 // Key describes a property of a target.
 type Key struct {
 	// Name can end with a part in angle brackets, which stands for a name: "docker.option.env.<NAME>".
-	Name             string
-	Legacy           string // an older name
-	Type             Type
-	Does             i18n.Text
-	Example          string // "" for the default; for a secret, its name
+	Name   string
+	Legacy string // an older name
+	Type   Type
+	Does   i18n.Text
+	// Example is a sample value. If it is "", the default serves as the example. For a secret, it is the name of the
+	// secret.
+	Example          string
 	Default          string
 	Values           []string // the valid values, if there is a fixed set
 	Required, Secret bool
-	// Model is true if the data of an instance can set it too, in an environment: it costs money at most.
+	// Model is true if the data of an instance can also set the key in an environment. That is allowed for keys that
+	// can at worst cost money.
 	Model bool
 }
 
 // Type is the type of a value.
 type Type string
 
-// The types.
+// These are the types of values.
 const (
 	Text     Type = ""
-	Prose    Type = "prose" // text in which quotes and # can be meant
+	Prose    Type = "prose" // text in which quotes and # may be intended
 	List     Type = "list"  // separated by commas
 	Words    Type = "words" // a List whose items have no blanks
 	Path     Type = "path"
 	Seconds  Type = "seconds"  // a number, or a duration such as 2m
 	Lifetime Type = "lifetime" // a duration of at least a minute
 	Integer  Type = "integer"
-	Count    Type = "count"  // an Integer from 0
-	Size     Type = "size"   // an Integer from 1
-	Amount   Type = "amount" // a number from 0
+	Count    Type = "count"  // an Integer of at least 0
+	Size     Type = "size"   // an Integer of at least 1
+	Amount   Type = "amount" // a number of at least 0
 	Port     Type = "port"
 	Host     Type = "host"
 	HostPort Type = "host:port"
-	Manager  Type = "manager" // local, or an address of ssh
+	Manager  Type = "manager" // local, or an SSH address
 	Email    Type = "e-mail"
-	Emails   Type = "e-mails" // a List of them
-	URL      Type = "URL"     // of HTTP
+	Emails   Type = "e-mails" // a List of e-mail addresses
+	URL      Type = "URL"     // an HTTP or HTTPS URL
 )
 
 // Prefix returns the fixed part of the name, and whether a variable part follows.
@@ -97,7 +100,7 @@ func Find(name string) (Handler, bool) {
 	return Handler{}, false
 }
 
-// WithoutAlias returns the name of the handler for an alias. Other texts stay as they are.
+// WithoutAlias returns the name of the handler if name is an alias. It returns any other name unchanged.
 func WithoutAlias(name string) string {
 	if h, _ := Find(name); name != "" && strings.EqualFold(h.Alias, name) {
 		return h.Name
@@ -105,7 +108,7 @@ func WithoutAlias(name string) string {
 	return name
 }
 
-// Common are the keys of every target (TG-1).
+// Common lists the keys of every target (TG-1).
 var Common = []Key{
 	{Name: "id", Example: "my-target", Required: true, Does: "The unique name of the target."},
 	{Name: "handler", Example: "docker", Required: true, Does: "The handler that creates the machines."},
@@ -113,7 +116,7 @@ var Common = []Key{
 	{Name: "description", Type: Prose, Example: "What it is for", Does: "What the target is for, in a few words."},
 }
 
-// Waits are the time limits that every handler reads (TG-113).
+// Waits lists the time limits that every handler reads (TG-113).
 var Waits = []Key{
 	{Name: "wait.creating", Type: Seconds, Default: "600", Does: "How long a machine may take until it runs."},
 	{
@@ -138,7 +141,8 @@ var Waits = []Key{
 	{Name: "wait.deleting", Type: Seconds, Default: "600", Does: "How long a machine may take until it is gone."},
 }
 
-// Elsewhere are keys of all handlers except docker: how long machines are needed, and how they are reached.
+// Elsewhere lists the keys of all handlers except docker. They say how long machines are needed, and how they are
+// reached.
 var Elsewhere = []Key{
 	{
 		Name:    "expires",
@@ -159,7 +163,7 @@ var Elsewhere = []Key{
 	},
 }
 
-// Boot are the keys of clouds: how a machine gets its user data and its agent (TG-165).
+// Boot lists the keys of clouds that say how a machine gets its user data and its agent (TG-165).
 var Boot = []Key{
 	{
 		Name:    "connect",
@@ -198,12 +202,12 @@ var Boot = []Key{
 	},
 }
 
-// IsCloud reports whether the machines of the handler boot from user data, see Boot.
+// IsCloud reports whether the machines of the handler boot from user data. See Boot.
 func (h Handler) IsCloud() bool {
 	return slices.Contains([]string{ec2.Name, openStack.Name, azure.Name, vSphere.Name}, h.Name)
 }
 
-// Environment are the keys of an environment, a place where an application can be pushed to.
+// Environment lists the keys of an environment, which is a place that an application can be pushed to.
 var Environment = append([]Key{
 	{
 		Name:     "target",
@@ -325,7 +329,7 @@ var Environment = append([]Key{
 	},
 }, Server...)
 
-// Preferences are the keys for messages and for the limits of rules, which all targets share.
+// Preferences lists the keys for notifications and for the limits of rules, which all targets share.
 var Preferences = []Key{
 	{
 		Name:    "mail.smtp.host",
@@ -427,13 +431,13 @@ var Preferences = []Key{
 	},
 }
 
-// Default returns the default of a key in a list; "" if there is none.
+// Default returns the default of the named key in a list, or "" if there is none.
 func Default(list []Key, name string) string {
 	k, _ := Known(list, name)
 	return k.Default
 }
 
-// Known returns the key of a list with a name. A part in angle brackets fits any name.
+// Known looks up a key in a list by its name or its legacy name. A part in angle brackets matches any name.
 func Known(list []Key, name string) (Key, bool) {
 	for _, k := range list {
 		prefix, open := k.Prefix()
@@ -458,7 +462,7 @@ const (
 	sizeText     i18n.Text = "The size of the volume, in GB."
 )
 
-// Handlers are the handlers, the most useful first.
+// Handlers lists all handlers, the most useful first.
 var Handlers = []Handler{
 	docker,
 	embedded,

@@ -15,9 +15,10 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// greet starts the conversation, encrypted if it must be.
+// greet starts the SMTP session, and sets up the encryption that s asks for.
 func (s SMTP) greet(conn net.Conn) (*smtp.Client, error) {
-	host, _ := os.Hostname() // without it, the address is used
+	// Without a host name, the address is used.
+	host, _ := os.Hostname()
 	local, _, _ := net.SplitHostPort(conn.LocalAddr().String())
 	name := clientName(s.LocalName, host, local)
 
@@ -42,6 +43,7 @@ func (s SMTP) greet(conn net.Conn) (*smtp.Client, error) {
 	return hello(conn, name)
 }
 
+// sendHello creates a client on a connection, and greets the server with name.
 func hello(conn net.Conn, name string) (*smtp.Client, error) {
 	c := smtp.NewClient(conn)
 	if err := c.Hello(name); err != nil {
@@ -67,7 +69,8 @@ func clientName(configured, host, address string) string {
 	}
 }
 
-// startTLS returns the encrypted connection. smtp.NewClientStartTLS cannot be used, because it greets as localhost.
+// startTLS runs the STARTTLS command and returns the encrypted connection. smtp.NewClientStartTLS cannot be used,
+// because it greets as localhost.
 func startTLS(conn net.Conn, config *tls.Config) (net.Conn, error) {
 	const longestReply = 4096
 	text := textproto.NewConn(readingFrom{conn, io.LimitReader(conn, longestReply)})
@@ -87,7 +90,7 @@ func startTLS(conn net.Conn, config *tls.Config) (net.Conn, error) {
 	return readingFrom{encrypted, io.MultiReader(strings.NewReader("220 ready\r\n"), encrypted)}, encrypted.Handshake()
 }
 
-// readingFrom is a connection whose input passes through a reader.
+// connWithReader is a connection that reads its input from a different reader.
 type readingFrom struct {
 	net.Conn
 	input io.Reader

@@ -1,4 +1,4 @@
-// Package mail sends messages to people.
+// Package mail sends e-mail messages.
 package mail
 
 import (
@@ -20,9 +20,10 @@ import (
 // DefaultSubject is the subject of messages that have none.
 const DefaultSubject = "Roboconf event"
 
-// Message is a text for some people.
+// Message is an e-mail message.
 type Message struct {
-	ID   string // the same each time that it is sent, so that receivers recognise a repetition
+	// ID stays the same each time that the message is sent, so that receivers can recognize a duplicate.
+	ID   string
 	At   time.Time
 	From string
 	To   []string // an address that occurs twice gets the message once
@@ -39,13 +40,13 @@ type Transport interface {
 type Sender struct {
 	Transport
 	From string
-	To   []string // people who get every message
-	// Optional means that a message that cannot be sent does not end its command (AU-55).
+	To   []string // the recipients of every message
+	// Optional means that a command continues if its message cannot be sent (AU-55).
 	Optional bool
 }
 
-// Folder is a transport that writes each message into a file, ID.eml, and sends nothing. The files are in the folder
-// Name of Dir; no link leads out of Dir.
+// Folder is a transport that writes each message into a file, ID.eml, and sends nothing. The files are in the subfolder
+// Name of Dir. Symbolic links cannot lead out of Dir.
 type Folder struct{ Dir, Name string }
 
 // Send writes the file of a message.
@@ -79,7 +80,7 @@ type envelope struct {
 	text []byte
 }
 
-// write returns the message in the form of RFC 5322.
+// encode validates the addresses, and returns the message in the format of RFC 5322 with its envelope.
 func (m Message) write() (envelope, error) {
 	from, err := address(m.From)
 	if err != nil {
@@ -114,7 +115,7 @@ func (m Message) write() (envelope, error) {
 	h.SetSubject(subject)
 	h.SetMessageID(m.ID + out.from[strings.LastIndexByte(out.from, '@'):])
 	h.SetContentType("text/plain", map[string]string{"charset": "utf-8"})
-	h.Set("Auto-Submitted", "auto-generated") // RFC 3834: programs do not answer
+	h.Set("Auto-Submitted", "auto-generated") // RFC 3834: suppresses automatic replies
 
 	var b bytes.Buffer
 	w, err := letter.CreateSingleInlineWriter(&b, h)
@@ -127,7 +128,7 @@ func (m Message) write() (envelope, error) {
 	return out, err
 }
 
-// parts returns the subject, which is one line, and the text below it.
+// splitSubject returns the subject, which is one line, and the text below it.
 func (m Message) parts() (subject, text string) {
 	first, rest, _ := strings.Cut(m.Text, "\n")
 	subject, ok := strings.CutPrefix(first, "Subject:")
@@ -145,8 +146,8 @@ func (m Message) parts() (subject, text string) {
 	return cmp.Or(subject, DefaultSubject), rest
 }
 
-// address reads an address such as ops@example.org or Operators <ops@example.org>. It refuses what could end the
-// address in a command of SMTP.
+// parseAddress parses an address such as ops@example.org or Operators <ops@example.org>. It rejects characters that
+// could terminate the address in an SMTP command.
 func address(text string) (*mail.Address, error) {
 	a, err := mail.ParseAddress(text)
 	if err != nil || strings.ContainsFunc(a.Address, func(r rune) bool {

@@ -21,42 +21,44 @@ import (
 // Encryption says how the connection to a server is encrypted.
 type Encryption uint8
 
-// The ways to encrypt a connection.
+// These are the ways to encrypt a connection.
 const (
-	StartTLS Encryption = iota // after the first words; servers without it are refused
+	StartTLS Encryption = iota // after the greeting; servers without it are refused
 	TLS                        // from the start, usual on port 465
-	Plain                      // not at all, passwords included
+	Plain                      // no encryption, not even for passwords
 )
 
 // SMTP is a transport that passes messages to a server.
 type SMTP struct {
 	Host, Port string
 	Encryption Encryption
-	// AnyCertificate accepts each certificate of the server, such as one that it signed itself.
+	// AnyCertificate accepts any certificate of the server, such as a self-signed one.
 	AnyCertificate bool
 	// User and Password are the credentials; none are sent if User is empty.
 	User, Password string
-	// LocalName is the name with which this host greets; its full name or its address when empty.
+	// LocalName is the name with which this host greets the server. If it is empty, the full host name or the address
+	// is used.
 	LocalName string
 	Timeout   time.Duration // for the whole delivery; 30 s when zero
 
-	pause time.Duration // before the second attempt, then doubled; 2 s when zero
+	// retryDelay is the wait before the second attempt, and doubles after that. Zero means 2 s.
+	pause time.Duration
 }
 
 const maxAttempts = 4
 
-// ErrPartial is in the error of a message that some recipients got.
+// ErrPartial is wrapped in the error for a message that only some recipients got.
 var ErrPartial = errors.New("the other recipients got it")
 
-// delivery is a message on its way. The recipients of its envelope are those for which it is still tried.
+// delivery is the state of sending one message. Its envelope lists only the recipients that are still to be tried.
 type delivery struct {
 	envelope
 	accepted int
-	refusals []string // the permanent ones
+	refusals []string // the permanent failures
 }
 
-// Send passes a message to the server. Without an error, the server has accepted it for all recipients. A refused
-// recipient does not stop it for the others, and temporary failures are tried again.
+// Send passes a message to the server. A nil error means that the server has accepted it for all recipients. A refused
+// recipient does not stop the delivery to the others, and temporary failures are retried.
 func (s SMTP) Send(ctx context.Context, m Message) error {
 	written, err := m.write()
 	if err != nil {
@@ -82,7 +84,7 @@ func (s SMTP) Send(ctx context.Context, m Message) error {
 	return fmt.Errorf("send a message by %s: %s", address, reasons)
 }
 
-// deliver makes attempts until no other one can help, or the time is over.
+// deliverWithRetries makes attempts until one succeeds or fails permanently, or the attempts or the time run out.
 func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 	limit := cmp.Or(s.Timeout, 30*time.Second)
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -105,25 +107,28 @@ func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 	}
 }
 
-// temporary reports whether the server has replied with 4xx, or has closed the connection as it does after 421.
+// isTemporary reports whether the server has replied with 4xx, or has closed the connection as it does after 421.
 func temporary(err error) bool {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	return (ok && reply.Temporary()) || errors.Is(err, io.EOF)
 }
 
+// attemptDelivery connects to the server once, logs in if necessary, and transfers the message.
 func (s SMTP) attempt(ctx context.Context, address string, d *delivery) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // the client has time limits of minutes
+	// The client's own timeouts are minutes long.
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 
 	c, err := s.greet(conn)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = c.Quit() }() // the result is known by then
+	// The result is already known when QUIT is sent.
+	defer func() { _ = c.Quit() }()
 
 	if s.User != "" {
 		if err := s.authenticate(c); err != nil {
@@ -134,7 +139,8 @@ func (s SMTP) attempt(ctx context.Context, address string, d *delivery) error {
 	return d.transfer(c)
 }
 
-// transfer sends the message to the recipients that the server accepts now.
+// transfer sends the message to the recipients that the server accepts now. It removes them from d.to, as well as the
+// recipients that the server refuses permanently.
 func (d *delivery) transfer(c *smtp.Client) error {
 	wide := strings.ContainsFunc(d.from+strings.Join(d.to, ""), func(r rune) bool { return r > unicode.MaxASCII })
 	if err := c.Mail(d.from, &smtp.MailOptions{UTF8: wide}); err != nil {
@@ -176,7 +182,7 @@ func (d *delivery) transfer(c *smtp.Client) error {
 	return errors.Join(err, deferred)
 }
 
-// authenticate sends the credentials. LOGIN is for servers that know nothing better.
+// authenticate sends the credentials. It uses LOGIN only if the server does not support PLAIN.
 func (s SMTP) authenticate(c *smtp.Client) error {
 	var mechanism sasl.Client
 	switch {

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// workflowHost matches the hosts of the workflows of Microsoft Teams, which run in Power Automate.
+// teamsWorkflowHostPattern matches the hosts of Microsoft Teams workflows, which run in Power Automate.
 var workflowHost = regexp.MustCompile(`(?i)\.(logic\.azure|api\.powerplatform)\.(com|us)$`)
 
-// isWorkflow reports whether the receiver is such a workflow. It accepts any request, and fails later without a card.
+// isTeamsWorkflow reports whether the receiver is a Microsoft Teams workflow. Such a workflow accepts any request, but
+// fails later if the request has no card.
 func (h Hook) isWorkflow() bool {
 	u, err := url.Parse(strings.TrimSpace(h.URL))
 	return err == nil && workflowHost.MatchString(u.Hostname())
@@ -17,8 +18,8 @@ func (h Hook) isWorkflow() bool {
 
 type object = map[string]any
 
-// cards returns the attachments for a text (Teams connector, "When a Teams webhook request is received"). A TextRun is
-// not read as Markdown (Adaptive Cards, "Text features").
+// teamsAttachments returns the card attachments for a text (Teams connector, "When a Teams webhook request is
+// received"). It uses a TextRun, which is not interpreted as Markdown (Adaptive Cards, "Text features").
 func cards(text string) []object {
 	block := object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text}}}
 	card := object{"type": "AdaptiveCard", "version": "1.2", "body": []object{block}}

@@ -20,19 +20,19 @@ import (
 )
 
 const (
-	timeout        = 30 * time.Second // of a delivery
+	timeout        = 30 * time.Second // for all attempts together
 	attemptTimeout = 10 * time.Second
 	maxAttempts    = 4
-	maxText        = 16_000 // bytes; a text can contain a whole error page
+	maxText        = 16_000 // a text can contain a whole error page
 )
 
-// Hook is a receiver of messages. Its URL is a credential, so no error contains a part of it.
+// Hook is a receiver of messages. Its URL is a credential, so errors never contain any part of it.
 type Hook struct {
 	URL string
 	// Escape writes &, < and > as entities. Slack reads them as links and mentions otherwise ("Formatting message
 	// text", Escaping text).
 	Escape bool
-	// Optional means that a message that cannot be sent does not end its command.
+	// Optional means that a command continues if its message cannot be sent.
 	Optional bool
 
 	transport http.RoundTripper // nil except in tests
@@ -40,11 +40,12 @@ type Hook struct {
 
 // Message is a text about an application.
 type Message struct {
-	ID        string // the same each time that it is sent, so that receivers recognise a repetition
+	// ID stays the same each time that the message is sent, so that receivers can recognize a duplicate.
+	ID        string
 	App, Text string
 }
 
-// Send posts a message. It tries again after the statuses 408, 429 and 5xx, and without an answer.
+// Send posts a message. It retries after the statuses 408, 429 and 5xx, and when there is no response.
 func (h Hook) Send(ctx context.Context, m Message) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -69,14 +70,15 @@ func (h Hook) Send(ctx context.Context, m Message) error {
 	}
 }
 
-// post makes one attempt. It returns the pause before the next one, at least backoff; 0 if none can help.
+// post makes one attempt. It returns the delay before the next attempt, which is at least backoff, or 0 if a retry
+// cannot help.
 func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.Duration, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSpace(h.URL), bytes.NewReader(h.body(m)))
 	if err != nil || (r.URL.Scheme != "https" && r.URL.Scheme != "http") || r.URL.Hostname() == "" {
 		return 0, errors.New("it is not a URL such as https://chat.example.org/hooks/KEY")
 	}
 
-	r.Close = true // messages are rare
+	r.Close = true // Messages are rare.
 	r.Header.Set("Content-Type", "application/json; charset=utf-8")
 	r.Header.Set("User-Agent", "roboconf")
 	r.Header.Set("Roboconf-Id", m.ID)
@@ -95,7 +97,8 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 		return backoff, withoutAddress(err)
 	}
 
-	_ = answer.Body.Close() // it is not shown, because error pages repeat the URL
+	// The body is not shown, because error pages repeat the URL.
+	_ = answer.Body.Close()
 
 	code := answer.StatusCode
 	err = errors.New(strings.TrimSpace(fmt.Sprintf("the server answers %d %s", code, http.StatusText(code))))
@@ -111,7 +114,8 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 	return 0, err
 }
 
-// body returns the JSON of a message. Most get only the field text, because Google Chat refuses unknown ones with 400.
+// encodeBody returns the JSON for a message. Most receivers get only the field text, because Google Chat rejects
+// unknown fields with 400.
 func (h Hook) body(m Message) []byte {
 	text := m.Text
 	if h.Escape {
@@ -119,11 +123,12 @@ func (h Hook) body(m Message) []byte {
 	}
 
 	fields := object{"text": shortened(text)}
-	if h.isWorkflow() { // text stays for workflows that users have built on it
+	// The field text stays, because users have built workflows on it.
+	if h.isWorkflow() {
 		fields["type"], fields["attachments"] = "message", cards(shortened(m.Text))
 	}
 
-	body, _ := json.Marshal(fields) // any string can be encoded
+	body, _ := json.Marshal(fields) // Strings always marshal.
 	return body
 }
 
@@ -134,17 +139,19 @@ func shortened(text string) string {
 	return text
 }
 
-// retryAfter returns the delay of a Retry-After header, which has seconds or a date; 0 for other texts.
+// retryAfter returns the delay in a Retry-After header, which contains seconds or a date. It returns 0 for any other
+// text.
 func retryAfter(value string) time.Duration {
 	if at, err := http.ParseTime(value); err == nil {
 		return time.Until(at)
 	}
-	seconds, _ := strconv.ParseUint(value, 10, 31) // too large a number gives the largest one
+	// A number that is too large yields the largest value.
+	seconds, _ := strconv.ParseUint(value, 10, 31)
 	return time.Duration(seconds) * time.Second
 }
 
-// withoutAddress returns the cause of a failed request. It leaves out the host too, which is the secret part for some
-// services.
+// errorWithoutURL returns the cause of a failed request without its URL. It also leaves out the host, which is the
+// secret part for some services.
 func withoutAddress(err error) error {
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return errors.New("the name of the server cannot be resolved")

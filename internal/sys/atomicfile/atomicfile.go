@@ -16,10 +16,12 @@ import (
 	"syscall"
 )
 
-// Prefix begins the names of temporary files. They are hidden, so that programs that read a whole folder skip them.
+// Prefix is the prefix of the names of temporary files. It hides them, so that programs that read a whole folder skip
+// them.
 const Prefix = ".new-"
 
-// Write writes data to a file. Unlike os.WriteFile, it replaces an existing file, and its permissions, or a link.
+// Write writes data to a file atomically. Unlike os.WriteFile, it does not keep the permissions of an existing file,
+// and it replaces a symbolic link instead of following it.
 func Write(path string, data []byte, mode fs.FileMode) error {
 	f, err := Create(filepath.Dir(path), mode)
 	if err != nil {
@@ -34,7 +36,8 @@ func Write(path string, data []byte, mode fs.FileMode) error {
 	return f.Commit(path)
 }
 
-// WriteFunc replaces a file by the output of write. The umask does not change its permissions.
+// WriteFunc atomically replaces a file with the output of write. The file gets exactly the given mode, whatever the
+// umask is.
 func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error {
 	f, err := Create(filepath.Dir(path), 0o600)
 	if err != nil {
@@ -49,10 +52,11 @@ func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error
 	return f.Commit(path)
 }
 
-// File is a temporary file. Its user must call Discard in the end.
+// File is a temporary file. The caller must always call Discard at the end.
 type File struct {
 	*os.File
-	NoSync bool // only a crash of the process is safe then, a power failure is not
+	// NoSync skips syncing. The file then survives a crash of the process, but not a power failure.
+	NoSync bool
 }
 
 // Create creates a temporary file in the folder of the file that it will replace.

@@ -6,8 +6,8 @@ import (
 	"os"
 )
 
-// ReplaceDir renames the folder next to dir, and removes the previous dir, which may be missing. Both must be on one
-// file system. After an error, dir and next are as they were.
+// ReplaceDir replaces the folder dir with the folder next, by renaming next. dir may be missing. Both must be on the
+// same file system. After an error, dir and next are unchanged.
 //
 // It takes two renames. Between them, dir is missing and its previous content is in next + ".old".
 func ReplaceDir(dir, next string) error {
@@ -29,7 +29,8 @@ func ReplaceDir(dir, next string) error {
 		return errors.Join(err, rollbackErr)
 	}
 
-	_ = os.RemoveAll(previous) // dir is replaced, so a leftover must not be reported as a failure
+	// dir has been replaced, so a leftover must not be reported as a failure.
+	_ = os.RemoveAll(previous)
 
 	return nil
 }

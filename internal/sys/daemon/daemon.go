@@ -1,4 +1,4 @@
-// Package daemon detaches a process that runs in the background from what its caller had open.
+// Package daemon detaches a background process from the folder and the files that its parent had open.
 package daemon
 
 import (
@@ -7,20 +7,21 @@ import (
 	"path/filepath"
 )
 
-// startDir is the working directory before LeaveWorkingDir; "" in other processes.
+// startDir is the working directory before LeaveWorkingDir. It is "" in a process that has not called that function.
 var startDir string
 
-// LeaveWorkingDir changes to the root directory. Call it before other goroutines use this package. Relative paths of
-// users keep their meaning with Path.
+// LeaveWorkingDir changes to the root directory. Call it before other goroutines use this package. Path still resolves
+// the user's relative paths against the previous directory.
 func LeaveWorkingDir() error {
-	startDir, _ = os.Getwd() // it may be deleted, with everything that a relative path could name
+	// If the directory was deleted, so was everything that a relative path could name.
+	startDir, _ = os.Getwd()
 	if err := os.Chdir("/"); err != nil {
 		return fmt.Errorf("leave the working directory: %w", err)
 	}
 	return nil
 }
 
-// Path returns the file that a path named when the process started.
+// Path resolves a relative path against the directory in which the process started.
 func Path(path string) string {
 	if startDir == "" || path == "" || filepath.IsAbs(path) {
 		return path
@@ -28,7 +29,8 @@ func Path(path string) string {
 	return filepath.Join(startDir, path)
 }
 
-// Dir returns the directory for commands of users: the one in which the process started, if that still exists.
+// Dir returns the working directory for the user's commands, which is the directory that LeaveWorkingDir has left. It
+// returns "" if there is none, or if it no longer exists.
 func Dir() string {
 	if _, err := os.Stat(startDir); err != nil {
 		return ""

@@ -2,5 +2,5 @@
 
 package disk
 
-// Free does not know the disk space on this system.
+// Free returns false, because the free disk space is not known on this system.
 func Free(string) (bytes uint64, known bool) { return 0, false }

@@ -1,4 +1,4 @@
-// Package filelock locks files, so that one process at a time uses what they stand for.
+// Package filelock locks files, so that only one process at a time uses the resource that a file stands for.
 //
 // The system releases a lock when its process ends, even after a crash.
 package filelock
@@ -31,21 +31,23 @@ func (f *File) Close() error {
 	return f.File.Close()
 }
 
-// Open locks a file until the result is closed, and creates it if necessary. It writes the ID of this process into it.
+// Open creates a file if necessary, and locks it until the result is closed. It writes the ID of this process into the
+// file. It does not wait: the error is ErrLocked if the file is already locked.
 func Open(path string) (*File, error) {
 	f, err := open(path)
 	if err != nil {
 		return nil, err
 	}
 
-	_ = f.Truncate(0) // only Holder needs the ID
+	// Errors are ignored, because only Holder needs the ID.
+	_ = f.Truncate(0)
 	_, _ = f.WriteAt(fmt.Appendln(nil, os.Getpid()), 0)
 	return &File{f}, nil
 }
 
 // Holder returns the ID of the process that locked a file last, or "" if it is unknown.
 func Holder(path string) string {
-	text, _ := os.ReadFile(path) // without it the holder is unknown
+	text, _ := os.ReadFile(path) // After an error, the holder is unknown.
 	return strings.TrimSpace(string(text))
 }
 

@@ -8,7 +8,8 @@ import (
 	"os"
 )
 
-// open uses the fact that this system does not let others remove an open file.
+// openLocked recreates the file to lock it. That works because this system does not let other processes remove an open
+// file.
 func open(path string) (*os.File, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrLocked

@@ -8,7 +8,8 @@ import (
 	"syscall"
 )
 
-// TryLock locks an open file or folder until it is closed.
+// TryLock locks an open file or folder until it is closed. It does not wait. It returns ErrLocked if the file is
+// already locked, and ErrRemoved if its path no longer names the same file.
 func TryLock(f *os.File) error {
 	for {
 		switch err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err {
@@ -28,7 +29,8 @@ func TryLock(f *os.File) error {
 }
 
 func unlock(f *os.File) {
-	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // closing unlocks it at the latest
+	// If this fails, closing the file unlocks it.
+	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN)
 }
 
 func open(path string) (*os.File, error) {

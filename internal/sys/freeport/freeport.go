@@ -7,11 +7,12 @@ import (
 	"strconv"
 )
 
-// Linux takes the ports of outgoing connections, and of listeners that ask for any, from 32768 on
-// (ip_local_port_range).
+// The range stays below 32768, because Linux assigns the ports from there on to outgoing connections, and to listeners
+// that ask for any port (ip_local_port_range).
 const minPort, span = 20_000, 12_000
 
-// Listen listens on a free TCP port of a host that the system gives to no other program by itself.
+// Listen listens on a random free TCP port of a host. The port is in a range that the system never assigns
+// automatically.
 func Listen(host string) (l net.Listener, err error) {
 	const tries = 50
 	for range tries {

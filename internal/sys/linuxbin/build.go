@@ -20,12 +20,14 @@ import (
 
 // Source describes the code from which this program was built on this host.
 type Source struct {
-	Dir     string // with go.mod; "" if it is not known, as for a release
+	// Dir is the folder with go.mod. It is "" if it is unknown, as it is for a release.
+	Dir     string
 	Commit  string // "" without git, or with uncommitted changes
 	Version string
 }
 
-// sourceDir is set by the linker for make build, whose -trimpath hides it.
+// sourceDir is the folder of the source code. make build sets it through the linker, because -trimpath hides that
+// folder.
 var sourceDir string
 
 var ownSource = sync.OnceValue(func() (s Source) {
@@ -35,7 +37,8 @@ var ownSource = sync.OnceValue(func() (s Source) {
 	}
 
 	s.Dir = sourceDir
-	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) { // after go install: a checkout, or the module cache
+	// After go install, the path leads to a checkout or to the module cache.
+	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) {
 		s.Dir = filepath.Join(filepath.Dir(file), "..", "..", "..")
 	}
 
@@ -53,8 +56,9 @@ var ownSource = sync.OnceValue(func() (s Source) {
 	return s
 })
 
-// built returns the file of a program that is built on demand, and whether it belongs to this version: it then has the
-// time of this program. The path outlasts an upgrade, because containers mount it.
+// builtFile returns the path of a program that is built on demand, and whether that file belongs to this version. It
+// does if it has the same modification time as this program. The path stays the same after an upgrade, because
+// containers mount it.
 func (f Finder) built(p Program, processor string) (file string, current bool) {
 	installation := sha256.Sum256([]byte(f.Own[0]))
 	file = filepath.Join(f.Store, fmt.Sprintf("built-%x", installation[:4]), "linux-"+processor, string(p))
@@ -63,7 +67,8 @@ func (f Finder) built(p Program, processor string) (file string, current bool) {
 	return file, f.Store != "" && selfErr == nil && err == nil && self.ModTime().Unix() == info.ModTime().Unix()
 }
 
-// build compiles a program. Several processes may do that at once, because the result is renamed.
+// build compiles a program and returns its path. Several processes may do that at once, because the result is moved
+// into place by a rename.
 func (f Finder) build(ctx context.Context, p Program, processor string) (string, error) {
 	_, err := os.Stat(filepath.Join(f.Source.Dir, "cmd", string(p)))
 	if err != nil || f.Source.Dir == "" || f.Store == "" || len(f.Own) == 0 {
@@ -106,8 +111,8 @@ func (f Finder) build(ctx context.Context, p Program, processor string) (string,
 	return file, os.Rename(out, file)
 }
 
-// compile builds the program with the name of a file in an empty folder. It uses a clone, because the checkout may be
-// at another version by now.
+// compile builds a program into the file out, whose folder must be empty. The base name of out selects the program. If
+// the commit is known, it builds from a clone, because the checkout may be at another version by now.
 func (s Source) compile(ctx context.Context, out, processor string) error {
 	steps := [][]string{{
 		"go", "build", "-trimpath", "-buildvcs=auto", "-ldflags", "-s -w -X main.version=" + s.Version, "-o", out,

@@ -16,23 +16,25 @@ import (
 // Program is the name of a program of a release.
 type Program string
 
-// The programs. Workbench is also a manager, a broker and an agent, at six times the size of Agent.
+// These are the programs of a release. Workbench can also run as a manager, a broker and an agent, but is six times the
+// size of Agent.
 const (
 	Agent     Program = "roboconf-agent"
 	Workbench Program = "roboconf"
 )
 
-// Finder finds the programs of one installation. Processors have the names of Go.
+// Finder finds the programs of one installation. A processor is a CPU architecture, named as in GOARCH.
 type Finder struct {
-	// Own is the file of this program, with the arguments that make it an agent. It may be for any system.
+	// Own is the path of this program, followed by the arguments that make it run as an agent. It may be built for any
+	// system.
 	Own []string
-	// Store is the folder for programs that the user adds, and for those that are built on demand; "" for none.
+	// Store is the folder for programs that the user adds, and for programs that are built on demand. It may be "".
 	Store    string
 	Source   Source
 	Progress func(i18n.Text) // may be nil
 }
 
-// New returns the finder of this process. root is the folder of the deployments; "" if there is none.
+// New returns the finder for this process. root is the folder of the deployments, or "" if there is none.
 func New(own []string, root string, progress func(i18n.Text)) Finder {
 	f := Finder{Own: own, Source: ownSource(), Progress: progress}
 	if root != "" {
@@ -41,8 +43,8 @@ func New(own []string, root string, progress func(i18n.Text)) Finder {
 	return f
 }
 
-// Find returns the file of the first of some programs that is installed for a processor. If none is, it builds the
-// first one. The last resort is a program that needs libraries, because many machines have them.
+// Find returns the path of the first of the programs that is installed for a processor. If none is installed, it builds
+// the first one. As a last resort it returns a dynamically linked program, because many machines have the libraries.
 func (f Finder) Find(ctx context.Context, processor string, programs ...Program) (string, error) {
 	var dynamic []string
 	for _, p := range programs {
@@ -85,7 +87,8 @@ func (f Finder) Agent(ctx context.Context, processor string) ([]string, error) {
 	return []string{file}, nil
 }
 
-// FindUsual is Find for machines whose processor is not known: for amd64, and for that of this host. One is enough.
+// FindUsual is like Find, for machines whose processor is unknown. It tries amd64 and the processor of this host, and
+// returns nil if either works.
 func (f Finder) FindUsual(ctx context.Context, programs ...Program) error {
 	_, usual := f.Find(ctx, "amd64", programs...)
 	if _, own := f.Find(ctx, runtime.GOARCH, programs...); own == nil {
@@ -94,7 +97,7 @@ func (f Finder) FindUsual(ctx context.Context, programs ...Program) error {
 	return usual
 }
 
-// Installed returns a finder that builds nothing, so that it answers at once.
+// Installed returns a finder that never builds anything, so that it answers immediately.
 func (f Finder) Installed() Finder {
 	f.Source = Source{}
 	return f
@@ -105,7 +108,7 @@ func (f Finder) UserFile(p Program, processor string) string {
 	return filepath.Join(f.Store, string(p)+"-linux-"+processor)
 }
 
-// candidates returns the files that may be a program, the best first.
+// candidates returns the paths at which a program may be installed, the best first.
 func (f Finder) candidates(p Program, processor string) (files []string) {
 	if len(f.Own) > 0 {
 		self := f.Own[0]
@@ -133,7 +136,7 @@ func (f Finder) candidates(p Program, processor string) (files []string) {
 	return files
 }
 
-// ErrDynamic is the error for a program that needs libraries.
+// ErrDynamic is the error for a dynamically linked program.
 var ErrDynamic = i18n.Errorf("it is dynamically linked, but containers may lack its libraries; " +
 	"build it with CGO_ENABLED=0, as make build does")
 
@@ -142,7 +145,8 @@ var machines = map[string]elf.Machine{
 	"ppc64le": elf.EM_PPC64, "s390x": elf.EM_S390, "loong64": elf.EM_LOONGARCH,
 }
 
-// Check returns an error unless a file is a static Linux program for a processor. Any fits an unknown processor.
+// Check returns an error unless a file is a static Linux program for a processor. If the processor is unknown, any
+// architecture passes.
 func Check(file, processor string) error {
 	in, err := os.Open(file)
 	if err != nil {
@@ -166,7 +170,7 @@ func Check(file, processor string) error {
 	return nil
 }
 
-// Processor returns the name of Go for what uname -m prints; "" if it is not known.
+// Processor converts the output of uname -m into the GOARCH name. It returns "" for an unknown architecture.
 func Processor(uname string) string {
 	return map[string]string{
 		"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm", "armv6l": "arm", "i686": "386", "riscv64": "riscv64",

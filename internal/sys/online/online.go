@@ -1,4 +1,4 @@
-// Package online finds out quickly whether this host reaches a source of downloads.
+// Package online checks quickly whether this host can reach a download server.
 package online
 
 import (
@@ -16,7 +16,7 @@ var (
 	address = regexp.MustCompile(`\b(https?|socks5h?)://[^\s/'"<>;,|\\]+`)
 )
 
-// Servers returns HOST:PORT of each address in some settings, except in comments.
+// Servers returns HOST:PORT for each URL in the given settings, sorted and without duplicates. It ignores comments.
 func Servers(settings ...string) (list []string) {
 	ports := map[string]string{"http": "80", "https": "443"}
 	for _, text := range settings {
@@ -30,10 +30,10 @@ func Servers(settings ...string) (list []string) {
 	return slices.Compact(slices.Sorted(slices.Values(list)))
 }
 
-// patience is the wait in a network that drops packets.
+// dialTimeout limits the wait in a network that drops packets.
 const patience = 3 * time.Second
 
-// Any reports whether one of some servers accepts a connection. It sends nothing.
+// Any reports whether any of the servers accepts a TCP connection. It sends no data.
 func Any(ctx context.Context, servers []string) bool {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

@@ -12,6 +12,7 @@ func Set(m Mark) {
 	var limit syscall.Rlimit
 	if strconv.IntSize == 64 && syscall.Getrlimit(rlimitLocks, &limit) == nil {
 		limit.Cur = uint64(m)
-		_ = syscall.Setrlimit(rlimitLocks, &limit) // the environment still has a marker
+		// If this fails, the environment still has a marker.
+		_ = syscall.Setrlimit(rlimitLocks, &limit)
 	}
 }

@@ -59,7 +59,8 @@ func Folder(t testing.TB, files map[string]string) string {
 	return dir
 }
 
-// FreePort returns a port that the system gives to no outgoing connection, for files that must name one in advance.
+// FreePort returns a free port that the system never assigns to an outgoing connection. It is for files that must name
+// a port in advance.
 func FreePort() (string, error) {
 	l, err := freeport.Listen("127.0.0.1")
 	if err != nil {
@@ -68,14 +69,14 @@ func FreePort() (string, error) {
 	return fmt.Sprint(l.Addr().(*net.TCPAddr).Port), l.Close()
 }
 
-// Context returns a context that ends with the test, or after the limit of a wait.
+// Context returns a context that is canceled when the test ends, or after wait.Limit.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// Host returns the deployments that a test has below root.
+// Host returns a deployment.Host for the deployments that a test keeps below root.
 func Host(root string) deployment.Host {
 	platforms := platform.Registry{
 		ssh.Platform(), container.Platform(), process.Platform(), cloud.Platform(nil),
@@ -83,16 +84,18 @@ func Host(root string) deployment.Host {
 	return deployment.Host{Root: root, Platforms: platforms, Brokers: drivers.All()}
 }
 
-// Sweep removes the deployments that a test has left below root. If the test has failed, it first keeps the logs below
-// the folder logs.
+// Sweep removes the deployments that a test has left below root. If the test has failed, it first saves the log files
+// that are below the folder logs.
 func Sweep(t testing.TB, root, logs string) {
 	t.Helper()
 
 	testenv.KeepLogs(t, logs)
-	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit) // that of the test has ended
+	// The context of the test is already canceled.
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit)
 	defer cancel()
 
-	left, _ := Host(root).List() // what cannot be read was not made by the test
+	// A deployment that cannot be read was not created by the test.
+	left, _ := Host(root).List()
 	for _, f := range left {
 		if _, err := Host(root).Down(ctx, f.Reference(),
 			slog.New(slog.DiscardHandler), func(api.Report) {}); err != nil {
@@ -128,11 +131,13 @@ func (l *Lines) Containing(t testing.TB, from wait.Revision, text string) wait.R
 	return at
 }
 
-// Client returns a client of a deployment through a gateway, as commands have it, until the test ends.
+// Client returns a client that reaches a deployment through a gateway, as commands do. It is disconnected when the test
+// ends.
 func Client(t testing.TB, f deployment.Handle) *client.Client {
 	h := f.OnHost()
 	p := server.Program{Options: deployment.Options{Root: h.Root, Platforms: h.Platforms, Brokers: h.Brokers}}
 	c, disconnect := (&server.Gateway{Program: p, Reference: f.Reference()}).Connect()
-	t.Cleanup(func() { _ = disconnect() }) // it has no manager of its own
+	// The error does not matter, because this gateway has no manager of its own.
+	t.Cleanup(func() { _ = disconnect() })
 	return c
 }

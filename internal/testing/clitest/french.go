@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/internal/testing/english"
 )
 
-// french is exec for a program that must print something, and no English: french PROGRAM ARGUMENT...
+// execFrench implements the script command "french PROGRAM ARGUMENT...". It is like exec, but the program must print
+// something, and nothing in English.
 func french(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: french PROGRAM ARGUMENT...")

@@ -9,7 +9,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// habits are what programs make of a text when they save it.
+// editorEncodings maps the name of a program to the way in which it changes a text when saving it.
 var habits = map[string]func(text string) []byte{
 	// Older versions of Notepad call UTF-16 Unicode.
 	"notepad": func(text string) []byte {
@@ -20,7 +20,8 @@ var habits = map[string]func(text string) []byte{
 		return data
 	},
 	"bom": func(text string) []byte { return []byte("\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n")) },
-	// French typography has a no-break space before a colon, a semicolon; tabs become such spaces in web pages.
+	// French typography puts a no-break space before a colon or a semicolon. In web pages, tabs also become such
+	// spaces.
 	"word": func(text string) []byte {
 		var b strings.Builder
 		for i, piece := range strings.Split(text, `"`) {
@@ -37,7 +38,7 @@ var habits = map[string]func(text string) []byte{
 	"dos":     func(text string) []byte { return []byte(strings.ReplaceAll(text, "é", "\x82")) },
 }
 
-// saveAs saves files again as another program does: saveas PROGRAM FILE...
+// saveAs implements the script command "saveas PROGRAM FILE...". It rewrites files as that program would save them.
 func saveAs(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 || habits[args[0]] == nil {
 		ts.Fatalf("usage: saveas PROGRAM FILE...")

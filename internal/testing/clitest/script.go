@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
-// Scripts returns the parameters for the scripts of a folder. Each script is a session in an empty folder, and $SAMPLES
-// is the folder of the samples. prepare is called for each of them, once its own folder is there.
+// Scripts returns the testscript parameters for the scripts in a folder. Each script is a session in an empty folder,
+// and $SAMPLES is the folder of the samples. prepare is called for each script once its folder exists.
 func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) testscript.Params {
 	samples := testenv.Path(t, "samples")
 	return testscript.Params{
@@ -35,9 +35,11 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 			state := filepath.Join(e.WorkDir, "state")
 			e.Values[testKey{}] = own
 			e.Setenv("SAMPLES", samples)
-			e.Setenv("HOME", own.TempDir()) // testscript sets /no-home, which root can create and all runs would share
+			// testscript sets /no-home, which root can create and all runs would share.
+			e.Setenv("HOME", own.TempDir())
 			e.Setenv("NO_COLOR", "1")
-			e.Setenv("GOGC", "400") // it saves a quarter of each start of the program
+			// This saves a quarter of the time of each program start.
+			e.Setenv("GOGC", "400")
 			e.Setenv("XDG_STATE_HOME", state)
 			e.Defer(func() { Sweep(own, filepath.Join(state, "roboconf", "sites"), e.WorkDir) })
 
@@ -48,7 +50,7 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 
 type testKey struct{}
 
-// Test returns the test of a script, for a command of it. Its Fatalf names the line of the script.
+// Test returns the testing.TB of a script, for use in script commands. Its Fatalf names the line of the script.
 func Test(ts *testscript.TestScript) testing.TB {
 	return scriptTest{ts.Value(testKey{}).(testing.TB), ts}
 }
@@ -60,30 +62,30 @@ type scriptTest struct {
 
 func (t scriptTest) Fatalf(format string, args ...any) { t.script.Fatalf(format, args...) }
 
-// printed waits until a program in the background has written something to a file: printed PATTERN FILE. The file keeps
-// all lines, so this also finds a state that lasted for a moment only.
+// waitUntilPrinted implements the script command "printed PATTERN FILE". It waits until a background program has
+// written a match to the file. The file keeps all lines, so this also finds a state that only lasted a moment.
 func printed(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: printed PATTERN FILE")
 	}
 
 	awaitMatch(ts, args[0], func() (string, error) {
-		text, _ := os.ReadFile(ts.MkAbs(args[1])) // it may not exist yet
+		text, _ := os.ReadFile(ts.MkAbs(args[1])) // The file may not exist yet.
 		return string(text), nil
 	})
 }
 
-// exitUse is the exit code of roboconf when it cannot run, for example because there is no such deployment.
+// exitCannotRun is the exit code of roboconf when it cannot run, for example because there is no such deployment.
 const exitUse = 2
 
-// eventually repeats a program until what it prints matches: eventually PATTERN PROGRAM ARGUMENTS. It suits states that
-// last.
+// repeatUntilMatch implements the script command "eventually PATTERN PROGRAM ARGUMENTS". It runs a program repeatedly
+// until its output matches, so it only suits lasting states.
 func eventually(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: eventually PATTERN PROGRAM ARGUMENTS")
 	}
 
-	// The output goes to files, so that the log of the script does not have that of every try.
+	// The output goes to files, so that the log of the script does not contain the output of every try.
 	quietly := append([]string{"-c", `"$@" >"$TMPDIR/last.out" 2>"$TMPDIR/last.err"`, "sh"}, args[1:]...)
 	last := filepath.Join(ts.Getenv("TMPDIR"), "last")
 	awaitMatch(ts, args[0], func() (string, error) {
@@ -95,14 +97,15 @@ func eventually(ts *testscript.TestScript, neg bool, args []string) {
 	})
 }
 
-// awaitMatch waits until a text matches. It fails at once if read does, or if the script has programs in the background
-// and all of them have exited.
+// awaitMatch waits until the text from read matches a pattern. It fails immediately if read fails, or if the script has
+// background programs and all of them have exited.
 func awaitMatch(ts *testscript.TestScript, pattern string, read func() (string, error)) {
 	wanted, err := regexp.Compile(pattern)
 	ts.Check(err)
 	wait.Until(Test(ts), pattern, func() error {
 		background := ts.BackgroundCmds()
-		exited := len(background) > 0 && !slices.ContainsFunc(background, isRunning) // first, so read sees all they did
+		// Check this before reading, so that read sees everything that they did.
+		exited := len(background) > 0 && !slices.ContainsFunc(background, isRunning)
 		text, err := read()
 		switch {
 		case err != nil:
@@ -121,7 +124,8 @@ func isRunning(cmd *exec.Cmd) bool {
 	return !errors.Is(cmd.Process.Signal(syscall.Signal(0)), os.ErrProcessDone)
 }
 
-// capture sets a variable to the group of a pattern in what the last program printed: capture NAME PATTERN.
+// captureVariable implements the script command "capture NAME PATTERN". It sets a variable to the group that the
+// pattern captures in the output of the last program.
 func capture(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: capture NAME PATTERN")

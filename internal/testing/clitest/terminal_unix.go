@@ -12,18 +12,21 @@ import (
 	"github.com/roboconf/workbench/tui/tuitest/terminal"
 )
 
-// Terminal is the workbench in a pseudo terminal. Its own methods fail the test.
+// Terminal is the workbench running in a pseudo terminal. The methods that it adds fail the test instead of returning
+// errors.
 type Terminal struct {
 	*terminal.Terminal
 	t testing.TB
 }
 
-// Open opens a folder in a pseudo terminal. The settings are the defaults, unless env names other folders.
+// Open starts the workbench on a folder in a pseudo terminal, and waits for its first screen. It has the default
+// settings, unless env names other folders.
 func Open(t testing.TB, program, dir string, columns, lines int, env ...string) Terminal {
 	t.Helper()
 
 	term := Start(t, exec.Command(program, dir), columns, lines, env...)
-	opened := func(screen string) bool { // it returns to Promote if it was left there
+	// The workbench returns to the Promote tab if the user left it there.
+	opened := func(screen string) bool {
 		return strings.Contains(screen, "main.graph") || strings.Contains(screen, "[3 Promote]")
 	}
 	if err := term.Wait(Context(t), opened); err != nil {
@@ -33,7 +36,7 @@ func Open(t testing.TB, program, dir string, columns, lines int, env ...string) 
 	return term
 }
 
-// Start is Open for any command line. It does not wait for a screen.
+// Start is like Open, for any command. It does not wait for a screen.
 func Start(t testing.TB, cmd *exec.Cmd, columns, lines int, env ...string) Terminal {
 	t.Helper()
 
@@ -49,7 +52,8 @@ func Start(t testing.TB, cmd *exec.Cmd, columns, lines int, env ...string) Termi
 		t.Fatal(err)
 	}
 
-	t.Cleanup(func() { _ = cmd.Process.Kill() }) // it has ended long ago, unless the test failed
+	// The process has long exited, unless the test failed.
+	t.Cleanup(func() { _ = cmd.Process.Kill() })
 
 	return Terminal{started, t}
 }
@@ -82,14 +86,14 @@ func (term Terminal) Press(keys string) {
 	}
 }
 
-// Escape presses Esc, in the form of the Kitty keyboard protocol. The plain byte would join the next key as Alt,
+// Escape presses Esc, encoded as in the Kitty keyboard protocol. The plain byte could combine with the next key as Alt,
 // because Hides also returns while the screen is erased for a new frame.
 func (term Terminal) Escape() {
 	term.t.Helper()
 	term.Press("\x1b[27u")
 }
 
-// Ends waits until the program has ended without an error.
+// Ends waits until the program exits, and fails the test if it exits with an error.
 func (term Terminal) Ends() {
 	term.t.Helper()
 	if err := term.End(Context(term.t)); err != nil {
@@ -97,17 +101,18 @@ func (term Terminal) Ends() {
 	}
 }
 
-// Quit presses ^Q, and waits until the program has ended.
+// Quit presses ^Q, and waits until the program exits.
 func (term Terminal) Quit() {
 	term.t.Helper()
 	term.Press("\x11")
 	term.Ends()
 }
 
-// restored are the codes that undo the other screen, the hidden cursor, the mouse and the marks of pasted text.
+// restoreCodes lists the escape codes that leave the alternate screen, show the cursor, and turn off mouse reporting
+// and bracketed paste.
 var restored = []string{"\x1b[?1049l", "\x1b[?25h", "\x1b[?1002l", "\x1b[?2004l"}
 
-// IsRestored checks that a program that has ended left the terminal as it was before.
+// IsRestored fails the test unless the program, which must have exited, left the terminal as it was before.
 func (term Terminal) IsRestored() {
 	t := term.t
 	t.Helper()

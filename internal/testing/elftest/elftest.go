@@ -1,4 +1,4 @@
-// Package elftest writes files that pass for Linux programs.
+// Package elftest writes files that look like Linux programs.
 package elftest
 
 import (
@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// Write writes the header of a program for amd64 or arm64, and returns its content. It is static without segments.
+// Write writes a file with the ELF header of a program for amd64 or arm64, and returns its content. Without segments,
+// the program counts as static.
 func Write(t testing.TB, file, processor string, segments ...elf.ProgType) []byte {
 	t.Helper()
 

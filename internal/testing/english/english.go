@@ -11,9 +11,9 @@ import (
 
 // Find returns the English phrases of a screen or an output, without duplicates.
 //
-// It passes paths, flags, identifiers, commands, code in quotes, the statements of models and scenarios, and a single
-// word that may be a name. It also passes foreign texts, and each phrase that is a part of one. These are for what is
-// rightly English, such as the output of another program or what the user typed.
+// It ignores paths, flags, identifiers, commands, code in quotes, the statements of models and scenarios, and a single
+// word that may be a name. It also ignores the texts in foreign, and each phrase that is part of one. Use foreign for
+// text that is legitimately English, such as the output of another program or what the user typed.
 func Find(t testing.TB, shown string, foreign ...string) (phrases []string) {
 	t.Helper()
 
@@ -60,6 +60,7 @@ var (
 	participle = regexp.MustCompile(`^[a-z]{3,}(ed|ing|ly)$`)
 )
 
+// isEnglish reports whether a piece of a screen contains English words or a known English label.
 func (v vocabulary) isEnglish(cell string) bool {
 	if v.labels[strings.TrimSuffix(cell, ":")] {
 		return true
@@ -86,7 +87,7 @@ func (v vocabulary) isEnglish(cell string) bool {
 
 func isNumber(word string) bool { return word != "" && strings.Trim(word, "0123456789") == "" }
 
-// words returns the words and numbers of a text. An empty string stands for punctuation, a path or an identifier.
+// splitWords returns the words and numbers of a text. An empty string stands for punctuation, a path or an identifier.
 func words(text string) (found []string) {
 	for field := range strings.FieldsSeq(text) {
 		word := strings.TrimRight(strings.TrimLeft(field, `("`), `.,;:!?)"`)

@@ -10,17 +10,19 @@ import (
 	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
-// grammar are words that show English on their own, because they are neither French nor usual names.
+// englishOnlyWords contains the words that prove a text to be English, because they are neither French nor common
+// names.
 var grammar = set(`the is are was were be been has have had does did not no cannot can could must should would will may
 	of to with without from into than then that this these those there which what who when where while because and if
 	it its they their them you your yours we our in at by for each every any only already still yet again such too also
 	nothing something unknown invalid about after before between until since ago done wrote written found built kept`)
 
-// keywords belong to the language of models, or are usual names. They are English only after another English word.
+// keywords contains words of the modeling language, and common names. They only count as English after another English
+// word.
 var keywords = set(`children extends facet facets exports imports external optional random target staging shared
 	embedded binding rolling logging spring string packages balancer memcached`)
 
-// vocabulary is what the catalogue of translations shows about both languages.
+// vocabulary contains the words of both languages, as derived from the catalogue of translations.
 type vocabulary struct {
 	english, french map[string]bool
 	frenchPairs     map[[2]string]bool // words that follow each other in a translation, such as quoted syntax
@@ -89,7 +91,8 @@ func newVocabulary(catalogue string) vocabulary {
 		delete(v.labels, translation)
 	}
 
-	for word, n := range inEnglish { // translations quote some English words, but rarely
+	// Translations quote some English words, but rarely.
+	for word, n := range inEnglish {
 		v.english[word] = len(word) > 1 && !isNumber(word) && n > 8*inFrench[word]
 	}
 

@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// perMachine is the number of components for each kind of machine, the machine included.
+// componentsPerMachine is the number of components for each kind of machine, including the machine itself.
 const perMachine = 10
 
-// perFile is the number of kinds of machines that one graph file declares, with the components on them.
+// machinesPerFile is the number of kinds of machines that one graph file declares, together with their components.
 const perFile = 20
 
-// Application returns an application without a severe finding, as files by name. A tenth of the components are
-// machines. The others import from their neighbour, and every ninth one extends it. The instances are one machine with
-// an instance of each component that it may contain, then a machine of the next kind, and so on.
+// Application returns the files of an application without severe findings, by name. A tenth of the components are
+// machines. The others import from a neighbor, and every ninth one extends a neighbor. The instances are one machine
+// with an instance of each component that it may contain, then a machine of the next kind, and so on.
 func Application(components, instances int) map[string]string {
 	files := map[string]string{
 		"descriptor/application.properties": "name = generated\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
@@ -35,15 +35,17 @@ func Application(components, instances int) map[string]string {
 	return files
 }
 
-// Graph returns the text of one graph file that declares so many components, with a facet for each kind of machine.
+// Graph returns the text of one graph file that declares the given number of components, with a facet for each kind of
+// machine.
 func Graph(components int) string { return graph(0, components) }
 
-// GraphOfSize returns the text of a graph file of about so many bytes.
+// GraphOfSize returns the text of a graph file of roughly the given size.
 func GraphOfSize(bytes int) string {
 	const sample = 1000
 	return Graph(max(perMachine, bytes*sample/len(Graph(sample))))
 }
 
+// graphForRange returns the declarations of the components from first up to, but not including, end.
 func graph(first, end int) string {
 	var b strings.Builder
 	for at := first; at < end; at += perMachine {
@@ -63,12 +65,12 @@ func machine(b *strings.Builder, k int) {
 	fmt.Fprintf(b, "# What goes there.\nfacet OnMachine%d {\n\texports: zone = \"north, %d\";\n}\n\n", k, k)
 }
 
-// component writes a software component with a number. The first ones of each machine import nothing.
+// writeComponent writes the software component with the number i. The first one on each machine imports nothing.
 func component(b *strings.Builder, i int) {
 	place := i % perMachine
 	fmt.Fprintf(b, "# Software number %d, which answers on a port of its own.\nSoftware%d {\n\tinstaller: script;\n",
 		i, i)
-	if place != perMachine-1 { // the last one inherits the facet
+	if place != perMachine-1 { // The last one inherits the facet.
 		fmt.Fprintf(b, "\tfacets: OnMachine%d;  # where it runs\n", i/perMachine)
 	}
 
@@ -84,7 +86,8 @@ func component(b *strings.Builder, i int) {
 	b.WriteString("}\n\n")
 }
 
-// Instances returns the text of one instances file with so many instances of a generated graph.
+// Instances returns the text of an instances file with the given number of instances, for a generated graph with the
+// given number of components.
 func Instances(components, instances int) string {
 	var b strings.Builder
 	kinds := (components + perMachine - 1) / perMachine

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Mess returns a text of random lines made from pieces of the language: valid constructs, broken ones, odd blanks, odd
-// line ends.
+// Mess returns a text of random lines made from pieces of the language. It contains valid and broken constructs,
+// unusual white space and unusual line endings.
 func Mess(seed uint64, lines int) string {
 	r := rand.New(rand.NewPCG(seed, 17))
 	var b strings.Builder

@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// speaking is a script that uses every variable of a generated graph and reads its imports by name, so that no variable
-// is reported as unused.
+// usesAllVariables is a script fragment that mentions every variable of a generated graph and reads its imports by
+// name, so that no variable is reported as unused.
 const speaking = "# $ip $port $path $size $zone\n# for i in 1 2; do eval echo $importLists; done"
 
-// WithRecipes adds the recipes of the application: scripts for software, a target definition for each kind of machine.
+// WithRecipes returns a copy of the files with recipes added: scripts for the software, and a target definition for
+// each kind of machine.
 func WithRecipes(files map[string]string) map[string]string {
 	out := maps.Clone(files)
 	for name, text := range files { // any order: each component has its own name
@@ -21,7 +22,8 @@ func WithRecipes(files map[string]string) map[string]string {
 			c, header := strings.CutSuffix(line, " {")
 			switch {
 			case !header || strings.HasPrefix(line, "facet "):
-			case !strings.HasPrefix(c, "Mac"): // machines, also if a test shortens their names
+			// The prefix "Mac" identifies machines, even if a test shortens their names.
+			case !strings.HasPrefix(c, "Mac"):
 				for _, action := range []string{"start", "stop", "update"} {
 					out["graph/"+c+"/scripts/"+action+".sh"] = "#!/bin/sh\n" + speaking + "\n"
 				}

@@ -2,9 +2,9 @@
 //
 //	go run ./internal/testing/goapi [DIR]
 //
-// DIR is a checkout of the module, by default the current folder. Each line is a package and one name with its type: a
-// constant, a variable, a function, a type, a field or a method. A line of an earlier version that is missing breaks
-// the programs that use it.
+// DIR is a checkout of the module, by default the current folder. Each line has a package and one name with its type: a
+// constant, a variable, a function, a type, a field or a method. If a line of an earlier version is missing, the
+// programs that use that name break.
 package main
 
 import (
@@ -24,7 +24,7 @@ import (
 
 const module = "github.com/roboconf/workbench/"
 
-// offered are the packages that programs outside of the module may use, as patterns of the go command.
+// publicPackages lists the packages that programs outside of the module may use, as patterns for the go command.
 // docs/compatibility.md names them.
 var offered = []string{
 	"model/...",
@@ -33,7 +33,7 @@ var offered = []string{
 	"runtime/broker", "runtime/bus", "runtime/lifecycle", "runtime/message", "runtime/plugin", "runtime/target",
 }
 
-// aliasing is a package that is not offered, but keeps aliases of types that offered packages mention.
+// aliasPackage is a package that is not public, but keeps aliases of types that public packages mention.
 const aliasing = module + "runtime/manager"
 
 func main() {
@@ -53,7 +53,7 @@ func main() {
 	}
 }
 
-// load returns the types of the packages that match the patterns, as the go command compiles them in dir.
+// loadPackages returns the types of the packages that match the patterns, as the go command compiles them in dir.
 func load(dir string, patterns []string) ([]*types.Package, error) {
 	args := []string{"list", "-export", "-deps", "-json=ImportPath,Export,DepOnly"}
 	for _, pattern := range patterns {
@@ -108,17 +108,18 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 	return packages, nil
 }
 
-// listing collects the lines of packages.
+// listing collects the output lines for a set of packages.
 type listing struct {
 	lines []string
 	whole map[*types.Package]bool
-	// used are types of other packages of the module that the offered ones mention. They are listed too, because a
-	// program that uses an offered package uses them.
+	// referenced contains the types from other packages of the module that the public packages mention. They are listed
+	// too, because a program that uses a public package uses them.
 	used map[*types.TypeName]bool
-	next []*types.TypeName // of used, not listed yet
+	// pending contains the referenced types that are not listed yet.
+	next []*types.TypeName
 }
 
-// exports returns the lines of packages, and of the types of other packages that these mention, sorted.
+// listExports returns the sorted lines for the packages, and for the types of other packages that they mention.
 func exports(packages []*types.Package) []string {
 	l := &listing{whole: map[*types.Package]bool{}, used: map[*types.TypeName]bool{}}
 	for _, p := range packages {
@@ -150,7 +151,7 @@ func exports(packages []*types.Package) []string {
 	return l.lines
 }
 
-// aliases lists the aliases that a package has for listed types.
+// addAliases lists the aliases that a package has for listed types.
 func (l *listing) aliases(p *types.Package) {
 	for _, name := range p.Scope().Names() {
 		o, ok := p.Scope().Lookup(name).(*types.TypeName)
@@ -182,8 +183,8 @@ func (l *listing) object(o types.Object) {
 	}
 }
 
-// valuesOf lists what a program needs to make values of a type that is used from elsewhere: its constants, and the
-// types that implement it when it is an interface that only its own package can implement.
+// addValuesOf lists what a program needs to create values of a referenced type. These are its constants and, for an
+// interface that only its own package can implement, the types that implement it.
 func (l *listing) valuesOf(t *types.TypeName) {
 	scope := t.Pkg().Scope()
 	for _, name := range scope.Names() {
@@ -201,7 +202,7 @@ func (l *listing) valuesOf(t *types.TypeName) {
 	}
 }
 
-// typeName lists what a program can use of a type: its kind, its exported fields and methods.
+// addType lists what a program can use of a type: its kind, and its exported fields and methods.
 func (l *listing) typeName(o *types.TypeName) {
 	p := o.Pkg()
 	name := o.Name()
@@ -237,7 +238,8 @@ func (l *listing) typeName(o *types.TypeName) {
 	}
 }
 
-// methodNames stands on the line of an interface, because one more method breaks the types that a program wrote for it.
+// methodNames returns the method names for the line of an interface. They are part of that line, because an additional
+// method breaks the types that implement the interface in other programs.
 func methodNames(i *types.Interface) string {
 	if isClosed(i) {
 		return "unexported"
@@ -251,7 +253,7 @@ func methodNames(i *types.Interface) string {
 	return strings.Join(names, "; ")
 }
 
-// isClosed reports whether only the package of an interface can implement it.
+// isSealed reports whether only the package of an interface can implement it.
 func isClosed(i *types.Interface) bool {
 	for m := range i.Methods() {
 		if !m.Exported() {
@@ -274,7 +276,7 @@ func (l *listing) parameters(t *types.Named) string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
-// signature leaves out the names of parameters, because they may change.
+// formatSignature formats the signature of a function without the names of its parameters, because they may change.
 func (l *listing) signature(f *types.Func) string {
 	unnamed := func(t *types.Tuple) *types.Tuple {
 		var vars []*types.Var
@@ -289,12 +291,13 @@ func (l *listing) signature(f *types.Func) string {
 		nil, unnamed(s.Params()), unnamed(s.Results()), s.Variadic())), "func")
 }
 
-// text writes a type, and notes the types of the module in it.
+// formatType formats a type, and records the types of this module that it mentions.
 func (l *listing) text(t types.Type) string {
 	l.mention(t)
 	return types.TypeString(t, func(p *types.Package) string { return short(p.Path()) })
 }
 
+// recordMentionedTypes calls markReferenced for each named type that occurs in t.
 func (l *listing) mention(t types.Type) {
 	switch t := t.(type) {
 	case *types.Alias:
@@ -328,6 +331,7 @@ func (l *listing) mention(t types.Type) {
 	}
 }
 
+// markReferenced queues a type for listing, if it is an exported type of this module outside of the public packages.
 func (l *listing) use(t *types.TypeName) {
 	if p := t.Pkg(); p != nil && t.Exported() && strings.HasPrefix(p.Path(), module) && !l.whole[p] && !l.used[t] {
 		l.used[t] = true
@@ -335,5 +339,5 @@ func (l *listing) use(t *types.TypeName) {
 	}
 }
 
-// short is the path of a package below the module, or the whole path of another one.
+// shortPath returns the path of a package relative to the module, or the full path of a package outside of it.
 func short(path string) string { return strings.TrimPrefix(path, module) }

@@ -43,7 +43,7 @@ func compare(path string, got []byte, update bool) error {
 	return fmt.Errorf("%s differs from what the test produced (-update rewrites it)\n%s", path, difference(want, got))
 }
 
-// difference returns the first line that differs, in both versions.
+// describeDifference returns a message with both versions of the first line that differs.
 func difference(want, got []byte) string {
 	w := bytes.Split(want, []byte("\n"))
 	g := bytes.Split(got, []byte("\n"))

@@ -1,4 +1,4 @@
-// Package manualtest types the commands of the manual in tests.
+// Package manualtest runs the commands of the manual in tests.
 //
 // docs/dev/guides.md describes how a page is written for it.
 package manualtest
@@ -16,15 +16,15 @@ import (
 	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
-// Bed names what the commands of a page need. One test runs all pages of a bed.
+// Bed names a test bed, which is the setup that the commands of a page need. One test runs all pages of a bed.
 type Bed string
 
-// The beds, as a page names them in the comment <!-- test: BED -->.
+// These are the beds, as a page names them in the comment <!-- test: BED -->.
 const (
 	None    Bed = "none"     // the commands are only parsed
 	Files   Bed = "files"    // the tutorial's project after init, without an engine
 	Lab     Bed = "lab"      // the running lab of that project
-	SoakLab Bed = "soak-lab" // the same, in make soak
+	SoakLab Bed = "soak-lab" // like Lab, but run by make soak
 	Empty   Bed = "empty"    // an empty folder and an engine, in make soak
 	Repair  Bed = "repair"   // an empty folder and an engine; the test waits for the repair of a destroyed machine
 	Server  Bed = "server"   // the tutorial's project and bare hosts, in make soak
@@ -32,20 +32,20 @@ const (
 
 var beds = []Bed{None, Files, Lab, SoakLab, Empty, Repair, Server}
 
-// Step is a command with its output, or lines for a file. With neither Command nor File, it is more output of the
-// command that still runs.
+// Step is a command with its expected output, or lines to append to a file. A step with neither Command nor File
+// contains more output of the command that is still running.
 type Step struct {
 	Place   string // page:line
 	Bed     Bed
 	Command string
-	Comment string // after the command
+	Comment string // the shell comment after the command
 	File    string
 	Lines   []string
 }
 
-// Page has the steps of a file of the manual.
+// Page contains the steps of one file of the manual.
 type Page struct {
-	Name  string // of the file, without folder and extension
+	Name  string // the file name, without folder and extension
 	Steps []Step
 }
 
@@ -57,13 +57,14 @@ var (
 	exitCode  = regexp.MustCompile(`exit code (\d)`)
 )
 
+// expectedExitCode returns the exit code that the comment of the step names, or 0.
 func (s Step) exitCode() int {
 	found := exitCode.FindStringSubmatch(s.Comment)
 	if found == nil {
 		return 0
 	}
 
-	code, _ := strconv.Atoi(found[1]) // it is a digit
+	code, _ := strconv.Atoi(found[1]) // The text is a digit.
 	return code
 }
 
@@ -110,8 +111,11 @@ func Parse(name, text string) (Page, error) {
 	return page, nil
 }
 
+// position returns "page.md:line" for the line with the given zero-based index.
 func (p *Page) place(index int) string { return fmt.Sprintf("%s.md:%d", p.Name, index+1) }
 
+// addConsoleBlock adds the commands of a console block, each with the output below it. firstLine is the index of the
+// block's first line.
 func (p *Page) addConsole(bed Bed, first int, block []string) {
 	if len(block) > 0 && !strings.HasPrefix(block[0], "$ ") {
 		if slices.ContainsFunc(block, bare.MatchString) {
@@ -131,6 +135,7 @@ func (p *Page) addConsole(bed Bed, first int, block []string) {
 	}
 }
 
+// addUnrunCommands adds the commands in a block with the bed None, so that they are only parsed.
 func (p *Page) addUntyped(first int, block []string) {
 	for i, line := range block {
 		line = strings.TrimSpace(line)
@@ -169,7 +174,8 @@ func Read(t testing.TB, pattern string) []Page {
 	return pages
 }
 
-// Guides returns all guides that have steps for a bed, with only those steps. The guides named by first come first.
+// Guides returns all guides that have steps for a bed, with only those steps. The guides that are named in first come
+// before the others.
 func Guides(t testing.TB, bed Bed, first ...string) []Page {
 	t.Helper()
 
@@ -190,7 +196,7 @@ func Guides(t testing.TB, bed Bed, first ...string) []Page {
 	return pages
 }
 
-// TutorialFiles returns the files that the tutorial lets its reader save before the first command.
+// TutorialFiles returns the files that the tutorial asks its reader to save before the first command.
 func TutorialFiles(t testing.TB) map[string]string {
 	t.Helper()
 

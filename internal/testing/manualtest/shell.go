@@ -17,16 +17,17 @@ import (
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
-// commandLimit is how long a command may take. The first push to a server installs an engine.
+// commandTimeout is how long a command may take. It is long, because the first push to a server installs an engine.
 const commandLimit = 8 * wait.Limit
 
-// Shell is the terminal of a reader. Its hooks may change its fields.
+// Shell simulates the terminal of someone who follows the manual. Its hooks may change its fields.
 type Shell struct {
 	Dir string
 	Env []string
-	// Actual has the values of the test for the examples of a page, such as a host name. No key contains another.
+	// Actual maps example values in a page, such as a host name, to the values that the test uses. No key may contain
+	// another key.
 	Actual map[string]string
-	// Answers has the input of commands, by what follows "asks for " in their comment.
+	// Answers contains the input for commands, keyed by what follows "asks for " in their comment.
 	Answers map[string]string
 	Before  func(command string)         // optional
 	After   func(command, output string) // optional
@@ -36,12 +37,13 @@ type Shell struct {
 type session struct {
 	*Shell
 	t       testing.TB
-	folder  string   // below Dir, after cd
+	folder  string   // the working directory relative to Dir, changed by cd
 	exports string   // the export commands so far
-	running *process // until Ctrl-C
+	running *process // the command that runs until Ctrl-C, if any
 }
 
-// Type does the steps of a page, and reports whether all could be done. Missing output only fails the test.
+// Type runs the steps of a page, and returns whether all of them could be run. Missing output fails the test, but does
+// not stop the page.
 func (s *Shell) Type(t testing.TB, page Page) bool {
 	t.Helper()
 
@@ -58,6 +60,7 @@ func (s *Shell) Type(t testing.TB, page Page) bool {
 	return true
 }
 
+// substituteExamples replaces the example values in a text with the values in Shell.Actual.
 func (x *session) actual(text string) string {
 	for example, value := range x.Actual {
 		text = strings.ReplaceAll(text, example, value)
@@ -65,6 +68,7 @@ func (x *session) actual(text string) string {
 	return text
 }
 
+// stepText returns the lines of a step as one text, with the example values replaced.
 func (x *session) text(step Step) string { return x.actual(strings.Join(step.Lines, "\n")) }
 
 func (x *session) do(step Step) (err error) {
@@ -104,6 +108,7 @@ func appendTo(file, text string) error {
 	return os.WriteFile(file, append(before, text...), 0o644)
 }
 
+// runToCompletion runs the command of a step, and checks its exit code and its output.
 func (x *session) run(step Step) error {
 	begun := time.Now()
 
@@ -130,7 +135,7 @@ func (x *session) run(step Step) error {
 	return nil
 }
 
-// process is a command that has started.
+// process is a command that has been started.
 type process struct {
 	cmd    *exec.Cmd
 	output wait.Log[string]
@@ -144,6 +149,7 @@ func (p *process) Write(data []byte) (int, error) {
 
 func (p *process) String() string { return strings.Join(p.output.Since(0), "") }
 
+// startCommand starts the command of a step in a shell. prefix is inserted before the command.
 func (x *session) start(step Step, prefix string) (*process, error) {
 	if x.Before != nil {
 		x.Before(step.Command)
@@ -181,6 +187,7 @@ func (x *session) start(step Step, prefix string) (*process, error) {
 	return p, nil
 }
 
+// awaitOutput waits until the running command has printed the lines of a step.
 func (x *session) await(step Step) error {
 	if x.running == nil || len(step.Lines) == 0 {
 		return errors.New("a command that runs until Ctrl-C needs output, and output needs a command")
@@ -189,6 +196,7 @@ func (x *session) await(step Step) error {
 	return nil
 }
 
+// interruptRunning sends Ctrl-C to the running command, if there is one, and waits until it exits.
 func (x *session) interrupt() {
 	if x.running == nil {
 		return
@@ -202,8 +210,8 @@ func (x *session) interrupt() {
 	x.running = nil
 }
 
-// shows checks that each wanted line is part of a line of the output, in order. "…" stands for any text, and the
-// number of blanks does not count.
+// checkOutput checks that each wanted line is part of a line of the output, in order. "…" stands for any text, and the
+// number of spaces does not matter.
 func shows(output, want string) error {
 	squeeze := func(line string) string { return strings.Join(strings.Fields(line), " ") }
 	rest := strings.Split(output, "\n")

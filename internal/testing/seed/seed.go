@@ -35,7 +35,8 @@ func First(t testing.TB) uint64 {
 	return first
 }
 
-// List returns n seeds from the first one on, then those that once found a fault.
+// List returns n consecutive seeds starting at the first seed, followed by the seeds in regressions, which once found a
+// bug.
 func List(t testing.TB, n int, regressions ...uint64) []uint64 {
 	t.Helper()
 
@@ -54,7 +55,7 @@ func Rand(t testing.TB) *rand.Rand {
 	return rand.New(rand.NewPCG(First(t), 0))
 }
 
-// Sample returns all cases of a test, or each nth one with -short.
+// Sample returns all cases of a test, or every nth case with -short.
 func Sample[E any](cases []E, n int) (some []E) {
 	for i, c := range cases {
 		if i%n == 0 || !testing.Short() {

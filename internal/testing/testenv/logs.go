@@ -14,12 +14,12 @@ import (
 // Failed is the folder of the repository in which failed tests keep their logs.
 const Failed = "bin/failed"
 
-// logExtensions are those of the files that KeepLogs copies.
+// logExtensions lists the extensions of the files that KeepLogs copies.
 var logExtensions = []string{".log", ".out", ".err", ".jsonl"}
 
 var unsafeInName = regexp.MustCompile(`[^\w.-]+`)
 
-// FileName returns the name of a test as the name of a file.
+// FileName converts the name of a test into a safe file name.
 func FileName(test string) string { return unsafeInName.ReplaceAllString(test, "_") }
 
 // KeepLogs copies the log files below a folder to bin/failed if the test has failed. It prints where they are, and the
@@ -32,7 +32,8 @@ func KeepLogs(t testing.TB, dir string) {
 	}
 
 	kept := Path(t, Failed, FileName(t.Name()), filepath.Base(dir))
-	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // it goes on after errors
+	// The walk continues after errors.
+	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() || !slices.Contains(logExtensions, filepath.Ext(path)) {
 			return nil
 		}
@@ -48,7 +49,8 @@ func KeepLogs(t testing.TB, dir string) {
 
 		if err != nil {
 			t.Logf("keep a log: %v", err)
-		} else if len(text) > 0 && bytes.IndexByte(text, 0) < 0 { // the journal of a broker is no text
+			// Binary files, such as the journal of a broker, are not printed.
+		} else if len(text) > 0 && bytes.IndexByte(text, 0) < 0 {
 			t.Logf("%s ends with:\n%s", to, lastLines(string(text), 5))
 		}
 

@@ -11,10 +11,11 @@ import (
 	"testing"
 )
 
-// Env is the variable with the needs whose tests must not be skipped, separated by commas.
+// Env is the environment variable that lists the needs whose tests must not be skipped, separated by commas. A need is
+// something that a test requires of the machine, such as docker.
 const Env = "ROBOCONF_REQUIRE"
 
-// Demanded reports whether a list such as "docker,rabbitmq" names a need. The word "all" names every need but the
+// Demanded reports whether a list such as "docker,rabbitmq" names a need. The word "all" names every need except the
 // corpus, which a clone of the repository cannot get.
 func Demanded(list, need string) bool {
 	return slices.ContainsFunc(strings.Split(list, ","), func(word string) bool {
@@ -23,7 +24,7 @@ func Demanded(list, need string) bool {
 	})
 }
 
-// words are the valid words of Env. docs/dev/tests.md explains them.
+// knownNeeds lists the valid words of Env. docs/dev/tests.md explains them.
 var words = []string{
 	"all", "cgroups", "chromium", "corpus", "curl", "debian", "docker", "git", "history", "ip", "iptables", "loop",
 	"kubernetes", "mirror", "neovim", "swarm", "compose", "stand-ins", "pebble",
@@ -54,8 +55,8 @@ func Missing(t testing.TB, need string, reason error) {
 // NoRetryKey is the attribute that NoRetry sets.
 const NoRetryKey = "no-retry"
 
-// NoRetry ends the set-up of a test that counts requests or checks data: if the test or a subtest fails after this
-// call, testrun gives it no second try.
+// NoRetry marks the end of the setup of a test that counts requests or checks data. If the test or a subtest fails
+// after this call, testrun does not retry it.
 func NoRetry(t testing.TB) { t.Attr(NoRetryKey, "true") }
 
 // Corpus returns the folder of the corpus of models with their expected findings. It is beside the repository.

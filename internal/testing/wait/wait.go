@@ -1,8 +1,8 @@
-// Package wait is how tests wait for what another goroutine or process does.
+// Package wait lets tests wait for what another goroutine or process does.
 //
-// A test records events in a [Log] and waits from a revision on, so it cannot miss a state that lasts for a moment
-// only. A wait ends at the first failure that the test does not expect. [Until] is the same wait for what sends no
-// events, such as a file or a process.
+// A test records events in a [Log] and waits for the events after a revision, so it cannot miss a state that only lasts
+// a moment. A wait fails at the first failure that the test does not expect. [Until] waits in the same way for things
+// that send no events, such as a file or a process.
 package wait
 
 import (
@@ -15,21 +15,22 @@ import (
 	"time"
 )
 
-// Limit is how long a wait lasts at most. Only a test that fails reaches it.
+// Limit is the maximum duration of a wait. Only a failing test reaches it.
 const Limit = 2 * time.Minute
 
 const (
-	interval = 10 * time.Millisecond // between the first checks of a state
+	interval = 10 * time.Millisecond
 	slowest  = 200 * time.Millisecond
 	shown    = 30 // how many events a failed wait prints
 )
 
-// Revision is the number of events that a log had at some moment. 0 is its beginning.
+// Revision is the number of events that a log had at some moment. 0 is the beginning of the log.
 type Revision int
 
-// Log is a list of events that only grows. The zero value is an empty log. Any goroutine may use it.
+// Log is an append-only list of events. The zero value is an empty log. It is safe for concurrent use.
 type Log[E any] struct {
-	// Unexpected returns an error for an event that ends every wait. It is set before the first wait, or nil.
+	// Unexpected returns an error for an event that must fail every wait. It may be nil, and must be set before the
+	// first wait.
 	Unexpected func(E) error
 
 	mu      sync.Mutex
@@ -46,7 +47,7 @@ func (l *Log[E]) Add(e E) {
 	l.notify()
 }
 
-// End records that no more events come, for example because a process has exited. Waits fail with that reason, after
+// End records that no more events will come, for example because a process has exited. Waits fail with that reason once
 // they have looked at all events.
 func (l *Log[E]) End(reason error) {
 	l.mu.Lock()
@@ -75,6 +76,7 @@ func (l *Log[E]) Since(from Revision) []E {
 	return slices.Clone(events)
 }
 
+// snapshot returns the events after a revision, a channel that is closed at the next change, and the reason from End.
 func (l *Log[E]) read(from Revision) (events []E, changed <-chan struct{}, ended error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,27 +88,27 @@ func (l *Log[E]) read(from Revision) (events []E, changed <-chan struct{}, ended
 	return l.events[from:], l.changed, l.ended
 }
 
-// For returns the first event after a revision that matches, with its revision. An event that matches is expected,
-// even if it is a failure. what completes the sentence "waiting for …".
+// For waits for the first event after a revision that matches, and returns it with its revision. An event that matches
+// counts as expected, even if it is a failure. what completes the sentence "waiting for …".
 func (l *Log[E]) For(t testing.TB, from Revision, what string, matches func(E) bool) (E, Revision) {
 	t.Helper()
 	return l.wait(t, from, what, matches, nil)
 }
 
-// Until waits until check returns nil. It calls check at once, after new events, and at short intervals. The error of
-// check says what it saw instead; the last one is printed if the wait fails.
+// Until waits until check returns nil. It calls check immediately, after new events, and at short intervals. The error
+// of check says what it saw instead. The last such error is printed if the wait fails.
 func (l *Log[E]) Until(t testing.TB, from Revision, what string, check func() error) {
 	t.Helper()
 	l.wait(t, from, what, func(E) bool { return false }, check)
 }
 
-// Until is [Log.Until] without events. It suits states that last.
+// Until is like [Log.Until], without events. It only suits lasting states.
 func Until(t testing.TB, what string, check func() error) {
 	t.Helper()
 	new(Log[struct{}]).Until(t, 0, what, check)
 }
 
-// True is [Until] for a condition that has nothing to report.
+// True is like [Until], for a condition that has no error to report.
 func True(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	Until(t, what, func() error {
@@ -117,7 +119,7 @@ func True(t testing.TB, what string, holds func() bool) {
 	})
 }
 
-// Stop marks an error of a check as final: the wait fails at once.
+// Stop marks the error of a check as final, so that the wait fails immediately.
 func Stop(err error) error { return final{err} }
 
 type final struct{ error }
@@ -180,7 +182,7 @@ func (l *Log[E]) wait(
 	}
 }
 
-// report describes what a failed wait saw.
+// describeFailure describes what a failed wait saw: the result of its last check, and the last events.
 func report[E any](seen error, events []E) string {
 	var text strings.Builder
 	if seen != nil {
